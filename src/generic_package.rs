@@ -20,7 +20,7 @@ const COMPONENT_NAMES: [(ComponentKind, &str, &str); 6] = [
     (ComponentKind::ListResource, RESOURCE, "listScript"),
 ];
 
-pub(crate) fn describe(package: &mut PackageOptions, download_url: Option<&str>) {
+pub(crate) fn set_metadata(package: &mut PackageOptions, download_url: Option<&str>) {
     package.display_name = Some("Deno scripts".to_owned());
     package.description = Some("Manage infrastructure with Deno scripts.".to_owned());
     package.keywords = vec!["category/utility".to_owned(), "kind/native".to_owned()];
@@ -33,10 +33,10 @@ pub(crate) fn describe(package: &mut PackageOptions, download_url: Option<&str>)
 }
 
 /// The generic resource type, whose objects a typed package can adopt.
-pub(crate) fn generic_resource() -> Option<FormerType> {
+pub(crate) fn generic_resource_type() -> Option<FormerType> {
     let mut options =
         PackageOptions { name: PROVIDER_NAME.to_owned(), version: VERSION.to_owned(), ..PackageOptions::default() };
-    describe(&mut options, None);
+    set_metadata(&mut options, None);
     let resources = [(RESOURCE.into(), ScriptResource.schema())].into();
     // Generation cannot fail for a subset of the generic provider's schema.
     let package = generate(&ProviderSchema { resources, ..ProviderSchema::default() }, &options).ok()?;

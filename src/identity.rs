@@ -1,6 +1,6 @@
 //! The names and versions under which denobridge runs as a plugin.
 
-pub(crate) use denobridge_core::well_known::{LOCAL_HOST, LOCAL_NAMESPACE};
+pub(crate) use denobridge_core::well_known::{LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST};
 use denobridge_pulumi::PackageError;
 use denobridge_scripts::generic::PROVIDER_NAME;
 
@@ -35,7 +35,7 @@ impl PluginIdentity {
     }
 
     /// Rejects a package with the plugin's own name, because Pulumi could not tell the two apart.
-    pub(crate) fn reject_own_name(&self, package: &str) -> Result<(), PackageError> {
+    pub(crate) fn ensure_distinct_name(&self, package: &str) -> Result<(), PackageError> {
         if package != self.name {
             return Ok(());
         }

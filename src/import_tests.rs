@@ -7,10 +7,10 @@ use std::path::Path;
 use regex::Regex;
 
 /// The names that the files under `path` take from the crate root, which is `depth` modules above `path`.
-fn imports(path: &Path, depth: usize) -> BTreeSet<String> {
+fn collect_imports(path: &Path, depth: usize) -> BTreeSet<String> {
     if let Ok(entries) = fs::read_dir(path) {
         let paths = entries.map(|entry| entry.unwrap().path());
-        return paths.flat_map(|path| imports(&path, depth + usize::from(!path.ends_with("mod.rs")))).collect();
+        return paths.flat_map(|path| collect_imports(&path, depth + usize::from(!path.ends_with("mod.rs")))).collect();
     }
     if path.extension().is_none_or(|extension| extension != "rs") {
         return BTreeSet::new();
@@ -28,7 +28,10 @@ fn top_level_modules_have_no_import_cycle() {
     for entry in fs::read_dir("src").unwrap() {
         let path = entry.unwrap().path();
         let module = path.file_stem().unwrap().to_str().unwrap();
-        graph.entry(module.to_owned()).or_default().extend(imports(&path, 1).into_iter().filter(|name| name != module));
+        graph
+            .entry(module.to_owned())
+            .or_default()
+            .extend(collect_imports(&path, 1).into_iter().filter(|name| name != module));
     }
     assert!(graph["cli"].contains("plugins"), "the scan missed a known import");
 

@@ -7,12 +7,12 @@ use denobridge_core::provider::Layered;
 use denobridge_core::provider::reencode::Reencode;
 use denobridge_core::recording::Recorder;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
-use denobridge_integrations::run_state::CommandFolder;
+use denobridge_integrations::run_state::CommandDir;
 use parking_lot::Mutex;
 use thiserror::Error;
 
 use crate::identity::PluginIdentity;
-use crate::integrations::{ConfiguredIntegrations, ConfiguredLayer, Integrations};
+use crate::integrations::{IntegrationCache, IntegrationLayer, Integrations};
 use crate::recorder::{self, RecordError, recorded};
 
 /// Encodes and decodes every value if `DENOBRIDGE_REENCODE` is set, so that tests cover the wire format in process.
@@ -36,7 +36,7 @@ pub enum LayersError {
 pub struct Layers {
     recorder: Option<Arc<Recorder>>,
     integrations: Option<Arc<Integrations>>,
-    named: Option<Arc<ConfiguredIntegrations>>,
+    named: Option<Arc<IntegrationCache>>,
     /// The address of the provider that was wrapped last.
     latest_address: Arc<Mutex<Option<String>>>,
 }
@@ -56,7 +56,7 @@ impl Layers {
         Ok(Self {
             recorder,
             integrations: Integrations::of_process(kind),
-            named: Some(Arc::new(ConfiguredIntegrations::new(kind))),
+            named: Some(Arc::new(IntegrationCache::new(kind))),
             latest_address: Arc::default(),
         })
     }
@@ -70,7 +70,7 @@ impl Layers {
     /// Wraps the provider with the source address `address` in all layers.
     #[must_use]
     pub fn around(&self, provider: Arc<dyn Provider>, address: &str) -> Arc<dyn Provider> {
-        self.announce(address);
+        self.register_provider(address);
         let provider = recorded(provider, self.recorder.as_ref());
         match &self.integrations {
             Some(integrations) => integrations.wrap_provider(provider, address, self.recorder.as_ref()),
@@ -79,9 +79,9 @@ impl Layers {
     }
 
     /// Tells `denobridge run` that the provider sends events.
-    pub(crate) fn announce(&self, address: &str) {
+    pub(crate) fn register_provider(&self, address: &str) {
         *self.latest_address.lock() = Some(address.to_owned());
-        if let Some(folder) = CommandFolder::from_env() {
+        if let Some(folder) = CommandDir::from_env() {
             folder.add_participant(address);
         }
     }
@@ -96,7 +96,7 @@ impl Layers {
         let Some(files) = &self.named else { return self.around(provider, address) };
         let otherwise = self.around(Arc::clone(&provider), address);
         let provider = recorded(provider, self.recorder.as_ref());
-        Arc::new(Layered(ConfiguredLayer::new(Arc::clone(files), address, provider, otherwise)))
+        Arc::new(Layered(IntegrationLayer::new(Arc::clone(files), address, provider, otherwise)))
     }
 
     /// The process-wide integrations and those specified in provider configurations.

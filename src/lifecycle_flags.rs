@@ -11,7 +11,7 @@ pub(crate) struct LifecycleFlags {
     /// The default order of a replacement. Defaults to create-first for Terraform providers and terraform for scripts.
     #[arg(long, value_name = "ORDER")]
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) replacement_order: Option<Order>,
+    pub(crate) replacement_order: Option<OrderArg>,
     /// Refresh each resource before every preview and update, as Terraform does.
     #[arg(long)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -20,19 +20,19 @@ pub(crate) struct LifecycleFlags {
 
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Order {
+pub(crate) enum OrderArg {
     CreateFirst,
     Terraform,
 }
 
 impl LifecycleFlags {
     /// Sets the order unless the user has chosen one.
-    pub(crate) fn or_order(self, order: Order) -> Self {
+    pub(crate) fn with_default_order(self, order: OrderArg) -> Self {
         Self { replacement_order: self.replacement_order.or(Some(order)), ..self }
     }
 
     /// The flags as they appear in a command, each preceded by a space.
-    pub(crate) fn arguments(self) -> String {
+    pub(crate) fn to_cli_args(self) -> String {
         let order = self.replacement_order.and_then(|order| order.to_possible_value());
         let order = order.map(|order| format!(" --replacement-order {}", order.get_name())).unwrap_or_default();
         order + if self.refresh_before_update { " --refresh-before-update" } else { "" }
@@ -43,8 +43,8 @@ impl From<LifecycleFlags> for LifecycleOptions {
     fn from(flags: LifecycleFlags) -> Self {
         let mut options = Self::default();
         options.replacement_order = flags.replacement_order.map(|order| match order {
-            Order::CreateFirst => ReplacementOrder::CreateFirst,
-            Order::Terraform => ReplacementOrder::Terraform,
+            OrderArg::CreateFirst => ReplacementOrder::CreateFirst,
+            OrderArg::Terraform => ReplacementOrder::Terraform,
         });
         options.refresh_before_update = flags.refresh_before_update;
         options

@@ -10,8 +10,8 @@ use denobridge_pulumi::{LifecycleOptions, OwnPackage, PackageError, PackageSourc
 use denobridge_registry::{Environment, local_candidates};
 use denobridge_scripts::generic::PROVIDER_NAME;
 
-use crate::bridged::{self, AnyProvider, Bridge, Request};
-use crate::generic_package::describe;
+use crate::bridged::{self, AddRequest, AnyProvider, Bridge};
+use crate::generic_package::set_metadata;
 use crate::identity::{DOWNLOAD_URL, PluginIdentity};
 use crate::lifecycle_flags::LifecycleFlags;
 use crate::script_package::{ScriptPackages, ScriptParameter};
@@ -38,7 +38,7 @@ impl Unparameterized {
         version: &str,
         provider: impl Fn() -> Result<Arc<dyn Provider>, E> + Send + Sync + 'static,
     ) -> Self {
-        let plugin = plugin(PROVIDER_NAME, version).describe(|package| describe(package, DOWNLOAD_URL));
+        let plugin = plugin(PROVIDER_NAME, version).describe(|package| set_metadata(package, DOWNLOAD_URL));
         Self::Scripts(Box::new(plugin.source_of_each(provider)))
     }
 }
@@ -49,7 +49,7 @@ impl Unparameterized {
 /// See [`PackageSource::resolve`].
 pub async fn scripts_package(call: &Call, provider: Arc<dyn Provider>) -> Result<ServedPackage, PackageError> {
     let provider = move || Ok::<_, std::convert::Infallible>(Arc::clone(&provider));
-    let plugin = plugin(PROVIDER_NAME, VERSION).describe(|package| describe(package, DOWNLOAD_URL));
+    let plugin = plugin(PROVIDER_NAME, VERSION).describe(|package| set_metadata(package, DOWNLOAD_URL));
     plugin.source_of_each(provider).package(call).await
 }
 
@@ -70,11 +70,13 @@ impl Packages {
 
     async fn resolve_arguments(&self, call: &Call, words: &[String]) -> Result<ServedPackage, PackageError> {
         let environment = Environment::of_process();
-        let words: Vec<_> = words.iter().map(|word| with_portable_separators(word, &environment)).collect();
+        let words: Vec<_> = words.iter().map(|word| normalize_separators(word, &environment)).collect();
         match (self.bridge.parse_request(self.scripts.is_some(), &words)?, &self.scripts) {
-            (Request::Provider(wanted), _) => self.bridge.package_from_arguments(call, wanted).await,
-            (Request::Scripts(wanted, flags), Some(scripts)) => scripts.with_flags(call, &wanted, flags).await,
-            (Request::Scripts(..), None) => {
+            (AddRequest::Provider(wanted), _) => self.bridge.package_from_arguments(call, wanted).await,
+            (AddRequest::Scripts(wanted, flags), Some(scripts)) => {
+                scripts.resolve_with_flags(call, &wanted, flags).await
+            }
+            (AddRequest::Scripts(..), None) => {
                 Err(PackageError::InvalidParameter("this plugin does not support script packages".to_owned()))
             }
         }
@@ -90,7 +92,7 @@ impl Packages {
 
 /// Converts a relative Windows path to `/` separators. `Pulumi.yaml` records arguments as they were typed, and
 /// `pulumi install` passes them to the plugin on every platform.
-fn with_portable_separators(word: &str, environment: &Environment) -> String {
+fn normalize_separators(word: &str, environment: &Environment) -> String {
     let portable = word.replace('\\', "/");
     let exists = |path: &str| local_candidates(path, environment).iter().any(|path| path.exists());
     let is_relative_path = portable != word && !Path::new(&portable).has_root() && exists(&portable);
@@ -119,11 +121,11 @@ impl PackageSource for Packages {
 pub(crate) fn lifecycle_flags(plugin: &PluginIdentity, parameter: &Parameter) -> LifecycleFlags {
     match parameter {
         Parameter::None => LifecycleFlags::default(),
-        Parameter::Arguments(words) => bridged::argument_flags(plugin, words),
+        Parameter::Arguments(words) => bridged::flags_from_args(plugin, words),
         Parameter::Value { value, .. } if ScriptParameter::is_one(value) => {
             ScriptParameter::read(value).map(|stored| stored.denobridge.lifecycle).unwrap_or_default()
         }
-        Parameter::Value { value, .. } => bridged::stored_flags(plugin, value),
+        Parameter::Value { value, .. } => bridged::flags_from_parameter(plugin, value),
     }
 }
 
@@ -136,7 +138,7 @@ mod tests {
     async fn schema_includes_plugin_download_url() {
         for url in [None, Some("github://api.github.com/owner/repository")] {
             let provider = provider(ScriptedOptions::default()).unwrap();
-            let source = plugin(PROVIDER_NAME, VERSION).describe(|package| describe(package, url)).source(provider);
+            let source = plugin(PROVIDER_NAME, VERSION).describe(|package| set_metadata(package, url)).source(provider);
             let served = source.package(&Call::new()).await.unwrap();
             assert_eq!(served.package.schema.to_value()["pluginDownloadURL"].as_str(), url);
         }

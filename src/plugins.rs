@@ -9,7 +9,7 @@ use std::time::Duration;
 use denobridge_core::Provider;
 use denobridge_framework::BuildError;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
-use denobridge_integrations::run_state::CommandFolder;
+use denobridge_integrations::run_state::CommandDir;
 use denobridge_pulumi::{Ending, Invocation, Options, PackageSource};
 use denobridge_registry::Environment;
 use denobridge_scripts::generic::{self, PROVIDER_NAME, Runtime, ScriptedOptions};
@@ -17,10 +17,10 @@ use denobridge_terraform::{ServeError, ServeOptions};
 use thiserror::Error;
 
 use crate::bridged::{Bridge, PluginIdentity};
-use crate::generic_package::generic_resource;
+use crate::generic_package::generic_resource_type;
 use crate::layers::{Layers, LayersError, with_reencoding};
 use crate::packages::{Packages, Unparameterized, VERSION};
-use crate::script_package::{self, LivePackage, RecordedScripts, Release, ReleaseSource, ScriptPackages, TypedError};
+use crate::script_package::{self, DevPackage, RecordedScripts, Release, ReleaseSource, ScriptPackages, TypedError};
 use crate::sidecar::SidecarError;
 use crate::wrapped::{self, WrapError, Wrapped};
 
@@ -32,7 +32,7 @@ use records::RecordingSource;
 pub const GO_PLUGIN_NAMES: [&str; 2] = denobridge_core::well_known::GO_PLUGIN_NAMES;
 
 /// The shutdown timeout after the Pulumi engine dies. It is short because results can no longer be reported.
-const ORPHAN_GRACE: Duration = Duration::from_millis(300);
+const ORPHAN_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// An error that terminates a plugin.
 #[derive(Debug, Error)]
@@ -74,7 +74,7 @@ pub fn embedded(runtime: Runtime) -> Result<Arc<dyn Provider>, BuildError> {
 
 /// The layered provider and its address: a live package, a release, or the generic provider.
 async fn terraform_provider(runtime: Runtime, layers: &Layers) -> Result<(Arc<dyn Provider>, String), PluginError> {
-    if let Some(live) = LivePackage::for_current_process()? {
+    if let Some(live) = DevPackage::for_current_process()? {
         let provider = with_reencoding(live.provider(runtime, layers).await);
         return Ok((layers.around(provider, &live.address), live.address));
     }
@@ -160,9 +160,9 @@ pub async fn serve_pulumi(name: String, arguments: Vec<String>) -> Result<(), Pl
     let layers = Layers::of_process(HostKind::Pulumi, Some(&plugin))?;
     let options = Options::new(&plugin.name, &plugin.version, engine_address);
     let options = Options { recorder: layers.recorder().cloned(), ..options };
-    let source = Source::new(plugin.clone(), release.clone(), &Environment::of_process(), &layers)?;
+    let source = PluginPackages::new(plugin.clone(), release.clone(), &Environment::of_process(), &layers)?;
     let mut packages = Arc::clone(&source.packages);
-    if let Some(folder) = CommandFolder::from_env() {
+    if let Some(folder) = CommandDir::from_env() {
         packages = Arc::new(RecordingSource { inner: packages, folder, plugin, release, layers: layers.clone() });
     }
     let shutdown = async {
@@ -174,13 +174,13 @@ pub async fn serve_pulumi(name: String, arguments: Vec<String>) -> Result<(), Pl
 }
 
 /// The packages of a Pulumi plugin, and the processes that they start.
-pub(crate) struct Source {
+pub(crate) struct PluginPackages {
     pub packages: Arc<dyn PackageSource>,
     runtime: Runtime,
     bridge: Option<Arc<Bridge>>,
 }
 
-impl Source {
+impl PluginPackages {
     pub(crate) fn new(
         plugin: PluginIdentity,
         release: Option<Release>,
@@ -189,7 +189,7 @@ impl Source {
     ) -> Result<Self, PluginError> {
         release.map_or_else(
             || Ok(Self::parameterized(plugin, environment, layers)),
-            |release| Self::release(release, layers),
+            |release| Self::from_release(release, layers),
         )
     }
 
@@ -213,14 +213,14 @@ impl Source {
     }
 
     /// A package built by `denobridge build`.
-    fn release(release: Release, layers: &Layers) -> Result<Self, PluginError> {
+    fn from_release(release: Release, layers: &Layers) -> Result<Self, PluginError> {
         let runtime = Runtime::default();
         let scripts = runtime.clone();
         let described = release.package_options()?;
         record_release(&release, layers);
         let package = denobridge_pulumi::plugin(&release.package.name, &release.package.version)
             .describe(|package| *package = described)
-            .takes_over(generic_resource().into_iter().collect());
+            .takes_over(generic_resource_type().into_iter().collect());
         let around = layers.clone();
         let release = Arc::new(release);
         let served = Arc::clone(&release);
@@ -245,7 +245,7 @@ async fn serve_source(
     match denobridge_pulumi::serve_packages(options, source).await {
         // Remaining scripts and providers are killed when this process exits.
         Ok(Ending::EngineDied) => {
-            let _ = tokio::time::timeout(ORPHAN_GRACE, shutdown).await;
+            let _ = tokio::time::timeout(ORPHAN_TIMEOUT, shutdown).await;
             Ok(())
         }
         served => {
@@ -276,7 +276,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_version_from_install_folder() {
+    fn reads_version_from_install_dir() {
         let version = |path: &str| installed_version("terraform-provider", Path::new(path));
         let installed =
             "/home/ada/.pulumi/plugins/resource-terraform-provider-v0.9.1/pulumi-resource-terraform-provider";

@@ -70,12 +70,12 @@ pub fn recorder(
     tool: &str,
     plugin: Option<&PluginIdentity>,
 ) -> Result<Arc<Recorder>, RecordError> {
-    let file = open(path).map_err(|reason| RecordError::File { path: path.to_owned(), reason })?;
+    let file = open_private(path).map_err(|reason| RecordError::File { path: path.to_owned(), reason })?;
     let (path, has_failed) = (path.to_owned(), AtomicBool::new(false));
     let process = format!("{:016x}", rand::rng().random::<u64>());
     let recorder = Recorder::new(process, move |line| {
         // A recording error must not fail the operation.
-        if let Err(error) = append(&file, line, max_bytes)
+        if let Err(error) = append_line(&file, line, max_bytes)
             && !has_failed.swap(true, Ordering::Relaxed)
         {
             eprintln!("denobridge: the recording {} is incomplete: {error}", path.display());
@@ -90,7 +90,7 @@ pub fn recorder(
 }
 
 /// Opens the file with owner-only permissions. Secrets are redacted, but other values may be private too.
-fn open(path: &Path) -> io::Result<File> {
+fn open_private(path: &Path) -> io::Result<File> {
     let mut options = OpenOptions::new();
     // Windows cannot lock a file that is open only for appending.
     options.create(true).read(true).append(true);
@@ -100,7 +100,7 @@ fn open(path: &Path) -> io::Result<File> {
 }
 
 /// Appends a whole line under a lock, because several processes share the file.
-fn append(file: &File, line: &str, max_bytes: u64) -> io::Result<()> {
+fn append_line(file: &File, line: &str, max_bytes: u64) -> io::Result<()> {
     file.lock()?;
     let written = file.metadata().and_then(|metadata| {
         if metadata.len().saturating_add(line.len() as u64) > max_bytes {

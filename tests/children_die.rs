@@ -45,7 +45,7 @@ mod linux {
     use std::sync::Arc;
     use std::time::{Duration, Instant};
 
-    const MARKER_VARIABLE: &str = "DENOBRIDGE_CHILDREN_DIE";
+    const MARKER_ENV_VAR: &str = "DENOBRIDGE_CHILDREN_DIE";
 
     /// Starts a process tree, with one process in its own session. Then handles calls, unless configured to hang at startup.
     const SCRIPT: &str = r#"
@@ -69,7 +69,7 @@ for await (const text of Deno.stdin.readable.pipeThrough(new TextDecoderStream()
 "#;
 
     /// An integration that starts the same processes and ignores signals and end of input.
-    const INTEGRATION: &str = r#"
+    const INTEGRATION_CONFIG: &str = r#"
 [[integration]]
 name = "stubborn"
 command = ["sh", "-c", """
@@ -92,7 +92,7 @@ wait
 
     /// Starts the integration as a provider does.
     async fn run_integration_owner() {
-        let configuration = Configuration::parse(Path::new("integrations.toml"), INTEGRATION).unwrap();
+        let configuration = Configuration::parse(Path::new("integrations.toml"), INTEGRATION_CONFIG).unwrap();
         let hello = json!({
             "core_version": "0", "protocol_version": 1, "available_hooks": ["pre_plan_resource"], "settings": {},
             "host": {"name": "terraform", "version": null, "kind": "terraform"},
@@ -144,17 +144,17 @@ wait
         }
     }
 
-    struct Owner {
+    struct OwnerProcess {
         process: Child,
         mark: String,
     }
 
-    impl Owner {
+    impl OwnerProcess {
         fn start(stage: &str, script: &Path) -> Self {
             let mark = format!("{}-{:?}", std::process::id(), Instant::now());
             let process = Command::new(std::env::current_exe().unwrap())
                 .args(["owner", stage, script.to_str().unwrap()])
-                .env(MARKER_VARIABLE, &mark)
+                .env(MARKER_ENV_VAR, &mark)
                 .stdin(Stdio::piped())
                 .stdout(Stdio::piped())
                 .process_group(0)
@@ -169,14 +169,14 @@ wait
             assert_eq!(line, "ready\n");
         }
 
-        fn id(&self) -> Pid {
+        fn pid(&self) -> Pid {
             Pid::from_raw(self.process.id() as i32).unwrap()
         }
 
         /// The owner's descendants and their command lines.
         fn descendants(&self) -> Vec<(u32, String)> {
-            let wanted = format!("{MARKER_VARIABLE}={}", self.mark).into_bytes();
-            processes()
+            let wanted = format!("{MARKER_ENV_VAR}={}", self.mark).into_bytes();
+            all_pids()
                 .filter(|id| *id != self.process.id())
                 .filter(|id| {
                     let environment = std::fs::read(format!("/proc/{id}/environ")).unwrap_or_default();
@@ -187,15 +187,15 @@ wait
         }
 
         /// The watcher, which has no environment: the owner's child with the watcher's argument.
-        fn watchers(&self) -> Vec<u32> {
+        fn watcher_pids(&self) -> Vec<u32> {
             let parent = format!("PPid:\t{}\n", self.process.id());
-            processes()
+            all_pids()
                 .filter(|id| command_line(*id).contains("__watch"))
                 .filter(|id| std::fs::read_to_string(format!("/proc/{id}/status")).is_ok_and(|s| s.contains(&parent)))
                 .collect()
         }
 
-        fn wait_for_sleepers(&self) {
+        fn wait_for_sleep_processes(&self) {
             let began = Instant::now();
             while self.descendants().iter().filter(|(_, command)| command.starts_with("sleep")).count() < 2 {
                 assert!(began.elapsed() < Duration::from_secs(30), "the script did not start its processes");
@@ -222,13 +222,13 @@ wait
         }
     }
 
-    fn processes() -> impl Iterator<Item = u32> {
+    fn all_pids() -> impl Iterator<Item = u32> {
         let entries = std::fs::read_dir("/proc").unwrap();
         entries.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok())
     }
 
     /// Waits until a new watcher has installed its SIGTERM handler.
-    fn wait_until_prepared(watcher: u32) {
+    fn wait_for_sigterm_handler(watcher: u32) {
         let handles_it = || {
             let status = std::fs::read_to_string(format!("/proc/{watcher}/status")).unwrap();
             let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:")).unwrap();
@@ -256,19 +256,19 @@ wait
         let terminate: fn(Pid) = |id| kill_process_group(id, Signal::TERM).unwrap();
         for (how, kill) in [("killed", kill_owner), ("killed as a group", kill_group), ("terminated", terminate)] {
             for stage in ["starting", "idle", "calling", "integration"] {
-                let mut owner = Owner::start(stage, &script);
+                let mut owner = OwnerProcess::start(stage, &script);
                 if stage != "starting" {
                     owner.wait_ready();
                 }
-                owner.wait_for_sleepers();
-                let watchers = owner.watchers();
+                owner.wait_for_sleep_processes();
+                let watchers = owner.watcher_pids();
                 assert_eq!(watchers.len(), 1, "one watcher");
                 if how == "terminated" {
-                    wait_until_prepared(watchers[0]);
+                    wait_for_sigterm_handler(watchers[0]);
                     // Killing by name also signals the watcher, which has the same name.
                     kill_process(Pid::from_raw(watchers[0] as i32).unwrap(), Signal::TERM).unwrap();
                 }
-                kill(owner.id());
+                kill(owner.pid());
                 let case = format!("{how} while {stage}");
                 let took = owner.assert_no_survivors(&watchers, &case);
                 println!("test {case} ... ok, gone after {took:?}");
@@ -278,27 +278,27 @@ wait
         // Kill at many points during startup, including right after the fork.
         let mut longest = Duration::ZERO;
         for step in 0..40 {
-            let mut owner = Owner::start("starting", &script);
+            let mut owner = OwnerProcess::start("starting", &script);
             std::thread::sleep(Duration::from_millis(step * 5));
-            let watchers = owner.watchers();
-            kill_owner(owner.id());
+            let watchers = owner.watcher_pids();
+            kill_owner(owner.pid());
             longest = longest.max(owner.assert_no_survivors(&watchers, &format!("killed after {} ms", step * 5)));
         }
         println!("test killed at 40 moments of a start ... ok, gone after {longest:?} at most");
 
-        let mut owner = Owner::start("watched again", &script);
+        let mut owner = OwnerProcess::start("watched again", &script);
         owner.wait_ready();
-        let lost = owner.watchers();
+        let lost = owner.watcher_pids();
         kill_process(Pid::from_raw(lost[0] as i32).unwrap(), Signal::KILL).unwrap();
         writeln!(owner.process.stdin.as_mut().unwrap()).unwrap();
         owner.wait_ready();
-        let watchers = owner.watchers();
+        let watchers = owner.watcher_pids();
         assert!(watchers.len() == 1 && watchers != lost, "a new watcher: {watchers:?} after {lost:?}");
-        kill_owner(owner.id());
+        kill_owner(owner.pid());
         owner.assert_no_survivors(&watchers, "killed after its watcher");
         println!("test killed after its watcher ... ok");
 
-        let mut owner = Owner::start("shutdown", &script);
+        let mut owner = OwnerProcess::start("shutdown", &script);
         assert!(owner.process.wait().unwrap().success());
         owner.assert_no_survivors(&[], "shut down in order");
         println!("test shut down in order ... ok");

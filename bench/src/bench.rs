@@ -8,15 +8,15 @@ use clap::Args;
 use serde_json::Value;
 use tempfile::TempDir;
 use xtask::project::{Profile, Project, install_binary};
-use xtask::tools::{self, Paths, Tool};
+use xtask::tools::{self, Tool, ToolPaths};
 
 use crate::samples::Samples;
 
 /// The package with the measured providers and the protocol clients.
-pub(crate) const PROGRAMS: &str = "denobridge-bench-programs";
+pub(crate) const PROGRAMS_PACKAGE: &str = "denobridge-bench-programs";
 
 #[derive(Args)]
-pub(crate) struct Options {
+pub(crate) struct BenchOptions {
     /// The number of times to repeat each measurement. Tables show the median.
     #[arg(long, default_value = "3")]
     rounds: NonZeroUsize,
@@ -38,14 +38,14 @@ pub(crate) struct Options {
 }
 
 /// One run of the benchmarks.
-pub(crate) struct Bench {
+pub(crate) struct BenchContext {
     pub project: Project,
-    options: Options,
+    options: BenchOptions,
     scratch: TempDir,
 }
 
-impl Bench {
-    pub(crate) fn new(mut options: Options) -> Result<Self> {
+impl BenchContext {
+    pub(crate) fn new(mut options: BenchOptions) -> Result<Self> {
         for path in [&mut options.binary, &mut options.baseline].into_iter().flatten() {
             *path = path.canonicalize().with_context(|| format!("failed to find {}", path.display()))?;
         }
@@ -63,12 +63,12 @@ impl Bench {
     }
 
     /// The `--time-limit`, in seconds.
-    pub(crate) fn time_limit(&self) -> u32 {
+    pub(crate) fn timeout_secs(&self) -> u32 {
         self.options.time_limit
     }
 
     /// Measures each case once per round.
-    pub(crate) fn compare<C, const N: usize>(
+    pub(crate) fn measure_cases<C, const N: usize>(
         &self,
         cases: &[C; N],
         measure: impl FnMut(&C) -> Result<Value>,
@@ -77,12 +77,12 @@ impl Bench {
     }
 
     /// Installs the tools that are missing.
-    pub(crate) fn tools(&self, wanted: &[Tool]) -> Result<Paths> {
+    pub(crate) fn install_tools(&self, wanted: &[Tool]) -> Result<ToolPaths> {
         tools::install(&self.project, wanted)
     }
 
     /// Creates an empty directory that lasts until the end of the run.
-    pub(crate) fn directory(&self) -> Result<PathBuf> {
+    pub(crate) fn create_temp_dir(&self) -> Result<PathBuf> {
         Ok(tempfile::tempdir_in(&self.scratch)?.keep().canonicalize()?)
     }
 
@@ -92,7 +92,7 @@ impl Bench {
     }
 
     /// The denobridge executable to compare with.
-    pub(crate) fn baseline(&self) -> Result<&Path> {
+    pub(crate) fn baseline_binary(&self) -> Result<&Path> {
         self.options.baseline.as_deref().context("this workload requires --baseline")
     }
 
@@ -102,7 +102,7 @@ impl Bench {
     }
 
     /// Links denobridge into `directory` as a Pulumi plugin.
-    pub(crate) fn pulumi_plugin(&self, directory: &Path) -> Result<PathBuf> {
+    pub(crate) fn link_pulumi_plugin(&self, directory: &Path) -> Result<PathBuf> {
         install_binary(&self.binary()?, directory, "pulumi-resource-denobridge")
     }
 }

@@ -7,12 +7,12 @@ use std::process::Command;
 use anyhow::Result;
 use serde_json::Value;
 use xtask::project::Profile;
-use xtask::tools::Paths;
+use xtask::tools::ToolPaths;
 
-use crate::bench::{Bench, PROGRAMS};
+use crate::bench::{BenchContext, PROGRAMS_PACKAGE};
 use crate::samples;
 
-pub(crate) struct Engine {
+pub(crate) struct EngineRunner {
     program: PathBuf,
     path_variable: OsString,
     /// The working and home directory of the plugins.
@@ -21,17 +21,17 @@ pub(crate) struct Engine {
     pub denobridge: PathBuf,
 }
 
-impl Engine {
-    pub(crate) fn new(bench: &Bench, tools: &Paths) -> Result<Self> {
+impl EngineRunner {
+    pub(crate) fn new(bench: &BenchContext, tools: &ToolPaths) -> Result<Self> {
         // The engine's own CPU time is not measured, so it reuses the build of the tests.
-        let program = bench.project.build(PROGRAMS, "bridge-bench-engine", Profile::Dev)?;
-        let directory = bench.directory()?;
-        let denobridge = bench.pulumi_plugin(&directory)?;
-        Ok(Self { program, path_variable: tools.path_variable(&[])?, directory, denobridge })
+        let program = bench.project.build(PROGRAMS_PACKAGE, "bridge-bench-engine", Profile::Dev)?;
+        let directory = bench.create_temp_dir()?;
+        let denobridge = bench.link_pulumi_plugin(&directory)?;
+        Ok(Self { program, path_variable: tools.path_env(&[])?, directory, denobridge })
     }
 
     /// The directory that holds denobridge's schema cache.
-    pub(crate) fn cache(&self) -> PathBuf {
+    pub(crate) fn cache_dir(&self) -> PathBuf {
         self.directory.join("cache")
     }
 
@@ -39,7 +39,7 @@ impl Engine {
     pub(crate) fn measure(&self, plugin: &Path, arguments: &[&dyn AsRef<OsStr>]) -> Result<Value> {
         let mut command = Command::new(&self.program);
         command.arg(plugin).args(arguments).current_dir(&self.directory).env_clear();
-        command.env("PATH", &self.path_variable).env("HOME", &self.directory).env("DENOBRIDGE_CACHE", self.cache());
-        samples::from_command(command.env("AWS_EC2_METADATA_DISABLED", "true"))
+        command.env("PATH", &self.path_variable).env("HOME", &self.directory).env("DENOBRIDGE_CACHE", self.cache_dir());
+        samples::capture_json(command.env("AWS_EC2_METADATA_DISABLED", "true"))
     }
 }

@@ -14,30 +14,30 @@ use std::time::Instant;
 use anyhow::{Result, ensure};
 use clap::{Parser, ValueEnum as _};
 
-use bench::{Bench, Options};
+use bench::{BenchContext, BenchOptions};
 use workloads::Workload;
 
 /// Run benchmarks and print each result with its target. Requires Linux.
 #[derive(Parser)]
 #[command(bin_name = "cargo xtask bench")]
-struct Arguments {
+struct Args {
     /// The workloads to run. By default, all of them run.
     workloads: Vec<Workload>,
     #[command(flatten)]
-    options: Options,
+    options: BenchOptions,
     /// Exit with an error if a target is missed.
     #[arg(long)]
     check: bool,
 }
 
 fn main() -> Result<()> {
-    let Arguments { mut workloads, options, check } = Arguments::parse();
+    let Args { mut workloads, options, check } = Args::parse();
     ensure!(cfg!(target_os = "linux"), "the benchmarks require Linux");
     if workloads.is_empty() {
         workloads = Workload::value_variants().to_vec();
         workloads.retain(|workload| options.baseline.is_some() || !matches!(workload, Workload::Baseline));
     }
-    let bench = Bench::new(options)?;
+    let bench = BenchContext::new(options)?;
     let (mut tables, mut failed) = (Vec::new(), Vec::new());
     for workload in workloads {
         let started = Instant::now();

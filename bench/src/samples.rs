@@ -43,8 +43,8 @@ impl Samples {
 }
 
 /// Runs a program that prints its measurements as JSON.
-pub(crate) fn from_command(command: &mut Command) -> Result<Value> {
-    let output = process::capture(command)?.success()?;
+pub(crate) fn capture_json(command: &mut Command) -> Result<Value> {
+    let output = process::capture(command)?.into_stdout()?;
     serde_json::from_str(&output).with_context(|| format!("`{}` printed invalid JSON", process::command_line(command)))
 }
 

@@ -29,12 +29,12 @@ impl Table {
         Self { title: title.to_owned(), paths, rows: vec![headings], targets: Vec::new() }
     }
 
-    pub(crate) fn row(&mut self, name: &str, samples: &Samples) -> Result<()> {
-        self.nested_row(name, samples, "")
+    pub(crate) fn add_row(&mut self, name: &str, samples: &Samples) -> Result<()> {
+        self.add_nested_row(name, samples, "")
     }
 
     /// Adds a row for the measurements in the object `part`.
-    pub(crate) fn nested_row(&mut self, name: &str, samples: &Samples, part: &str) -> Result<()> {
+    pub(crate) fn add_nested_row(&mut self, name: &str, samples: &Samples, part: &str) -> Result<()> {
         let mut row = vec![name.to_owned()];
         for path in &self.paths {
             row.push(format_rounded(samples.median(format!("{part}/{path}").trim_start_matches('/'))?));
@@ -44,7 +44,7 @@ impl Table {
     }
 
     /// Adds a value that must not exceed `limit`.
-    pub(crate) fn target(&mut self, name: &str, measured: f64, limit: f64) {
+    pub(crate) fn add_target(&mut self, name: &str, measured: f64, limit: f64) {
         self.targets.push(Target { name: name.to_owned(), measured, limit });
     }
 
@@ -97,10 +97,10 @@ mod tests {
     fn aligns_columns_and_checks_targets() {
         let samples = Samples(vec![json!({"cpu": 1, "read": {"cpu": 22.54}})]);
         let mut table = Table::new("Title", &[("CPU", "cpu")]);
-        table.row("start", &samples).unwrap();
-        table.nested_row("read", &samples, "read").unwrap();
-        table.target("CPU", 0.0421, 0.05);
-        table.target("memory", 3.0, 1.0);
+        table.add_row("start", &samples).unwrap();
+        table.add_nested_row("read", &samples, "read").unwrap();
+        table.add_target("CPU", 0.0421, 0.05);
+        table.add_target("memory", 3.0, 1.0);
         let expected = "Title\n        CPU\nstart     1\nread   22.5\n\
                         CPU: 0.042, target at most 0.05: met\nmemory: 3, target at most 1: MISSED\n";
         assert_eq!(table.to_string(), expected);
@@ -110,7 +110,7 @@ mod tests {
     #[test]
     fn undefined_ratio_misses_target() {
         let mut table = Table::new("", &[]);
-        table.target("ratio", f64::NAN, 1.0);
+        table.add_target("ratio", f64::NAN, 1.0);
         assert_eq!(table.missed_count(), 1);
     }
 }

@@ -8,81 +8,81 @@ use anyhow::{Result, ensure};
 use denobridge_bench_procfs::Process;
 use serde_json::{Value, json};
 use xtask::project::install_binary;
-use xtask::terraform::{cli_configuration, isolate};
-use xtask::tools::{Paths, Tool};
+use xtask::terraform::{isolate, render_cli_config};
+use xtask::tools::{Tool, ToolPaths};
 
-use crate::bench::Bench;
+use crate::bench::BenchContext;
 use crate::samples::Samples;
 use crate::table::Table;
 use crate::usage;
 
 /// A resource script that does no work.
-pub(crate) const SCRIPT: &str = include_str!("scripts/resource.ts");
+pub(crate) const NOOP_SCRIPT: &str = include_str!("scripts/resource.ts");
 
 /// The block header of a scripted resource.
-pub(crate) const RESOURCE: &str = r#"resource "denobridge_resource""#;
+pub(crate) const RESOURCE_HEADER: &str = r#"resource "denobridge_resource""#;
 
 /// The Terraform commands of a lifecycle. The plan must be empty.
 pub(crate) const PHASES: [&str; 3] = ["apply", "plan", "destroy"];
 
 /// The file that declares a configuration's integrations, if it has any.
-pub(crate) const INTEGRATIONS: &str = "integrations.json";
+pub(crate) const INTEGRATIONS_FILE: &str = "integrations.json";
 
 /// Terraform, with denobridge and the `time` provider installed.
-pub(crate) struct Terraform {
-    tools: Paths,
+pub(crate) struct TerraformRunner {
+    tools: ToolPaths,
     cli_configuration: PathBuf,
 }
 
-impl Terraform {
-    pub(crate) fn new(bench: &Bench) -> Result<Self> {
-        let tools = bench.tools(&[Tool::Terraform, Tool::Deno, Tool::TimeProvider])?;
-        let directory = bench.directory()?;
+impl TerraformRunner {
+    pub(crate) fn new(bench: &BenchContext) -> Result<Self> {
+        let tools = bench.install_tools(&[Tool::Terraform, Tool::Deno, Tool::TimeProvider])?;
+        let directory = bench.create_temp_dir()?;
         install_binary(&bench.binary()?, &directory, "terraform-provider-denobridge")?;
-        let overrides = [("brad-jones/denobridge", directory.as_path()), ("hashicorp/time", tools.bin())];
+        let overrides = [("brad-jones/denobridge", directory.as_path()), ("hashicorp/time", tools.bin_dir())];
         let path = directory.join("terraform.rc");
-        std::fs::write(&path, cli_configuration(&overrides))?;
+        std::fs::write(&path, render_cli_config(&overrides))?;
         Ok(Self { tools, cli_configuration: path })
     }
 
     /// Returns the measurements of each phase.
-    pub(crate) fn lifecycle(&self, directory: &Path, parallelism: usize) -> Result<Value> {
-        PHASES.into_iter().map(|phase| Ok((phase, self.measure(directory, phase, parallelism)?))).collect()
+    pub(crate) fn measure_lifecycle(&self, directory: &Path, parallelism: usize) -> Result<Value> {
+        PHASES.into_iter().map(|phase| Ok((phase, self.measure_phase(directory, phase, parallelism)?))).collect()
     }
 
     /// A command that finds Terraform on its PATH and uses the installed providers.
     pub(crate) fn command(&self, program: &Path, directory: &Path) -> Result<Command> {
         let mut command = Command::new(program);
         isolate(&mut command, &self.cli_configuration);
-        xtask::process::remove_variables(&mut command, &["DENOBRIDGE_"]);
-        command.current_dir(directory).env("PATH", self.tools.path_variable(&[])?);
+        xtask::process::remove_env_vars(&mut command, &["DENOBRIDGE_"]);
+        command.current_dir(directory).env("PATH", self.tools.path_env(&[])?);
         Ok(command)
     }
 
-    fn measure(&self, directory: &Path, phase: &str, parallelism: usize) -> Result<Value> {
+    fn measure_phase(&self, directory: &Path, phase: &str, parallelism: usize) -> Result<Value> {
         let mut command = self.command(self.tools.get(Tool::Terraform)?, directory)?;
         command.args([phase, "-input=false", "-no-color", &format!("-parallelism={parallelism}")]);
         command.arg(if phase == "plan" { "-detailed-exitcode" } else { "-auto-approve" });
-        if directory.join(INTEGRATIONS).exists() {
-            command.env("DENOBRIDGE_INTEGRATIONS", directory.join(INTEGRATIONS));
+        if directory.join(INTEGRATIONS_FILE).exists() {
+            command.env("DENOBRIDGE_INTEGRATIONS", directory.join(INTEGRATIONS_FILE));
         }
         let mut peak = 0.0;
         let usage = usage::measure(&mut command, Duration::from_millis(100), |processes| {
             let providers = processes.into_iter().filter(|process| process.is_terraform_provider());
-            peak = providers.flat_map(Process::peak_mib).fold(peak, f64::max);
+            peak = providers.flat_map(Process::peak_rss_mib).fold(peak, f64::max);
         })?;
         // A failed integration may only cause a warning. Terraform always warns about development overrides.
         let mut warnings = usage.stdout.split("Warning: ").skip(1);
         ensure!(warnings.all(|text| text.starts_with("Provider development")), "unexpected warning:\n{}", usage.stdout);
         let mut measured = usage.to_json();
         measured["peak_mib"] = json!(peak);
-        measured["deno_starts"] = json!(take_deno_starts(directory)?);
+        measured["deno_starts"] = json!(take_spawn_count(directory)?);
         Ok(measured)
     }
 }
 
 /// Counts and clears the lines that the benchmark scripts append to a log when they start.
-pub(crate) fn take_deno_starts(directory: &Path) -> Result<usize> {
+pub(crate) fn take_spawn_count(directory: &Path) -> Result<usize> {
     let log = directory.join("starts.log");
     let starts = if log.exists() { std::fs::read_to_string(&log)?.lines().count() } else { 0 };
     std::fs::write(log, "")?;
@@ -90,15 +90,15 @@ pub(crate) fn take_deno_starts(directory: &Path) -> Result<usize> {
 }
 
 /// Creates a directory with `configuration` and the script `resource.ts`.
-pub(crate) fn project(bench: &Bench, configuration: &str) -> Result<PathBuf> {
-    let directory = bench.directory()?;
+pub(crate) fn create_project(bench: &BenchContext, configuration: &str) -> Result<PathBuf> {
+    let directory = bench.create_temp_dir()?;
     std::fs::write(directory.join("main.tf"), configuration)?;
-    std::fs::write(directory.join("resource.ts"), SCRIPT)?;
+    std::fs::write(directory.join("resource.ts"), NOOP_SCRIPT)?;
     Ok(directory)
 }
 
 /// A configuration with `count` instances of a block that runs `script`.
-pub(crate) fn script_configuration(block: &str, count: usize, script: &str) -> String {
+pub(crate) fn script_config(block: &str, count: usize, script: &str) -> String {
     format!(
         r#"terraform {{
   required_providers {{
@@ -116,7 +116,7 @@ pub(crate) fn script_configuration(block: &str, count: usize, script: &str) -> S
 }
 
 /// A table with a row for each phase of each named lifecycle.
-pub(crate) fn table(title: &str, names: &[&str], lifecycles: &[Samples]) -> Result<Table> {
+pub(crate) fn lifecycle_table(title: &str, names: &[&str], lifecycles: &[Samples]) -> Result<Table> {
     let columns = [
         ("total CPU, s", "cpu_s"),
         ("elapsed, s", "elapsed_s"),
@@ -126,7 +126,7 @@ pub(crate) fn table(title: &str, names: &[&str], lifecycles: &[Samples]) -> Resu
     let mut table = Table::new(title, &columns);
     for phase in PHASES {
         for (name, samples) in names.iter().zip(lifecycles) {
-            table.nested_row(&format!("{phase}: {name}"), samples, phase)?;
+            table.add_nested_row(&format!("{phase}: {name}"), samples, phase)?;
         }
     }
     Ok(table)

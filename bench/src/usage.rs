@@ -9,23 +9,23 @@ use denobridge_bench_procfs::Process;
 use serde_json::{Value, json};
 use xtask::process;
 
-pub(crate) use kernel::adopt_orphans;
+pub(crate) use sys::adopt_orphans;
 
 /// The cost and the output of a command.
-pub(crate) struct Usage {
+pub(crate) struct CommandUsage {
     /// The user and system time of all processes.
     pub cpu: Duration,
     pub elapsed: Duration,
     pub stdout: String,
 }
 
-impl Usage {
+impl CommandUsage {
     pub(crate) fn to_json(&self) -> Value {
         json!({ "cpu_s": self.cpu.as_secs_f64(), "elapsed_s": self.elapsed.as_secs_f64() })
     }
 
     /// Verifies that the command printed `expected`.
-    pub(crate) fn expect_output(&self, expected: &str) -> Result<()> {
+    pub(crate) fn ensure_stdout_contains(&self, expected: &str) -> Result<()> {
         ensure!(self.stdout.contains(expected), "expected {expected:?} in the output:\n{}", self.stdout);
         Ok(())
     }
@@ -39,39 +39,39 @@ pub(crate) fn measure(
     command: &mut Command,
     interval: Duration,
     observe: impl FnMut(Vec<Process>) + Send,
-) -> Result<Usage> {
-    let (usage, outcome) = measure_attempt(command, interval, observe)?;
+) -> Result<CommandUsage> {
+    let (usage, outcome) = measure_with_status(command, interval, observe)?;
     outcome.map(|()| usage)
 }
 
 /// Like [`measure`], but returns the command's failure together with its cost.
-pub(crate) fn measure_attempt(
+pub(crate) fn measure_with_status(
     command: &mut Command,
     interval: Duration,
     mut observe: impl FnMut(Vec<Process>) + Send,
-) -> Result<(Usage, Result<()>)> {
+) -> Result<(CommandUsage, Result<()>)> {
     // Otherwise init would reap the children of a killed plugin, and their CPU time would be lost.
     adopt_orphans()?;
     let unrelated = &Process::current().children();
-    let (cpu_before, started) = (kernel::cpu_of_reaped_children()?, Instant::now());
+    let (cpu_before, started) = (sys::children_cpu_time()?, Instant::now());
     let (captured, elapsed) = std::thread::scope(|scope| {
         let (_running, finished) = mpsc::channel::<()>();
         scope.spawn(move || {
             while finished.recv_timeout(interval) == Err(RecvTimeoutError::Timeout) {
-                observe(children_except(unrelated).flat_map(Process::tree).collect());
+                observe(children_except(unrelated).flat_map(Process::self_and_descendants).collect());
             }
         });
         (process::capture(command), started.elapsed())
     });
     kill_orphans(unrelated)?;
-    let (cpu, captured) = (kernel::cpu_of_reaped_children()? - cpu_before, captured?);
-    Ok((Usage { cpu, elapsed, stdout: captured.stdout.clone() }, captured.success().map(drop)))
+    let (cpu, captured) = (sys::children_cpu_time()? - cpu_before, captured?);
+    Ok((CommandUsage { cpu, elapsed, stdout: captured.stdout.clone() }, captured.into_stdout().map(drop)))
 }
 
 /// Kills and reaps the children of this process, except `unrelated`. The Go bridge often leaves its provider running.
 pub(crate) fn kill_orphans(unrelated: &[Process]) -> Result<()> {
     while let Some(orphan) = children_except(unrelated).next() {
-        kernel::kill_and_reap(orphan)?;
+        sys::kill_and_reap(orphan)?;
     }
     Ok(())
 }
@@ -81,7 +81,7 @@ fn children_except(unrelated: &[Process]) -> impl Iterator<Item = Process> {
 }
 
 #[cfg(target_os = "linux")]
-mod kernel {
+mod sys {
     use nix::sys::resource::{UsageWho, getrusage};
     use nix::sys::signal::{SIGKILL, kill};
     use nix::sys::time::TimeValLike as _;
@@ -101,7 +101,7 @@ mod kernel {
         Ok(())
     }
 
-    pub(super) fn cpu_of_reaped_children() -> Result<Duration> {
+    pub(super) fn children_cpu_time() -> Result<Duration> {
         let usage = getrusage(UsageWho::RUSAGE_CHILDREN)?;
         Ok(Duration::from_micros((usage.user_time() + usage.system_time()).num_microseconds().try_into()?))
     }
@@ -109,7 +109,7 @@ mod kernel {
 
 /// Lets the workspace compile on other systems, where `main` refuses to run.
 #[cfg(not(target_os = "linux"))]
-mod kernel {
+mod sys {
     use super::*;
 
     pub fn adopt_orphans() -> Result<()> {
@@ -120,7 +120,7 @@ mod kernel {
         anyhow::bail!("reaping orphans requires Linux")
     }
 
-    pub fn cpu_of_reaped_children() -> Result<Duration> {
+    pub fn children_cpu_time() -> Result<Duration> {
         anyhow::bail!("reading CPU time requires Linux")
     }
 }
@@ -140,7 +140,7 @@ mod tests {
         command.args(["-c", "until [ -e seen ]; do :; done & sleep 60 >&- 2>&- &"]).current_dir(&directory);
         let (work, mut observed) = (Duration::from_millis(50), Vec::new());
         let usage = measure(&mut command, Duration::from_millis(5), |processes| {
-            if processes.iter().any(|process| process.cpu().is_ok_and(|cpu| cpu > work)) {
+            if processes.iter().any(|process| process.cpu_time().is_ok_and(|cpu| cpu > work)) {
                 std::fs::write(directory.path().join("seen"), "").unwrap();
             }
             observed.extend(processes);

@@ -12,14 +12,14 @@ mod preview;
 mod scaling;
 mod schema;
 mod scripts;
-mod start;
+mod startup;
 
 use std::fmt;
 
 use anyhow::Result;
 use clap::ValueEnum;
 
-use crate::bench::Bench;
+use crate::bench::BenchContext;
 use crate::table::Table;
 
 /// Workloads from `script-calls` onwards need optimized builds of other programs, even with `--binary`, so they run last.
@@ -66,24 +66,24 @@ pub(crate) enum Workload {
 }
 
 impl Workload {
-    pub(crate) fn run(self, bench: &Bench) -> Result<Table> {
+    pub(crate) fn run(self, bench: &BenchContext) -> Result<Table> {
         match self {
-            Self::Start => start::run(bench),
-            Self::Aws => schema::aws(bench),
-            Self::Google => schema::google(bench),
+            Self::Start => startup::run(bench),
+            Self::Aws => schema::run_aws(bench),
+            Self::Google => schema::run_google(bench),
             Self::Crud => crud::run(bench),
             Self::Baseline => baseline::run(bench),
-            Self::Sets => scaling::sets(bench),
-            Self::Secrets => scaling::secrets(bench),
+            Self::Sets => scaling::run_sets(bench),
+            Self::Secrets => scaling::run_secrets(bench),
             Self::Migrate => migrate::run(bench),
             Self::MigrateAws => migrate_aws::run(bench),
             Self::Pool => pool::run(bench),
-            Self::Preview => preview::aws(bench),
-            Self::AddGoogle => preview::google(bench),
-            Self::AddAzurerm => preview::azurerm(bench),
-            Self::Scripts => scripts::terraform_overhead(bench),
-            Self::ScriptCalls => scripts::calls(bench),
-            Self::Redaction => scaling::redaction(bench),
+            Self::Preview => preview::run_aws(bench),
+            Self::AddGoogle => preview::run_google(bench),
+            Self::AddAzurerm => preview::run_azurerm(bench),
+            Self::Scripts => scripts::run_terraform(bench),
+            Self::ScriptCalls => scripts::run_calls(bench),
+            Self::Redaction => scaling::run_redaction(bench),
             Self::Framework => framework::run(bench),
             Self::Integrations => integrations::run(bench),
             Self::Policy => policy::run(bench),

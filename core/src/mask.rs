@@ -21,7 +21,7 @@ pub use marks::carry_marks;
 pub use names::names_a_secret;
 pub use rules::{SHORTEST, is_long};
 
-use self::index::{Index, Mode};
+use self::index::{MatchMode, PatternIndex};
 use crate::call::{LogLevel, LogSink};
 use crate::cty::{Marks, Type, Value, ValueKind};
 use crate::planning::is_sensitive;
@@ -33,14 +33,14 @@ pub const MASK: &str = "(sensitive)";
 
 /// A set of strings to redact. Clones share their storage until one of them changes.
 #[derive(Clone, Default)]
-pub struct Secrets(Arc<Storage>);
+pub struct Secrets(Arc<SecretsInner>);
 
 #[derive(Clone, Default)]
-struct Storage {
+struct SecretsInner {
     texts: BTreeSet<Arc<str>>,
     bytes: usize,
     /// Built by the first search, because most sets belong to a call that logs nothing. Updated in place afterwards.
-    index: OnceLock<Index<()>>,
+    index: OnceLock<PatternIndex<()>>,
 }
 
 impl Secrets {
@@ -157,27 +157,27 @@ impl Secrets {
     /// Whether [`mask`](Self::mask) would redact any part of `text`.
     #[must_use]
     pub fn contains(&self, text: &str) -> bool {
-        !find(&[self.index()], text).is_empty()
+        !find_secrets(&[self.index()], text).is_empty()
     }
 
     /// Replaces the secrets in `text` with [`MASK`].
     #[must_use]
     pub fn mask<'t>(&self, text: &'t str) -> Cow<'t, str> {
-        replace(text, find(&[self.index()], text))
+        mask_ranges(text, find_secrets(&[self.index()], text))
     }
 
     /// Redacts the secrets of both sets. Two separate passes would leave fragments of secrets that overlap.
     #[must_use]
     pub fn mask_with<'t>(&self, other: &Self, text: &'t str) -> Cow<'t, str> {
-        replace(text, find(&[self.index(), other.index()], text))
+        mask_ranges(text, find_secrets(&[self.index(), other.index()], text))
     }
 
     /// Redacts a key that may be an attribute name. Short secrets, and plain words in an identifier, are left in place.
     #[must_use]
     pub fn mask_key<'t>(&self, key: &'t str) -> Cow<'t, str> {
-        let mut found = find(&[self.index()], key);
+        let mut found = find_secrets(&[self.index()], key);
         found.retain(|range| !rules::is_attribute_name_match(key, &key[range.clone()]));
-        replace(key, found)
+        mask_ranges(key, found)
     }
 
     /// Redacts the strings, numbers and [keys](Self::mask_key) of a JSON value. No field is lost.
@@ -207,7 +207,7 @@ impl Secrets {
         if self.is_empty() {
             return call;
         }
-        let log = MaskedLog { log: Arc::clone(call.log_sink()), secrets: self.clone() };
+        let log = MaskingLogSink { log: Arc::clone(call.log_sink()), secrets: self.clone() };
         call.with_log(Arc::new(log))
     }
 
@@ -261,9 +261,9 @@ impl Secrets {
         kept
     }
 
-    fn index(&self) -> &Index<()> {
+    fn index(&self) -> &PatternIndex<()> {
         self.0.index.get_or_init(|| {
-            let mut index = Index::default();
+            let mut index = PatternIndex::default();
             self.0.texts.iter().for_each(|text| add_patterns(&mut index, text));
             index
         })
@@ -286,11 +286,11 @@ fn nested_objects(nesting: Nesting, value: &Value) -> Box<dyn Iterator<Item = &V
     }
 }
 
-fn add_patterns(index: &mut Index<()>, secret: &str) {
+fn add_patterns(index: &mut PatternIndex<()>, secret: &str) {
     let pieces = rules::secret_fragments(secret).filter(|piece| *piece == secret || is_long(piece));
     let escaped = pieces.flat_map(|piece| encodings::escaped_variants(piece, ""));
     for (pattern, _) in escaped.chain(encodings::base64_variants(secret.as_bytes(), "")) {
-        index.insert(&pattern, Mode::for_secret(secret), ());
+        index.insert(&pattern, MatchMode::for_secret(secret), ());
     }
     if let Some(document) = rules::parse_json_secret(secret) {
         let mut inner = Secrets::default();
@@ -299,25 +299,25 @@ fn add_patterns(index: &mut Index<()>, secret: &str) {
     }
 }
 
-fn find(indexes: &[&Index<()>], text: &str) -> Vec<Range<usize>> {
+fn find_secrets(indexes: &[&PatternIndex<()>], text: &str) -> Vec<Range<usize>> {
     let found = index::find(indexes, text, |rest| rest.starts_with(MASK).then_some(MASK.len()));
     found.into_iter().map(|(range, ())| range).collect()
 }
 
-fn replace(text: &str, ranges: Vec<Range<usize>>) -> Cow<'_, str> {
+fn mask_ranges(text: &str, ranges: Vec<Range<usize>>) -> Cow<'_, str> {
     if ranges.is_empty() {
         return Cow::Borrowed(text);
     }
-    Cow::Owned(index::splice(text, ranges.into_iter().map(|range| (range, MASK))))
+    Cow::Owned(index::replace_ranges(text, ranges.into_iter().map(|range| (range, MASK))))
 }
 
 /// A log without secrets.
-struct MaskedLog {
+struct MaskingLogSink {
     log: Arc<dyn LogSink>,
     secrets: Secrets,
 }
 
-impl MaskedLog {
+impl MaskingLogSink {
     /// A field that holds a JSON object stays valid JSON and keeps its attribute names.
     fn mask_field<'t>(&self, value: &'t str) -> Cow<'t, str> {
         let masked = self.secrets.mask(value);
@@ -331,7 +331,7 @@ impl MaskedLog {
     }
 }
 
-impl LogSink for MaskedLog {
+impl LogSink for MaskingLogSink {
     fn enabled(&self, level: LogLevel) -> bool {
         self.log.enabled(level)
     }

@@ -8,13 +8,13 @@ pub const GO_PLUGIN_NAMES: [&str; 2] = ["terraform-provider", "terraform-bridge"
 
 /// The hostname of providers that are installed locally. RFC 6761 reserves `.invalid`, so nobody can register this name
 /// and serve another provider under it.
-pub const LOCAL_HOST: &str = "denobridge.invalid";
+pub const LOCAL_REGISTRY_HOST: &str = "denobridge.invalid";
 
-/// The namespace of providers on [`LOCAL_HOST`].
+/// The namespace of providers on [`LOCAL_REGISTRY_HOST`].
 pub const LOCAL_NAMESPACE: &str = "local";
 
 /// The version of a provider or package that declares none.
-pub const NO_VERSION: &str = "0.0.0";
+pub const DEFAULT_VERSION: &str = "0.0.0";
 
 /// The prefix of the type token of a Pulumi provider resource.
-pub const PROVIDER_PREFIX: &str = "pulumi:providers:";
+pub const PROVIDER_TOKEN_PREFIX: &str = "pulumi:providers:";

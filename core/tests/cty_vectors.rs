@@ -11,7 +11,7 @@ const ALTERNATE_ENCODINGS: &str = include_str!("go-cty-vectors/forms.jsonl");
 const CONVERSIONS: &str = include_str!("go-cty-vectors/conversions.jsonl");
 const UNIFICATIONS: &str = include_str!("go-cty-vectors/unifications.jsonl");
 
-fn lines(file: &str) -> Vec<Json> {
+fn parse_jsonl(file: &str) -> Vec<Json> {
     file.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
 
@@ -25,12 +25,12 @@ fn hex(bytes: &[u8]) -> String {
 
 /// Collects what differs, so that one run shows all of it.
 #[derive(Default)]
-struct Differences {
+struct MismatchCollector {
     found: Vec<String>,
     compared: usize,
 }
 
-impl Differences {
+impl MismatchCollector {
     fn compare<T: PartialEq + std::fmt::Debug>(&mut self, ours: T, theirs: T, about: impl Fn() -> String) {
         self.compared += 1;
         if ours != theirs {
@@ -53,19 +53,20 @@ fn with_type(value: &Value) -> (Value, Type) {
 
 #[test]
 fn codecs_match_go_cty() {
-    let mut differences = Differences::default();
-    for line in lines(CODECS) {
+    let mut differences = MismatchCollector::default();
+    for line in parse_jsonl(CODECS) {
         let about = |what: &str| format!("{what} of {line}");
-        let ty = cty_support::ty(&line["t"]);
+        let ty = cty_support::parse_type(&line["t"]);
         differences
             .compare(String::from_utf8(type_json::encode(&ty)).unwrap(), line["t"].to_string(), || about("type"));
-        let value = cty_support::value(&line["v"], true);
+        let value = cty_support::parse_value(&line["v"], true);
         if let Some(raw) = line.get("raw") {
-            differences
-                .compare(with_type(&cty_support::value(raw, false)), with_type(&value), || about("canonical form"));
+            differences.compare(with_type(&cty_support::parse_value(raw, false)), with_type(&value), || {
+                about("canonical form")
+            });
         }
         let packed = line["m"].as_str().unwrap();
-        let back = line.get("back").map_or_else(|| value.clone(), |back| cty_support::value(back, true));
+        let back = line.get("back").map_or_else(|| value.clone(), |back| cty_support::parse_value(back, true));
         differences
             .compare(msgpack::encode(&value, &ty).map(|bytes| hex(&bytes)), Ok(packed.to_owned()), || about("msgpack"));
         let read = msgpack::decode(&unhex(packed), &ty);
@@ -86,10 +87,10 @@ fn codecs_match_go_cty() {
 
 #[test]
 fn alternate_encodings_match_go_cty() {
-    let mut differences = Differences::default();
-    for line in lines(ALTERNATE_ENCODINGS) {
-        let ty = cty_support::ty(&line["t"]);
-        let expected = line.get("v").map(|value| with_type(&cty_support::value(value, true)));
+    let mut differences = MismatchCollector::default();
+    for line in parse_jsonl(ALTERNATE_ENCODINGS) {
+        let ty = cty_support::parse_type(&line["t"]);
+        let expected = line.get("v").map(|value| with_type(&cty_support::parse_value(value, true)));
         let read = match (&line["m"], &line["j"]) {
             (Json::String(packed), _) => msgpack::decode(&unhex(packed), &ty).ok(),
             (_, Json::String(text)) => json::decode(text.as_bytes(), &ty).ok(),
@@ -102,13 +103,13 @@ fn alternate_encodings_match_go_cty() {
 
 #[test]
 fn conversions_match_go_cty() {
-    let mut file = lines(CONVERSIONS).into_iter();
+    let mut file = parse_jsonl(CONVERSIONS).into_iter();
     let mut table = || file.next().unwrap().as_array().unwrap().clone();
     let type_texts = table();
-    let types: Vec<Type> = type_texts.iter().map(cty_support::ty).collect();
-    let values: Vec<Value> = table().iter().map(|notation| cty_support::value(notation, false)).collect();
+    let types: Vec<Type> = type_texts.iter().map(cty_support::parse_type).collect();
+    let values: Vec<Value> = table().iter().map(|notation| cty_support::parse_value(notation, false)).collect();
     let messages: Vec<String> = table().iter().map(|message| message.as_str().unwrap().to_owned()).collect();
-    let mut differences = Differences::default();
+    let mut differences = MismatchCollector::default();
     for (ty, text) in types.iter().zip(type_texts) {
         differences.compare(type_json::encode(ty), text.to_string().into_bytes(), || text.to_string());
     }
@@ -141,10 +142,10 @@ fn conversions_match_go_cty() {
 
 #[test]
 fn unification_matches_go_cty() {
-    let file = lines(UNIFICATIONS);
-    let types: Vec<Type> = file[0].as_array().unwrap().iter().map(cty_support::ty).collect();
+    let file = parse_jsonl(UNIFICATIONS);
+    let types: Vec<Type> = file[0].as_array().unwrap().iter().map(cty_support::parse_type).collect();
     let results = file[1].as_array().unwrap();
-    let mut differences = Differences::default();
+    let mut differences = MismatchCollector::default();
     for row in &file[2..] {
         let row: Vec<usize> = row.as_array().unwrap().iter().map(|number| number.as_u64().unwrap() as usize).collect();
         let (chosen, expected) = row.split_at(row.len() - 2);
@@ -154,7 +155,7 @@ fn unification_matches_go_cty() {
             if *expected == "?" {
                 continue;
             }
-            let expected = (!expected.is_null()).then(|| cty_support::ty(expected));
+            let expected = (!expected.is_null()).then(|| cty_support::parse_type(expected));
             let about = || {
                 let names: Vec<String> = chosen.iter().map(Type::to_string).collect();
                 format!("{} (unsafe: {unsafe_conversions})", names.join(" and "))

@@ -53,12 +53,13 @@ impl Inherited {
 }
 
 fn is_inherited(name: &OsStr, names: &[String]) -> bool {
-    is_required(name) || name.to_str().is_some_and(|name| names.iter().any(|pattern| matches_pattern(name, pattern)))
+    is_required_by_deno(name)
+        || name.to_str().is_some_and(|name| names.iter().any(|pattern| matches_pattern(name, pattern)))
 }
 
 /// Whether Deno itself needs the variable.
 #[doc(hidden)]
-pub fn is_required(name: &OsStr) -> bool {
+pub fn is_required_by_deno(name: &OsStr) -> bool {
     // Proxy variables use either case on Unix, and Windows ignores case.
     let name = name.to_str().map(str::to_ascii_uppercase);
     name.is_some_and(|name| REQUIRED_VARIABLES.iter().any(|pattern| matches_pattern(&name, pattern)))

@@ -4,7 +4,7 @@
 //! [`advice`](ScriptError::advice) for a diagnostic. The caller adds the resource and operation. The call's secrets are
 //! already redacted from script output.
 
-mod advice;
+mod hints;
 
 use super::find::FindError;
 use super::http::UnknownTransport;
@@ -209,7 +209,7 @@ impl ScriptErrorKind {
     }
 
     /// Removes [`object`](Self::object), for calls that the response may not belong to.
-    pub(super) fn without_object(mut self) -> Self {
+    pub(super) fn without_object_id(mut self) -> Self {
         match &mut self {
             Self::BrokenAnswer { object, .. } | Self::TooLarge { object, .. } => *object = None,
             Self::Ended { unfinished: Some(begun), .. } | Self::CallTimeout { unfinished: Some(begun), .. } => {
@@ -263,7 +263,7 @@ impl Output {
     /// Formats both streams for an error message. Empty if there was no output.
     #[doc(hidden)]
     pub fn format_streams(&self) -> String {
-        let stderr = without_backtrace(&self.stderr);
+        let stderr = strip_backtrace(&self.stderr);
         let part = |title: &str, lines: &[String]| match lines {
             [] => String::new(),
             lines => format!("\n\n{title}:\n  {}", lines.join("\n  ")),
@@ -273,7 +273,7 @@ impl Output {
 }
 
 /// Removes Deno's internal backtrace, which `RUST_BACKTRACE` enables and which does not help users.
-fn without_backtrace(lines: &[String]) -> Vec<String> {
+fn strip_backtrace(lines: &[String]) -> Vec<String> {
     let is_frame = |line: &str| line.split_once(": ").is_some_and(|(number, _)| number.trim().parse::<u32>().is_ok());
     let mut kept = Vec::new();
     let mut in_backtrace = false;

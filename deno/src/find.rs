@@ -214,7 +214,7 @@ mod tests {
     use std::fs;
     use std::os::unix::fs::PermissionsExt;
 
-    fn folder_with_program(name: &str) -> tempfile::TempDir {
+    fn dir_with_executable(name: &str) -> tempfile::TempDir {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join(name);
         fs::write(&file, "").unwrap();
@@ -223,8 +223,8 @@ mod tests {
     }
 
     #[test]
-    fn prefers_configuration_then_variable_then_path() {
-        let (first, second, third) = (folder_with_program("a"), folder_with_program("b"), folder_with_program("deno"));
+    fn respects_source_precedence() {
+        let (first, second, third) = (dir_with_executable("a"), dir_with_executable("b"), dir_with_executable("deno"));
         let text = |folder: &tempfile::TempDir, name| folder.path().join(name).to_str().unwrap().to_owned();
         let mut source = DenoSource {
             configured: Some(text(&first, "a")),
@@ -242,7 +242,7 @@ mod tests {
 
     #[test]
     fn resolves_bare_names_on_path() {
-        let folder = folder_with_program("deno-canary");
+        let folder = dir_with_executable("deno-canary");
         let mut source = DenoSource {
             configured: Some("deno-canary".into()),
             search_path: Some(folder.path().into()),
@@ -260,7 +260,7 @@ mod tests {
 
     #[test]
     fn skips_non_executable_files() {
-        let (plain, good) = (tempfile::tempdir().unwrap(), folder_with_program("deno"));
+        let (plain, good) = (tempfile::tempdir().unwrap(), dir_with_executable("deno"));
         fs::write(plain.path().join("deno"), "").unwrap();
         let path = env::join_paths([plain.path(), good.path()]).unwrap();
         let source = DenoSource { search_path: Some(path), ..Default::default() };

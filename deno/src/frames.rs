@@ -5,12 +5,12 @@
 //! first invalid byte identifies the corrupted line. Scanning is linear however the output is chunked.
 
 mod excerpt;
-mod lenient;
-mod salvage;
+mod lenient_json;
+mod recovery;
 
 use serde_json::Value;
 
-pub(crate) use salvage::object_id;
+pub(crate) use recovery::find_object_id;
 
 /// Longer stray lines are emitted in pieces.
 const STRAY_CHUNK_SIZE: usize = super::stderr::MAX_LINE_LENGTH;
@@ -48,18 +48,18 @@ pub(crate) enum Frame {
 type ResponsePredicate = Box<dyn Fn(&Value) -> bool + Send>;
 
 /// An incremental frame decoder.
-pub(crate) struct Framer {
+pub(crate) struct FrameDecoder {
     /// Unconsumed input, from the first byte of a line or value.
     buffer: Vec<u8>,
     /// The number of bytes of `buffer` already scanned.
     seen: usize,
-    state: State,
+    state: DecoderState,
     grammar: JsonScanner,
     longest: usize,
     is_awaited: ResponsePredicate,
 }
 
-enum State {
+enum DecoderState {
     /// Between values.
     Idle,
     /// In a line that is not JSON.
@@ -73,10 +73,10 @@ enum State {
     Discarding,
 }
 
-impl Framer {
+impl FrameDecoder {
     /// `longest` is the maximum message size in bytes.
     pub(crate) fn new(longest: usize) -> Self {
-        let (state, grammar) = (State::Idle, JsonScanner::default());
+        let (state, grammar) = (DecoderState::Idle, JsonScanner::default());
         Self { buffer: Vec::new(), seen: 0, state, grammar, longest, is_awaited: Box::new(|_| false) }
     }
 
@@ -102,15 +102,16 @@ impl Framer {
 
     /// An excerpt of the partially received message, for errors.
     pub(crate) fn partial_excerpt(&self) -> Option<String> {
-        let open = matches!(self.state, State::Value | State::Malformed(..)) && looks_like_message(&self.buffer);
+        let open =
+            matches!(self.state, DecoderState::Value | DecoderState::Malformed(..)) && looks_like_message(&self.buffer);
         // This runs after every chunk, so it must not scan the whole message.
-        let sound = if let State::Malformed(at, _) = self.state { at } else { self.seen };
+        let sound = if let DecoderState::Malformed(at, _) = self.state { at } else { self.seen };
         open.then(|| excerpt::message_prefix(self.head(), sound))
     }
 
     /// The `id` of the object in the result of an unfinished message, if that is near its start.
     pub(crate) fn partial_object_id(&self) -> Option<String> {
-        object_id(self.head())
+        find_object_id(self.head())
     }
 
     fn head(&self) -> &[u8] {
@@ -120,14 +121,14 @@ impl Framer {
     /// Advances the state machine. Returns `false` if it needs more input.
     fn step(&mut self, frames: &mut Vec<Frame>, ended: bool) -> bool {
         match &mut self.state {
-            State::Idle => self.start_frame(),
-            State::Stray => self.scan_stray(frames, ended),
-            State::Value => self.scan_value(frames, ended),
-            State::Malformed(at, reason) => {
+            DecoderState::Idle => self.start_frame(),
+            DecoderState::Stray => self.scan_stray(frames, ended),
+            DecoderState::Value => self.scan_value(frames, ended),
+            DecoderState::Malformed(at, reason) => {
                 let (at, reason) = (*at, reason.clone());
                 self.scan_malformed(at, reason, frames, ended)
             }
-            State::Discarding => {
+            DecoderState::Discarding => {
                 self.buffer.clear();
                 false
             }
@@ -137,17 +138,17 @@ impl Framer {
     fn start_frame(&mut self) -> bool {
         let is_space = |byte: &u8| byte.is_ascii_whitespace();
         let blank = self.buffer.iter().take_while(|byte| is_space(byte)).count();
-        self.drop_front(blank);
+        self.consume(blank);
         if self.buffer.starts_with(b"\xEF\xBB\xBF") {
-            self.drop_front(3); // a byte order mark copied from a text file
+            self.consume(3); // a byte order mark copied from a text file
         }
         match self.buffer.first() {
             None => return false,
             Some(b'{' | b'[') => {
                 self.grammar = JsonScanner::default();
-                self.state = State::Value;
+                self.state = DecoderState::Value;
             }
-            Some(_) => self.state = State::Stray,
+            Some(_) => self.state = DecoderState::Stray,
         }
         true
     }
@@ -160,22 +161,22 @@ impl Framer {
         if let Some(index) = find_bytes(&self.buffer[from..stop], RESPONSE_PREFIX) {
             let cut = from + index;
             frames.push(Frame::Stray(decode_lossy(&self.buffer[..cut])));
-            self.drop_front(cut);
-            self.state = State::Idle;
+            self.consume(cut);
+            self.state = DecoderState::Idle;
             return true;
         }
         match end {
             Some(end) => {
                 frames.push(Frame::Stray(decode_lossy(&self.buffer[..end])));
-                self.drop_front(end + 1);
-                self.state = State::Idle;
+                self.consume(end + 1);
+                self.state = DecoderState::Idle;
                 true
             }
             None if ended || self.buffer.len() > STRAY_CHUNK_SIZE => {
                 // Retain the last bytes, which may start a response.
                 let cut = if ended { stop } else { stop - RESPONSE_PREFIX.len() };
                 frames.push(Frame::Stray(decode_lossy(&self.buffer[..cut])));
-                self.drop_front(cut);
+                self.consume(cut);
                 ended && !self.buffer.is_empty()
             }
             None => {
@@ -192,34 +193,34 @@ impl Framer {
             && let Ok(value) = serde_json::from_slice(&self.buffer[..end])
         {
             frames.push(Frame::Value(value));
-            self.drop_front(end + 1);
-            self.state = State::Idle;
+            self.consume(end + 1);
+            self.state = DecoderState::Idle;
             return true;
         }
         let line = self.seen..line_end.map_or(self.buffer.len(), |end| end + 1);
         let (used, verdict) = self.grammar.scan(&self.buffer[line]);
         self.seen += used;
         if self.seen > self.longest {
-            frames.push(Frame::TooLarge { object: object_id(self.head()) });
-            self.state = State::Discarding;
+            frames.push(Frame::TooLarge { object: find_object_id(self.head()) });
+            self.state = DecoderState::Discarding;
             return true;
         }
         match verdict {
-            ScanStatus::Complete => match lenient::parse(&self.buffer[..self.seen]) {
+            ScanStatus::Complete => match lenient_json::parse(&self.buffer[..self.seen]) {
                 Ok(value) => {
                     frames.push(Frame::Value(value));
-                    self.drop_front(self.seen);
-                    self.state = State::Idle;
+                    self.consume(self.seen);
+                    self.state = DecoderState::Idle;
                 }
                 // The brackets are balanced but the content is invalid, such as `01` or invalid UTF-8.
                 Err(error) => {
                     self.seen = byte_offset(&self.buffer, error.line(), error.column()).min(self.seen - 1);
-                    self.state = State::Malformed(self.seen, Some(error_reason(&error)));
+                    self.state = DecoderState::Malformed(self.seen, Some(error_reason(&error)));
                 }
             },
-            ScanStatus::Invalid => self.state = State::Malformed(self.seen, None),
+            ScanStatus::Invalid => self.state = DecoderState::Malformed(self.seen, None),
             ScanStatus::Incomplete if let Some(end) = line_end => _ = self.split_before_response(end, frames),
-            ScanStatus::Incomplete if ended => self.state = State::Malformed(self.seen, None),
+            ScanStatus::Incomplete if ended => self.state = DecoderState::Malformed(self.seen, None),
             ScanStatus::Incomplete => return false,
         }
         true
@@ -230,8 +231,8 @@ impl Framer {
             Some(index) => self.seen + index,
             None if ended => self.buffer.len(),
             None if self.buffer.len() > self.longest => {
-                frames.push(Frame::TooLarge { object: object_id(self.head()) });
-                self.state = State::Discarding;
+                frames.push(Frame::TooLarge { object: find_object_id(self.head()) });
+                self.state = DecoderState::Discarding;
                 return true;
             }
             None => {
@@ -250,15 +251,15 @@ impl Framer {
                 line: excerpt::around_error(&self.buffer[line_start..end], at - line_start),
                 reason: known.unwrap_or_else(|| error_reason_at(&self.buffer, at)),
                 head: decode_lossy(&self.buffer[..at.min(ID_SEARCH_BYTES)]),
-                object: object_id(&self.buffer[..at]),
+                object: find_object_id(&self.buffer[..at]),
             });
-            self.drop_front((end + 1).min(self.buffer.len()));
+            self.consume((end + 1).min(self.buffer.len()));
         } else {
             let first = find_bytes(&self.buffer, b"\n").unwrap_or(self.buffer.len());
             frames.push(Frame::Stray(decode_lossy(&self.buffer[..first])));
-            self.drop_front((first + 1).min(self.buffer.len()));
+            self.consume((first + 1).min(self.buffer.len()));
         }
-        self.state = State::Idle;
+        self.state = DecoderState::Idle;
         true
     }
 
@@ -268,8 +269,8 @@ impl Framer {
         let Some(start) = self.find_response_on_line(end) else { return false };
         let before = self.buffer[..start].split(|byte| *byte == b'\n').map(decode_lossy);
         frames.extend(before.filter(|line| !line.is_empty()).map(Frame::Stray));
-        self.drop_front(start);
-        self.state = State::Idle;
+        self.consume(start);
+        self.state = DecoderState::Idle;
         true
     }
 
@@ -285,11 +286,11 @@ impl Framer {
             true => 0,
             false => 1 + find_bytes(&line[1..], RESPONSE_PREFIX)?,
         };
-        let value = lenient::parse(&line[start..]).ok()?;
+        let value = lenient_json::parse(&line[start..]).ok()?;
         (self.is_awaited)(&value).then_some(line_start + start)
     }
 
-    fn drop_front(&mut self, count: usize) {
+    fn consume(&mut self, count: usize) {
         self.buffer.drain(..count);
         self.seen = 0;
         // Release the memory of a large message.
@@ -358,12 +359,12 @@ enum ScanStatus {
 struct JsonScanner {
     /// The open brackets, outermost first; true for an object.
     open: Vec<bool>,
-    expect: Expect,
-    token: Token,
+    expect: ExpectedToken,
+    token: TokenState,
 }
 
 #[derive(Default, Clone, Copy, PartialEq)]
-enum Expect {
+enum ExpectedToken {
     #[default]
     Value,
     ValueOrEnd,
@@ -374,7 +375,7 @@ enum Expect {
 }
 
 #[derive(Default, Clone, Copy, PartialEq)]
-enum Token {
+enum TokenState {
     #[default]
     None,
     String,
@@ -387,16 +388,16 @@ impl JsonScanner {
     fn scan(&mut self, bytes: &[u8]) -> (usize, ScanStatus) {
         for (index, &byte) in bytes.iter().enumerate() {
             match self.token {
-                Token::String => match byte {
-                    b'"' => self.token = Token::None,
-                    b'\\' => self.token = Token::Escape,
+                TokenState::String => match byte {
+                    b'"' => self.token = TokenState::None,
+                    b'\\' => self.token = TokenState::Escape,
                     0..=0x1F => return (index, ScanStatus::Invalid),
                     _ => {}
                 },
-                Token::Escape => self.token = Token::String,
-                Token::Literal if byte.is_ascii_alphanumeric() || matches!(byte, b'+' | b'-' | b'.') => {}
-                Token::Literal | Token::None => {
-                    self.token = Token::None;
+                TokenState::Escape => self.token = TokenState::String,
+                TokenState::Literal if byte.is_ascii_alphanumeric() || matches!(byte, b'+' | b'-' | b'.') => {}
+                TokenState::Literal | TokenState::None => {
+                    self.token = TokenState::None;
                     if !self.consume_structural(byte) {
                         return (index, ScanStatus::Invalid);
                     }
@@ -411,7 +412,7 @@ impl JsonScanner {
 
     /// Consumes a byte outside strings and literals. Returns `false` if it is invalid here.
     fn consume_structural(&mut self, byte: u8) -> bool {
-        use Expect::{Colon, CommaOrEnd, Name, NameOrEnd, Value, ValueOrEnd};
+        use ExpectedToken::{Colon, CommaOrEnd, Name, NameOrEnd, Value, ValueOrEnd};
         let in_object = self.open.last().copied().unwrap_or(false);
         match (byte, self.expect) {
             (b' ' | b'\t' | b'\r' | b'\n', _) => {}
@@ -423,22 +424,22 @@ impl JsonScanner {
                 self.open.push(false);
                 self.expect = ValueOrEnd;
             }
-            (b'}', NameOrEnd) => self.close(),
-            (b'}', CommaOrEnd) if in_object => self.close(),
-            (b']', ValueOrEnd) => self.close(),
-            (b']', CommaOrEnd) if !in_object => self.close(),
+            (b'}', NameOrEnd) => self.close_bracket(),
+            (b'}', CommaOrEnd) if in_object => self.close_bracket(),
+            (b']', ValueOrEnd) => self.close_bracket(),
+            (b']', CommaOrEnd) if !in_object => self.close_bracket(),
             (b',', CommaOrEnd) => self.expect = if in_object { Name } else { Value },
             (b':', Colon) => self.expect = Value,
             (b'"', Name | NameOrEnd) => {
-                self.token = Token::String;
+                self.token = TokenState::String;
                 self.expect = Colon;
             }
             (b'"', Value | ValueOrEnd) => {
-                self.token = Token::String;
+                self.token = TokenState::String;
                 self.expect = CommaOrEnd;
             }
             (b'-' | b'0'..=b'9' | b't' | b'f' | b'n', Value | ValueOrEnd) => {
-                self.token = Token::Literal;
+                self.token = TokenState::Literal;
                 self.expect = CommaOrEnd;
             }
             _ => return false,
@@ -446,9 +447,9 @@ impl JsonScanner {
         true
     }
 
-    fn close(&mut self) {
+    fn close_bracket(&mut self) {
         self.open.pop();
-        self.expect = Expect::CommaOrEnd;
+        self.expect = ExpectedToken::CommaOrEnd;
     }
 }
 

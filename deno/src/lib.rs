@@ -17,7 +17,6 @@
 //! - Add `requestId` to `invokeProgress` and `reportId` to identify the call. Concurrent calls require it.
 
 pub mod command;
-mod configure;
 pub mod environment;
 pub mod error;
 pub mod find;
@@ -38,6 +37,7 @@ pub mod permission;
 pub mod pool;
 pub mod process;
 pub mod program;
+mod provider_config;
 #[doc(hidden)]
 pub mod release;
 mod script_log;
@@ -49,7 +49,6 @@ pub mod version;
 mod tests;
 
 pub use command::Permissions;
-pub use configure::Configuration;
 pub use environment::Inherited;
 pub use error::{ScriptError, ScriptErrorKind};
 pub use find::{DenoSource, FindError};
@@ -59,6 +58,7 @@ pub use log::{LogLevel, LogSink, NoLog};
 pub use pool::{Pool, PoolOptions, ScriptSpec};
 pub use process::{CallOptions, ProgressSink};
 pub use program::{Deno, Search};
+pub use provider_config::Configuration;
 pub use version::VersionRequest;
 
 // Released names.

@@ -13,9 +13,9 @@ use super::install::cache_folder;
 use denobridge_process::files::{without_dots, write_if_changed};
 
 /// The name that scripts import.
-pub const NAME: &str = "@denobridge/script-sdk";
+pub const PACKAGE_NAME: &str = "@denobridge/script-sdk";
 /// The folder that holds a project's own copy.
-pub const FOLDER: &str = "denobridge-sdk";
+pub const VENDOR_DIR: &str = "denobridge-sdk";
 /// The module that declares the type of the provider's configuration.
 pub const CONFIG_MODULE: &str = "src/config.ts";
 
@@ -39,14 +39,14 @@ pub fn files() -> Vec<(PathBuf, &'static [u8])> {
 }
 
 /// The folder of the copy in the user's cache.
-pub fn cached_folder() -> io::Result<PathBuf> {
+pub fn extracted_dir() -> io::Result<PathBuf> {
     let cache = cache_folder().ok_or_else(|| io::Error::other("failed to locate the user's cache directory"))?;
     Ok(without_dots(&std::path::absolute(cache)?).join("script-sdk").join(&*DIGEST))
 }
 
 /// Writes the copy in the user's cache, or repairs it, and returns its folder.
 pub(crate) fn extract() -> io::Result<PathBuf> {
-    let folder = cached_folder()?;
+    let folder = extracted_dir()?;
     for (path, source) in files() {
         write_if_changed(&folder.join(path), source)?;
     }
@@ -58,7 +58,7 @@ pub(crate) fn extract() -> io::Result<PathBuf> {
 /// An unknown subpath is returned as a file name, so that the import fails without a request to the registry.
 pub fn module_for_specifier(specifier: &str) -> Option<&str> {
     let name = ["jsr:/", "jsr:", "npm:/", "npm:"].iter().find_map(|scheme| specifier.strip_prefix(scheme));
-    let rest = name.unwrap_or(specifier).strip_prefix(NAME)?;
+    let rest = name.unwrap_or(specifier).strip_prefix(PACKAGE_NAME)?;
     let (version, subpath) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
     if !version.is_empty() && !version.starts_with('@') {
         return None;
@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn exports_match_the_library_manifest() {
+    fn exports_match_manifest() {
         let manifest: Json = serde_json::from_str(include_str!("../../script-sdk/deno.json")).unwrap();
         let exports =
             ALL_EXPORTS.iter().map(|export| (format!(".{}", export.subpath), json!(format!("./{}", export.file))));

@@ -19,16 +19,16 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 static QUEUES: LazyLock<Mutex<HashMap<String, Weak<Mutex<()>>>>> = LazyLock::new(Mutex::default);
 
 /// A held lock. Dropping it, or the end of the process, releases it.
-pub(crate) struct Lock {
+pub(crate) struct CallLock {
     _file: LockFile,
     _turn: OwnedMutexGuard<()>,
 }
 
-impl Lock {
+impl CallLock {
     /// Waits until no other call holds `key`.
     pub(crate) async fn acquire(key: &str) -> io::Result<Self> {
         let name = format!("denobridge-lock-{}", hex::encode(Sha256::digest(key)));
-        let turn = queue(&name).await.lock_owned().await;
+        let turn = get_or_create_queue(&name).await.lock_owned().await;
         let folder =
             cache_folder().map(|cache| cache.join("locks")).filter(|folder| fs::create_dir_all(folder).is_ok());
         if let Some(folder) = folder
@@ -41,7 +41,7 @@ impl Lock {
     }
 }
 
-async fn queue(name: &str) -> Arc<Mutex<()>> {
+async fn get_or_create_queue(name: &str) -> Arc<Mutex<()>> {
     let mut queues = QUEUES.lock().await;
     queues.retain(|_, queue| queue.strong_count() > 0);
     queues.get(name).and_then(Weak::upgrade).unwrap_or_else(|| {

@@ -95,13 +95,13 @@ fn parse_message(value: Value) -> Message {
         let id = members.swap_remove("id").filter(|id| !id.is_null());
         return Message::Call { id, method, params };
     }
-    let id = members.get("id").and_then(read_id);
+    let id = members.get("id").and_then(parse_id);
     match members.swap_remove("error") {
         None | Some(Value::Null) => {}
         Some(error) => {
             let object =
                 members.get("result").and_then(|result| result.get("id")).and_then(object_id::parse).map(Into::into);
-            return Message::Response { id, outcome: Err(RpcError { object, ..read_error(error) }) };
+            return Message::Response { id, outcome: Err(RpcError { object, ..parse_rpc_error(error) }) };
         }
     }
     match members.swap_remove("result") {
@@ -114,10 +114,10 @@ fn parse_message(value: Value) -> Message {
 /// The request ID, if `value` is a response.
 pub(crate) fn response_id(value: &Value) -> Option<u64> {
     let is_answer = value.get("method").is_none() && (value.get("result").is_some() || value.get("error").is_some());
-    if is_answer { value.get("id").and_then(read_id) } else { None }
+    if is_answer { value.get("id").and_then(parse_id) } else { None }
 }
 
-pub(super) fn read_id(id: &Value) -> Option<u64> {
+pub(super) fn parse_id(id: &Value) -> Option<u64> {
     match id {
         Value::Number(number) => number.as_u64(),
         Value::String(text) => text.parse().ok(),
@@ -125,7 +125,7 @@ pub(super) fn read_id(id: &Value) -> Option<u64> {
     }
 }
 
-fn read_error(error: Value) -> RpcError {
+fn parse_rpc_error(error: Value) -> RpcError {
     match error {
         Value::Object(mut members) => RpcError {
             code: members.get("code").and_then(Value::as_i64).unwrap_or(INTERNAL_ERROR),

@@ -3,15 +3,15 @@
 #[cfg(test)]
 #[cfg(unix)]
 mod enforcement_tests;
+mod env_vars;
 mod flags;
 mod rule;
 mod validate;
-mod variables;
 
 #[doc(hidden)]
 pub use flags::DEFAULT_IMPORT_HOSTS;
 #[doc(hidden)]
-pub use rule::Rule;
+pub use rule::PermissionRule;
 
 /// A permission error from Deno.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -20,19 +20,19 @@ mod stamp;
 mod tests;
 
 use super::command::Permissions;
-use super::configure::Configuration;
 use super::environment::Inherited;
 use super::error::{ScriptError, ScriptErrorKind};
 use super::http::{Remote, Transport};
 use super::limits::Limits;
-use super::lock::Lock;
+use super::lock::CallLock;
 use super::log::{LogSink, NoLog};
 use super::object_id::ReportedId;
 use super::process::CallOptions;
 use super::program::Deno;
-use budget::Budget;
+use super::provider_config::Configuration;
+use budget::ProcessBudget;
 use denobridge_process::children::Watcher;
-use entry::Entry;
+use entry::ScriptEntry;
 use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
 use serde_json::Value;
@@ -116,27 +116,28 @@ impl Default for PoolOptions {
 
 /// A pool of script processes. Dropping it kills them; [`shutdown`](Self::shutdown) stops them gracefully.
 pub struct Pool {
-    shared: entry::PoolShared,
+    shared: entry::PoolContext,
     /// Read on every call. Keys come from the user's configuration, so hash flooding is not a concern.
-    entries: Mutex<FxHashMap<ScriptSpec, Arc<Entry>>>,
+    entries: Mutex<FxHashMap<ScriptSpec, Arc<ScriptEntry>>>,
     healthy: remote::HealthyUrls,
 }
 
 impl Pool {
     /// Creates an empty pool.
     pub fn new(options: PoolOptions) -> Self {
-        let budget = Budget::shared(&*options.log);
+        let budget = ProcessBudget::shared(&*options.log);
         Self::with_budget(options, budget)
     }
 
     /// Creates a pool with its own process limit, so that parallel tests do not stop each other's processes.
     #[doc(hidden)]
     pub fn isolated(options: PoolOptions) -> Self {
-        Self::with_budget(options, Budget::new(budget::DEFAULT_LIMIT))
+        Self::with_budget(options, ProcessBudget::new(budget::DEFAULT_LIMIT))
     }
 
-    fn with_budget(options: PoolOptions, budget: Arc<Budget>) -> Self {
-        let shared = entry::PoolShared { options, budget, closed: CancellationToken::new(), tasks: TaskTracker::new() };
+    fn with_budget(options: PoolOptions, budget: Arc<ProcessBudget>) -> Self {
+        let shared =
+            entry::PoolContext { options, budget, closed: CancellationToken::new(), tasks: TaskTracker::new() };
         Self { shared, entries: Mutex::default(), healthy: Mutex::default() }
     }
 
@@ -151,12 +152,12 @@ impl Pool {
         params: &Value,
         options: &CallOptions,
     ) -> Result<Value, ScriptError> {
-        self.call_tracking_id(spec, method, params, options, None).await
+        self.call_with_reported_id(spec, method, params, options, None).await
     }
 
     /// Like [`call`](Self::call), and stores an ID that the script reports in `reported_id`.
     #[doc(hidden)]
-    pub async fn call_tracking_id(
+    pub async fn call_with_reported_id(
         &self,
         spec: &ScriptSpec,
         method: &str,
@@ -182,7 +183,7 @@ impl Pool {
         };
         let (lease, _turn) = lease.map_err(|kind| error(None, kind))?;
         let limit = self.shared.options.limits.call;
-        let outcome = lease.process().call_tracking_id(method, params, options, limit, reported_id).await;
+        let outcome = lease.process().call_with_reported_id(method, params, options, limit, reported_id).await;
         drop(lease);
         outcome.map_err(|kind| error(Some(method.to_owned()), kind))
     }
@@ -218,9 +219,9 @@ impl Pool {
     /// Leases a process. For an exclusive script, also waits until no other call runs.
     async fn acquire_with_lock(
         &self,
-        entry: &Arc<Entry>,
+        entry: &Arc<ScriptEntry>,
         caller: Option<&Arc<dyn LogSink>>,
-    ) -> Result<(entry::Lease, Option<Lock>), ScriptErrorKind> {
+    ) -> Result<(entry::ProcessLease, Option<CallLock>), ScriptErrorKind> {
         loop {
             // Waiting with a lease would make the pool start more processes.
             let turn = entry.lock_if_exclusive().await?;
@@ -235,23 +236,23 @@ impl Pool {
     /// Leases a live process, replacing any that exited. A new process always accepts its first call.
     async fn acquire_live(
         &self,
-        entry: &Arc<Entry>,
+        entry: &Arc<ScriptEntry>,
         caller: Option<&Arc<dyn LogSink>>,
-    ) -> Result<entry::Lease, ScriptErrorKind> {
+    ) -> Result<entry::ProcessLease, ScriptErrorKind> {
         loop {
             let lease = entry.acquire(caller).await?.with_caller_log(caller);
-            if lease.process().admit(self.shared.options.limits.start).await {
+            if lease.process().admit_call(self.shared.options.limits.start).await {
                 return Ok(lease);
             }
         }
     }
 
-    fn entry(&self, spec: &ScriptSpec) -> Result<Arc<Entry>, ScriptErrorKind> {
+    fn entry(&self, spec: &ScriptSpec) -> Result<Arc<ScriptEntry>, ScriptErrorKind> {
         let mut entries = self.entries.lock();
         if let Some(entry) = entries.get(spec) {
             return Ok(Arc::clone(entry));
         }
-        let entry = Arc::new(Entry::new(spec, self.shared.clone())?);
+        let entry = Arc::new(ScriptEntry::new(spec, self.shared.clone())?);
         entries.insert(spec.clone(), Arc::clone(&entry));
         Ok(entry)
     }
@@ -264,9 +265,9 @@ impl Pool {
 
     /// The number of processes that accept calls. An exited process stays in the pool until the next call.
     #[cfg(test)]
-    pub(crate) fn usable_count(&self) -> usize {
+    pub(crate) fn live_process_count(&self) -> usize {
         let entries = self.entries.lock();
-        entries.values().map(|entry| entry.usable_count()).sum()
+        entries.values().map(|entry| entry.usable_process_count()).sum()
     }
 
     /// Sends `shutdown` to all scripts concurrently and kills them after [`Limits::stop`]. Later calls fail.

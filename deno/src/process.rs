@@ -1,12 +1,11 @@
 //! The lifecycle of one script process: startup, calls and shutdown.
 
 mod activity;
+mod connection;
 mod decode;
 mod http_server;
 mod locking;
-mod shared;
 
-use super::configure::Configuration;
 use super::environment::Inherited;
 use super::error::{Exit, ScriptErrorKind};
 use super::http::Endpoint;
@@ -16,12 +15,13 @@ use super::message::INTERNAL_ERROR;
 use super::message::response_secrets;
 use super::object_id::ReportedId;
 use super::permission::Denied;
+use super::provider_config::Configuration;
 use super::script_log::ScriptLog;
+use connection::{CallGuard, Connection, PendingCall};
 use denobridge_core::mask::Secrets;
 use denobridge_process::children::Watcher;
 use denobridge_process::rpc::{self, Launched};
 use serde_json::{Value, json};
-use shared::{InFlight, PendingCall, Shared};
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
@@ -31,7 +31,7 @@ use std::time::{Duration, Instant};
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
-pub(crate) use activity::{Activity, Phase};
+pub(crate) use activity::{ProcessActivity, ProcessPhase};
 
 /// Receives `invokeProgress` messages in order, before the call returns. Must not block.
 pub type ProgressSink = Arc<dyn Fn(String) + Send + Sync>;
@@ -80,12 +80,12 @@ pub(crate) struct LaunchSpec {
     /// Sent to scripts that request the provider configuration.
     pub(crate) configuration: Arc<Configuration>,
     /// Receives the process ID.
-    pub(crate) activity: Arc<Activity>,
+    pub(crate) activity: Arc<ProcessActivity>,
 }
 
 /// The capabilities that a script declares in its `health` response.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct Capabilities {
+pub(crate) struct ScriptCapabilities {
     /// Whether the script accepts concurrent calls.
     concurrent: bool,
     /// Whether calls must not overlap, even in different processes.
@@ -96,7 +96,7 @@ pub(crate) struct Capabilities {
     cancel: bool,
 }
 
-impl Capabilities {
+impl ScriptCapabilities {
     fn from_response(answer: &Value) -> Self {
         let says = |member| answer.get(member) == Some(&Value::Bool(true));
         let exclusive = says("exclusive");
@@ -110,7 +110,7 @@ impl Capabilities {
 }
 
 /// The transport used to call a script.
-enum Channel {
+enum CallTransport {
     /// JSON-RPC over its standard streams.
     Stdio,
     /// HTTP on a loopback port.
@@ -118,11 +118,11 @@ enum Channel {
 }
 
 /// A script process that passed its health check. Dropping it kills the process.
-pub(crate) struct Process {
-    shared: Arc<Shared>,
-    channel: Channel,
+pub(crate) struct ScriptProcess {
+    shared: Arc<Connection>,
+    channel: CallTransport,
     /// Counts the process towards the process limit.
-    pub(crate) activity: Arc<Activity>,
+    pub(crate) activity: Arc<ProcessActivity>,
     /// The time from spawning to the `health` response.
     pub(crate) start_time: Duration,
     /// Whether the script accepts concurrent calls.
@@ -143,15 +143,15 @@ fn health_params() -> Value {
 /// How long to wait for the stderr line that explains an "Internal error". The two pipes are not synchronized.
 const UNCAUGHT_ERROR_TIMEOUT: Duration = Duration::from_millis(500);
 
-impl Process {
+impl ScriptProcess {
     fn new(
         launch: &LaunchSpec,
-        shared: Arc<Shared>,
-        channel: Channel,
-        announced: Capabilities,
+        shared: Arc<Connection>,
+        channel: CallTransport,
+        announced: ScriptCapabilities,
         start_time: Duration,
     ) -> Self {
-        let Capabilities { concurrent, exclusive, configure: configured, .. } = announced;
+        let ScriptCapabilities { concurrent, exclusive, configure: configured, .. } = announced;
         let activity = Arc::clone(&launch.activity);
         Self { shared, channel, activity, start_time, concurrent, exclusive, configured, calls: AtomicU32::new(0) }
     }
@@ -166,7 +166,8 @@ impl Process {
         let began = Instant::now();
         let shared = spawn(&launch, limits, log, watcher, true).await?;
         // From here on, cancelling startup drops and kills the process.
-        let mut process = Self::new(&launch, shared, Channel::Stdio, Capabilities::default(), Duration::ZERO);
+        let mut process =
+            Self::new(&launch, shared, CallTransport::Stdio, ScriptCapabilities::default(), Duration::ZERO);
         match process.wait_until_ready(&launch.configuration, limits.start).await {
             Ok(announced) => {
                 process.concurrent = announced.concurrent;
@@ -176,7 +177,7 @@ impl Process {
                 process.start_time = began.elapsed();
                 let ready = format!("ready after {:?}", process.start_time);
                 process.shared.log.log_lifecycle(LogLevel::Debug, &ready);
-                process.shared.log.detach_caller();
+                process.shared.log.reset_idle_log();
                 Ok(process)
             }
             Err(kind) => {
@@ -192,7 +193,7 @@ impl Process {
         &self,
         configuration: &Configuration,
         limit: Duration,
-    ) -> Result<Capabilities, ScriptErrorKind> {
+    ) -> Result<ScriptCapabilities, ScriptErrorKind> {
         let announced = self.check_health(limit).await?;
         self.configure(announced, configuration, limit).await?;
         Ok(announced)
@@ -201,7 +202,7 @@ impl Process {
     /// Sends the provider configuration if the script requested it.
     async fn configure(
         &self,
-        announced: Capabilities,
+        announced: ScriptCapabilities,
         configuration: &Configuration,
         limit: Duration,
     ) -> Result<(), ScriptErrorKind> {
@@ -212,7 +213,7 @@ impl Process {
         Ok(())
     }
 
-    async fn check_health(&self, limit: Duration) -> Result<Capabilities, ScriptErrorKind> {
+    async fn check_health(&self, limit: Duration) -> Result<ScriptCapabilities, ScriptErrorKind> {
         let answer = self.call("health", &health_params(), &CallOptions::default(), Some(limit)).await.map_err(
             |kind| match kind {
                 ScriptErrorKind::Ended { exit, output, .. } => ScriptErrorKind::EndedAtStart { exit, output },
@@ -221,7 +222,7 @@ impl Process {
             },
         )?;
         if answer.get("ok") == Some(&Value::Bool(true)) {
-            return Ok(Capabilities::from_response(&answer));
+            return Ok(ScriptCapabilities::from_response(&answer));
         }
         Err(ScriptErrorKind::NotHealthy { answer: self.shared.excerpt(&answer.to_string()) })
     }
@@ -237,11 +238,11 @@ impl Process {
         options: &CallOptions,
         default_limit: Option<Duration>,
     ) -> Result<Value, ScriptErrorKind> {
-        self.call_tracking_id(method, params, options, default_limit, None).await
+        self.call_with_reported_id(method, params, options, default_limit, None).await
     }
 
     /// Like [`call`](Self::call), and stores an ID that the script reports in `reported_id`.
-    pub(crate) async fn call_tracking_id(
+    pub(crate) async fn call_with_reported_id(
         &self,
         method: &str,
         params: &Value,
@@ -253,14 +254,14 @@ impl Process {
         let mark = self.shared.stderr.mark();
         let (locks, requests) = mpsc::unbounded_channel();
         let outcome = match &self.channel {
-            Channel::Stdio => {
+            CallTransport::Stdio => {
                 let pending = PendingCall { progress: options.progress.clone(), reported_id, locks: Some(locks) };
                 let mut call = self.shared.send(method, params, pending)?;
-                self.wait(Some(call.id), call.response(), requests, method, options, default_limit).await
+                self.wait_for_response(Some(call.id), call.response(), requests, method, options, default_limit).await
             }
-            Channel::Http { endpoint, longest } => {
-                let answer = self.request(endpoint, *longest, method, params, options);
-                self.wait(None, answer, requests, method, options, default_limit).await
+            CallTransport::Http { endpoint, longest } => {
+                let answer = self.call_http(endpoint, *longest, method, params, options);
+                self.wait_for_response(None, answer, requests, method, options, default_limit).await
             }
         };
         match outcome {
@@ -270,14 +271,14 @@ impl Process {
             }
             Err(ScriptErrorKind::Refused { error, uncaught }) => {
                 let error = Box::new(self.shared.log.redact_error(*error, &short_secrets));
-                Err(self.refine_error(ScriptErrorKind::Refused { error, uncaught }, mark).await)
+                Err(self.classify_error(ScriptErrorKind::Refused { error, uncaught }, mark).await)
             }
-            Err(kind) => Err(self.refine_error(kind, mark).await),
+            Err(kind) => Err(self.classify_error(kind, mark).await),
         }
     }
 
     /// Waits for the response, cancellation or the timeout.
-    async fn wait(
+    async fn wait_for_response(
         &self,
         id: Option<u64>,
         answer: impl Future<Output = Result<Value, ScriptErrorKind>>,
@@ -286,14 +287,14 @@ impl Process {
         options: &CallOptions,
         default_limit: Option<Duration>,
     ) -> Result<Value, ScriptErrorKind> {
-        let mut call = InFlight { shared: &self.shared, id, exclusive: !self.concurrent, done: false };
+        let mut call = CallGuard { shared: &self.shared, id, exclusive: !self.concurrent, done: false };
         let given_up = async {
             options.cancel.cancelled().await;
             call.notify_cancelled();
             options.wait_for_cancellation(&self.shared.log, method).await;
         };
         let limit = options.time_limit.or(default_limit);
-        let timeout = locking::serve_until_timeout(&self.shared, requests, &options.cancel, limit);
+        let timeout = locking::serve_lock_requests(&self.shared, requests, &options.cancel, limit);
         let outcome = tokio::select! {
             biased;
             answer = answer => answer,
@@ -308,7 +309,7 @@ impl Process {
     }
 
     /// Refines an error by detecting permission errors and the uncaught exception behind an "Internal error".
-    async fn refine_error(&self, kind: ScriptErrorKind, mark: u64) -> ScriptErrorKind {
+    async fn classify_error(&self, kind: ScriptErrorKind, mark: u64) -> ScriptErrorKind {
         match kind {
             ScriptErrorKind::Refused { error, .. } => {
                 let said = match &error.data {
@@ -351,8 +352,8 @@ impl Process {
     ///
     /// Scripts written for one-process-per-call hosts may exit after their first call. A call that raced with that exit
     /// would have an unknown outcome, so another health check precedes the second call.
-    pub(crate) async fn admit(&self, limit: Duration) -> bool {
-        let once = self.calls.fetch_add(1, Ordering::Relaxed) == 1 && matches!(self.channel, Channel::Stdio);
+    pub(crate) async fn admit_call(&self, limit: Duration) -> bool {
+        let once = self.calls.fetch_add(1, Ordering::Relaxed) == 1 && matches!(self.channel, CallTransport::Stdio);
         if !once || self.concurrent {
             return true;
         }
@@ -363,14 +364,14 @@ impl Process {
         self.is_usable()
     }
 
-    /// Routes output to `caller`. Returns a handle for [`release`](Self::release).
+    /// Routes output to `caller`. Returns a handle for [`release_caller`](Self::release_caller).
     pub(crate) fn attach_caller(&self, caller: Option<&Arc<dyn LogSink>>) -> u64 {
         self.shared.log.attach_caller(caller)
     }
 
     /// Marks a call as finished.
-    pub(crate) fn release(&self, number: u64) {
-        self.shared.log.release(number, !self.concurrent);
+    pub(crate) fn release_caller(&self, number: u64) {
+        self.shared.log.release_caller(number, !self.concurrent);
     }
 
     /// Whether the process accepts another call.
@@ -382,8 +383,8 @@ impl Process {
     ///
     /// A script may respond, exit, or do both in either order. Closing stdin is the last request to exit.
     pub(crate) async fn stop(&self, grace: Duration) {
-        self.shared.log.detach_caller();
-        if matches!(self.channel, Channel::Http { .. }) {
+        self.shared.log.reset_idle_log();
+        if matches!(self.channel, CallTransport::Http { .. }) {
             // The HTTP contract has no shutdown request.
             self.shared.kill();
             self.shared.wait_for_exit().await;
@@ -408,7 +409,7 @@ impl Process {
     }
 }
 
-impl Drop for Process {
+impl Drop for ScriptProcess {
     fn drop(&mut self) {
         self.shared.kill();
     }
@@ -421,7 +422,7 @@ async fn spawn(
     log: ScriptLog,
     watcher: Arc<Watcher>,
     messages: bool,
-) -> Result<Arc<Shared>, ScriptErrorKind> {
+) -> Result<Arc<Connection>, ScriptErrorKind> {
     log.add_secrets(&launch.configuration.secrets);
     let command_line = launch.arguments.join(&OsString::from(" "));
     let starting = format!("starting {} {}", launch.program.display(), command_line.display());
@@ -435,7 +436,7 @@ async fn spawn(
         .stderr(Stdio::piped());
     launch.inherited.apply(&mut command);
     command.envs(launch.environment.iter().map(|(name, value)| (name, value)));
-    launch.permissions.hide_denied_variables(&mut command).await;
+    launch.permissions.remove_denied_env(&mut command).await;
     let spawned = denobridge_process::children::spawn_without_terminal(command, watcher)
         .await
         .map_err(|error| ScriptErrorKind::NotStarted { program: launch.program.clone(), reason: error.to_string() })?;
@@ -443,7 +444,7 @@ async fn spawn(
     if let Some(error) = &spawned.unwatched {
         log.warn(&format!("failed to start the process watcher; subprocesses may outlive the provider: {error}"));
     }
-    let shared = Arc::new(Shared::new(log));
+    let shared = Arc::new(Connection::new(log));
     let process = Launched { child: spawned.child, group: Box::new(spawned.group) };
     if messages {
         let stdout = decode::message_decoder(Arc::clone(&shared), limits.message_bytes);

@@ -12,10 +12,10 @@ use tokio::sync::OnceCell;
 
 /// A lazily located Deno executable. Clones share the result.
 #[derive(Debug, Clone)]
-pub struct Deno(Arc<Inner>);
+pub struct Deno(Arc<DenoInner>);
 
 #[derive(Debug)]
-struct Inner {
+struct DenoInner {
     wanted: DenoRequest,
     found: OnceCell<Result<ResolvedDeno, FindError>>,
 }
@@ -94,7 +94,7 @@ impl From<FindError> for Deno {
 
 impl Deno {
     fn from_request(wanted: DenoRequest) -> Self {
-        Self(Arc::new(Inner { wanted, found: OnceCell::new() }))
+        Self(Arc::new(DenoInner { wanted, found: OnceCell::new() }))
     }
 
     /// Returns the executable, locating or downloading it on the first call. Failures are cached, so each script in a run
@@ -134,7 +134,7 @@ impl Hash for Deno {
     }
 }
 
-impl Inner {
+impl DenoInner {
     async fn find(&self) -> Result<ResolvedDeno, FindError> {
         match &self.wanted {
             DenoRequest::Path(program) => Ok(ResolvedDeno { program: program.clone(), _in_use: None }),
@@ -189,7 +189,7 @@ impl Search {
         if self.source.configured.is_none() && !self.version.accepts(&version) && version >= MINIMUM {
             return Err(FindError::OtherVersion { wish: self.version.to_string(), path: program, version });
         }
-        require_minimum(program, version).map(|(program, _)| ResolvedDeno { program, _in_use: None })
+        ensure_minimum_version(program, version).map(|(program, _)| ResolvedDeno { program, _in_use: None })
     }
 
     /// Returns the program's version if it matches, or else the reason for rejecting it.
@@ -237,7 +237,7 @@ impl From<InUse> for ResolvedDeno {
     }
 }
 
-fn require_minimum(program: PathBuf, version: Version) -> Result<(PathBuf, Version), FindError> {
+fn ensure_minimum_version(program: PathBuf, version: Version) -> Result<(PathBuf, Version), FindError> {
     if version < MINIMUM {
         return Err(FindError::TooOld { path: program, version });
     }

@@ -16,7 +16,7 @@ pub(crate) struct ScriptLog {
     provider: Arc<dyn LogSink>,
     /// The log of the call that the process was started for; the provider's if it is not known.
     starter: Arc<dyn LogSink>,
-    callers: Arc<Mutex<Callers>>,
+    callers: Arc<Mutex<CallerLogs>>,
     secrets: Arc<Mutex<KnownSecrets>>,
 }
 
@@ -32,7 +32,7 @@ struct KnownSecrets {
 
 /// The logs of the running calls.
 #[derive(Default)]
-struct Callers {
+struct CallerLogs {
     serving: Vec<(u64, Arc<dyn LogSink>)>,
     last_number: u64,
     /// Receives output between calls. Defaults to the provider's log.
@@ -42,13 +42,13 @@ struct Callers {
 impl ScriptLog {
     /// Creates a log whose startup output goes to `starter`.
     pub(crate) fn new(script: &str, provider: Arc<dyn LogSink>, starter: Option<Arc<dyn LogSink>>) -> Self {
-        let callers = Callers { idle: starter.clone(), ..Callers::default() };
+        let callers = CallerLogs { idle: starter.clone(), ..CallerLogs::default() };
         let starter = starter.unwrap_or_else(|| Arc::clone(&provider));
         let callers = Arc::new(Mutex::new(callers));
         Self { script: script.into(), provider, starter, callers, secrets: Arc::default() }
     }
 
-    /// Routes output to `caller`. Returns a handle for [`release`](Self::release).
+    /// Routes output to `caller`. Returns a handle for [`release_caller`](Self::release_caller).
     pub(crate) fn attach_caller(&self, caller: Option<&Arc<dyn LogSink>>) -> u64 {
         let caller = Arc::clone(caller.unwrap_or(&self.provider));
         let mut callers = self.callers.lock();
@@ -59,7 +59,7 @@ impl ScriptLog {
     }
 
     /// Marks a call as finished. An `exclusive` call still receives output until the next call starts.
-    pub(crate) fn release(&self, number: u64, exclusive: bool) {
+    pub(crate) fn release_caller(&self, number: u64, exclusive: bool) {
         let mut callers = self.callers.lock();
         let Some(index) = callers.serving.iter().position(|(other, _)| *other == number) else { return };
         let (_, caller) = callers.serving.swap_remove(index);
@@ -67,7 +67,7 @@ impl ScriptLog {
     }
 
     /// Routes output between calls to the provider's log. Used after startup and before shutdown.
-    pub(crate) fn detach_caller(&self) {
+    pub(crate) fn reset_idle_log(&self) {
         self.callers.lock().idle = None;
     }
 
@@ -154,19 +154,19 @@ mod tests {
         let log = ScriptLog::new("s.ts", sink(provider), Some(sink(first)));
         let line = |text: &str| log.write(LogLevel::Info, text);
         line("starts");
-        log.detach_caller();
+        log.reset_idle_log();
         line("between");
         let one = log.attach_caller(Some(&sink(first)));
         line("of the first");
         let two = log.attach_caller(Some(&sink(second)));
         line("of one of two");
-        log.release(one, false);
+        log.release_caller(one, false);
         line("of the second");
-        log.release(two, true);
+        log.release_caller(two, true);
         line("of the second, late");
         let unknown = log.attach_caller(None);
         line("of nobody");
-        log.release(unknown, false);
+        log.release_caller(unknown, false);
         line("idle");
         log.log_lifecycle(LogLevel::Info, "ended");
         let lines = |recorded: &Arc<RecordingLog>| recorded.lines_at(LogLevel::Info).join(", ").replace("s.ts: ", "");

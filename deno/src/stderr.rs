@@ -9,15 +9,15 @@ const CHUNK_SIZE: usize = 16 << 10;
 pub(super) const MAX_LINE_LENGTH: usize = 1 << 20;
 
 /// Splits output into non-empty lines without ANSI escape sequences.
-pub struct Lines(Framing);
+pub struct LineDecoder(Framing);
 
-impl Default for Lines {
+impl Default for LineDecoder {
     fn default() -> Self {
         Self(Framing::new(MAX_LINE_LENGTH))
     }
 }
 
-impl Lines {
+impl LineDecoder {
     /// Returns the lines that `bytes` completes. An empty slice means EOF.
     pub fn push(&mut self, bytes: &[u8]) -> Vec<String> {
         let mut lines = Vec::new();
@@ -64,7 +64,7 @@ mod tests {
 
     #[test]
     fn splits_lines_of_any_length() {
-        let mut lines = Lines::default();
+        let mut lines = LineDecoder::default();
         assert_eq!(lines.push(b"a\r\n\nb"), ["a"]);
         assert_eq!(lines.push(b"c\nd"), ["bc"]);
         assert_eq!(lines.finish(), Some("d".into()));

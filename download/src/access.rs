@@ -30,7 +30,7 @@ impl Token {
     }
 
     /// The value of the `Authorization` header.
-    pub(crate) fn header(&self) -> Result<HeaderValue, Failure> {
+    pub(crate) fn header_value(&self) -> Result<HeaderValue, Failure> {
         let mut value = HeaderValue::from_str(&format!("{} {}", self.scheme, self.secret))
             .map_err(|_| Failure::InvalidToken(self.found_in.clone()))?;
         value.set_sensitive(true);

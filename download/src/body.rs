@@ -22,7 +22,7 @@ pub(crate) async fn copy<Body: Write>(
     let encoding = response.headers().get(CONTENT_ENCODING).map(|value| value.as_bytes().to_ascii_lowercase());
     let claims_gzip = matches!(encoding.as_deref(), Some(b"gzip" | b"x-gzip"));
     let (expected, timeout) = (response.content_length(), limits.timeout.unwrap_or(Duration::MAX));
-    let mut output = Output { body, written: 0, limits, decoder: None };
+    let mut output = BodyWriter { body, written: 0, limits, decoder: None };
     let mut received = 0;
     loop {
         check_size(expected.unwrap_or(0).max(received), limits)?;
@@ -49,30 +49,30 @@ fn check_size(size: u64, limits: Limits) -> Result<(), Failure> {
 }
 
 /// The destination of a body.
-struct Output<Body> {
+struct BodyWriter<Body> {
     body: Body,
     written: u64,
     limits: Limits,
     decoder: Option<MultiGzDecoder<Vec<u8>>>,
 }
 
-impl<Body: Write> Output<Body> {
+impl<Body: Write> BodyWriter<Body> {
     fn write(&mut self, mut input: &[u8]) -> Result<(), Failure> {
         while !input.is_empty() {
-            let Some(decoder) = &mut self.decoder else { return self.store(input) };
+            let Some(decoder) = &mut self.decoder else { return self.write_decoded(input) };
             // Each call decodes at most one small buffer, so the size limit applies before memory grows.
-            let consumed = decoder.write(input).map_err(invalid_gzip)?;
+            let consumed = decoder.write(input).map_err(gzip_error)?;
             if consumed == 0 {
-                return Err(invalid_gzip(io::ErrorKind::InvalidData.into()));
+                return Err(gzip_error(io::ErrorKind::InvalidData.into()));
             }
             input = &input[consumed..];
             let decoded = std::mem::take(decoder.get_mut());
-            self.store(&decoded)?;
+            self.write_decoded(&decoded)?;
         }
         Ok(())
     }
 
-    fn store(&mut self, bytes: &[u8]) -> Result<(), Failure> {
+    fn write_decoded(&mut self, bytes: &[u8]) -> Result<(), Failure> {
         self.written += bytes.len() as u64;
         check_size(self.written, self.limits)?;
         Ok(self.body.write_all(bytes)?)
@@ -80,13 +80,13 @@ impl<Body: Write> Output<Body> {
 
     fn finish(mut self) -> Result<Body, Failure> {
         if let Some(decoder) = self.decoder.take() {
-            self.store(&decoder.finish().map_err(invalid_gzip)?)?;
+            self.write_decoded(&decoder.finish().map_err(gzip_error)?)?;
         }
         Ok(self.body)
     }
 }
 
-fn invalid_gzip(error: io::Error) -> Failure {
+fn gzip_error(error: io::Error) -> Failure {
     Failure::Gzip(error.to_string())
 }
 
@@ -103,7 +103,7 @@ mod tests {
         encoder.finish().unwrap()
     }
 
-    async fn read(encoding: &str, body: Vec<u8>, max_bytes: u64) -> Result<Vec<u8>, Failure> {
+    async fn read_body(encoding: &str, body: Vec<u8>, max_bytes: u64) -> Result<Vec<u8>, Failure> {
         let response = http::Response::builder().header(CONTENT_ENCODING, encoding).body(body).unwrap();
         copy(response.into(), Vec::new(), Limits { max_bytes: Some(max_bytes), ..Limits::default() }, |_, _| {}).await
     }
@@ -117,16 +117,16 @@ mod tests {
             ("gzip", Vec::new(), Vec::new()),
             ("identity", gzip(b"a .gz file"), gzip(b"a .gz file")),
         ] {
-            assert_eq!(read(encoding, body, 100).await.unwrap(), expected);
+            assert_eq!(read_body(encoding, body, 100).await.unwrap(), expected);
         }
     }
 
     #[tokio::test]
     async fn size_limit_applies_to_decoded_bytes() {
         let body = gzip(&vec![0; 1 << 20]);
-        assert_eq!(read("gzip", body.clone(), 1 << 20).await.unwrap().len(), 1 << 20);
+        assert_eq!(read_body("gzip", body.clone(), 1 << 20).await.unwrap().len(), 1 << 20);
         for limit in [1 << 16, (1 << 20) - 1] {
-            assert!(matches!(read("gzip", body.clone(), limit).await, Err(Failure::TooLarge { .. })));
+            assert!(matches!(read_body("gzip", body.clone(), limit).await, Err(Failure::TooLarge { .. })));
         }
     }
 
@@ -137,14 +137,14 @@ mod tests {
         corrupt[body.len() - 5] ^= 1;
         let truncated = (1..body.len()).map(|length| body[..length].to_vec());
         for damaged in truncated.chain([corrupt, [&body[..], b"trailing garbage"].concat()]) {
-            assert!(matches!(read("gzip", damaged.clone(), 100).await, Err(Failure::Gzip(_))), "{damaged:?}");
+            assert!(matches!(read_body("gzip", damaged.clone(), 100).await, Err(Failure::Gzip(_))), "{damaged:?}");
         }
     }
 
     #[test]
     fn decodes_body_byte_by_byte() {
         let decoder = Some(MultiGzDecoder::new(Vec::new()));
-        let mut output = Output { body: Vec::new(), written: 0, limits: Limits::default(), decoder };
+        let mut output = BodyWriter { body: Vec::new(), written: 0, limits: Limits::default(), decoder };
         [gzip(b"two "), gzip(b"members")].concat().iter().for_each(|byte| output.write(&[*byte]).unwrap());
         assert_eq!(output.finish().unwrap(), b"two members");
     }

@@ -8,7 +8,7 @@ use reqwest::header::HeaderMap;
 use reqwest::{Method, Proxy, RequestBuilder, Url};
 use rustls::ClientConfig;
 
-use crate::proxy::Proxies;
+use crate::proxy::ProxyConfig;
 use crate::trust::{TrustVerifier, rejection_reason};
 use crate::{Failure, causes};
 
@@ -27,7 +27,7 @@ pub(crate) type EnvLookup<'v> = &'v dyn Fn(&str) -> Option<String>;
 #[derive(Clone, Debug)]
 pub struct Client {
     inner: reqwest::Client,
-    proxies: Arc<Proxies>,
+    proxies: Arc<ProxyConfig>,
     trust: Arc<TrustVerifier>,
 }
 
@@ -52,7 +52,7 @@ impl Client {
         connect_timeout: Duration,
     ) -> Result<Self, String> {
         let variables = |name: &str| variable(name).filter(|value| !value.is_empty());
-        let proxies = Arc::new(Proxies::new(&variables));
+        let proxies = Arc::new(ProxyConfig::new(&variables));
         let trust = Arc::new(TrustVerifier::new(&variables, directory));
         let mut tls = ClientConfig::builder_with_provider(denobridge_tls::provider())
             .with_safe_default_protocol_versions()
@@ -69,7 +69,7 @@ impl Client {
             .redirect(reqwest::redirect::Policy::none())
             .tls_backend_preconfigured(tls)
             // `request` has already rejected a URL whose proxy is unusable.
-            .proxy(Proxy::custom(move |url| routes.select(url).ok().flatten()))
+            .proxy(Proxy::custom(move |url| routes.select_proxy(url).ok().flatten()))
             .build()
             .map_err(|error| causes(&error))?;
         Ok(Self { inner, proxies, trust })
@@ -80,7 +80,7 @@ impl Client {
     /// # Errors
     /// Fails if `url` requires a proxy whose variable is unusable.
     pub fn request(&self, method: Method, url: &Url) -> Result<RequestBuilder, Failure> {
-        self.proxies.select(url)?;
+        self.proxies.select_proxy(url)?;
         Ok(self.inner.request(method, url.clone()))
     }
 
@@ -92,6 +92,6 @@ impl Client {
         if !reason.contains("invalid peer certificate") {
             return Failure::Connection(reason);
         }
-        Failure::Certificate(self.trust.problems().iter().fold(reason, |text, problem| format!("{text}; {problem}")))
+        Failure::Certificate(self.trust.load_errors().iter().fold(reason, |text, problem| format!("{text}; {problem}")))
     }
 }

@@ -10,13 +10,13 @@ use denobridge_core::url::{redact_url, redact_urls};
 use reqwest::header::{ACCEPT, ACCEPT_ENCODING, AUTHORIZATION, HeaderMap, WWW_AUTHENTICATE};
 use reqwest::{Method, Response, StatusCode, Url};
 
-use crate::progress::Transfer;
+use crate::progress::TransferProgress;
 use crate::{Access, Client, Failure, FetchError, body};
 
 const MAX_REDIRECTS: usize = 10;
 const MAX_ERROR_BYTES: u64 = 8 << 10;
 /// A request fails instead of waiting longer than this for a retry.
-const MAX_DELAY: Duration = Duration::from_secs(30);
+const MAX_RETRY_DELAY: Duration = Duration::from_secs(30);
 
 /// The limits of one request. The default has no size limit, timeout or retries.
 #[derive(Clone, Copy, Debug, Default)]
@@ -55,7 +55,7 @@ pub struct Downloader {
 }
 
 /// One attempt at a request, including its redirects.
-struct Attempt {
+struct RequestAttempt {
     /// The URL of the latest request.
     url: Url,
     /// Whether no connection to that URL could be established.
@@ -94,9 +94,9 @@ impl Downloader {
     /// # Errors
     /// Returns the error of the last attempt. [`Failure::Write`] refers to `path`.
     pub async fn save(&self, url: &Url, access: &Access, limits: Limits, path: &Path) -> Result<(), FetchError> {
-        let transfer = Transfer::from_url(url);
+        let transfer = TransferProgress::from_url(url);
         let download = Box::pin(self.fetch(url, access, limits, Some(&transfer), || File::create(path)));
-        transfer.report(download).await.map(drop)
+        transfer.track(download).await.map(drop)
     }
 
     /// Reads an archive if there is a `transfer`, and a document otherwise.
@@ -105,14 +105,14 @@ impl Downloader {
         url: &Url,
         access: &Access,
         limits: Limits,
-        transfer: Option<&Transfer>,
+        transfer: Option<&TransferProgress>,
         open: impl Fn() -> io::Result<Body>,
     ) -> Result<Document<Body>, FetchError> {
         // Compressing an archive again saves nothing and hides its size.
         let encoding = if transfer.is_some() { "identity" } else { "gzip" };
-        let observe = |received, expected| transfer.into_iter().for_each(|it| it.advance(received, expected));
+        let observe = |received, expected| transfer.into_iter().for_each(|it| it.set_position(received, expected));
         let attempt = || async {
-            let mut attempt = Attempt { url: url.clone(), is_unreachable: false, challenges: Box::default() };
+            let mut attempt = RequestAttempt { url: url.clone(), is_unreachable: false, challenges: Box::default() };
             let result = async {
                 let response = self.send(&mut attempt, access, limits, encoding).await?;
                 let headers = response.headers().clone();
@@ -131,7 +131,7 @@ impl Downloader {
             .retry(backoff.with_max_times(limits.retries as usize))
             .when(|(error, is_unreachable)| error.is_transient() && (self.retry_unreachable || !is_unreachable))
             .adjust(|(error, _), delay| retry_delay(&error.failure, delay?, limits))
-            .notify(|_, _| transfer.into_iter().for_each(Transfer::restart))
+            .notify(|_, _| transfer.into_iter().for_each(TransferProgress::record_retry))
             .await
             .map_err(|(error, _)| error)
     }
@@ -139,12 +139,12 @@ impl Downloader {
     /// Follows redirects and returns the response with status 200.
     async fn send(
         &self,
-        attempt: &mut Attempt,
+        attempt: &mut RequestAttempt,
         access: &Access,
         limits: Limits,
         encoding: &str,
     ) -> Result<Response, Failure> {
-        let Attempt { url, is_unreachable, challenges } = attempt;
+        let RequestAttempt { url, is_unreachable, challenges } = attempt;
         let limit = limits.timeout.unwrap_or(Duration::MAX);
         for _ in 0..=MAX_REDIRECTS {
             let mut request = self.client.request(Method::GET, url)?.header(ACCEPT_ENCODING, encoding);
@@ -152,7 +152,7 @@ impl Downloader {
                 request = request.header(ACCEPT, accept);
             }
             if let Some(token) = access.token(url) {
-                request = request.header(AUTHORIZATION, token.header()?);
+                request = request.header(AUTHORIZATION, token.header_value()?);
             }
             let response = tokio::time::timeout(limit, request.send())
                 .await
@@ -163,8 +163,8 @@ impl Downloader {
             *challenges = offered.filter_map(|value| value.to_str().ok()).map(str::to_owned).collect();
             match response.status() {
                 StatusCode::OK => return Ok(response),
-                status if status.is_redirection() => *url = redirect_target(url, header(&response, "location"))?,
-                _ => return Err(status_failure(response, url, limits).await),
+                status if status.is_redirection() => *url = redirect_target(url, header_str(&response, "location"))?,
+                _ => return Err(status_error(response, url, limits).await),
             }
         }
         Err(Failure::TooManyRedirects)
@@ -178,10 +178,10 @@ fn retry_delay(failure: &Failure, backoff: Duration, limits: Limits) -> Option<D
         Failure::Status { retry_after: Some(requested), .. } => backoff.max(*requested),
         _ => backoff,
     };
-    (delay <= MAX_DELAY).then_some(delay)
+    (delay <= MAX_RETRY_DELAY).then_some(delay)
 }
 
-fn header<'r>(response: &'r Response, name: &str) -> Option<&'r str> {
+fn header_str<'r>(response: &'r Response, name: &str) -> Option<&'r str> {
     response.headers().get(name)?.to_str().ok()
 }
 
@@ -200,11 +200,11 @@ fn redirect_target(url: &Url, location: Option<&str>) -> Result<Url, Failure> {
     Ok(next)
 }
 
-async fn status_failure(response: Response, url: &Url, limits: Limits) -> Failure {
+async fn status_error(response: Response, url: &Url, limits: Limits) -> Failure {
     let status = response.status();
     let retry_after =
-        header(&response, "retry-after").and_then(|wait| wait.trim().parse().ok()).map(Duration::from_secs);
-    let rate_limited = header(&response, "x-ratelimit-remaining") == Some("0");
+        header_str(&response, "retry-after").and_then(|wait| wait.trim().parse().ok()).map(Duration::from_secs);
+    let rate_limited = header_str(&response, "x-ratelimit-remaining") == Some("0");
     let limits = Limits { max_bytes: Some(MAX_ERROR_BYTES), ..limits };
     let body = body::copy(response, Vec::new(), limits, |_, _| {}).await;
     // The response to a signed URL may quote the signature in any format.
@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn only_readable_error_bodies_are_shown() {
+    fn omits_unreadable_error_bodies() {
         for (body, expected) in [
             (r#"{"errors":["Not Found","Really"]}"#, Some("Not Found; Really")),
             (r#"{"message":"no \u001b[31mquota"}"#, Some("no [31mquota")),

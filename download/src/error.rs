@@ -32,9 +32,9 @@ pub enum Failure {
     Connection(String),
     #[error("{0}")]
     Certificate(String),
-    #[error("timed out after {limit:?}{}", limit_source(*setting))]
+    #[error("timed out after {limit:?}{}", format_limit_source(*setting))]
     TimedOut { limit: Duration, setting: Option<&'static str> },
-    #[error("the download stalled for {limit:?} after {received} bytes{}", limit_source(*setting))]
+    #[error("the download stalled for {limit:?} after {received} bytes{}", format_limit_source(*setting))]
     Stalled { received: u64, limit: Duration, setting: Option<&'static str> },
     #[error("failed to use {variable}: {reason}")]
     Proxy { variable: String, reason: String },
@@ -44,7 +44,7 @@ pub enum Failure {
     Status { status: StatusCode, message: Option<String>, retry_after: Option<Duration>, rate_limited: bool },
     #[error("the connection closed after {received}{} bytes: {reason}", expected.map(|size| format!(" of {size}")).unwrap_or_default())]
     Interrupted { received: u64, expected: Option<u64>, reason: String },
-    #[error("the response exceeds {limit} bytes{}", limit_source(*setting))]
+    #[error("the response exceeds {limit} bytes{}", format_limit_source(*setting))]
     TooLarge { limit: u64, setting: Option<&'static str> },
     #[error("expected content type application/json, found {0:?}")]
     NotJson(String),
@@ -60,7 +60,7 @@ pub enum Failure {
     Write(#[from] std::io::Error),
 }
 
-fn limit_source(setting: Option<&str>) -> String {
+fn format_limit_source(setting: Option<&str>) -> String {
     setting.map(|name| format!(" (limit set by {name})")).unwrap_or_default()
 }
 

@@ -12,7 +12,7 @@ use tokio::task::JoinHandle;
 
 use crate::progress;
 
-const INTERVAL: Duration = Duration::from_millis(200);
+const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Signals that the holder of a lock file is running, until this value is dropped.
 #[derive(Debug)]
@@ -28,7 +28,7 @@ impl Heartbeat {
             loop {
                 // After a failure, waiting processes merely time out earlier.
                 let _ = OpenOptions::new().write(true).open(&lock).and_then(|it| it.set_modified(SystemTime::now()));
-                tokio::time::sleep(INTERVAL).await;
+                tokio::time::sleep(HEARTBEAT_INTERVAL).await;
             }
         }))
     }
@@ -64,10 +64,10 @@ mod tests {
     #[tokio::test]
     async fn heartbeat_extends_wait_timeout() {
         let lock = tempfile::NamedTempFile::new().unwrap();
-        let (path, limit) = (lock.path(), 3 * INTERVAL);
+        let (path, limit) = (lock.path(), 3 * HEARTBEAT_INTERVAL);
         let heartbeat = Heartbeat::start(path.to_owned());
-        assert_eq!(wait(path, limit, tokio::time::sleep(limit + INTERVAL)).await, Some(()));
+        assert_eq!(wait(path, limit, tokio::time::sleep(limit + HEARTBEAT_INTERVAL)).await, Some(()));
         drop(heartbeat);
-        assert_eq!(wait(path, INTERVAL, std::future::pending::<()>()).await, None);
+        assert_eq!(wait(path, HEARTBEAT_INTERVAL, std::future::pending::<()>()).await, None);
     }
 }

@@ -40,32 +40,33 @@ pub fn always_use_stderr() {
 
 /// Runs `work`, and reports `status` for as long as it takes.
 pub async fn waiting<T>(status: &str, work: impl Future<Output = T>) -> T {
-    Reporter::new().report_while(|| status.to_owned(), work).await
+    ProgressReporter::new().report_while(|| status.to_owned(), work).await
 }
 
-enum Destination {
+enum ProgressTarget {
     Sink(Arc<dyn ProgressSink>),
     Stderr,
     Terminal,
 }
 
-struct Reporter {
-    destination: Destination,
+struct ProgressReporter {
+    destination: ProgressTarget,
     has_reported: bool,
 }
 
-impl Reporter {
+impl ProgressReporter {
     fn new() -> Self {
         let destination = match SINK.try_with(Arc::clone) {
-            Ok(sink) if !ALWAYS_STDERR.load(Ordering::Relaxed) => Destination::Sink(sink),
-            _ if io::stderr().is_terminal() => Destination::Terminal,
-            _ => Destination::Stderr,
+            Ok(sink) if !ALWAYS_STDERR.load(Ordering::Relaxed) => ProgressTarget::Sink(sink),
+            _ if io::stderr().is_terminal() => ProgressTarget::Terminal,
+            _ => ProgressTarget::Stderr,
         };
         Self { destination, has_reported: false }
     }
 
     async fn report_while<T>(&mut self, status: impl Fn() -> String, work: impl Future<Output = T>) -> T {
-        let interval = if matches!(self.destination, Destination::Terminal) { TERMINAL_INTERVAL } else { LOG_INTERVAL };
+        let interval =
+            if matches!(self.destination, ProgressTarget::Terminal) { TERMINAL_INTERVAL } else { LOG_INTERVAL };
         let (mut work, mut delay) = (pin!(work), FIRST_REPORT_DELAY);
         loop {
             match tokio::time::timeout(delay, &mut work).await {
@@ -79,60 +80,60 @@ impl Reporter {
     fn report(&mut self, message: &str) {
         self.has_reported = true;
         match &self.destination {
-            Destination::Sink(sink) => sink.progress(message),
-            Destination::Stderr => print(&format!("{message}\n")),
-            Destination::Terminal => print(&format!("\r{message:TERMINAL_WIDTH$.TERMINAL_WIDTH$}\r")),
+            ProgressTarget::Sink(sink) => sink.progress(message),
+            ProgressTarget::Stderr => write_stderr(&format!("{message}\n")),
+            ProgressTarget::Terminal => write_stderr(&format!("\r{message:TERMINAL_WIDTH$.TERMINAL_WIDTH$}\r")),
         }
     }
 }
 
 /// Erases the terminal's line, also after an error or a cancellation.
-impl Drop for Reporter {
+impl Drop for ProgressReporter {
     fn drop(&mut self) {
-        if self.has_reported && matches!(self.destination, Destination::Terminal) {
+        if self.has_reported && matches!(self.destination, ProgressTarget::Terminal) {
             self.report("");
         }
     }
 }
 
-fn print(text: &str) {
+fn write_stderr(text: &str) {
     // A closed stderr must not fail the download.
     let _ = io::stderr().write_all(text.as_bytes());
 }
 
 /// The progress of one file.
-pub(crate) struct Transfer {
+pub(crate) struct TransferProgress {
     name: String,
-    state: Mutex<State>,
+    state: Mutex<TransferState>,
 }
 
 #[derive(Clone, Copy, Default)]
-struct State {
+struct TransferState {
     received: u64,
     expected: Option<u64>,
     retries: u32,
 }
 
-impl Transfer {
+impl TransferProgress {
     pub(crate) fn from_url(url: &Url) -> Self {
         let name = url.path().rsplit('/').find(|name| !name.is_empty()).or(url.host_str());
         Self { name: name.unwrap_or_default().to_owned(), state: Mutex::default() }
     }
 
-    pub(crate) fn advance(&self, received: u64, expected: Option<u64>) {
+    pub(crate) fn set_position(&self, received: u64, expected: Option<u64>) {
         let mut state = self.state.lock();
-        *state = State { received, expected, ..*state };
+        *state = TransferState { received, expected, ..*state };
     }
 
-    pub(crate) fn restart(&self) {
+    pub(crate) fn record_retry(&self) {
         let mut state = self.state.lock();
-        *state = State { retries: state.retries + 1, ..State::default() };
+        *state = TransferState { retries: state.retries + 1, ..TransferState::default() };
     }
 
     /// Runs `download`, which updates this transfer, and reports its progress.
-    pub(crate) async fn report<T, E>(&self, download: impl Future<Output = Result<T, E>>) -> Result<T, E> {
-        let mut reporter = Reporter::new();
-        let output = reporter.report_while(|| self.status(), download).await?;
+    pub(crate) async fn track<T, E>(&self, download: impl Future<Output = Result<T, E>>) -> Result<T, E> {
+        let mut reporter = ProgressReporter::new();
+        let output = reporter.report_while(|| self.status_line(), download).await?;
         if reporter.has_reported {
             let size = format_mebibytes(self.state.lock().received);
             reporter.report(&format!("Downloaded {size} MiB: {}", self.name));
@@ -141,8 +142,8 @@ impl Transfer {
     }
 
     /// The name comes last, because a terminal may truncate the line.
-    fn status(&self) -> String {
-        let State { received, expected, retries } = *self.state.lock();
+    fn status_line(&self) -> String {
+        let TransferState { received, expected, retries } = *self.state.lock();
         let total = expected.map(|total| format!(" of {}", format_mebibytes(total))).unwrap_or_default();
         let retry = if retries > 0 { format!(" (retry {retries})") } else { String::new() };
         format!("Downloading {}{total} MiB{retry}: {}", format_mebibytes(received), self.name)
@@ -160,10 +161,10 @@ mod tests {
     #[test]
     fn status_shows_progress_without_credentials() {
         let transfer =
-            Transfer::from_url(&Url::parse("https://user:secret@host/files/a.zip?signature=secret").unwrap());
-        transfer.advance(3 << 19, Some(40 << 20));
-        assert_eq!(transfer.status(), "Downloading 1.5 of 40.0 MiB: a.zip");
-        transfer.restart();
-        assert_eq!(transfer.status(), "Downloading 0.0 MiB (retry 1): a.zip");
+            TransferProgress::from_url(&Url::parse("https://user:secret@host/files/a.zip?signature=secret").unwrap());
+        transfer.set_position(3 << 19, Some(40 << 20));
+        assert_eq!(transfer.status_line(), "Downloading 1.5 of 40.0 MiB: a.zip");
+        transfer.record_retry();
+        assert_eq!(transfer.status_line(), "Downloading 0.0 MiB (retry 1): a.zip");
     }
 }

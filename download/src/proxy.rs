@@ -3,56 +3,57 @@
 //! Go has no fallback for a scheme without a variable. denobridge then uses `ALL_PROXY`, or the system's proxy on macOS
 //! and Windows.
 
-mod exceptions;
+mod no_proxy;
 
 use std::fmt;
 
 use hyper_util::client::proxy::matcher::Matcher;
 use reqwest::Url;
 
-use self::exceptions::Exceptions;
+use self::no_proxy::NoProxy;
 use crate::Failure;
 use crate::client::EnvLookup;
 
 /// The proxy settings of an environment.
-pub(crate) struct Proxies {
-    https: Option<Setting>,
-    http: Option<Setting>,
+pub(crate) struct ProxyConfig {
+    https: Option<ProxySetting>,
+    http: Option<ProxySetting>,
     system: Option<Matcher>,
-    exceptions: Exceptions,
+    exceptions: NoProxy,
 }
 
 #[derive(Clone)]
-struct Setting {
+struct ProxySetting {
     variable: String,
     /// The proxy, or the reason that the value is unusable.
     url: Result<Url, String>,
 }
 
-impl Proxies {
+impl ProxyConfig {
     pub(crate) fn new(variables: EnvLookup<'_>) -> Self {
         let lookup = |name: &str| {
             let names = [name.to_owned(), name.to_lowercase()];
             names.into_iter().find_map(|name| variables(&name).map(|value| (name, value)))
         };
-        let setting = |name| lookup(name).map(|(variable, value)| Setting { variable, url: parse(&value) });
+        let setting =
+            |name| lookup(name).map(|(variable, value)| ProxySetting { variable, url: parse_proxy_url(&value) });
         // Terraform never reads this variable, so a value that is meant for other programs must not cause an error.
         let all = setting("ALL_PROXY").filter(|setting| setting.url.is_ok());
         Self {
             https: setting("HTTPS_PROXY").or_else(|| all.clone()),
             http: setting("HTTP_PROXY").or(all),
             system: cfg!(any(target_os = "macos", windows)).then(Matcher::from_system),
-            exceptions: Exceptions::parse(&lookup("NO_PROXY").unwrap_or_default().1),
+            exceptions: NoProxy::parse(&lookup("NO_PROXY").unwrap_or_default().1),
         }
     }
 
     /// Returns the proxy for `url`, or `None` for a direct connection.
-    pub(crate) fn select(&self, url: &Url) -> Result<Option<Url>, Failure> {
-        if self.exceptions.contains(url) {
+    pub(crate) fn select_proxy(&self, url: &Url) -> Result<Option<Url>, Failure> {
+        if self.exceptions.matches(url) {
             return Ok(None);
         }
         match if url.scheme() == "https" { &self.https } else { &self.http } {
-            Some(Setting { variable, url }) => {
+            Some(ProxySetting { variable, url }) => {
                 url.clone().map(Some).map_err(|reason| Failure::Proxy { variable: variable.clone(), reason })
             }
             None => Ok(self.system_proxy(url)),
@@ -61,19 +62,19 @@ impl Proxies {
 
     fn system_proxy(&self, url: &Url) -> Option<Url> {
         let proxy = self.system.as_ref()?.intercept(&url.origin().ascii_serialization().parse().ok()?)?;
-        parse(&proxy.uri().to_string()).ok()
+        parse_proxy_url(&proxy.uri().to_string()).ok()
     }
 }
 
 /// Omits the URLs, which may contain passwords.
-impl fmt::Debug for Proxies {
+impl fmt::Debug for ProxyConfig {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Proxies").finish_non_exhaustive()
     }
 }
 
 /// Parses `[SCHEME://][USER:PASSWORD@]HOST[:PORT]`. An error never quotes the credentials.
-fn parse(value: &str) -> Result<Url, String> {
+fn parse_proxy_url(value: &str) -> Result<Url, String> {
     let has_scheme = |(scheme, _): &(&str, &str)| scheme.bytes().all(|byte| byte.is_ascii_alphanumeric());
     let (scheme, rest) = value.trim().split_once("://").filter(has_scheme).unwrap_or(("http", value.trim()));
     let scheme = scheme.to_ascii_lowercase();
@@ -97,9 +98,9 @@ fn parse(value: &str) -> Result<Url, String> {
 mod tests {
     use super::*;
 
-    fn select(variables: &[(&str, &str)], url: &str) -> String {
+    fn select_proxy(variables: &[(&str, &str)], url: &str) -> String {
         let lookup = |name: &str| variables.iter().find(|(key, _)| *key == name).map(|(_, value)| (*value).to_owned());
-        match (Proxies { system: None, ..Proxies::new(&lookup) }).select(&Url::parse(url).unwrap()) {
+        match (ProxyConfig { system: None, ..ProxyConfig::new(&lookup) }).select_proxy(&Url::parse(url).unwrap()) {
             Ok(proxy) => proxy.map_or_else(|| "direct".to_owned(), String::from),
             Err(failure) => failure.to_string(),
         }
@@ -116,16 +117,16 @@ mod tests {
             (r"https://CORP\user:p%2Fss@proxy", "https://CORP%5Cuser:p%2Fss@proxy/"),
             ("socks5://proxy:1080", "socks5h://proxy:1080"),
         ] {
-            assert_eq!(select(&[("HTTPS_PROXY", value)], "https://host.example"), expected);
+            assert_eq!(select_proxy(&[("HTTPS_PROXY", value)], "https://host.example"), expected);
         }
     }
 
     #[test]
     fn selects_variable_by_scheme_and_case() {
         let variables = [("HTTPS_PROXY", "upper"), ("https_proxy", "lower"), ("all_proxy", "all")];
-        assert_eq!(select(&variables, "https://host.example"), "http://upper/");
-        assert_eq!(select(&variables, "http://host.example"), "http://all/");
-        assert_eq!(select(&[("http_proxy", "plain")], "https://host.example"), "direct");
+        assert_eq!(select_proxy(&variables, "https://host.example"), "http://upper/");
+        assert_eq!(select_proxy(&variables, "http://host.example"), "http://all/");
+        assert_eq!(select_proxy(&[("http_proxy", "plain")], "https://host.example"), "direct");
     }
 
     #[test]
@@ -133,9 +134,9 @@ mod tests {
         for value in ["ftp://u:hunter2@proxy", "u:hunter2@:x", "u:hunter2://@proxy", "http://", "socks5://", "a{b}"] {
             let variables = [("https_proxy", value), ("ALL_PROXY", value), ("no_proxy", "inside.example")];
             for url in ["http://host.example", "https://inside.example", "https://localhost:8443"] {
-                assert_eq!(select(&variables, url), "direct", "{value} for {url}");
+                assert_eq!(select_proxy(&variables, url), "direct", "{value} for {url}");
             }
-            let error = select(&variables, "https://host.example");
+            let error = select_proxy(&variables, "https://host.example");
             assert!(error.starts_with("failed to use https_proxy: ") && !error.contains("hunter2"), "{value}: {error}");
         }
     }

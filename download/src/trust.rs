@@ -17,8 +17,8 @@ use rustls_platform_verifier::Verifier;
 
 use crate::client::EnvLookup;
 
-const FILE_VARIABLE: &str = "SSL_CERT_FILE";
-const DIRECTORY_VARIABLE: &str = "SSL_CERT_DIR";
+const CERT_FILE_ENV_VAR: &str = "SSL_CERT_FILE";
+const CERT_DIR_ENV_VAR: &str = "SSL_CERT_DIR";
 
 /// Whether the operating system verifies certificates itself, instead of providing them as files.
 const HAS_PLATFORM_VERIFIER: bool = cfg!(any(target_os = "macos", windows));
@@ -34,7 +34,7 @@ const SYSTEM_BUNDLES: [&str; 8] = [
     "/usr/local/etc/ssl/cert.pem",
     "/opt/etc/ssl/certs/ca-certificates.crt",
 ];
-const SYSTEM_DIRECTORIES: [&str; 2] = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
+const SYSTEM_CERT_DIRS: [&str; 2] = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
 
 type Certificates = Vec<CertificateDer<'static>>;
 
@@ -42,10 +42,10 @@ type Certificates = Vec<CertificateDer<'static>>;
 pub(crate) struct TrustVerifier {
     file: Option<PathBuf>,
     directories: Option<Vec<PathBuf>>,
-    store: OnceLock<Store>,
+    store: OnceLock<TrustStore>,
 }
 
-struct Store {
+struct TrustStore {
     roots: Roots,
     platform: Option<Verifier>,
     problems: Vec<String>,
@@ -58,18 +58,18 @@ impl TrustVerifier {
             paths.map(|path| base.join(path)).collect()
         };
         Self {
-            file: variables(FILE_VARIABLE).map(|path| base.join(path)),
-            directories: variables(DIRECTORY_VARIABLE).map(split),
+            file: variables(CERT_FILE_ENV_VAR).map(|path| base.join(path)),
+            directories: variables(CERT_DIR_ENV_VAR).map(split),
             store: OnceLock::new(),
         }
     }
 
     /// Describes the configured paths that were skipped, which may explain a rejected certificate.
-    pub(crate) fn problems(&self) -> &[String] {
+    pub(crate) fn load_errors(&self) -> &[String] {
         self.store.get().map_or(&[], |store| &store.problems)
     }
 
-    fn load(&self) -> Store {
+    fn load_store(&self) -> TrustStore {
         let (mut certificates, mut problems) = (Vec::new(), Vec::new());
         let mut add = |variable, path: &Path, found: io::Result<Certificates>| match found {
             Ok(found) if found.is_empty() => {
@@ -79,16 +79,16 @@ impl TrustVerifier {
             Err(error) => problems.push(format!("{variable}: failed to read {}: {error}", path.display())),
         };
         if let Some(file) = &self.file {
-            add(FILE_VARIABLE, file, read_file(file));
+            add(CERT_FILE_ENV_VAR, file, read_pem_file(file));
         }
         for directory in self.directories.iter().flatten() {
-            add(DIRECTORY_VARIABLE, directory, read_directory(directory));
+            add(CERT_DIR_ENV_VAR, directory, read_pem_dir(directory));
         }
         if !HAS_PLATFORM_VERIFIER && self.file.is_none() {
-            certificates.extend(SYSTEM_BUNDLES.iter().find_map(|path| read_file(path).ok()).unwrap_or_default());
+            certificates.extend(SYSTEM_BUNDLES.iter().find_map(|path| read_pem_file(path).ok()).unwrap_or_default());
         }
         if !HAS_PLATFORM_VERIFIER && self.directories.is_none() {
-            certificates.extend(SYSTEM_DIRECTORIES.iter().flat_map(read_directory).flatten());
+            certificates.extend(SYSTEM_CERT_DIRS.iter().flat_map(read_pem_dir).flatten());
         }
         let platform = HAS_PLATFORM_VERIFIER.then(|| Verifier::new(provider())).transpose().unwrap_or_else(|error| {
             problems.push(format!("failed to open the system's trust store: {error}"));
@@ -97,12 +97,12 @@ impl TrustVerifier {
         if certificates.is_empty() && platform.is_none() {
             problems.push("no trusted certificates are installed".to_owned());
         }
-        Store { roots: Roots::new(certificates), platform, problems }
+        TrustStore { roots: Roots::new(certificates), platform, problems }
     }
 }
 
 /// Reads the certificates in a PEM file, and skips keys, comments and malformed blocks.
-fn read_file(path: impl AsRef<Path>) -> io::Result<Certificates> {
+fn read_pem_file(path: impl AsRef<Path>) -> io::Result<Certificates> {
     const PEM_BEGIN: &str = "-----BEGIN CERTIFICATE-----";
     let bytes = fs::read(path)?;
     // Comments may have any encoding.
@@ -111,15 +111,15 @@ fn read_file(path: impl AsRef<Path>) -> io::Result<Certificates> {
     Ok(blocks.flat_map(|block| CertificateDer::from_pem_slice(block.as_bytes())).collect())
 }
 
-fn read_directory(path: impl AsRef<Path>) -> io::Result<Certificates> {
+fn read_pem_dir(path: impl AsRef<Path>) -> io::Result<Certificates> {
     let files = fs::read_dir(path)?.flatten().map(|entry| entry.path()).filter(|path| path.is_file());
-    Ok(files.flat_map(read_file).flatten().collect())
+    Ok(files.flat_map(read_pem_file).flatten().collect())
 }
 
 /// Returns the reason why the server's certificate was rejected, if that caused `error`.
 pub(crate) fn rejection_reason(error: &(dyn std::error::Error + 'static)) -> Option<String> {
     if let Some(error) = error.downcast_ref() {
-        return denobridge_tls::describe(error);
+        return denobridge_tls::describe_error(error);
     }
     // The `source` of an IO error skips the error that it wraps.
     match error.downcast_ref().and_then(io::Error::get_ref) {
@@ -160,7 +160,7 @@ impl ServerCertVerifier for TrustVerifier {
         ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let store = self.store.get_or_init(|| self.load());
+        let store = self.store.get_or_init(|| self.load_store());
         match (store.roots.verify(certificate, intermediates, name, now), &store.platform) {
             (Ok(()), _) => Ok(ServerCertVerified::assertion()),
             (Err(error), None) => Err(error),
@@ -210,7 +210,7 @@ mod tests {
             [b"# Soci\xe9t\xe9\n", text.as_bytes()].concat(),
         ] {
             fs::write(&file, bytes).unwrap();
-            assert_eq!(read_file(&file).unwrap(), [vec![1, 2, 3].into(), CertificateDer::from(vec![4, 5, 6])]);
+            assert_eq!(read_pem_file(&file).unwrap(), [vec![1, 2, 3].into(), CertificateDer::from(vec![4, 5, 6])]);
         }
     }
 }

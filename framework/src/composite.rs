@@ -61,8 +61,8 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
-use crate::guard::panic_message;
 use crate::hub::{Component, Registration};
+use crate::panic_guard::panic_message;
 
 /// A custom component that expands to standard Terraform components.
 pub trait Composite: Send + Sync {
@@ -75,7 +75,7 @@ pub trait Composite: Send + Sync {
 }
 
 /// A composite that failed to expand.
-pub(crate) struct ExpansionFailure {
+pub(crate) struct ExpansionError {
     pub component: String,
     pub reason: String,
 }
@@ -83,7 +83,7 @@ pub(crate) struct ExpansionFailure {
 /// Replaces each composite with its parts.
 pub(crate) fn expand_composites(
     components: &[(Arc<str>, Registration)],
-) -> (Vec<(Arc<str>, Registration)>, Vec<ExpansionFailure>) {
+) -> (Vec<(Arc<str>, Registration)>, Vec<ExpansionError>) {
     let (mut whole, mut broken) = (Vec::new(), Vec::new());
     for (name, registration) in components {
         let Component::Composite(composite) = &registration.component else {
@@ -94,7 +94,7 @@ pub(crate) fn expand_composites(
             Ok(parts) => whole.extend(parts.into_iter().map(|(name, component)| {
                 (name, Registration { component, capability: registration.capability.clone() })
             })),
-            Err(reason) => broken.push(ExpansionFailure { component: format!("{} {name}", composite.kind()), reason }),
+            Err(reason) => broken.push(ExpansionError { component: format!("{} {name}", composite.kind()), reason }),
         }
     }
     (whole, broken)

@@ -42,7 +42,7 @@ impl Context {
         self
     }
 
-    pub(crate) fn with_capabilities(mut self, capabilities: ClientCapabilities) -> Self {
+    pub(crate) fn with_client_capabilities(mut self, capabilities: ClientCapabilities) -> Self {
         self.client_capabilities = capabilities;
         self
     }
@@ -61,7 +61,7 @@ impl Context {
         self
     }
 
-    pub(crate) fn with_meta(mut self, meta: Option<Value>) -> Self {
+    pub(crate) fn with_provider_meta(mut self, meta: Option<Value>) -> Self {
         self.provider_meta = meta;
         self
     }

@@ -38,8 +38,8 @@ use std::panic::catch_unwind;
 use denobridge_core::Diagnostic;
 use denobridge_core::call::{LogLevel, LogSink};
 
-use crate::guard::panic_message;
 use crate::hub::{Component, ComponentKind, Hub, Registered, Registration};
+use crate::panic_guard::panic_message;
 
 #[cfg(feature = "discovery")]
 #[doc(hidden)]
@@ -152,7 +152,7 @@ impl Hub {
     /// Registers the marked components under a module path, or all of them if `module` is empty. Each marker is
     /// processed once. An invalid component does not affect the others.
     pub fn discover(&self, module: &str) -> Discovery {
-        self.discover_markers(markers(), module)
+        self.discover_markers(registered_markers(), module)
     }
 
     pub(crate) fn discover_markers<'m>(
@@ -190,12 +190,12 @@ impl Hub {
 }
 
 #[cfg(feature = "discovery")]
-fn markers() -> impl Iterator<Item = &'static Marker> {
+fn registered_markers() -> impl Iterator<Item = &'static Marker> {
     inventory::iter::<Marker>.into_iter()
 }
 
 #[cfg(not(feature = "discovery"))]
-fn markers() -> impl Iterator<Item = &'static Marker> {
+fn registered_markers() -> impl Iterator<Item = &'static Marker> {
     std::iter::empty()
 }
 

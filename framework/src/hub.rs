@@ -162,11 +162,11 @@ pub enum HubError {
     },
 }
 
-type Components = BTreeMap<(ComponentKind, Arc<str>), Registration>;
+type ComponentMap = BTreeMap<(ComponentKind, Arc<str>), Registration>;
 
 #[derive(Default)]
-struct State {
-    components: Components,
+struct HubState {
+    components: ComponentMap,
     warnings: Diagnostics,
     sealed: bool,
     /// The markers that have been processed.
@@ -177,10 +177,10 @@ struct State {
 #[derive(Default)]
 pub struct Hub {
     strict: bool,
-    state: Mutex<State>,
+    state: Mutex<HubState>,
 }
 
-static PROCESS_HUB: LazyLock<Arc<Hub>> = LazyLock::new(Arc::default);
+static GLOBAL_HUB: LazyLock<Arc<Hub>> = LazyLock::new(Arc::default);
 
 impl Hub {
     /// Creates a hub in which the last registration of a name takes precedence.
@@ -198,7 +198,7 @@ impl Hub {
     /// Returns the process-wide hub.
     #[must_use]
     pub fn process() -> &'static Arc<Hub> {
-        &PROCESS_HUB
+        &GLOBAL_HUB
     }
 
     /// Registers a component.
@@ -276,7 +276,7 @@ impl Hub {
     }
 
     /// Returns the registrations and warnings.
-    pub(crate) fn contents(&self) -> (Vec<(Arc<str>, Registration)>, Diagnostics) {
+    pub(crate) fn snapshot(&self) -> (Vec<(Arc<str>, Registration)>, Diagnostics) {
         let state = self.state.lock();
         let all = state.components.iter().map(|((_, name), registration)| (Arc::clone(name), registration.clone()));
         (all.collect(), state.warnings.clone())

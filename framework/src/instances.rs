@@ -118,10 +118,10 @@ impl InstanceLocks {
 
 /// Lifecycle records for objects. Pass one to [`crate::ProviderBuilder::lifecycle`] to inspect them.
 #[derive(Default)]
-pub struct Lifecycle(Mutex<Records>);
+pub struct Lifecycle(Mutex<RecordCache>);
 
 #[derive(Default)]
-struct Records {
+struct RecordCache {
     by_instance: HashMap<Instance, (u64, Record)>,
     /// Updates in order. Eviction skips superseded entries.
     order: VecDeque<(u64, Instance)>,

@@ -11,28 +11,28 @@ use std::io::Write as _;
 use std::panic::{self, AssertUnwindSafe};
 use std::sync::Once;
 
-use crate::guard::panic_message;
+use crate::panic_guard::panic_message;
 
 thread_local! {
     static IS_CATCHING: Cell<bool> = const { Cell::new(false) };
-    static LOCATION: Cell<Option<String>> = const { Cell::new(None) };
+    static PANIC_LOCATION: Cell<Option<String>> = const { Cell::new(None) };
 }
 
 /// A caught panic.
-pub(crate) struct Panic {
+pub(crate) struct CaughtPanic {
     payload: Box<dyn Any + Send>,
     location: Option<String>,
 }
 
-impl Panic {
+impl CaughtPanic {
     /// Continues unwinding on this thread.
     pub(crate) fn resume(self) -> ! {
-        LOCATION.set(self.location);
+        PANIC_LOCATION.set(self.location);
         panic::resume_unwind(self.payload)
     }
 }
 
-impl std::fmt::Display for Panic {
+impl std::fmt::Display for CaughtPanic {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "The provider panicked: {}", panic_message(&*self.payload))?;
         self.location.iter().try_for_each(|location| write!(f, "\n\nLocation: {location}"))
@@ -45,14 +45,14 @@ pub(crate) fn is_catching() -> bool {
 }
 
 /// Runs `work`. After a panic, its locks are released and its own data is dropped.
-pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, Panic> {
+pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, CaughtPanic> {
     static HOOK: Once = Once::new();
     HOOK.call_once(install_hook);
     let was_catching = IS_CATCHING.replace(true);
     let result = panic::catch_unwind(AssertUnwindSafe(work));
     IS_CATCHING.set(was_catching);
-    let location = LOCATION.take();
-    result.map_err(|payload| Panic { payload, location })
+    let location = PANIC_LOCATION.take();
+    result.map_err(|payload| CaughtPanic { payload, location })
 }
 
 fn install_hook() {
@@ -61,7 +61,7 @@ fn install_hook() {
         if !is_catching() {
             return previous(info);
         }
-        LOCATION.set(info.location().map(ToString::to_string));
+        PANIC_LOCATION.set(info.location().map(ToString::to_string));
         let backtrace = Backtrace::capture();
         if backtrace.status() == BacktraceStatus::Captured {
             let _ = writeln!(std::io::stderr(), "{backtrace}");

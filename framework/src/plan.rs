@@ -6,8 +6,8 @@
 //! 3. Call the resource's `modify_plan`.
 //! 4. Sort and deduplicate the paths that require replacement.
 
+mod defaults;
 mod equality;
-mod fallbacks;
 mod generate_config;
 mod replacement;
 pub(crate) mod traversal;
@@ -19,12 +19,12 @@ use denobridge_core::cty::{Path, Value};
 use denobridge_core::planning::{same_value, write_only_nulled};
 use denobridge_core::schema::Block;
 
-pub(crate) use equality::with_requested_spelling;
-pub(crate) use fallbacks::with_defaults;
+pub(crate) use defaults::with_defaults;
+pub(crate) use equality::normalize_to_request;
 pub use generate_config::config_of;
 
 use crate::model::FieldRules;
-use crate::private::{PrivateData, UNFINISHED_KEY};
+use crate::private::{PARTIAL_CREATE_KEY, PrivateData};
 
 /// Modifies the plan for one attribute.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,18 +57,18 @@ pub struct PlanEdit {
     planned: Value,
     requires_replace: Vec<Path>,
     /// The schema and modifiers for recomputing unknown values.
-    rules: Rules,
+    rules: PlanRules,
 }
 
 /// The schema information that planning needs.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Rules {
+pub(crate) struct PlanRules {
     block: Arc<Block>,
     modifiers: Arc<[PlanModifier]>,
     pub fields: Arc<FieldRules>,
 }
 
-impl Rules {
+impl PlanRules {
     pub(crate) fn new(block: &Block, modifiers: Vec<PlanModifier>) -> Self {
         Self::with_fields(block, modifiers, FieldRules::default())
     }
@@ -83,7 +83,7 @@ impl Rules {
 
     /// Whether two states differ in their timeouts and in nothing else.
     pub(crate) fn changes_only_timeouts(&self, prior: &Value, planned: &Value) -> bool {
-        let timeouts = self.fields.timeouts().and_then(|name| Some((name, prior.attribute(name)?)));
+        let timeouts = self.fields.timeouts_field().and_then(|name| Some((name, prior.attribute(name)?)));
         timeouts.is_some_and(|(name, timeouts)| {
             !same_value(prior, planned)
                 && same_value(prior, &planned.clone().with_attribute(Arc::clone(name), timeouts.clone()))
@@ -110,7 +110,7 @@ impl PlanEdit {
         proposed: Value,
         private: PrivateData,
     ) -> Self {
-        Self::start(&Rules::new(block, modifiers), PlanInput { config, prior, proposed, private })
+        Self::start(&PlanRules::new(block, modifiers), PlanInput { config, prior, proposed, private })
     }
 
     /// Returns the paths that require replacement so far.
@@ -120,7 +120,7 @@ impl PlanEdit {
     }
 
     /// Runs the steps that precede `modify_plan`.
-    pub(crate) fn start(rules: &Rules, input: PlanInput) -> Self {
+    pub(crate) fn start(rules: &PlanRules, input: PlanInput) -> Self {
         let PlanInput { config, prior, proposed, private } = input;
         let kind = match (prior.is_null(), proposed.is_null()) {
             (_, true) => PlanKind::Delete,
@@ -128,13 +128,13 @@ impl PlanEdit {
             (false, false) => PlanKind::Update,
         };
         let planned =
-            write_only_nulled(&rules.block, &fallbacks::apply(&rules.fields, Some(&prior), &config, &proposed));
+            write_only_nulled(&rules.block, &defaults::apply(&rules.fields, Some(&prior), &config, &proposed));
         let mut edit =
             Self { kind, config, prior, private, planned, requires_replace: Vec::new(), rules: rules.clone() };
         let changes_object = edit.has_changes() && !rules.changes_only_timeouts(&edit.prior, &edit.planned);
-        if changes_object || edit.private.contains(UNFINISHED_KEY) {
+        if changes_object || edit.private.contains(PARTIAL_CREATE_KEY) {
             if kind == PlanKind::Update {
-                edit.requires_replace = replacement::find_paths(&rules.fields, &edit.prior, &edit.planned);
+                edit.requires_replace = replacement::find_replace_paths(&rules.fields, &edit.prior, &edit.planned);
             }
             edit.expect_changes();
         }
@@ -142,8 +142,8 @@ impl PlanEdit {
     }
 
     /// The name of the timeouts attribute or block.
-    pub(crate) fn timeouts(&self) -> Option<&Arc<str>> {
-        self.rules.fields.timeouts()
+    pub(crate) fn timeouts_field(&self) -> Option<&Arc<str>> {
+        self.rules.fields.timeouts_field()
     }
 
     /// The planned state and the sorted paths that require replacement.
@@ -212,7 +212,7 @@ impl PlanEdit {
             return;
         }
         self.planned = unknowns::mark_computed_unknown(&self.rules.block, &self.planned, &self.config);
-        self.planned = equality::with_prior_spelling_in_sets(&self.rules.fields, &self.planned, &self.prior);
+        self.planned = equality::normalize_set_elements(&self.rules.fields, &self.planned, &self.prior);
         for modifier in &*Arc::clone(&self.rules.modifiers) {
             self.apply_modifier(modifier);
         }
@@ -237,7 +237,7 @@ impl PlanEdit {
                     (Some(prior), Some(planned)) => !same_value(prior, planned),
                     // A value inside an unknown parent may change. Declare the replacement now, because Terraform
                     // rejects a plan that becomes a replacement during apply.
-                    (_, None) if is_in_unknown(&self.planned, path) => true,
+                    (_, None) if has_unknown_ancestor(&self.planned, path) => true,
                     (prior, planned) => prior.is_some() != planned.is_some(),
                 };
                 if self.kind == PlanKind::Update && differs {
@@ -249,7 +249,7 @@ impl PlanEdit {
 }
 
 /// Whether the path passes through an unknown value.
-fn is_in_unknown(value: &Value, path: &Path) -> bool {
+fn has_unknown_ancestor(value: &Value, path: &Path) -> bool {
     let mut current = value;
     for step in path.steps() {
         match current.step(step) {

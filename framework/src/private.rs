@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 use thiserror::Error;
 
 /// Marks a partly created object until an update finishes it.
-pub(crate) const UNFINISHED_KEY: &str = ".unfinished";
+pub(crate) const PARTIAL_CREATE_KEY: &str = ".unfinished";
 
 /// The private state of one object.
 #[derive(Clone, Default, PartialEq, Eq)]

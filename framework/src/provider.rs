@@ -24,11 +24,11 @@ use crate::server::Server;
 /// Shared data from the configure function, such as an API client. `None` until the provider is configured.
 pub type ProviderData = Option<Arc<dyn Any + Send + Sync>>;
 
-pub(crate) type Validate = Box<dyn Fn(&Value) -> Diagnostics + Send + Sync>;
+pub(crate) type ValidateFn = Box<dyn Fn(&Value) -> Diagnostics + Send + Sync>;
 
-pub(crate) type Defer = Box<dyn Fn(&Value) -> Option<Deferred> + Send + Sync>;
+pub(crate) type DeferFn = Box<dyn Fn(&Value) -> Option<Deferred> + Send + Sync>;
 
-pub(crate) type Configure =
+pub(crate) type ConfigureFn =
     Box<dyn Fn(ConfigureContext) -> Pin<Box<dyn Future<Output = Configured> + Send>> + Send + Sync>;
 
 /// The behaviour of the model that declares the provider configuration.
@@ -130,9 +130,9 @@ pub struct ProviderBuilder {
     pub(crate) config_schema: Schema,
     pub(crate) config_model: Option<ConfigModel>,
     pub(crate) meta_schema: Option<Schema>,
-    pub(crate) validate: Option<Validate>,
-    pub(crate) configure: Option<Configure>,
-    pub(crate) defer: Option<Defer>,
+    pub(crate) validate: Option<ValidateFn>,
+    pub(crate) configure: Option<ConfigureFn>,
+    pub(crate) defer: Option<DeferFn>,
     pub(crate) components: Vec<(Arc<str>, Registration)>,
     pub(crate) hub: Option<Arc<Hub>>,
     /// The module within which components are discovered; empty for all.

@@ -131,7 +131,7 @@ fn invalid_value_error(attribute: &Attribute, value: &Value, path: &Path) -> Dia
 }
 
 /// Warns about a deprecated component, and about the deprecated attributes and blocks that its configuration sets.
-pub(crate) fn deprecations(block: &Block, config: &Value) -> Diagnostics {
+pub(crate) fn deprecation_warnings(block: &Block, config: &Value) -> Diagnostics {
     let mut found = Diagnostics::new();
     found.extend(block.deprecation.iter().map(|message| Diagnostic::warning("Deprecated", message)));
     collect_deprecations(&block.attributes, &block.blocks, config, &mut Path::root(), &mut found);
@@ -209,7 +209,7 @@ mod tests {
         Value::object([("name", name), ("id", id), ("rules", Value::list(rule.ty(), [rule]))])
     }
 
-    fn problems(config: &Value) -> Vec<(String, String)> {
+    fn validation_errors(config: &Value) -> Vec<(String, String)> {
         let found = configuration(&block(), config);
         found.iter().map(|problem| (problem.summary.clone(), problem.attribute.to_string())).collect()
     }
@@ -218,7 +218,7 @@ mod tests {
     fn reports_all_errors_with_paths() {
         let null = || Value::null(Type::String);
         assert_eq!(
-            problems(&config(null(), Value::string("x"), null())),
+            validation_errors(&config(null(), Value::string("x"), null())),
             [
                 ("Missing required argument".to_owned(), "name".to_owned()),
                 ("Value for a read-only attribute".to_owned(), "id".to_owned()),
@@ -230,7 +230,7 @@ mod tests {
     #[test]
     fn unknown_values_pass() {
         let unknown = || Value::unknown(Type::String);
-        assert_eq!(problems(&config(unknown(), Value::null(Type::String), unknown())), []);
-        assert_eq!(problems(&Value::unknown(block().implied_type())), []);
+        assert_eq!(validation_errors(&config(unknown(), Value::null(Type::String), unknown())), []);
+        assert_eq!(validation_errors(&Value::unknown(block().implied_type())), []);
     }
 }

@@ -15,10 +15,10 @@ use denobridge_core::schema::{
 use denobridge_core::{Call, CallError, Provider};
 use denobridge_framework::documentation::{self, Documentation, PageKind, Sources};
 
-struct SchemaOnly(Arc<ProviderSchema>);
+struct SchemaOnlyProvider(Arc<ProviderSchema>);
 
 #[async_trait]
-impl Provider for SchemaOnly {
+impl Provider for SchemaOnlyProvider {
     async fn get_provider_schema(
         &self,
         _: &Call,
@@ -44,7 +44,7 @@ fn computed(name: &str, ty: Type, description: &str) -> Attribute {
     Attribute { computed: true, description: description.into(), ..Attribute::new(name, ty) }
 }
 
-fn annotated(attribute: Attribute, annotations: Annotations) -> Attribute {
+fn with_annotations(attribute: Attribute, annotations: Annotations) -> Attribute {
     Attribute { annotations: Some(Arc::new(annotations)), ..attribute }
 }
 
@@ -56,14 +56,14 @@ fn schema(block: Block) -> Schema {
     Schema { version: 0, block }
 }
 
-fn nested(name: &str, nesting: Nesting, (min_items, max_items): (u64, u64), block: Block) -> NestedBlock {
+fn nested_block(name: &str, nesting: Nesting, (min_items, max_items): (u64, u64), block: Block) -> NestedBlock {
     NestedBlock { name: name.into(), nesting, block, min_items, max_items }
 }
 
-fn server() -> Schema {
+fn server_schema() -> Schema {
     let address =
         Type::object([("host", Type::String), ("ports", Type::list(Type::object([("number", Type::Number)])))]);
-    let size = annotated(
+    let size = with_annotations(
         Attribute { computed: true, ..optional("size", Type::String, "How big it is.") },
         Annotations {
             enum_values: vec![Value::string("small"), Value::string("large")],
@@ -99,7 +99,7 @@ fn server() -> Schema {
     let rule = block(
         "Lets traffic in.",
         vec![required("port", Type::Number, "")],
-        vec![nested("source", Nesting::Set, (0, 0), block("", vec![optional("cidr", Type::String, "")], vec![]))],
+        vec![nested_block("source", Nesting::Set, (0, 0), block("", vec![optional("cidr", Type::String, "")], vec![]))],
     );
     let status = block("What it is doing.", vec![computed("state", Type::String, "")], vec![]);
     let attributes = vec![
@@ -115,9 +115,14 @@ fn server() -> Schema {
         computed("pair", Type::tuple([Type::String, Type::Bool]), ""),
     ];
     let blocks = vec![
-        nested("rule", Nesting::List, (1, 4), rule),
-        nested("timeouts", Nesting::Single, (0, 0), block("", vec![optional("create", Type::String, "")], vec![])),
-        nested("status", Nesting::List, (0, 0), status),
+        nested_block("rule", Nesting::List, (1, 4), rule),
+        nested_block(
+            "timeouts",
+            Nesting::Single,
+            (0, 0),
+            block("", vec![optional("create", Type::String, "")], vec![]),
+        ),
+        nested_block("status", Nesting::List, (0, 0), status),
     ];
     schema(block(
         "A **server**. See [the guide](https://example.com/guide).\n\nIt starts at once, as `running`.",
@@ -126,7 +131,7 @@ fn server() -> Schema {
     ))
 }
 
-fn join() -> FunctionSignature {
+fn join_signature() -> FunctionSignature {
     let parameter = |name: &str, ty, allow_null, description: &str| FunctionParameter {
         name: name.into(),
         ty,
@@ -147,7 +152,7 @@ fn join() -> FunctionSignature {
     }
 }
 
-fn provider() -> ProviderSchema {
+fn provider_schema() -> ProviderSchema {
     let token = Attribute { sensitive: true, ..required("token", Type::String, "The key of the account.") };
     let region = || required("region", Type::String, "Where to look.");
     let old =
@@ -173,7 +178,7 @@ fn provider() -> ProviderSchema {
     };
     ProviderSchema {
         provider: schema(block("Servers in the *cloud*.", vec![token], vec![])),
-        resources: [("cloud_server".into(), server()), ("cloud_old".into(), schema(old))].into(),
+        resources: [("cloud_server".into(), server_schema()), ("cloud_old".into(), schema(old))].into(),
         identities: [("cloud_server".into(), identity)].into(),
         data_sources: [(
             "cloud_image".into(),
@@ -184,24 +189,26 @@ fn provider() -> ProviderSchema {
         list_resources: [("cloud_server".into(), schema(block("All servers.", vec![region()], vec![])))].into(),
         state_stores: [("cloud_bucket".into(), schema(block("", vec![region()], vec![])))].into(),
         actions: [("cloud_reboot".into(), schema(block("Restarts a server.", vec![region()], vec![])))].into(),
-        functions: [("join".into(), join())].into(),
+        functions: [("join".into(), join_signature())].into(),
         ..ProviderSchema::default()
     }
 }
 
-fn root() -> &'static Path {
+fn fixture_dir() -> &'static Path {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/documentation"))
 }
 
 #[tokio::test]
 async fn generated_pages_match_snapshots() {
-    documentation::keep_current(&SchemaOnly(Arc::new(provider())), "cloud", root()).await.unwrap();
+    documentation::keep_current(&SchemaOnlyProvider(Arc::new(provider_schema())), "cloud", fixture_dir())
+        .await
+        .unwrap();
 }
 
 #[test]
 fn supports_subcategories_and_omitting_deprecated() {
-    let generated = Documentation::new("cloud", Arc::new(provider()))
-        .with_sources(Sources::read(root()).unwrap())
+    let generated = Documentation::new("cloud", Arc::new(provider_schema()))
+        .with_sources(Sources::read(fixture_dir()).unwrap())
         .with_subcategory(PageKind::Resource, "cloud_server", "Virtual \"machines\"")
         .without_deprecated()
         .generate();

@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 
 /// A switch is on or off.
 #[derive(Model)]
-struct Position {
+struct SwitchState {
     #[tf(computed)]
     on: Tf<bool>,
 }
@@ -22,7 +22,7 @@ struct Position {
 /// The program's own kind: whoever has switches implements this and nothing of the framework.
 trait Switch: Send + Sync + 'static {
     fn is_on(&self) -> bool;
-    fn turn(&self);
+    fn toggle(&self);
 }
 
 /// What makes a switch a composite: a data source to look at it, and an action that turns it.
@@ -42,10 +42,10 @@ impl<S: Switch> Composite for SwitchComposite<S> {
 struct SwitchDataSource<S>(Arc<S>);
 
 impl<S: Switch> DataSource for SwitchDataSource<S> {
-    type Model = Position;
+    type Model = SwitchState;
 
-    async fn read(&self, _: &Context, _: Asked<'_, Position>) -> Result<Position, Failure> {
-        Ok(Position { on: self.0.is_on().into() })
+    async fn read(&self, _: &Context, _: Asked<'_, SwitchState>) -> Result<SwitchState, Failure> {
+        Ok(SwitchState { on: self.0.is_on().into() })
     }
 }
 
@@ -58,7 +58,7 @@ impl<S: Switch> Action for SwitchAction<S> {
     type Config = EmptyConfig;
 
     async fn invoke(&self, _: &Context, _: Invocation<'_, EmptyConfig>) -> Result<(), Failure> {
-        self.0.turn();
+        self.0.toggle();
         Ok(())
     }
 }
@@ -86,19 +86,19 @@ impl Switch for Lamp {
         *self.0.lock()
     }
 
-    fn turn(&self) {
+    fn toggle(&self) {
         let mut on = self.0.lock();
         *on = !*on;
     }
 }
 
-async fn host(provider: impl Provider + 'static) -> Host {
+async fn start_host(provider: impl Provider + 'static) -> Host {
     Host::start(Arc::new(provider), HostOptions::default()).await.unwrap()
 }
 
 #[tokio::test]
-async fn composite_is_served_as_its_parts() {
-    let host = host(ProviderBuilder::new("demo").add_switch("demo_lamp", Lamp::default()).build().unwrap()).await;
+async fn serves_composite_parts() {
+    let host = start_host(ProviderBuilder::new("demo").add_switch("demo_lamp", Lamp::default()).build().unwrap()).await;
     let is_on = || async {
         let lamp = host.data_source("demo_lamp", "one").unwrap();
         let config = lamp.config(&Value::object::<&str>([])).unwrap();
@@ -137,10 +137,10 @@ fn composite_parts_are_validated() {
     assert!(matches!(homeless, BuildError::UnknownCapability { .. }), "{homeless}");
 }
 
-type Parts = fn(&str) -> Vec<(Arc<str>, Component)>;
+type PartsFn = fn(&str) -> Vec<(Arc<str>, Component)>;
 
 /// A composite that cannot be taken apart.
-struct InvalidComposite(Parts);
+struct InvalidComposite(PartsFn);
 
 impl Composite for InvalidComposite {
     fn kind(&self) -> &'static str {
@@ -154,8 +154,8 @@ impl Composite for InvalidComposite {
 
 #[tokio::test]
 async fn skips_invalid_composite_with_warning() {
-    let panics: Parts = |_| panic!("a piece is missing");
-    let nests: Parts = |name| vec![(name.into(), switch_composite(Lamp::default()).into())];
+    let panics: PartsFn = |_| panic!("a piece is missing");
+    let nests: PartsFn = |name| vec![(name.into(), switch_composite(Lamp::default()).into())];
     for (parts, reason) in [
         (panics, "the component panicked in `Composite::parts`: a piece is missing"),
         (

@@ -4,11 +4,11 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value as Json;
 
-use crate::run_state::{HostProcess, is_test};
+use crate::run_state::{HostProcess, is_test_command};
 use crate::saved_plan::{CommandLine, Flag, query_command};
 
 /// The directory in which `init` stores its results.
-pub(crate) fn data_directory(root: &Path, variable: impl Fn(&str) -> Option<String>) -> PathBuf {
+pub(crate) fn data_dir(root: &Path, variable: impl Fn(&str) -> Option<String>) -> PathBuf {
     root.join(variable("TF_DATA_DIR").filter(|path| !path.is_empty()).unwrap_or_else(|| ".terraform".to_owned()))
 }
 
@@ -71,11 +71,11 @@ impl StateSource {
         workspace: &str,
         variable: impl Fn(&str) -> Option<String>,
     ) -> Option<Self> {
-        if is_test(&host.program().unwrap_or_default(), host.arguments()) {
+        if is_test_command(&host.program().unwrap_or_default(), host.arguments()) {
             return None;
         }
         let line = CommandLine::parse(host.arguments(), &variable);
-        let configured = Backend::read(&data_directory(root, &variable)).state_file(workspace);
+        let configured = Backend::read(&data_dir(root, &variable)).state_file(workspace);
         // Only the local backend uses `-state`.
         let flag =
             line.as_ref().and_then(|line| line.value("state")).filter(|path| configured.is_some() && !path.is_empty());
@@ -97,7 +97,7 @@ impl StateSource {
                         hint: set the `path` of the local backend instead of passing `-state`"
                 .to_owned());
         }
-        let Some(program) = self.program() else {
+        let Some(program) = self.host_executable() else {
             return Err("the provider was not started by `terraform` or `tofu`\n\
                         hint: start the provider through a program that has one of those names"
                 .to_owned());
@@ -113,7 +113,7 @@ impl StateSource {
     }
 
     /// The host's executable. Any other parent process must not be started with these arguments.
-    fn program(&self) -> Option<PathBuf> {
+    fn host_executable(&self) -> Option<PathBuf> {
         self.host
             .program()
             .filter(|name| ["terraform", "tofu", "opentofu"].iter().any(|tool| name.starts_with(tool)))?;

@@ -12,11 +12,11 @@ const MAX_FILE_BYTES: u64 = 64 << 20;
 
 /// Addresses by type and ID. Ambiguous entries are `None`.
 #[derive(Debug, Default)]
-pub(crate) struct Addresses(HashMap<(String, String), Option<Address>>);
+pub(crate) struct AddressIndex(HashMap<(String, String), Option<ResourceAddress>>);
 
 /// An address and the module that it is in.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Address {
+pub(crate) struct ResourceAddress {
     pub(crate) address: Arc<str>,
     pub(crate) module: Option<Arc<str>>,
     pub(crate) name: Arc<str>,
@@ -25,32 +25,32 @@ pub(crate) struct Address {
 #[derive(Deserialize)]
 struct StateFile {
     #[serde(default)]
-    resources: Vec<Resource>,
+    resources: Vec<RawResource>,
 }
 
 #[derive(Deserialize)]
-struct Resource {
+struct RawResource {
     mode: String,
     #[serde(rename = "type")]
     type_name: String,
     name: String,
     module: Option<String>,
     #[serde(default)]
-    instances: Vec<Instance>,
+    instances: Vec<RawInstance>,
 }
 
 #[derive(Deserialize)]
-struct Instance {
+struct RawInstance {
     index_key: Option<Json>,
-    attributes: Option<Attributes>,
+    attributes: Option<RawAttributes>,
 }
 
 #[derive(Deserialize)]
-struct Attributes {
+struct RawAttributes {
     id: Option<Json>,
 }
 
-impl Addresses {
+impl AddressIndex {
     /// Indexes a state file. A missing or unreadable file gives an empty index.
     pub(crate) fn read(path: Option<&Path>) -> Self {
         let small = |path: &&Path| path.metadata().is_ok_and(|metadata| metadata.len() <= MAX_FILE_BYTES);
@@ -74,16 +74,16 @@ impl Addresses {
     }
 
     /// The address of the only object of this type and id.
-    pub(crate) fn find(&self, type_name: &str, id: &str) -> Option<&Address> {
+    pub(crate) fn find(&self, type_name: &str, id: &str) -> Option<&ResourceAddress> {
         self.0.get(&(type_name.to_owned(), id.to_owned()))?.as_ref()
     }
 }
 
-impl Resource {
-    fn address(&self, instance: &Instance) -> Address {
+impl RawResource {
+    fn address(&self, instance: &RawInstance) -> ResourceAddress {
         let module = self.module.as_deref().map(|module| format!("{module}.")).unwrap_or_default();
         let key = instance.index_key.as_ref().map(|key| format!("[{key}]")).unwrap_or_default();
-        Address {
+        ResourceAddress {
             address: format!("{module}{}.{}{key}", self.type_name, self.name).into(),
             module: self.module.as_deref().map(Into::into),
             name: self.name.as_str().into(),
@@ -107,13 +107,13 @@ mod tests {
             { "mode": "data", "type": "t", "name": "c", "instances": [ { "attributes": { "id": "4" } } ] },
         ]});
         std::fs::write(&path, state.to_string()).unwrap();
-        let addresses = Addresses::read(Some(&path));
+        let addresses = AddressIndex::read(Some(&path));
         let find = |id| addresses.find("t", id).map(|address| address.address.to_string());
         assert_eq!(find("1"), None, "two objects have it");
         assert_eq!(find("2").as_deref(), Some("t.a[2]"));
         assert_eq!(find("3").as_deref(), Some("module.m[0].t.b"));
         assert_eq!(find("4"), None, "a data source");
         assert_eq!(addresses.find("t", "3").unwrap().module.as_deref(), Some("module.m[0]"));
-        assert!(Addresses::read(None).0.is_empty());
+        assert!(AddressIndex::read(None).0.is_empty());
     }
 }

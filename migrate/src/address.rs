@@ -6,17 +6,17 @@ use denobridge_core::cty::{Path, PathStep};
 use hcl_edit::expr::{Expression, TraversalOperator};
 use serde::{Deserialize, Serialize};
 
-use crate::code::quoted;
+use crate::hcl_writer::quoted;
 
 /// The key of an instance under `count` or `for_each`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "serde_json::Value", into = "serde_json::Value")]
-pub(crate) enum Key {
+pub(crate) enum InstanceKey {
     Index(i64),
     Name(String),
 }
 
-impl TryFrom<serde_json::Value> for Key {
+impl TryFrom<serde_json::Value> for InstanceKey {
     type Error = &'static str;
 
     fn try_from(json: serde_json::Value) -> Result<Self, Self::Error> {
@@ -25,66 +25,66 @@ impl TryFrom<serde_json::Value> for Key {
     }
 }
 
-impl From<Key> for serde_json::Value {
-    fn from(key: Key) -> Self {
+impl From<InstanceKey> for serde_json::Value {
+    fn from(key: InstanceKey) -> Self {
         match key {
-            Key::Index(index) => index.into(),
-            Key::Name(name) => name.into(),
+            InstanceKey::Index(index) => index.into(),
+            InstanceKey::Name(name) => name.into(),
         }
     }
 }
 
 /// A module call or resource name, with its instance key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Step {
+pub(crate) struct AddressStep {
     pub name: String,
-    pub key: Option<Key>,
+    pub key: Option<InstanceKey>,
 }
 
-impl Step {
+impl AddressStep {
     pub(crate) fn without_key(name: impl Into<String>) -> Self {
         Self { name: name.into(), key: None }
     }
 
     /// Without a key, a step selects all instances.
-    fn selects(&self, other: &Self) -> bool {
+    fn matches(&self, other: &Self) -> bool {
         self.name == other.name && (self.key.is_none() || self.key == other.key)
     }
 }
 
-impl Display for Step {
+impl Display for AddressStep {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.key {
             None => write!(out, "{}", self.name),
-            Some(Key::Index(index)) => write!(out, "{}[{index}]", self.name),
-            Some(Key::Name(key)) => write!(out, "{}[{}]", self.name, quoted(key)),
+            Some(InstanceKey::Index(index)) => write!(out, "{}[{index}]", self.name),
+            Some(InstanceKey::Name(key)) => write!(out, "{}[{}]", self.name, quoted(key)),
         }
     }
 }
 
 /// The path of a module instance. It is displayed with a trailing dot, as the prefix of an address.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) struct Module(pub Vec<Step>);
+pub(crate) struct ModulePath(pub Vec<AddressStep>);
 
-impl Module {
+impl ModulePath {
     /// Splits an address into its module path and the remaining steps.
-    pub(crate) fn split(text: &str) -> Option<(Self, Vec<Step>)> {
-        let mut steps: Vec<Step> = Vec::new();
-        for step in parse_path(text)?.steps() {
+    pub(crate) fn parse_prefix(text: &str) -> Option<(Self, Vec<AddressStep>)> {
+        let mut steps: Vec<AddressStep> = Vec::new();
+        for step in parse_traversal(text)?.steps() {
             let key = match step {
                 PathStep::Attribute(name) => {
-                    steps.push(Step::without_key(&**name));
+                    steps.push(AddressStep::without_key(&**name));
                     continue;
                 }
-                PathStep::Key(key) => Key::Name(key.to_string()),
-                PathStep::Index(index) => Key::Index(*index),
+                PathStep::Key(key) => InstanceKey::Name(key.to_string()),
+                PathStep::Index(index) => InstanceKey::Index(*index),
                 PathStep::Element(_) => return None,
             };
             steps.last_mut().filter(|last| last.key.is_none())?.key = Some(key);
         }
         let (mut module, mut rest) = (Self::default(), steps.as_slice());
         while let [keyword, call, after @ ..] = rest
-            && *keyword == Step::without_key("module")
+            && *keyword == AddressStep::without_key("module")
         {
             module.0.push(call.clone());
             rest = after;
@@ -97,16 +97,16 @@ impl Module {
     }
 
     pub(crate) fn without_keys(&self) -> Self {
-        Self(self.0.iter().map(|step| Step::without_key(&step.name)).collect())
+        Self(self.0.iter().map(|step| AddressStep::without_key(&step.name)).collect())
     }
 
     /// The path in the syntax of a state file, or `None` for the root module.
-    pub(crate) fn to_state_syntax(&self) -> Option<String> {
+    pub(crate) fn to_state_string(&self) -> Option<String> {
         self.to_string().strip_suffix('.').map(str::to_owned)
     }
 }
 
-impl Display for Module {
+impl Display for ModulePath {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.iter().try_for_each(|step| write!(out, "module.{step}."))
     }
@@ -115,14 +115,14 @@ impl Display for Module {
 /// The address of a managed resource instance.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Address {
-    pub module: Module,
+    pub module: ModulePath,
     pub type_name: String,
-    pub resource: Step,
+    pub resource: AddressStep,
 }
 
 impl Address {
     pub(crate) fn parse(text: &str) -> Option<Self> {
-        let (module, steps) = Module::split(text)?;
+        let (module, steps) = ModulePath::parse_prefix(text)?;
         let [type_name, resource] = steps.try_into().ok()?;
         type_name.key.is_none().then_some(Self { module, type_name: type_name.name, resource })
     }
@@ -134,7 +134,7 @@ impl Address {
 
     /// The inverse of [`Self::pulumi_name`].
     pub(crate) fn from_pulumi_name(name: &str, type_name: &str) -> Option<Self> {
-        let (module, steps) = Module::split(name)?;
+        let (module, steps) = ModulePath::parse_prefix(name)?;
         let [resource] = steps.try_into().ok()?;
         Some(Self { module, type_name: type_name.to_owned(), resource }).filter(|it| it.pulumi_name() == name)
     }
@@ -158,13 +158,13 @@ impl Display for Address {
 
 /// The address of a module, a resource or an instance, as for `terraform plan -target`.
 pub(crate) struct Target {
-    module: Module,
-    resource: Option<[Step; 2]>,
+    module: ModulePath,
+    resource: Option<[AddressStep; 2]>,
 }
 
 impl Target {
     pub(crate) fn parse(text: &str) -> Option<Self> {
-        let (module, steps) = Module::split(text)?;
+        let (module, steps) = ModulePath::parse_prefix(text)?;
         let resource = if steps.is_empty() { None } else { Some(steps.try_into().ok()?) };
         Some(Self { module, resource })
     }
@@ -173,22 +173,22 @@ impl Target {
     pub(crate) fn from_pattern(pattern: &Address) -> Self {
         Self {
             module: pattern.module.clone(),
-            resource: Some([Step::without_key(&pattern.type_name), pattern.resource.clone()]),
+            resource: Some([AddressStep::without_key(&pattern.type_name), pattern.resource.clone()]),
         }
     }
 
-    pub(crate) fn selects(&self, address: &Address) -> bool {
+    pub(crate) fn matches(&self, address: &Address) -> bool {
         let (own, other) = (&self.module.0, &address.module.0);
-        let is_inside = own.len() <= other.len() && own.iter().zip(other).all(|(own, other)| own.selects(other));
+        let is_inside = own.len() <= other.len() && own.iter().zip(other).all(|(own, other)| own.matches(other));
         is_inside
             && self.resource.as_ref().is_none_or(|[type_name, resource]| {
-                own.len() == other.len() && type_name.name == address.type_name && resource.selects(&address.resource)
+                own.len() == other.len() && type_name.name == address.type_name && resource.matches(&address.resource)
             })
     }
 }
 
 /// Parses a static HCL traversal, such as `rule[0].tags["Name"]`.
-pub(crate) fn parse_path(text: &str) -> Option<Path> {
+pub(crate) fn parse_traversal(text: &str) -> Option<Path> {
     let (root, operators) = match hcl_edit::parser::parse_expr(text).ok()? {
         Expression::Traversal(traversal) => (traversal.expr, traversal.operators),
         other => (other, Vec::new()),
@@ -223,7 +223,7 @@ mod tests {
     #[test]
     fn target_selects_nested_addresses() {
         let address = Address::parse(r#"module.m["k"].a_b.c[1]"#).unwrap();
-        let selects = |target| Target::parse(target).unwrap().selects(&address);
+        let selects = |target| Target::parse(target).unwrap().matches(&address);
         for target in ["module.m", r#"module.m["k"]"#, "module.m.a_b.c", r#"module.m["k"].a_b.c[1]"#] {
             assert!(selects(target), "{target}");
         }

@@ -25,7 +25,7 @@ pub(crate) struct Command {
 }
 
 /// The output of a command that may have failed.
-pub(crate) struct Output {
+pub(crate) struct CommandOutput {
     pub succeeded: bool,
     pub stdout: String,
     pub stderr: String,
@@ -40,22 +40,22 @@ impl Command {
         Self { process, program, title: format!("{program} {subcommand}"), input: Vec::new() }
     }
 
-    pub(crate) fn arguments(mut self, arguments: impl IntoIterator<Item = impl AsRef<OsStr>>) -> Self {
+    pub(crate) fn args(mut self, arguments: impl IntoIterator<Item = impl AsRef<OsStr>>) -> Self {
         self.process.args(arguments);
         self
     }
 
-    pub(crate) fn variable(mut self, name: &str, value: impl AsRef<OsStr>) -> Self {
+    pub(crate) fn env(mut self, name: &str, value: impl AsRef<OsStr>) -> Self {
         self.process.env(name, value);
         self
     }
 
-    pub(crate) fn input(self, input: impl Into<Vec<u8>>) -> Self {
+    pub(crate) fn stdin(self, input: impl Into<Vec<u8>>) -> Self {
         Self { input: input.into(), ..self }
     }
 
     /// Runs the command, and fails only if it cannot start.
-    pub(crate) async fn output(self) -> Result<Output> {
+    pub(crate) async fn output(self) -> Result<CommandOutput> {
         let Self { process, program, title, input } = self;
         let failed = |error: io::Error| match error.kind() {
             ErrorKind::NotFound => Error::new(format!("failed to run `{title}`: {program} is not on PATH")),
@@ -63,14 +63,14 @@ impl Command {
         };
         // A library cannot assume that its executable can run as a watcher.
         let spawned = spawn_without_terminal(process, Watcher::new(WatcherProgram::None)).await.map_err(failed)?;
-        let (status, stdout, stderr) = RunningCommand(spawned).finish(&input).await.map_err(failed)?;
-        Ok(Output { succeeded: status.success(), stdout, stderr, title })
+        let (status, stdout, stderr) = RunningCommand(spawned).wait_with_output(&input).await.map_err(failed)?;
+        Ok(CommandOutput { succeeded: status.success(), stdout, stderr, title })
     }
 
     /// Runs the command, and returns its stdout if it succeeds.
     pub(crate) async fn run(self) -> Result<String> {
         let output = self.output().await?;
-        if output.succeeded { Ok(output.stdout) } else { Err(output.failure("")) }
+        if output.succeeded { Ok(output.stdout) } else { Err(output.to_error("")) }
     }
 }
 
@@ -78,7 +78,7 @@ impl Command {
 struct RunningCommand(SpawnedProcess);
 
 impl RunningCommand {
-    async fn finish(mut self, input: &[u8]) -> io::Result<(ExitStatus, String, String)> {
+    async fn wait_with_output(mut self, input: &[u8]) -> io::Result<(ExitStatus, String, String)> {
         async fn read_pipe(pipe: Option<impl AsyncRead + Unpin>) -> io::Result<String> {
             let mut bytes = Vec::new();
             if let Some(mut pipe) = pipe {
@@ -107,9 +107,9 @@ impl Drop for RunningCommand {
     }
 }
 
-impl Output {
+impl CommandOutput {
     /// An error with `diagnostics` and stderr. It omits stdout, which may hold state.
-    pub(crate) fn failure(&self, diagnostics: &str) -> Error {
+    pub(crate) fn to_error(&self, diagnostics: &str) -> Error {
         let lines = diagnostics.lines().chain(self.stderr.lines()).filter(|line| !line.trim().is_empty());
         Error::new(format!(
             "`{}` failed:{}",

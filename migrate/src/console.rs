@@ -26,7 +26,7 @@ impl Console {
     }
 
     /// Prints a titled list, unless it is empty.
-    pub(crate) fn list(&self, title: &str, items: impl IntoIterator<Item = impl AsRef<str>>) {
+    pub(crate) fn print_list(&self, title: &str, items: impl IntoIterator<Item = impl AsRef<str>>) {
         let items: String =
             items.into_iter().map(|it| format!("\n  {}", it.as_ref().replace('\n', "\n    "))).collect();
         if !items.is_empty() {
@@ -35,7 +35,7 @@ impl Console {
     }
 
     /// Announces a step that may take long.
-    pub(crate) fn step(&mut self, message: &str) {
+    pub(crate) fn print_step(&mut self, message: &str) {
         self.last_progress = Instant::now();
         let _ = writeln!(std::io::stderr(), "{message}");
     }
@@ -43,7 +43,7 @@ impl Console {
     /// Reports the number of converted resources, at most once per interval.
     pub(crate) fn report_progress(&mut self, done: usize, total: usize) {
         if done > 0 && self.last_progress.elapsed() >= PROGRESS_INTERVAL {
-            self.step(&format!("Converted {done} of {total} resources"));
+            self.print_step(&format!("Converted {done} of {total} resources"));
         }
     }
 

@@ -13,11 +13,10 @@
 //! Dropping the future of a migration stops the command that it is running.
 
 mod address;
-mod code;
 mod command;
 mod console;
+mod hcl_writer;
 mod names;
-mod order;
 mod package;
 mod portability;
 mod program;
@@ -27,7 +26,8 @@ mod report;
 mod terraform;
 mod to_pulumi;
 mod to_terraform;
-mod work_folder;
+mod toposort;
+mod work_dir;
 
 use std::collections::BTreeMap;
 use std::fmt::Display;

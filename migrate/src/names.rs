@@ -48,7 +48,7 @@ impl NameMap {
     }
 
     /// A note for each entry that is not among `used`. Such an entry may be a typo.
-    pub(crate) fn unused<'a>(&self, used: impl IntoIterator<Item = &'a Address>) -> Vec<String> {
+    pub(crate) fn unused_entry_notes<'a>(&self, used: impl IntoIterator<Item = &'a Address>) -> Vec<String> {
         let used: HashSet<_> = used.into_iter().collect();
         let unused = self.to_pulumi.keys().filter(|address| !used.contains(address));
         unused.map(|address| format!("the name map's entry for {address} matches no selected resource")).collect()
@@ -57,12 +57,12 @@ impl NameMap {
 
 /// Hands out unique identifiers.
 #[derive(Default)]
-pub(crate) struct Identifiers {
+pub(crate) struct IdentifierAllocator {
     /// The next suffix to try for each identifier that is taken.
     taken: HashMap<String, usize>,
 }
 
-impl Identifiers {
+impl IdentifierAllocator {
     pub(crate) fn reserve(&mut self, identifier: impl Into<String>) {
         self.taken.entry(identifier.into()).or_insert(2);
     }
@@ -72,7 +72,7 @@ impl Identifiers {
     }
 
     /// Returns `wanted`, with a numeric suffix if it is taken.
-    pub(crate) fn unique(&mut self, wanted: &str) -> String {
+    pub(crate) fn allocate(&mut self, wanted: &str) -> String {
         let mut identifier = wanted.to_owned();
         while self.taken.contains_key(&identifier) {
             let suffix = self.taken.entry(wanted.to_owned()).or_default();
@@ -84,7 +84,7 @@ impl Identifiers {
     }
 }
 
-fn words(text: &str) -> Vec<&str> {
+fn split_words(text: &str) -> Vec<&str> {
     let mut words: Vec<_> = text.split(|it: char| !it.is_ascii_alphanumeric()).filter(|it| !it.is_empty()).collect();
     if words.len() > 1 {
         words.retain(|word| *word != "module");
@@ -102,12 +102,12 @@ pub(crate) fn path_suffix(path: &str) -> &str {
 
 /// An identifier for Terraform: `net_subnet_0` for `module.net.subnet[0]`.
 pub(crate) fn snake_case(text: &str) -> String {
-    words(text).join("_")
+    split_words(text).join("_")
 }
 
 /// A configuration key: `db-secret-string` for `db secretString`.
 pub(crate) fn kebab_case(text: &str) -> String {
-    let words = words(text).into_iter().map(|word| python_name(word).trim_end_matches('_').replace('_', "-"));
+    let words = split_words(text).into_iter().map(|word| python_name(word).trim_end_matches('_').replace('_', "-"));
     words.collect::<Vec<_>>().join("-")
 }
 
@@ -117,7 +117,7 @@ pub(crate) fn camel_case(text: &str) -> String {
         let (first, rest) = word.split_at(1);
         (if position == 0 { first.to_ascii_lowercase() } else { first.to_ascii_uppercase() }) + rest
     };
-    words(text).into_iter().enumerate().map(word).collect()
+    split_words(text).into_iter().enumerate().map(word).collect()
 }
 
 #[cfg(test)]
@@ -129,8 +129,8 @@ mod tests {
         assert_eq!(["module.net.a[0]", "1 b", "é"].map(snake_case), ["net_a_0", "item_1_b", "item"]);
         assert_eq!(["module.net.a[0]", "My-vpc"].map(camel_case), ["netA0", "myVpc"]);
         assert_eq!(["a", "a.b.c", "spec.pod.env[1].value"].map(path_suffix), ["a", "a.b.c", "pod.env[1].value"]);
-        let mut identifiers = Identifiers::default();
-        assert_eq!(["a_2", "a", "a", "a"].map(|name| identifiers.unique(name)), ["a_2", "a", "a_3", "a_4"]);
+        let mut identifiers = IdentifierAllocator::default();
+        assert_eq!(["a_2", "a", "a", "a"].map(|name| identifiers.allocate(name)), ["a_2", "a", "a_3", "a_4"]);
     }
 
     #[test]

@@ -13,7 +13,7 @@ use serde_json::Value as Json;
 use crate::{Error, Host, Result};
 
 /// The plugins whose state denobridge can read: its own, and the Go bridge under both of its names.
-pub(crate) const PLUGINS: [&str; 3] = [PLUGIN_NAME, GO_PLUGIN_NAMES[0], GO_PLUGIN_NAMES[1]];
+pub(crate) const SUPPORTED_PLUGINS: [&str; 3] = [PLUGIN_NAME, GO_PLUGIN_NAMES[0], GO_PLUGIN_NAMES[1]];
 
 /// Loads a package. Until `folder` exists, there is nothing in it for the plugin to find.
 pub(crate) async fn load(host: &dyn Host, parameter: Parameter, folder: &Path) -> Result<Converter> {
@@ -26,19 +26,19 @@ pub(crate) async fn load(host: &dyn Host, parameter: Parameter, folder: &Path) -
 pub(crate) struct StoredParameter(Json);
 
 /// The fields that can hold a path.
-const LOCATIONS: [&str; 2] = ["/script", "/local/path"];
+const PATH_POINTERS: [&str; 2] = ["/script", "/local/path"];
 
 impl StoredParameter {
     pub(crate) fn decode(base64: &str) -> Option<Self> {
         serde_json::from_slice(&STANDARD.decode(base64).ok()?).ok().map(Self)
     }
 
-    pub(crate) fn bytes(&self) -> Vec<u8> {
+    pub(crate) fn to_bytes(&self) -> Vec<u8> {
         self.0.to_string().into_bytes()
     }
 
     pub(crate) fn encode(&self) -> String {
-        STANDARD.encode(self.bytes())
+        STANDARD.encode(self.to_bytes())
     }
 
     /// The source address of a provider from a registry.
@@ -47,13 +47,13 @@ impl StoredParameter {
     }
 
     /// The path or URL of a script package.
-    pub(crate) fn scripts(&self) -> Option<&str> {
+    pub(crate) fn script_location(&self) -> Option<&str> {
         self.0["script"].as_str()
     }
 
     /// The same package at another path.
     pub(crate) fn with_location(mut self, path: &str) -> Self {
-        for pointer in LOCATIONS {
+        for pointer in PATH_POINTERS {
             if let Some(location) = self.0.pointer_mut(pointer) {
                 *location = path.into();
             }

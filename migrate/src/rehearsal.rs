@@ -11,7 +11,7 @@ use crate::{Error, Result};
 
 /// A resource that a plan or preview would change.
 #[derive(Clone)]
-pub(crate) struct Change {
+pub(crate) struct PlannedChange {
     /// `create`, `update`, `replace`, `delete` or another action of the tool.
     pub action: String,
     /// The address or URN.
@@ -25,9 +25,9 @@ pub(crate) struct Change {
     pub unknown: Vec<String>,
 }
 
-impl Change {
+impl PlannedChange {
     /// Whether the source's change of the same resource includes this one. `translate` renames a property for the source.
-    pub(crate) fn is_part_of(&self, source: &Self, translate: impl Fn(&str) -> Option<String>) -> bool {
+    pub(crate) fn is_covered_by(&self, source: &Self, translate: impl Fn(&str) -> Option<String>) -> bool {
         let is_shown = |property: &String| translate(property).is_some_and(|name| source.properties.contains(&name));
         match (self.action.as_str(), source.action.as_str()) {
             ("update" | "replace", "replace") => true,
@@ -36,7 +36,7 @@ impl Change {
         }
     }
 
-    fn line(&self, console: &Console) -> String {
+    fn format_line(&self, console: &Console) -> String {
         let Self { action, title, properties, .. } = self;
         match properties.as_slice() {
             [] => format!("{action} {title}"),
@@ -47,7 +47,7 @@ impl Change {
 
 /// Whether a previewed input and a planned attribute can be the same value. The names inside them differ, and the attribute
 /// also has defaults, so this compares their sizes and their scalars.
-pub(crate) fn values_may_match(input: &Json, plan: &Change, attribute: &str) -> bool {
+pub(crate) fn values_may_match(input: &Json, plan: &PlannedChange, attribute: &str) -> bool {
     fn collect_scalars<'j>(value: &'j Json, out: &mut Vec<&'j Json>) {
         match value {
             Json::Array(items) => items.iter().for_each(|item| collect_scalars(item, out)),
@@ -83,14 +83,14 @@ pub(crate) fn rehearsal_error(error: &Error) -> Error {
 /// Fails if the rehearsal of `command` has `unexpected` changes. `source` is the result of the source's own plan.
 pub(crate) fn ensure_unchanged(
     command: &str,
-    unexpected: &[&Change],
-    source: &Result<Vec<Change>>,
+    unexpected: &[&PlannedChange],
+    source: &Result<Vec<PlannedChange>>,
     console: &Console,
 ) -> Result<()> {
     if unexpected.is_empty() {
         return Ok(());
     }
-    let lines: String = unexpected.iter().map(|change| format!("\n  {}", change.line(console))).collect();
+    let lines: String = unexpected.iter().map(|change| format!("\n  {}", change.format_line(console))).collect();
     let problem = match source {
         Ok(_) => format!("`{command}` would show changes that the source does not:{lines}"),
         Err(error) => {
@@ -104,13 +104,13 @@ pub(crate) fn ensure_unchanged(
 }
 
 /// Prints the result of the last plan or preview, which is `None` if it was skipped.
-pub(crate) fn print_changes(command: &str, changes: Option<Result<Vec<Change>>>, console: &Console) {
+pub(crate) fn print_changes(command: &str, changes: Option<Result<Vec<PlannedChange>>>, console: &Console) {
     match changes {
         None => console.print(&format!("\nRun `{command}` to verify the migration.")),
         Some(Ok(changes)) if changes.is_empty() => console.print(&format!("\n`{command}` shows no changes.")),
         Some(Ok(changes)) => {
             let title = format!("`{command}` shows changes. Review them before you apply:");
-            console.list(&title, changes.iter().map(|change| change.line(console)));
+            console.print_list(&title, changes.iter().map(|change| change.format_line(console)));
         }
         Some(Err(error)) => {
             console.print(&format!("\nThe migration is not verified. {}", console.redact_error(&error)))
@@ -124,9 +124,9 @@ mod tests {
 
     use super::*;
 
-    fn change(action: &str, properties: &[&str]) -> Change {
+    fn change(action: &str, properties: &[&str]) -> PlannedChange {
         let properties = properties.iter().map(|name| (*name).to_owned()).collect();
-        Change {
+        PlannedChange {
             action: action.to_owned(),
             id: String::new(),
             title: String::new(),
@@ -139,7 +139,7 @@ mod tests {
     #[test]
     fn different_values_do_not_match() {
         let agrees = |input, planned| {
-            values_may_match(&input, &Change { after: json!({"a": planned}), ..change("update", &[]) }, "a")
+            values_may_match(&input, &PlannedChange { after: json!({"a": planned}), ..change("update", &[]) }, "a")
         };
         assert!(agrees(json!([{"fromPort": 1}]), json!([{"from_port": 1, "mode": "default"}])));
         assert!(agrees(json!("[secret]"), json!("b")));
@@ -151,7 +151,7 @@ mod tests {
 
     #[test]
     fn source_must_include_changed_attributes() {
-        let is_part = |own: Change, source| own.is_part_of(&source, |name| Some(name.to_lowercase()));
+        let is_part = |own: PlannedChange, source| own.is_covered_by(&source, |name| Some(name.to_lowercase()));
         assert!(is_part(change("update", &["A"]), change("update", &["a", "b"])));
         assert!(is_part(change("update", &["A"]), change("replace", &[])));
         assert!(!is_part(change("update", &["A", "C"]), change("update", &["a", "b"])));

@@ -6,7 +6,7 @@ use crate::console::Console;
 use crate::{Error, Options, Result};
 
 /// A resource that can move.
-pub(crate) struct Row {
+pub(crate) struct ReportRow {
     /// The destination already has this resource, with the same state.
     is_moved: bool,
     source: String,
@@ -15,7 +15,7 @@ pub(crate) struct Row {
     options: Vec<&'static str>,
 }
 
-impl Row {
+impl ReportRow {
     /// Creates a row with the options that are paired with `true`.
     pub(crate) fn new(
         is_moved: bool,
@@ -29,8 +29,8 @@ impl Row {
 }
 
 #[derive(Default)]
-pub(crate) struct Report {
-    pub rows: Vec<Row>,
+pub(crate) struct MigrationReport {
+    pub rows: Vec<ReportRow>,
     /// Resources that cannot move, with the reasons.
     pub blocked: Vec<(String, Error)>,
     /// Resources that the source does not manage.
@@ -43,8 +43,8 @@ pub(crate) struct Report {
     pub affected: BTreeMap<String, BTreeSet<String>>,
 }
 
-impl Report {
-    pub(crate) fn block(&mut self, resource: impl ToString, reason: Error) {
+impl MigrationReport {
+    pub(crate) fn add_blocked(&mut self, resource: impl ToString, reason: Error) {
         self.blocked.push((resource.to_string(), reason));
     }
 
@@ -62,12 +62,12 @@ impl Report {
         if !self.rows.is_empty() {
             console.print(&self.render_table());
         }
-        console.list("Cannot move:", self.grouped_reasons(console));
-        console.list("Skipped:", &self.skipped);
-        console.list("Variables in generated code:", &self.variables);
+        console.print_list("Cannot move:", self.grouped_reasons(console));
+        console.print_list("Skipped:", &self.skipped);
+        console.print_list("Variables in generated code:", &self.variables);
         let shared =
             self.affected.iter().map(|(warning, all)| format!("{warning}: {}", Vec::from_iter(all.clone()).join(", ")));
-        console.list("Warnings:", self.warnings.iter().cloned().chain(shared));
+        console.print_list("Warnings:", self.warnings.iter().cloned().chain(shared));
         let (moved, blocked) = (self.rows.iter().filter(|row| row.is_moved).count(), self.blocked.len());
         console.print(&format!("\n{} to move, {moved} already moved, {blocked} cannot move.", self.rows.len() - moved));
         if !options.write {
@@ -92,7 +92,7 @@ impl Report {
     }
 
     fn render_table(&self) -> String {
-        let cells = |row: &Row| {
+        let cells = |row: &ReportRow| {
             let action = if row.is_moved { "moved" } else { "move" };
             [action.to_owned(), row.source.clone(), row.destination.clone(), row.options.join(", ")]
         };

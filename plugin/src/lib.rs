@@ -59,7 +59,7 @@ fn name_from_address(address: &str) -> &str {
 /// A provider for Terraform, OpenTofu and Pulumi, which start it as a plugin.
 #[derive(Parser)]
 #[command(args_conflicts_with_subcommands = true)]
-struct CommandLine {
+struct Cli {
     /// Wait for Terraform or OpenTofu to attach, for example under a debugger.
     #[arg(long)]
     debug: bool,
@@ -73,7 +73,7 @@ struct CommandLine {
 #[derive(Subcommand)]
 enum Command {
     /// Write the archives, checksums and documentation of a release.
-    Package(package::Arguments),
+    Package(package::PackageArgs),
 }
 
 /// Runs the provider, and returns the exit code for `main`. Starts a Tokio runtime, so `main` must not be async.
@@ -101,13 +101,13 @@ async fn run(plugin: Plugin, provider: impl Fn() -> ProviderBuilder + Send + Syn
         return Ok(ExitCode::SUCCESS);
     }
     match (!is_pulumi).then(|| parse_arguments(&plugin.version)) {
-        None | Some(CommandLine { debug_pulumi: true, .. }) => {
+        None | Some(Cli { debug_pulumi: true, .. }) => {
             plugin.pulumi.serve_each(move || Ok::<_, Infallible>(explained(provider().build()))).await?;
         }
-        Some(CommandLine { debug: true, .. }) => {
+        Some(Cli { debug: true, .. }) => {
             denobridge_terraform::serve_debug(explained(provider().build()), address.as_str().into()).await?;
         }
-        Some(CommandLine { command: Some(Command::Package(arguments)), .. }) => {
+        Some(Cli { command: Some(Command::Package(arguments)), .. }) => {
             print!("{}", package::run(&plugin, provider(), &arguments).await?);
         }
         Some(_) => {
@@ -123,9 +123,9 @@ async fn run(plugin: Plugin, provider: impl Fn() -> ProviderBuilder + Send + Syn
 }
 
 /// Exits after a usage error or `--help`.
-fn parse_arguments(version: &str) -> CommandLine {
+fn parse_arguments(version: &str) -> Cli {
     // Providers written in Go take `-debug`.
     let arguments = std::env::args_os().map(|word| if word == "-debug" { "--debug".into() } else { word });
-    let matches = CommandLine::command().version(&*version.to_owned().leak()).get_matches_from(arguments);
+    let matches = Cli::command().version(&*version.to_owned().leak()).get_matches_from(arguments);
     clap::FromArgMatches::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())
 }

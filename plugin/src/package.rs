@@ -18,7 +18,7 @@ use crate::{Plugin, name_from_address};
 
 /// Arguments of the `package` command.
 #[derive(Args)]
-pub(crate) struct Arguments {
+pub(crate) struct PackageArgs {
     /// The output folder. Must be empty or not exist.
     #[arg(long, value_name = "FOLDER", default_value = "dist")]
     out: PathBuf,
@@ -39,9 +39,9 @@ pub(crate) struct Arguments {
 }
 
 /// Writes the release, and returns a report that lists its files.
-pub(crate) async fn run(plugin: &Plugin, provider: ProviderBuilder, arguments: &Arguments) -> Result<String> {
+pub(crate) async fn run(plugin: &Plugin, provider: ProviderBuilder, arguments: &PackageArgs) -> Result<String> {
     require_empty(&arguments.out)?;
-    let files = write(plugin, Arc::new(provider.build()?), arguments).await.inspect_err(|_| {
+    let files = write_release(plugin, Arc::new(provider.build()?), arguments).await.inspect_err(|_| {
         // A partial release could be published by mistake. The first error matters more than one from here.
         for folder in ["terraform", "pulumi", "docs"] {
             let _ = std::fs::remove_dir_all(arguments.out.join(folder));
@@ -52,8 +52,8 @@ pub(crate) async fn run(plugin: &Plugin, provider: ProviderBuilder, arguments: &
     Ok(lines.join("\n") + "\n")
 }
 
-async fn write(plugin: &Plugin, provider: Arc<dyn Provider>, arguments: &Arguments) -> Result<Vec<PathBuf>> {
-    let Arguments { out, binary, root, mirror, sign } = arguments;
+async fn write_release(plugin: &Plugin, provider: Arc<dyn Provider>, arguments: &PackageArgs) -> Result<Vec<PathBuf>> {
+    let PackageArgs { out, binary, root, mirror, sign } = arguments;
     let (name, addresses) = (name_from_address(&plugin.address), qualified_addresses(&plugin.address)?);
     ensure!(plugin.version != "0.0.0", "Terraform never installs version 0.0.0\nhint: set the version in Cargo.toml");
     let package = plugin.pulumi.clone().source(Arc::clone(&provider)).package(&Call::new()).await?.package;
@@ -62,9 +62,9 @@ async fn write(plugin: &Plugin, provider: Arc<dyn Provider>, arguments: &Argumen
     ensure!(generated.problems.is_empty(), documentation::Error::Problems { problems: generated.problems });
 
     let own = std::env::current_exe().context("failed to locate the provider's executable")?;
-    let targets = if binary.is_empty() { &[Target::for_this_platform(own)][..] } else { binary };
+    let targets = if binary.is_empty() { &[Target::for_current_platform(own)][..] } else { binary };
     targets.iter().try_for_each(check_executable)?;
-    let packager = Packager { name, version: &plugin.version, targets, files: &licences(root)? };
+    let packager = Packager { name, version: &plugin.version, targets, files: &license_entries(root)? };
     let mut files = packager.terraform(&out.join("terraform"), sign.as_deref())?;
     let archives: Vec<PathBuf> =
         files.iter().filter(|file| file.extension() == Some("zip".as_ref())).cloned().collect();
@@ -108,7 +108,7 @@ fn qualified_addresses(address: &str) -> Result<Vec<String>> {
     Ok(hosts.iter().map(|host| format!("{host}{address}")).collect())
 }
 
-fn licences(root: &Path) -> Result<Vec<Entry>> {
+fn license_entries(root: &Path) -> Result<Vec<Entry>> {
     let listing = std::fs::read_dir(root).and_then(Iterator::collect::<Result<Vec<_>, _>>);
     let mut entries = Vec::new();
     for file in listing.with_context(|| format!("failed to read {}", root.display()))? {
@@ -129,11 +129,11 @@ mod tests {
         std::fs::write(root.join("program"), "program").unwrap();
         let binary = vec![format!("linux_arm64={}", root.join("program").display()).parse().unwrap()];
         let (out, mirror, sign) = (root.join("dist"), Some(root.join("mirror")), sign.map(str::to_owned));
-        run(&plugin, ProviderBuilder::new("demo"), &Arguments { out, binary, root: root.into(), mirror, sign }).await
+        run(&plugin, ProviderBuilder::new("demo"), &PackageArgs { out, binary, root: root.into(), mirror, sign }).await
     }
 
     #[test]
-    fn executable_must_match_its_system() {
+    fn rejects_executable_for_other_os() {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(&file, "\x7fELF").unwrap();
         let check = |platform| check_executable(&format!("{platform}={}", file.path().display()).parse().unwrap());

@@ -37,32 +37,35 @@ mod linux {
 }
 
 #[cfg(any(test, not(target_os = "linux")))]
+#[cfg_attr(target_os = "linux", expect(unreachable_pub))]
 mod portable {
     use sysinfo::{Pid, Process, ProcessRefreshKind, ProcessesToUpdate, System, UpdateKind};
 
     /// A number that distinguishes a running process from earlier ones with the same ID.
-    pub(super) fn start_time(id: u32) -> Option<u64> {
-        read(id, ProcessRefreshKind::nothing(), Process::start_time)
+    pub fn start_time(id: u32) -> Option<u64> {
+        query_process(id, ProcessRefreshKind::nothing(), Process::start_time)
     }
 
     /// The command line of a running process, including the program. Empty if it is unavailable.
-    pub(super) fn arguments(id: u32) -> Vec<String> {
+    pub fn arguments(id: u32) -> Vec<String> {
         let words = |process: &Process| process.cmd().iter().map(|word| word.to_string_lossy().into_owned()).collect();
-        read(id, ProcessRefreshKind::nothing().with_cmd(UpdateKind::Always), words).unwrap_or_default()
+        query_process(id, ProcessRefreshKind::nothing().with_cmd(UpdateKind::Always), words).unwrap_or_default()
     }
 
     /// The path of the program that a process runs.
     #[cfg_attr(target_os = "linux", allow(dead_code))]
-    pub(super) fn executable(id: u32) -> Option<std::path::PathBuf> {
-        read(id, ProcessRefreshKind::nothing().with_exe(UpdateKind::Always), |process| process.exe().map(Into::into))?
+    pub fn executable(id: u32) -> Option<std::path::PathBuf> {
+        query_process(id, ProcessRefreshKind::nothing().with_exe(UpdateKind::Always), |process| {
+            process.exe().map(Into::into)
+        })?
     }
 
     #[cfg(any(test, not(unix)))]
-    pub(super) fn parent_id() -> Option<u32> {
-        read(std::process::id(), ProcessRefreshKind::nothing(), Process::parent)?.map(Pid::as_u32)
+    pub fn parent_id() -> Option<u32> {
+        query_process(std::process::id(), ProcessRefreshKind::nothing(), Process::parent)?.map(Pid::as_u32)
     }
 
-    fn read<T>(id: u32, details: ProcessRefreshKind, select: impl FnOnce(&Process) -> T) -> Option<T> {
+    fn query_process<T>(id: u32, details: ProcessRefreshKind, select: impl FnOnce(&Process) -> T) -> Option<T> {
         let (mut system, id) = (System::new(), Pid::from_u32(id));
         system.refresh_processes_specifics(ProcessesToUpdate::Some(&[id]), true, details.without_tasks());
         system.process(id).map(select)

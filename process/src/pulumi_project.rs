@@ -7,12 +7,12 @@ pub const FILE_NAMES: [&str; 3] = ["Pulumi.yaml", "Pulumi.yml", "Pulumi.json"];
 
 /// The project file in `folder`.
 #[must_use]
-pub fn file_in(folder: &Path) -> Option<PathBuf> {
+pub fn find_in_dir(folder: &Path) -> Option<PathBuf> {
     FILE_NAMES.iter().map(|name| folder.join(name)).find(|file| file.is_file())
 }
 
 /// The folder and the file of the nearest project that contains `folder`.
 #[must_use]
-pub fn find(folder: &Path) -> Option<(&Path, PathBuf)> {
-    folder.ancestors().find_map(|folder| Some((folder, file_in(folder)?)))
+pub fn find_nearest(folder: &Path) -> Option<(&Path, PathBuf)> {
+    folder.ancestors().find_map(|folder| Some((folder, find_in_dir(folder)?)))
 }

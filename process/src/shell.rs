@@ -66,23 +66,23 @@ impl Shell {
     }
 
     /// Sets an environment variable for one command.
-    pub fn with_variable(self, name: &str, value: &str, command: &str) -> String {
+    pub fn format_with_env(self, name: &str, value: &str, command: &str) -> String {
         match self {
             Self::Posix => format!("{name}={} {command}", self.quote_word(value)),
             Self::Csh | Self::Fish => format!("env {name}={} {command}", self.quote_word(value)),
             Self::Pwsh | Self::Pwsh5 => {
-                format!("$env:{name} = {}; {command}; $env:{name} = $null", powershell_string(value))
+                format!("$env:{name} = {}; {command}; $env:{name} = $null", quote_powershell(value))
             }
             Self::Cmd => format!("set \"{name}={value}\" & {command} & set \"{name}=\""),
         }
     }
 
     /// The command that deletes `folders` and their contents.
-    pub fn remove_folders<'p>(self, folders: impl IntoIterator<Item = &'p Path>) -> String {
+    pub fn remove_dirs_command<'p>(self, folders: impl IntoIterator<Item = &'p Path>) -> String {
         let folders = folders.into_iter();
         let (command, separator, folders): (_, _, Vec<_>) = match self {
             Self::Pwsh | Self::Pwsh5 => {
-                let folders = folders.map(|folder| powershell_string(&folder.to_string_lossy()));
+                let folders = folders.map(|folder| quote_powershell(&folder.to_string_lossy()));
                 ("Remove-Item -Recurse -LiteralPath", ", ", folders.collect())
             }
             Self::Cmd => ("rmdir /s /q", " ", folders.map(|folder| format!("\"{}\"", folder.display())).collect()),
@@ -112,8 +112,8 @@ impl Shell {
             Self::Posix => shlex::try_quote(word).unwrap_or_default().into_owned(),
             Self::Csh => format!("'{}'", word.replace('\'', r"'\''").replace('!', r"\!")),
             Self::Fish => format!("'{}'", word.replace('\\', r"\\").replace('\'', r"\'")),
-            Self::Pwsh => powershell_string(word),
-            Self::Pwsh5 => powershell_string(&escape_quotes(word)),
+            Self::Pwsh => quote_powershell(word),
+            Self::Pwsh5 => quote_powershell(&escape_quotes(word)),
             Self::Cmd => {
                 let trailing = word.len() - word.trim_end_matches('\\').len();
                 format!("\"{}{}\"", escape_quotes(word), "\\".repeat(trailing))
@@ -123,7 +123,7 @@ impl Shell {
 }
 
 /// PowerShell also ends a string at a typographic quote.
-fn powershell_string(text: &str) -> String {
+fn quote_powershell(text: &str) -> String {
     let quotes = ["'", "\u{2018}", "\u{2019}", "\u{201a}", "\u{201b}"];
     format!("'{}'", quotes.iter().fold(text.to_owned(), |text, quote| text.replace(quote, &quote.repeat(2))))
 }
@@ -142,13 +142,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn removes_folders_in_each_shell() {
+    fn formats_remove_command_per_shell() {
         for (shell, expected) in [
             (Shell::Posix, "rm -r ./-a '$b\u{2019}s'"),
             (Shell::Pwsh5, "Remove-Item -Recurse -LiteralPath '-a', '$b\u{2019}\u{2019}s'"),
             (Shell::Cmd, "rmdir /s /q \"-a\" \"$b\u{2019}s\""),
         ] {
-            assert_eq!(shell.remove_folders(["-a", "$b\u{2019}s"].map(Path::new)), expected);
+            assert_eq!(shell.remove_dirs_command(["-a", "$b\u{2019}s"].map(Path::new)), expected);
         }
     }
 
@@ -163,7 +163,7 @@ mod tests {
         ] {
             let shell = Shell::from_program(program).unwrap();
             assert_eq!(
-                shell.with_variable("A", "b", &shell.format_command(["t", "-d=a.b", r#"k["it's \""]"#])),
+                shell.format_with_env("A", "b", &shell.format_command(["t", "-d=a.b", r#"k["it's \""]"#])),
                 expected
             );
         }

@@ -23,14 +23,14 @@ pub fn read_json(path: impl AsRef<Path>) -> io::Result<String> {
 pub fn decode(bytes: Vec<u8>) -> io::Result<String> {
     let text = match bytes.as_slice() {
         [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => {
-            return Err(invalid_encoding("the file is encoded as UTF-32"));
+            return Err(encoding_error("the file is encoded as UTF-32"));
         }
         // Without a byte order mark, the zero byte of the first ASCII character identifies UTF-16.
         [0xff, 0xfe, ..] | [1..=0x7f, 0, ..] => decode_utf16(&bytes, u16::from_le_bytes)?,
         [0xfe, 0xff, ..] | [0, 1..=0x7f, ..] => decode_utf16(&bytes, u16::from_be_bytes)?,
         _ => String::from_utf8(bytes).map_err(|error| {
             let valid = &error.as_bytes()[..error.utf8_error().valid_up_to()];
-            invalid_encoding(&format!("line {} is not valid UTF-8", valid.split(|byte| *byte == b'\n').count()))
+            encoding_error(&format!("line {} is not valid UTF-8", valid.split(|byte| *byte == b'\n').count()))
         })?,
     };
     Ok(if text.starts_with('\u{feff}') { text.trim_start_matches('\u{feff}').to_owned() } else { text })
@@ -39,10 +39,10 @@ pub fn decode(bytes: Vec<u8>) -> io::Result<String> {
 fn decode_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> io::Result<String> {
     let (pairs, rest) = bytes.as_chunks();
     let text = char::decode_utf16(pairs.iter().copied().map(unit)).collect::<Result<String, _>>();
-    text.ok().filter(|_| rest.is_empty()).ok_or_else(|| invalid_encoding("the file is not valid UTF-16"))
+    text.ok().filter(|_| rest.is_empty()).ok_or_else(|| encoding_error("the file is not valid UTF-16"))
 }
 
-fn invalid_encoding(problem: &str) -> io::Error {
+fn encoding_error(problem: &str) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, format!("{problem}; save the file as UTF-8"))
 }
 

@@ -8,26 +8,26 @@ use std::pin::Pin;
 
 use denobridge_core::limits::MAX_MESSAGE_BYTES;
 
-use crate::errors::Failure;
+use crate::errors::RequestError;
 use crate::property_value::{Asset, AssetContent, Output, PropertyMap, PropertyValue};
 
 /// Replaces file assets with their contents.
 ///
 /// # Errors
 /// A file is unreadable, too large or not valid UTF-8.
-pub(crate) async fn load(properties: &mut PropertyMap) -> Result<(), Failure> {
+pub(crate) async fn load(properties: &mut PropertyMap) -> Result<(), RequestError> {
     for value in properties.values_mut() {
         load_value(value).await?;
     }
     Ok(())
 }
 
-fn load_value(value: &mut PropertyValue) -> Pin<Box<dyn Future<Output = Result<(), Failure>> + Send + '_>> {
+fn load_value(value: &mut PropertyValue) -> Pin<Box<dyn Future<Output = Result<(), RequestError>> + Send + '_>> {
     Box::pin(async move {
         match value {
             PropertyValue::Asset(Asset { content: Some(content), .. }) => {
                 if let AssetContent::Path(path) = content {
-                    *content = AssetContent::Text(read(path).await?);
+                    *content = AssetContent::Text(read_asset(path).await?);
                 }
             }
             PropertyValue::Secret(inner) | PropertyValue::Output(Output { value: Some(inner), .. }) => {
@@ -45,8 +45,8 @@ fn load_value(value: &mut PropertyValue) -> Pin<Box<dyn Future<Output = Result<(
     })
 }
 
-async fn read(path: &str) -> Result<String, Failure> {
-    let failed = |why: String| Failure::InvalidRequest(format!("failed to read file asset {path:?}: {why}"));
+async fn read_asset(path: &str) -> Result<String, RequestError> {
+    let failed = |why: String| RequestError::InvalidRequest(format!("failed to read file asset {path:?}: {why}"));
     let length = tokio::fs::metadata(path).await.map_err(|error| failed(error.to_string()))?.len();
     if length > MAX_MESSAGE_BYTES as u64 {
         return Err(failed(format!("file size ({length} bytes) exceeds the limit of {MAX_MESSAGE_BYTES} bytes")));

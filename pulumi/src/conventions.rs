@@ -29,7 +29,7 @@ impl Conventions {
     /// Whether the provider is configured with unknown values, as in Terraform.
     ///
     /// Native providers handle them. Many third-party providers mistake the placeholder for a value, or crash.
-    pub(crate) fn configures_with_unknown_settings(self) -> bool {
+    pub(crate) fn allows_unknown_settings(self) -> bool {
         self == Self::Own
     }
 

@@ -24,13 +24,13 @@ use crate::proto::pulumirpc::{LogRequest, LogSeverity};
 use crate::redactor::Redactor;
 
 /// The maximum number of queued lines.
-const QUEUE_LENGTH: usize = 1024;
+const QUEUE_CAPACITY: usize = 1024;
 
 /// The timeout for connecting and for sending one line. A line that times out is dropped.
 const SEND_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Longer messages are truncated to this many bytes. The engine accepts 400 MiB, but terminals cannot display that.
-const MESSAGE_LIMIT: usize = 64 << 10;
+const MAX_LOG_BYTES: usize = 64 << 10;
 
 /// The engine's log. Cloning gives another handle to the same queue.
 #[derive(Clone)]
@@ -41,13 +41,13 @@ pub struct EngineLog {
 
 struct Inner {
     address: Mutex<Option<String>>,
-    queue: mpsc::Sender<Item>,
+    queue: mpsc::Sender<LogMessage>,
     dropped: AtomicU64,
     /// Warnings already reported, by URN and message.
     told: Mutex<HashSet<(String, String)>>,
 }
 
-enum Item {
+enum LogMessage {
     Line(LogRequest),
     Flush(oneshot::Sender<()>),
 }
@@ -56,10 +56,10 @@ impl EngineLog {
     /// Creates a log that connects once it has an address and a message. Requires a Tokio runtime.
     #[must_use]
     pub fn new(address: Option<String>) -> Self {
-        let (queue, items) = mpsc::channel(QUEUE_LENGTH);
+        let (queue, items) = mpsc::channel(QUEUE_CAPACITY);
         let inner =
             Arc::new(Inner { address: Mutex::new(address), queue, dropped: AtomicU64::new(0), told: Mutex::default() });
-        tokio::spawn(Sender { inner: Arc::downgrade(&inner), connection: None }.run(items));
+        tokio::spawn(LogWorker { inner: Arc::downgrade(&inner), connection: None }.run(items));
         Self { inner, redactor: Redactor::default() }
     }
 
@@ -133,14 +133,14 @@ impl EngineLog {
 
     fn send(&self, severity: LogSeverity, urn: &str, message: String, ephemeral: bool) {
         let mut message = self.masked(&message);
-        if message.len() > MESSAGE_LIMIT {
-            let end = (0..=MESSAGE_LIMIT).rev().find(|end| message.is_char_boundary(*end)).unwrap_or_default();
+        if message.len() > MAX_LOG_BYTES {
+            let end = (0..=MAX_LOG_BYTES).rev().find(|end| message.is_char_boundary(*end)).unwrap_or_default();
             let rest = message.len() - end;
             message.truncate(end);
             message.push_str(&format!("… ({rest} more bytes)"));
         }
         let request = LogRequest { severity: severity.into(), message, urn: urn.to_owned(), stream_id: 0, ephemeral };
-        if self.inner.queue.try_send(Item::Line(request)).is_err() {
+        if self.inner.queue.try_send(LogMessage::Line(request)).is_err() {
             self.inner.dropped.fetch_add(1, Ordering::Relaxed);
         }
     }
@@ -149,7 +149,7 @@ impl EngineLog {
     pub async fn flush(&self, limit: Duration) {
         let (sent, done) = oneshot::channel();
         let flushed = async {
-            if self.inner.queue.send(Item::Flush(sent)).await.is_ok() {
+            if self.inner.queue.send(LogMessage::Flush(sent)).await.is_ok() {
                 let _ = done.await;
             }
         };
@@ -164,20 +164,20 @@ impl EngineLog {
     }
 }
 
-struct Sender {
+struct LogWorker {
     inner: std::sync::Weak<Inner>,
     connection: Option<(String, EngineClient<Channel>)>,
 }
 
-impl Sender {
-    async fn run(mut self, mut items: mpsc::Receiver<Item>) {
+impl LogWorker {
+    async fn run(mut self, mut items: mpsc::Receiver<LogMessage>) {
         while let Some(item) = items.recv().await {
             match item {
-                Item::Line(request) => {
+                LogMessage::Line(request) => {
                     self.deliver(request).await;
                     self.report_dropped().await;
                 }
-                Item::Flush(done) => {
+                LogMessage::Flush(done) => {
                     // The caller may have timed out.
                     let _ = done.send(());
                 }

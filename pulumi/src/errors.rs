@@ -26,7 +26,7 @@ pub(crate) fn format_seconds(limit: Duration) -> String {
 
 /// A failed call.
 #[derive(Debug, Error)]
-pub(crate) enum Failure {
+pub(crate) enum RequestError {
     /// The engine or the program sent an invalid request.
     #[error("{0}")]
     InvalidRequest(String),
@@ -50,7 +50,7 @@ pub(crate) enum Failure {
     TimedOut(String),
     /// The operation failed but the resource exists. The engine stores this partial state.
     #[error("{}", .0.reasons.join("\n"))]
-    Incomplete(Box<Incomplete>),
+    Incomplete(Box<PartialState>),
     /// Required provider configuration is missing.
     #[error("missing required provider configuration")]
     MissingKeys(Vec<MissingSetting>),
@@ -62,7 +62,7 @@ pub(crate) enum Failure {
     Bridge(String),
 }
 
-impl Failure {
+impl RequestError {
     /// Adds a hint to an error that the provider reported.
     pub(crate) fn with_hint(mut self, hint: &str) -> Self {
         let message = match &mut self {
@@ -79,7 +79,7 @@ impl Failure {
 
 /// A resource that exists although the operation failed.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Incomplete {
+pub(crate) struct PartialState {
     pub(crate) id: String,
     pub(crate) properties: PropertyMap,
     pub(crate) inputs: PropertyMap,
@@ -95,28 +95,28 @@ pub(crate) struct MissingSetting {
     pub(crate) description: String,
 }
 
-impl From<Failure> for Status {
-    fn from(failure: Failure) -> Self {
+impl From<RequestError> for Status {
+    fn from(failure: RequestError) -> Self {
         let message = failure.to_string();
         // Unknown, Internal and DataLoss make the engine warn of state corruption, so they are reserved for bugs.
         let code = match failure {
-            Failure::InvalidRequest(_) | Failure::Wire(_) => Code::InvalidArgument,
-            Failure::Package(PackageError::InvalidParameter(_)) => Code::InvalidArgument,
-            Failure::Package(PackageError::Unavailable(_)) | Failure::State(_) | Failure::Provider(_) => {
-                Code::FailedPrecondition
-            }
-            Failure::Cancelled(_) => Code::Cancelled,
-            Failure::TimedOut(_) => Code::DeadlineExceeded,
-            Failure::Unimplemented(_) => Code::Unimplemented,
-            Failure::Bridge(_) => Code::Internal,
-            Failure::Incomplete(incomplete) => return incomplete_status(&incomplete, message),
-            Failure::MissingKeys(settings) => return missing_keys_status(settings, message),
+            RequestError::InvalidRequest(_) | RequestError::Wire(_) => Code::InvalidArgument,
+            RequestError::Package(PackageError::InvalidParameter(_)) => Code::InvalidArgument,
+            RequestError::Package(PackageError::Unavailable(_))
+            | RequestError::State(_)
+            | RequestError::Provider(_) => Code::FailedPrecondition,
+            RequestError::Cancelled(_) => Code::Cancelled,
+            RequestError::TimedOut(_) => Code::DeadlineExceeded,
+            RequestError::Unimplemented(_) => Code::Unimplemented,
+            RequestError::Bridge(_) => Code::Internal,
+            RequestError::Incomplete(incomplete) => return partial_state_status(&incomplete, message),
+            RequestError::MissingKeys(settings) => return missing_keys_status(settings, message),
         };
         Self::new(code, message)
     }
 }
 
-fn incomplete_status(incomplete: &Incomplete, message: String) -> Status {
+fn partial_state_status(incomplete: &PartialState, message: String) -> Status {
     let detail = ErrorResourceInitFailed {
         id: incomplete.id.clone(),
         properties: Some(wire::encode(&incomplete.properties)),
@@ -124,18 +124,18 @@ fn incomplete_status(incomplete: &Incomplete, message: String) -> Status {
         inputs: Some(wire::encode(&incomplete.inputs)),
         refresh_before_update: incomplete.refresh_before_update,
     };
-    with_detail(Code::FailedPrecondition, message, "ErrorResourceInitFailed", detail.encode_to_vec())
+    status_with_detail(Code::FailedPrecondition, message, "ErrorResourceInitFailed", detail.encode_to_vec())
 }
 
 fn missing_keys_status(settings: Vec<MissingSetting>, message: String) -> Status {
     let missing_keys =
         settings.into_iter().map(|MissingSetting { name, description }| MissingKey { name, description }).collect();
     let detail = ConfigureErrorMissingKeys { missing_keys };
-    with_detail(Code::InvalidArgument, message, "ConfigureErrorMissingKeys", detail.encode_to_vec())
+    status_with_detail(Code::InvalidArgument, message, "ConfigureErrorMissingKeys", detail.encode_to_vec())
 }
 
 /// Builds a status with one structured detail. Go discards the detail unless the inner and outer codes match.
-fn with_detail(code: Code, message: String, name: &str, value: Vec<u8>) -> Status {
+fn status_with_detail(code: Code, message: String, name: &str, value: Vec<u8>) -> Status {
     let detail = prost_types::Any { type_url: format!("type.googleapis.com/pulumirpc.{name}"), value };
     let status = rpc::Status { code: code.into(), message: message.clone(), details: vec![detail] };
     Status::with_details(code, message, status.encode_to_vec().into())

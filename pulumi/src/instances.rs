@@ -14,26 +14,26 @@ use tokio::net::TcpStream;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tonic::transport::server::Connected;
 
-use crate::deployment::Host;
+use crate::deployment::EngineEnvironment;
 use crate::package::PackageSource;
 use crate::server::Options;
 use crate::service::InstanceState;
 
 /// The provider instances of a process.
-pub(crate) enum Instances {
+pub(crate) enum InstanceRegistry {
     /// The engine started the plugin. All connections share one instance.
     One(Arc<InstanceState>),
     /// The plugin was started manually.
     PerConnection {
-        host: Box<Host>,
+        host: Box<EngineEnvironment>,
         options: Options,
         source: Arc<dyn PackageSource>,
         open: Mutex<Vec<Weak<InstanceState>>>,
     },
 }
 
-impl Instances {
-    pub(crate) fn new(host: Host, options: Options, source: Arc<dyn PackageSource>) -> Self {
+impl InstanceRegistry {
+    pub(crate) fn new(host: EngineEnvironment, options: Options, source: Arc<dyn PackageSource>) -> Self {
         match options.engine_address {
             Some(_) => Self::One(Arc::new(InstanceState::new(host, options, source))),
             None => Self::PerConnection { host: Box::new(host), options, source, open: Mutex::default() },
@@ -43,9 +43,10 @@ impl Instances {
     /// Associates a new connection with an instance.
     pub(crate) fn connect(&self, stream: TcpStream) -> Connection {
         match self {
-            Self::One(shared) => Connection { stream, instance: Instance(Arc::clone(shared)), _end: None },
+            Self::One(shared) => Connection { stream, instance: InstanceHandle(Arc::clone(shared)), _end: None },
             Self::PerConnection { host, options, source, open } => {
-                let shared = Arc::new(InstanceState::new(Host::clone(host), options.clone(), Arc::clone(source)));
+                let shared =
+                    Arc::new(InstanceState::new(EngineEnvironment::clone(host), options.clone(), Arc::clone(source)));
                 let mut open = open.lock();
                 open.retain(|shared| shared.strong_count() > 0);
                 open.push(Arc::downgrade(&shared));
@@ -53,21 +54,21 @@ impl Instances {
                 let end = ended.clone().drop_guard();
                 tokio::spawn(async move {
                     ended.cancelled().await;
-                    ending.end().await;
+                    ending.close().await;
                 });
-                Connection { stream, instance: Instance(shared), _end: Some(end) }
+                Connection { stream, instance: InstanceHandle(shared), _end: Some(end) }
             }
         }
     }
 
-    /// Stops immediately because the engine is gone; see [`InstanceState::abandon`].
+    /// Stops immediately because the engine is gone; see [`InstanceState::abort`].
     pub(crate) async fn abandon(&self) {
-        futures::future::join_all(self.all().iter().map(|shared| shared.abandon())).await;
+        futures::future::join_all(self.all().iter().map(|shared| shared.abort())).await;
     }
 
     /// Cancels running calls and waits for their results.
     pub(crate) async fn shut_down(&self) {
-        futures::future::join_all(self.all().iter().map(|shared| shared.shut_down())).await;
+        futures::future::join_all(self.all().iter().map(|shared| shared.shutdown())).await;
     }
 
     fn all(&self) -> Vec<Arc<InstanceState>> {
@@ -80,20 +81,20 @@ impl Instances {
 
 /// A request extension that identifies the provider instance.
 #[derive(Clone)]
-pub(crate) struct Instance(pub(crate) Arc<InstanceState>);
+pub(crate) struct InstanceHandle(pub(crate) Arc<InstanceState>);
 
 /// A connection and its provider instance.
 pub(crate) struct Connection {
     stream: TcpStream,
-    instance: Instance,
+    instance: InstanceHandle,
     /// Closes a per-connection instance when dropped.
     _end: Option<DropGuard>,
 }
 
 impl Connected for Connection {
-    type ConnectInfo = Instance;
+    type ConnectInfo = InstanceHandle;
 
-    fn connect_info(&self) -> Instance {
+    fn connect_info(&self) -> InstanceHandle {
         self.instance.clone()
     }
 }

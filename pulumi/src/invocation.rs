@@ -29,13 +29,13 @@ impl Invocation {
         while let Some(argument) = arguments.next() {
             match argument {
                 "--version" | "-version" => return Self::Show(format!("{version}\n")),
-                "--help" | "-help" | "-h" => return Self::Show(help(name, version)),
+                "--help" | "-help" | "-h" => return Self::Show(help_text(name, version)),
                 "--tracing" | "-tracing" => drop(arguments.next()),
                 flag if flag.starts_with('-') => {}
                 word if is_address(word) => engine_address = Some(word.to_owned()),
                 word => {
                     let problem = format!("pulumi-resource-{name}: unexpected argument `{word}`\n\n");
-                    return Self::Refuse(problem + &help(name, version));
+                    return Self::Refuse(problem + &help_text(name, version));
                 }
             }
         }
@@ -47,7 +47,7 @@ fn is_address(word: &str) -> bool {
     word.rsplit_once(':').is_some_and(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok())
 }
 
-fn help(name: &str, version: &str) -> String {
+fn help_text(name: &str, version: &str) -> String {
     format!(
         "pulumi-resource-{name} {version} is a Pulumi plugin. The Pulumi engine runs it automatically.\n\
          \n\

@@ -10,9 +10,9 @@ use parking_lot::Mutex;
 
 /// The most recent configuration of a provider.
 #[derive(Clone, Default)]
-pub(crate) struct LastConfiguration(Arc<Mutex<Option<DynamicValue>>>);
+pub(crate) struct LastConfig(Arc<Mutex<Option<DynamicValue>>>);
 
-impl LastConfiguration {
+impl LastConfig {
     /// Returns the configuration, or `None` if the provider is not configured.
     pub(crate) fn get(&self) -> Option<DynamicValue> {
         self.0.lock().clone()
@@ -26,7 +26,7 @@ impl LastConfiguration {
 
 struct ConfigCapture {
     inner: Arc<dyn Provider>,
-    last: LastConfiguration,
+    last: LastConfig,
 }
 
 #[async_trait]

@@ -15,7 +15,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::engine::EngineLog;
 use crate::errors::{format_diagnostic, format_errors};
-use crate::message_names::NameTranslator;
+use crate::name_translator::NameTranslator;
 use crate::package::LoadedPackage;
 use crate::proto::pulumirpc::LogSeverity;
 
@@ -39,7 +39,7 @@ pub(crate) struct Lease {
 
 /// All open ephemeral resources.
 #[derive(Default)]
-pub(crate) struct Leases(Mutex<Vec<LeaseTask>>);
+pub(crate) struct LeaseManager(Mutex<Vec<LeaseTask>>);
 
 struct LeaseTask {
     name: String,
@@ -47,16 +47,16 @@ struct LeaseTask {
     task: JoinHandle<()>,
 }
 
-impl Leases {
-    /// Holds an open ephemeral resource until [`Leases::close`].
-    pub(crate) fn hold(&self, lease: Lease) {
+impl LeaseManager {
+    /// Holds an open ephemeral resource until [`LeaseManager::close`].
+    pub(crate) fn insert(&self, lease: Lease) {
         let end = CancellationToken::new();
         let held = LeaseTask { name: lease.name.clone(), end: end.clone(), task: tokio::spawn(lease.run(end)) };
         self.0.lock().push(held);
     }
 
     /// Closes all resources concurrently. Returns the names of those that timed out.
-    pub(crate) async fn close(&self, limit: Duration) -> Vec<String> {
+    pub(crate) async fn close_all(&self, limit: Duration) -> Vec<String> {
         let held = std::mem::take(&mut *self.0.lock());
         held.iter().for_each(|held| held.end.cancel());
         let deadline = tokio::time::Instant::now() + limit;
@@ -75,7 +75,7 @@ impl Lease {
         loop {
             let due = async {
                 match self.renew_at {
-                    Some(at) => sleep_until_time(at).await,
+                    Some(at) => sleep_until_system_time(at).await,
                     None => std::future::pending().await,
                 }
             };
@@ -92,7 +92,7 @@ impl Lease {
     async fn renew(&mut self, end: &CancellationToken) {
         let request =
             RenewEphemeralResourceRequest { type_name: Arc::clone(&self.type_name), private: self.private.clone() };
-        let call = self.call().with_cancellation(end.child_token());
+        let call = self.new_call().with_cancellation(end.child_token());
         self.renew_at = None;
         match self.package.served.provider.renew_ephemeral_resource(&call, request).await {
             Err(error) => self.warn("failed to renew the ephemeral resource", &error.to_string()),
@@ -111,13 +111,13 @@ impl Lease {
     async fn close(self) {
         let request =
             CloseEphemeralResourceRequest { type_name: Arc::clone(&self.type_name), private: self.private.clone() };
-        match self.package.served.provider.close_ephemeral_resource(&self.call(), request).await {
+        match self.package.served.provider.close_ephemeral_resource(&self.new_call(), request).await {
             Err(error) => self.warn("failed to close the ephemeral resource", &error.to_string()),
             Ok(answer) => drop(self.log_diagnostics("failed to close the ephemeral resource", &answer.diagnostics)),
         }
     }
 
-    fn call(&self) -> Call {
+    fn new_call(&self) -> Call {
         Call::new().with_log(self.log.about(""))
     }
 
@@ -139,12 +139,16 @@ impl Lease {
         let (package, name) = (&self.package.served, &self.name);
         let names = [&self.fields, &package.package.names.provider];
         let wording = NameTranslator::from_tables(&names, package.conventions.translates_double_quoted_names());
-        self.log.line(LogSeverity::Warning, "", format!("provider {}: {name}: {}", package.name, wording.apply(text)));
+        self.log.line(
+            LogSeverity::Warning,
+            "",
+            format!("provider {}: {name}: {}", package.name, wording.translate(text)),
+        );
     }
 }
 
 /// Sleeps until a wall-clock time.
-async fn sleep_until_time(time: SystemTime) {
+async fn sleep_until_system_time(time: SystemTime) {
     while let Ok(left) = time.duration_since(SystemTime::now()) {
         if left.is_zero() {
             return;

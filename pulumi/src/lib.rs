@@ -24,7 +24,7 @@ mod invocation;
 mod last_config;
 mod lease;
 mod lifecycle;
-mod message_names;
+mod name_translator;
 mod options;
 pub mod package;
 mod plugin;

@@ -16,7 +16,7 @@ use parking_lot::{Mutex, RwLock};
 use thiserror::Error;
 
 use crate::conventions::Conventions;
-use crate::last_config::LastConfiguration;
+use crate::last_config::LastConfig;
 use crate::lifecycle::SecretInputs;
 use crate::options::LifecycleOptions;
 use crate::recording::SecretNames;
@@ -58,16 +58,16 @@ pub struct ServedPackage {
 
 impl ServedPackage {
     /// Generates the package schema. The text is not retained, because it is large and the engine requests it once.
-    pub(crate) fn schema_text(&self) -> Result<String, PackageError> {
-        self.package.schema.generate().map_err(|error| self.action_error("generate the schema", error))
+    pub(crate) fn generate_schema(&self) -> Result<String, PackageError> {
+        self.package.schema.generate().map_err(|error| self.unavailable_error("generate the schema", error))
     }
 
     fn secret_names(&self) -> Result<SecretNames, PackageError> {
-        let schema = serde_json::from_str(&self.schema_text()?);
-        Ok(SecretNames::from_schema(&schema.map_err(|error| self.action_error("parse the schema", error))?))
+        let schema = serde_json::from_str(&self.generate_schema()?);
+        Ok(SecretNames::from_schema(&schema.map_err(|error| self.unavailable_error("parse the schema", error))?))
     }
 
-    pub(crate) fn action_error(&self, action: &str, reason: impl Display) -> PackageError {
+    pub(crate) fn unavailable_error(&self, action: &str, reason: impl Display) -> PackageError {
         PackageError::Unavailable(format!("failed to {action} for package {}: {reason}", self.name))
     }
 }
@@ -119,7 +119,7 @@ pub(crate) struct LoadedPackage {
     /// The secrets in the provider's settings, which it may copy to outputs.
     pub(crate) secret_settings: RwLock<SecretInputs>,
     /// Only used for bridged providers.
-    pub(crate) last_configuration: LastConfiguration,
+    pub(crate) last_configuration: LastConfig,
     /// The properties to redact from recordings. Empty unless the run is recorded.
     secret_names: SecretNames,
     /// The implied type of each resource schema that has been used, by token.
@@ -130,9 +130,9 @@ impl LoadedPackage {
     /// Decodes no types, unless the run is recorded: redaction needs the secret properties of the whole package.
     pub(crate) async fn load(call: &Call, mut served: ServedPackage, is_recorded: bool) -> Result<Self, PackageError> {
         let schema = catalog_of(call, &*served.provider).await;
-        let schema = schema.map_err(|reason| served.action_error("load the provider schema", reason))?;
+        let schema = schema.map_err(|reason| served.unavailable_error("load the provider schema", reason))?;
         let secret_names = if is_recorded { served.secret_names()? } else { SecretNames::default() };
-        let last_configuration = LastConfiguration::default();
+        let last_configuration = LastConfig::default();
         if served.conventions == Conventions::GoBridge {
             served.provider = last_configuration.wrap(served.provider);
         }
@@ -157,7 +157,7 @@ impl LoadedPackage {
     /// Looks up a component by token. The first lookup decodes its schema and builds its name tables.
     pub(crate) fn component(&self, token: &str) -> Result<Option<Arc<ComponentNames>>, PackageError> {
         let component = self.served.package.names.try_component(token);
-        Ok(component.map_err(|error| self.served.action_error(&format!("load `{token}`"), error))?.cloned())
+        Ok(component.map_err(|error| self.served.unavailable_error(&format!("load `{token}`"), error))?.cloned())
     }
 
     /// Caches the implied type of a resource's schema. Deriving it walks the whole schema, however small the state is.
@@ -167,9 +167,9 @@ impl LoadedPackage {
     }
 
     /// The schema of a component; none for functions, which have a signature.
-    pub(crate) fn schema_of(&self, component: &ComponentNames) -> Result<Option<&Schema>, PackageError> {
+    pub(crate) fn component_schema(&self, component: &ComponentNames) -> Result<Option<&Schema>, PackageError> {
         let Some(kind) = component.kind.schema_kind() else { return Ok(None) };
         let schema = self.schema.get(kind, &component.type_name);
-        schema.map_err(|error| self.served.action_error(&format!("load `{}`", component.token), error))
+        schema.map_err(|error| self.served.unavailable_error(&format!("load `{}`", component.token), error))
     }
 }

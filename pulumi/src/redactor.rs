@@ -15,7 +15,7 @@ use crate::state::go_bridge::DELTA;
 use crate::state::own::SENSITIVE_META;
 
 /// Internal records are encrypted as a whole, but consist of keywords and copies of the other properties.
-const RECORDS: [&str; 3] = [META, SENSITIVE_META, DELTA];
+const METADATA_KEYS: [&str; 3] = [META, SENSITIVE_META, DELTA];
 
 /// Clones share their secrets.
 #[derive(Clone, Default)]
@@ -32,8 +32,8 @@ impl Redactor {
 
     pub(crate) fn add_properties(&self, properties: &PropertyMap) {
         let mut found = Secrets::default();
-        for (_, value) in properties.iter().filter(|(name, _)| !RECORDS.contains(&name.as_str())) {
-            collect(value, false, &mut found);
+        for (_, value) in properties.iter().filter(|(name, _)| !METADATA_KEYS.contains(&name.as_str())) {
+            collect_secrets(value, false, &mut found);
         }
         self.add(&found);
     }
@@ -64,12 +64,12 @@ impl Redactor {
 }
 
 /// Collects the strings and numbers in secrets, at any depth.
-fn collect(value: &PropertyValue, inside_secret: bool, found: &mut Secrets) {
+fn collect_secrets(value: &PropertyValue, inside_secret: bool, found: &mut Secrets) {
     let secret = inside_secret || value.is_secret();
     match value.plain() {
         PropertyValue::String(text) if secret => found.add_text(text),
         PropertyValue::Number(number) if secret => found.add_text(&number.to_string()),
-        plain => plain.children().for_each(|child| collect(child, secret, found)),
+        plain => plain.children().for_each(|child| collect_secrets(child, secret, found)),
     }
 }
 

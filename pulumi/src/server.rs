@@ -13,8 +13,8 @@ use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 use tonic::transport::server::TcpIncoming;
 
-use crate::deployment::Host;
-use crate::instances::Instances;
+use crate::deployment::EngineEnvironment;
+use crate::instances::InstanceRegistry;
 use crate::package::PackageSource;
 use crate::proto::pulumirpc::resource_provider_server::ResourceProviderServer;
 use crate::service::Service;
@@ -23,7 +23,7 @@ use crate::service::Service;
 pub const MAX_MESSAGE_BYTES: usize = 400 << 20;
 
 /// The HTTP/2 flow control window. The default of 64 KiB makes large values slow.
-const WINDOW_BYTES: u32 = 4 << 20;
+const HTTP2_WINDOW_SIZE: u32 = 4 << 20;
 
 /// The timeout for sending final responses at shutdown.
 const FINAL_RESPONSE_TIMEOUT: Duration = Duration::from_millis(500);
@@ -98,7 +98,7 @@ pub enum ServeError {
 /// A bound server. Call [`run`](Self::run) to handle requests.
 pub struct PulumiServer {
     listener: TcpListener,
-    instances: Instances,
+    instances: InstanceRegistry,
 }
 
 impl PulumiServer {
@@ -107,13 +107,17 @@ impl PulumiServer {
     /// # Errors
     /// No port is available.
     pub fn bind(options: Options, source: Arc<dyn PackageSource>) -> Result<Self, ServeError> {
-        Self::bind_for(Host::default(), options, source)
+        Self::bind_with_host(EngineEnvironment::default(), options, source)
     }
 
-    fn bind_for(host: Host, options: Options, source: Arc<dyn PackageSource>) -> Result<Self, ServeError> {
+    fn bind_with_host(
+        host: EngineEnvironment,
+        options: Options,
+        source: Arc<dyn PackageSource>,
+    ) -> Result<Self, ServeError> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).map_err(ServeError::Listen)?;
         listener.set_nonblocking(true).map_err(ServeError::Listen)?;
-        Ok(Self { listener, instances: Instances::new(host, options, source) })
+        Ok(Self { listener, instances: InstanceRegistry::new(host, options, source) })
     }
 
     /// Returns the listening address.
@@ -138,8 +142,8 @@ impl PulumiServer {
             .max_encoding_message_size(MAX_MESSAGE_BYTES);
         let last_answers = CancellationToken::new();
         let serving = tonic::transport::Server::builder()
-            .initial_stream_window_size(WINDOW_BYTES)
-            .initial_connection_window_size(WINDOW_BYTES)
+            .initial_stream_window_size(HTTP2_WINDOW_SIZE)
+            .initial_connection_window_size(HTTP2_WINDOW_SIZE)
             .serve_with_incoming_shutdown(
                 service,
                 incoming.map_ok(|stream| instances.connect(stream)),
@@ -177,7 +181,7 @@ impl PulumiServer {
 pub async fn serve_packages(options: Options, source: Arc<dyn PackageSource>) -> Result<Ending, ServeError> {
     let attached = options.engine_address.is_none();
     let name = options.plugin_name.clone();
-    let server = PulumiServer::bind_for(Host::from_process(attached), options, source)?;
+    let server = PulumiServer::bind_with_host(EngineEnvironment::from_process(attached), options, source)?;
     let port = server.address()?.port();
     // The engine blocks until it reads the port, so print it first.
     let mut output = std::io::stdout().lock();

@@ -2,12 +2,13 @@
 // Helpers of tests may stop at the first wrong thing, as tests may.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
-use denobridge_test_fixtures::facts;
+use denobridge_test_fixtures::descriptors;
 
 #[test]
 fn protocol_matches_recorded_descriptors() {
     let files = ["pulumi/provider.proto", "pulumi/engine.proto", "pulumi/errors.proto", "google/rpc/status.proto"];
-    let differences = facts::unexpected_differences(&files, include_str!("../../proto/testdata/pulumi.txt"), &[], &[]);
+    let differences =
+        descriptors::unexpected_differences(&files, include_str!("../../proto/testdata/pulumi.txt"), &[], &[]);
     assert!(differences.is_empty(), "{differences:#?}");
 }
 

@@ -13,8 +13,8 @@
 //! the Go bridge. A provider without a record is still used while its sources are unreachable.
 //! Files are rehashed only when their metadata changes.
 
+mod entry_path;
 mod fallback;
-mod file_name;
 mod lock;
 mod record;
 mod unpack;
@@ -34,40 +34,40 @@ use crate::hashes::{PackageHash, Sum};
 use crate::installer::Requirement;
 use crate::limits::Limits;
 use crate::platform::Platform;
-use crate::source::provider_folder;
+use crate::source::provider_dir;
 
-use fallback::{Fallback, record_name};
-pub(crate) use lock::Lock;
-pub(crate) use record::Record;
-use record::State;
+use fallback::{FallbackStore, record_file_name};
+pub(crate) use lock::InstallLock;
+use record::Freshness;
+pub(crate) use record::InstallRecord;
 pub(crate) use unpack::{Unpacker, hash_file};
 
 /// The Go bridge's variable for the cache folder.
 pub const CACHE_VARIABLE: &str = "PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR";
 
-const CHECKED_FOLDER: &str = ".checked";
+const CHECKED_DIR: &str = ".checked";
 
 /// The folder of installed providers.
 #[derive(Clone, Debug)]
 pub(crate) struct Cache {
     root: PathBuf,
     platform: Platform,
-    fallback: Fallback,
+    fallback: FallbackStore,
 }
 
 /// The cache location of one provider version.
 #[derive(Clone, Debug)]
-pub(crate) struct Entry {
+pub(crate) struct CacheEntry {
     /// The parent of the platform folders.
     version_folder: PathBuf,
     platform: String,
-    fallback: Fallback,
+    fallback: FallbackStore,
 }
 
 #[derive(Debug)]
 pub(crate) enum EntryState {
     /// The provider is installed and matches its record.
-    Valid(Record),
+    Valid(InstallRecord),
     /// The provider or its record is missing.
     Missing,
     /// The provider differs from its record. The string describes the difference.
@@ -77,51 +77,53 @@ pub(crate) enum EntryState {
 impl Cache {
     /// Opens the user's cache. The first installation creates it.
     pub(crate) fn from_environment(environment: &Environment, platform: Platform) -> Result<Self, InstallError> {
-        let pulumi_home = || environment.folder("PULUMI_HOME").or_else(|| Some(environment.home()?.join(".pulumi")));
-        let root = environment.folder(CACHE_VARIABLE).or_else(|| Some(pulumi_home()?.join("dynamic_tf_plugins")));
-        Ok(Self { root: root.ok_or(InstallError::NoFolder)?, platform, fallback: Fallback::default() })
+        let pulumi_home =
+            || environment.path_variable("PULUMI_HOME").or_else(|| Some(environment.home()?.join(".pulumi")));
+        let root =
+            environment.path_variable(CACHE_VARIABLE).or_else(|| Some(pulumi_home()?.join("dynamic_tf_plugins")));
+        Ok(Self { root: root.ok_or(InstallError::NoFolder)?, platform, fallback: FallbackStore::default() })
     }
 
     pub(crate) fn with_fallback(self, folder: PathBuf) -> Self {
-        Self { fallback: Fallback(Some(folder)), ..self }
+        Self { fallback: FallbackStore(Some(folder)), ..self }
     }
 
-    pub(crate) fn entry(&self, address: &ProviderAddress, version: &Version) -> Entry {
-        let version_folder = provider_folder(&self.root, address).join(version.to_string());
-        Entry { version_folder, platform: self.platform.to_string(), fallback: self.fallback.clone() }
+    pub(crate) fn entry(&self, address: &ProviderAddress, version: &Version) -> CacheEntry {
+        let version_folder = provider_dir(&self.root, address).join(version.to_string());
+        CacheEntry { version_folder, platform: self.platform.to_string(), fallback: self.fallback.clone() }
     }
 
     /// The versions of a provider that denobridge or the Go bridge installed.
     pub(crate) fn versions(&self, address: &ProviderAddress) -> Vec<Version> {
-        let entries = fs::read_dir(provider_folder(&self.root, address)).into_iter().flatten().flatten();
+        let entries = fs::read_dir(provider_dir(&self.root, address)).into_iter().flatten().flatten();
         let version = |entry: fs::DirEntry| Version::parse(entry.file_name().to_str()?).ok();
         let is_installed = |version: &Version| {
-            matches!(executable::find(&self.entry(address, version).folder(), &address.provider_type), Ok(Some(_)))
+            matches!(executable::find(&self.entry(address, version).dir(), &address.provider_type), Ok(Some(_)))
         };
         entries.filter_map(version).filter(is_installed).collect()
     }
 
     /// Whether an earlier run established that the recorded hashes belong to another platform.
-    pub(crate) fn is_for_other_platform(&self, requirement: &Requirement) -> bool {
-        self.platform_marker(requirement).is_file()
+    pub(crate) fn has_platform_marker(&self, requirement: &Requirement) -> bool {
+        self.platform_marker_path(requirement).is_file()
     }
 
-    pub(crate) fn mark_for_other_platform(&self, requirement: &Requirement) {
+    pub(crate) fn write_platform_marker(&self, requirement: &Requirement) {
         // If this fails, the next run repeats the check.
-        let _ = fs::create_dir_all(self.root.join(CHECKED_FOLDER))
-            .and_then(|()| fs::write(self.platform_marker(requirement), ""));
+        let _ = fs::create_dir_all(self.root.join(CHECKED_DIR))
+            .and_then(|()| fs::write(self.platform_marker_path(requirement), ""));
     }
 
-    fn platform_marker(&self, Requirement { address, constraint, recorded, .. }: &Requirement) -> PathBuf {
+    fn platform_marker_path(&self, Requirement { address, constraint, recorded, .. }: &Requirement) -> PathBuf {
         let hashes: Vec<_> = recorded.iter().map(ToString::to_string).collect();
         let key = format!("{address} {constraint} {} {}", self.platform, hashes.join(" "));
-        self.root.join(CHECKED_FOLDER).join(format!("{}.other-platform", Sum::of(key.as_bytes())))
+        self.root.join(CHECKED_DIR).join(format!("{}.other-platform", Sum::of(key.as_bytes())))
     }
 
     /// Hashes an external folder, which may change at any time.
-    pub(crate) fn hash_external_folder(&self, folder: &Path) -> Result<PackageHash, InstallError> {
-        let kept = self.root.join(CHECKED_FOLDER).join(record_name(folder));
-        let known = Record::read(&kept).unwrap_or_default();
+    pub(crate) fn hash_external_dir(&self, folder: &Path) -> Result<PackageHash, InstallError> {
+        let kept = self.root.join(CHECKED_DIR).join(record_file_name(folder));
+        let known = InstallRecord::read(&kept).unwrap_or_default();
         let (record, is_new) = known.refresh(folder, &self.fallback.read(&kept))?;
         if is_new {
             self.fallback.write(&kept, &record);
@@ -133,14 +135,14 @@ impl Cache {
 impl PackageHash {
     /// Computes the `h1:` hash of an unpacked package.
     pub fn of_folder(folder: &Path) -> Result<Self, InstallError> {
-        let empty = Record::default();
+        let empty = InstallRecord::default();
         Ok(empty.refresh(folder, &empty)?.0.content_hash())
     }
 }
 
-impl Entry {
+impl CacheEntry {
     /// The provider's folder.
-    pub(crate) fn folder(&self) -> PathBuf {
+    pub(crate) fn dir(&self) -> PathBuf {
         self.version_folder.join(&self.platform)
     }
 
@@ -149,19 +151,19 @@ impl Entry {
     }
 
     /// Whether the provider exists without a record, as the Go bridge leaves it.
-    pub(crate) fn is_unrecorded(&self) -> bool {
-        self.folder().is_dir() && !self.record_path().exists()
+    pub(crate) fn is_missing_record(&self) -> bool {
+        self.dir().is_dir() && !self.record_path().exists()
     }
 
     /// Whether the record has the hashes of all platforms.
     pub(crate) fn covers_all_platforms(&self) -> bool {
-        Record::read(&self.record_path()).is_some_and(|record| record.covers_all_platforms)
+        InstallRecord::read(&self.record_path()).is_some_and(|record| record.covers_all_platforms)
     }
 
     /// Verifies the provider against its record.
     pub(crate) fn check(&self) -> Result<EntryState, InstallError> {
-        let folder = self.folder();
-        let Some(record) = Record::read(&self.record_path()).filter(|_| folder.is_dir()) else {
+        let folder = self.dir();
+        let Some(record) = InstallRecord::read(&self.record_path()).filter(|_| folder.is_dir()) else {
             return Ok(EntryState::Missing);
         };
         let state = match record.compare(&folder, &self.fallback.read(&self.record_path())) {
@@ -172,24 +174,24 @@ impl Entry {
             state => state?,
         };
         Ok(match state {
-            State::Unchanged => EntryState::Valid(record),
-            State::MetadataChanged(newer) => {
+            Freshness::Unchanged => EntryState::Valid(record),
+            Freshness::MetadataChanged(newer) => {
                 self.fallback.write(&self.record_path(), &newer);
                 EntryState::Valid(newer)
             }
-            State::Changed(how) => EntryState::Changed(how),
+            Freshness::Changed(how) => EntryState::Changed(how),
         })
     }
 
     /// Waits for the exclusive installation lock.
-    pub(crate) async fn lock(&self, limits: &Limits) -> Result<Lock, InstallError> {
+    pub(crate) async fn lock(&self, limits: &Limits) -> Result<InstallLock, InstallError> {
         fs::create_dir_all(&self.version_folder).map_err(InstallError::io(&self.version_folder))?;
         let path = |suffix: &str| self.version_folder.join(format!("{}{suffix}", self.platform));
-        Lock::acquire(&path(".denobridge.lock"), &path(".lock"), limits.lock_timeout).await
+        InstallLock::acquire(&path(".denobridge.lock"), &path(".lock"), limits.lock_timeout).await
     }
 
     /// Creates a staging folder on the same file system. Under the lock, older staging folders are safe to remove.
-    pub(crate) fn staging(&self, _lock: &Lock) -> Result<TempDir, InstallError> {
+    pub(crate) fn create_staging_dir(&self, _lock: &InstallLock) -> Result<TempDir, InstallError> {
         let prefix = format!(".{}-", self.platform);
         for entry in fs::read_dir(&self.version_folder).into_iter().flatten().flatten() {
             if entry.file_name().to_string_lossy().starts_with(&prefix) {
@@ -207,14 +209,19 @@ impl Entry {
         archive: &mut fs::File,
         staging: &Path,
         unpacker: &Unpacker<'_>,
-    ) -> Result<Record, InstallError> {
+    ) -> Result<InstallRecord, InstallError> {
         let folder = unpacked_path(staging);
-        Record::from_contents(unpacker.read(archive, Some(&folder))?, &folder)
+        InstallRecord::from_contents(unpacker.unpack(archive, Some(&folder))?, &folder)
     }
 
     /// Moves the staged files into place. A provider is never visible with another installation's record.
-    pub(crate) fn commit(&self, staging: &Path, record: &Record, _lock: &Lock) -> Result<(), InstallError> {
-        let (place, record_path) = (self.folder(), self.record_path());
+    pub(crate) fn commit(
+        &self,
+        staging: &Path,
+        record: &InstallRecord,
+        _lock: &InstallLock,
+    ) -> Result<(), InstallError> {
+        let (place, record_path) = (self.dir(), self.record_path());
         let new_record = staging.join("record.json");
         record.write(&new_record).map_err(InstallError::io(&new_record))?;
         match fs::remove_file(&record_path) {

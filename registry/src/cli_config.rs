@@ -2,10 +2,10 @@
 //!
 //! See <https://opentofu.org/docs/cli/config/config-file/>.
 
+mod ast;
 mod credentials;
-mod document;
+mod credentials_helper;
 mod hcl;
-mod helper;
 mod installation;
 mod locate;
 mod oci;
@@ -19,8 +19,8 @@ use std::time::Duration;
 
 use denobridge_process::user_file;
 
-pub(crate) use credentials::{Token, Tokens, token_variable};
-pub(crate) use installation::{DevOverrides, Installation, Method, MethodKind};
+pub(crate) use credentials::{Token, TokenStore, token_env_var};
+pub(crate) use installation::{DevOverrides, InstallationConfig, InstallationMethod, MethodKind};
 pub(crate) use locate::implied_mirrors;
 pub(crate) use oci::{OciCredentials, OciLogin, Repository};
 pub use provider_search::ProviderSearch;
@@ -28,8 +28,8 @@ pub use provider_search::ProviderSearch;
 use crate::address::normalize_hostname;
 use crate::environment::Environment;
 use crate::limits::Limits;
-use document::Body;
-use helper::Helper;
+use ast::Body;
+use credentials_helper::CredentialsHelper;
 
 /// Why the configuration cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -44,42 +44,42 @@ impl ConfigurationError {
         Self { place: place.into(), reason: reason.into() }
     }
 
-    pub(crate) fn advice(&self) -> &'static str {
+    pub(crate) fn hint(&self) -> &'static str {
         "correct the file, or set TF_CLI_CONFIG_FILE to another one"
     }
 }
 
 /// The merged configuration.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct CliConfiguration {
+pub(crate) struct CliConfig {
     /// `None`: implied mirrors, then registries.
-    pub(crate) installation: Option<Installation>,
+    pub(crate) installation: Option<InstallationConfig>,
     pub(crate) dev_overrides: DevOverrides,
     /// Terraform's plugin cache, which denobridge never writes.
     pub(crate) plugin_cache: Option<PathBuf>,
     /// Registry URLs that override service discovery, by host. A `host` block without a URL disables the host's registry.
     pub(crate) registries: BTreeMap<String, Option<String>>,
-    tokens: Tokens,
+    tokens: TokenStore,
     /// Supplies tokens for hosts without configured credentials.
-    helper: Option<Helper>,
+    helper: Option<CredentialsHelper>,
     pub(crate) oci: OciCredentials,
     pub(crate) limits: Limits,
     /// Warnings for the user.
     pub(crate) warnings: Vec<String>,
 }
 
-impl CliConfiguration {
+impl CliConfig {
     /// Reads the files and variables.
     pub(crate) fn load(environment: &Environment) -> Result<Self, ConfigurationError> {
         let mut configuration = Self::default();
-        let locations = locate::locations(environment);
+        let locations = locate::config_paths(environment);
         let mut files = Vec::from_iter(locations.named.or(locations.file));
-        files.extend(locations.folder.into_iter().flat_map(|folder| files_in(&folder)));
+        files.extend(locations.folder.into_iter().flat_map(|folder| list_config_files(&folder)));
         for file in files {
-            configuration.add_file(&file, environment)?;
+            configuration.merge_file(&file, environment)?;
         }
-        configuration.tokens.add_variables(environment);
-        if let Some(folder) = environment.folder("TF_PLUGIN_CACHE_DIR") {
+        configuration.tokens.add_from_env(environment);
+        if let Some(folder) = environment.path_variable("TF_PLUGIN_CACHE_DIR") {
             configuration.plugin_cache = Some(folder);
         }
         Ok(configuration)
@@ -97,7 +97,7 @@ impl CliConfiguration {
         }
     }
 
-    fn add_file(&mut self, path: &Path, environment: &Environment) -> Result<(), ConfigurationError> {
+    fn merge_file(&mut self, path: &Path, environment: &Environment) -> Result<(), ConfigurationError> {
         let file = path.display().to_string();
         let text = match user_file::read_text(path) {
             Ok(text) => text,
@@ -108,16 +108,16 @@ impl CliConfiguration {
             }
             Err(error) => return Err(ConfigurationError::new(file, error.to_string())),
         };
-        let added = document::read(path, &text).and_then(|body| self.add(&body, &file, environment));
+        let added = ast::read(path, &text).and_then(|body| self.merge_body(&body, &file, environment));
         added.map_err(|reason| ConfigurationError::new(file, reason))
     }
 
-    fn add(&mut self, body: &Body, file: &str, environment: &Environment) -> Result<(), String> {
+    fn merge_body(&mut self, body: &Body, file: &str, environment: &Environment) -> Result<(), String> {
         for block in body.blocks("provider_installation") {
             if let Some(first) = &self.installation {
                 return Err(format!("duplicate `provider_installation` block; the first is in {}", first.file));
             }
-            let (installation, dev_overrides) = installation::read(block, file, environment)?;
+            let (installation, dev_overrides) = installation::parse(block, file, environment)?;
             self.installation = Some(installation);
             self.dev_overrides = dev_overrides;
         }
@@ -126,7 +126,7 @@ impl CliConfiguration {
         }
         self.tokens.add_file(body, file)?;
         self.oci.add_file(body, file);
-        self.add_hosts(body)?;
+        self.merge_hosts(body)?;
         for block in body.blocks("registry_protocols") {
             self.limits.request_retries = block.number("retry_count")?.unwrap_or(self.limits.request_retries);
             if let Some(seconds) = block.number("request_timeout_seconds")? {
@@ -137,7 +137,7 @@ impl CliConfiguration {
             if self.helper.is_some() {
                 return Err("duplicate `credentials_helper` block".to_owned());
             }
-            match Helper::find(name, block.strings("args")?, file, environment) {
+            match CredentialsHelper::find(name, block.strings("args")?, file, environment) {
                 Ok(helper) => self.helper = Some(helper),
                 Err(missing) => self.warnings.push(missing),
             }
@@ -145,7 +145,7 @@ impl CliConfiguration {
         Ok(())
     }
 
-    fn add_hosts(&mut self, body: &Body) -> Result<(), String> {
+    fn merge_hosts(&mut self, body: &Body) -> Result<(), String> {
         for (host, block) in body.labelled_blocks("host") {
             let host = normalize_hostname(host).map_err(|reason| format!("invalid `host` block: {reason}"))?;
             let mut registry = None;
@@ -159,7 +159,7 @@ impl CliConfiguration {
 }
 
 /// The configuration files of a folder, in the order of their names.
-fn files_in(folder: &Path) -> Vec<PathBuf> {
+fn list_config_files(folder: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
     let is_one = |path: &PathBuf| {
         let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
@@ -176,7 +176,7 @@ mod tests {
     use super::*;
     use crate::limits::REQUEST_TIMEOUT;
 
-    fn load(files: &[(&str, &str)], variables: &[(&str, &str)]) -> Result<CliConfiguration, String> {
+    fn load(files: &[(&str, &str)], variables: &[(&str, &str)]) -> Result<CliConfig, String> {
         let home = tempfile::tempdir().unwrap();
         for (name, text) in files {
             let path = home.path().join(name);
@@ -187,7 +187,7 @@ mod tests {
         let variables = variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
         let home_variable = [("HOME".to_owned(), path.clone())];
         let environment = Environment::new(home_variable.into_iter().chain(variables), home.path());
-        let loaded = CliConfiguration::load(&environment);
+        let loaded = CliConfig::load(&environment);
         loaded.map_err(|error| error.to_string().replace(&path, "HOME"))
     }
 

@@ -11,11 +11,11 @@ use thiserror::Error;
 /// A set of versions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct VersionConstraint {
-    terms: Vec<Term>,
+    terms: Vec<Comparator>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Term {
+struct Comparator {
     operator: Operator,
     version: Version,
     /// The number of components given, from 1 to 3.
@@ -61,7 +61,7 @@ impl VersionConstraint {
         if text.trim().is_empty() {
             return Ok(Self::default());
         }
-        let terms = text.split(',').map(|part| Term::parse(part.trim()));
+        let terms = text.split(',').map(|part| Comparator::parse(part.trim()));
         let terms = terms.collect::<Result<_, _>>();
         Ok(Self { terms: terms.map_err(|reason| ConstraintError { constraint: text.to_owned(), reason })? })
     }
@@ -69,14 +69,14 @@ impl VersionConstraint {
     /// Allows exactly this version.
     #[must_use]
     pub fn exactly(version: &Version) -> Self {
-        Self { terms: vec![Term { operator: Operator::Equal, version: version.clone(), written: 3 }] }
+        Self { terms: vec![Comparator { operator: Operator::Equal, version: version.clone(), written: 3 }] }
     }
 
     /// The version, if the constraint is exact.
     #[must_use]
     pub fn exact(&self) -> Option<&Version> {
         match self.terms.as_slice() {
-            [Term { operator: Operator::Equal, version, .. }] => Some(version),
+            [Comparator { operator: Operator::Equal, version, .. }] => Some(version),
             _ => None,
         }
     }
@@ -84,7 +84,7 @@ impl VersionConstraint {
     /// Whether a version is in the set.
     #[must_use]
     pub fn allows(&self, version: &Version) -> bool {
-        let named = |term: &Term| term.operator == Operator::Equal && is_same_version(&term.version, version);
+        let named = |term: &Comparator| term.operator == Operator::Equal && is_same_version(&term.version, version);
         let released = version.pre.is_empty() || self.terms.iter().any(named);
         released && self.terms.iter().all(|term| term.allows(version))
     }
@@ -119,7 +119,7 @@ fn is_same_version(one: &Version, other: &Version) -> bool {
     one.cmp_precedence(other).is_eq()
 }
 
-impl Term {
+impl Comparator {
     fn parse(text: &str) -> Result<Self, String> {
         let found = OPERATORS.iter().find_map(|(sign, operator)| Some((*operator, text.strip_prefix(sign)?)));
         let (operator, version) = found.unwrap_or((Operator::Equal, text));

@@ -40,20 +40,20 @@ impl Environment {
     }
 
     /// The variables that start with `prefix`, with the prefix removed.
-    pub(crate) fn with_prefix<'a>(&'a self, prefix: &'a str) -> impl Iterator<Item = (&'a str, &'a str)> {
+    pub(crate) fn variables_with_prefix<'a>(&'a self, prefix: &'a str) -> impl Iterator<Item = (&'a str, &'a str)> {
         let from = self.variables.range(prefix.to_owned()..);
         from.map_while(move |(name, value)| Some((name.strip_prefix(prefix)?, value.as_str())))
     }
 
     /// Reads a variable as a path.
-    pub(crate) fn folder(&self, name: &str) -> Option<PathBuf> {
+    pub(crate) fn path_variable(&self, name: &str) -> Option<PathBuf> {
         self.variable(name).map(|path| self.resolve(path))
     }
 
     /// The user's home folder.
     #[must_use]
     pub fn home(&self) -> Option<PathBuf> {
-        self.folder("HOME").or_else(|| cfg!(windows).then(|| self.folder("USERPROFILE"))?)
+        self.path_variable("HOME").or_else(|| cfg!(windows).then(|| self.path_variable("USERPROFILE"))?)
     }
 
     /// Resolves a path against the working directory.
@@ -123,7 +123,7 @@ mod tests {
     fn ignores_empty_variables_and_hides_values() {
         let environment = environment(&[("TF_TOKEN_a", "hunter2"), ("TF_TOKEN_b", "x"), ("TF_TOO", "y"), ("E", "")]);
         assert_eq!(environment.variable("E"), None);
-        assert_eq!(environment.with_prefix("TF_TOKEN_").collect::<Vec<_>>(), [("a", "hunter2"), ("b", "x")]);
+        assert_eq!(environment.variables_with_prefix("TF_TOKEN_").collect::<Vec<_>>(), [("a", "hunter2"), ("b", "x")]);
         assert!(!format!("{environment:?}").contains("hunter2"));
     }
 }

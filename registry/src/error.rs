@@ -255,12 +255,12 @@ impl InstallError {
             Self::Fetch(error) => crate::http::hint(error),
             Self::Address(_) => "use [HOSTNAME/][NAMESPACE/]TYPE, for example hashicorp/random".into(),
             Self::Constraint(_) => "use a constraint such as 1.2.3, \">= 1.2, < 2.0\" or \"~> 1.2\"".into(),
-            Self::Configuration(error) => error.advice().into(),
+            Self::Configuration(error) => error.hint().into(),
             Self::NoRegistry { host, .. } => format!(
                 "check the hostname in the address. If {host} is unreachable, configure a `network_mirror` or \
                  `filesystem_mirror` in the Terraform CLI configuration."
             ),
-            Self::UnknownProvider { address, .. } => unknown_provider_advice(address),
+            Self::UnknownProvider { address, .. } => unknown_provider_hint(address),
             Self::NoSource { .. } => "add an installation method whose `include` matches the provider".into(),
             Self::UnsupportedSource { .. } => {
                 "use `direct`, `network_mirror` or `filesystem_mirror` for this provider".into()
@@ -278,7 +278,7 @@ impl InstallError {
             Self::Offline { .. } => {
                 "install the provider once with network access, or add it to a `filesystem_mirror`".into()
             }
-            Self::Unverified { reason, .. } => reason.advice(),
+            Self::Unverified { reason, .. } => reason.hint(),
             Self::NotAsRecorded { .. } => {
                 "the package may have been tampered with. If the change is intentional, or the SDK was generated on a \
                  platform that this source does not have, run `pulumi package add` again. An unpacked directory cannot \
@@ -309,7 +309,7 @@ impl InstallError {
     }
 }
 
-fn unknown_provider_advice(address: &ProviderAddress) -> String {
+fn unknown_provider_hint(address: &ProviderAddress) -> String {
     let other_registry = if address.hostname == crate::address::DEFAULT_HOST {
         format!(
             " The default registry is {}; for HashiCorp's registry, use registry.terraform.io/{}/{}.",

@@ -33,7 +33,7 @@ pub(crate) fn find(folder: &Path, provider_type: &str) -> Result<Option<PathBuf>
     Ok(entries.flatten().map(|entry| entry.path()).filter(is_provider).min())
 }
 
-/// Like [`find`], but a missing executable is an error.
+/// Like [`find_nearest`], but a missing executable is an error.
 pub(crate) fn find_required(folder: &Path, provider_type: &str, place: &str) -> Result<PathBuf, InstallError> {
     let missing = || InstallError::NoExecutable {
         place: place.to_owned(),
@@ -64,7 +64,7 @@ fn last_component(given: &str) -> &str {
 }
 
 /// Strips a release suffix: `time_v0.14.2_x5` becomes `time`. As in the Go bridge, a valid package name is unchanged.
-fn without_version(name: &str) -> &str {
+fn strip_version_suffix(name: &str) -> &str {
     let begins_version = |at: usize| at > 0 && name[at + 2..].starts_with(|first: char| first.is_ascii_digit());
     let version = name.match_indices("_v").map(|(at, _)| at).find(|at| begins_version(*at));
     version.filter(|_| name.contains('.')).map_or(name, |at| &name[..at])
@@ -93,7 +93,7 @@ impl LocalProvider {
             let executable = if path.is_file() { Some(path.clone()) } else { find(folder, name)? };
             if let Some(executable) = executable {
                 check_executable(&executable).map_err(fault)?;
-                return Ok(Self { given: given.to_owned(), name: without_version(name).to_owned(), executable });
+                return Ok(Self { given: given.to_owned(), name: strip_version_suffix(name).to_owned(), executable });
             }
             tried.push(path.display().to_string());
         }
@@ -109,7 +109,7 @@ pub fn local_candidates(given: &str, environment: &Environment) -> Vec<PathBuf> 
         return vec![home.join(below_home)];
     }
     let here = environment.resolve("");
-    let project = pulumi_project::find(&here).map(|(folder, _)| folder);
+    let project = pulumi_project::find_nearest(&here).map(|(folder, _)| folder);
     let mut paths = vec![here.join(given)];
     paths.extend(project.filter(|project| *project != here).map(|project| project.join(given)));
     paths
@@ -140,7 +140,7 @@ mod tests {
     use super::*;
     use std::os::unix::fs::PermissionsExt as _;
 
-    fn program(path: &Path) {
+    fn write_executable(path: &Path) {
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, "").unwrap();
         fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
@@ -182,7 +182,7 @@ mod tests {
             ("_v1.0", "_v1.0"),
             ("a.b", "a.b"),
         ] {
-            assert_eq!(without_version(name), plain, "{name}");
+            assert_eq!(strip_version_suffix(name), plain, "{name}");
         }
     }
 
@@ -190,8 +190,8 @@ mod tests {
     fn resolves_from_working_directory_or_project() {
         let folder = tempfile::tempdir().unwrap();
         let path = |name: &str| folder.path().join(name);
-        program(&path("terraform-provider-x"));
-        program(&path("bin/terraform-provider-y_v1.2.0"));
+        write_executable(&path("terraform-provider-x"));
+        write_executable(&path("bin/terraform-provider-y_v1.2.0"));
         fs::create_dir_all(path("deeper")).unwrap();
         fs::write(path("Pulumi.yaml"), "").unwrap();
         let home = [("HOME".to_owned(), folder.path().to_str().unwrap().to_owned())];

@@ -129,7 +129,7 @@ impl TryFrom<String> for PackageHash {
 }
 
 /// Parses the hashes that use a known scheme.
-pub(crate) fn parse_known<'a>(texts: impl IntoIterator<Item = &'a String>) -> Vec<PackageHash> {
+pub(crate) fn parse_known_hashes<'a>(texts: impl IntoIterator<Item = &'a String>) -> Vec<PackageHash> {
     texts.into_iter().filter_map(|text| text.parse().ok()).collect()
 }
 

@@ -4,7 +4,7 @@ mod client;
 mod hint;
 mod netrc;
 
-pub(crate) use client::Http;
+pub(crate) use client::HttpClient;
 pub use denobridge_download::FetchError;
 pub(crate) use denobridge_download::{Access, Document};
 pub(crate) use hint::hint;

@@ -16,16 +16,16 @@ use semver::Version;
 
 use crate::address::ProviderAddress;
 use crate::cache::{Cache, EntryState};
-use crate::cli_config::{CliConfiguration, ConfigurationError, Method, MethodKind, implied_mirrors};
+use crate::cli_config::{CliConfig, ConfigurationError, InstallationMethod, MethodKind, implied_mirrors};
 use crate::constraint::VersionConstraint;
 use crate::environment::Environment;
 use crate::error::InstallError;
 use crate::executable;
 use crate::hashes::PackageHash;
-use crate::http::Http;
+use crate::http::HttpClient;
 use crate::platform::Platform;
-use crate::source::{Content, FilesystemMirror, ListedVersion, NetworkMirror, OciMirror, Registry, Source};
-use crate::verification::Policy;
+use crate::source::{FilesystemMirror, ListedVersion, NetworkMirror, OciMirror, PackageLocation, Registry, Source};
+use crate::verification::SignaturePolicy;
 
 pub use platforms::Checksums;
 
@@ -57,7 +57,7 @@ impl Requirement {
         Ok(Self::new(ProviderAddress::parse(address)?, VersionConstraint::parse(version)?))
     }
 
-    fn may_use(&self, source: &Source) -> bool {
+    fn allows_source(&self, source: &Source) -> bool {
         !self.offline || !source.is_remote()
     }
 }
@@ -80,13 +80,13 @@ pub struct InstalledProvider {
 #[derive(Debug)]
 pub struct Installer {
     environment: Environment,
-    configuration: Arc<CliConfiguration>,
-    policy: Policy,
+    configuration: Arc<CliConfig>,
+    policy: SignaturePolicy,
     platform: Platform,
     cache: Cache,
     hash_only_to_verify: bool,
     /// Created lazily, so that using a cached provider does not load certificates.
-    http: OnceLock<Http>,
+    http: OnceLock<HttpClient>,
 }
 
 /// The selected version, with warnings about the selection.
@@ -111,13 +111,13 @@ impl Installer {
     /// # Errors
     /// Fails if the configuration is invalid.
     pub fn from_environment(environment: &Environment) -> Result<Self, InstallError> {
-        let mut configuration = CliConfiguration::load(environment)?;
+        let mut configuration = CliConfig::load(environment)?;
         configuration.limits = configuration.limits.with_overrides(environment)?;
         let platform = Platform::current();
         Ok(Self {
             environment: environment.clone(),
             configuration: Arc::new(configuration),
-            policy: Policy::from_environment(environment),
+            policy: SignaturePolicy::from_environment(environment),
             cache: Cache::from_environment(environment, platform.clone())?,
             platform,
             hash_only_to_verify: false,
@@ -185,11 +185,11 @@ impl Installer {
         Ok(InstalledProvider { path, version: Version::new(0, 0, 0), hashes: Vec::new(), warnings })
     }
 
-    fn http(&self) -> Result<Http, InstallError> {
+    fn http_client(&self) -> Result<HttpClient, InstallError> {
         if let Some(http) = self.http.get() {
             return Ok(http.clone());
         }
-        let http = Http::new(&self.environment, self.configuration.limits.clone())?;
+        let http = HttpClient::new(&self.environment, self.configuration.limits.clone())?;
         Ok(self.http.get_or_init(|| http).clone())
     }
 
@@ -201,7 +201,7 @@ impl Installer {
         };
         let file = self.configuration.installation.as_ref().map(|it| it.file.clone()).unwrap_or_default();
         let sources = methods.into_iter().filter(|method| method.applies_to(address));
-        let sources = sources.map(|Method { place, .. }| self.source(place, address, &file));
+        let sources = sources.map(|InstallationMethod { place, .. }| self.build_source(place, address, &file));
         let sources: Vec<Source> = sources.collect::<Result<_, _>>()?;
         if sources.is_empty() {
             return Err(InstallError::NoSource { address: address.clone(), file });
@@ -216,23 +216,23 @@ impl Installer {
         if !mirrors.is_empty() {
             return Ok(mirrors);
         }
-        Ok(vec![self.source(MethodKind::Direct { download_retries: None }, address, "")?])
+        Ok(vec![self.build_source(MethodKind::Direct { download_retries: None }, address, "")?])
     }
 
     /// The registry that an implied mirror takes precedence over. It may still supply a package that the recorded hashes
     /// require.
     fn implied_registry(&self, address: &ProviderAddress, sources: &[Source]) -> Option<Source> {
         let is_hidden = self.configuration.installation.is_none() && !sources.iter().any(Source::is_remote);
-        is_hidden.then(|| self.source(MethodKind::Direct { download_retries: None }, address, "").ok())?
+        is_hidden.then(|| self.build_source(MethodKind::Direct { download_retries: None }, address, "").ok())?
     }
 
-    fn source(&self, place: MethodKind, address: &ProviderAddress, file: &str) -> Result<Source, InstallError> {
+    fn build_source(&self, place: MethodKind, address: &ProviderAddress, file: &str) -> Result<Source, InstallError> {
         let configuration = &self.configuration;
         Ok(match place {
             MethodKind::Direct { download_retries } => {
                 let registry = Registry::new(
                     &address.hostname,
-                    self.http()?,
+                    self.http_client()?,
                     Arc::clone(configuration),
                     self.policy,
                     download_retries,
@@ -240,15 +240,15 @@ impl Installer {
                 Source::Registry(registry)
             }
             MethodKind::NetworkMirror { url, download_retries, trusts_all_hashes } => {
-                let http = self.http()?;
+                let http = self.http_client()?;
                 Source::NetworkMirror(NetworkMirror::new(url, http, configuration, download_retries, trusts_all_hashes))
             }
             MethodKind::FilesystemMirror { folder } => Source::FilesystemMirror(FilesystemMirror::configured(folder)),
             MethodKind::OciMirror { template } => {
                 let invalid =
                     |reason| ConfigurationError::new(file, format!("invalid `repository_template`: {reason}"));
-                let repository = template.repository(address).map_err(invalid)?;
-                Source::OciMirror(OciMirror::new(repository, self.http()?, configuration, &self.environment))
+                let repository = template.resolve_template(address).map_err(invalid)?;
+                Source::OciMirror(OciMirror::new(repository, self.http_client()?, configuration, &self.environment))
             }
         })
     }
@@ -261,7 +261,7 @@ impl Installer {
         if let Some(version) = requirement.constraint.exact() {
             return Ok(SelectedVersion { version: version.clone(), warnings: Vec::new() });
         }
-        let asked: Vec<&Source> = sources.iter().filter(|source| requirement.may_use(source)).collect();
+        let asked: Vec<&Source> = sources.iter().filter(|source| requirement.allows_source(source)).collect();
         let result = match asked.is_empty() {
             true => Err(offline_error(requirement)),
             false => self.latest_available(requirement, &asked).await,
@@ -293,7 +293,7 @@ impl Installer {
     ) -> Result<SelectedVersion, InstallError> {
         let address = &requirement.address;
         let mut here = self.cache.versions(address);
-        let plugin_cache = self.plugin_cache().and_then(|mirror| mirror.versions_for(address, &self.platform));
+        let plugin_cache = self.plugin_cache().and_then(|mirror| mirror.versions_for_platform(address, &self.platform));
         here.extend(plugin_cache.into_iter().flatten());
         let Some(version) = requirement.constraint.newest(&here) else { return Err(error) };
         let why = if requirement.offline { "network access is disabled".to_owned() } else { error.to_string() };
@@ -316,8 +316,8 @@ impl Installer {
             run_blocking(move || entry.check()).await?
         };
         Ok(match checked {
-            EntryState::Valid(record) if matches_recorded(requirement, &record.matching_hashes()) => {
-                CacheLookup::Hit(fetch::from_entry(&requirement.address, version, &entry, &record)?)
+            EntryState::Valid(record) if matches_recorded_hashes(requirement, &record.accepted_hashes()) => {
+                CacheLookup::Hit(fetch::provider_from_entry(&requirement.address, version, &entry, &record)?)
             }
             EntryState::Valid(_) | EntryState::Missing => CacheLookup::Miss,
             EntryState::Changed(how) => CacheLookup::Changed(how),
@@ -371,16 +371,18 @@ impl Installer {
         version: &Version,
         sources: &[Source],
     ) -> Result<InstalledProvider, InstallError> {
-        let asked: Vec<&Source> = sources.iter().filter(|source| requirement.may_use(source)).collect();
+        let asked: Vec<&Source> = sources.iter().filter(|source| requirement.allows_source(source)).collect();
         for (index, source) in asked.iter().enumerate() {
-            let Some(package) = source.package(&requirement.address, version, &self.platform).await? else { continue };
-            let is_folder = matches!(package.content, Content::Folder(_));
+            let Some(package) = source.find_package(&requirement.address, version, &self.platform).await? else {
+                continue;
+            };
+            let is_folder = matches!(package.content, PackageLocation::Folder(_));
             return match self.fetch(requirement, package).await {
                 // A folder cannot match the `zh:` hashes that were recorded for it on another platform, but an archive can.
                 Err(error @ InstallError::NotAsRecorded { .. }) if is_folder => {
                     let registry = self.implied_registry(&requirement.address, sources);
                     let later = asked.iter().copied().skip(index + 1).chain(&registry).collect();
-                    self.replace_folder(requirement, version, source, later).await.ok_or(error)
+                    self.install_from_fallback(requirement, version, source, later).await.ok_or(error)
                 }
                 result => result,
             };
@@ -395,22 +397,22 @@ impl Installer {
     }
 
     /// Looks for a package that matches the recorded hashes in the sources after `skipped`.
-    async fn replace_folder(
+    async fn install_from_fallback(
         &self,
         requirement: &Requirement,
         version: &Version,
         skipped: &Source,
         later: Vec<&Source>,
     ) -> Option<InstalledProvider> {
-        for source in later.into_iter().filter(|source| requirement.may_use(source)) {
-            if let Ok(Some(package)) = source.package(&requirement.address, version, &self.platform).await
+        for source in later.into_iter().filter(|source| requirement.allows_source(source)) {
+            if let Ok(Some(package)) = source.find_package(&requirement.address, version, &self.platform).await
                 && let Ok(mut installed) = self.fetch(requirement, package).await
             {
                 installed.warnings.push(format!(
                     "using {} {version} from {}, because the unpacked copy in {} matches no recorded checksum",
                     requirement.address.for_display(),
-                    source.location(),
-                    skipped.location()
+                    source.describe(),
+                    skipped.describe()
                 ));
                 return Some(installed);
             }
@@ -421,7 +423,7 @@ impl Installer {
     /// Looks for a copy that the Go bridge installed. A copy that fails the recorded hashes is ignored.
     async fn find_in_go_cache(&self, requirement: &Requirement, version: &Version) -> Option<InstalledProvider> {
         let entry = self.cache.entry(&requirement.address, version);
-        if !entry.is_unrecorded() {
+        if !entry.is_missing_record() {
             return None;
         }
         // The Go bridge unpacks in place while it holds the lock. A read-only cache cannot be locked.
@@ -429,16 +431,18 @@ impl Installer {
         if matches!(lock, Err(InstallError::Locked { .. })) {
             return None;
         }
-        self.use_external_folder(requirement, version, entry.folder(), Vec::new()).await.ok()
+        self.use_external_dir(requirement, version, entry.dir(), Vec::new()).await.ok()
     }
 
     /// Looks in Terraform's plugin cache, which Terraform has verified. Entries that fail the recorded hashes are
     /// ignored.
     async fn find_in_plugin_cache(&self, requirement: &Requirement, version: &Version) -> Option<InstalledProvider> {
-        let package = self.plugin_cache()?.package(&requirement.address, version, &self.platform).ok()??;
+        let package = self.plugin_cache()?.find_package(&requirement.address, version, &self.platform).ok()??;
         match package.content {
-            Content::Folder(folder) => self.use_external_folder(requirement, version, folder, Vec::new()).await.ok(),
-            Content::Download { .. } | Content::Archive(_) => None,
+            PackageLocation::Folder(folder) => {
+                self.use_external_dir(requirement, version, folder, Vec::new()).await.ok()
+            }
+            PackageLocation::Download { .. } | PackageLocation::Archive(_) => None,
         }
     }
 
@@ -471,7 +475,7 @@ async fn list_versions(
         if let Some(mut versions) = source.versions(address).await? {
             is_known = true;
             listed.append(&mut versions.listed);
-            let from = source.location();
+            let from = source.describe();
             warnings.extend(versions.warnings.into_iter().map(|warning| format!("warning from {from}: {warning}")));
         }
     }
@@ -482,7 +486,7 @@ async fn list_versions(
 }
 
 fn source_locations(sources: &[&Source]) -> Vec<String> {
-    sources.iter().map(|source| source.location()).collect()
+    sources.iter().map(|source| source.describe()).collect()
 }
 
 fn no_version_error(requirement: &Requirement, asked: &[&Source], listed: &[ListedVersion]) -> InstallError {
@@ -502,7 +506,7 @@ fn offline_error(requirement: &Requirement) -> InstallError {
 }
 
 /// Whether any hash matches the recorded ones, or none are recorded.
-fn matches_recorded(requirement: &Requirement, hashes: &[PackageHash]) -> bool {
+fn matches_recorded_hashes(requirement: &Requirement, hashes: &[PackageHash]) -> bool {
     requirement.recorded.is_empty() || requirement.recorded.iter().any(|recorded| hashes.contains(recorded))
 }
 

@@ -60,27 +60,27 @@ impl Limits {
     /// Applies environment variables. An invalid `DENOBRIDGE_*` value is an error; OpenTofu's are ignored, as in
     /// OpenTofu.
     pub(crate) fn with_overrides(mut self, environment: &Environment) -> Result<Self, InstallError> {
-        if let Some(seconds) = opentofu_setting(environment, REQUEST_TIMEOUT) {
+        if let Some(seconds) = parse_opentofu_var(environment, REQUEST_TIMEOUT) {
             self.request_timeout = Duration::from_secs(u64::from(seconds));
         }
-        self.request_retries = opentofu_setting(environment, REQUEST_RETRIES).unwrap_or(self.request_retries);
-        self.download_retries = opentofu_setting(environment, DOWNLOAD_RETRIES).unwrap_or(self.download_retries);
-        if let Some(seconds) = denobridge_setting(environment, DOWNLOAD_TIMEOUT)? {
+        self.request_retries = parse_opentofu_var(environment, REQUEST_RETRIES).unwrap_or(self.request_retries);
+        self.download_retries = parse_opentofu_var(environment, DOWNLOAD_RETRIES).unwrap_or(self.download_retries);
+        if let Some(seconds) = parse_denobridge_var(environment, DOWNLOAD_TIMEOUT)? {
             self.download_timeout = Duration::from_secs(seconds);
         }
-        if let Some(seconds) = denobridge_setting(environment, LOCK_TIMEOUT)? {
+        if let Some(seconds) = parse_denobridge_var(environment, LOCK_TIMEOUT)? {
             self.lock_timeout = Duration::from_secs(seconds);
         }
-        self.package_bytes = denobridge_setting(environment, PACKAGE_BYTES)?.unwrap_or(self.package_bytes);
+        self.package_bytes = parse_denobridge_var(environment, PACKAGE_BYTES)?.unwrap_or(self.package_bytes);
         Ok(self)
     }
 }
 
-fn opentofu_setting(environment: &Environment, name: &str) -> Option<u32> {
+fn parse_opentofu_var(environment: &Environment, name: &str) -> Option<u32> {
     environment.variable(name)?.parse().ok().filter(|number| *number > 0)
 }
 
-fn denobridge_setting(environment: &Environment, name: &'static str) -> Result<Option<u64>, InstallError> {
+fn parse_denobridge_var(environment: &Environment, name: &'static str) -> Result<Option<u64>, InstallError> {
     let Some(value) = environment.variable(name) else { return Ok(None) };
     match value.parse() {
         Ok(number) if number > 0 => Ok(Some(number)),
@@ -92,14 +92,15 @@ fn denobridge_setting(environment: &Environment, name: &'static str) -> Result<O
 mod tests {
     use super::*;
 
-    fn limits_from(variables: &[(&str, &str)]) -> Result<Limits, InstallError> {
+    fn limits_from_env(variables: &[(&str, &str)]) -> Result<Limits, InstallError> {
         let owned = variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
         Limits::default().with_overrides(&Environment::new(owned, "."))
     }
 
     #[test]
     fn reads_environment_overrides() {
-        let limits = limits_from(&[(REQUEST_TIMEOUT, "3"), (DOWNLOAD_RETRIES, "7"), (PACKAGE_BYTES, "1024")]).unwrap();
+        let limits =
+            limits_from_env(&[(REQUEST_TIMEOUT, "3"), (DOWNLOAD_RETRIES, "7"), (PACKAGE_BYTES, "1024")]).unwrap();
         assert_eq!(limits.request_timeout, Duration::from_secs(3));
         assert_eq!(limits.download_retries, 7);
         assert_eq!(limits.package_bytes, 1024);
@@ -108,8 +109,8 @@ mod tests {
 
     #[test]
     fn rejects_only_invalid_denobridge_variables() {
-        assert_eq!(limits_from(&[(REQUEST_TIMEOUT, "10s"), (REQUEST_RETRIES, "-1")]).unwrap(), Limits::default());
-        let error = limits_from(&[(LOCK_TIMEOUT, "0")]).unwrap_err().to_string();
+        assert_eq!(limits_from_env(&[(REQUEST_TIMEOUT, "10s"), (REQUEST_RETRIES, "-1")]).unwrap(), Limits::default());
+        let error = limits_from_env(&[(LOCK_TIMEOUT, "0")]).unwrap_err().to_string();
         assert_eq!(error, "invalid value \"0\" for DENOBRIDGE_PROVIDER_LOCK_TIMEOUT: expected a positive integer");
     }
 }

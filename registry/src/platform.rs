@@ -17,10 +17,10 @@ impl Platform {
     /// The current platform.
     #[must_use]
     pub fn current() -> Self {
-        Self::from_rust(std::env::consts::OS, std::env::consts::ARCH)
+        Self::from_rust_target(std::env::consts::OS, std::env::consts::ARCH)
     }
 
-    fn from_rust(system: &str, architecture: &str) -> Self {
+    fn from_rust_target(system: &str, architecture: &str) -> Self {
         let system = if system == "macos" { "darwin" } else { system };
         let architecture = match architecture {
             "x86_64" => "amd64",
@@ -61,7 +61,7 @@ mod tests {
             ("windows", "x86", "windows_386"),
             ("freebsd", "arm", "freebsd_arm"),
         ] {
-            let platform = Platform::from_rust(system, architecture);
+            let platform = Platform::from_rust_target(system, architecture);
             assert_eq!(platform.to_string(), name);
             assert_eq!(Platform::parse(name), Some(platform));
         }

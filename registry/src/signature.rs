@@ -73,7 +73,7 @@ pub(crate) fn check(
 ) -> Result<Outcome, KeyError> {
     let (keys, _) = SignedPublicKey::from_string_many(key).map_err(unreadable_key)?;
     let keys: Vec<SignedPublicKey> = keys.collect::<Result<_, _>>().map_err(unreadable_key)?;
-    let signatures = signatures(signature)?;
+    let signatures = parse_signatures(signature)?;
     let mut expired = None;
     for key in &keys {
         for signature in &signatures {
@@ -93,7 +93,7 @@ fn unreadable_key(error: impl ToString) -> KeyError {
     KeyError::UnreadableKey(error.to_string())
 }
 
-fn signatures(bytes: &[u8]) -> Result<Vec<Signature>, KeyError> {
+fn parse_signatures(bytes: &[u8]) -> Result<Vec<Signature>, KeyError> {
     let unreadable = |error: pgp::errors::Error| KeyError::UnreadableSignature(error.to_string());
     let (read, _) = DetachedSignature::from_reader_many(bytes).map_err(unreadable)?;
     let read: Vec<Signature> =
@@ -143,12 +143,12 @@ impl<'k> Signer<'k> {
             Self::Primary(key) => {
                 verify_with_key(&key.primary_key, document, signature)?;
                 let expiry = primary_key_expiry(key, true)?;
-                Ok(outcome(&key.primary_key, expiry, signature, now))
+                Ok(check_expiry(&key.primary_key, expiry, signature, now))
             }
             Self::Subkey(key, subkey) => {
                 verify_with_key(&subkey.key, document, signature)?;
                 let expiry = [primary_key_expiry(key, false)?, subkey_expiry(key, subkey)?];
-                Ok(outcome(&subkey.key, expiry.into_iter().flatten().min(), signature, now))
+                Ok(check_expiry(&subkey.key, expiry.into_iter().flatten().min(), signature, now))
             }
         }
     }
@@ -180,7 +180,7 @@ fn primary_key_expiry(key: &SignedPublicKey, must_sign: bool) -> Result<Option<S
     });
     let last = direct.chain(of_users).max_by_key(|said| said.created());
     let last = last.ok_or_else(|| unfit("has no valid self-signature"))?;
-    if must_sign && !may_sign(last) {
+    if must_sign && !can_sign(last) {
         return Err(unfit("is not authorized for signing"));
     }
     Ok(expiry_time(primary.created_at(), last.key_expiration_time()))
@@ -206,7 +206,7 @@ fn subkey_expiry(key: &SignedPublicKey, subkey: &SignedPublicSubKey) -> Result<O
 }
 
 /// A primary key without flags predates them and allows every use.
-fn may_sign(said: &Signature) -> bool {
+fn can_sign(said: &Signature) -> bool {
     let flags = said.key_flags();
     flags == pgp::packet::KeyFlags::default() || flags.sign()
 }
@@ -217,7 +217,7 @@ fn expiry_time(start: Timestamp, lasts: Option<pgp::types::Duration>) -> Option<
     SystemTime::from(start).checked_add(Duration::from_secs(lasts))
 }
 
-fn outcome(
+fn check_expiry(
     key: &impl pgp::types::KeyDetails,
     key_expiry: Option<SystemTime>,
     signature: &Signature,
@@ -229,7 +229,7 @@ fn outcome(
         Outcome::Expired(format!("the key {} has expired", format_key_id(key)))
     } else if made.is_some_and(|made| is_over(expiry_time(made, signature.signature_expiration_time()))) {
         Outcome::Expired(format!("the signature from key {} has expired", format_key_id(key)))
-    } else if made.is_some_and(|made| SystemTime::from(made) > now + CLOCK_SKEW) {
+    } else if made.is_some_and(|made| SystemTime::from(made) > now + MAX_CLOCK_SKEW) {
         Outcome::Expired(format!("the signature from key {} is dated in the future", format_key_id(key)))
     } else {
         Outcome::Valid
@@ -237,7 +237,7 @@ fn outcome(
 }
 
 /// How far the signer's clock may be ahead.
-const CLOCK_SKEW: Duration = Duration::from_secs(24 * 60 * 60);
+const MAX_CLOCK_SKEW: Duration = Duration::from_secs(24 * 60 * 60);
 
 #[cfg(test)]
 mod tests {

@@ -18,7 +18,7 @@ use crate::http::Access;
 use crate::platform::Platform;
 
 pub(crate) use discovery::PROVIDERS_SERVICE;
-pub(crate) use filesystem_mirror::{FilesystemMirror, provider_folder};
+pub(crate) use filesystem_mirror::{FilesystemMirror, provider_dir};
 pub(crate) use network_mirror::NetworkMirror;
 pub(crate) use oci_mirror::OciMirror;
 pub(crate) use registry::Registry;
@@ -43,7 +43,7 @@ pub(crate) struct ListedVersion {
 
 /// The versions available from a source.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Versions {
+pub(crate) struct VersionListing {
     pub(crate) listed: Vec<ListedVersion>,
     /// Warnings from the source.
     pub(crate) warnings: Vec<String>,
@@ -53,7 +53,7 @@ pub(crate) struct Versions {
 #[derive(Clone, Debug)]
 pub(crate) struct Package {
     pub(crate) version: Version,
-    pub(crate) content: Content,
+    pub(crate) content: PackageLocation,
     /// Unless empty, the package must match one of these hashes.
     pub(crate) required: Vec<PackageHash>,
     /// The known hashes for all platforms.
@@ -65,7 +65,7 @@ pub(crate) struct Package {
 
 /// Where the files of a provider are.
 #[derive(Clone, Debug)]
-pub(crate) enum Content {
+pub(crate) enum PackageLocation {
     /// In an archive to download.
     Download { url: Url, access: Access, retries: Option<u32> },
     /// In an archive on this machine.
@@ -74,8 +74,8 @@ pub(crate) enum Content {
     Folder(PathBuf),
 }
 
-impl Content {
-    pub(crate) fn location(&self) -> String {
+impl PackageLocation {
+    pub(crate) fn describe(&self) -> String {
         match self {
             Self::Download { url, .. } => crate::http::display_url(url),
             Self::Archive(path) | Self::Folder(path) => path.display().to_string(),
@@ -84,11 +84,11 @@ impl Content {
 }
 
 impl Source {
-    pub(crate) fn location(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         match self {
             Self::Registry(registry) => format!("the registry {}", registry.host()),
             Self::NetworkMirror(mirror) => format!("the mirror {}", crate::http::display_url(mirror.url())),
-            Self::FilesystemMirror(mirror) => format!("the directory {}", mirror.folder().display()),
+            Self::FilesystemMirror(mirror) => format!("the directory {}", mirror.root().display()),
             Self::OciMirror(mirror) => format!("the OCI repository {}", mirror.repository()),
         }
     }
@@ -99,7 +99,7 @@ impl Source {
     }
 
     /// Lists a provider's versions. Returns `None` if the source does not have the provider.
-    pub(crate) async fn versions(&self, address: &ProviderAddress) -> Result<Option<Versions>, InstallError> {
+    pub(crate) async fn versions(&self, address: &ProviderAddress) -> Result<Option<VersionListing>, InstallError> {
         match self {
             Self::Registry(registry) => registry.versions(address).await,
             Self::NetworkMirror(mirror) => mirror.versions(address).await,
@@ -109,22 +109,22 @@ impl Source {
     }
 
     /// Locates a version for this platform. Returns `None` if the source does not have it.
-    pub(crate) async fn package(
+    pub(crate) async fn find_package(
         &self,
         address: &ProviderAddress,
         version: &Version,
         platform: &Platform,
     ) -> Result<Option<Package>, InstallError> {
         match self {
-            Self::Registry(registry) => registry.package(address, version, platform).await,
-            Self::NetworkMirror(mirror) => mirror.package(address, version, platform).await,
-            Self::FilesystemMirror(mirror) => mirror.package(address, version, platform),
-            Self::OciMirror(mirror) => mirror.package(version, platform).await,
+            Self::Registry(registry) => registry.find_package(address, version, platform).await,
+            Self::NetworkMirror(mirror) => mirror.find_package(address, version, platform).await,
+            Self::FilesystemMirror(mirror) => mirror.find_package(address, version, platform),
+            Self::OciMirror(mirror) => mirror.find_package(version, platform).await,
         }
     }
 }
 
-fn parse<'b, T: serde::Deserialize<'b>>(document: &'b crate::http::Document) -> Result<T, InstallError> {
+fn parse_json<'b, T: serde::Deserialize<'b>>(document: &'b crate::http::Document) -> Result<T, InstallError> {
     serde_json::from_slice(&document.body).map_err(|error| response_error(&document.url, error.to_string()))
 }
 

@@ -28,13 +28,13 @@ pub const ALLOW_SHA1: &str = "DENOBRIDGE_PROVIDER_ALLOW_SHA1";
 
 /// Which exceptions are allowed.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Policy {
+pub(crate) struct SignaturePolicy {
     pub(crate) unsigned_from_default_registry: bool,
     pub(crate) expired: bool,
     pub(crate) sha1: bool,
 }
 
-impl Policy {
+impl SignaturePolicy {
     pub(crate) fn from_environment(environment: &Environment) -> Self {
         let enforced = |name| environment.variable(name) == Some("true");
         Self {
@@ -67,7 +67,7 @@ pub(crate) struct ArchiveMetadata<'a> {
 
 /// The result of a successful verification.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct VerifiedArchive {
+pub(crate) struct VerifiedChecksums {
     /// The hashes of the archives for all platforms, from the list.
     pub(crate) hashes: Vec<PackageHash>,
     /// Warnings for the user.
@@ -122,7 +122,7 @@ pub enum VerificationError {
 }
 
 impl VerificationError {
-    pub(crate) fn advice(&self) -> String {
+    pub(crate) fn hint(&self) -> String {
         match self {
             Self::NoKeys => format!(
                 "ask the registry's operator to publish the signing key, or install the provider from a \
@@ -148,17 +148,17 @@ impl VerificationError {
 /// Verifies the registry's metadata before the archive is downloaded.
 pub(crate) fn verify(
     claim: &ArchiveMetadata<'_>,
-    policy: Policy,
+    policy: SignaturePolicy,
     now: SystemTime,
-) -> Result<VerifiedArchive, VerificationError> {
-    check_list(claim)?;
+) -> Result<VerifiedChecksums, VerificationError> {
+    verify_checksum_entry(claim)?;
     let warnings = check_signature(claim, policy, now)?;
-    Ok(VerifiedArchive { hashes: hashes(claim.list), warnings })
+    Ok(VerifiedChecksums { hashes: archive_hashes(claim.list), warnings })
 }
 
-fn check_list(claim: &ArchiveMetadata<'_>) -> Result<(), VerificationError> {
+fn verify_checksum_entry(claim: &ArchiveMetadata<'_>) -> Result<(), VerificationError> {
     let filename = claim.filename.to_owned();
-    let Some((listed, _)) = entries(claim.list).find(|(_, name)| *name == claim.filename) else {
+    let Some((listed, _)) = parse_checksum_list(claim.list).find(|(_, name)| *name == claim.filename) else {
         return Err(VerificationError::NotListed { filename });
     };
     if Sum::parse(listed) == Some(claim.checksum) {
@@ -169,7 +169,7 @@ fn check_list(claim: &ArchiveMetadata<'_>) -> Result<(), VerificationError> {
 
 fn check_signature(
     claim: &ArchiveMetadata<'_>,
-    policy: Policy,
+    policy: SignaturePolicy,
     now: SystemTime,
 ) -> Result<Vec<String>, VerificationError> {
     if claim.keys.is_empty() {
@@ -212,7 +212,7 @@ fn check_signature(
 }
 
 /// Parses `CHECKSUM NAME` lines. `sha256sum` marks binary files with an asterisk.
-fn entries(list: &[u8]) -> impl Iterator<Item = (&str, &str)> {
+fn parse_checksum_list(list: &[u8]) -> impl Iterator<Item = (&str, &str)> {
     let lines = std::str::from_utf8(list).unwrap_or_default().lines();
     lines.filter_map(|line| {
         let mut words = line.split_ascii_whitespace();
@@ -222,18 +222,20 @@ fn entries(list: &[u8]) -> impl Iterator<Item = (&str, &str)> {
 }
 
 /// All hashes in the list. Extra entries, such as a manifest, are harmless because they match no archive.
-fn hashes(list: &[u8]) -> Vec<PackageHash> {
-    entries(list).filter_map(|(sum, _)| Sum::parse(sum)).map(PackageHash::Archive).collect()
+fn archive_hashes(list: &[u8]) -> Vec<PackageHash> {
+    parse_checksum_list(list).filter_map(|(sum, _)| Sum::parse(sum)).map(PackageHash::Archive).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    const STRICT: Policy = Policy { unsigned_from_default_registry: false, expired: false, sha1: false };
-    const LENIENT: Policy = Policy { unsigned_from_default_registry: true, expired: true, sha1: false };
+    const STRICT: SignaturePolicy =
+        SignaturePolicy { unsigned_from_default_registry: false, expired: false, sha1: false };
+    const LENIENT: SignaturePolicy =
+        SignaturePolicy { unsigned_from_default_registry: true, expired: true, sha1: false };
 
-    fn verify_unsigned(address: &str, policy: Policy, list: &str) -> Result<VerifiedArchive, String> {
+    fn verify_unsigned(address: &str, policy: SignaturePolicy, list: &str) -> Result<VerifiedChecksums, String> {
         let address = ProviderAddress::parse(address).unwrap();
         let checksum = Sum::of(b"archive");
         let list = list.replace("SUM", &checksum.to_string()).into_bytes();
@@ -250,7 +252,7 @@ mod tests {
         assert!(verify_unsigned("other.example/a/b", LENIENT, list).is_err());
         let switch = |value: &str| {
             let set = [(ENFORCE_VALIDATION, value), (ENFORCE_EXPIRATION, value)];
-            Policy::from_environment(&Environment::new(
+            SignaturePolicy::from_environment(&Environment::new(
                 set.map(|(name, value)| (name.to_owned(), value.to_owned())),
                 ".",
             ))

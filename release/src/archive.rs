@@ -48,7 +48,7 @@ impl Entry {
 }
 
 pub(super) fn write_zip(archive: &Path, entries: &[Entry]) -> io::Result<()> {
-    let mut zip = zip::ZipWriter::new(create(archive)?);
+    let mut zip = zip::ZipWriter::new(create_file(archive)?);
     for entry in entries {
         // A fixed timestamp, the earliest that zip supports, keeps the archive reproducible.
         let options = zip::write::SimpleFileOptions::default()
@@ -62,7 +62,7 @@ pub(super) fn write_zip(archive: &Path, entries: &[Entry]) -> io::Result<()> {
 }
 
 pub(super) fn write_tar_gz(archive: &Path, entries: &[Entry]) -> io::Result<()> {
-    let mut tar = tar::Builder::new(GzEncoder::new(create(archive)?, Compression::best()));
+    let mut tar = tar::Builder::new(GzEncoder::new(create_file(archive)?, Compression::best()));
     for entry in entries {
         let (size, content) = entry.open()?;
         let mut header = tar::Header::new_gnu();
@@ -74,7 +74,7 @@ pub(super) fn write_tar_gz(archive: &Path, entries: &[Entry]) -> io::Result<()> 
     tar.into_inner()?.finish()?.flush()
 }
 
-fn create(file: &Path) -> io::Result<BufWriter<File>> {
+fn create_file(file: &Path) -> io::Result<BufWriter<File>> {
     if let Some(folder) = file.parent() {
         std::fs::create_dir_all(folder)?;
     }

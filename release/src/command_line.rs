@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn quotes_group_words_and_other_text_is_literal() {
+    fn splits_quoted_arguments() {
         for (command, words) in [
             (r#"gpg -u "Release Team"  -b"#, &["gpg", "-u", "Release Team", "-b"][..]),
             (r#"./'my tools'/sign --user="a 'b'" -u'c d' """#, &["./my tools/sign", "--user=a 'b'", "-uc d", ""]),

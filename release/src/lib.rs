@@ -21,7 +21,7 @@ pub const UNSIGNED_NOTICE: &str =
     "not signed: the Terraform Registry requires a signature of SHA256SUMS; pass --sign to create one";
 
 /// The plugin protocol version declared in the registry manifest.
-const TERRAFORM_PROTOCOL: &str = "6.0";
+const TERRAFORM_PROTOCOL_VERSION: &str = "6.0";
 
 /// An error while writing a release.
 #[derive(Debug, thiserror::Error)]
@@ -74,17 +74,18 @@ impl Packager<'_> {
         sign: Option<&str>,
         extra: &PlatformFiles<'_>,
     ) -> Result<Vec<PathBuf>, Error> {
-        let signer = sign.map(Signer::parse).transpose()?;
+        let signer = sign.map(SignCommand::parse).transpose()?;
         let Self { name, version, .. } = self;
         let named = |suffix: &str| folder.join(format!("terraform-provider-{name}_{version}_{suffix}"));
         let mut files = Vec::new();
         for target in self.targets {
             let file = named(&format!("{}_{}.zip", target.system, target.architecture));
-            let entries = self.entries(target, &format!("terraform-provider-{name}_v{version}"), extra);
+            let entries = self.archive_entries(target, &format!("terraform-provider-{name}_v{version}"), extra);
             archive::write_zip(&file, &entries).map_err(writing(&file))?;
             files.push(file);
         }
-        let manifest = serde_json::json!({ "version": 1, "metadata": { "protocol_versions": [TERRAFORM_PROTOCOL] } });
+        let manifest =
+            serde_json::json!({ "version": 1, "metadata": { "protocol_versions": [TERRAFORM_PROTOCOL_VERSION] } });
         files.push(write(named("manifest.json"), &format!("{manifest:#}\n"))?);
         let checksums = write_checksums(named("SHA256SUMS"), &files)?;
         let signature = signer.map(|signer| signer.sign(&checksums)).transpose()?;
@@ -121,13 +122,13 @@ impl Packager<'_> {
     fn write_tarballs(&self, folder: &Path, program: &str, extra: &PlatformFiles<'_>) -> Result<Vec<PathBuf>, Error> {
         let tarball = |target @ Target { system, architecture, .. }: &Target| {
             let file = folder.join(format!("{program}-v{}-{system}-{architecture}.tar.gz", self.version));
-            archive::write_tar_gz(&file, &self.entries(target, program, extra)).map_err(writing(&file))?;
+            archive::write_tar_gz(&file, &self.archive_entries(target, program, extra)).map_err(writing(&file))?;
             Ok(file)
         };
         self.targets.iter().map(tarball).collect()
     }
 
-    fn entries(&self, target: &Target, program: &str, extra: &PlatformFiles<'_>) -> Vec<Entry> {
+    fn archive_entries(&self, target: &Target, program: &str, extra: &PlatformFiles<'_>) -> Vec<Entry> {
         let name = if target.system == "windows" { format!("{program}.exe") } else { program.to_owned() };
         [
             &[Entry { name, content: Content::File(target.program.clone()), is_program: true }],
@@ -159,13 +160,13 @@ fn write_checksums(output: PathBuf, files: &[PathBuf]) -> Result<PathBuf, Error>
 }
 
 /// A signing command.
-struct Signer<'a> {
+struct SignCommand<'a> {
     command: &'a str,
     program: String,
     arguments: Vec<String>,
 }
 
-impl<'a> Signer<'a> {
+impl<'a> SignCommand<'a> {
     fn parse(command: &'a str) -> Result<Self, Error> {
         let invalid = |reason: String| Error::Sign(command.to_owned(), reason);
         let mut words = command_line::split(command, !cfg!(windows)).map_err(invalid)?.into_iter();

@@ -19,7 +19,7 @@ impl Target {
     /// An executable for the platform of this process.
     #[doc(hidden)]
     #[must_use]
-    pub fn for_this_platform(program: PathBuf) -> Self {
+    pub fn for_current_platform(program: PathBuf) -> Self {
         let go_name = |name| match name {
             "macos" => "darwin",
             "x86_64" => "amd64",

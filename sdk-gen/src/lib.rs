@@ -24,8 +24,8 @@ mod translate;
 #[doc(hidden)]
 pub use bridged::matches_filter;
 pub use bridged::{
-    BridgedOptions, BridgedRefinements, Repair, Repairs, catalog_mapped_provider, catalog_mapping, generate_bridged,
-    generate_bridged_lazily, generate_bridged_refined, mapped_provider, mapping, mapping_with_functions,
+    BridgedOptions, ExtraBridgedOptions, Repair, Repairs, catalog_mapped_provider, catalog_mapping, generate_bridged,
+    generate_bridged_lazily, generate_bridged_with, mapped_provider, mapping, mapping_with_functions,
     needs_identifier_repair, unparameterized,
 };
 pub use error::{GenerateError, SchemaError};

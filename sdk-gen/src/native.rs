@@ -158,7 +158,7 @@ pub fn free_property_name(level: Level, name: String) -> String {
 /// Whether a property can have the name at that level.
 #[must_use]
 pub fn is_property_name(level: Level, name: &str) -> bool {
-    !is_reserved(level, name) && property_name_problem(name).is_none()
+    !is_reserved(level, name) && property_name_error(name).is_none()
 }
 
 /// Whether Pulumi or an SDK reserves the property name at this level.
@@ -194,7 +194,7 @@ pub(crate) fn token(package: &str, name: &str) -> String {
 }
 
 /// Returns the reason if a property name is invalid.
-pub(crate) fn property_name_problem(name: &str) -> Option<&'static str> {
+pub(crate) fn property_name_error(name: &str) -> Option<&'static str> {
     if !name.contains(|character: char| character.is_ascii_alphabetic()) {
         Some("names must contain at least one ASCII letter")
     } else if name.contains(|character: char| character.is_whitespace() || character.is_control()) {
@@ -207,7 +207,7 @@ pub(crate) fn property_name_problem(name: &str) -> Option<&'static str> {
 }
 
 /// Returns the reason if a component name is invalid. Reserved names are case-insensitive.
-pub(crate) fn component_name_problem(name: &str) -> Option<&'static str> {
+pub(crate) fn component_name_error(name: &str) -> Option<&'static str> {
     if languages::is_reserved_class_name(name) {
         Some("the name is reserved")
     } else if !name.starts_with(|character: char| character.is_ascii_alphabetic()) {
@@ -220,7 +220,7 @@ pub(crate) fn component_name_problem(name: &str) -> Option<&'static str> {
 }
 
 /// Returns the reason if a package name is invalid.
-pub(crate) fn package_name_problem(name: &str) -> Option<&'static str> {
+pub(crate) fn package_name_error(name: &str) -> Option<&'static str> {
     if matches!(name, "pulumi" | "input") {
         Some("the name is reserved")
     } else if !name.starts_with(|character: char| character.is_ascii_alphabetic()) {

@@ -69,40 +69,40 @@ impl SdkNames {
     /// Sets the npm package, such as `@acme/example`.
     #[must_use]
     pub fn nodejs(self, package: impl Into<String>) -> Self {
-        self.with("nodejs", "packageName", package.into())
+        self.with_option("nodejs", "packageName", package.into())
     }
 
     /// Sets the Python package, such as `acme_example`.
     #[must_use]
     pub fn python(self, package: impl Into<String>) -> Self {
-        self.with("python", "packageName", package.into())
+        self.with_option("python", "packageName", package.into())
     }
 
     /// Sets the Go import path, such as `example.com/pulumi-example/sdk/go/example`.
     #[must_use]
     pub fn go(self, import_path: impl Into<String>) -> Self {
-        self.with("go", "importBasePath", import_path.into())
+        self.with_option("go", "importBasePath", import_path.into())
     }
 
     /// Sets the root namespace in .NET, such as `Acme`.
     #[must_use]
     pub fn dotnet(self, root_namespace: impl Into<String>) -> Self {
-        self.with("csharp", "rootNamespace", root_namespace.into())
+        self.with_option("csharp", "rootNamespace", root_namespace.into())
     }
 
     /// Sets the base package in Java, such as `com.acme`.
     #[must_use]
     pub fn java(self, base_package: impl Into<String>) -> Self {
-        self.with("java", "basePackage", base_package.into())
+        self.with_option("java", "basePackage", base_package.into())
     }
 
-    fn with(mut self, language: &'static str, option: &'static str, name: String) -> Self {
+    fn with_option(mut self, language: &'static str, option: &'static str, name: String) -> Self {
         self.0.insert((language, option), name);
         self
     }
 
     /// Adds the names to the `language` section of a schema.
-    pub(crate) fn write(&self, languages: &mut serde_json::Value) {
+    pub(crate) fn apply_to(&self, languages: &mut serde_json::Value) {
         for ((language, option), name) in &self.0 {
             languages[language][option] = name.as_str().into();
         }

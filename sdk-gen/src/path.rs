@@ -90,7 +90,7 @@ impl std::fmt::Display for PropertyPath {
         for (position, step) in self.0.iter().enumerate() {
             match step {
                 PropertyStep::Index(index) => write!(f, "[{index}]")?,
-                PropertyStep::Name(name) if is_plain(name) || name.ends_with('\\') => {
+                PropertyStep::Name(name) if is_bare_key(name) || name.ends_with('\\') => {
                     if name.contains(['.', '[']) {
                         return Ok(());
                     }
@@ -107,7 +107,7 @@ impl std::fmt::Display for PropertyPath {
 }
 
 /// Whether the engine reads the name as one step without quotes.
-fn is_plain(name: &str) -> bool {
+fn is_bare_key(name: &str) -> bool {
     !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
 }
 

@@ -13,22 +13,22 @@ use denobridge_scripts::package::{ScriptsRequest, is_url};
 use denobridge_sdk_gen::Repairs;
 
 use super::parameter::parse_repairs;
-use super::{PackageRequest, PackageView, ProviderSpec};
-use crate::lifecycle_flags::{LifecycleFlags, Order};
+use super::{PackageRequest, PackageSettings, ProviderSpec};
+use crate::lifecycle_flags::{LifecycleFlags, OrderArg};
 
 /// If set to `1` or `true`, the help also lists the options for generating documentation.
-const SHOW_ALL: &str = "PULUMI_DEV";
+const DEV_MODE_ENV: &str = "PULUMI_DEV";
 
 /// The package that the parameters request.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Request {
+pub(crate) enum AddRequest {
     /// A Terraform provider.
-    Provider(ParsedRequest),
+    Provider(ProviderRequest),
     /// A script, or a package of scripts.
     Scripts(ScriptsRequest, LifecycleFlags),
 }
 
-impl Request {
+impl AddRequest {
     pub(crate) fn lifecycle(&self) -> LifecycleFlags {
         match self {
             Self::Provider(parsed) => parsed.wanted.view.lifecycle,
@@ -39,7 +39,7 @@ impl Request {
 
 /// A parsed request for a Terraform provider.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct ParsedRequest {
+pub(crate) struct ProviderRequest {
     pub(super) wanted: PackageRequest,
     /// A warning about options that have no effect.
     pub(super) notice: Option<String>,
@@ -50,7 +50,7 @@ pub(crate) struct ParsedRequest {
 /// Add a Terraform provider or a package of typed scripts to a Pulumi project.
 #[derive(Debug, Parser)]
 #[command(no_binary_name = true, disable_version_flag = true)]
-struct Parameters {
+struct AddArgs {
     /// A provider address ([HOSTNAME/][NAMESPACE/]TYPE) with an optional version constraint, such as 3.6.3 or '~> 3.6',
     /// or the path to a terraform-provider-* executable. Any other path or URL is treated as a script or a script
     /// package.
@@ -97,25 +97,25 @@ pub(super) fn parse(
     takes_scripts: bool,
     words: &[String],
     environment: &Environment,
-) -> Result<Request, PackageError> {
+) -> Result<AddRequest, PackageError> {
     let mut command = command(plugin, takes_scripts, environment);
-    let parsed = command.try_get_matches_from_mut(words).and_then(|matches| Parameters::from_arg_matches(&matches));
+    let parsed = command.try_get_matches_from_mut(words).and_then(|matches| AddArgs::from_arg_matches(&matches));
     let mut words = parsed.map_err(|error| PackageError::InvalidParameter(redact_urls(&render_error(error))))?;
     let usage = command.render_usage();
     let refuse = |problem| PackageError::InvalidParameter(redact_urls(&format!("{problem}\n\n{usage}")));
     if takes_scripts && words.provider.first().is_some_and(|word| is_script_location(word)) {
         let lifecycle = words.lifecycle;
-        return words.into_scripts_request().map(|wanted| Request::Scripts(wanted, lifecycle)).map_err(refuse);
+        return words.into_scripts_request().map(|wanted| AddRequest::Scripts(wanted, lifecycle)).map_err(refuse);
     }
     if plugin == PROVIDER_NAME {
         // Under this name, an SDK without an order uses Terraform's.
-        words.lifecycle = words.lifecycle.or_order(Order::CreateFirst);
+        words.lifecycle = words.lifecycle.with_default_order(OrderArg::CreateFirst);
     }
-    words.check().map_err(refuse)?;
+    words.validate().map_err(refuse)?;
     let lookup_hint =
         words.provider.first().filter(|_| takes_scripts).and_then(|word| path_hint(plugin, word, environment));
-    Ok(Request::Provider(ParsedRequest {
-        notice: words.notice(plugin),
+    Ok(AddRequest::Provider(ProviderRequest {
+        notice: words.ignored_options_warning(plugin),
         lookup_hint,
         wanted: words.into_package_request().map_err(refuse)?,
     }))
@@ -132,11 +132,11 @@ fn path_hint(plugin: &str, word: &str, environment: &Environment) -> Option<Stri
 }
 
 pub(crate) fn command(plugin: &str, takes_scripts: bool, environment: &Environment) -> clap::Command {
-    let shows_all = environment.variable(SHOW_ALL).is_some_and(|value| matches!(value, "1" | "true"));
+    let shows_all = environment.variable(DEV_MODE_ENV).is_some_and(|value| matches!(value, "1" | "true"));
     let mut usage = format!(
         "pulumi package add {plugin} -- [OPTIONS] PROVIDER [VERSION]\n       pulumi package add {plugin} -- [OPTIONS] PATH"
     );
-    let mut command = Parameters::command();
+    let mut command = AddArgs::command();
     if takes_scripts {
         usage.push_str(&format!("\n       pulumi package add {plugin} -- [OPTIONS] URL"));
     } else {
@@ -166,7 +166,7 @@ fn render_error(mut error: clap::Error) -> String {
     }
 }
 
-impl Parameters {
+impl AddArgs {
     fn is_local(&self) -> bool {
         self.provider.first().is_some_and(|word| is_path(word))
     }
@@ -195,7 +195,7 @@ impl Parameters {
         Ok(ScriptsRequest { location: location.clone(), name, allow: self.allow })
     }
 
-    fn check(&self) -> Result<(), String> {
+    fn validate(&self) -> Result<(), String> {
         let count = self.provider.len();
         if !self.allow.is_empty() {
             return Err("--allow only applies to scripts; Terraform providers are not sandboxed".to_owned());
@@ -216,7 +216,7 @@ impl Parameters {
         Ok(())
     }
 
-    fn notice(&self, plugin: &str) -> Option<String> {
+    fn ignored_options_warning(&self, plugin: &str) -> Option<String> {
         let given = [
             (self.full_docs == Some(true), "--fullDocs"),
             (self.upstream_repo_path.is_some(), "--upstreamRepoPath"),
@@ -250,7 +250,7 @@ impl Parameters {
             let trimmed = given.into_iter().map(|name| name.trim().to_owned());
             trimmed.filter(|name| !name.is_empty()).collect()
         };
-        let view = PackageView {
+        let view = PackageSettings {
             includes: names(self.include),
             excludes: names(self.exclude),
             package: self.provider_name.filter(|name| !name.is_empty()),
@@ -279,16 +279,16 @@ fn is_path(word: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn parse_request(plugin: &str, words: &[&str]) -> Result<Request, String> {
+    fn parse_request(plugin: &str, words: &[&str]) -> Result<AddRequest, String> {
         let words: Vec<String> = words.iter().map(|word| (*word).to_owned()).collect();
         let environment = Environment::new([], "/srv/project");
         super::parse(plugin, plugin == "denobridge", &words, &environment).map_err(|error| error.to_string())
     }
 
-    fn parse(words: &[&str]) -> Result<ParsedRequest, String> {
+    fn parse(words: &[&str]) -> Result<ProviderRequest, String> {
         match parse_request("terraform-provider", words)? {
-            Request::Provider(parsed) => Ok(parsed),
-            Request::Scripts(wanted, _) => Err(format!("scripts: {wanted:?}")),
+            AddRequest::Provider(parsed) => Ok(parsed),
+            AddRequest::Scripts(wanted, _) => Err(format!("scripts: {wanted:?}")),
         }
     }
 
@@ -313,18 +313,21 @@ mod tests {
             let scripts = ScriptsRequest { location: location.to_owned(), ..ScriptsRequest::default() };
             assert_eq!(
                 parse_request("denobridge", &[location]),
-                Ok(Request::Scripts(scripts, LifecycleFlags::default())),
+                Ok(AddRequest::Scripts(scripts, LifecycleFlags::default())),
                 "{location}"
             );
-            assert!(matches!(parse_request("terraform-provider", &[location]), Ok(Request::Provider(_))), "{location}");
+            assert!(
+                matches!(parse_request("terraform-provider", &[location]), Ok(AddRequest::Provider(_))),
+                "{location}"
+            );
         }
         for provider in ["random", "hashicorp/random", "./terraform-provider-x", "bin/terraform-provider-x"] {
-            assert!(matches!(parse_request("denobridge", &[provider]), Ok(Request::Provider(_))), "{provider}");
+            assert!(matches!(parse_request("denobridge", &[provider]), Ok(AddRequest::Provider(_))), "{provider}");
         }
         let all = parse_request("denobridge", &["--name", "mine", "./infra", "--allow", "read=/srv", "--allow=env"]);
         let allow = vec!["read=/srv".to_owned(), "env".to_owned()];
         let (location, name) = ("./infra".to_owned(), Some("mine".to_owned()));
-        assert_eq!(all, Ok(Request::Scripts(ScriptsRequest { location, name, allow }, LifecycleFlags::default())));
+        assert_eq!(all, Ok(AddRequest::Scripts(ScriptsRequest { location, name, allow }, LifecycleFlags::default())));
     }
 
     #[test]
@@ -338,7 +341,7 @@ mod tests {
         insta::assert_snapshot!(wrong.map(Result::unwrap_err).join("\n--\n"));
     }
 
-    fn remote(address: &str, versions: &str) -> ProviderSpec {
+    fn remote_spec(address: &str, versions: &str) -> ProviderSpec {
         ProviderSpec::Remote {
             address: address.to_owned(),
             versions: versions.to_owned(),
@@ -364,7 +367,7 @@ mod tests {
             assert_eq!(package_request(&[path]).provider, ProviderSpec::Local { path: path.to_owned() }, "{path}");
         }
         for address in ["random", "hashicorp/random", "localhost:8080/acme/x", "é/x"] {
-            assert_eq!(package_request(&[address]).provider, remote(address, ""), "{address}");
+            assert_eq!(package_request(&[address]).provider, remote_spec(address, ""), "{address}");
         }
     }
 
@@ -381,11 +384,11 @@ mod tests {
             "mine",
             "--repairs=tuples",
         ]);
-        assert_eq!(wanted.provider, remote("acme/a", "~> 1.2"));
+        assert_eq!(wanted.provider, remote_spec("acme/a", "~> 1.2"));
         assert_eq!(wanted.view.includes, ["a_b", "a_c", "a_e"]);
         assert_eq!((wanted.view.excludes, wanted.view.package), (vec!["a_d".to_owned()], Some("mine".to_owned())));
         assert_eq!(wanted.view.repairs, Repairs::from_iter([denobridge_sdk_gen::Repair::Tuples]));
-        let all = PackageView { repairs: Repairs::all().with_identifiers(true), ..PackageView::default() };
+        let all = PackageSettings { repairs: Repairs::all().with_identifiers(true), ..PackageSettings::default() };
         assert_eq!(super::tests::package_request(&["a/b", "--include="]).view, all);
         assert_eq!(super::tests::package_request(&["a/b", "--repairs", "none"]).view.repairs, Repairs::none());
     }
@@ -417,7 +420,7 @@ mod tests {
     fn prints_help() {
         let help = |plugin| parse_request(plugin, &["--help"]).unwrap_err();
         insta::assert_snapshot!([help("denobridge"), help("terraform-provider")].join("\n---\n"));
-        let environment = Environment::new([(SHOW_ALL.to_owned(), "true".to_owned())], "/work");
+        let environment = Environment::new([(DEV_MODE_ENV.to_owned(), "true".to_owned())], "/work");
         let all = super::parse("denobridge", true, &["-h".to_owned()], &environment).unwrap_err().to_string();
         assert!(all.contains("--upstreamRepoPath <FOLDER>"), "{all}");
     }

@@ -6,25 +6,25 @@ use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_registry::Environment;
 
 /// Terraform's log variables, in order of precedence.
-const VARIABLES: [&str; 2] = ["TF_LOG_PROVIDER", "TF_LOG"];
+const LOG_ENV_VARS: [&str; 2] = ["TF_LOG_PROVIDER", "TF_LOG"];
 
 /// Forwards only the log levels that the user enabled, by default none. Providers report to users through diagnostics;
 /// their logs repeat those and are meant for troubleshooting.
-pub(super) struct ProviderLog {
+pub(super) struct LogFilter {
     sink: Arc<dyn LogSink>,
     /// The minimum level. `None` disables logging.
     least: Option<LogLevel>,
 }
 
-impl ProviderLog {
+impl LogFilter {
     /// Forwards the levels enabled by `TF_LOG_PROVIDER` or `TF_LOG` to `sink`.
     pub(super) fn new(sink: Arc<dyn LogSink>, environment: &Environment) -> Self {
-        let asked = VARIABLES.into_iter().find_map(|variable| environment.variable(variable));
+        let asked = LOG_ENV_VARS.into_iter().find_map(|variable| environment.variable(variable));
         Self { sink, least: asked.and_then(LogLevel::asked_for_by) }
     }
 }
 
-impl LogSink for ProviderLog {
+impl LogSink for LogFilter {
     fn enabled(&self, level: LogLevel) -> bool {
         self.least.is_some_and(|least| level >= least)
     }
@@ -72,7 +72,7 @@ mod tests {
         ] {
             let variables = variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
             let seen = Arc::new(LevelCollector::default());
-            let log = ProviderLog::new(Arc::clone(&seen) as _, &Environment::new(variables, "/work"));
+            let log = LogFilter::new(Arc::clone(&seen) as _, &Environment::new(variables, "/work"));
             all.iter().for_each(|level| log.log(*level, "x", "text", &[]));
             assert_eq!(*seen.0.lock().unwrap(), *expected);
         }

@@ -11,13 +11,13 @@
 
 mod any_provider;
 mod arguments;
+mod filter_warnings;
 mod log;
 mod parameter;
 mod reattach;
-mod recorded;
+mod recorded_package;
 mod resolve;
 mod start;
-mod unknown_names;
 
 use std::sync::Arc;
 
@@ -33,25 +33,25 @@ use futures::future::join_all;
 use parking_lot::Mutex;
 
 use crate::layers::Layers;
-use crate::lifecycle_flags::{LifecycleFlags, Order};
+use crate::lifecycle_flags::{LifecycleFlags, OrderArg};
 
 pub use crate::identity::PluginIdentity;
 pub use any_provider::AnyProvider;
 #[cfg(test)]
 pub(crate) use arguments::command as parameters_command;
-pub(crate) use arguments::{ParsedRequest, Request};
-pub use recorded::RecordedPackage;
+pub(crate) use arguments::{AddRequest, ProviderRequest};
+pub use recorded_package::RecordedPackage;
 pub(crate) use resolve::stored_path;
 pub(crate) use start::{WatchedSpawner, start_timeout};
 
 /// The number of components above which `--modules` is suggested.
-const LARGE_PACKAGE: usize = 500;
+const LARGE_PACKAGE_THRESHOLD: usize = 500;
 
 /// The provider and package options that a parameter requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct PackageRequest {
     provider: ProviderSpec,
-    view: PackageView,
+    view: PackageSettings,
 }
 
 /// The source of a provider.
@@ -77,7 +77,7 @@ enum ProviderSpec {
 
 /// The reason for starting a provider.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Purpose {
+enum StartReason {
     /// Generate an SDK, which needs checksums to record and a schema from the provider itself.
     Add,
     /// Serve an existing SDK.
@@ -86,7 +86,7 @@ enum Purpose {
 
 /// Options that filter and adjust the generated package.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-struct PackageView {
+struct PackageSettings {
     /// Terraform names to include. Empty includes everything.
     includes: Vec<String>,
     /// Terraform names to exclude.
@@ -102,7 +102,7 @@ struct PackageView {
 
 fn suggest_modules(call: &Call, plugin: &str, served: &ServedPackage) {
     let (name, count) = (&served.name, served.package.names.tokens().count());
-    if count > LARGE_PACKAGE {
+    if count > LARGE_PACKAGE_THRESHOLD {
         let notice = format!(
             "the package {name} has {count} components, so its SDK is slow to generate and to load\n\
              hint: add it with --modules, or select components with --include"
@@ -119,13 +119,13 @@ fn with_hint(mut error: PackageError, hint: Option<String>) -> PackageError {
 
 /// The options in an SDK's parameter. Under the plugin name `denobridge`, an SDK without an order was generated when
 /// Terraform's order was the default, and keeps it.
-pub(crate) fn stored_flags(plugin: &PluginIdentity, parameter: &[u8]) -> LifecycleFlags {
-    let flags = parameter::read(parameter).map(|wanted| wanted.view.lifecycle).unwrap_or_default();
-    if plugin.name == PROVIDER_NAME { flags.or_order(Order::Terraform) } else { flags }
+pub(crate) fn flags_from_parameter(plugin: &PluginIdentity, parameter: &[u8]) -> LifecycleFlags {
+    let flags = parameter::decode(parameter).map(|wanted| wanted.view.lifecycle).unwrap_or_default();
+    if plugin.name == PROVIDER_NAME { flags.with_default_order(OrderArg::Terraform) } else { flags }
 }
 
 /// The options in the parameters of `pulumi package add`.
-pub(crate) fn argument_flags(plugin: &PluginIdentity, words: &[String]) -> LifecycleFlags {
+pub(crate) fn flags_from_args(plugin: &PluginIdentity, words: &[String]) -> LifecycleFlags {
     let request = arguments::parse(&plugin.name, plugin.name == PROVIDER_NAME, words, &Environment::of_process());
     request.map(|request| request.lifecycle()).unwrap_or_default()
 }
@@ -160,7 +160,7 @@ impl Bridge {
     ///
     /// # Errors
     /// Fails if the parameters are invalid.
-    pub(crate) fn parse_request(&self, takes_scripts: bool, words: &[String]) -> Result<Request, PackageError> {
+    pub(crate) fn parse_request(&self, takes_scripts: bool, words: &[String]) -> Result<AddRequest, PackageError> {
         arguments::parse(&self.plugin.name, takes_scripts, words, &self.environment)
     }
 
@@ -175,12 +175,12 @@ impl Bridge {
     pub(crate) async fn package_from_arguments(
         &self,
         call: &Call,
-        wanted: ParsedRequest,
+        wanted: ProviderRequest,
     ) -> Result<ServedPackage, PackageError> {
         if let Some(notice) = wanted.notice {
             call.log(denobridge_core::call::LogLevel::Warn, &self.plugin.name, &notice);
         }
-        self.package(call, wanted.wanted, None, wanted.lookup_hint).await
+        self.load_package(call, wanted.wanted, None, wanted.lookup_hint).await
     }
 
     /// Recreates the package `name` from the parameter stored in its SDK.
@@ -188,14 +188,14 @@ impl Bridge {
     /// # Errors
     /// Fails if the parameter is invalid or the provider is unavailable.
     pub async fn by_parameter(&self, call: &Call, name: &str, parameter: &[u8]) -> Result<ServedPackage, PackageError> {
-        let wanted = parameter::read(parameter).map_err(|reason| {
+        let wanted = parameter::decode(parameter).map_err(|reason| {
             PackageError::InvalidParameter(format!(
                 "invalid parameter in the SDK of the package {name}: {reason}\n\
                  hint: regenerate the SDK with `pulumi package add {} -- …`",
                 self.plugin.name
             ))
         })?;
-        self.package(call, wanted, Some(parameter), None).await
+        self.load_package(call, wanted, Some(parameter), None).await
     }
 
     /// Stops all providers that this bridge started.
@@ -205,7 +205,7 @@ impl Bridge {
     }
 
     /// Resolves and starts a provider, then generates its package. Cancellation leaves no partial installation.
-    async fn package(
+    async fn load_package(
         &self,
         call: &Call,
         wanted: PackageRequest,
@@ -226,42 +226,42 @@ impl Bridge {
         parameter: Option<&[u8]>,
         lookup_hint: Option<String>,
     ) -> Result<ServedPackage, PackageError> {
-        let purpose = if parameter.is_some() { Purpose::Run } else { Purpose::Add };
+        let purpose = if parameter.is_some() { StartReason::Run } else { StartReason::Add };
         let found = resolve::resolve_provider(call, &wanted.provider, purpose, &self.environment).await;
         let found = found.map_err(|error| with_hint(error, lookup_hint))?;
         if parameter.is_none() {
-            self.plugin.reject_own_name(wanted.view.package.as_ref().unwrap_or(&found.name))?;
+            self.plugin.ensure_distinct_name(wanted.view.package.as_ref().unwrap_or(&found.name))?;
         }
         let watcher = Arc::clone(&self.watcher);
-        let provider = Arc::new(start::start(call, &found, purpose, &self.environment, watcher).await?);
+        let provider = Arc::new(start::start_provider(call, &found, purpose, &self.environment, watcher).await?);
         if parameter.is_none() {
             // Skipped for an existing SDK, which may resolve to a provider version with fewer components.
-            unknown_names::warn(call, &self.plugin.name, &provider, &wanted.view).await;
+            filter_warnings::warn_unknown_names(call, &self.plugin.name, &provider, &wanted.view).await;
         }
         // SDKs store `identifiers` only where it has an effect, so that other providers keep their parameter. That
         // depends on every type, so GetSchema decides, unless a recording needs the parameter now.
         let mut without_identifiers = None;
         if parameter.is_none() && wanted.view.repairs.has_identifiers() {
             let plain =
-                PackageView { repairs: wanted.view.repairs.clone().with_identifiers(false), ..wanted.view.clone() };
+                PackageSettings { repairs: wanted.view.repairs.clone().with_identifiers(false), ..wanted.view.clone() };
             if self.layers.recorder().is_none() {
-                without_identifiers = Some(parameter::write(&found.record, &plain));
+                without_identifiers = Some(parameter::encode(&found.record, &plain));
             } else if !self.has_invalid_names(call, &found, &provider, &wanted.view).await {
                 wanted.view = plain;
             }
         }
-        let parameter = parameter.map_or_else(|| parameter::write(&found.record, &wanted.view), <[u8]>::to_vec);
+        let parameter = parameter.map_or_else(|| parameter::encode(&found.record, &wanted.view), <[u8]>::to_vec);
         let package = RecordedPackage::new(&found, &parameter);
         if let Some(recorder) = self.layers.recorder() {
             package.note(recorder);
-            recorded::record_default_order(recorder);
+            recorded_package::record_default_order(recorder);
         }
         let asked = self.layers.around(Arc::clone(&provider) as _, &found.address());
         let served = package.create_package(call, &self.plugin, asked, &wanted.view, without_identifiers).await?;
-        if purpose == Purpose::Add && !wanted.view.modules {
+        if purpose == StartReason::Add && !wanted.view.modules {
             suggest_modules(call, &self.plugin.name, &served);
         }
-        self.track(provider);
+        self.track_provider(provider);
         Ok(served)
     }
 
@@ -271,15 +271,15 @@ impl Bridge {
         call: &Call,
         found: &resolve::ResolvedProvider,
         provider: &ForeignProvider,
-        view: &PackageView,
+        view: &PackageSettings,
     ) -> bool {
-        let options = RecordedPackage::new(found, &[]).options(&self.plugin, view);
+        let options = RecordedPackage::new(found, &[]).bridged_options(&self.plugin, view);
         schema_of(call, provider).await.is_ok_and(|schema| needs_identifier_repair(&schema, &options).unwrap_or(false))
     }
 
     /// Tracks a provider for shutdown and stops unused ones: a manually started plugin serves many deployments, and
     /// each starts new providers.
-    fn track(&self, provider: Arc<ForeignProvider>) {
+    fn track_provider(&self, provider: Arc<ForeignProvider>) {
         let mut running = self.running.lock();
         let (needed, idle): (Vec<_>, Vec<_>) =
             std::mem::take(&mut *running).into_iter().partition(|kept| Arc::strong_count(kept) > 1);

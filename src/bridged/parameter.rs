@@ -12,16 +12,16 @@ use denobridge_registry::{PackageHash, Platform};
 use denobridge_sdk_gen::{Repair, Repairs};
 use serde::{Deserialize, Serialize};
 
-use super::{PackageRequest, PackageView, ProviderSpec};
+use super::{PackageRequest, PackageSettings, ProviderSpec};
 use crate::lifecycle_flags::LifecycleFlags;
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Value {
+struct WireParameter {
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    remote: Option<Remote>,
+    remote: Option<RemoteSource>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    local: Option<Local>,
+    local: Option<LocalSource>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     includes: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -38,7 +38,7 @@ struct Value {
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-struct Remote {
+struct RemoteSource {
     #[serde(default)]
     url: String,
     #[serde(default)]
@@ -52,7 +52,7 @@ struct Remote {
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-struct Local {
+struct LocalSource {
     #[serde(default)]
     path: String,
 }
@@ -79,16 +79,16 @@ pub(super) enum ProviderRecord {
 }
 
 /// Serializes the parameter for a resolved provider.
-pub(super) fn write(record: &ProviderRecord, view: &PackageView) -> Vec<u8> {
+pub(super) fn encode(record: &ProviderRecord, view: &PackageSettings) -> Vec<u8> {
     let (remote, local) = match record {
         ProviderRecord::Remote { address, version, hashes, platforms } => {
             let hashes = hashes.iter().map(ToString::to_string).collect();
             let platforms = platforms.iter().map(ToString::to_string).collect();
-            (Some(Remote { url: address.clone(), version: version.clone(), hashes, platforms }), None)
+            (Some(RemoteSource { url: address.clone(), version: version.clone(), hashes, platforms }), None)
         }
-        ProviderRecord::Local { path } => (None, Some(Local { path: path.clone() })),
+        ProviderRecord::Local { path } => (None, Some(LocalSource { path: path.clone() })),
     };
-    let value = Value {
+    let value = WireParameter {
         remote,
         local,
         includes: view.includes.clone(),
@@ -103,8 +103,9 @@ pub(super) fn write(record: &ProviderRecord, view: &PackageView) -> Vec<u8> {
 }
 
 /// Parses and validates a stored parameter.
-pub(super) fn read(parameter: &[u8]) -> Result<PackageRequest, String> {
-    let value: Value = serde_json::from_slice(parameter).map_err(|error| format!("failed to parse JSON: {error}"))?;
+pub(super) fn decode(parameter: &[u8]) -> Result<PackageRequest, String> {
+    let value: WireParameter =
+        serde_json::from_slice(parameter).map_err(|error| format!("failed to parse JSON: {error}"))?;
     let given = |text: &str, name: &str| match text {
         "" => Err(format!("{name:?} is empty")),
         _ => Ok(()),
@@ -126,7 +127,7 @@ pub(super) fn read(parameter: &[u8]) -> Result<PackageRequest, String> {
         (None, None) => return Err("either \"remote\" or \"local\" is required".to_owned()),
     };
     let repairs = value.repairs.map_or_else(|| Ok(Repairs::all()), |names| parse_repairs(&names))?;
-    let view = PackageView {
+    let view = PackageSettings {
         includes: value.includes,
         excludes: value.excludes,
         package: Some(value.provider_name).filter(|name| !name.is_empty()),
@@ -155,11 +156,11 @@ pub(super) fn parse_repairs(names: &[String]) -> Result<Repairs, String> {
 mod tests {
     use super::*;
 
-    fn text(record: &ProviderRecord, view: &PackageView) -> String {
-        String::from_utf8(write(record, view)).unwrap()
+    fn encode_to_string(record: &ProviderRecord, view: &PackageSettings) -> String {
+        String::from_utf8(encode(record, view)).unwrap()
     }
 
-    fn remote(hashes: &[&str]) -> ProviderRecord {
+    fn remote_record(hashes: &[&str]) -> ProviderRecord {
         ProviderRecord::Remote {
             address: "registry.opentofu.org/hashicorp/random".to_owned(),
             version: "3.3.0".to_owned(),
@@ -172,18 +173,18 @@ mod tests {
     fn format_extends_go_plugin_format() {
         let local = ProviderRecord::Local { path: "./bin/terraform-provider-x".to_owned() };
         let zip = format!("zh:{}", "0a".repeat(32));
-        let view = PackageView {
+        let view = PackageSettings {
             includes: vec!["x_b".to_owned(), "x_a".to_owned()],
             excludes: vec!["x_c".to_owned()],
             package: Some("other".to_owned()),
             repairs: Repairs::from_iter([Repair::Tuples]),
-            ..PackageView::default()
+            ..PackageSettings::default()
         };
         let written = [
-            text(&remote(&[]), &PackageView::default()),
-            text(&local, &PackageView::default()),
-            text(&remote(&[&zip]), &view),
-            text(&local, &PackageView { repairs: Repairs::none(), ..PackageView::default() }),
+            encode_to_string(&remote_record(&[]), &PackageSettings::default()),
+            encode_to_string(&local, &PackageSettings::default()),
+            encode_to_string(&remote_record(&[&zip]), &view),
+            encode_to_string(&local, &PackageSettings { repairs: Repairs::none(), ..PackageSettings::default() }),
         ];
         insta::assert_snapshot!(written.join("\n"), @r#"
         {"remote":{"url":"registry.opentofu.org/hashicorp/random","version":"3.3.0"}}
@@ -191,7 +192,7 @@ mod tests {
         {"remote":{"url":"registry.opentofu.org/hashicorp/random","version":"3.3.0","hashes":["zh:0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a"]},"includes":["x_b","x_a"],"excludes":["x_c"],"providerName":"other","repairs":["tuples"]}
         {"local":{"path":"./bin/terraform-provider-x"},"repairs":[]}
         "#);
-        let read = read(&write(&remote(&[&zip]), &view)).unwrap();
+        let read = decode(&encode(&remote_record(&[&zip]), &view)).unwrap();
         assert_eq!(read.view, view);
         let hashes = vec![zip.parse().unwrap()];
         let (address, versions) = ("registry.opentofu.org/hashicorp/random".to_owned(), "3.3.0".to_owned());
@@ -200,16 +201,16 @@ mod tests {
 
     #[test]
     fn identifier_repair_is_opt_in() {
-        assert!(!read(br#"{"local":{"path":"x"}}"#).unwrap().view.repairs.has_identifiers());
-        let view = PackageView { repairs: Repairs::all().with_identifiers(true), ..PackageView::default() };
-        assert_eq!(read(&write(&remote(&[]), &view)).unwrap().view, view);
+        assert!(!decode(br#"{"local":{"path":"x"}}"#).unwrap().view.repairs.has_identifiers());
+        let view = PackageSettings { repairs: Repairs::all().with_identifiers(true), ..PackageSettings::default() };
+        assert_eq!(decode(&encode(&remote_record(&[]), &view)).unwrap().view, view);
     }
 
     #[test]
     fn ignores_unknown_fields_and_rejects_invalid_values() {
         let newer = r#"{"remote":{"url":"a/b","version":"1.0.0","hashes":["h9:x"],"more":1},"even":"more"}"#;
         assert!(
-            matches!(read(newer.as_bytes()).unwrap().provider, ProviderSpec::Remote { hashes, .. } if hashes.is_empty())
+            matches!(decode(newer.as_bytes()).unwrap().provider, ProviderSpec::Remote { hashes, .. } if hashes.is_empty())
         );
         let wrong = [
             "{",
@@ -220,7 +221,7 @@ mod tests {
             r#"{"local":{}}"#,
             r#"{"local":{"path":"x"},"repairs":["later"]}"#,
         ];
-        let told = wrong.map(|text| read(text.as_bytes()).unwrap_err());
+        let told = wrong.map(|text| decode(text.as_bytes()).unwrap_err());
         insta::assert_snapshot!(told.join("\n"), @r#"
         failed to parse JSON: EOF while parsing an object at line 1 column 1
         either "remote" or "local" is required

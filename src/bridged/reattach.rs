@@ -4,15 +4,18 @@ use denobridge_registry::{Environment, ProviderAddress};
 use denobridge_terraform::launch::{Reattach, parse_reattach};
 
 /// The Go plugin's variable and Terraform's. Both hold the JSON that a provider prints in debug mode.
-const VARIABLES: [&str; 2] = ["PULUMI_BRIDGE_REATTACH_PROVIDERS", "TF_REATTACH_PROVIDERS"];
+const REATTACH_ENV_VARS: [&str; 2] = ["PULUMI_BRIDGE_REATTACH_PROVIDERS", "TF_REATTACH_PROVIDERS"];
 
 /// Treated as equivalent: debug mode prints Terraform's host, but addresses default to OpenTofu's.
 const PUBLIC_HOSTS: [&str; 2] = ["registry.opentofu.org", "registry.terraform.io"];
 
 /// The reattach configuration for `address`, if any. Any invalid entry is an error, because ignoring it could silently
 /// start a second instance of the provider.
-pub(super) fn find_running(address: &ProviderAddress, environment: &Environment) -> Result<Option<Reattach>, String> {
-    for variable in VARIABLES {
+pub(super) fn find_reattach_config(
+    address: &ProviderAddress,
+    environment: &Environment,
+) -> Result<Option<Reattach>, String> {
+    for variable in REATTACH_ENV_VARS {
         let Some(text) = environment.variable(variable) else { continue };
         let entries = parse_reattach(text).map_err(|error| format!("invalid {variable}: {error}"))?;
         let mut found = None;
@@ -30,8 +33,8 @@ pub(super) fn find_running(address: &ProviderAddress, environment: &Environment)
 }
 
 /// The names of the reattach variables, for messages.
-pub(super) fn variables() -> String {
-    VARIABLES.join(" or ")
+pub(super) fn env_var_names() -> String {
+    REATTACH_ENV_VARS.join(" or ")
 }
 
 fn is_same_provider(left: &ProviderAddress, right: &ProviderAddress) -> bool {
@@ -44,15 +47,16 @@ fn is_same_provider(left: &ProviderAddress, right: &ProviderAddress) -> bool {
 mod tests {
     use super::*;
 
-    fn entry(source: &str) -> String {
+    fn reattach_json(source: &str) -> String {
         format!(
             r#"{{"{source}":{{"Protocol":"grpc","ProtocolVersion":6,"Pid":1,"Test":true,"Addr":{{"Network":"tcp","String":"127.0.0.1:1"}}}}}}"#
         )
     }
 
     fn is_running(variable: &str, source: &str, address: &str) -> Result<bool, String> {
-        let environment = Environment::new([(variable.to_owned(), entry(source))], "/work");
-        super::find_running(&ProviderAddress::parse(address).unwrap(), &environment).map(|found| found.is_some())
+        let environment = Environment::new([(variable.to_owned(), reattach_json(source))], "/work");
+        super::find_reattach_config(&ProviderAddress::parse(address).unwrap(), &environment)
+            .map(|found| found.is_some())
     }
 
     #[test]
@@ -63,7 +67,7 @@ mod tests {
             ("registry.example.com/hashicorp/time", "hashicorp/time", false),
             ("hashicorp/other", "hashicorp/time", false),
         ] {
-            for variable in VARIABLES {
+            for variable in REATTACH_ENV_VARS {
                 assert_eq!(is_running(variable, source, address), Ok(found), "{source} {address}");
             }
         }
@@ -72,10 +76,10 @@ mod tests {
 
     #[test]
     fn rejects_invalid_entry() {
-        let told = is_running(VARIABLES[0], "a/b/c/d", "hashicorp/time").unwrap_err();
+        let told = is_running(REATTACH_ENV_VARS[0], "a/b/c/d", "hashicorp/time").unwrap_err();
         insta::assert_snapshot!(told, @r#"invalid PULUMI_BRIDGE_REATTACH_PROVIDERS: invalid provider address "a/b/c/d": expected [HOSTNAME/][NAMESPACE/]TYPE"#);
-        let environment = Environment::new([(VARIABLES[1].to_owned(), "[".to_owned())], "/work");
-        let told = super::find_running(&ProviderAddress::parse("a/b").unwrap(), &environment).unwrap_err();
+        let environment = Environment::new([(REATTACH_ENV_VARS[1].to_owned(), "[".to_owned())], "/work");
+        let told = super::find_reattach_config(&ProviderAddress::parse("a/b").unwrap(), &environment).unwrap_err();
         assert!(told.starts_with("invalid TF_REATTACH_PROVIDERS: invalid JSON"), "{told}");
     }
 }

@@ -12,14 +12,14 @@ use denobridge_terraform::launch::Reattach;
 use semver::Version;
 
 use super::parameter::ProviderRecord;
-use super::{ProviderSpec, Purpose, reattach};
+use super::{ProviderSpec, StartReason, reattach};
 use crate::cache;
 
 /// The module name in log entries.
-const MODULE: &str = "registry";
+const LOG_MODULE: &str = "registry";
 
 /// The placeholder version of a provider under development.
-const NO_VERSION: Version = Version::new(0, 0, 0);
+const DEV_VERSION: Version = Version::new(0, 0, 0);
 
 /// How to reach a provider.
 #[derive(Debug)]
@@ -70,7 +70,7 @@ impl ResolvedProvider {
 pub(super) async fn resolve_provider(
     call: &Call,
     wanted: &ProviderSpec,
-    purpose: Purpose,
+    purpose: StartReason,
     environment: &Environment,
 ) -> Result<ResolvedProvider, PackageError> {
     let report = |error: InstallError| match error {
@@ -87,12 +87,13 @@ pub(super) async fn resolve_provider(
     };
     let requirement = Requirement::parse(address, versions).map_err(report)?;
     let requirement = Requirement { recorded: hashes.clone(), ..requirement };
-    let running = reattach::find_running(&requirement.address, environment).map_err(PackageError::InvalidParameter)?;
+    let running =
+        reattach::find_reattach_config(&requirement.address, environment).map_err(PackageError::InvalidParameter)?;
     if let Some(running) = running {
         return Ok(resolve_attached(requirement, running));
     }
     // A provider under development is never in a registry, but `dev_overrides` or a local mirror may supply it.
-    let is_unreleased = requirement.constraint.exact() == Some(&NO_VERSION) && hashes.is_empty();
+    let is_unreleased = requirement.constraint.exact() == Some(&DEV_VERSION) && hashes.is_empty();
     let name = requirement.address.for_display();
     match resolve_installed(
         call,
@@ -112,7 +113,7 @@ pub(super) async fn resolve_provider(
             "the SDK was generated from a development build of {name} (version 0.0.0), but no such build is configured\n\
              hint: add the provider to `dev_overrides` in the CLI configuration, set {}, or regenerate the SDK from a \
              released version",
-            reattach::variables()
+            reattach::env_var_names()
         ))),
         found => found.map_err(report),
     }
@@ -124,13 +125,13 @@ fn resolve_attached(requirement: Requirement, running: Reattach) -> ResolvedProv
         title: address.for_display(),
         record: ProviderRecord::Remote {
             address: address.to_string(),
-            version: NO_VERSION.to_string(),
+            version: DEV_VERSION.to_string(),
             hashes: Vec::new(),
             platforms: Vec::new(),
         },
         name: address.provider_type,
         namespace: Some(address.namespace),
-        version: NO_VERSION,
+        version: DEV_VERSION,
         place: ProviderLocation::Running(running),
     }
 }
@@ -139,32 +140,32 @@ async fn resolve_installed(
     call: &Call,
     requirement: Requirement,
     platforms: &[Platform],
-    purpose: Purpose,
+    purpose: StartReason,
     environment: &Environment,
 ) -> Result<ResolvedProvider, InstallError> {
     let mut installer = Installer::from_environment(environment)?;
     if let Some(root) = cache::root(environment) {
-        installer = installer.with_checksum_fallback(root.join(cache::CHECKSUMS));
+        installer = installer.with_checksum_fallback(root.join(cache::CHECKSUMS_DIR));
     }
-    if purpose == Purpose::Run {
+    if purpose == StartReason::Run {
         installer = installer.hash_only_to_verify();
     }
     let install = installer.install_recorded_for(&requirement, platforms);
     let installed = denobridge_download::progress::report_to(call.progress_sink().clone(), install).await?;
     let mut warnings = installed.warnings.clone();
     let (version, hashes, platforms) = match purpose {
-        Purpose::Add => {
+        StartReason::Add => {
             let checksums = installer.checksums(&requirement, &installed).await;
             warnings.extend(checksums.warnings);
             (installed.version, checksums.hashes, checksums.platforms)
         }
         // Pulumi requires the SDK's version, even if `dev_overrides` supplies the executable.
-        Purpose::Run => {
+        StartReason::Run => {
             (requirement.constraint.exact().cloned().unwrap_or(installed.version), installed.hashes, platforms.to_vec())
         }
     };
     for warning in &warnings {
-        call.log(LogLevel::Warn, MODULE, warning);
+        call.log(LogLevel::Warn, LOG_MODULE, warning);
     }
     let address = requirement.address;
     Ok(ResolvedProvider {
@@ -188,7 +189,7 @@ fn resolve_local(provider: LocalProvider, environment: &Environment) -> Resolved
         title: provider.given,
         name: provider.name,
         namespace: None,
-        version: NO_VERSION,
+        version: DEV_VERSION,
         place: ProviderLocation::Program(provider.executable),
     }
 }
@@ -197,7 +198,7 @@ fn resolve_local(provider: LocalProvider, environment: &Environment) -> Resolved
 /// every checkout. Outside a project, the path is unchanged.
 pub(crate) fn stored_path(given: &str, environment: &Environment) -> String {
     let here = environment.resolve("");
-    let Some((project, _)) = pulumi_project::find(&here) else { return given.to_owned() };
+    let Some((project, _)) = pulumi_project::find_nearest(&here) else { return given.to_owned() };
     let is_plain = given.starts_with("./") && here == project;
     let full = here.join(given);
     if is_plain || given.starts_with('~') || (Path::new(given).is_absolute() && !full.starts_with(project)) {

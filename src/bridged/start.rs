@@ -14,23 +14,23 @@ use denobridge_terraform::launch::{DEFAULT_START_LIMIT, SpawnedProcess, Spawner}
 use denobridge_terraform::{ForeignProvider, LaunchError, LaunchOptions, SchemaStore, attach, launch};
 use futures::future::BoxFuture;
 
-use super::Purpose;
-use super::log::ProviderLog;
+use super::StartReason;
+use super::log::LogFilter;
 use super::resolve::{ProviderLocation, ResolvedProvider};
-use crate::cache::{SchemaCache, SchemaInputs};
+use crate::cache::{CacheKeyInputs, SchemaCache};
 
 /// Overrides the handshake timeout, in seconds. A slow disk or a virus scanner may need more than
 /// [`DEFAULT_START_LIMIT`].
-const START_TIMEOUT: &str = "DENOBRIDGE_PROVIDER_START_TIMEOUT";
+const START_TIMEOUT_ENV: &str = "DENOBRIDGE_PROVIDER_START_TIMEOUT";
 
 /// Starts or attaches to the provider. A started provider logs to the call's log sink.
 ///
 /// # Errors
 /// Fails if the executable does not start or is not a provider.
-pub(super) async fn start(
+pub(super) async fn start_provider(
     call: &Call,
     found: &ResolvedProvider,
-    purpose: Purpose,
+    purpose: StartReason,
     environment: &Environment,
     watcher: Arc<Watcher>,
 ) -> Result<ForeignProvider, PackageError> {
@@ -39,7 +39,7 @@ pub(super) async fn start(
         ProviderLocation::Running(running) => attach(&found.title, running).await,
         ProviderLocation::Program(program) => {
             let spawner = Arc::new(WatchedSpawner { watcher, log: Arc::clone(call.log_sink()) });
-            let log = Arc::new(ProviderLog::new(Arc::clone(call.log_sink()), environment));
+            let log = Arc::new(LogFilter::new(Arc::clone(call.log_sink()), environment));
             let start_limit = start_timeout(environment)?;
             launch(LaunchOptions { start_limit, ..LaunchOptions::new(&found.title, program, log, spawner) }).await
         }
@@ -51,7 +51,7 @@ pub(super) async fn start(
     // After Ctrl-C, the response is the only record of what the provider created.
     started.map(|provider| provider.with_stop_grace(Duration::MAX)).map_err(|error| {
         let advice = match error {
-            LaunchError::Silent { .. } => format!("\nhint: to wait longer, increase {START_TIMEOUT} (in seconds)"),
+            LaunchError::Silent { .. } => format!("\nhint: to wait longer, increase {START_TIMEOUT_ENV} (in seconds)"),
             _ => String::new(),
         };
         PackageError::Unavailable(format!("{error}{advice}"))
@@ -62,26 +62,28 @@ pub(super) async fn start(
 fn schema_store(
     call: &Call,
     found: &ResolvedProvider,
-    purpose: Purpose,
+    purpose: StartReason,
     environment: &Environment,
 ) -> Result<Option<Arc<dyn SchemaStore>>, PackageError> {
     let cache = SchemaCache::from_environment(environment).map_err(PackageError::InvalidParameter)?;
     let (Some(cache), ProviderLocation::Program(program)) = (cache, &found.place) else { return Ok(None) };
     let checksums = found.checksums().to_vec();
     // The provider inherits the variables of this process, which can differ from `environment`.
-    let inputs = SchemaInputs { program: program.clone(), checksums, environment: Environment::of_process() };
+    let inputs = CacheKeyInputs { program: program.clone(), checksums, environment: Environment::of_process() };
     let Some(mut entry) = cache.entry(inputs, Arc::clone(call.log_sink())) else { return Ok(None) };
-    if purpose == Purpose::Add {
+    if purpose == StartReason::Add {
         entry.invalidate();
     }
     Ok(Some(Arc::new(entry)))
 }
 
 pub(crate) fn start_timeout(environment: &Environment) -> Result<Duration, PackageError> {
-    let Some(text) = environment.variable(START_TIMEOUT) else { return Ok(DEFAULT_START_LIMIT) };
+    let Some(text) = environment.variable(START_TIMEOUT_ENV) else { return Ok(DEFAULT_START_LIMIT) };
     let seconds = text.parse::<u64>().ok().filter(|seconds| *seconds > 0);
     seconds.map(Duration::from_secs).ok_or_else(|| {
-        PackageError::InvalidParameter(format!("invalid {START_TIMEOUT}: expected a positive integer, found {text:?}"))
+        PackageError::InvalidParameter(format!(
+            "invalid {START_TIMEOUT_ENV}: expected a positive integer, found {text:?}"
+        ))
     })
 }
 
@@ -114,11 +116,11 @@ mod tests {
     #[test]
     fn parses_timeout_as_seconds() {
         let limit =
-            |text: &str| start_timeout(&Environment::new([(START_TIMEOUT.to_owned(), text.to_owned())], "/work"));
+            |text: &str| start_timeout(&Environment::new([(START_TIMEOUT_ENV.to_owned(), text.to_owned())], "/work"));
         assert_eq!(limit(""), Ok(DEFAULT_START_LIMIT));
         assert_eq!(limit("90"), Ok(Duration::from_secs(90)));
         for wrong in ["0", "-1", "1.5", "soon"] {
-            let expected = format!("invalid {START_TIMEOUT}: expected a positive integer, found {wrong:?}");
+            let expected = format!("invalid {START_TIMEOUT_ENV}: expected a positive integer, found {wrong:?}");
             assert_eq!(limit(wrong), Err(PackageError::InvalidParameter(expected)));
         }
     }

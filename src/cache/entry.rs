@@ -10,27 +10,27 @@ use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_registry::Environment;
 use denobridge_terraform::SchemaStore;
 
-use super::folder::Folder;
-use super::key::{Key, SchemaInputs};
+use super::dir::CacheDir;
+use super::key::{CacheKey, CacheKeyInputs};
 
 /// Overrides [`DEFAULT_MAX_BYTES`]. Zero disables the cache.
-pub(super) const MAX_BYTES: &str = "DENOBRIDGE_SCHEMA_CACHE_MAX_BYTES";
+pub(super) const MAX_BYTES_ENV: &str = "DENOBRIDGE_SCHEMA_CACHE_MAX_BYTES";
 const DEFAULT_MAX_BYTES: u64 = 256 << 20;
 
 /// An entry's modification time records its last use with this precision, so that most reads write nothing.
-const USE_PRECISION: Duration = Duration::from_secs(60 * 60);
+const TOUCH_INTERVAL: Duration = Duration::from_secs(60 * 60);
 
 /// The cache of provider schemas.
 pub(crate) struct SchemaCache {
-    folder: Folder,
+    folder: CacheDir,
     max_bytes: u64,
 }
 
 /// The location of one schema in the cache.
-pub(crate) struct Entry {
+pub(crate) struct CacheEntry {
     cache: SchemaCache,
-    inputs: SchemaInputs,
-    key: Key,
+    inputs: CacheKeyInputs,
+    key: CacheKey,
     is_invalidated: bool,
     log: Arc<dyn LogSink>,
 }
@@ -41,26 +41,26 @@ impl SchemaCache {
     /// # Errors
     /// Fails if the size limit is invalid.
     pub(crate) fn from_environment(environment: &Environment) -> Result<Option<Self>, String> {
-        let max_bytes = environment.variable(MAX_BYTES).map_or(Ok(DEFAULT_MAX_BYTES), |text| {
+        let max_bytes = environment.variable(MAX_BYTES_ENV).map_or(Ok(DEFAULT_MAX_BYTES), |text| {
             text.parse().map_err(|_| {
                 format!(
-                    "invalid {MAX_BYTES}: expected a number of bytes, found {text:?}\n\
+                    "invalid {MAX_BYTES_ENV}: expected a number of bytes, found {text:?}\n\
                      hint: to disable the schema cache, set the variable to 0"
                 )
             })
         })?;
         let root = super::root(environment).filter(|_| max_bytes > 0);
-        Ok(root.map(|root| Self { folder: Folder(root.join(super::SCHEMAS)), max_bytes }))
+        Ok(root.map(|root| Self { folder: CacheDir(root.join(super::SCHEMAS_DIR)), max_bytes }))
     }
 
     /// Returns `None` if the provider cannot be cached. Call this before the provider starts, so that the entry detects
     /// inputs that change during the start.
-    pub(crate) fn entry(self, inputs: SchemaInputs, log: Arc<dyn LogSink>) -> Option<Entry> {
-        Some(Entry { cache: self, key: inputs.key()?, inputs, is_invalidated: false, log })
+    pub(crate) fn entry(self, inputs: CacheKeyInputs, log: Arc<dyn LogSink>) -> Option<CacheEntry> {
+        Some(CacheEntry { cache: self, key: inputs.key()?, inputs, is_invalidated: false, log })
     }
 }
 
-impl Entry {
+impl CacheEntry {
     /// Forces a request to the provider, and removes the schemas cached for that provider in all environments.
     pub(crate) fn invalidate(&mut self) {
         self.is_invalidated = true;
@@ -75,7 +75,7 @@ impl Entry {
     }
 
     /// Whether the inputs are unchanged. Otherwise, the running provider may not match the key.
-    fn is_current(&self) -> bool {
+    fn is_fresh(&self) -> bool {
         self.inputs.key().as_ref() == Some(&self.key)
     }
 
@@ -101,18 +101,18 @@ impl Entry {
     }
 }
 
-impl SchemaStore for Entry {
+impl SchemaStore for CacheEntry {
     fn key(&self) -> &str {
         &self.key.name
     }
 
     fn open(&self) -> Option<File> {
-        if self.is_invalidated || !self.is_current() {
+        if self.is_invalidated || !self.is_fresh() {
             return None;
         }
         let path = self.path();
         let used = path.metadata().ok().filter(fs::Metadata::is_file)?.modified().ok()?;
-        if !used.elapsed().is_ok_and(|age| age < USE_PRECISION) {
+        if !used.elapsed().is_ok_and(|age| age < TOUCH_INTERVAL) {
             let file = OpenOptions::new().write(true).open(&path);
             self.log_failure("record the use of", file.and_then(|file| file.set_modified(SystemTime::now())));
         }
@@ -120,7 +120,7 @@ impl SchemaStore for Entry {
     }
 
     fn save(&self, parts: &[&[u8]]) {
-        if self.is_current() {
+        if self.is_fresh() {
             self.log_failure("write", self.write(parts));
         }
     }

@@ -9,18 +9,18 @@ use std::path::{Path, PathBuf};
 use denobridge_registry::{Environment, FileStamp, PackageHash, Platform, Sum};
 use serde::Serialize;
 
-use super::variables;
+use super::env_vars;
 use crate::identity::VERSION;
 use crate::sidecar::Sidecar;
 
 /// The first bytes of ELF, 64-bit Mach-O, universal Mach-O and Windows executables.
-const NATIVE_FORMATS: [&[u8]; 4] = [b"\x7fELF", b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe", b"MZ"];
+const MAGIC_NUMBERS: [&[u8]; 4] = [b"\x7fELF", b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe", b"MZ"];
 
 /// The extensions of files from which a provider may load its schema. Tracking all files would include logs.
 const DATA_EXTENSIONS: [&str; 6] = ["hcl", "json", "jsonc", "toml", "yaml", "yml"];
 
 /// The inputs that can decide a provider's schema.
-pub(crate) struct SchemaInputs {
+pub(crate) struct CacheKeyInputs {
     /// The executable, by the path that starts it.
     pub program: PathBuf,
     /// The checksums of the verified installation. If empty, file metadata identifies the provider.
@@ -31,22 +31,22 @@ pub(crate) struct SchemaInputs {
 
 /// Identifies a cache entry.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Key {
+pub(super) struct CacheKey {
     /// The digest of the provider's identity.
     pub provider: Sum,
     /// `PROVIDER-CONTEXT`, where the second digest covers environment variables and data files.
     pub name: String,
 }
 
-impl SchemaInputs {
+impl CacheKeyInputs {
     /// The key for the current state of the file system, or `None` if the provider must not be cached.
-    pub(super) fn key(&self) -> Option<Key> {
+    pub(super) fn key(&self) -> Option<CacheKey> {
         let resolved = self.program.canonicalize().ok()?;
         // A launcher script, a wrapper and a script package all serve a schema that is defined elsewhere.
-        if !is_native(&resolved) || Sidecar::locate(Some(&self.program), Some(&resolved)).ok()?.is_some() {
+        if !is_native_executable(&resolved) || Sidecar::locate(Some(&self.program), Some(&resolved)).ok()?.is_some() {
             return None;
         }
-        let variables: Vec<_> = variables::relevant(&self.environment).collect();
+        let variables: Vec<_> = env_vars::relevant_vars(&self.environment).collect();
         let mut files: BTreeSet<_> = variables.iter().map(|(_, value)| self.environment.resolve(value)).collect();
         // One executable can serve several providers, selected by its name.
         let (name, metadata) = (self.program.file_name()?, resolved.metadata().ok()?);
@@ -61,14 +61,14 @@ impl SchemaInputs {
         };
         let stamps: Vec<_> = files.iter().filter_map(|path| data_file_stamp(path)).collect();
         let context = digest(&(VERSION, variables, stamps))?;
-        Some(Key { provider, name: format!("{provider}-{context}") })
+        Some(CacheKey { provider, name: format!("{provider}-{context}") })
     }
 }
 
-fn is_native(program: &Path) -> bool {
+fn is_native_executable(program: &Path) -> bool {
     let mut start = [0; 4];
     File::open(program).and_then(|mut file| file.read_exact(&mut start)).is_ok()
-        && NATIVE_FORMATS.iter().any(|magic| start.starts_with(magic))
+        && MAGIC_NUMBERS.iter().any(|magic| start.starts_with(magic))
 }
 
 /// The name and metadata of an existing data file, other than Pulumi's project and stack files.

@@ -3,13 +3,13 @@
 //! `key` decides whether a provider can be cached and names its entry, `variables` selects the environment variables
 //! in that name, and `folder` lists and evicts files. The Terraform client encodes and verifies an entry's content.
 
+mod dir;
 mod entry;
-mod folder;
+mod env_vars;
 mod key;
 #[cfg(test)]
 #[cfg(unix)]
 mod tests;
-mod variables;
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -17,16 +17,16 @@ use std::path::{Path, PathBuf};
 use denobridge_deno::install::cache_folder_of;
 use denobridge_registry::Environment;
 
+use dir::CacheDir;
 pub(crate) use entry::SchemaCache;
-use folder::Folder;
-pub(crate) use key::SchemaInputs;
+pub(crate) use key::CacheKeyInputs;
 
 /// The subfolder for provider schemas.
-const SCHEMAS: &str = "schemas";
+const SCHEMAS_DIR: &str = "schemas";
 /// The subfolder for the checksums that a read-only provider cache cannot store.
-pub(crate) const CHECKSUMS: &str = "checksums";
+pub(crate) const CHECKSUMS_DIR: &str = "checksums";
 /// The subfolder in which `denobridge_scripts` stores script schemas.
-const DESCRIPTIONS: &str = "descriptions";
+const DESCRIPTIONS_DIR: &str = "descriptions";
 
 /// The user's cache folder, which may not exist yet.
 pub(crate) fn root(environment: &Environment) -> Option<PathBuf> {
@@ -38,8 +38,8 @@ pub(crate) fn root(environment: &Environment) -> Option<PathBuf> {
 /// Deno and the script library stay: running scripts use them, and restoring Deno needs the network.
 pub(crate) fn clean(root: &Path) -> io::Result<Vec<u64>> {
     let mut sizes = Vec::new();
-    for name in [SCHEMAS, CHECKSUMS, DESCRIPTIONS] {
-        for file in Folder(root.join(name)).files()? {
+    for name in [SCHEMAS_DIR, CHECKSUMS_DIR, DESCRIPTIONS_DIR] {
+        for file in CacheDir(root.join(name)).files()? {
             file.remove()?;
             sizes.push(file.size);
         }

@@ -8,7 +8,7 @@ use denobridge_core::Call;
 use denobridge_registry::{PackageHash, Sum};
 use denobridge_terraform::SchemaStore as _;
 
-use super::entry::{Entry, MAX_BYTES};
+use super::entry::{CacheEntry, MAX_BYTES_ENV};
 use super::*;
 
 const PROGRAM: &str = "real/terraform-provider-x";
@@ -45,7 +45,7 @@ impl Fixture {
         fs::write(self.path(name), content).unwrap();
     }
 
-    fn set(&mut self, name: &str, value: &str) -> &mut Self {
+    fn set_env(&mut self, name: &str, value: &str) -> &mut Self {
         self.variables.insert(name.to_owned(), value.to_owned());
         self
     }
@@ -54,32 +54,32 @@ impl Fixture {
         Environment::new(self.variables.clone(), self.folder.path())
     }
 
-    fn try_entry(&self) -> Option<Entry> {
+    fn try_entry(&self) -> Option<CacheEntry> {
         let (program, checksums) = (self.path(self.program), self.checksums.clone());
-        let inputs = SchemaInputs { program, checksums, environment: self.environment() };
+        let inputs = CacheKeyInputs { program, checksums, environment: self.environment() };
         SchemaCache::from_environment(&self.environment()).unwrap()?.entry(inputs, Arc::clone(Call::new().log_sink()))
     }
 
-    fn entry(&self) -> Entry {
+    fn entry(&self) -> CacheEntry {
         self.try_entry().unwrap()
     }
 
     /// Stores a schema of six bytes.
-    fn saved_entry(&self) -> Entry {
+    fn saved_entry(&self) -> CacheEntry {
         let entry = self.entry();
         entry.save(&[b"sch", b"ema"]);
-        assert_eq!(read(&entry).as_deref(), Some("schema"));
+        assert_eq!(read_entry(&entry).as_deref(), Some("schema"));
         entry
     }
 
-    fn hits_after(&mut self, change: impl FnOnce(&mut Self)) -> bool {
+    fn is_hit_after(&mut self, change: impl FnOnce(&mut Self)) -> bool {
         self.saved_entry();
         change(self);
         self.entry().open().is_some()
     }
 }
 
-fn read(entry: &Entry) -> Option<String> {
+fn read_entry(entry: &CacheEntry) -> Option<String> {
     entry.open().map(|file| io::read_to_string(file).unwrap())
 }
 
@@ -88,11 +88,11 @@ fn set_modified(path: &Path, seconds: u64) {
 }
 
 #[test]
-fn replaced_provider_misses_despite_same_metadata() {
+fn detects_replaced_provider_with_same_metadata() {
     let mut fixture = Fixture::local();
     set_modified(&fixture.path(PROGRAM), 1);
-    assert!(fixture.hits_after(|_| {}));
-    assert!(!fixture.hits_after(|fixture| {
+    assert!(fixture.is_hit_after(|_| {}));
+    assert!(!fixture.is_hit_after(|fixture| {
         fixture.write("new", "\x7fELF two");
         set_modified(&fixture.path("new"), 1);
         fs::rename(fixture.path("new"), fixture.path(PROGRAM)).unwrap();
@@ -101,7 +101,7 @@ fn replaced_provider_misses_despite_same_metadata() {
 
 #[test]
 fn key_includes_executable_name() {
-    assert!(!Fixture::local().hits_after(|fixture| {
+    assert!(!Fixture::local().is_hit_after(|fixture| {
         fixture.program = "linked/terraform-provider-y";
         symlink(fixture.path(PROGRAM), fixture.path(fixture.program)).unwrap();
     }));
@@ -110,11 +110,11 @@ fn key_includes_executable_name() {
 #[test]
 fn installation_is_keyed_by_checksum() {
     let mut fixture = Fixture::installed();
-    assert!(fixture.hits_after(|fixture| {
+    assert!(fixture.is_hit_after(|fixture| {
         fixture.program = "reinstalled/terraform-provider-x";
         fixture.write(fixture.program, "\x7fELF one");
     }));
-    assert!(!fixture.hits_after(|fixture| fixture.checksums = vec![PackageHash::Files(Sum::of(b"two"))]));
+    assert!(!fixture.is_hit_after(|fixture| fixture.checksums = vec![PackageHash::Files(Sum::of(b"two"))]));
 }
 
 #[test]
@@ -131,14 +131,14 @@ fn key_ignores_only_irrelevant_variables() {
         ("PULUMI_CONFIG", "{}", true),
         ("OLDPWD", "/", true),
     ] {
-        assert_eq!(fixture.hits_after(|fixture| _ = fixture.set(name, value)), hits, "{name}={value}");
+        assert_eq!(fixture.is_hit_after(|fixture| _ = fixture.set_env(name, value)), hits, "{name}={value}");
     }
 }
 
 #[test]
 fn key_tracks_data_files() {
     let mut fixture = Fixture::local();
-    fixture.set("SPECIFICATION", "api/v1.yaml").set("REQUESTS", "requests.log");
+    fixture.set_env("SPECIFICATION", "api/v1.yaml").set_env("REQUESTS", "requests.log");
     for (file, hits) in [
         ("linked/provider.json", false),
         ("real/provider.json", false),
@@ -148,7 +148,7 @@ fn key_tracks_data_files() {
         ("requests.log", true),
     ] {
         for content in ["created", "then edited"] {
-            assert_eq!(fixture.hits_after(|fixture| fixture.write(file, content)), hits, "{file} {content}");
+            assert_eq!(fixture.is_hit_after(|fixture| fixture.write(file, content)), hits, "{file} {content}");
         }
     }
 }
@@ -170,7 +170,7 @@ fn skips_provider_changed_during_startup() {
     let fixture = Fixture::local();
     let entry = fixture.saved_entry();
     fixture.write(PROGRAM, "\x7fELF rebuilt");
-    assert_eq!(read(&entry), None);
+    assert_eq!(read_entry(&entry), None);
     entry.save(&[b"rebuilt"]);
     assert_eq!(fs::read(entry.path()).unwrap(), b"schema");
 }
@@ -181,7 +181,7 @@ fn invalidation_covers_all_environments() {
     let other_provider = fixture.saved_entry();
     fixture.checksums.clear();
     let other_environment = fixture.saved_entry();
-    let mut entry = fixture.set("FLAG", "1").saved_entry();
+    let mut entry = fixture.set_env("FLAG", "1").saved_entry();
     entry.invalidate();
     fixture.saved_entry();
     assert_eq!([other_provider, other_environment, entry].map(|entry| entry.open().is_some()), [true, false, false]);
@@ -190,16 +190,16 @@ fn invalidation_covers_all_environments() {
 #[test]
 fn evicts_least_recently_used_files() {
     let mut fixture = Fixture::local();
-    fixture.set(MAX_BYTES, "12");
-    let [used, unused] = ["1", "2"].map(|value| fixture.set("FLAG", value).saved_entry());
+    fixture.set_env(MAX_BYTES_ENV, "12");
+    let [used, unused] = ["1", "2"].map(|value| fixture.set_env("FLAG", value).saved_entry());
     let abandoned = used.path().with_extension("tmp");
     fs::write(&abandoned, "s").unwrap();
     for (path, seconds) in [(&used.path(), 1), (&unused.path(), 2), (&abandoned, 3)] {
         set_modified(path, seconds);
     }
     used.open().unwrap();
-    let new = fixture.set("FLAG", "3").saved_entry();
-    let oversized = fixture.set("FLAG", "4").entry();
+    let new = fixture.set_env("FLAG", "3").saved_entry();
+    let oversized = fixture.set_env("FLAG", "4").entry();
     oversized.save(&[&[0; 13]]);
     assert_eq!([used, unused, new, oversized].map(|entry| entry.path().exists()), [true, false, true, false]);
     assert!(!abandoned.exists());
@@ -208,9 +208,12 @@ fn evicts_least_recently_used_files() {
 #[test]
 fn handles_zero_and_invalid_limits() {
     let mut fixture = Fixture::local();
-    assert!(fixture.set(MAX_BYTES, "0").try_entry().is_none());
-    let error = SchemaCache::from_environment(&fixture.set(MAX_BYTES, "1GB").environment()).err().unwrap();
-    assert!(error.starts_with(&format!("invalid {MAX_BYTES}: expected a number of bytes, found \"1GB\"")), "{error}");
+    assert!(fixture.set_env(MAX_BYTES_ENV, "0").try_entry().is_none());
+    let error = SchemaCache::from_environment(&fixture.set_env(MAX_BYTES_ENV, "1GB").environment()).err().unwrap();
+    assert!(
+        error.starts_with(&format!("invalid {MAX_BYTES_ENV}: expected a number of bytes, found \"1GB\"")),
+        "{error}"
+    );
 }
 
 #[test]
@@ -219,7 +222,7 @@ fn failed_write_leaves_no_file() {
     let entry = fixture.entry();
     fs::create_dir_all(entry.path()).unwrap();
     entry.save(&[b"schema"]);
-    assert_eq!(read(&entry), None);
+    assert_eq!(read_entry(&entry), None);
     assert_eq!(fs::read_dir(fixture.path("cache/schemas")).unwrap().count(), 1);
 }
 
@@ -233,7 +236,7 @@ fn concurrent_writers_never_expose_partial_entry() {
             scope.spawn(move || {
                 for _ in 0..25 {
                     entry.save(&content.as_bytes().chunks(64).collect::<Vec<_>>());
-                    assert!(contents.contains(&read(&entry).unwrap()));
+                    assert!(contents.contains(&read_entry(&entry).unwrap()));
                 }
             });
         }
@@ -251,7 +254,7 @@ fn clean_keeps_open_and_unrelated_files() {
         fixture.write(file, "");
     }
     assert_eq!(clean(&fixture.path("cache")).unwrap(), [6, 2]);
-    assert_eq!(read(&entry), None);
+    assert_eq!(read_entry(&entry), None);
     assert_eq!(io::read_to_string(open).unwrap(), "schema");
     assert!(spared.iter().all(|file| fixture.path(file).exists()));
 }

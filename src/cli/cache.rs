@@ -7,13 +7,13 @@ use denobridge_deno::install::{CACHE_VARIABLE, cache_folder};
 
 /// Arguments of `denobridge cache`.
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(super) struct CacheArgs {
     #[command(subcommand)]
-    command: Command,
+    command: CacheCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Command {
+enum CacheCommand {
     /// Print the cache directory.
     Dir,
     /// Remove cached provider schemas, script schemas and checksums.
@@ -22,18 +22,18 @@ enum Command {
     Clean,
 }
 
-pub(super) fn run(arguments: &Arguments) -> ExitCode {
-    super::print_outcome(report(&arguments.command))
+pub(super) fn run(arguments: &CacheArgs) -> ExitCode {
+    super::print_result(execute(&arguments.command))
 }
 
-fn report(command: &Command) -> Result<String, String> {
+fn execute(command: &CacheCommand) -> Result<String, String> {
     let root = cache_folder().ok_or_else(|| {
         format!("failed to locate the cache: the home directory is unknown\nhint: set {CACHE_VARIABLE}")
     })?;
     let folder = root.display();
     match command {
-        Command::Dir => Ok(format!("{folder}\n")),
-        Command::Clean => {
+        CacheCommand::Dir => Ok(format!("{folder}\n")),
+        CacheCommand::Clean => {
             let sizes = crate::cache::clean(&root).map_err(|error| {
                 format!("failed to clean {folder}: {error}\nhint: check that the cache is a writable directory")
             })?;

@@ -7,14 +7,14 @@ use clap_complete::Shell;
 
 /// Arguments of `denobridge completions`.
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(super) struct CompletionsArgs {
     /// The shell to complete commands in.
     shell: Shell,
 }
 
 /// Prints the script that completes `command`.
-pub(super) fn run(arguments: &Arguments, mut command: Command) -> ExitCode {
+pub(super) fn run(arguments: &CompletionsArgs, mut command: Command) -> ExitCode {
     let mut script = Vec::new();
     clap_complete::generate(arguments.shell, &mut command, "denobridge", &mut script);
-    super::print_outcome(String::from_utf8(script))
+    super::print_result(String::from_utf8(script))
 }

@@ -7,13 +7,13 @@ use denobridge_scripts::contracts::Contract;
 
 /// Arguments of `denobridge contract`.
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(super) struct ContractArgs {
     /// The kind of script.
     contract: Contract,
 }
 
 /// Prints the document.
-pub(super) fn run(arguments: &Arguments) -> ExitCode {
+pub(super) fn run(arguments: &ContractArgs) -> ExitCode {
     print!("{}", arguments.contract.text());
     ExitCode::SUCCESS
 }

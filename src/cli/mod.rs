@@ -1,4 +1,4 @@
-//! The command-line interface. Each command is a module with its `Arguments` and a `run` function.
+//! The command-line interface. Each command is a module with its arguments and a `run` function.
 
 mod build;
 mod cache;
@@ -9,10 +9,10 @@ mod doctor;
 mod hosts;
 mod install;
 mod integrations;
+mod link;
 mod local;
 mod migrate;
 mod new;
-mod placement;
 #[cfg(test)]
 mod reference;
 mod replay;
@@ -30,7 +30,7 @@ use clap::{CommandFactory as _, Parser, Subcommand};
 /// Write infrastructure providers in TypeScript and use them from Terraform and Pulumi.
 #[derive(Debug, Parser)]
 #[command(name = "denobridge", version, arg_required_else_help = true)]
-struct CommandLine {
+struct Cli {
     #[command(subcommand)]
     command: Command,
 }
@@ -38,44 +38,44 @@ struct CommandLine {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Run a script locally and print each request and response.
-    Try(Box<try_script::Arguments>),
+    Try(Box<try_script::TryArgs>),
     /// Test a package's resources for permanent diffs and unexpected replacements.
     ///
     /// Creates, refreshes, updates, imports and destroys each resource, using the `examples` in its props schema. This
     /// creates real objects, and deletes them afterwards.
-    Check(Box<check::Arguments>),
+    Check(Box<check::CheckArgs>),
     /// Create a package or a script, or update a project's copy of the script library.
-    New(new::Arguments),
+    New(new::NewArgs),
     /// Build a standalone Terraform provider or Pulumi plugin from scripts.
-    Build(Box<build::Arguments>),
+    Build(Box<build::BuildArgs>),
     /// Let Terraform and OpenTofu run a package's scripts without a build.
-    Dev(build::dev::Arguments),
+    Dev(build::dev::DevArgs),
     /// Install denobridge as a Terraform, OpenTofu or Pulumi plugin.
-    Install(install::Arguments),
+    Install(install::InstallArgs),
     /// Replace the Go provider or Pulumi's Go bridge with denobridge, or undo the replacement.
     ///
     /// For Terraform and OpenTofu, this also updates a project and its lock file from another denobridge build.
-    Switch(switch::Arguments),
+    Switch(switch::SwitchArgs),
     /// Move existing resources between Terraform and Pulumi, without changing infrastructure.
-    Migrate(Box<migrate::Arguments>),
+    Migrate(Box<migrate::MigrateArgs>),
     /// Check the installed tools and plugins for problems.
-    Doctor(doctor::Arguments),
+    Doctor(doctor::DoctorArgs),
     /// Locate or clean the cache.
-    Cache(cache::Arguments),
+    Cache(cache::CacheArgs),
     /// Print the OpenRPC specification of a script kind, or the OpenAPI specification for HTTP scripts.
-    Contract(contract::Arguments),
+    Contract(contract::ContractArgs),
     /// Start the provider in debug mode for Terraform to attach to.
-    Serve(serve::Arguments),
+    Serve(serve::ServeArgs),
     /// Validate and test integrations (policy hooks).
-    Integrations(integrations::Arguments),
+    Integrations(integrations::IntegrationsArgs),
     /// Replay a DENOBRIDGE_RECORD recording without the provider and report any differences.
-    Replay(replay::Arguments),
+    Replay(replay::ReplayArgs),
     /// Run Terraform, OpenTofu or Pulumi with integrations shared across all providers.
-    Run(run::Arguments),
+    Run(run::RunArgs),
     /// Wrap a third-party Terraform provider so that integrations apply to its resources.
-    Wrap(wrap::Arguments),
+    Wrap(wrap::WrapArgs),
     /// Print a shell completion script.
-    Completions(completions::Arguments),
+    Completions(completions::CompletionsArgs),
 }
 
 /// Runs a command. The first argument is the program name.
@@ -90,7 +90,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
         return block_on(run::run_shim(shim, rest.to_vec()));
     }
     let is_run = arguments.get(1).is_some_and(|command| command == "run");
-    let command_line = match CommandLine::try_parse_from(arguments) {
+    let command_line = match Cli::try_parse_from(arguments) {
         Ok(command_line) => command_line,
         Err(error) => {
             // clap also returns help and version as errors, each with its own stream and exit code.
@@ -118,13 +118,13 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
         Command::Integrations(arguments) => block_on(integrations::run(arguments)),
         Command::Replay(arguments) => block_on(replay::run(&arguments)),
         Command::Run(arguments) => block_on(run::run(arguments)),
-        Command::Completions(arguments) => completions::run(&arguments, CommandLine::command()),
+        Command::Completions(arguments) => completions::run(&arguments, Cli::command()),
         Command::Wrap(arguments) => block_on(wrap::run(&arguments)),
     }
 }
 
 /// Prints a command's report or error.
-fn print_outcome(outcome: Result<String, impl std::fmt::Display>) -> ExitCode {
+fn print_result(outcome: Result<String, impl std::fmt::Display>) -> ExitCode {
     match outcome {
         Ok(report) => {
             print!("{report}");
@@ -154,14 +154,14 @@ mod tests {
 
     #[test]
     fn clap_definition_is_valid() {
-        CommandLine::command().debug_assert();
+        Cli::command().debug_assert();
     }
 
     #[test]
     fn step_flags_require_state_file() {
         let refused = |arguments: &[&str]| {
             let arguments = ["denobridge", "try", "script.ts"].iter().chain(arguments);
-            CommandLine::try_parse_from(arguments).is_err()
+            Cli::try_parse_from(arguments).is_err()
         };
         assert!(refused(&["--destroy"]) && refused(&["--refresh"]));
         assert!(refused(&["--state", "s.json", "--plan", "--destroy"]), "one step at a time");

@@ -11,13 +11,13 @@ use crate::recording::{self, CallOutcome, Contents, Outcome};
 
 /// Arguments of `denobridge replay`.
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(super) struct ReplayArgs {
     /// A recording created with DENOBRIDGE_RECORD.
     file: PathBuf,
 }
 
 /// Replays the recording. Exits with 1 if any response differs.
-pub(super) async fn run(arguments: &Arguments) -> ExitCode {
+pub(super) async fn run(arguments: &ReplayArgs) -> ExitCode {
     match replay(arguments).await {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
@@ -29,23 +29,23 @@ pub(super) async fn run(arguments: &Arguments) -> ExitCode {
 }
 
 /// Returns whether every call matches the recording.
-async fn replay(arguments: &Arguments) -> Result<bool, String> {
+async fn replay(arguments: &ReplayArgs) -> Result<bool, String> {
     let text = user_file::read_text(&arguments.file).map_err(|error| match error.kind() {
         ErrorKind::InvalidData => format!("invalid recording: {error}"),
         _ => error.to_string(),
     })?;
-    let mut counts = Counts::default();
+    let mut counts = ReplayStats::default();
     match recording::read(&text).map_err(|error| error.to_string())? {
         Contents::Ours(processes) => {
             for (index, process) in processes.iter().enumerate() {
                 println!("process {} of {}, for {}:", index + 1, processes.len(), process.tool);
-                let unused = recording::play(process, |call| counts.report(&call)).await?;
+                let unused = recording::play(process, |call| counts.record(&call)).await?;
                 print_unused(unused);
             }
         }
         Contents::GoLog(log) => {
             println!("Go bridge log (provider protocol {}):", log.protocol);
-            let unused = recording::play_log(log, |call| counts.report(&call)).await?;
+            let unused = recording::play_log(log, |call| counts.record(&call)).await?;
             print_unused(unused);
         }
     }
@@ -60,23 +60,23 @@ fn print_unused(unused: usize) {
 }
 
 #[derive(Default)]
-struct Counts {
+struct ReplayStats {
     same: usize,
     different: usize,
 }
 
-impl Counts {
-    fn report(&mut self, call: &CallOutcome) {
+impl ReplayStats {
+    fn record(&mut self, call: &CallOutcome) {
         match call.outcome {
             Outcome::NotPlayed => {}
             Outcome::Same if call.unknown.is_empty() => self.same += 1,
             _ => self.different += 1,
         }
-        print!("{}", describe_outcome(call));
+        print!("{}", format_outcome(call));
     }
 }
 
-fn describe_outcome(CallOutcome { procedure, about, unknown, outcome }: &CallOutcome) -> String {
+fn format_outcome(CallOutcome { procedure, about, unknown, outcome }: &CallOutcome) -> String {
     let word = match outcome {
         Outcome::NotPlayed => "skipped",
         Outcome::Same if unknown.is_empty() => "same",

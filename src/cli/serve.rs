@@ -8,7 +8,7 @@ use crate::plugins;
 
 /// Arguments of `denobridge serve`.
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(super) struct ServeArgs {
     /// Print a TF_REATTACH_PROVIDERS value and serve Terraform commands that use it, until interrupted.
     #[arg(long, required = true)]
     debug: bool,
@@ -18,6 +18,6 @@ pub(super) struct Arguments {
 }
 
 /// Serves until interrupted.
-pub(super) async fn run(Arguments { debug: _, address }: Arguments) -> ExitCode {
-    super::print_outcome(plugins::serve_terraform_debug_at(address).await.map(|()| String::new()))
+pub(super) async fn run(ServeArgs { debug: _, address }: ServeArgs) -> ExitCode {
+    super::print_result(plugins::serve_terraform_debug_at(address).await.map(|()| String::new()))
 }

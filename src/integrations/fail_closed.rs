@@ -8,19 +8,19 @@ use denobridge_core::schema::SchemaCatalog;
 use denobridge_core::{Call, CallError, Diagnostic, Provider};
 
 /// A provider that cannot be configured.
-pub(super) struct FailClosed {
+pub(super) struct FailClosedLayer {
     inner: Arc<dyn Provider>,
     reason: Arc<str>,
 }
 
-impl FailClosed {
+impl FailClosedLayer {
     pub(super) fn new(inner: Arc<dyn Provider>, reason: Arc<str>) -> Self {
         Self { inner, reason }
     }
 }
 
 #[async_trait]
-impl Layer for FailClosed {
+impl Layer for FailClosedLayer {
     fn inner(&self) -> &dyn Provider {
         &*self.inner
     }

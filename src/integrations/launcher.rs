@@ -46,20 +46,20 @@ impl Launcher for ProcessLauncher {
         let (watcher, deno) = (Arc::clone(&self.watcher), self.deno.clone());
         Box::pin(async move {
             let mut command = match &integration.program {
-                Program::Command(words) => program(words, &integration.directory)?,
+                Program::Command(words) => program_command(words, &integration.directory)?,
                 Program::Script { script, permissions } => {
                     let deno = deno.locate().await.map_err(|error| {
                         let advice = error.advice();
                         io::Error::other(format!("{error}\nhint: {advice}"))
                     })?;
-                    self::script(&deno, script, permissions, &integration.directory)?
+                    self::script_command(&deno, script, permissions, &integration.directory)?
                 }
             };
             command.current_dir(&integration.directory);
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
             command.env_clear().envs(build_environment(&integration, std::env::vars_os().collect()));
             if let Program::Script { permissions, .. } = &integration.program {
-                parse_permissions(permissions).hide_denied_variables(&mut command).await;
+                parse_permissions(permissions).remove_denied_env(&mut command).await;
             }
             let name = command.get_program().to_string_lossy().into_owned();
             let spawned = children::spawn(command, watcher).await;
@@ -77,7 +77,7 @@ impl Launcher for ProcessLauncher {
 }
 
 /// The command of a program with its arguments.
-fn program(words: &[String], directory: &Path) -> io::Result<Command> {
+fn program_command(words: &[String], directory: &Path) -> io::Result<Command> {
     let (program, arguments) = words.split_first().ok_or_else(|| io::Error::other("the command is empty"))?;
     let path = Path::new(program);
     // A bare name is looked up on PATH.
@@ -88,7 +88,7 @@ fn program(words: &[String], directory: &Path) -> io::Result<Command> {
 }
 
 /// Builds the Deno command in the same way as for provider scripts.
-fn script(deno: &Path, script: &str, permissions: &Json, directory: &Path) -> io::Result<Command> {
+fn script_command(deno: &Path, script: &str, permissions: &Json, directory: &Path) -> io::Result<Command> {
     let location = Location::parse(script, directory)?;
     let permissions = parse_permissions(permissions);
     permissions.validate(directory).map_err(io::Error::other)?;
@@ -119,7 +119,7 @@ fn parse_permissions(given: &Json) -> Permissions {
 fn build_environment(integration: &Integration, ours: Vec<(OsString, OsString)>) -> BTreeMap<OsString, OsString> {
     let mut needed = BTreeMap::new();
     if matches!(integration.program, Program::Script { .. }) && integration.environment.only.is_some() {
-        needed.extend(ours.iter().filter(|(name, _)| environment::is_required(name)).cloned());
+        needed.extend(ours.iter().filter(|(name, _)| environment::is_required_by_deno(name)).cloned());
     }
     needed.extend(integration.environment.of(ours));
     needed
@@ -139,7 +139,7 @@ mod tests {
         Integration::new("x", program, directory)
     }
 
-    fn words(command: &Command) -> Vec<String> {
+    fn command_args(command: &Command) -> Vec<String> {
         let words = std::iter::once(command.get_program()).chain(command.get_args());
         words.map(|word| word.to_string_lossy().into_owned()).collect()
     }
@@ -150,13 +150,13 @@ mod tests {
         let folder = Path::new("/folder");
         let command = |given: &[&str]| {
             let given: Vec<String> = given.iter().map(|word| (*word).to_owned()).collect();
-            words(&program(&given, folder).unwrap()).join(" ")
+            command_args(&program_command(&given, folder).unwrap()).join(" ")
         };
         assert_eq!(command(&["node", "./check.js", "a/b"]), "node ./check.js a/b");
         assert_eq!(command(&["./bin"]), "/folder/./bin");
         assert_eq!(command(&["bin/tool", "--x"]), "/folder/bin/tool --x");
         assert_eq!(command(&["/usr/bin/tool"]), "/usr/bin/tool");
-        assert!(program(&[], folder).is_err());
+        assert!(program_command(&[], folder).is_err());
     }
 
     #[cfg(unix)]
@@ -165,8 +165,8 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join("s.ts"), "").unwrap();
         let line = |permissions| {
-            let command = script(Path::new("deno"), "s.ts", &permissions, folder.path()).unwrap();
-            words(&command).join(" ").replace(folder.path().to_str().unwrap(), "/d")
+            let command = script_command(Path::new("deno"), "s.ts", &permissions, folder.path()).unwrap();
+            command_args(&command).join(" ").replace(folder.path().to_str().unwrap(), "/d")
         };
         assert_eq!(line(json!("none")), "deno run -q --no-prompt /d/s.ts");
         assert_eq!(line(json!("all")), "deno run -q --no-prompt --allow-all /d/s.ts");
@@ -198,7 +198,7 @@ mod tests {
         assert_eq!(names(script(), None), "DENO_DIR HOME LISTED OTHER");
     }
 
-    async fn output(integration: Integration) -> io::Result<String> {
+    async fn capture_output(integration: Integration) -> io::Result<String> {
         let launcher = ProcessLauncher::new(Watcher::new(WatcherProgram::None)).with_deno(deno().as_path().into());
         let mut launched = launcher.launch(Arc::new(integration)).await?;
         let mut text = String::new();
@@ -220,7 +220,7 @@ mod tests {
         let program = Program::Script { script: "s.ts".into(), permissions: json!(["env=GIVEN"]) };
         let mut integration = integration(program, folder.path());
         integration.environment.set = [("GIVEN".to_owned(), "value".to_owned())].into();
-        assert_eq!(output(integration).await.unwrap(), "hello value false\n");
+        assert_eq!(capture_output(integration).await.unwrap(), "hello value false\n");
     }
 
     #[cfg(unix)]
@@ -228,7 +228,7 @@ mod tests {
     async fn program_gets_own_process_group() {
         let line = "ps -o pgid= -p $$ | tr -d ' '; echo $$";
         let program = Program::Command(["sh", "-c", line].map(str::to_owned).into());
-        let text = output(integration(program, Path::new("/"))).await.unwrap();
+        let text = capture_output(integration(program, Path::new("/"))).await.unwrap();
         let lines: Vec<&str> = text.lines().collect();
         assert_eq!(lines[0], lines[1], "{text}");
     }
@@ -236,7 +236,7 @@ mod tests {
     #[tokio::test]
     async fn error_names_missing_program() {
         let program = Program::Command(vec!["no-such-program".into()]);
-        let error = output(integration(program, Path::new("/"))).await.unwrap_err().to_string();
+        let error = capture_output(integration(program, Path::new("/"))).await.unwrap_err().to_string();
         assert!(error.starts_with("no-such-program: "), "{error}");
     }
 }

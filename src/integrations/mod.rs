@@ -1,8 +1,8 @@
 //! Loads integrations, attaches them to this process's providers, and shuts them down.
 
-mod configured;
 mod fail_closed;
 mod launcher;
+mod provider_config;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -26,9 +26,9 @@ use tokio::time::timeout;
 use crate::identity::VERSION;
 use denobridge_process::children::Watcher;
 
-pub(crate) use configured::{ConfiguredIntegrations, ConfiguredLayer};
-use fail_closed::FailClosed;
+use fail_closed::FailClosedLayer;
 pub use launcher::ProcessLauncher;
+pub(crate) use provider_config::{IntegrationCache, IntegrationLayer};
 
 /// The shutdown timeout after the host was killed.
 const ORPHAN_TIMEOUT: Duration = Duration::from_secs(1);
@@ -37,7 +37,7 @@ const ORPHAN_TIMEOUT: Duration = Duration::from_secs(1);
 const DEFAULT_HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Parses the heartbeat timeout from its environment variable.
-fn heartbeat_timeout(variable: Option<&str>) -> Result<Duration, String> {
+fn parse_heartbeat_timeout(variable: Option<&str>) -> Result<Duration, String> {
     let Some(text) = variable.filter(|text| !text.is_empty()) else { return Ok(DEFAULT_HEARTBEAT_TIMEOUT) };
     let seconds = text.parse::<u64>().ok().filter(|seconds| *seconds > 0);
     let seconds = seconds.ok_or_else(|| format!("invalid {PATIENCE}: expected a positive integer, found {text:?}"))?;
@@ -92,7 +92,8 @@ impl Integrations {
             let around = around.map_err(|error| format!("failed to read the address of `denobridge run`: {error}"))?;
             Ok(match around {
                 Some(endpoint) => {
-                    let (host, patience) = (host.clone(), heartbeat_timeout(std::env::var(PATIENCE).ok().as_deref())?);
+                    let (host, patience) =
+                        (host.clone(), parse_heartbeat_timeout(std::env::var(PATIENCE).ok().as_deref())?);
                     Engine::within_with_report(
                         endpoint,
                         RemoteEngineOptions { configuration, run, host, kind, patience },
@@ -115,7 +116,7 @@ impl Integrations {
     ) -> Arc<dyn Provider> {
         match &self.engine {
             Ok(engine) => {
-                let hooks = Arc::new(Hooks::new(Arc::clone(engine), self.options(address)));
+                let hooks = Arc::new(Hooks::new(Arc::clone(engine), self.hook_options(address)));
                 self.hooks.lock().push(Arc::clone(&hooks));
                 let provider = match recorder {
                     Some(recorder) => RunSecrets::around(provider, Arc::clone(&hooks), Arc::clone(recorder)),
@@ -123,7 +124,7 @@ impl Integrations {
                 };
                 Arc::new(Layered(Integrated::new(provider, hooks)))
             }
-            Err(reason) => Arc::new(Layered(FailClosed::new(provider, Arc::clone(reason)))),
+            Err(reason) => Arc::new(Layered(FailClosedLayer::new(provider, Arc::clone(reason)))),
         }
     }
 
@@ -133,7 +134,7 @@ impl Integrations {
         hooks.iter().any(|hooks| hooks.wants_plans_of_deletions())
     }
 
-    fn options(&self, address: &str) -> HooksOptions {
+    fn hook_options(&self, address: &str) -> HooksOptions {
         HooksOptions {
             provider: address.into(),
             alias_hint: None,
@@ -184,13 +185,13 @@ mod tests {
     #[test]
     fn parses_heartbeat_timeout_as_seconds() {
         assert_eq!(
-            (heartbeat_timeout(None), heartbeat_timeout(Some(""))),
+            (parse_heartbeat_timeout(None), parse_heartbeat_timeout(Some(""))),
             (Ok(DEFAULT_HEARTBEAT_TIMEOUT), Ok(DEFAULT_HEARTBEAT_TIMEOUT))
         );
-        assert_eq!(heartbeat_timeout(Some("90")), Ok(Duration::from_secs(90)));
+        assert_eq!(parse_heartbeat_timeout(Some("90")), Ok(Duration::from_secs(90)));
         for wrong in ["0", "-1", "1.5", "soon"] {
             assert!(
-                heartbeat_timeout(Some(wrong))
+                parse_heartbeat_timeout(Some(wrong))
                     .unwrap_err()
                     .starts_with("invalid DENOBRIDGE_RUN_TIMEOUT: expected a positive integer"),
                 "{wrong}"

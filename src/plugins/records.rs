@@ -8,18 +8,18 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use denobridge_core::Call;
-use denobridge_integrations::run_state::CommandFolder;
+use denobridge_integrations::run_state::CommandDir;
 use denobridge_pulumi::{LifecycleOptions, PackageError, PackageSource, Parameter, ServedPackage};
 use denobridge_registry::Environment;
 use denobridge_sdk_gen::Package;
 use serde::{Deserialize, Serialize};
 
-use super::Source;
+use super::PluginPackages;
 use crate::identity::PluginIdentity;
 use crate::layers::Layers;
 use crate::script_package::Release;
 
-const KIND: &str = "package";
+const RECORD_KIND: &str = "package";
 
 /// A package that a plugin has served, and how to load it again.
 #[derive(Serialize, Deserialize)]
@@ -36,8 +36,8 @@ pub(crate) struct PackageRecord {
 
 impl PackageRecord {
     /// The distinct packages of a command. Each provider instance writes its own record.
-    pub(crate) fn all(folder: &CommandFolder) -> io::Result<Vec<Self>> {
-        let mut records: Vec<Self> = folder.records(KIND)?;
+    pub(crate) fn read_all(folder: &CommandDir) -> io::Result<Vec<Self>> {
+        let mut records: Vec<Self> = folder.records(RECORD_KIND)?;
         let key = |record: &Self| (record.name.clone(), record.plugin.clone(), record.parameter.clone());
         records.sort_by_cached_key(key);
         records.dedup_by_key(|record| key(record));
@@ -56,8 +56,12 @@ impl PackageRecord {
         let variables = Environment::of_process();
         let variables = variables.variables().map(|(name, value)| (name.to_owned(), value.to_owned()));
         let ([name, version], environment) = (self.plugin.clone(), Environment::new(variables, &self.directory));
-        let source =
-            Source::new(PluginIdentity { name, version }, self.release.clone(), &environment, &Layers::default());
+        let source = PluginPackages::new(
+            PluginIdentity { name, version },
+            self.release.clone(),
+            &environment,
+            &Layers::default(),
+        );
         let source = source.map_err(|error| failed(error.to_string()))?;
         let served = source.packages.resolve(&Call::new(), parameter).await;
         source.shutdown().await;
@@ -68,7 +72,7 @@ impl PackageRecord {
 /// A source that records each package that it resolves.
 pub(crate) struct RecordingSource {
     pub inner: Arc<dyn PackageSource>,
-    pub folder: CommandFolder,
+    pub folder: CommandDir,
     pub plugin: PluginIdentity,
     pub release: Option<Release>,
     pub layers: Layers,
@@ -93,7 +97,7 @@ impl PackageSource for RecordingSource {
             parameter,
             directory,
         });
-        record.and_then(|record| self.folder.add_record(KIND, &record)).map_err(|error| {
+        record.and_then(|record| self.folder.add_record(RECORD_KIND, &record)).map_err(|error| {
             PackageError::Unavailable(format!("failed to register the package with `denobridge run`: {error}"))
         })?;
         Ok(served)

@@ -93,10 +93,10 @@ pub fn read(text: &str) -> Result<Contents, ReadError> {
     if !is_ours && (first.starts_with('[') || text.contains("\"request\"")) {
         return go_log::read(text).map(Contents::GoLog).map_err(ReadError::GoLog);
     }
-    let mut reader = Reader::default();
+    let mut reader = RecordingParser::default();
     for (index, line) in text.split_inclusive('\n').enumerate().filter(|(_, line)| !line.trim().is_empty()) {
         match serde_json::from_str(line) {
-            Ok(json) => reader.line(index + 1, &json)?,
+            Ok(json) => reader.parse_line(index + 1, &json)?,
             Err(_) if !line.ends_with('\n') && !reader.processes.is_empty() => {}
             Err(error) => return Err(ReadError::Line { line: index + 1, reason: error.to_string() }),
         }
@@ -106,13 +106,13 @@ pub fn read(text: &str) -> Result<Contents, ReadError> {
 
 /// Parser state. Lines are written in completion order, and sorted here into start order.
 #[derive(Default)]
-struct Reader {
+struct RecordingParser {
     processes: Vec<Process>,
     provider_calls: BTreeMap<(usize, u64), RecordedCall>,
 }
 
-impl Reader {
-    fn line(&mut self, line: usize, json: &Json) -> Result<(), ReadError> {
+impl RecordingParser {
+    fn parse_line(&mut self, line: usize, json: &Json) -> Result<(), ReadError> {
         if json["format"] != FORMAT {
             return Err(match json.get("format") {
                 Some(found) => ReadError::Form { line, found: found.clone() },
@@ -120,7 +120,8 @@ impl Reader {
             });
         }
         let wrong = |reason: &str| ReadError::Line { line, reason: reason.to_owned() };
-        let at = self.process(json["process"].as_str().ok_or_else(|| wrong("missing or invalid field `process`"))?);
+        let at =
+            self.process_index(json["process"].as_str().ok_or_else(|| wrong("missing or invalid field `process`"))?);
         let process = &mut self.processes[at];
         let number = || json["call"].as_u64().ok_or_else(|| wrong("missing or invalid field `call`"));
         match json["kind"].as_str() {
@@ -144,9 +145,9 @@ impl Reader {
             Some("schema") => {
                 process.schemas.insert(string_field(json, "procedure"), json["response"].clone());
             }
-            Some("door") => process.door.push(engine_call(number()?, json)),
+            Some("door") => process.door.push(parse_engine_call(number()?, json)),
             Some("seam") => {
-                self.provider_calls.insert((at, number()?), provider_call(json));
+                self.provider_calls.insert((at, number()?), parse_provider_call(json));
             }
             // Later versions may add kinds without changing the format.
             _ => {}
@@ -154,7 +155,7 @@ impl Reader {
         Ok(())
     }
 
-    fn process(&mut self, name: &str) -> usize {
+    fn process_index(&mut self, name: &str) -> usize {
         let known = self.processes.iter().position(|process| process.name == name);
         known.unwrap_or_else(|| {
             self.processes.push(Process { name: name.to_owned(), ..Process::default() });
@@ -175,7 +176,7 @@ fn string_field(json: &Json, name: &str) -> String {
     json[name].as_str().unwrap_or_default().to_owned()
 }
 
-fn engine_call(number: u64, json: &Json) -> EngineCall {
+fn parse_engine_call(number: u64, json: &Json) -> EngineCall {
     let about = ["subject", "resource"].iter().find_map(|name| json[*name].as_str());
     EngineCall {
         number,
@@ -189,7 +190,7 @@ fn engine_call(number: u64, json: &Json) -> EngineCall {
     }
 }
 
-fn provider_call(json: &Json) -> RecordedCall {
+fn parse_provider_call(json: &Json) -> RecordedCall {
     RecordedCall {
         procedure: string_field(json, "procedure"),
         resource: json["resource"].as_str().map(str::to_owned),

@@ -15,19 +15,19 @@ use serde_json::Value as Json;
 const MAX_BYTES: u64 = 32 << 20;
 
 /// The type of the `deno` setting, which grows with denobridge and not with the scripts.
-const DENO_SETTINGS: &str = "type ProviderDeno";
+const DENO_SETTINGS_TYPE: &str = "type ProviderDeno";
 
 /// The suffix that marks a required input.
-const REQUIRED: &str = "!";
+const REQUIRED_SUFFIX: &str = "!";
 
 /// The components and types by display name: `resource Bucket`, `function getZone`, `type BucketWebsite`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ApiSummary(BTreeMap<String, Component>);
+pub struct ApiSummary(BTreeMap<String, ComponentSummary>);
 
 /// The properties of a component or type, with readable type names.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-struct Component {
-    /// The types of required inputs end in [`REQUIRED`].
+struct ComponentSummary {
+    /// The types of required inputs end in [`REQUIRED_SUFFIX`].
     #[serde(rename = "i", default, skip_serializing_if = "BTreeMap::is_empty")]
     inputs: BTreeMap<String, String>,
     #[serde(rename = "o", default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -36,14 +36,14 @@ struct Component {
 
 /// The differences between a package and its generated SDK.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Changes {
+pub struct ApiChanges {
     /// Changes that can break existing programs.
     pub breaking: Vec<String>,
     /// Additions that the SDK does not expose yet.
     pub new: Vec<String>,
 }
 
-impl Changes {
+impl ApiChanges {
     /// Whether nothing has changed.
     #[must_use]
     pub fn is_empty(&self) -> bool {
@@ -63,26 +63,26 @@ impl ApiSummary {
             add(
                 "resource",
                 token,
-                Component {
-                    inputs: properties(&resource["inputProperties"], &resource["requiredInputs"]),
-                    outputs: properties(&resource["properties"], &Json::Null),
+                ComponentSummary {
+                    inputs: property_types(&resource["inputProperties"], &resource["requiredInputs"]),
+                    outputs: property_types(&resource["properties"], &Json::Null),
                 },
             );
         }
         for (token, function) in object_fields(&schema["functions"]) {
-            let inputs = properties(&function["inputs"]["properties"], &function["inputs"]["required"]);
-            add("function", token, Component { inputs, outputs: results(function) });
+            let inputs = property_types(&function["inputs"]["properties"], &function["inputs"]["required"]);
+            add("function", token, ComponentSummary { inputs, outputs: output_types(function) });
         }
         for (token, own) in object_fields(&schema["types"]) {
             let values = own["enum"].as_array().into_iter().flatten();
             let mut inputs: BTreeMap<_, _> =
                 values.map(|value| (value["value"].to_string(), "value".to_owned())).collect();
-            inputs.extend(properties(&own["properties"], &own["required"]));
-            add("type", token, Component { inputs, outputs: BTreeMap::new() });
+            inputs.extend(property_types(&own["properties"], &own["required"]));
+            add("type", token, ComponentSummary { inputs, outputs: BTreeMap::new() });
         }
-        let inputs = properties(&schema["config"]["variables"], &schema["config"]["required"]);
+        let inputs = property_types(&schema["config"]["variables"], &schema["config"]["required"]);
         if !inputs.is_empty() {
-            offer.insert("the provider".to_owned(), Component { inputs, outputs: BTreeMap::new() });
+            offer.insert("the provider".to_owned(), ComponentSummary { inputs, outputs: BTreeMap::new() });
         }
         Self(offer)
     }
@@ -94,9 +94,9 @@ impl ApiSummary {
 
     /// Compares the SDK's summary with the current one.
     #[must_use]
-    pub fn changes(&self, now: &Self) -> Changes {
-        let mut changes = Changes::default();
-        for (name, then) in self.0.iter().filter(|(name, _)| *name != DENO_SETTINGS) {
+    pub fn diff(&self, now: &Self) -> ApiChanges {
+        let mut changes = ApiChanges::default();
+        for (name, then) in self.0.iter().filter(|(name, _)| *name != DENO_SETTINGS_TYPE) {
             match now.0.get(name) {
                 Some(now) => then.compare(name, now, &mut changes),
                 None => changes.breaking.push(format!("{name} was removed")),
@@ -108,8 +108,8 @@ impl ApiSummary {
     }
 }
 
-impl Component {
-    fn compare(&self, name: &str, now: &Self, changes: &mut Changes) {
+impl ComponentSummary {
+    fn compare(&self, name: &str, now: &Self, changes: &mut ApiChanges) {
         let renamed = self.detect_rename(now);
         for (property, then) in &self.inputs {
             match now.inputs.get(property) {
@@ -125,7 +125,7 @@ impl Component {
             }
         }
         for (property, type_name) in now.inputs.iter().filter(|(property, _)| !self.inputs.contains_key(*property)) {
-            match type_name.strip_suffix(REQUIRED) {
+            match type_name.strip_suffix(REQUIRED_SUFFIX) {
                 Some(_) => changes.breaking.push(format!("{name} now requires `{property}`")),
                 None => changes.new.push(format!("{name} now accepts `{property}`")),
             }
@@ -134,7 +134,7 @@ impl Component {
     }
 
     /// Compares outputs, except those already reported as inputs.
-    fn compare_outputs(&self, name: &str, now: &Self, changes: &mut Changes) {
+    fn compare_outputs(&self, name: &str, now: &Self, changes: &mut ApiChanges) {
         let is_told = |property: &&String| self.inputs.contains_key(*property) || now.inputs.contains_key(*property);
         let all: BTreeSet<&String> = self.outputs.keys().chain(now.outputs.keys()).collect();
         for property in all.into_iter().filter(|property| !is_told(property)) {
@@ -159,11 +159,11 @@ impl Component {
     }
 }
 
-fn compare_input(name: &str, property: &str, then: &str, now: &str, changes: &mut Changes) {
-    let bare = |type_name: &str| type_name.trim_end_matches(REQUIRED).to_owned();
+fn compare_input(name: &str, property: &str, then: &str, now: &str, changes: &mut ApiChanges) {
+    let bare = |type_name: &str| type_name.trim_end_matches(REQUIRED_SUFFIX).to_owned();
     if bare(then) != bare(now) {
         changes.breaking.push(format!("`{property}` of {name} changed from {} to {}", bare(then), bare(now)));
-    } else if now.ends_with(REQUIRED) {
+    } else if now.ends_with(REQUIRED_SUFFIX) {
         changes.breaking.push(format!("{name} now requires `{property}`"));
     } else {
         changes.new.push(format!("{name} no longer requires `{property}`"));
@@ -174,22 +174,24 @@ fn object_fields(object: &Json) -> impl Iterator<Item = (&String, &Json)> {
     object.as_object().into_iter().flatten()
 }
 
-fn properties(all: &Json, required: &Json) -> BTreeMap<String, String> {
+fn property_types(all: &Json, required: &Json) -> BTreeMap<String, String> {
     let required: BTreeSet<&str> = required.as_array().into_iter().flatten().filter_map(Json::as_str).collect();
-    let mark = |name: &str| if required.contains(name) { REQUIRED } else { "" };
-    object_fields(all).map(|(name, spec)| (name.clone(), type_name(spec) + &default(spec) + mark(name))).collect()
+    let mark = |name: &str| if required.contains(name) { REQUIRED_SUFFIX } else { "" };
+    object_fields(all)
+        .map(|(name, spec)| (name.clone(), type_name(spec) + &default_suffix(spec) + mark(name)))
+        .collect()
 }
 
 /// The default value that SDKs send for an omitted input.
-fn default(spec: &Json) -> String {
+fn default_suffix(spec: &Json) -> String {
     spec.get("default").map(|default| format!(" = {default}")).unwrap_or_default()
 }
 
 /// A function's outputs: the fields of an object, or a single `result`.
-fn results(function: &Json) -> BTreeMap<String, String> {
+fn output_types(function: &Json) -> BTreeMap<String, String> {
     let outputs = [&function["outputs"], &function["returnType"]].into_iter().find(|outputs| !outputs.is_null());
     let Some(outputs) = outputs else { return BTreeMap::new() };
-    match properties(&outputs["properties"], &Json::Null) {
+    match property_types(&outputs["properties"], &Json::Null) {
         none if none.is_empty() => [("result".to_owned(), type_name(outputs))].into_iter().collect(),
         by_name => by_name,
     }
@@ -268,7 +270,7 @@ mod tests {
     fn describe_changes(change: impl FnOnce(&mut Json)) -> String {
         let mut now = schema();
         change(&mut now);
-        let Changes { breaking, new } = ApiSummary::from_schema(&schema()).changes(&ApiSummary::from_schema(&now));
+        let ApiChanges { breaking, new } = ApiSummary::from_schema(&schema()).diff(&ApiSummary::from_schema(&now));
         let breaking = breaking.into_iter().map(|line| format!("- {line}"));
         breaking.chain(new.into_iter().map(|line| format!("+ {line}"))).collect::<Vec<_>>().join("\n")
     }
@@ -313,7 +315,7 @@ mod tests {
         let offer = |settings| {
             ApiSummary::from_schema(&json!({"types": {"infra:index:ProviderDeno": {"properties": settings}}}))
         };
-        assert!(offer(json!({})).changes(&offer(json!({"added": {"type": "boolean"}}))).is_empty());
+        assert!(offer(json!({})).diff(&offer(json!({"added": {"type": "boolean"}}))).is_empty());
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Serves typed script packages: from a Pulumi SDK, from a release, or from a source folder during development.
 
 mod api_summary;
-mod live;
+mod dev;
 mod packages;
 mod parameter;
 mod recorded;
@@ -12,7 +12,7 @@ pub use denobridge_scripts::package::{
     LIMIT_VARIABLE, Outcome, PackageScript, ParameterDescription, SchemaErrorKind, ScriptPackage, ScriptsRequest,
     TypedError, component_names, folder, is_url, provider, type_prefix,
 };
-pub(crate) use live::LivePackage;
+pub(crate) use dev::DevPackage;
 pub use packages::{ScriptPackages, told_permissions};
 pub use parameter::ScriptParameter;
 pub use recorded::RecordedScripts;

@@ -23,22 +23,22 @@ use denobridge_pulumi::{Conventions, PackageError, PackageOptions, ServedPackage
 use denobridge_registry::Environment;
 use denobridge_scripts::generic::{Runtime, ScriptedOptions};
 use denobridge_scripts::package::location::{ScriptsRequest, is_local, local};
-use denobridge_scripts::package::remote::{Pin, RemoteLoader};
+use denobridge_scripts::package::remote::{PackagePin, RemoteLoader};
 use denobridge_scripts::package::schema_warnings;
-use denobridge_scripts::package::sdk::{self, Target, package_options};
+use denobridge_scripts::package::sdk::{self, SdkTarget, package_options};
 use denobridge_sdk_gen::BasePlugin;
 
-use super::api_summary::{ApiSummary, Changes};
-use super::folder::{self, Host, Inventory, LoadOptions, LoadedPackage, Manifest, SkippedFiles};
+use super::api_summary::{ApiChanges, ApiSummary};
+use super::folder::{self, HostTool, LoadOptions, LoadedPackage, Manifest, ScriptIndex, SkippedFiles};
 use super::parameter::{ScriptParameter, StoredMetadata};
 use super::{Collector, CollectorOptions, RecordedScripts, ScriptPackage, provider};
 use crate::bridged::PluginIdentity;
-use crate::generic_package::generic_resource;
+use crate::generic_package::generic_resource_type;
 use crate::layers::{Layers, with_reencoding};
 use crate::lifecycle_flags::LifecycleFlags;
 
 /// The module name in log entries.
-const MODULE: &str = "package";
+const LOG_MODULE: &str = "package";
 
 /// Creates Pulumi packages from scripts.
 pub struct ScriptPackages {
@@ -51,7 +51,7 @@ pub struct ScriptPackages {
 /// A package loaded from a folder or a URL.
 struct PinnedPackage {
     opened: LoadedPackage,
-    pin: Option<Pin>,
+    pin: Option<PackagePin>,
     skipped: SkippedFiles,
 }
 
@@ -73,38 +73,38 @@ impl ScriptPackages {
     /// # Errors
     /// Fails if the package is missing or invalid.
     pub async fn by_arguments(&self, call: &Call, wanted: &ScriptsRequest) -> Result<ServedPackage, PackageError> {
-        self.with_flags(call, wanted, LifecycleFlags::default()).await
+        self.resolve_with_flags(call, wanted, LifecycleFlags::default()).await
     }
 
     /// Like [`Self::by_arguments`], and stores `lifecycle` in the SDK.
-    pub(crate) async fn with_flags(
+    pub(crate) async fn resolve_with_flags(
         &self,
         call: &Call,
         wanted: &ScriptsRequest,
         lifecycle: LifecycleFlags,
     ) -> Result<ServedPackage, PackageError> {
         let wishes = LoadOptions { name: wanted.name.clone(), allow: wanted.allow.clone(), is_known: false };
-        let opened = self.open(call, &wanted.location, &wishes, None).await;
+        let opened = self.load_cancellable(call, &wanted.location, &wishes, None).await;
         let PinnedPackage { opened, pin, .. } = opened.map_err(PackageError::Unavailable)?;
-        self.plugin.reject_own_name(&opened.package.name)?;
+        self.plugin.ensure_distinct_name(&opened.package.name)?;
         for warning in schema_warnings(&opened.package) {
-            call.log(LogLevel::Warn, MODULE, &warning);
+            call.log(LogLevel::Warn, LOG_MODULE, &warning);
         }
         if let Some(permissions) = told_permissions(&opened.package) {
-            call.log(LogLevel::Info, MODULE, &permissions);
+            call.log(LogLevel::Info, LOG_MODULE, &permissions);
         }
-        let described = self.describe(call, opened).await?;
+        let described = self.instantiate(call, opened).await?;
         let mut kept = StoredMetadata::new(described.package.name.clone(), described.package.version.clone());
         kept.asks = requested_permissions(&described.package);
         kept.allow.clone_from(&wanted.allow);
-        kept.scripts = Inventory::from_package(&described.package);
-        kept.target = Target::from_project(&self.environment);
+        kept.scripts = ScriptIndex::from_package(&described.package);
+        kept.target = SdkTarget::from_project(&self.environment);
         kept.offer = described.api_summary(kept.target)?;
         kept.pin = pin;
         kept.lifecycle = lifecycle;
         let script = location::stored_location(&wanted.location, &self.environment);
         if let Some(warning) = location::portability_warning(&wanted.location, &script) {
-            call.log(LogLevel::Warn, MODULE, &warning);
+            call.log(LogLevel::Warn, LOG_MODULE, &warning);
         }
         self.record_and_serve(described, &ScriptParameter { script, denobridge: kept }.write())
     }
@@ -121,9 +121,9 @@ impl ScriptPackages {
                 self.plugin.name
             ))
         })?;
-        let again = self.command(&redact_urls(&script), &kept);
+        let again = self.regenerate_command(&redact_urls(&script), &kept);
         let wishes = LoadOptions { name: Some(kept.name.clone()), allow: kept.allow.clone(), is_known: true };
-        let opened = self.open(call, &script, &wishes, Some(&kept)).await;
+        let opened = self.load_cancellable(call, &script, &wishes, Some(&kept)).await;
         let PinnedPackage { mut opened, skipped, .. } = opened.map_err(|reason| {
             let script = redact_urls(&script);
             PackageError::Unavailable(format!(
@@ -133,25 +133,27 @@ impl ScriptPackages {
                  `pulumi destroy` to use the new SDK."
             ))
         })?;
-        restrict(call, &mut opened.package, &kept, &again);
+        restrict_permissions(call, &mut opened.package, &kept, &again);
         // Programs and stacks refer to the package by the SDK's version.
         opened.package.version.clone_from(&kept.version);
-        let served = self.record_and_serve(self.describe(call, opened).await?, parameter)?;
-        for warning in warnings(&kept, &ApiSummary::from_schema(&served.package.schema.to_value()), &skipped, &again) {
-            call.log(LogLevel::Warn, MODULE, &warning);
+        let served = self.record_and_serve(self.instantiate(call, opened).await?, parameter)?;
+        for warning in
+            stale_sdk_warnings(&kept, &ApiSummary::from_schema(&served.package.schema.to_value()), &skipped, &again)
+        {
+            call.log(LogLevel::Warn, LOG_MODULE, &warning);
         }
         Ok(served)
     }
 
     /// The command that regenerates the SDK.
-    fn command(&self, script: &str, kept: &StoredMetadata) -> String {
+    fn regenerate_command(&self, script: &str, kept: &StoredMetadata) -> String {
         let allow: String = kept.allow.iter().map(|entry| format!(" --allow {}", shell::quote(entry))).collect();
-        let (script, flags) = (shell::quote(script), allow + &kept.lifecycle.arguments());
+        let (script, flags) = (shell::quote(script), allow + &kept.lifecycle.to_cli_args());
         format!("`pulumi package add {} -- {script} --provider-name {}{flags}`", self.plugin.name, kept.name)
     }
 
     /// Loads the package, unless the call is cancelled. For an existing SDK (`kept`), broken local files are skipped.
-    async fn open(
+    async fn load_cancellable(
         &self,
         call: &Call,
         location: &str,
@@ -159,12 +161,12 @@ impl ScriptPackages {
         kept: Option<&StoredMetadata>,
     ) -> Result<PinnedPackage, String> {
         tokio::select! {
-            opened = self.read(call, location, wishes, kept) => opened.map_err(|error| redact_urls(&error)),
+            opened = self.load_package(call, location, wishes, kept) => opened.map_err(|error| redact_urls(&error)),
             () = call.cancellation().cancelled() => Err("cancelled while loading the scripts".to_owned()),
         }
     }
 
-    async fn read(
+    async fn load_package(
         &self,
         call: &Call,
         location: &str,
@@ -177,7 +179,7 @@ impl ScriptPackages {
             let place = local(location, &self.environment)?;
             let loaded = match kept {
                 Some(kept) => {
-                    folder::open_tolerant(call, &place, wishes, &options, &kept.known_scripts(), Host::Pulumi).await
+                    folder::open_lenient(call, &place, wishes, &options, &kept.known_scripts(), HostTool::Pulumi).await
                 }
                 None => {
                     folder::open(call, &place, wishes, &collector).await.map(|opened| (opened, SkippedFiles::new()))
@@ -194,15 +196,15 @@ impl ScriptPackages {
     }
 
     /// Creates the package's provider and fetches its schema.
-    async fn describe(&self, call: &Call, opened: LoadedPackage) -> Result<DescribedPackage, PackageError> {
+    async fn instantiate(&self, call: &Call, opened: LoadedPackage) -> Result<PackageInstance, PackageError> {
         let options = ScriptedOptions { runtime: self.runtime.clone(), deno: None };
         let provider = provider(&opened.package, options).map_err(|error| generation_error(&opened.package, &error))?;
         let provider = self.layers.around(with_reencoding(provider), &opened.package.name);
-        DescribedPackage::from_provider(call, self.plugin.clone(), provider, opened.package, opened.manifest).await
+        PackageInstance::from_provider(call, self.plugin.clone(), provider, opened.package, opened.manifest).await
     }
 
     /// Records and serves the package, with `parameter` embedded in its schema.
-    fn record_and_serve(&self, described: DescribedPackage, parameter: &[u8]) -> Result<ServedPackage, PackageError> {
+    fn record_and_serve(&self, described: PackageInstance, parameter: &[u8]) -> Result<ServedPackage, PackageError> {
         if let Some(recorder) = self.layers.recorder() {
             let (package, manifest) = (described.package.clone(), described.manifest.clone());
             RecordedScripts::new(package, manifest, parameter).note(recorder);
@@ -216,7 +218,7 @@ fn generation_error(package: &ScriptPackage, reason: &dyn Display) -> PackageErr
 }
 
 /// A package with its provider and schema.
-pub(super) struct DescribedPackage {
+pub(super) struct PackageInstance {
     plugin: PluginIdentity,
     provider: Arc<dyn Provider>,
     schema: Arc<denobridge_core::schema::ProviderSchema>,
@@ -225,7 +227,7 @@ pub(super) struct DescribedPackage {
     manifest: Manifest,
 }
 
-impl DescribedPackage {
+impl PackageInstance {
     /// Fetches the schema from `provider`, which may be a replay provider.
     pub(super) async fn from_provider(
         call: &Call,
@@ -239,13 +241,17 @@ impl DescribedPackage {
         Ok(Self { plugin, provider, schema, options, package, manifest })
     }
 
-    fn generate(&self, options: &PackageOptions, target: Target) -> Result<denobridge_sdk_gen::Package, PackageError> {
+    fn generate(
+        &self,
+        options: &PackageOptions,
+        target: SdkTarget,
+    ) -> Result<denobridge_sdk_gen::Package, PackageError> {
         sdk::generate(&self.package, &self.schema, options, target)
             .map_err(|error| generation_error(&self.package, &error))
     }
 
     /// Summarizes the package's API.
-    fn api_summary(&self, target: Target) -> Result<ApiSummary, PackageError> {
+    fn api_summary(&self, target: SdkTarget) -> Result<ApiSummary, PackageError> {
         Ok(ApiSummary::from_schema(&self.generate(&self.options, target)?.schema.to_value()))
     }
 
@@ -254,7 +260,7 @@ impl DescribedPackage {
         let PluginIdentity { name, version } = self.plugin.clone();
         let parameterization = parameter.map(|bytes| BasePlugin { name, version, parameter: bytes.to_vec() });
         let stored = parameter.and_then(|bytes| ScriptParameter::read(bytes).ok());
-        let target = stored.map_or(Target::Portable, |stored| stored.denobridge.target);
+        let target = stored.map_or(SdkTarget::Portable, |stored| stored.denobridge.target);
         let mut options = PackageOptions { parameterization, ..self.options.clone() };
         if parameter.is_some() {
             options.plugin_download_url = self.plugin.download_url();
@@ -266,7 +272,7 @@ impl DescribedPackage {
             name: self.package.name,
             version: self.package.version,
             conventions: Conventions::Own,
-            takes_over: generic_resource().into_iter().collect(),
+            takes_over: generic_resource_type().into_iter().collect(),
         })
     }
 }
@@ -292,7 +298,7 @@ pub fn told_permissions(package: &ScriptPackage) -> Option<String> {
 }
 
 /// Drops permission requests added after SDK generation, because the user has not reviewed them.
-fn restrict(call: &Call, package: &mut ScriptPackage, kept: &StoredMetadata, again: &str) {
+fn restrict_permissions(call: &Call, package: &mut ScriptPackage, kept: &StoredMetadata, again: &str) {
     for script in &mut package.scripts {
         let known = kept.asks.get(&script.file).map(Vec::as_slice).unwrap_or_default();
         let (asks, more): (Vec<_>, Vec<_>) =
@@ -306,13 +312,13 @@ fn restrict(call: &Call, package: &mut ScriptPackage, kept: &StoredMetadata, aga
                 kept.name,
                 more.join(", ")
             );
-            call.log(LogLevel::Warn, MODULE, &message);
+            call.log(LogLevel::Warn, LOG_MODULE, &message);
         }
     }
 }
 
 /// Describes the differences between the SDK and the scripts that loaded.
-fn warnings(kept: &StoredMetadata, now: &ApiSummary, skipped: &SkippedFiles, again: &str) -> Vec<String> {
+fn stale_sdk_warnings(kept: &StoredMetadata, now: &ApiSummary, skipped: &SkippedFiles, again: &str) -> Vec<String> {
     let skipping = |(file, reason)| format!("skipping {file} in the package {}:\n{reason}", kept.name);
     let mut warnings: Vec<String> = skipped.iter().map(skipping).collect();
     for resource in kept.offer.missing_resources(now) {
@@ -328,15 +334,15 @@ fn warnings(kept: &StoredMetadata, now: &ApiSummary, skipped: &SkippedFiles, aga
         warnings.push(format!("the resource {resource} of the package {} is unavailable\nhint: {hint}", kept.name));
     }
     // Regenerating the SDK is the wrong advice while scripts are broken or missing.
-    let changes = kept.offer.changes(now);
+    let changes = kept.offer.diff(now);
     if warnings.is_empty() && !changes.is_empty() {
-        warnings.push(change_notice(&kept.name, &changes, again));
+        warnings.push(format_changes(&kept.name, &changes, again));
     }
     warnings
 }
 
 /// Formats the changes since SDK generation.
-fn change_notice(name: &str, changes: &Changes, again: &str) -> String {
+fn format_changes(name: &str, changes: &ApiChanges, again: &str) -> String {
     let mut lines = vec![match changes.breaking.is_empty() {
         true => {
             format!("the package {name} has changed since its SDK was generated; the SDK is missing these additions:")

@@ -6,12 +6,12 @@
 
 use std::collections::BTreeMap;
 
-use denobridge_scripts::package::remote::Pin;
-use denobridge_scripts::package::sdk::Target;
+use denobridge_scripts::package::remote::PackagePin;
+use denobridge_scripts::package::sdk::SdkTarget;
 use serde::{Deserialize, Serialize};
 
 use super::api_summary::ApiSummary;
-use super::folder::Inventory;
+use super::folder::ScriptIndex;
 use crate::lifecycle_flags::LifecycleFlags;
 
 /// The current format version. Later formats have higher numbers.
@@ -46,21 +46,21 @@ pub struct StoredMetadata {
     pub offer: ApiSummary,
     /// Pins the content of a remote package.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub pin: Option<Pin>,
+    pub pin: Option<PackagePin>,
     /// The components that each script defined.
-    #[serde(default, skip_serializing_if = "Inventory::is_empty")]
-    pub(super) scripts: Inventory,
+    #[serde(default, skip_serializing_if = "ScriptIndex::is_empty")]
+    pub(super) scripts: ScriptIndex,
     /// The languages that the SDK was generated for.
     #[serde(default)]
-    pub(super) target: Target,
+    pub(super) target: SdkTarget,
     #[serde(flatten)]
     pub(crate) lifecycle: LifecycleFlags,
 }
 
 impl StoredMetadata {
     /// The scripts that the SDK was generated from. Older SDKs list only the files that request permissions.
-    pub(super) fn known_scripts(&self) -> Inventory {
-        if self.scripts.is_empty() { Inventory::partial(self.asks.keys().cloned()) } else { self.scripts.clone() }
+    pub(super) fn known_scripts(&self) -> ScriptIndex {
+        if self.scripts.is_empty() { ScriptIndex::partial(self.asks.keys().cloned()) } else { self.scripts.clone() }
     }
 
     /// Creates metadata with only a name and version.
@@ -74,8 +74,8 @@ impl StoredMetadata {
             allow: Vec::new(),
             offer: ApiSummary::default(),
             pin: None,
-            scripts: Inventory::default(),
-            target: Target::default(),
+            scripts: ScriptIndex::default(),
+            target: SdkTarget::default(),
             lifecycle: LifecycleFlags::default(),
         }
     }

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::folder::Manifest;
-use super::packages::DescribedPackage;
+use super::packages::PackageInstance;
 use super::{Release, ScriptPackage, provider};
 use crate::identity::PluginIdentity;
 
@@ -62,7 +62,7 @@ impl RecordedScripts {
         provider: Arc<dyn Provider>,
     ) -> Result<ServedPackage, PackageError> {
         let (package, manifest) = (self.package.clone(), self.manifest.clone());
-        let mut described = DescribedPackage::from_provider(call, plugin.clone(), provider, package, manifest).await?;
+        let mut described = PackageInstance::from_provider(call, plugin.clone(), provider, package, manifest).await?;
         described.options.plugin_download_url.clone_from(&self.download_url);
         described.into_served(self.parameter.as_ref().map(String::as_bytes))
     }

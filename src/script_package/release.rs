@@ -18,7 +18,7 @@ use denobridge_deno::command::NO_CONFIG;
 use denobridge_pulumi::{OwnPackage, PackageError, PackageOptions, PackageSource, Parameter, ServedPackage};
 use denobridge_scripts::generic::Runtime;
 use denobridge_scripts::package::sdk::{self, package_options};
-use denobridge_scripts::package::unavailable::{guarded_provider, placeholders};
+use denobridge_scripts::package::unavailable::{guarded_provider, placeholder_scripts};
 use denobridge_sdk_gen::Package;
 use serde::{Deserialize, Serialize};
 
@@ -55,7 +55,7 @@ impl Release {
     /// Records the resources that `previous` had and this release lacks.
     pub(crate) fn record_removed(&mut self, previous: Self) {
         let earlier = [previous.package.scripts, previous.removed].concat();
-        self.removed = placeholders(&self.package, earlier, &SkippedFiles::new());
+        self.removed = placeholder_scripts(&self.package, earlier, &SkippedFiles::new());
     }
 
     pub(crate) fn terraform_provider(&self, runtime: Runtime) -> Result<Arc<dyn Provider>, TypedError> {
@@ -65,7 +65,7 @@ impl Release {
     /// Generates the Pulumi package from the provider's schema.
     pub(crate) fn pulumi_package(&self, schema: &ProviderSchema) -> Result<Package, String> {
         let options = self.package_options().map_err(|error| error.to_string())?;
-        sdk::generate(&self.package, schema, &options, sdk::Target::Portable).map_err(|error| error.to_string())
+        sdk::generate(&self.package, schema, &options, sdk::SdkTarget::Portable).map_err(|error| error.to_string())
     }
 
     /// The options for generating the Pulumi schema.
@@ -132,7 +132,7 @@ impl PackageSource for ReleaseSource {
 mod tests {
     use super::*;
 
-    fn package() -> ScriptPackage {
+    fn sample_package() -> ScriptPackage {
         ScriptPackage {
             name: "infra".to_owned(),
             version: "1.2.0".to_owned(),
@@ -158,7 +158,7 @@ mod tests {
         };
         assert!(found().unwrap().is_none());
         let write = |folder: &str, address: &str| {
-            let release = Release::new(address.to_owned(), Manifest::default(), package());
+            let release = Release::new(address.to_owned(), Manifest::default(), sample_package());
             let text = serde_json::to_string(&release).unwrap();
             std::fs::write(path(folder).join("infra.denobridge.json"), text).unwrap();
         };

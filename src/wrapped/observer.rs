@@ -17,8 +17,8 @@ pub(super) struct LayerObserver {
 
 impl LayerObserver {
     /// Returns `None` if no layer is enabled, so that the proxy does not decode messages.
-    pub(super) fn observer(layers: Layers, address: &str) -> Option<Arc<dyn Observer>> {
-        layers.announce(address);
+    pub(super) fn if_enabled(layers: Layers, address: &str) -> Option<Arc<dyn Observer>> {
+        layers.register_provider(address);
         let around = Self { layers, address: address.to_owned() };
         (!around.layers.is_empty()).then(|| Arc::new(around) as _)
     }

@@ -19,7 +19,7 @@ use denobridge_core::hcl;
 use thiserror::Error;
 
 /// The first line of a generated file. It identifies existing files, so it must not change.
-const HEADING: &str =
+const FILE_HEADER: &str =
     "# Written by a provider that was built here. Delete this file to use released providers again.\n";
 
 /// A provider address and the directory of its executable.
@@ -107,10 +107,10 @@ impl DevOverride {
     /// # Errors
     /// The directory is not valid Unicode.
     pub fn configuration(&self) -> Result<String, InstallError> {
-        Ok(render(&[self.entry()?].into()))
+        Ok(render(&[self.quoted_entry()?].into()))
     }
 
-    fn entry(&self) -> Result<(String, String), InstallError> {
+    fn quoted_entry(&self) -> Result<(String, String), InstallError> {
         let directory = self.directory.to_str().ok_or_else(|| InstallError::NotUnicode(self.directory.clone()))?;
         Ok((hcl::quote_for_cli_config(&self.address), hcl::quote_for_cli_config(directory)))
     }
@@ -149,10 +149,10 @@ pub fn write(provider: &DevOverride, path: &Path) -> Result<Installed, InstallEr
         Err(error) => return Err(failed(error)),
     };
     let Some(mut entries) = parse_entries(&existing) else {
-        let wanted = provider.configuration()?.replacen(HEADING, "", 1);
+        let wanted = provider.configuration()?.replacen(FILE_HEADER, "", 1);
         return Err(InstallError::ForeignSettings { path: path.to_owned(), wanted });
     };
-    entries.extend([provider.entry()?]);
+    entries.extend([provider.quoted_entry()?]);
     let text = render(&entries);
     if text == existing {
         return Ok(Installed::Unchanged(path.to_owned()));
@@ -163,7 +163,7 @@ pub fn write(provider: &DevOverride, path: &Path) -> Result<Installed, InstallEr
 
 /// Renders the file. Keys and values are already quoted.
 fn render(entries: &BTreeMap<String, String>) -> String {
-    let mut text = format!("{HEADING}provider_installation {{\n  dev_overrides {{\n");
+    let mut text = format!("{FILE_HEADER}provider_installation {{\n  dev_overrides {{\n");
     for (address, directory) in entries {
         let _ = writeln!(text, "    {address} = {directory}");
     }
@@ -188,7 +188,7 @@ fn parse_entries(text: &str) -> Option<BTreeMap<String, String>> {
 mod tests {
     use super::*;
 
-    fn tiny_override(directory: &str) -> DevOverride {
+    fn sample_override(directory: &str) -> DevOverride {
         DevOverride { address: "example/tiny".to_owned(), directory: directory.into() }
     }
 
@@ -198,25 +198,25 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("rc");
         let written = Installed::Written(path.clone());
-        assert_eq!(write(&tiny_override("/a"), &path).unwrap(), written);
-        assert_eq!(write(&tiny_override("/a"), &path).unwrap(), Installed::Unchanged(path.clone()));
-        assert_eq!(write(&tiny_override("/b"), &path).unwrap(), written);
+        assert_eq!(write(&sample_override("/a"), &path).unwrap(), written);
+        assert_eq!(write(&sample_override("/a"), &path).unwrap(), Installed::Unchanged(path.clone()));
+        assert_eq!(write(&sample_override("/b"), &path).unwrap(), written);
         let other = DevOverride { address: "example/other".to_owned(), directory: "/o".into() };
         assert_eq!(write(&other, &path).unwrap(), written);
         let text = std::fs::read_to_string(&path).unwrap();
         let expected = "provider_installation {\n  dev_overrides {\n    \"example/other\" = \"/o\"\n    \
                         \"example/tiny\" = \"/b\"\n  }\n  direct {}\n}\n";
-        assert_eq!(text, format!("{HEADING}{expected}"));
+        assert_eq!(text, format!("{FILE_HEADER}{expected}"));
     }
 
     #[test]
     fn never_overwrites_user_settings() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("rc");
-        let ours = tiny_override("/a").configuration().unwrap();
+        let ours = sample_override("/a").configuration().unwrap();
         for foreign in ["plugin_cache_dir = \"/cache\"\n".to_owned(), ours + "# mine\n"] {
             std::fs::write(&path, &foreign).unwrap();
-            let error = write(&tiny_override("/b"), &path).unwrap_err().to_string();
+            let error = write(&sample_override("/b"), &path).unwrap_err().to_string();
             assert!(
                 error.contains("contains other settings") && error.contains("\"example/tiny\" = \"/b\""),
                 "{error}"
@@ -228,9 +228,9 @@ mod tests {
     #[test]
     fn validates_executable_name() {
         let of_program = |name| DevOverride::from_program("example/tiny".to_owned(), &Path::new("/bin").join(name));
-        assert_eq!(of_program("terraform-provider-tiny").unwrap(), tiny_override("/bin"));
-        assert_eq!(of_program("terraform-provider-tiny.exe").unwrap(), tiny_override("/bin"));
-        assert_eq!(of_program("terraform-provider-tiny_v1.exe").unwrap(), tiny_override("/bin"));
+        assert_eq!(of_program("terraform-provider-tiny").unwrap(), sample_override("/bin"));
+        assert_eq!(of_program("terraform-provider-tiny.exe").unwrap(), sample_override("/bin"));
+        assert_eq!(of_program("terraform-provider-tiny_v1.exe").unwrap(), sample_override("/bin"));
         for other in ["tiny", "terraform-provider-tinyish"] {
             let error = of_program(other).unwrap_err().to_string();
             assert!(error.contains("rename the executable to terraform-provider-tiny"), "{error}");

@@ -19,7 +19,7 @@ mod client;
 mod cookie;
 pub mod install;
 pub mod launch;
-mod log_variable;
+mod log_env;
 pub mod proto;
 pub mod proxy;
 pub mod recording;

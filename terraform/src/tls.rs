@@ -13,16 +13,16 @@ use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName as RustlsName, SignatureScheme};
 
 /// The name that both sides have in their certificates.
-pub(crate) const NAME: &str = "localhost";
+pub(crate) const SERVER_NAME: &str = "localhost";
 
 /// Generates a certificate and key for `uses`. P-256 is fast to generate, and Go accepts any algorithm.
 pub(crate) fn generate_certificate(
     uses: impl FnOnce(&mut CertificateParams),
 ) -> Result<(rcgen::Certificate, KeyPair), rcgen::Error> {
     let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
-    let mut params = CertificateParams::new([NAME.to_owned()])?;
+    let mut params = CertificateParams::new([SERVER_NAME.to_owned()])?;
     let mut name = DistinguishedName::new();
-    name.push(DnType::CommonName, NAME);
+    name.push(DnType::CommonName, SERVER_NAME);
     params.distinguished_name = name;
     uses(&mut params);
     Ok((params.self_signed(&key)?, key))
@@ -40,7 +40,7 @@ impl PinnedVerifier {
         Arc::new(Self { expected, crypto })
     }
 
-    fn check(&self, shown: &CertificateDer<'_>) -> Result<(), rustls::Error> {
+    fn verify_pinned(&self, shown: &CertificateDer<'_>) -> Result<(), rustls::Error> {
         if shown.as_ref() == self.expected.as_ref() {
             Ok(())
         } else {
@@ -87,7 +87,7 @@ impl ClientCertVerifier for PinnedVerifier {
         _intermediates: &[CertificateDer<'_>],
         _now: UnixTime,
     ) -> Result<ClientCertVerified, rustls::Error> {
-        self.check(end_entity).map(|()| ClientCertVerified::assertion())
+        self.verify_pinned(end_entity).map(|()| ClientCertVerified::assertion())
     }
 
     signatures!();
@@ -102,7 +102,7 @@ impl ServerCertVerifier for PinnedVerifier {
         _ocsp_response: &[u8],
         _now: UnixTime,
     ) -> Result<ServerCertVerified, rustls::Error> {
-        self.check(end_entity).map(|()| ServerCertVerified::assertion())
+        self.verify_pinned(end_entity).map(|()| ServerCertVerified::assertion())
     }
 
     signatures!();

@@ -7,9 +7,9 @@ mod shared;
 
 use std::collections::BTreeSet;
 
-use denobridge_test_fixtures::facts;
+use denobridge_test_fixtures::descriptors;
 
-const FILES: [&str; 1] = ["tfplugin6/tfplugin6.proto"];
+const PROTO_FILES: [&str; 1] = ["tfplugin6/tfplugin6.proto"];
 
 /// Protocol 6.11, which no recorded package has yet.
 const NEW_IN_6_11: [&str; 4] = [
@@ -28,14 +28,14 @@ const PREVIEW_IN_6_5: [&str; 2] = [
 #[test]
 fn protocol_6_matches_6_10_snapshot() {
     let record = include_str!("../../proto/testdata/tfplugin6-6.10.txt");
-    let differences = facts::unexpected_differences(&FILES, record, &[], &NEW_IN_6_11);
+    let differences = descriptors::unexpected_differences(&PROTO_FILES, record, &[], &NEW_IN_6_11);
     assert!(differences.is_empty(), "{differences:#?}");
 }
 
 #[test]
 fn protocol_6_includes_6_5_definitions() {
     let record = include_str!("../../proto/testdata/tfplugin6-6.5.txt");
-    let missing: Vec<String> = facts::unexpected_differences(&FILES, record, &PREVIEW_IN_6_5, &[])
+    let missing: Vec<String> = descriptors::unexpected_differences(&PROTO_FILES, record, &PREVIEW_IN_6_5, &[])
         .into_iter()
         .filter(|difference| !difference.starts_with("only here: "))
         .collect();
@@ -45,12 +45,12 @@ fn protocol_6_includes_6_5_definitions() {
 #[test]
 fn protocol_5_matches_5_10_snapshot() {
     let record = include_str!("../../proto/testdata/tfplugin5-5.10.txt");
-    let differences = facts::unexpected_differences(&["tfplugin5/tfplugin5.proto"], record, &[], &[]);
+    let differences = descriptors::unexpected_differences(&["tfplugin5/tfplugin5.proto"], record, &[], &[]);
     assert!(differences.is_empty(), "{differences:#?}");
 }
 
 /// The name in protocol 6 of what `name`, without its package, is in protocol 5.
-fn to_protocol_6_name(name: &str) -> Option<String> {
+fn to_v6_name(name: &str) -> Option<String> {
     shared::SHARED_MESSAGES.iter().find_map(|(of_5, of_6)| {
         let rest = name.strip_prefix(of_5).filter(|rest| rest.is_empty() || rest.starts_with('.'))?;
         Some(format!(".tfplugin6.{of_6}{rest}"))
@@ -61,9 +61,9 @@ fn to_protocol_6_name(name: &str) -> Option<String> {
 fn shared_v5_declarations() -> BTreeSet<String> {
     let renamed = |word: &str| {
         let name = word.strip_prefix(".tfplugin5.");
-        name.and_then(to_protocol_6_name).unwrap_or_else(|| word.to_owned())
+        name.and_then(to_v6_name).unwrap_or_else(|| word.to_owned())
     };
-    facts::declared_facts(&["tfplugin5/tfplugin5.proto"])
+    descriptors::declarations(&["tfplugin5/tfplugin5.proto"])
         .into_iter()
         .filter(|fact| !fact.starts_with("method "))
         .map(|fact| fact.split(' ').map(renamed).collect::<Vec<_>>().join(" "))
@@ -82,7 +82,8 @@ fn shared_messages_match_across_protocols() {
         };
         !fact.starts_with("method ") && shared::SHARED_MESSAGES.iter().any(|(_, of_6)| within(of_6))
     };
-    let of_6: BTreeSet<String> = facts::declared_facts(&FILES).into_iter().filter(|fact| is_shared(fact)).collect();
+    let of_6: BTreeSet<String> =
+        descriptors::declarations(&PROTO_FILES).into_iter().filter(|fact| is_shared(fact)).collect();
 
     let missing: Vec<_> = of_5.difference(&of_6).collect();
     assert!(missing.is_empty(), "not the same in protocol 6: {missing:#?}");
@@ -90,5 +91,5 @@ fn shared_messages_match_across_protocols() {
         .difference(&of_5)
         .map(|fact| fact.split(' ').nth(1).unwrap().strip_prefix(".tfplugin6.").unwrap())
         .collect();
-    assert_eq!(newer, shared::ONLY_IN_6);
+    assert_eq!(newer, shared::V6_ONLY_FIELDS);
 }

@@ -7,8 +7,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
 use std::time::Duration;
 
-use denobridge_registry_testing::{Authority, Fault, Package, Registry, Reply, SigningKey, platform};
-use denobridge_test_support::{find_tool, link};
+use denobridge_registry_testing::{
+    CertificateAuthority, Fault, Package, Registry, Response, SigningKey, current_platform,
+};
+use denobridge_test_support::{find_tool, link_executable};
 use futures::future::join_all;
 use regex::Regex;
 use tokio::process::Command;
@@ -24,23 +26,23 @@ struct TestEnv {
     key: SigningKey,
 }
 
-fn time_provider() -> Package {
+fn time_provider_package() -> Package {
     let binary = find_tool("terraform-provider-time", "DENOBRIDGE_TEST_TERRAFORM_PROVIDER_TIME").unwrap();
-    Package::new(PROVIDER, VERSION).executable_from(&binary)
+    Package::new(PROVIDER, VERSION).with_executable_from(&binary)
 }
 
 impl TestEnv {
     async fn new() -> Self {
-        let authority = Authority::new();
+        let authority = CertificateAuthority::new();
         let folder = tempfile::tempdir().unwrap();
         let machine = Self { registry: Registry::start(&authority).await, key: SigningKey::new(), folder };
-        std::fs::write(machine.path("ca.pem"), authority.certificate()).unwrap();
+        std::fs::write(machine.path("ca.pem"), authority.certificate_pem()).unwrap();
         std::fs::write(machine.path("terraform.rc"), "").unwrap();
         std::fs::create_dir(machine.path("bin")).unwrap();
         let plugin = env!("CARGO_BIN_EXE_denobridge");
-        link(Path::new(plugin), &machine.path("bin/pulumi-resource-denobridge")).unwrap();
+        link_executable(Path::new(plugin), &machine.path("bin/pulumi-resource-denobridge")).unwrap();
         let host = find_tool("pulumi-language-yaml", "DENOBRIDGE_TEST_PULUMI_LANGUAGE_YAML").unwrap();
-        link(&host, &machine.path("bin/pulumi-language-yaml")).unwrap();
+        link_executable(&host, &machine.path("bin/pulumi-language-yaml")).unwrap();
         machine
     }
 
@@ -103,7 +105,8 @@ impl TestEnv {
     /// The output, without values that vary between runs.
     fn normalize_output(&self, output: &Output) -> String {
         let text = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
-        let text = text.replace(self.folder.path().to_str().unwrap(), "[DIR]").replace(&platform(), "[PLATFORM]");
+        let text =
+            text.replace(self.folder.path().to_str().unwrap(), "[DIR]").replace(&current_platform(), "[PLATFORM]");
         let text = text.replace(&self.registry.host(), "[REGISTRY]");
         let filters = [
             (include_str!("../support/timing_lines.regex"), ""),
@@ -120,7 +123,7 @@ impl TestEnv {
     }
 
     /// The files below a folder, with their contents.
-    fn files(&self, directory: &str) -> BTreeMap<String, Vec<u8>> {
+    fn read_files(&self, directory: &str) -> BTreeMap<String, Vec<u8>> {
         let root = self.path(directory);
         let (mut files, mut open) = (BTreeMap::new(), vec![root.clone()]);
         while let Some(folder) = open.pop() {
@@ -141,14 +144,14 @@ impl TestEnv {
 #[tokio::test(flavor = "multi_thread")]
 async fn generated_sdk_is_reproducible_and_records_source() {
     let machine = TestEnv::new().await;
-    machine.publish(&time_provider().for_platforms(&[&platform(), "plan9_mips"]));
+    machine.publish(&time_provider_package().for_platforms(&[&current_platform(), "plan9_mips"]));
     // Without a version, from the registry; then the exact version, from the cache.
     machine.run_success(machine.gen_sdk("first", PROVIDER, &[])).await;
-    machine.registry.server.inject_fault("", Fault::Respond(Reply::status(500)));
+    machine.registry.server.inject_fault("", Fault::Respond(Response::status(500)));
     machine.run_success(machine.gen_sdk("second", PROVIDER, &[VERSION])).await;
-    assert_eq!(machine.files("first"), machine.files("second"));
+    assert_eq!(machine.read_files("first"), machine.read_files("second"));
 
-    let files = machine.files("first");
+    let files = machine.read_files("first");
     let file: String = files.values().map(|content| String::from_utf8_lossy(content).into_owned()).collect();
     let value = Regex::new("value: \"?([A-Za-z0-9+/=]+)").unwrap().captures(&file).unwrap()[1].to_owned();
     let value = base64::Engine::decode(&base64::engine::general_purpose::STANDARD, value).unwrap();
@@ -163,15 +166,15 @@ async fn generated_sdk_is_reproducible_and_records_source() {
 async fn reports_registry_failures() {
     let mut told = Vec::new();
     let faults: [(&str, &str, Fault); 6] = [
-        ("unknown provider", "/versions", Fault::Respond(Reply::status(404))),
-        ("no access", "/versions", Fault::Respond(Reply::status(401))),
-        ("too many questions", "/versions", Fault::Respond(Reply::status(429).header("Retry-After", "3600"))),
-        ("out of order", "/versions", Fault::Respond(Reply::status(500))),
-        ("not JSON", "/versions", Fault::Respond(Reply::bytes(b"<html>".to_vec()))),
+        ("unknown provider", "/versions", Fault::Respond(Response::status(404))),
+        ("no access", "/versions", Fault::Respond(Response::status(401))),
+        ("too many questions", "/versions", Fault::Respond(Response::status(429).header("Retry-After", "3600"))),
+        ("out of order", "/versions", Fault::Respond(Response::status(500))),
+        ("not JSON", "/versions", Fault::Respond(Response::bytes(b"<html>".to_vec()))),
         ("half an archive", ".zip", Fault::Truncate),
     ];
     let machine = TestEnv::new().await;
-    machine.publish(&time_provider());
+    machine.publish(&time_provider_package());
     for (name, path, fault) in faults {
         machine.registry.server.inject_fault(path, fault);
         told.push(format!("# {name}\n{}", machine.run_failure(machine.gen_sdk("sdk", PROVIDER, &[])).await));
@@ -182,7 +185,7 @@ async fn reports_registry_failures() {
         (
             "ends at once",
             "acme/broken",
-            Package::new("acme/broken", "1.0.0").executable(b"#!/bin/sh\necho no licence found >&2\nexit 3\n"),
+            Package::new("acme/broken", "1.0.0").with_executable(b"#!/bin/sh\necho no licence found >&2\nexit 3\n"),
         ),
         (
             "not for this platform",
@@ -206,7 +209,9 @@ async fn reports_registry_failures() {
     ));
     let package = Package::new("acme/replaced", "1.0.0");
     machine.publish(&package);
-    machine.registry.replace(&package.archive_name(&platform()), &package.file("more", b"more").archive());
+    machine
+        .registry
+        .replace_file(&package.archive_name(&current_platform()), &package.with_file("more", b"more").build_archive());
     told.push(format!(
         "# another archive\n{}",
         machine.run_failure(machine.gen_sdk("sdk", "acme/replaced", &[])).await
@@ -215,24 +220,24 @@ async fn reports_registry_failures() {
 }
 
 /// A program that uses the SDK in the folder `sdks` beside it.
-const PROGRAM: &str = "name: hashes\nruntime: yaml\nresources:\n  static:\n    type: time:Static\n    properties: { rfc3339: \"2026-01-02T03:04:05Z\" }\n";
+const YAML_PROGRAM: &str = "name: hashes\nruntime: yaml\nresources:\n  static:\n    type: time:Static\n    properties: { rfc3339: \"2026-01-02T03:04:05Z\" }\n";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn sdk_requires_recorded_provider() {
     let machine = TestEnv::new().await;
-    machine.publish(&time_provider());
+    machine.publish(&time_provider_package());
     machine.run_success(machine.gen_sdk("project", PROVIDER, &[])).await;
-    std::fs::write(machine.path("project/Pulumi.yaml"), PROGRAM).unwrap();
+    std::fs::write(machine.path("project/Pulumi.yaml"), YAML_PROGRAM).unwrap();
     machine.run_success(machine.pulumi("project", &["stack", "init", "dev"])).await;
     machine.run_success(machine.pulumi("project", &["preview"])).await;
 
     // A modified installation is reinstalled.
-    let name = machine.files("cache").into_keys().find(|name| name.contains("terraform-provider-time")).unwrap();
+    let name = machine.read_files("cache").into_keys().find(|name| name.contains("terraform-provider-time")).unwrap();
     let installed = machine.path("cache").join(&name);
     let mut content = std::fs::read(&installed).unwrap();
     let last = content.len() - 1;
     content[last] ^= 1;
-    let original = machine.files("cache")[&name].clone();
+    let original = machine.read_files("cache")[&name].clone();
     std::fs::write(&installed, &content).unwrap();
     let said = machine.run_success(machine.pulumi("project", &["preview"])).await;
     assert!(said.contains("because the cached copy was modified"), "{said}");
@@ -240,7 +245,7 @@ async fn sdk_requires_recorded_provider() {
 
     // On another machine, the registry serves a different, validly signed archive for the same version.
     std::fs::remove_dir_all(machine.path("cache")).unwrap();
-    machine.publish(&time_provider().file("more", b"more"));
+    machine.publish(&time_provider_package().with_file("more", b"more"));
     let said = machine.run_failure(machine.pulumi("project", &["preview"])).await;
     let told = Regex::new(r"\[REGISTRY\]/acme/time .* does not match the recorded checksums.*\s+hint: .*").unwrap();
     insta::assert_snapshot!(told.find(&said).map_or(said.as_str(), |told| told.as_str()));
@@ -249,7 +254,7 @@ async fn sdk_requires_recorded_provider() {
 #[tokio::test(flavor = "multi_thread")]
 async fn concurrent_downloads_survive_killed_process() {
     let machine = TestEnv::new().await;
-    machine.publish(&time_provider());
+    machine.publish(&time_provider_package());
     machine.registry.server.inject_fault(".zip", Fault::Delay(Duration::from_secs(2)));
     let commands = (0..16).map(|number| machine.gen_sdk(&format!("sdk-{number}"), PROVIDER, &[]));
     let mut running: Vec<_> = commands.map(|mut command| command.spawn().unwrap()).collect();
@@ -267,11 +272,11 @@ async fn concurrent_downloads_survive_killed_process() {
         assert!(output.status.success(), "{}", machine.normalize_output(&output));
     }
     assert!(machine.registry.download_count() <= 4, "{} downloads", machine.registry.download_count());
-    let reference = machine.files("sdk-3");
+    let reference = machine.read_files("sdk-3");
     for number in 4..16 {
-        assert_eq!(machine.files(&format!("sdk-{number}")), reference, "{number}");
+        assert_eq!(machine.read_files(&format!("sdk-{number}")), reference, "{number}");
     }
-    let cached = machine.files("cache");
+    let cached = machine.read_files("cache");
     let executables = cached.keys().filter(|name| name.contains("terraform-provider-time")).count();
     assert_eq!(executables, 1, "{:?}", cached.keys());
 }

@@ -14,7 +14,7 @@ use denobridge_pulumi::proto::Struct;
 use denobridge_pulumi::proto::pulumirpc::parameterize_request::{Parameters, ParametersArgs};
 use denobridge_pulumi::proto::pulumirpc::resource_provider_client::ResourceProviderClient;
 use denobridge_pulumi::proto::pulumirpc::*;
-use denobridge_test_support::{find_tool, link};
+use denobridge_test_support::{find_tool, link_executable};
 use prost_types::value::Kind;
 use prost_types::{ListValue, Value as WireValue};
 use serde_json::{Map, Value, json};
@@ -31,25 +31,25 @@ const EXTRA_FIELDS: [(&str, &str, &str); 8] = [
     ("diff-all", "detailedDiff", "differences are told in detail by default"),
 ];
 
-const TOKEN: &str = "pfprovider:index/primitive:Primitive";
+const RESOURCE_TOKEN: &str = "pfprovider:index/primitive:Primitive";
 
 /// A plugin process that is killed on drop.
-struct Plugin(Child);
+struct PluginProcess(Child);
 
-impl Drop for Plugin {
+impl Drop for PluginProcess {
     fn drop(&mut self) {
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
 }
 
-fn start(folder: &Path) -> Result<(Plugin, String)> {
+fn start_plugin(folder: &Path) -> Result<(PluginProcess, String)> {
     let program = folder.join("pulumi-resource-terraform-provider");
-    link(Path::new(env!("CARGO_BIN_EXE_denobridge")), &program)?;
+    link_executable(Path::new(env!("CARGO_BIN_EXE_denobridge")), &program)?;
     let mut command = Command::new(&program);
     command.env("DENOBRIDGE_CACHE", folder.join("cache"));
     command.current_dir(folder).env("PULUMI_HOME", folder).stdin(Stdio::null()).stdout(Stdio::piped());
-    let mut plugin = Plugin(command.stderr(Stdio::null()).spawn().context("cannot start the plugin")?);
+    let mut plugin = PluginProcess(command.stderr(Stdio::null()).spawn().context("cannot start the plugin")?);
     let mut port = String::new();
     BufReader::new(plugin.0.stdout.take().context("no output")?).read_line(&mut port)?;
     Ok((plugin, format!("http://127.0.0.1:{}", port.trim())))
@@ -59,11 +59,11 @@ fn start(folder: &Path) -> Result<(Plugin, String)> {
 async fn responses_match_go_bridge() -> Result<()> {
     let scene = tempfile::tempdir()?;
     let provider = scene.path().join("terraform-provider-pfprovider");
-    link(&find_tool("terraform-provider-everything", "DENOBRIDGE_TEST_EVERYTHING")?, &provider)?;
-    let (_plugin, address) = start(scene.path())?;
+    link_executable(&find_tool("terraform-provider-everything", "DENOBRIDGE_TEST_EVERYTHING")?, &provider)?;
+    let (_plugin, address) = start_plugin(scene.path())?;
     let mut client = ResourceProviderClient::connect(address).await?;
 
-    let urn = || format!("urn:pulumi:test::test::{TOKEN}::prim");
+    let urn = || format!("urn:pulumi:test::test::{RESOURCE_TOKEN}::prim");
     let inputs = json!({
         "attrBoolRequired": true,
         "attrStringRequired": "s",
@@ -176,14 +176,14 @@ fn describe_difference(name: &str, ours: &Value) -> Result<Option<String>> {
 }
 
 /// Pulumi's wire signature for secrets.
-const SIGNATURE: &str = "4dabf18193072939515e22adb298388d";
+const SIGNATURE_KEY: &str = "4dabf18193072939515e22adb298388d";
 
 /// Sorts fields, unwraps secrets and converts numbers to doubles, the only number type in Pulumi's protocol.
 fn normalize(value: &Value) -> Value {
     match value {
         Value::Number(number) => json!(number.as_f64()),
         Value::Array(items) => Value::Array(items.iter().map(normalize).collect()),
-        Value::Object(members) if members.contains_key(SIGNATURE) => normalize(&members["value"]),
+        Value::Object(members) if members.contains_key(SIGNATURE_KEY) => normalize(&members["value"]),
         Value::Object(members) => {
             let mut members: Vec<_> = members.iter().collect();
             members.sort_by_key(|(name, _)| name.as_str());

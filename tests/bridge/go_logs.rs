@@ -13,8 +13,8 @@ use denobridge_pulumi::{Options, PackageError, PackageSource, Parameter, Player,
 use denobridge_terraform::recording::{Tape, go_log, replay};
 use serde_json::{Value as Json, json};
 
-const RANDOM_PET: &str = include_str!("go_logs/random_pet.json");
-const PHPIPAM: &str = include_str!("go_logs/phpipam_section_destroy.json");
+const RANDOM_PET_LOG: &str = include_str!("go_logs/random_pet.json");
+const PHPIPAM_LOG: &str = include_str!("go_logs/phpipam_section_destroy.json");
 
 struct ReplaySource {
     package: RecordedPackage,
@@ -83,7 +83,7 @@ async fn configure_provider(player: &Player, package: &str, settings: Json) -> R
 
 #[tokio::test]
 async fn create_requests_match_go_bridge_exactly() {
-    let (player, tape) = start_server(RANDOM_PET, "random").await;
+    let (player, tape) = start_server(RANDOM_PET_LOG, "random").await;
     configure_provider(&player, "random", json!({})).await.unwrap();
     let ty = "random:index/pet:Pet";
     let about = json!({"urn": format!("urn:pulumi:dev::logs::{ty}::pet"), "type": ty, "name": "pet"});
@@ -108,7 +108,7 @@ async fn records_and_replays_bridged_provider() {
     let file = folder.path().join("run.jsonl");
     let recorder =
         recording::recorder(&file, recording::DEFAULT_MAX_BYTES, "pulumi", Some(&plugin_identity())).unwrap();
-    let (player, _) = start_recorded_server(RANDOM_PET, "random", Some(recorder)).await;
+    let (player, _) = start_recorded_server(RANDOM_PET_LOG, "random", Some(recorder)).await;
     configure_provider(&player, "random", json!({})).await.unwrap();
     let ty = "random:index/pet:Pet";
     let secret = json!({"4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270", "value": 3});
@@ -135,7 +135,7 @@ async fn records_and_replays_bridged_provider() {
 
 #[tokio::test]
 async fn destroy_state_matches_go_bridge() {
-    let (player, tape) = start_server(PHPIPAM, "phpipam").await;
+    let (player, tape) = start_server(PHPIPAM_LOG, "phpipam").await;
     let settings = json!({
         "appId": "pulumi",
         "endpoint": "https://ipam.example.invalid/api/xxxxxxx",
@@ -159,7 +159,7 @@ async fn destroy_state_matches_go_bridge() {
     deleted.unwrap();
 
     // A difference from the recording is reported with its attribute path.
-    let (player, tape) = start_server(PHPIPAM, "phpipam").await;
+    let (player, tape) = start_server(PHPIPAM_LOG, "phpipam").await;
     let mut other = settings;
     other["username"] = json!("somebody");
     assert!(configure_provider(&player, "phpipam", other).await.is_err());

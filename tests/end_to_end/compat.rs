@@ -9,13 +9,13 @@ use std::{env, fs};
 
 use anyhow::{Context as _, Result, bail};
 
+use crate::rpc_traffic::{ContractValidator, ResponseValidation};
 use crate::shell;
-use crate::traffic::{Contracts, ResponseValidation};
-use crate::transcript::{self, CompareOptions, Order, Step};
-use denobridge_test_support::{copy, find_tool, link};
+use crate::transcript::{self, CompareOptions, LineOrder, Step};
+use denobridge_test_support::{copy_dir, find_tool, link_executable};
 
 /// The variable with the path of OpenTofu, to use instead of Terraform.
-const OPENTOFU_VARIABLE: &str = "DENOBRIDGE_COMPAT_OPENTOFU";
+const OPENTOFU_ENV_VAR: &str = "DENOBRIDGE_COMPAT_OPENTOFU";
 
 /// The prefix of lines about ephemeral resources.
 const EPHEMERAL_PREFIX: &str = "  ephemeral: ";
@@ -24,32 +24,32 @@ const EPHEMERAL_PREFIX: &str = "  ephemeral: ";
 const INVALID_RESPONSE_CASES: [&str; 2] = ["04-modify-plan", "05-peer-defects"];
 
 /// The setup shared by all cases.
-pub(crate) struct Runner {
+pub(crate) struct CompatRunner {
     folder: PathBuf,
     programs: tempfile::TempDir,
     deno: PathBuf,
     terraform: PathBuf,
-    documents: Contracts,
+    documents: ContractValidator,
     is_opentofu: bool,
 }
 
-impl Runner {
+impl CompatRunner {
     /// Finds the tools and installs denobridge under the Go provider's address.
     pub(crate) fn prepare() -> Result<Self> {
         let project = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
         let programs = tempfile::tempdir()?;
         let binary = Path::new(env!("CARGO_BIN_EXE_denobridge"));
-        link(binary, &programs.path().join("terraform-provider-denobridge"))?;
+        link_executable(binary, &programs.path().join("terraform-provider-denobridge"))?;
         let configuration = format!(
             "provider_installation {{\n  dev_overrides {{\n    \"registry.terraform.io/brad-jones/denobridge\" = {:?}\n  }}\n}}\n",
             programs.path()
         );
         fs::write(programs.path().join("terraform.rc"), configuration)?;
-        let opentofu = env::var_os(OPENTOFU_VARIABLE).map(PathBuf::from);
+        let opentofu = env::var_os(OPENTOFU_ENV_VAR).map(PathBuf::from);
         let is_opentofu = opentofu.is_some();
         let terraform = opentofu.map_or_else(|| find_tool("terraform", "DENOBRIDGE_TEST_TERRAFORM"), Ok)?;
         let deno = fs::canonicalize(find_tool("deno", "DENOBRIDGE_TEST_DENO")?)?;
-        let documents = Contracts::read(&project)?;
+        let documents = ContractValidator::read(&project)?;
         Ok(Self { folder: project.join("tests/compat/denobridge"), programs, deno, terraform, documents, is_opentofu })
     }
 
@@ -65,12 +65,12 @@ impl Runner {
     /// Runs a case and compares each of its steps.
     pub(crate) fn run(&self, case: &str) -> Result<()> {
         let folder = self.folder.join(case);
-        let seen = transcript::read(&self.transcript(case)?);
+        let seen = transcript::parse(&self.capture_transcript(case)?);
         let peer = transcript::index_by_name(read_steps(&folder.join("peer.txt"))?);
         let ours_file = folder.join("ours.txt");
         let ours = transcript::index_by_name(read_steps(&ours_file).unwrap_or_default());
         let steps = fs::read_to_string(folder.join("steps.sh"))?;
-        let order = if steps.contains("UNORDERED=1") { Order::None } else { Order::AsPrinted };
+        let order = if steps.contains("UNORDERED=1") { LineOrder::None } else { LineOrder::AsPrinted };
         // OpenTofu's machine-readable output omits ephemeral resources.
         let reading = CompareOptions { order, without: self.is_opentofu.then_some(EPHEMERAL_PREFIX) };
         if env::var_os("UPDATE_EXPECT").is_some() && !self.is_opentofu {
@@ -78,7 +78,7 @@ impl Runner {
         }
         let mut wrong = String::new();
         for step in &seen {
-            if let Err(difference) = compare(step, reading, peer.get(&step.name), ours.get(&step.name)) {
+            if let Err(difference) = compare_step(step, reading, peer.get(&step.name), ours.get(&step.name)) {
                 write!(wrong, "\n== {}\n{difference}", step.name)?;
             }
         }
@@ -90,11 +90,11 @@ impl Runner {
     }
 
     /// Runs a case and returns its output.
-    fn transcript(&self, case: &str) -> Result<String> {
+    fn capture_transcript(&self, case: &str) -> Result<String> {
         let sandbox = tempfile::Builder::new().prefix("denobridge-compat-").tempdir()?;
         let sandbox = sandbox.path().canonicalize()?;
-        copy(&self.folder.join("lib"), &sandbox.join("lib"))?;
-        copy(&self.folder.join(case), &sandbox.join(case))?;
+        copy_dir(&self.folder.join("lib"), &sandbox.join("lib"))?;
+        copy_dir(&self.folder.join(case), &sandbox.join(case))?;
         let mut command = shell::command("set -u; . ../lib/prelude.sh; . ./steps.sh", &sandbox, &[])?;
         command
             .current_dir(sandbox.join(case))
@@ -123,7 +123,7 @@ impl Runner {
 
 fn read_steps(file: &Path) -> Result<Vec<Step>> {
     let text = fs::read_to_string(file).with_context(|| format!("failed to read {}", file.display()))?;
-    Ok(transcript::read(&text))
+    Ok(transcript::parse(&text))
 }
 
 fn steps_match(left: &Step, right: &Step, reading: CompareOptions) -> bool {
@@ -131,7 +131,7 @@ fn steps_match(left: &Step, right: &Step, reading: CompareOptions) -> bool {
 }
 
 /// A step must match `peer.txt`, or an entry with a reason in `ours.txt`.
-fn compare(seen: &Step, reading: CompareOptions, peer: Option<&Step>, ours: Option<&Step>) -> Result<(), String> {
+fn compare_step(seen: &Step, reading: CompareOptions, peer: Option<&Step>, ours: Option<&Step>) -> Result<(), String> {
     match (peer, ours) {
         (_, Some(ours)) if ours.reason.is_empty() => Err("no reason is given for the difference".to_owned()),
         (Some(peer), Some(_)) if steps_match(seen, peer, reading) => {
@@ -164,5 +164,5 @@ fn update_expected(
         let reason = ours.get(&step.name).map(|ours| ours.reason.clone()).unwrap_or_default();
         kept.push(Step { reason, ..step });
     }
-    fs::write(file, transcript::write(&kept)).with_context(|| format!("failed to write {}", file.display()))
+    fs::write(file, transcript::render(&kept)).with_context(|| format!("failed to write {}", file.display()))
 }

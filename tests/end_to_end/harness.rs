@@ -13,12 +13,12 @@ use regex::Regex;
 use denobridge::plugins::GO_PLUGIN_NAMES;
 
 use crate::key_service::KeyService;
+use crate::rpc_traffic::{ContractValidator, ResponseValidation};
 use crate::shell;
-use crate::traffic::{Contracts, ResponseValidation};
-use denobridge_test_support::{copy, find_tool, link};
+use denobridge_test_support::{copy_dir, find_tool, link_executable};
 
 /// The other workspace executables that cases need.
-const PROGRAMS: [&str; 4] =
+const WORKSPACE_BINARIES: [&str; 4] =
     ["terraform-provider-minimal", "terraform-provider-sqlite", "loopback-registry", "terraform-provider-from-file"];
 
 /// The cases that also run on the oldest supported Terraform version.
@@ -33,17 +33,17 @@ const OLDEST_TERRAFORM_CASES: [&str; 7] = [
 ];
 
 /// Matches the lines that Terraform prints only when a step is slow. `tidy_terraform.py` reads the same file.
-const TIMING_LINES: &str = include_str!("../support/timing_lines.regex");
+const TIMING_LINE_PATTERN: &str = include_str!("../support/timing_lines.regex");
 
 /// A variant in which a case runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Mode {
+pub(crate) enum RunMode {
     Plain,
     Reencoded,
     OldestTerraform,
 }
 
-impl Mode {
+impl RunMode {
     pub(crate) fn suffix(self) -> &'static str {
         match self {
             Self::Plain => "",
@@ -55,28 +55,28 @@ impl Mode {
 
 /// One folder with a `steps.sh`.
 #[derive(Clone)]
-pub(crate) struct Case {
+pub(crate) struct TestCase {
     /// `terraform/life_cycle`.
     pub name: String,
     folder: PathBuf,
 }
 
-impl Case {
+impl TestCase {
     /// The variants in which the case runs.
-    pub(crate) fn modes(&self) -> impl Iterator<Item = Mode> {
-        let reencoded = self.uses_embedded_provider().then_some(Mode::Reencoded);
-        let oldest = OLDEST_TERRAFORM_CASES.contains(&self.name.as_str()).then_some(Mode::OldestTerraform);
-        [Mode::Plain].into_iter().chain(reencoded).chain(oldest)
+    pub(crate) fn modes(&self) -> impl Iterator<Item = RunMode> {
+        let reencoded = self.uses_embedded_provider().then_some(RunMode::Reencoded);
+        let oldest = OLDEST_TERRAFORM_CASES.contains(&self.name.as_str()).then_some(RunMode::OldestTerraform);
+        [RunMode::Plain].into_iter().chain(reencoded).chain(oldest)
     }
 
     /// The provider of `framework/examples/` that the case is about: `sqlite` for `framework/sqlite/life_cycle`.
-    pub(crate) fn example(&self) -> Option<&str> {
+    pub(crate) fn example_name(&self) -> Option<&str> {
         self.name.strip_prefix("framework/")?.split('/').next()
     }
 
     /// Whether the case exercises the embedded provider through the `Provider` trait.
     fn uses_embedded_provider(&self) -> bool {
-        let is_about_something_else = self.example().is_some()
+        let is_about_something_else = self.example_name().is_some()
             || self.is_bridged()
             || self.is_regression()
             || self.uses_go_bridge()
@@ -123,31 +123,34 @@ impl Harness {
     pub(crate) fn prepare() -> Result<Self> {
         let project = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
         let programs = tempfile::tempdir()?;
-        let binary = &stripped_binary(&programs.path().join("stripped"))?;
+        let binary = &copy_stripped_binary(&programs.path().join("stripped"))?;
         for name in ["denobridge", "terraform-provider-denobridge", "pulumi-resource-denobridge"] {
-            link(binary, &programs.path().join(name))?;
+            link_executable(binary, &programs.path().join(name))?;
         }
         for plugin in GO_PLUGIN_NAMES {
-            link(binary, &programs.path().join(format!("pulumi-resource-{plugin}")))?;
+            link_executable(binary, &programs.path().join(format!("pulumi-resource-{plugin}")))?;
         }
-        link(&env::current_exe()?, &programs.path().join(format!("pulumi-resource-{}", crate::kinds_plugin::NAME)))?;
+        link_executable(
+            &env::current_exe()?,
+            &programs.path().join(format!("pulumi-resource-{}", crate::kinds_plugin::NAME)),
+        )?;
         for (name, variable) in [
             ("deno", "DENOBRIDGE_TEST_DENO"),
             ("terraform", "DENOBRIDGE_TEST_TERRAFORM"),
             ("tofu", "DENOBRIDGE_TEST_OPENTOFU"),
             ("pulumi", "DENOBRIDGE_TEST_PULUMI"),
         ] {
-            link(&find_tool(name, variable)?, &programs.path().join(name))?;
+            link_executable(&find_tool(name, variable)?, &programs.path().join(name))?;
         }
         let language_host = find_tool("pulumi-language-yaml", "DENOBRIDGE_TEST_PULUMI_LANGUAGE_YAML")?;
-        link(&language_host, &programs.path().join("pulumi-language-yaml"))?;
+        link_executable(&language_host, &programs.path().join("pulumi-language-yaml"))?;
         let terraform_configuration = format!(
             "provider_installation {{\n  dev_overrides {{\n    \"brad-jones/denobridge\" = {0:?}\n    \"example.com/demo/minimal\" = {0:?}\n    \"example.com/demo/sqlite\" = {0:?}\n  }}\n}}\n",
             programs.path()
         );
         fs::write(programs.path().join("terraform.rc"), terraform_configuration)?;
         let peers = env::var_os("DENOBRIDGE_TEST_PEERS").map(PathBuf::from);
-        let npm_cache = npm_cache(&programs.path().join("deno"))?;
+        let npm_cache = npm_cache_dir(&programs.path().join("deno"))?;
         Ok(Self {
             project,
             is_built: Mutex::default(),
@@ -156,12 +159,12 @@ impl Harness {
             npm_cache,
             key_service: KeyService::start()?,
             peers,
-            filters: filters()?,
+            filters: output_filters()?,
         })
     }
 
     /// All cases in order of name.
-    pub(crate) fn cases(&self) -> Vec<Case> {
+    pub(crate) fn cases(&self) -> Vec<TestCase> {
         let mut cases = Vec::new();
         for (root, prefix) in [
             ("tests/cases", ""),
@@ -179,7 +182,7 @@ impl Harness {
                 }
                 if folder.join("steps.sh").is_file() {
                     let name = folder.strip_prefix(&root).unwrap_or(&folder).to_string_lossy().replace('\\', "/");
-                    cases.push(Case { name: format!("{prefix}{name}"), folder });
+                    cases.push(TestCase { name: format!("{prefix}{name}"), folder });
                 }
             }
         }
@@ -188,7 +191,7 @@ impl Harness {
     }
 
     /// The reason to report a case as ignored, if it needs an optional tool that was not specified.
-    pub(crate) fn missing_tool(&self, case: &Case) -> Option<&'static str> {
+    pub(crate) fn skip_reason(&self, case: &TestCase) -> Option<&'static str> {
         if case.uses_go_bridge() && self.peers.is_none() {
             Some("needs the Go bridge: run `cargo xtask peers`")
         } else if case.name.starts_with("browser/") && env::var_os("DENOBRIDGE_TEST_CHROMIUM").is_none() {
@@ -202,10 +205,10 @@ impl Harness {
     fn install_example(&self, name: &str) -> Result<()> {
         let mut linked = self.linked.lock();
         if !linked.contains(name) {
-            self.build()?;
-            let binary = built_binary(&format!("terraform-provider-{name}"))?;
+            self.build_binaries()?;
+            let binary = binary_path(&format!("terraform-provider-{name}"))?;
             for plugin in ["terraform-provider", "pulumi-resource"] {
-                link(&binary, &self.programs.path().join(format!("{plugin}-{name}")))?;
+                link_executable(&binary, &self.programs.path().join(format!("{plugin}-{name}")))?;
             }
             linked.insert(name.to_owned());
         }
@@ -218,36 +221,36 @@ impl Harness {
         if linked.contains("loopback-registry") {
             return Ok(());
         }
-        self.build()?;
-        link(&built_binary("loopback-registry")?, &self.programs.path().join("loopback-registry"))?;
+        self.build_binaries()?;
+        link_executable(&binary_path("loopback-registry")?, &self.programs.path().join("loopback-registry"))?;
         for name in ["time", "everything", "classic"] {
             let variable = format!("DENOBRIDGE_TEST_TERRAFORM_PROVIDER_{}", name.to_uppercase());
             let name = format!("terraform-provider-{name}");
             let file = find_tool(&name, &variable)?;
-            link(&file, &self.programs.path().join(name))?;
+            link_executable(&file, &self.programs.path().join(name))?;
         }
         linked.insert("loopback-registry".to_owned());
         Ok(())
     }
 
     /// The provider for the `reports/` cases.
-    fn provider_from_file(&self) -> Result<PathBuf> {
-        self.build()?;
-        built_binary("terraform-provider-from-file")
+    fn build_file_provider(&self) -> Result<PathBuf> {
+        self.build_binaries()?;
+        binary_path("terraform-provider-from-file")
     }
 
-    /// Builds [`PROGRAMS`] once, in the current target directory.
+    /// Builds [`WORKSPACE_BINARIES`] once, in the current target directory.
     ///
     /// Including a workspace test selects the same dependency features as `cargo test --workspace`, which avoids a rebuild.
-    fn build(&self) -> Result<()> {
+    fn build_binaries(&self) -> Result<()> {
         let mut is_built = self.is_built.lock();
         if *is_built {
             return Ok(());
         }
-        let target = build_folder()?.parent().context("the build has no target folder")?;
+        let target = build_dir()?.parent().context("the build has no target folder")?;
         let mut build = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
         build.args(["build", "--quiet", "--workspace", "--test", "bounded"]);
-        build.args(PROGRAMS.into_iter().flat_map(|program| ["--bin", program]));
+        build.args(WORKSPACE_BINARIES.into_iter().flat_map(|program| ["--bin", program]));
         build.arg("--target-dir").arg(target).current_dir(&self.project).stdin(Stdio::null());
         // The build script of `ring` watches these variables, so inheriting them would rebuild most of the workspace.
         for (name, _) in env::vars_os() {
@@ -267,8 +270,8 @@ impl Harness {
     }
 
     /// Runs one case and compares what it printed.
-    pub(crate) fn run(&self, case: &Case, mode: Mode) -> Result<()> {
-        if let Some(example) = case.example() {
+    pub(crate) fn run(&self, case: &TestCase, mode: RunMode) -> Result<()> {
+        if let Some(example) = case.example_name() {
             self.install_example(example)?;
         }
         if case.is_bridged() || case.uses_go_bridge() {
@@ -278,11 +281,11 @@ impl Harness {
         // Tools print resolved paths, so the filters must know this one.
         let sandbox_path = sandbox.path().canonicalize()?;
         let work = sandbox_path.join("work");
-        copy(&case.folder, &work)?;
-        copy(&self.project.join("tests/scripts"), &sandbox_path.join("scripts"))?;
+        copy_dir(&case.folder, &work)?;
+        copy_dir(&self.project.join("tests/scripts"), &sandbox_path.join("scripts"))?;
         let mut command = self.command(&work, &sandbox_path, mode)?;
         if case.is_regression() {
-            command.env("FROM_FILE", self.provider_from_file()?);
+            command.env("FROM_FILE", self.build_file_provider()?);
         }
         if let Some(peers) = &self.peers {
             command.env("PEERS", peers);
@@ -291,17 +294,17 @@ impl Harness {
         let seen = self.normalize(&output.stdout, &sandbox_path);
         let errors = self.normalize(&output.stderr, &sandbox_path);
         self.check_traffic(&sandbox_path)?;
-        if reports_integrations(&work) && crate::integrations_report::check(&self.project, &work)? == 0 {
+        if has_reports_enabled(&work) && crate::integrations_report::check(&self.project, &work)? == 0 {
             bail!("the integration reports contain no events");
         }
         let oldest_file = case.folder.join("expected-1.11.txt");
-        let has_own_output = mode == Mode::OldestTerraform && oldest_file.exists();
+        let has_own_output = mode == RunMode::OldestTerraform && oldest_file.exists();
         let expected_file = if has_own_output { oldest_file } else { case.folder.join("expected.txt") };
         let expected = fs::read_to_string(&expected_file).unwrap_or_default();
         if seen == expected {
             return Ok(());
         }
-        if (mode == Mode::Plain || has_own_output) && env::var_os("UPDATE_EXPECT").is_some() {
+        if (mode == RunMode::Plain || has_own_output) && env::var_os("UPDATE_EXPECT").is_some() {
             fs::write(&expected_file, &seen)?;
             return Ok(());
         }
@@ -323,7 +326,7 @@ impl Harness {
             let answers =
                 if name.contains("damaged") { ResponseValidation::Disabled } else { ResponseValidation::Enabled };
             let log = fs::read_to_string(sandbox.join(&name))?;
-            let seen = Contracts::read(&self.project)?.check(&log, answers).with_context(|| name.clone())?;
+            let seen = ContractValidator::read(&self.project)?.check(&log, answers).with_context(|| name.clone())?;
             if seen == 0 {
                 bail!("{name} contains no script traffic");
             }
@@ -332,10 +335,10 @@ impl Harness {
         if file.exists() { crate::http_traffic::check(&self.project, &fs::read_to_string(file)?) } else { Ok(()) }
     }
 
-    fn command(&self, work: &Path, sandbox: &Path, mode: Mode) -> Result<Command> {
+    fn command(&self, work: &Path, sandbox: &Path, mode: RunMode) -> Result<Command> {
         let mut path = vec![self.programs.path()];
         let oldest = self.project.join(".tools/terraform-1.11");
-        if mode == Mode::OldestTerraform {
+        if mode == RunMode::OldestTerraform {
             ensure!(oldest.join("terraform").is_file(), "Terraform 1.11 is not installed: run `cargo xtask tools`");
             path.insert(0, &oldest);
         }
@@ -360,7 +363,7 @@ impl Harness {
             // `pulumi install` ignores the variable above.
             .env("PULUMI_PLUGIN_DOWNLOAD_URL_OVERRIDES", ".*=disabled://plugins")
             .env("PULUMI_DISABLE_REGISTRY_RESOLVE", "1");
-        if mode == Mode::Reencoded {
+        if mode == RunMode::Reencoded {
             command.env("DENOBRIDGE_REENCODE", "1");
         }
         Ok(command)
@@ -381,13 +384,13 @@ impl Harness {
 }
 
 /// Whether the case enables integration reports. It may have copied its configuration from another case.
-fn reports_integrations(work: &Path) -> bool {
+fn has_reports_enabled(work: &Path) -> bool {
     let configuration = fs::read_to_string(work.join("integrations.toml"));
     configuration.is_ok_and(|text| text.starts_with("report = "))
 }
 
 /// Copies denobridge into `folder` without symbols. They are more than half of the file, which many cases compress and hash.
-fn stripped_binary(folder: &Path) -> Result<PathBuf> {
+fn copy_stripped_binary(folder: &Path) -> Result<PathBuf> {
     fs::create_dir(folder)?;
     let binary = folder.join("denobridge");
     // `cargo xtask installation` tests executables that were built elsewhere.
@@ -398,27 +401,27 @@ fn stripped_binary(folder: &Path) -> Result<PathBuf> {
 }
 
 /// The directory in which Deno caches npm packages outside the cases.
-fn npm_cache(deno: &Path) -> Result<PathBuf> {
+fn npm_cache_dir(deno: &Path) -> Result<PathBuf> {
     let output = Command::new(deno).args(["info", "--json"]).output().context("failed to run deno")?;
     let info: serde_json::Value = serde_json::from_slice(&output.stdout).context("`deno info` failed")?;
     info["npmCache"].as_str().map(PathBuf::from).context("`deno info` reported no npm cache")
 }
 
 /// The directory of this build's executables.
-fn build_folder() -> Result<&'static Path> {
+fn build_dir() -> Result<&'static Path> {
     Path::new(env!("CARGO_BIN_EXE_denobridge")).parent().context("the build has no folder")
 }
 
-fn built_binary(name: &str) -> Result<PathBuf> {
-    Ok(build_folder()?.join(format!("{name}{}", env::consts::EXE_SUFFIX)))
+fn binary_path(name: &str) -> Result<PathBuf> {
+    Ok(build_dir()?.join(format!("{name}{}", env::consts::EXE_SUFFIX)))
 }
 
 /// Replacements for output that varies between runs.
-fn filters() -> Result<Vec<(Regex, &'static str)>> {
+fn output_filters() -> Result<Vec<(Regex, &'static str)>> {
     [
         // Pulumi's YAML host colours its errors even when colours are disabled.
         (r"\x1b\[[0-9;]*m", ""),
-        (TIMING_LINES, ""),
+        (TIMING_LINE_PATTERN, ""),
         (r"after [0-9]+(\.[0-9]+)?m?[0-9]*s", "after [TIME]"),
         (r"\([0-9]+(\.[0-9]+)?s\)", "([TIME])"),
         (r"Duration: [0-9ms]+", "Duration: [TIME]"),

@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result, bail};
 use denobridge::contracts::Contract;
 use serde_json::Value as Json;
 
-use crate::traffic::schema_violation;
+use crate::rpc_traffic::find_schema_violation;
 
 /// Checks recorded requests, a JSON object on each line: `method`, `path`, `body` as text, `status`, `answer` as text.
 ///
@@ -19,7 +19,7 @@ pub(crate) fn check(project: &Path, recorded: &str) -> Result<()> {
     let mut wrong = Vec::new();
     for line in recorded.lines() {
         let exchange: Json = serde_json::from_str(line).with_context(|| format!("invalid JSON: {line}"))?;
-        wrong.extend(exchange_violation(&exchange, &document).map(|problem| format!("{problem}\n  {line}")));
+        wrong.extend(find_exchange_violation(&exchange, &document).map(|problem| format!("{problem}\n  {line}")));
     }
     match (recorded.is_empty(), wrong.is_empty()) {
         (true, _) => bail!("nothing was recorded"),
@@ -28,7 +28,7 @@ pub(crate) fn check(project: &Path, recorded: &str) -> Result<()> {
     }
 }
 
-fn exchange_violation(exchange: &Json, document: &Json) -> Option<String> {
+fn find_exchange_violation(exchange: &Json, document: &Json) -> Option<String> {
     let text = |name: &str| exchange[name].as_str().unwrap_or_default();
     let operation = &document["paths"][text("path")][text("method").to_lowercase()];
     if operation.is_null() {
@@ -36,7 +36,7 @@ fn exchange_violation(exchange: &Json, document: &Json) -> Option<String> {
     }
     let body = &operation["requestBody"]["content"]["application/json"]["schema"];
     if !body.is_null()
-        && let Some(problem) = json_violation(text("body"), body, document)
+        && let Some(problem) = find_json_violation(text("body"), body, document)
     {
         return Some(format!("request: {problem}"));
     }
@@ -44,23 +44,23 @@ fn exchange_violation(exchange: &Json, document: &Json) -> Option<String> {
     let answers = &operation["responses"];
     let documented = [status.clone(), format!("{}XX", &status[..1])].iter().find_map(|status| answers.get(status));
     let Some(answer) = documented else { return Some(format!("undocumented status {status}")) };
-    let problem = response_violation(text("answer"), &answer["content"], document)?;
+    let problem = find_response_violation(text("answer"), &answer["content"], document)?;
     Some(format!("response: {problem}"))
 }
 
-fn response_violation(answer: &str, content: &Json, document: &Json) -> Option<String> {
+fn find_response_violation(answer: &str, content: &Json, document: &Json) -> Option<String> {
     if let Some(media) = content.get("application/json") {
-        return json_violation(answer, &media["schema"], document);
+        return find_json_violation(answer, &media["schema"], document);
     }
     match content.get("application/jsonl") {
-        Some(media) => answer.lines().find_map(|line| json_violation(line, &media["schema"], document)),
+        Some(media) => answer.lines().find_map(|line| find_json_violation(line, &media["schema"], document)),
         None => (!answer.is_empty()).then(|| "expected an empty body".to_owned()),
     }
 }
 
-fn json_violation(text: &str, schema: &Json, document: &Json) -> Option<String> {
+fn find_json_violation(text: &str, schema: &Json, document: &Json) -> Option<String> {
     match serde_json::from_str(text) {
-        Ok(json) => schema_violation(&json, schema, document),
+        Ok(json) => find_schema_violation(&json, schema, document),
         Err(error) => Some(format!("invalid JSON {text:?}: {error}")),
     }
 }

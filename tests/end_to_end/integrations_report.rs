@@ -11,7 +11,7 @@ use serde_json::{Value as Json, json};
 /// Lists every violation.
 pub(crate) fn check(project: &Path, folder: &Path) -> Result<usize> {
     let mut reports = Vec::new();
-    collect(folder, &mut reports)?;
+    collect_reports(folder, &mut reports)?;
     if reports.is_empty() {
         return Ok(0);
     }
@@ -34,13 +34,13 @@ pub(crate) fn check(project: &Path, folder: &Path) -> Result<usize> {
 }
 
 /// Reads all files that may be reports.
-fn collect(folder: &Path, reports: &mut Vec<String>) -> Result<()> {
+fn collect_reports(folder: &Path, reports: &mut Vec<String>) -> Result<()> {
     for entry in std::fs::read_dir(folder)? {
         let path = entry?.path();
         if path.extension().is_some_and(|extension| extension == "jsonl") {
             reports.push(std::fs::read_to_string(&path)?);
         } else if path.is_dir() && !path.is_symlink() {
-            collect(&path, reports)?;
+            collect_reports(&path, reports)?;
         }
     }
     Ok(())

@@ -7,7 +7,7 @@ use anyhow::Result;
 use denobridge_core::Provider;
 use denobridge_core::provider::Layered;
 use denobridge_core::provider::reencode::Reencode;
-use denobridge_pulumi_providers::kinds::{self, Journal};
+use denobridge_pulumi_providers::kinds::{self, OperationLog};
 
 /// The plugin name.
 pub(crate) const NAME: &str = "kinds";
@@ -25,8 +25,8 @@ pub(crate) fn run() -> ExitCode {
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
 async fn serve() -> Result<()> {
-    let journal = Journal::from_env();
-    let mut provider: Arc<dyn Provider> = kinds::provider(&journal)?;
+    let journal = OperationLog::from_env();
+    let mut provider: Arc<dyn Provider> = kinds::build_provider(&journal)?;
     if std::env::var_os("DENOBRIDGE_REENCODE").is_some() {
         provider = Arc::new(Layered(Reencode::new(provider)));
     }

@@ -22,8 +22,8 @@ mod http_traffic;
 mod integrations_report;
 mod key_service;
 mod kinds_plugin;
+mod rpc_traffic;
 mod shell;
-mod traffic;
 mod transcript;
 
 use std::env;
@@ -61,7 +61,7 @@ fn run(arguments: &Arguments) -> Result<ExitCode> {
 }
 
 fn compat_trials() -> Result<Vec<Trial>> {
-    let runner = Arc::new(compat::Runner::prepare()?);
+    let runner = Arc::new(compat::CompatRunner::prepare()?);
     let trials = runner.cases().into_iter().map(|case| {
         let (runner, name) = (Arc::clone(&runner), format!("compat/{case}"));
         Trial::test(name.clone(), move || run_timed(name, || runner.run(&case)))
@@ -76,7 +76,7 @@ fn case_trials() -> Result<Vec<Trial>> {
         for mode in case.modes() {
             let (harness, case) = (Arc::clone(&harness), case.clone());
             let name = format!("{}{}", case.name, mode.suffix());
-            let trial = Trial::ignorable_test(name.clone(), move || match harness.missing_tool(&case) {
+            let trial = Trial::ignorable_test(name.clone(), move || match harness.skip_reason(&case) {
                 Some(reason) => Ok(Completion::ignored_with(reason)),
                 None => run_timed(name, || harness.run(&case, mode)).map(|()| Completion::Completed),
             });

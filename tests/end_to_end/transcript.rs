@@ -16,7 +16,7 @@ pub(crate) struct Step {
 }
 
 /// Reads a transcript.
-pub(crate) fn read(text: &str) -> Vec<Step> {
+pub(crate) fn parse(text: &str) -> Vec<Step> {
     let mut steps: Vec<Step> = Vec::new();
     for line in text.lines().map(str::trim_end).filter(|line| !line.is_empty()) {
         if let Some(name) = line.strip_prefix("== ") {
@@ -30,7 +30,7 @@ pub(crate) fn read(text: &str) -> Vec<Step> {
 }
 
 /// Writes a transcript.
-pub(crate) fn write(steps: &[Step]) -> String {
+pub(crate) fn render(steps: &[Step]) -> String {
     let step = |step: &Step| {
         let lines: Vec<&str> = step.reason.iter().chain(&step.lines).map(String::as_str).collect();
         format!("== {}\n{}\n", step.name, lines.join("\n"))
@@ -44,7 +44,7 @@ pub(crate) fn index_by_name(steps: Vec<Step>) -> BTreeMap<String, Step> {
 
 /// Whether the order of lines is significant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Order {
+pub(crate) enum LineOrder {
     /// The order must match.
     AsPrinted,
     /// Several objects were processed in an arbitrary order.
@@ -54,7 +54,7 @@ pub(crate) enum Order {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct CompareOptions {
     /// Whether the order of lines is significant.
-    pub order: Order,
+    pub order: LineOrder,
     /// Ignore lines with this prefix, which the current host does not print.
     pub without: Option<&'static str>,
 }
@@ -64,7 +64,7 @@ pub(crate) fn normalize_step(step: &Step, reading: CompareOptions) -> Vec<String
     let printed = |line: &&String| reading.without.is_none_or(|without| !line.starts_with(without));
     let lines = step.lines.iter().filter(printed);
     let mut lines: Vec<String> = lines.map(|line| normalize_call(line).unwrap_or_else(|| line.clone())).collect();
-    if reading.order == Order::None {
+    if reading.order == LineOrder::None {
         lines.sort();
     }
     lines

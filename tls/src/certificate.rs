@@ -9,7 +9,7 @@ use x509_parser::extensions::{GeneralName, NameConstraints, ParsedExtension, X50
 use x509_parser::x509::X509Version;
 
 use crate::names;
-use crate::rejection::{Reason, Rejection};
+use crate::rejection::{Rejection, RejectionReason};
 
 /// The extensions that verification reads. Ignoring a malformed one could lift a restriction.
 const ENFORCED_EXTENSIONS: [Oid<'static>; 9] = [
@@ -46,12 +46,12 @@ pub(crate) struct Certificate<'a> {
 impl<'a> Certificate<'a> {
     pub(crate) fn parse(der: &'a [u8]) -> Result<Self, Rejection> {
         let Ok(([], x509)) = X509Certificate::from_der(der) else {
-            let reason = Reason::Malformed("invalid X.509 encoding".to_owned());
+            let reason = RejectionReason::Malformed("invalid X.509 encoding".to_owned());
             return Err(Rejection { subject: "unknown".to_owned(), reason });
         };
         let certificate = Self { x509 };
         match certificate.validation_error() {
-            Some(defect) => Err(certificate.reject(Reason::Malformed(defect))),
+            Some(defect) => Err(certificate.reject(RejectionReason::Malformed(defect))),
             None => Ok(certificate),
         }
     }
@@ -91,7 +91,7 @@ impl<'a> Certificate<'a> {
             && self.alternative_names() == other.alternative_names()
     }
 
-    pub(crate) fn reject(&self, reason: Reason) -> Rejection {
+    pub(crate) fn reject(&self, reason: RejectionReason) -> Rejection {
         Rejection { subject: self.x509.subject().to_string(), reason }
     }
 
@@ -100,13 +100,13 @@ impl<'a> Certificate<'a> {
         let (validity, now) = (self.x509.validity(), i64::try_from(now.as_secs()).unwrap_or(i64::MAX));
         let reason = if let Some(extension) = self.x509.extensions().iter().find(|it| it.critical && !is_supported(it))
         {
-            Reason::CriticalExtension(extension.oid.to_string())
+            RejectionReason::CriticalExtension(extension.oid.to_string())
         } else if now < validity.not_before.timestamp() {
-            Reason::NotValidYet(validity.not_before)
+            RejectionReason::NotValidYet(validity.not_before)
         } else if now > validity.not_after.timestamp() {
-            Reason::Expired(validity.not_after)
+            RejectionReason::Expired(validity.not_after)
         } else if extension!(self, ExtendedKeyUsage).is_some_and(|usage| !usage.any && !usage.server_auth) {
-            Reason::InvalidPurpose
+            RejectionReason::InvalidPurpose
         } else {
             return Ok(());
         };
@@ -118,13 +118,13 @@ impl<'a> Certificate<'a> {
         let constraints = extension!(self, BasicConstraints);
         // Before version 3, a certificate had no way to declare itself an authority.
         if !constraints.map_or(is_root && self.x509.version != X509Version::V3, |it| it.ca) {
-            return Err(self.reject(Reason::NotAuthority));
+            return Err(self.reject(RejectionReason::NotAuthority));
         }
         if extension!(self, KeyUsage).is_some_and(|usage| usage.flags != 0 && !usage.key_cert_sign()) {
-            return Err(self.reject(Reason::CannotSign));
+            return Err(self.reject(RejectionReason::CannotSign));
         }
         match constraints.and_then(|it| it.path_len_constraint) {
-            Some(limit) if intermediates > limit as usize => Err(self.reject(Reason::PathLength(limit))),
+            Some(limit) if intermediates > limit as usize => Err(self.reject(RejectionReason::PathLength(limit))),
             _ => Ok(()),
         }
     }
@@ -142,7 +142,7 @@ fn is_malformed(extension: &X509Extension<'_>) -> bool {
             let parsed = constraints.permitted_subtrees.iter().chain(&constraints.excluded_subtrees).count();
             parsed == 0
                 || count_nonempty_fields(extension.value) != Some(parsed)
-                || !subtrees(constraints).all(names::is_valid_constraint)
+                || !constraint_subtrees(constraints).all(names::is_valid_constraint)
         }
         ParsedExtension::CertificatePolicies(policies) => {
             let mut seen = HashSet::new();
@@ -167,11 +167,11 @@ fn count_nonempty_fields(sequence: &[u8]) -> Option<usize> {
 fn is_supported(extension: &X509Extension<'_>) -> bool {
     match extension.parsed_extension() {
         ParsedExtension::SubjectAlternativeName(names) => names.general_names.iter().any(names::is_supported),
-        ParsedExtension::NameConstraints(constraints) => subtrees(constraints).all(names::is_supported),
+        ParsedExtension::NameConstraints(constraints) => constraint_subtrees(constraints).all(names::is_supported),
         _ => ENFORCED_EXTENSIONS.contains(&extension.oid) || extension.oid == CRL_DISTRIBUTION_POINTS,
     }
 }
 
-fn subtrees<'c, 'a>(constraints: &'c NameConstraints<'a>) -> impl Iterator<Item = &'c GeneralName<'a>> {
+fn constraint_subtrees<'c, 'a>(constraints: &'c NameConstraints<'a>) -> impl Iterator<Item = &'c GeneralName<'a>> {
     constraints.permitted_subtrees.iter().chain(&constraints.excluded_subtrees).flatten().map(|subtree| &subtree.base)
 }

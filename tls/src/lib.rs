@@ -21,12 +21,12 @@ use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms, ring};
 use rustls::pki_types::{AlgorithmIdentifier, InvalidSignature, SignatureVerificationAlgorithm, alg_id};
 use sha2::{Digest as _, Sha256, Sha384, Sha512};
 
-pub use rejection::{UNKNOWN_ISSUER, describe};
+pub use rejection::{UNKNOWN_ISSUER, describe_error};
 pub use roots::Roots;
 pub use signatures::{verify_tls12_signature, verify_tls13_signature};
 
 /// The size of a P-521 field element in bytes.
-const FIELD_BYTES: usize = 66;
+const P521_FIELD_BYTES: usize = 66;
 
 /// Returns the algorithms for a rustls client or server.
 pub fn provider() -> Arc<CryptoProvider> {
@@ -41,22 +41,23 @@ pub fn provider() -> Arc<CryptoProvider> {
 /// Leaks the extended tables, because rustls requires static ones. Runs once.
 fn with_p521(base: WebPkiSupportedAlgorithms) -> WebPkiSupportedAlgorithms {
     // A certificate authority may sign with any hash. A TLS 1.3 handshake always pairs P-521 with SHA-512.
-    const ALL: &[&dyn SignatureVerificationAlgorithm] = &[&P521::Sha512, &P521::Sha384, &P521::Sha256];
+    const P521_ALGORITHMS: &[&dyn SignatureVerificationAlgorithm] =
+        &[&P521Verifier::Sha512, &P521Verifier::Sha384, &P521Verifier::Sha256];
     WebPkiSupportedAlgorithms {
-        all: [base.all, ALL].concat().leak(),
-        mapping: [base.mapping, &[(SignatureScheme::ECDSA_NISTP521_SHA512, &ALL[..1])]].concat().leak(),
+        all: [base.all, P521_ALGORITHMS].concat().leak(),
+        mapping: [base.mapping, &[(SignatureScheme::ECDSA_NISTP521_SHA512, &P521_ALGORITHMS[..1])]].concat().leak(),
     }
 }
 
 /// Verifies ECDSA P-521 signatures with one hash function.
 #[derive(Debug)]
-enum P521 {
+enum P521Verifier {
     Sha256,
     Sha384,
     Sha512,
 }
 
-impl SignatureVerificationAlgorithm for P521 {
+impl SignatureVerificationAlgorithm for P521Verifier {
     fn verify_signature(&self, public_key: &[u8], message: &[u8], signature: &[u8]) -> Result<(), InvalidSignature> {
         let key = VerifyingKey::from_sec1_bytes(public_key).map_err(|_| InvalidSignature)?;
         let signature = Signature::from_der(signature).map_err(|_| InvalidSignature)?;
@@ -66,8 +67,8 @@ impl SignatureVerificationAlgorithm for P521 {
             Self::Sha512 => Sha512::digest(message).to_vec(),
         };
         // ECDSA reads the hash as a big-endian integer, so leading zeros do not change it.
-        let mut padded = [0; FIELD_BYTES];
-        padded[FIELD_BYTES - hash.len()..].copy_from_slice(&hash);
+        let mut padded = [0; P521_FIELD_BYTES];
+        padded[P521_FIELD_BYTES - hash.len()..].copy_from_slice(&hash);
         key.verify_prehash(&padded, &signature).map_err(|_| InvalidSignature)
     }
 
@@ -89,15 +90,16 @@ mod tests {
     use super::*;
 
     /// OpenSSL generated these signatures of `MESSAGE`.
-    const VECTORS: &str = include_str!("p521-vectors.txt");
+    const TEST_VECTORS: &str = include_str!("p521-vectors.txt");
     const MESSAGE: &[u8] = b"denobridge";
 
     #[test]
     fn verifies_openssl_test_vectors() {
-        let lines: Vec<Vec<u8>> = VECTORS.lines().map(|line| hex::decode(line).unwrap()).collect();
+        let lines: Vec<Vec<u8>> = TEST_VECTORS.lines().map(|line| hex::decode(line).unwrap()).collect();
         let [key, signatures @ ..] = lines.as_slice() else { panic!("no vectors") };
         assert_eq!(signatures.len(), 3);
-        for (index, algorithm) in [P521::Sha256, P521::Sha384, P521::Sha512].iter().enumerate() {
+        for (index, algorithm) in [P521Verifier::Sha256, P521Verifier::Sha384, P521Verifier::Sha512].iter().enumerate()
+        {
             for (other, signature) in signatures.iter().enumerate() {
                 assert_eq!(algorithm.verify_signature(key, MESSAGE, signature).is_ok(), index == other);
             }

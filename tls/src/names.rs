@@ -7,7 +7,7 @@ use rustls::pki_types::ServerName;
 use x509_parser::extensions::{GeneralName, GeneralSubtree};
 
 use crate::certificate::{Certificate, extension};
-use crate::rejection::{Reason, Rejection};
+use crate::rejection::{Rejection, RejectionReason};
 
 /// Checks that the certificate lists `host`. The common name does not count.
 pub(crate) fn check_host(certificate: &Certificate<'_>, host: &ServerName<'_>) -> Result<(), Rejection> {
@@ -15,7 +15,7 @@ pub(crate) fn check_host(certificate: &Certificate<'_>, host: &ServerName<'_>) -
     let is_match = |name: &GeneralName<'_>| match (name, host) {
         (GeneralName::DNSName(pattern), ServerName::DnsName(host)) => matches_host(pattern, host.as_ref()),
         (GeneralName::IPAddress(bytes), ServerName::IpAddress(host)) => {
-            ip_address(bytes).map(|address| address.to_canonical()) == Some(IpAddr::from(*host).to_canonical())
+            parse_ip_address(bytes).map(|address| address.to_canonical()) == Some(IpAddr::from(*host).to_canonical())
         }
         _ => false,
     };
@@ -23,13 +23,13 @@ pub(crate) fn check_host(certificate: &Certificate<'_>, host: &ServerName<'_>) -
         return Ok(());
     }
     let names = names.iter().filter_map(format_name).collect();
-    Err(certificate.reject(Reason::NotValidForName { host: host.to_str().into_owned(), names }))
+    Err(certificate.reject(RejectionReason::NotValidForName { host: host.to_str().into_owned(), names }))
 }
 
 fn matches_host(pattern: &str, host: &str) -> bool {
     let relative = host.strip_suffix('.').unwrap_or(host);
     match pattern.strip_prefix("*.") {
-        Some(domain) => parent(relative).is_some_and(|parent| parent.eq_ignore_ascii_case(domain)),
+        Some(domain) => parent_domain(relative).is_some_and(|parent| parent.eq_ignore_ascii_case(domain)),
         None => pattern.eq_ignore_ascii_case(relative) || pattern.eq_ignore_ascii_case(host),
     }
 }
@@ -41,7 +41,7 @@ pub(crate) fn check_constraints(issuer: &Certificate<'_>, chain: &[&Certificate<
     let excluded = constraints.excluded_subtrees.as_deref().unwrap_or_default();
     let mut names = chain.iter().flat_map(|it| it.alternative_names()).filter(|name| is_supported(name));
     match names.find(|name| !is_allowed(name, permitted, excluded)) {
-        Some(name) => Err(issuer.reject(Reason::NameConstraint(format_name(name).unwrap_or_default()))),
+        Some(name) => Err(issuer.reject(RejectionReason::NameConstraint(format_name(name).unwrap_or_default()))),
         None => Ok(()),
     }
 }
@@ -50,11 +50,11 @@ fn is_allowed(name: &GeneralName<'_>, permitted: &[GeneralSubtree<'_>], excluded
     // A type of name is unrestricted unless a permitted subtree has that type.
     let mut permitted = permitted.iter().filter(|it| discriminant(&it.base) == discriminant(name)).peekable();
     (matches!(name, GeneralName::IPAddress(_)) || domain(name).is_some_and(is_valid_domain))
-        && (permitted.peek().is_none() || permitted.any(|it| contains(&it.base, name)))
-        && !excluded.iter().any(|it| contains(&it.base, name) || overlaps_wildcard(&it.base, name))
+        && (permitted.peek().is_none() || permitted.any(|it| matches_constraint(&it.base, name)))
+        && !excluded.iter().any(|it| matches_constraint(&it.base, name) || overlaps_wildcard(&it.base, name))
 }
 
-fn contains(constraint: &GeneralName<'_>, name: &GeneralName<'_>) -> bool {
+fn matches_constraint(constraint: &GeneralName<'_>, name: &GeneralName<'_>) -> bool {
     use GeneralName::{DNSName, IPAddress, RFC822Name, URI};
     match (constraint, name) {
         (IPAddress(range), IPAddress(address)) => {
@@ -71,14 +71,14 @@ fn contains(constraint: &GeneralName<'_>, name: &GeneralName<'_>) -> bool {
             parts.is_some_and(|(one, other)| one.0 == other.0 && one.1.eq_ignore_ascii_case(other.1))
         }
         (DNSName(base), DNSName(_)) | (RFC822Name(base), RFC822Name(_)) | (URI(base), URI(_)) => {
-            domain(name).is_some_and(|domain| is_within(domain, base))
+            domain(name).is_some_and(|domain| is_within_domain(domain, base))
         }
         _ => false,
     }
 }
 
 /// A `base` with a leading dot contains only subdomains, and an empty one contains every domain.
-fn is_within(domain: &str, base: &str) -> bool {
+fn is_within_domain(domain: &str, base: &str) -> bool {
     let domain = domain.to_ascii_lowercase();
     let prefix = domain.strip_suffix(&base.to_ascii_lowercase());
     prefix.is_some_and(|prefix| base.is_empty() || base.starts_with('.') || prefix.is_empty() || prefix.ends_with('.'))
@@ -86,7 +86,8 @@ fn is_within(domain: &str, base: &str) -> bool {
 
 fn overlaps_wildcard(constraint: &GeneralName<'_>, name: &GeneralName<'_>) -> bool {
     let (GeneralName::DNSName(base), GeneralName::DNSName(name)) = (constraint, name) else { return false };
-    name.starts_with('*') && parent(base).zip(parent(name)).is_some_and(|(one, other)| one.eq_ignore_ascii_case(other))
+    name.starts_with('*')
+        && parent_domain(base).zip(parent_domain(name)).is_some_and(|(one, other)| one.eq_ignore_ascii_case(other))
 }
 
 /// Returns whether verification understands this type of name.
@@ -128,18 +129,18 @@ fn is_valid_domain(domain: &str) -> bool {
     domain.split('.').all(|label| !label.is_empty() && label.bytes().all(|byte| byte.is_ascii_graphic()))
 }
 
-fn parent(domain: &str) -> Option<&str> {
+fn parent_domain(domain: &str) -> Option<&str> {
     Some(domain.split_once('.')?.1)
 }
 
-fn ip_address(bytes: &[u8]) -> Option<IpAddr> {
+fn parse_ip_address(bytes: &[u8]) -> Option<IpAddr> {
     <[u8; 4]>::try_from(bytes).map(IpAddr::from).or_else(|_| <[u8; 16]>::try_from(bytes).map(IpAddr::from)).ok()
 }
 
 fn format_name(name: &GeneralName<'_>) -> Option<String> {
     match *name {
         GeneralName::DNSName(text) | GeneralName::RFC822Name(text) | GeneralName::URI(text) => Some(text.to_owned()),
-        GeneralName::IPAddress(bytes) => ip_address(bytes).map(|address| address.to_string()),
+        GeneralName::IPAddress(bytes) => parse_ip_address(bytes).map(|address| address.to_string()),
         _ => None,
     }
 }

@@ -12,7 +12,7 @@ pub const UNKNOWN_ISSUER: &str = "the issuer is not trusted";
 /// Explains why a certificate was rejected. Returns `None` for other TLS errors.
 #[doc(hidden)]
 #[must_use]
-pub fn describe(error: &Error) -> Option<String> {
+pub fn describe_error(error: &Error) -> Option<String> {
     let Error::InvalidCertificate(error) = error else { return None };
     Some(match error {
         CertificateError::UnknownIssuer => UNKNOWN_ISSUER.to_owned(),
@@ -25,11 +25,11 @@ pub fn describe(error: &Error) -> Option<String> {
 #[error("the certificate {subject:?} {reason}")]
 pub(crate) struct Rejection {
     pub subject: String,
-    pub reason: Reason,
+    pub reason: RejectionReason,
 }
 
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Reason {
+pub(crate) enum RejectionReason {
     #[error("is malformed: {0}")]
     Malformed(String),
     #[error("expired on {0}")]

@@ -7,7 +7,7 @@ use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{CertificateError, Error};
 
 use crate::certificate::Certificate;
-use crate::rejection::{Reason, Rejection};
+use crate::rejection::{Rejection, RejectionReason};
 use crate::{names, policies, signatures};
 
 /// Bounds the work that a server can cause with certificates that sign each other.
@@ -16,11 +16,11 @@ const MAX_SIGNATURE_CHECKS: usize = 100;
 /// A set of trusted certificates.
 #[derive(Debug)]
 pub struct Roots {
-    certificates: Vec<Root>,
+    certificates: Vec<TrustedRoot>,
 }
 
 #[derive(Debug)]
-struct Root {
+struct TrustedRoot {
     subject: Vec<u8>,
     der: CertificateDer<'static>,
 }
@@ -33,7 +33,7 @@ impl Roots {
         certificates.dedup();
         let root = |der: CertificateDer<'static>| {
             let subject = Certificate::parse(&der).ok()?.subject().to_vec();
-            Some(Root { subject, der })
+            Some(TrustedRoot { subject, der })
         };
         Self { certificates: certificates.into_iter().filter_map(root).collect() }
     }
@@ -41,7 +41,7 @@ impl Roots {
     /// Verifies the certificate that the server `name` presented.
     ///
     /// # Errors
-    /// The certificate is not trusted, or is not valid for this server at this time. [`describe`](crate::describe)
+    /// The certificate is not trusted, or is not valid for this server at this time. [`describe_error`](crate::describe_error)
     /// formats the error.
     pub fn verify(
         &self,
@@ -54,7 +54,7 @@ impl Roots {
         let intermediates = intermediates.iter().map(|der| Certificate::parse(der)).collect::<Result<Vec<_>, _>>()?;
         if !self.certificates.iter().any(|root| root.der[..] == certificate[..]) {
             let mut search =
-                ChainSearch { roots: self, intermediates: &intermediates, now, signature_checks: 0, rejection: None };
+                ChainBuilder { roots: self, intermediates: &intermediates, now, signature_checks: 0, rejection: None };
             if !search.try_complete(&[&server]) {
                 return Err(search.rejection.map_or(CertificateError::UnknownIssuer.into(), Error::from));
             }
@@ -65,7 +65,7 @@ impl Roots {
 }
 
 /// A depth-first search for a valid chain. A chain starts with the server's certificate.
-struct ChainSearch<'a> {
+struct ChainBuilder<'a> {
     roots: &'a Roots,
     intermediates: &'a [Certificate<'a>],
     now: UnixTime,
@@ -74,7 +74,7 @@ struct ChainSearch<'a> {
     rejection: Option<Rejection>,
 }
 
-impl<'a> ChainSearch<'a> {
+impl<'a> ChainBuilder<'a> {
     /// Returns whether `chain` can be extended to a trusted certificate.
     fn try_complete(&mut self, chain: &[&Certificate<'a>]) -> bool {
         let Some(last) = chain.last() else { return false };
@@ -103,7 +103,7 @@ impl<'a> ChainSearch<'a> {
     ) -> Result<bool, Rejection> {
         self.signature_checks += 1;
         if self.signature_checks > MAX_SIGNATURE_CHECKS {
-            return Err(last.reject(Reason::TooManyIssuers));
+            return Err(last.reject(RejectionReason::TooManyIssuers));
         }
         if !signatures::is_signed_by(last, issuer)? {
             return Ok(false);
@@ -114,7 +114,7 @@ impl<'a> ChainSearch<'a> {
         if !is_root {
             return Ok(self.try_complete(&[chain, &[issuer]].concat()));
         }
-        if policies::is_chain_valid(chain) { Ok(true) } else { Err(chain[0].reject(Reason::Policy)) }
+        if policies::is_chain_valid(chain) { Ok(true) } else { Err(chain[0].reject(RejectionReason::Policy)) }
     }
 }
 
@@ -129,21 +129,22 @@ mod tests {
 
     const HOST: &str = "registry.example";
     const AUTHORITY: IsCa = IsCa::Ca(BasicConstraints::Unconstrained);
-    const KINDS: [IsCa; 4] = [IsCa::NoCa, IsCa::ExplicitNoCa, AUTHORITY, IsCa::Ca(BasicConstraints::Constrained(0))];
+    const CA_VARIANTS: [IsCa; 4] =
+        [IsCa::NoCa, IsCa::ExplicitNoCa, AUTHORITY, IsCa::Ca(BasicConstraints::Constrained(0))];
 
     struct TestCertificate {
         der: CertificateDer<'static>,
         issuer: Issuer<'static, KeyPair>,
     }
 
-    fn params(subject: &str, is_ca: IsCa) -> CertificateParams {
+    fn certificate_params(subject: &str, is_ca: IsCa) -> CertificateParams {
         let mut params = CertificateParams::new([HOST.to_owned()]).unwrap();
         params.distinguished_name.push(DnType::CommonName, subject);
         params.is_ca = is_ca;
         params
     }
 
-    fn issue(params: CertificateParams, parent: Option<&TestCertificate>) -> TestCertificate {
+    fn issue_certificate(params: CertificateParams, parent: Option<&TestCertificate>) -> TestCertificate {
         let key = KeyPair::generate().unwrap();
         let certificate = parent.map_or_else(|| params.self_signed(&key), |it| params.signed_by(&key, &it.issuer));
         TestCertificate { der: certificate.unwrap().der().clone(), issuer: Issuer::new(params, key) }
@@ -162,9 +163,10 @@ mod tests {
 
     /// Verifies a certificate that is self-signed, trusted itself, issued by a root, and issued by an intermediate.
     fn verify_all_chains(server: &CertificateParams) -> [Result<(), String>; 4] {
-        let root = issue(params("root", AUTHORITY), None);
-        let intermediate = issue(params("intermediate", AUTHORITY), Some(&root));
-        let [own, direct, chained] = [None, Some(&root), Some(&intermediate)].map(|by| issue(server.clone(), by));
+        let root = issue_certificate(certificate_params("root", AUTHORITY), None);
+        let intermediate = issue_certificate(certificate_params("intermediate", AUTHORITY), Some(&root));
+        let [own, direct, chained] =
+            [None, Some(&root), Some(&intermediate)].map(|by| issue_certificate(server.clone(), by));
         [
             verify(&own, &own, &[]),
             verify(&direct, &direct, &[]),
@@ -175,23 +177,23 @@ mod tests {
 
     #[test]
     fn accepts_trusted_ca_and_leaf_certificates() {
-        for kind in KINDS {
-            assert_eq!(verify_all_chains(&params("server", kind)), [const { Ok(()) }; 4], "{kind:?}");
+        for kind in CA_VARIANTS {
+            assert_eq!(verify_all_chains(&certificate_params("server", kind)), [const { Ok(()) }; 4], "{kind:?}");
         }
     }
 
     #[test]
     fn checks_name_validity_and_purpose() {
-        type Change = fn(&mut CertificateParams);
-        let changes: [(&str, Change); 4] = [
+        type ParamsMutator = fn(&mut CertificateParams);
+        let changes: [(&str, ParamsMutator); 4] = [
             ("NotValidForName", |it| it.subject_alt_names = vec![rcgen::SanType::IpAddress([127, 0, 0, 1].into())]),
             ("Expired", |it| it.not_after = date_time_ymd(2001, 1, 1)),
             ("NotValidYet", |it| it.not_before = date_time_ymd(3000, 1, 1)),
             ("InvalidPurpose", |it| it.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth]),
         ];
-        for kind in KINDS {
+        for kind in CA_VARIANTS {
             for (expected, change) in changes {
-                let mut server = params("server", kind);
+                let mut server = certificate_params("server", kind);
                 change(&mut server);
                 for result in verify_all_chains(&server) {
                     assert!(result.as_ref().is_err_and(|error| error.contains(expected)), "{kind:?}: {result:?}");
@@ -203,21 +205,23 @@ mod tests {
     #[test]
     fn trusted_leaf_cannot_issue_certificates() {
         for kind in [IsCa::NoCa, IsCa::ExplicitNoCa] {
-            let trusted = issue(params("trusted", kind), None);
-            let error = verify(&trusted, &issue(params("server", IsCa::NoCa), Some(&trusted)), &[]).unwrap_err();
+            let trusted = issue_certificate(certificate_params("trusted", kind), None);
+            let error =
+                verify(&trusted, &issue_certificate(certificate_params("server", IsCa::NoCa), Some(&trusted)), &[])
+                    .unwrap_err();
             assert!(error.contains("NotAuthority"), "{error}");
         }
     }
 
     #[test]
     fn skips_expired_intermediate() {
-        let root = issue(params("root", AUTHORITY), None);
-        let intermediate = issue(params("intermediate", AUTHORITY), Some(&root));
-        let mut expired = params("intermediate", AUTHORITY);
+        let root = issue_certificate(certificate_params("root", AUTHORITY), None);
+        let intermediate = issue_certificate(certificate_params("intermediate", AUTHORITY), Some(&root));
+        let mut expired = certificate_params("intermediate", AUTHORITY);
         expired.not_after = date_time_ymd(2001, 1, 1);
         let der = expired.signed_by(intermediate.issuer.key(), &root.issuer).unwrap().der().clone();
-        let expired = TestCertificate { der, ..issue(expired, None) };
-        let server = issue(params("server", IsCa::NoCa), Some(&intermediate));
+        let expired = TestCertificate { der, ..issue_certificate(expired, None) };
+        let server = issue_certificate(certificate_params("server", IsCa::NoCa), Some(&intermediate));
         assert_eq!(verify(&root, &server, &[&expired, &root, &intermediate]), Ok(()));
         assert!(verify(&root, &server, &[&expired, &root]).unwrap_err().contains("Expired"));
         assert!(verify(&root, &server, &[&[&expired; 100][..], &[&intermediate]].concat()).is_err());
@@ -225,8 +229,8 @@ mod tests {
 
     #[test]
     fn rejects_tampered_certificates() {
-        let root = issue(params("root", AUTHORITY), None);
-        let mut server = issue(params("server", IsCa::ExplicitNoCa), Some(&root));
+        let root = issue_certificate(certificate_params("root", AUTHORITY), None);
+        let mut server = issue_certificate(certificate_params("server", IsCa::ExplicitNoCa), Some(&root));
         let original = server.der.to_vec();
         let signed = Certificate::parse(&original).unwrap().x509.tbs_certificate.as_ref().len();
         // The signed part follows a header of four bytes.
@@ -240,19 +244,23 @@ mod tests {
 
     #[test]
     fn rejects_invalid_chains() {
-        let root = issue(params("root", AUTHORITY), None);
-        let namesake = issue(params("root", AUTHORITY), None);
-        let server = issue(params("another server", IsCa::ExplicitNoCa), Some(&root));
-        let mut constrained = params("constrained", AUTHORITY);
+        let root = issue_certificate(certificate_params("root", AUTHORITY), None);
+        let namesake = issue_certificate(certificate_params("root", AUTHORITY), None);
+        let server = issue_certificate(certificate_params("another server", IsCa::ExplicitNoCa), Some(&root));
+        let mut constrained = certificate_params("constrained", AUTHORITY);
         let permitted_subtrees = vec![GeneralSubtree::DnsName("other.example".to_owned())];
         constrained.name_constraints = Some(NameConstraints { permitted_subtrees, excluded_subtrees: Vec::new() });
-        let constrained = issue(constrained, Some(&root));
+        let constrained = issue_certificate(constrained, Some(&root));
         assert!(verify(&root, &namesake, &[]).is_err());
-        for kind in KINDS {
-            let own = issue(params("server", kind), None);
+        for kind in CA_VARIANTS {
+            let own = issue_certificate(certificate_params("server", kind), None);
             assert!(verify(&root, &own, &[&own]).is_err(), "{kind:?}");
             for parent in [&namesake, &server, &constrained] {
-                assert!(verify(&root, &issue(params("server", kind), Some(parent)), &[parent]).is_err(), "{kind:?}");
+                assert!(
+                    verify(&root, &issue_certificate(certificate_params("server", kind), Some(parent)), &[parent])
+                        .is_err(),
+                    "{kind:?}"
+                );
             }
         }
     }

@@ -18,10 +18,10 @@ use x509_parser::x509::{AlgorithmIdentifier as ParsedAlgorithm, SubjectPublicKey
 
 use crate::certificate::Certificate;
 use crate::provider;
-use crate::rejection::{Reason, Rejection};
+use crate::rejection::{Rejection, RejectionReason};
 
 /// The sizes of RSA keys, in bits, that Go accepts and ring does not.
-const SHORT_RSA_KEYS: Range<usize> = 1024..2048;
+const SHORT_RSA_KEY_BITS: Range<usize> = 1024..2048;
 
 /// Verifies that the owner of `certificate` signed a TLS 1.2 handshake.
 ///
@@ -55,20 +55,22 @@ fn verify_handshake(
     signed: &DigitallySignedStruct,
     is_tls13: bool,
 ) -> Result<HandshakeSignatureValid, Error> {
-    const PKCS1: [AlgorithmIdentifier; 3] =
+    const PKCS1_ALGORITHMS: [AlgorithmIdentifier; 3] =
         [alg_id::RSA_PKCS1_SHA256, alg_id::RSA_PKCS1_SHA384, alg_id::RSA_PKCS1_SHA512];
     let certificate = Certificate::parse(certificate)?;
-    let key = Key::from_certificate(&certificate)?;
+    let key = CertificateKey::from_certificate(&certificate)?;
     let mut schemes = provider().signature_verification_algorithms.mapping.iter();
     let scheme = schemes.find(|(scheme, _)| *scheme == signed.scheme).and_then(|(_, algorithms)| algorithms.first());
     // TLS 1.3 binds each ECDSA scheme to one curve, and forbids PKCS #1 v1.5.
     let scheme = scheme
-        .filter(|it| !is_tls13 || (it.public_key_alg_id() == key.algorithm && !PKCS1.contains(&it.signature_alg_id())))
+        .filter(|it| {
+            !is_tls13 || (it.public_key_alg_id() == key.algorithm && !PKCS1_ALGORITHMS.contains(&it.signature_alg_id()))
+        })
         .ok_or(PeerMisbehaved::SignedHandshakeWithUnadvertisedSigScheme)?;
     if key.verify(scheme.signature_alg_id(), message, signed.signature()) {
         Ok(HandshakeSignatureValid::assertion())
     } else {
-        Err(certificate.reject(Reason::HandshakeSignature).into())
+        Err(certificate.reject(RejectionReason::HandshakeSignature).into())
     }
 }
 
@@ -78,9 +80,13 @@ pub(crate) fn is_signed_by(certificate: &Certificate<'_>, issuer: &Certificate<'
     let algorithm = signature_algorithm(&x509.signature_algorithm).ok_or_else(|| {
         let oid = &x509.signature_algorithm.algorithm;
         let name = x509_parser::objects::oid2sn(oid, x509_parser::objects::oid_registry());
-        certificate.reject(Reason::SignatureAlgorithm(name.map_or_else(|_| oid.to_string(), str::to_owned)))
+        certificate.reject(RejectionReason::SignatureAlgorithm(name.map_or_else(|_| oid.to_string(), str::to_owned)))
     })?;
-    Ok(Key::from_certificate(issuer)?.verify(algorithm, x509.tbs_certificate.as_ref(), &x509.signature_value.data))
+    Ok(CertificateKey::from_certificate(issuer)?.verify(
+        algorithm,
+        x509.tbs_certificate.as_ref(),
+        &x509.signature_value.data,
+    ))
 }
 
 fn signature_algorithm(parsed: &ParsedAlgorithm<'_>) -> Option<AlgorithmIdentifier> {
@@ -110,12 +116,12 @@ fn pss_algorithm(parameters: &RsaSsaPssParams<'_>) -> Option<AlgorithmIdentifier
     (parameters.mask_gen_algorithm().ok()?.hash == hash && parameters.salt_length() == length).then_some(algorithm)
 }
 
-struct Key<'a> {
+struct CertificateKey<'a> {
     algorithm: AlgorithmIdentifier,
     info: &'a SubjectPublicKeyInfo<'a>,
 }
 
-impl<'a> Key<'a> {
+impl<'a> CertificateKey<'a> {
     fn from_certificate(certificate: &'a Certificate<'_>) -> Result<Self, Rejection> {
         let info = certificate.x509.public_key();
         let curve =
@@ -128,7 +134,9 @@ impl<'a> Key<'a> {
             (oids::OID_SIG_ED25519, None, alg_id::ED25519),
         ];
         let found = known.into_iter().find(|it| it.0 == info.algorithm.algorithm && it.1 == curve);
-        found.map(|(.., algorithm)| Self { algorithm, info }).ok_or_else(|| certificate.reject(Reason::KeyAlgorithm))
+        found
+            .map(|(.., algorithm)| Self { algorithm, info })
+            .ok_or_else(|| certificate.reject(RejectionReason::KeyAlgorithm))
     }
 
     fn verify(&self, algorithm: AlgorithmIdentifier, message: &[u8], signature: &[u8]) -> bool {
@@ -155,7 +163,7 @@ impl<'a> Key<'a> {
 
     fn short_rsa_key(&self) -> Option<RsaPublicKey> {
         let Ok(PublicKey::RSA(key)) = self.info.parsed() else { return None };
-        let modulus = Some(BigUint::from_bytes_be(key.modulus)).filter(|it| SHORT_RSA_KEYS.contains(&it.bits()))?;
+        let modulus = Some(BigUint::from_bytes_be(key.modulus)).filter(|it| SHORT_RSA_KEY_BITS.contains(&it.bits()))?;
         RsaPublicKey::new(modulus, BigUint::from_bytes_be(key.exponent)).ok()
     }
 }

@@ -8,26 +8,26 @@ use crate::test;
 use crate::tools::{self, Tool};
 
 /// Overrides the path of the browser.
-const VARIABLE: &str = "DENOBRIDGE_TEST_CHROMIUM";
+const BROWSER_ENV_VAR: &str = "DENOBRIDGE_TEST_CHROMIUM";
 
 /// The executable names that different systems use.
-const NAMES: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "chrome"];
+const BROWSER_NAMES: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "chrome"];
 
 /// Installs the tools and runs the cases.
 pub(crate) fn run(project: &Project) -> Result<()> {
-    let browser = match std::env::var_os(VARIABLE) {
+    let browser = match std::env::var_os(BROWSER_ENV_VAR) {
         Some(browser) => browser,
-        None => NAMES
+        None => BROWSER_NAMES
             .iter()
             .find_map(|name| process::find_on_path(name))
             .with_context(|| {
                 format!(
-                    "Chromium was not found on PATH\nhint: install it (Debian package `chromium`), or set {VARIABLE}"
+                    "Chromium was not found on PATH\nhint: install it (Debian package `chromium`), or set {BROWSER_ENV_VAR}"
                 )
             })?
             .into(),
     };
     let wanted: Vec<Tool> = Tool::for_tests().collect();
     let tools = tools::install(project, &wanted)?;
-    test::end_to_end(project, &tools, "browser/", (VARIABLE, browser))
+    test::run_end_to_end(project, &tools, "browser/", (BROWSER_ENV_VAR, browser))
 }

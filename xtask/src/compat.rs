@@ -23,5 +23,5 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     let host = if options.opentofu { Tool::OpenTofuFromSource } else { Tool::Terraform };
     let tools = tools::install(project, &Tool::for_tests().chain([host]).collect::<Vec<_>>())?;
     let variable = if options.opentofu { "DENOBRIDGE_COMPAT_OPENTOFU" } else { "DENOBRIDGE_TEST_TERRAFORM" };
-    test::end_to_end(project, &tools, &format!("compat/{}", options.case), (variable, tools.get(host)?))
+    test::run_end_to_end(project, &tools, &format!("compat/{}", options.case), (variable, tools.get(host)?))
 }

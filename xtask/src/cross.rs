@@ -23,8 +23,8 @@ pub(crate) fn run(project: &Project) -> Result<()> {
     let ring = ring.context("ring is not a dependency")?;
 
     let mut check = Command::new(bin.join("cargo"));
-    process::remove_variables(&mut check, &["CARGO_PKG_", "RUSTUP_", "RUSTFLAGS"]);
-    check.current_dir(project.root()).env("RUSTC", bin.join("rustc")).env("PATH", process::path_with(&[bin])?);
+    process::remove_env_vars(&mut check, &["CARGO_PKG_", "RUSTUP_", "RUSTFLAGS"]);
+    check.current_dir(project.root()).env("RUSTC", bin.join("rustc")).env("PATH", process::prepend_path(&[bin])?);
     check.args(["check", "--locked", "--keep-going", "--target-dir", "target/cross"]);
     for target in TARGETS {
         // ring's build script compiles C with the target's SDK. A check links nothing, so an empty override replaces it.

@@ -12,7 +12,7 @@ use anyhow::{Context, Result, ensure};
 use clap::Args;
 
 use crate::project::{Profile, Project};
-use crate::tools::{self, Paths, Tool};
+use crate::tools::{self, Tool, ToolPaths};
 use lifecycle::Host;
 
 /// Command-line options.
@@ -29,8 +29,8 @@ pub(crate) struct Options {
     keep: bool,
 }
 
-struct HostSetup<'stage> {
-    tools: &'stage Paths,
+struct HostContext<'stage> {
+    tools: &'stage ToolPaths,
     /// The denobridge executable.
     binary: PathBuf,
     /// The script under management.
@@ -41,7 +41,7 @@ struct HostSetup<'stage> {
 }
 
 pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
-    let tools = install(project, options)?;
+    let tools = install_tools(project, options)?;
     let binary = project.build_binary(Profile::Dev)?;
     let script = project.path("examples/file/file.ts");
     ensure!(script.is_file(), "the demo's script is missing: {}", script.display());
@@ -51,10 +51,10 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     let root = scene.path().canonicalize()?;
     println!("\nthe script: {}\nworking in: {}", script.display(), root.display());
 
-    let stage = |name: &str| -> Result<HostSetup<'_>> {
+    let stage = |name: &str| -> Result<HostContext<'_>> {
         let folder = root.join(name);
         std::fs::create_dir(&folder).with_context(|| format!("failed to create {}", folder.display()))?;
-        Ok(HostSetup {
+        Ok(HostContext {
             tools: &tools,
             binary: binary.clone(),
             script: script.clone(),
@@ -69,7 +69,7 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     shown
 }
 
-fn install(project: &Project, options: &Options) -> Result<Paths> {
+fn install_tools(project: &Project, options: &Options) -> Result<ToolPaths> {
     if options.all {
         return tools::install(project, &[Tool::Terraform, Tool::Deno, Tool::PulumiYaml, Tool::Pulumi]);
     }
@@ -77,14 +77,14 @@ fn install(project: &Project, options: &Options) -> Result<Paths> {
     tools::find(project, &[Tool::Terraform, Tool::Deno, Tool::PulumiYaml, Tool::Pulumi])
 }
 
-fn run_all_hosts<'stage>(stage: &dyn Fn(&str) -> Result<HostSetup<'stage>>, tools: &Paths) -> Result<()> {
-    run_host("the embedded host", || Ok(embedded::Embedded::prepare(stage("embedded")?)))?;
+fn run_all_hosts<'stage>(stage: &dyn Fn(&str) -> Result<HostContext<'stage>>, tools: &ToolPaths) -> Result<()> {
+    run_host("the embedded host", || Ok(embedded::EmbeddedHost::prepare(stage("embedded")?)))?;
     match tools.find(Tool::Terraform) {
-        Some(program) => run_host("terraform", || terraform::Terraform::prepare(stage("terraform")?, program))?,
+        Some(program) => run_host("terraform", || terraform::TerraformHost::prepare(stage("terraform")?, program))?,
         None => println!("\nterraform 1.11 or newer is not installed: `cargo xtask demo --all` installs it"),
     }
     match (tools.find(Tool::Pulumi), tools.find(Tool::PulumiYaml)) {
-        (Some(program), Some(_)) => run_host("pulumi", || pulumi::Pulumi::prepare(stage("pulumi")?, program))?,
+        (Some(program), Some(_)) => run_host("pulumi", || pulumi::PulumiHost::prepare(stage("pulumi")?, program))?,
         _ => println!("\npulumi with its YAML host is not installed: `cargo xtask demo --all` installs it"),
     }
     println!("\nall steps passed");
@@ -98,7 +98,7 @@ fn run_host<H: Host>(name: &str, prepare: impl FnOnce() -> Result<H>) -> Result<
         .with_context(|| format!("the demo failed under {name}"))
 }
 
-impl HostSetup<'_> {
+impl HostContext<'_> {
     /// A file in this host's folder.
     fn path(&self, name: &str) -> PathBuf {
         self.folder.join(name)
@@ -110,7 +110,7 @@ impl HostSetup<'_> {
     }
 
     /// Prints a host's output in verbose mode.
-    fn echo(&self, output: &str) {
+    fn print_verbose(&self, output: &str) {
         if self.verbose {
             for line in output.lines() {
                 println!("      │ {line}");
@@ -118,7 +118,7 @@ impl HostSetup<'_> {
         }
     }
 
-    fn folder(&self) -> &Path {
+    fn dir(&self) -> &Path {
         &self.folder
     }
 }

@@ -13,29 +13,29 @@ use crate::project::Project;
 pub(crate) fn packages(project: &Project, selection: &[&str]) -> Result<Vec<Value>> {
     let mut tree = project.cargo();
     tree.args(["tree", "--locked", "--target", "all", "--prefix", "none", "--format", "{p}"]).args(selection);
-    let tree = process::capture(&mut tree)?.success()?;
+    let tree = process::capture(&mut tree)?.into_stdout()?;
     let first_words = |line: &str| line.split(' ').take(2).collect::<Vec<_>>().join(" ");
     let listed: BTreeSet<String> = tree.lines().filter(|line| !line.is_empty()).map(first_words).collect();
-    let mut packages = metadata(project, "--locked")?;
-    packages.retain(|package| listed.contains(&label(package)));
+    let mut packages = cargo_metadata(project, "--locked")?;
+    packages.retain(|package| listed.contains(&package_label(package)));
     ensure!(packages.len() == listed.len(), "cargo tree and cargo metadata list different packages");
     Ok(packages)
 }
 
 /// The names of the workspace's test and development crates, which set `publish = false`.
 pub(crate) fn private_crates(project: &Project) -> Result<Vec<String>> {
-    let members = metadata(project, "--no-deps")?;
+    let members = cargo_metadata(project, "--no-deps")?;
     let private = members.iter().filter(|package| !package["publish"].is_null());
     Ok(private.filter_map(|package| package["name"].as_str().map(str::to_owned)).collect())
 }
 
 /// The name and version of a package, as `cargo tree` prints them.
-pub(crate) fn label(package: &Value) -> String {
+pub(crate) fn package_label(package: &Value) -> String {
     format!("{} v{}", package["name"].as_str().unwrap_or_default(), package["version"].as_str().unwrap_or_default())
 }
 
-fn metadata(project: &Project, flag: &str) -> Result<Vec<Value>> {
-    let text = process::capture(project.cargo().args(["metadata", "--format-version", "1", flag]))?.success()?;
+fn cargo_metadata(project: &Project, flag: &str) -> Result<Vec<Value>> {
+    let text = process::capture(project.cargo().args(["metadata", "--format-version", "1", flag]))?.into_stdout()?;
     let mut metadata: Value = serde_json::from_str(&text).context("cargo metadata printed invalid JSON")?;
     serde_json::from_value(metadata["packages"].take()).context("cargo metadata lists no packages")
 }

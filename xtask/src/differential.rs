@@ -7,7 +7,7 @@ use clap::Args;
 
 use crate::process;
 use crate::project::{Profile, Project};
-use crate::tools::{self, Paths, Tool};
+use crate::tools::{self, Tool, ToolPaths};
 
 /// Command-line options.
 #[derive(Args)]
@@ -20,19 +20,19 @@ pub(crate) struct Options {
 
 /// Installs the tools and runs the selected sequences.
 pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
-    let wanted: Vec<Tool> = Tool::for_tests().chain(Tool::real_infrastructure()).chain([Tool::GoBridge]).collect();
+    let wanted: Vec<Tool> = Tool::for_tests().chain(Tool::for_real_providers()).chain([Tool::GoBridge]).collect();
     let tools = tools::install(project, &wanted)?;
-    process::run(python_module(project, &tools, "differential")?.args(&options.arguments))
+    process::run(python_command(project, &tools, "differential")?.args(&options.arguments))
 }
 
 /// The command that runs the tests in `tests/real` that match a pytest marker expression.
-pub(crate) fn tests(project: &Project, tools: &Paths, markers: &str) -> Result<Command> {
-    let mut pytest = python_module(project, tools, "pytest")?;
+pub(crate) fn test_command(project: &Project, tools: &ToolPaths, markers: &str) -> Result<Command> {
+    let mut pytest = python_command(project, tools, "pytest")?;
     pytest.args(["-m", markers, "--durations=0", "--durations-min=1"]);
     Ok(pytest)
 }
 
-fn python_module(project: &Project, tools: &Paths, module: &str) -> Result<Command> {
+fn python_command(project: &Project, tools: &ToolPaths, module: &str) -> Result<Command> {
     let mut command = Command::new(tools.get(Tool::Python)?);
     command.args(["-m", module]).current_dir(project.path("tests/real"));
     command.env("DENOBRIDGE", project.build_binary(Profile::Dev)?);

@@ -24,7 +24,7 @@ use crate::project::{Profile, Project};
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// The build-time variable that sets the plugin download URL in the Pulumi schema.
-const DOWNLOAD_URL: &str = "DENOBRIDGE_PLUGIN_DOWNLOAD_URL";
+const DOWNLOAD_URL_ENV_VAR: &str = "DENOBRIDGE_PLUGIN_DOWNLOAD_URL";
 
 /// Each shell and the file name under which it looks for the completion script.
 const COMPLETIONS: [(&str, &str); 4] = [
@@ -61,7 +61,7 @@ impl Options {
 
 /// The files that accompany the executable.
 #[derive(Default)]
-struct Extras {
+struct ExtraFiles {
     /// For every archive.
     licences: Vec<Entry>,
     /// For the archives that people unpack themselves.
@@ -75,7 +75,9 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     if binaries.is_empty() {
         binaries.push(build(project, options.download_url.as_deref())?);
     }
-    for file in pack(&options.out, &binaries, &extras(project, &binaries)?, options.sign.as_deref())? {
+    for file in
+        write_artifacts(&options.out, &binaries, &collect_extra_files(project, &binaries)?, options.sign.as_deref())?
+    {
         println!("{}", file.display());
     }
     if options.sign.is_none() {
@@ -87,7 +89,7 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
 fn build(project: &Project, download_url: Option<&str>) -> Result<Target> {
     let mut cargo = project.cargo();
     // Cargo passes its environment to the compiler, where `option_env!` reads the variable.
-    cargo.envs(download_url.map(|url| (DOWNLOAD_URL, url)));
+    cargo.envs(download_url.map(|url| (DOWNLOAD_URL_ENV_VAR, url)));
     let program = project.build_with(cargo, "denobridge", "denobridge", Profile::Dist)?;
     let (system, architecture) = current_platform();
     Ok(Target { system: system.to_owned(), architecture: architecture.to_owned(), program })
@@ -104,7 +106,7 @@ fn current_platform() -> (&'static str, &'static str) {
     (system, architecture)
 }
 
-fn extras(project: &Project, binaries: &[Target]) -> Result<Extras> {
+fn collect_extra_files(project: &Project, binaries: &[Target]) -> Result<ExtraFiles> {
     let entry = |name: &str, content| Entry { name: name.to_owned(), content, is_program: false };
     let copied = |name: &str| entry(name, Content::File(project.path(name)));
     let third_party = entry("THIRD-PARTY-LICENSES", Content::Bytes(notices::third_party_licences(project)?.into()));
@@ -115,14 +117,14 @@ fn extras(project: &Project, binaries: &[Target]) -> Result<Extras> {
     };
     let mut manual = vec![copied("README.md"), copied("CHANGELOG.md")];
     for (shell, file) in COMPLETIONS {
-        let script = process::capture(Command::new(&program).args(["completions", shell]))?.success()?;
+        let script = process::capture(Command::new(&program).args(["completions", shell]))?.into_stdout()?;
         manual.push(entry(&format!("completions/{file}"), Content::Bytes(script.into())));
     }
-    Ok(Extras { licences: vec![copied("LICENSE-APACHE"), copied("LICENSE-MIT"), third_party], manual })
+    Ok(ExtraFiles { licences: vec![copied("LICENSE-APACHE"), copied("LICENSE-MIT"), third_party], manual })
 }
 
 /// Writes all files and returns them in order.
-fn pack(out: &Path, binaries: &[Target], extras: &Extras, sign: Option<&str>) -> Result<Vec<PathBuf>> {
+fn write_artifacts(out: &Path, binaries: &[Target], extras: &ExtraFiles, sign: Option<&str>) -> Result<Vec<PathBuf>> {
     let plugins = Packager { name: "denobridge", version: VERSION, targets: binaries, files: &extras.licences };
     let mut files = plugins.terraform(&out.join("terraform"), sign)?;
     files.extend(plugins.pulumi(&out.join("pulumi"), None)?);
@@ -137,7 +139,7 @@ mod tests {
 
     use super::*;
 
-    fn binaries(folder: &Path) -> Vec<Target> {
+    fn fake_binaries(folder: &Path) -> Vec<Target> {
         let path = folder.join("program");
         fs::write(&path, "program").unwrap();
         ["linux_amd64", "windows_amd64"]
@@ -149,7 +151,7 @@ mod tests {
     fn file_names_match_registry_conventions() {
         let folder = tempfile::tempdir().unwrap();
         let out = folder.path().join("dist");
-        let files = pack(&out, &binaries(folder.path()), &Extras::default(), None).unwrap();
+        let files = write_artifacts(&out, &fake_binaries(folder.path()), &ExtraFiles::default(), None).unwrap();
         let names: Vec<String> =
             files.iter().map(|file| file.strip_prefix(&out).unwrap().to_string_lossy().replace(VERSION, "V")).collect();
         assert_eq!(
@@ -167,7 +169,9 @@ mod tests {
                 "cli/SHA256SUMS",
             ]
         );
-        let again = pack(&folder.path().join("again"), &binaries(folder.path()), &Extras::default(), None).unwrap();
+        let again =
+            write_artifacts(&folder.path().join("again"), &fake_binaries(folder.path()), &ExtraFiles::default(), None)
+                .unwrap();
         for (one, other) in files.iter().zip(&again) {
             assert_eq!(fs::read(one).unwrap(), fs::read(other).unwrap(), "{}", one.display());
         }
@@ -180,8 +184,13 @@ mod tests {
         let signer = folder.path().join("sign.sh");
         fs::write(&signer, "cp \"$1\" \"$1.sig\"\n").unwrap();
         let out = folder.path().join("dist");
-        let files = pack(&out, &binaries(folder.path()), &Extras::default(), Some(&format!("sh {}", signer.display())))
-            .unwrap();
+        let files = write_artifacts(
+            &out,
+            &fake_binaries(folder.path()),
+            &ExtraFiles::default(),
+            Some(&format!("sh {}", signer.display())),
+        )
+        .unwrap();
         assert!(files.iter().any(|file| file.to_string_lossy().ends_with("SHA256SUMS.sig")));
         let checked = std::process::Command::new("sha256sum")
             .args(["--check", "--strict"])
@@ -190,8 +199,13 @@ mod tests {
             .output()
             .unwrap();
         assert!(checked.status.success(), "{checked:?}");
-        let error =
-            pack(&folder.path().join("more"), &binaries(folder.path()), &Extras::default(), Some("true")).unwrap_err();
+        let error = write_artifacts(
+            &folder.path().join("more"),
+            &fake_binaries(folder.path()),
+            &ExtraFiles::default(),
+            Some("true"),
+        )
+        .unwrap_err();
         assert!(error.to_string().contains("did not create"), "{error}");
     }
 }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 
 /// Directories of generated files.
-const GENERATED: [&str; 4] = ["node_modules", "out", "target", "sdks"];
+const GENERATED_DIRS: [&str; 4] = ["node_modules", "out", "target", "sdks"];
 
 /// The files below `root` with a wanted name, sorted. Hidden and generated directories are skipped.
 pub fn find(root: &Path, is_wanted: &dyn Fn(&str) -> bool) -> Result<Vec<PathBuf>> {
@@ -21,7 +21,7 @@ fn collect(folder: &Path, is_wanted: &dyn Fn(&str) -> bool, files: &mut Vec<Path
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
         if entry.file_type()?.is_dir() {
-            if !GENERATED.contains(&name.as_str()) && !name.starts_with('.') {
+            if !GENERATED_DIRS.contains(&name.as_str()) && !name.starts_with('.') {
                 collect(&entry.path(), is_wanted, files)?;
             }
         } else if is_wanted(&name) {

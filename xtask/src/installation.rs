@@ -16,17 +16,17 @@ const CASES: [&str; 2] = ["install/readme", "install/cold_start"];
 pub(crate) fn run(project: &Project) -> Result<()> {
     let tools = tools::install(project, &Tool::for_tests().collect::<Vec<_>>())?;
     let outside = tempfile::tempdir().context("failed to create a temporary folder")?;
-    let archived = from_archive(project, &outside.path().join("archive"))?;
-    require_no_libraries(&archived)?;
-    for binary in [archived, from_git(project, outside.path())?] {
+    let archived = install_from_archive(project, &outside.path().join("archive"))?;
+    ensure_statically_linked(&archived)?;
+    for binary in [archived, install_from_git(project, outside.path())?] {
         for case in CASES {
-            test::end_to_end(project, &tools, case, ("DENOBRIDGE_TEST_EXECUTABLE", &binary))?;
+            test::run_end_to_end(project, &tools, case, ("DENOBRIDGE_TEST_EXECUTABLE", &binary))?;
         }
     }
     Ok(())
 }
 
-fn from_archive(project: &Project, folder: &Path) -> Result<PathBuf> {
+fn install_from_archive(project: &Project, folder: &Path) -> Result<PathBuf> {
     dist::run(project, &dist::Options::unsigned(folder))?;
     let archives = files::find(&folder.join("cli"), &|name| name.ends_with(".tar.gz"))?;
     let archive = archives.first().context("the release has no archive")?;
@@ -35,16 +35,16 @@ fn from_archive(project: &Project, folder: &Path) -> Result<PathBuf> {
 }
 
 /// Runs the executable with its own directory as the root, where there is no loader or C library.
-fn require_no_libraries(binary: &Path) -> Result<()> {
+fn ensure_statically_linked(binary: &Path) -> Result<()> {
     let mut isolated = Command::new("unshare");
     isolated.args(["--map-root-user", "--root"]).arg(binary.with_file_name("")).args(["/denobridge", "--version"]);
-    let version = process::capture(&mut isolated)?.success().context("the release is not statically linked")?;
+    let version = process::capture(&mut isolated)?.into_stdout().context("the release is not statically linked")?;
     ensure!(version.starts_with("denobridge "), "unexpected version {version:?}");
     Ok(())
 }
 
 /// Runs outside the checkout, so that Cargo does not read `.cargo/config.toml`.
-fn from_git(project: &Project, folder: &Path) -> Result<PathBuf> {
+fn install_from_git(project: &Project, folder: &Path) -> Result<PathBuf> {
     let mut install = project.cargo();
     install.current_dir(folder).args(["install", "--locked", "--git"]);
     install.arg(format!("file://{}", project.root().display())).args(["denobridge", "--root"]).arg(folder);

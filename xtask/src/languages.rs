@@ -4,14 +4,14 @@
 //! The results must match the table in `docs/reference/languages.md`.
 
 mod checks;
-mod effects;
+mod disk_snapshots;
 mod environment;
 mod files;
 mod next_version;
 mod packages;
 mod programs;
 mod table;
-mod types;
+mod type_checks;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -21,7 +21,7 @@ use clap::Args;
 
 use crate::process;
 use crate::project::{Profile, Project, install_binary};
-use crate::tools::{self, Paths, Tool};
+use crate::tools::{self, Tool, ToolPaths};
 use environment::Environment;
 
 /// Command-line options.
@@ -77,7 +77,7 @@ impl Language {
 /// The working environment of a run.
 pub(crate) struct Workspace<'run> {
     project: &'run Project,
-    tools: Paths,
+    tools: ToolPaths,
     environment: Environment,
     /// The working directory. It is inside the npm installation, so that Node resolves those packages.
     folder: PathBuf,
@@ -93,8 +93,8 @@ impl Workspace<'_> {
     /// A command with the tools, the plugin and the language hosts on PATH, isolated from the user's Pulumi settings.
     fn command(&self, program: &Path) -> Result<Command> {
         let mut command = Command::new(program);
-        process::remove_variables(&mut command, &["PULUMI_", "DENOBRIDGE_"]);
-        command.current_dir(&self.folder).env("PATH", self.tools.path_variable(&[&self.path("bin")])?);
+        process::remove_env_vars(&mut command, &["PULUMI_", "DENOBRIDGE_"]);
+        command.current_dir(&self.folder).env("PATH", self.tools.path_env(&[&self.path("bin")])?);
         command.env("PULUMI_HOME", self.path("home")).env("PULUMI_CONFIG_PASSPHRASE", "languages");
         command.env("DENOBRIDGE_CACHE", self.path("cache"));
         // Everything is installed, so disable downloads and update checks.
@@ -106,7 +106,7 @@ impl Workspace<'_> {
 
 /// Generates, compiles and runs the SDKs, then checks the results table.
 pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
-    let workshop = prepare(project)?;
+    let workshop = prepare_workspace(project)?;
     let packages = packages::generate(&workshop, options)?;
     let results = checks::check(&workshop, &packages)?;
     if options.names.is_empty() && !options.large {
@@ -117,7 +117,7 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     programs::run(&workshop, &packages, options)
 }
 
-fn prepare(project: &Project) -> Result<Workspace<'_>> {
+fn prepare_workspace(project: &Project) -> Result<Workspace<'_>> {
     let wanted: Vec<Tool> = [
         Tool::Deno,
         Tool::Terraform,
@@ -130,7 +130,7 @@ fn prepare(project: &Project) -> Result<Workspace<'_>> {
     .into();
     let tools = tools::install(project, &wanted)?;
     let environment = Environment::new(&tools)?;
-    let folder = environment.folder().join("work");
+    let folder = environment.dir().join("work");
     if folder.exists() {
         std::fs::remove_dir_all(&folder).with_context(|| format!("failed to remove {}", folder.display()))?;
     }

@@ -27,7 +27,7 @@ use crate::tools::Tool;
 
 #[derive(Parser)]
 #[command(name = "cargo xtask", bin_name = "cargo xtask", about = "Development tasks for denobridge")]
-struct Arguments {
+struct Cli {
     #[command(subcommand)]
     task: Task,
 }
@@ -78,7 +78,7 @@ enum Task {
 
 fn main() -> ExitCode {
     // Print the chain of causes without a backtrace.
-    match run_task(Arguments::parse()) {
+    match run_task(Cli::parse()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             let causes: Vec<String> = error.chain().map(ToString::to_string).collect();
@@ -88,7 +88,7 @@ fn main() -> ExitCode {
     }
 }
 
-fn run_task(arguments: Arguments) -> Result<()> {
+fn run_task(arguments: Cli) -> Result<()> {
     let project = Project::locate();
     match arguments.task {
         Task::Tools { peers: _ } => tools::install(&project, &Tool::for_all_suites().collect::<Vec<_>>()).map(drop),

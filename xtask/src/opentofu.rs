@@ -19,5 +19,5 @@ pub(crate) struct Options {
 pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     let wanted: Vec<Tool> = Tool::for_tests().chain([Tool::OpenTofuFromSource]).collect();
     let tools = tools::install(project, &wanted)?;
-    test::end_to_end(project, &tools, &options.filter, ("DENOBRIDGE_TEST_OPENTOFU", tools.get(Tool::OpenTofu)?))
+    test::run_end_to_end(project, &tools, &options.filter, ("DENOBRIDGE_TEST_OPENTOFU", tools.get(Tool::OpenTofu)?))
 }

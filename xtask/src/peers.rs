@@ -21,5 +21,5 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
         Tool::for_tests().chain([Tool::GoBridge, Tool::AwsProviderV2, Tool::AwsProviderV3]).collect();
     let tools = tools::install(project, &wanted)?;
     let peers = tools.get(Tool::GoBridge)?.parent().context("the Go bridge has no folder")?;
-    test::end_to_end(project, &tools, &options.filter, ("DENOBRIDGE_TEST_PEERS", peers))
+    test::run_end_to_end(project, &tools, &options.filter, ("DENOBRIDGE_TEST_PEERS", peers))
 }

@@ -7,7 +7,7 @@ use std::process::{Command, ExitStatus, Stdio};
 use anyhow::{Context, Result, bail};
 
 /// The result of a finished command.
-pub struct Captured {
+pub struct CommandOutput {
     command_line: String,
     /// Its exit status.
     pub status: ExitStatus,
@@ -17,20 +17,20 @@ pub struct Captured {
     pub stderr: String,
 }
 
-impl Captured {
+impl CommandOutput {
     /// The standard output of a program that succeeded.
     ///
     /// # Errors
     /// The command failed. The error includes the command line and its output.
-    pub fn success(self) -> Result<String> {
+    pub fn into_stdout(self) -> Result<String> {
         if self.status.success() {
             return Ok(self.stdout);
         }
-        bail!("{}", self.report())
+        bail!("{}", self.format_report())
     }
 
     /// Formats the command line, exit status and output.
-    pub fn report(&self) -> String {
+    pub fn format_report(&self) -> String {
         let outputs: Vec<&str> =
             [self.stdout.trim(), self.stderr.trim()].into_iter().filter(|t| !t.is_empty()).collect();
         format!("`{}` failed with {}\n{}", self.command_line, self.status, outputs.join("\n"))
@@ -48,11 +48,11 @@ pub fn run(command: &mut Command) -> Result<()> {
 }
 
 /// Runs a command without input and captures its output. Standard error is captured unless the command redirects it.
-pub fn capture(command: &mut Command) -> Result<Captured> {
+pub fn capture(command: &mut Command) -> Result<CommandOutput> {
     let command_line = command_line(command);
     let child = command.stdin(Stdio::null()).stdout(Stdio::piped());
     let output = child.output().with_context(|| format!("failed to run `{command_line}`"))?;
-    Ok(Captured {
+    Ok(CommandOutput {
         command_line,
         status: output.status,
         stdout: String::from_utf8_lossy(&output.stdout).into_owned(),
@@ -62,13 +62,13 @@ pub fn capture(command: &mut Command) -> Result<Captured> {
 
 /// Formats a command for display, with shell quoting.
 pub fn command_line(command: &Command) -> String {
-    let program = quote(&command.get_program().to_string_lossy());
-    let arguments: Vec<String> = command.get_args().map(|word| quote(&word.to_string_lossy())).collect();
+    let program = shell_quote(&command.get_program().to_string_lossy());
+    let arguments: Vec<String> = command.get_args().map(|word| shell_quote(&word.to_string_lossy())).collect();
     format!("{program} {}", arguments.join(" "))
 }
 
 /// Quotes an argument for display.
-pub fn quote(word: &str) -> String {
+pub fn shell_quote(word: &str) -> String {
     let plain = !word.is_empty() && !word.contains(|c: char| c.is_whitespace() || "'\"{}$".contains(c));
     if plain { word.to_owned() } else { format!("'{}'", word.replace('\'', r"'\''")) }
 }
@@ -79,14 +79,14 @@ pub fn find_on_path(name: &str) -> Option<PathBuf> {
 }
 
 /// A PATH with `folders` before those of this process.
-pub fn path_with(folders: &[&Path]) -> Result<OsString> {
+pub fn prepend_path(folders: &[&Path]) -> Result<OsString> {
     let inherited = std::env::var_os("PATH").unwrap_or_default();
     let all = folders.iter().map(|folder| folder.to_path_buf()).chain(std::env::split_paths(&inherited));
     std::env::join_paths(all).context("a directory name contains the path list separator")
 }
 
 /// Removes the environment variables that start with one of `prefixes`, so that user settings have no effect.
-pub fn remove_variables(command: &mut Command, prefixes: &[&str]) {
+pub fn remove_env_vars(command: &mut Command, prefixes: &[&str]) {
     for (name, _) in std::env::vars_os() {
         if prefixes.iter().any(|prefix| starts_with(&name, prefix)) {
             command.env_remove(&name);
@@ -96,8 +96,8 @@ pub fn remove_variables(command: &mut Command, prefixes: &[&str]) {
 
 /// Removes the variables that `cargo run` set for xtask. The build script of `ring` depends on them, so a nested Cargo
 /// command that inherits them rebuilds most of the workspace.
-pub fn remove_package_variables(command: &mut Command) {
-    remove_variables(command, &["CARGO_PKG_", "CARGO_MANIFEST_"]);
+pub fn remove_cargo_env_vars(command: &mut Command) {
+    remove_env_vars(command, &["CARGO_PKG_", "CARGO_MANIFEST_"]);
 }
 
 fn starts_with(name: &OsStr, prefix: &str) -> bool {

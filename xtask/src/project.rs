@@ -67,7 +67,7 @@ impl Project {
         if matches!(profile, Profile::Dist) && cfg!(target_os = "linux") {
             build.args(["--", "-C", "target-feature=+crt-static"]);
         }
-        let messages = process::capture(&mut build)?.success()?;
+        let messages = process::capture(&mut build)?.into_stdout()?;
         for line in messages.lines() {
             let Ok(message) = serde_json::from_str::<serde_json::Value>(line) else { continue };
             let is_ours = message["reason"] == "compiler-artifact" && message["target"]["name"] == program;
@@ -81,7 +81,7 @@ impl Project {
     /// A Cargo command in the repository root. Uses the Cargo that started xtask.
     pub fn cargo(&self) -> Command {
         let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-        process::remove_package_variables(command.current_dir(&self.root));
+        process::remove_cargo_env_vars(command.current_dir(&self.root));
         command
     }
 }

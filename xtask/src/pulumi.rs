@@ -7,7 +7,7 @@ use crate::process;
 
 /// Gives a Pulumi command its own home directory, and a local backend in the existing directory `state`.
 pub fn isolate(command: &mut Command, home: &Path, state: &Path) {
-    process::remove_variables(command, &["PULUMI_"]);
+    process::remove_env_vars(command, &["PULUMI_"]);
     command.env("PULUMI_HOME", home).env("PULUMI_BACKEND_URL", format!("file://{}", state.display()));
     command.env("PULUMI_CONFIG_PASSPHRASE", "demo");
     // Everything is installed, so disable downloads and update checks.

@@ -7,7 +7,7 @@ use clap::Args;
 
 use crate::process;
 use crate::project::{Profile, Project};
-use crate::tools::{self, Paths, Tool};
+use crate::tools::{self, Tool, ToolPaths};
 
 /// Selects checks, or adds a release.
 #[derive(Args)]
@@ -23,7 +23,7 @@ pub(crate) struct Options {
 /// Installs the tools, then runs the selected checks or adds a release.
 pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     let tools = tools::install(project, &Tool::for_tests().chain([Tool::Python]).collect::<Vec<_>>())?;
-    let mut python = python(project, &tools)?;
+    let mut python = python_command(project, &tools)?;
     process::run(match &options.add {
         Some(tag) => python.args(["generate.py", tag]),
         None => python.args(["-m", "pytest"]).args(&options.pytest),
@@ -31,19 +31,19 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
 }
 
 /// The command that runs every check against every release.
-pub(crate) fn tests(project: &Project, tools: &Paths) -> Result<Command> {
-    let mut pytest = python(project, tools)?;
+pub(crate) fn test_command(project: &Project, tools: &ToolPaths) -> Result<Command> {
+    let mut pytest = python_command(project, tools)?;
     pytest.args(["-m", "pytest", "--durations=10"]);
     Ok(pytest)
 }
 
-fn python(project: &Project, tools: &Paths) -> Result<Command> {
+fn python_command(project: &Project, tools: &ToolPaths) -> Result<Command> {
     let interpreter = tools.get(Tool::Python)?;
     // Python helpers must find this interpreter first, because a version manager's `python3` shim starts slowly.
     let interpreter_folder = interpreter.parent().context("the Python interpreter has no directory")?;
     let mut python = Command::new(interpreter);
-    process::remove_package_variables(python.current_dir(project.path("tests/released")));
+    process::remove_cargo_env_vars(python.current_dir(project.path("tests/released")));
     python.env("DENOBRIDGE_TEST_BINARY", project.build_binary(Profile::Dev)?);
-    python.env("PATH", process::path_with(&[tools.bin(), interpreter_folder])?);
+    python.env("PATH", process::prepend_path(&[tools.bin_dir(), interpreter_folder])?);
     Ok(python)
 }

@@ -10,15 +10,15 @@ use serde_json::Value;
 use crate::process;
 use crate::project::Project;
 use crate::test;
-use crate::tools::Paths;
+use crate::tools::ToolPaths;
 
 /// Every test program and the tests in it.
-pub(crate) struct Suite {
-    programs: Vec<Program>,
+pub(crate) struct TestSuite {
+    programs: Vec<TestBinary>,
 }
 
 /// A program that Cargo built from one package's library, binary or integration test.
-pub(crate) struct Program {
+pub(crate) struct TestBinary {
     /// The package, target kind and target name, such as `denobridge test end_to_end`.
     pub label: String,
     executable: PathBuf,
@@ -27,17 +27,17 @@ pub(crate) struct Program {
     tests: Vec<String>,
 }
 
-impl Suite {
+impl TestSuite {
     /// Builds all test executables and lists their tests.
     pub(crate) fn build(project: &Project) -> Result<Self> {
         let mut build = project.cargo();
         build.args(["test", "--workspace", "--no-run", "--message-format=json-render-diagnostics"]);
-        let messages = process::capture(build.stderr(std::process::Stdio::inherit()))?.success()?;
-        let programs = messages.lines().filter_map(|line| program(&serde_json::from_str(line).ok()?));
-        let mut programs: Vec<Program> = programs.collect();
+        let messages = process::capture(build.stderr(std::process::Stdio::inherit()))?.into_stdout()?;
+        let programs = messages.lines().filter_map(|line| parse_test_binary(&serde_json::from_str(line).ok()?));
+        let mut programs: Vec<TestBinary> = programs.collect();
         for program in &mut programs {
-            let list =
-                process::capture(&mut program.command(project, None, &["--list", "--format", "terse"])?)?.success()?;
+            let list = process::capture(&mut program.command(project, None, &["--list", "--format", "terse"])?)?
+                .into_stdout()?;
             program.tests = list.lines().filter_map(|line| line.strip_suffix(": test")).map(str::to_owned).collect();
         }
         programs.sort_by(|one, other| one.label.cmp(&other.label));
@@ -45,25 +45,25 @@ impl Suite {
     }
 
     /// The test executables.
-    pub(crate) fn programs(&self) -> impl Iterator<Item = &Program> {
+    pub(crate) fn binaries(&self) -> impl Iterator<Item = &TestBinary> {
         self.programs.iter()
     }
 }
 
 /// Parses a Cargo message that describes a test executable.
-fn program(message: &Value) -> Option<Program> {
+fn parse_test_binary(message: &Value) -> Option<TestBinary> {
     let executable = PathBuf::from(message["executable"].as_str()?);
     if message["profile"]["test"] != true {
         return None;
     }
     let folder = Path::new(message["manifest_path"].as_str()?).parent()?.to_path_buf();
     let (kind, target) = (message["target"]["kind"][0].as_str()?, message["target"]["name"].as_str()?);
-    let package = package_name(message["package_id"].as_str()?)?;
-    Some(Program { label: format!("{package} {kind} {target}"), executable, folder, tests: Vec::new() })
+    let package = parse_package_name(message["package_id"].as_str()?)?;
+    Some(TestBinary { label: format!("{package} {kind} {target}"), executable, folder, tests: Vec::new() })
 }
 
 /// `path+file:///folder/core#denobridge-core@0.1.0`, or `…/core#0.1.0` where the folder has the package's name.
-fn package_name(id: &str) -> Option<&str> {
+fn parse_package_name(id: &str) -> Option<&str> {
     let (path, rest) = id.split_once('#')?;
     match rest.split_once('@') {
         Some((name, _)) => Some(name),
@@ -71,7 +71,7 @@ fn package_name(id: &str) -> Option<&str> {
     }
 }
 
-impl Program {
+impl TestBinary {
     /// Whether the executable is built from a package's `tests` directory.
     pub(crate) fn is_integration_test(&self) -> bool {
         self.label.contains(" test ")
@@ -83,31 +83,31 @@ impl Program {
     }
 
     /// Prepares to run the executable as `cargo test` would, in the directory of its package.
-    pub(crate) fn command(&self, project: &Project, tools: Option<&Paths>, arguments: &[&str]) -> Result<Command> {
+    pub(crate) fn command(&self, project: &Project, tools: Option<&ToolPaths>, arguments: &[&str]) -> Result<Command> {
         let mut command = Command::new(&self.executable);
         command.current_dir(&self.folder).args(arguments).env("CARGO_MANIFEST_DIR", &self.folder);
         command.env("CARGO", project.cargo().get_program());
         // Tests of procedural macros link to the compiler's shared libraries.
         if self.label.contains(" proc-macro ") {
-            let libraries = compiler_libraries(project)?;
+            let libraries = rustc_library_path(project)?;
             for variable in ["LD_LIBRARY_PATH", "DYLD_FALLBACK_LIBRARY_PATH"] {
                 command.env(variable, &libraries);
             }
         }
         if let Some(tools) = tools {
-            test::environment(&mut command, tools)?;
+            test::set_test_env(&mut command, tools)?;
         }
         Ok(command)
     }
 }
 
 /// The search path for the compiler's own libraries and the target's standard library.
-fn compiler_libraries(project: &Project) -> Result<OsString> {
+fn rustc_library_path(project: &Project) -> Result<OsString> {
     let compiler = std::env::var_os("RUSTC").unwrap_or_else(|| "rustc".into());
     let mut folders = Vec::new();
     for (asked, within) in [("sysroot", "lib"), ("target-libdir", "")] {
         let mut ask = Command::new(&compiler);
-        let told = process::capture(ask.current_dir(project.root()).args(["--print", asked]))?.success()?;
+        let told = process::capture(ask.current_dir(project.root()).args(["--print", asked]))?.into_stdout()?;
         if told.trim().is_empty() {
             bail!("`rustc --print {asked}` printed nothing");
         }
@@ -132,11 +132,11 @@ mod tests {
                 "executable": "/p/target/debug/deps/suite-1",
             })
         };
-        let found = program(&message(true)).unwrap();
+        let found = parse_test_binary(&message(true)).unwrap();
         assert_eq!(found.label, "denobridge-terraform test suite");
         assert!(found.is_integration_test());
         assert_eq!(found.folder, Path::new("/p/terraform"));
-        assert!(program(&message(false)).is_none());
-        assert_eq!(package_name("path+file:///p/xtask#0.1.0"), Some("xtask"));
+        assert!(parse_test_binary(&message(false)).is_none());
+        assert_eq!(parse_package_name("path+file:///p/xtask#0.1.0"), Some("xtask"));
     }
 }

@@ -17,8 +17,8 @@ use clap::Args;
 
 use self::jobs::{FinishedJob, Job};
 use crate::project::Project;
-use crate::suite::{Program, Suite};
-use crate::tools::{self, Paths, Tool};
+use crate::suite::{TestBinary, TestSuite};
+use crate::tools::{self, Tool, ToolPaths};
 use crate::{differential, process, released};
 
 /// The programs that tests run and that xtask does not install.
@@ -28,10 +28,10 @@ const SYSTEM_PROGRAMS: [&str; 4] = ["pgrep", "pkill", "ps", "strip"];
 const FULL_DISK_TEST: &str = "failures::full_disk_leaves_no_partial_install";
 
 /// The longest test executable.
-const END_TO_END: &str = "denobridge test end_to_end";
+const END_TO_END_LABEL: &str = "denobridge test end_to_end";
 
 /// An end-to-end case runs first if its name contains one of these words, which indicate lost data or leaked secrets.
-const CRITICAL_WORDS: [&str; 13] = [
+const CRITICAL_KEYWORDS: [&str; 13] = [
     "canary",
     "credentials",
     "damaged",
@@ -48,7 +48,7 @@ const CRITICAL_WORDS: [&str; 13] = [
 ];
 
 /// Selects the end-to-end cases of `--quick`, without their variants, whose names have a suffix in parentheses.
-const QUICK_CASES: [&str; 3] = ["/life_cycle", "--skip", "("];
+const QUICK_CASE_ARGS: [&str; 3] = ["/life_cycle", "--skip", "("];
 
 /// The slowest unit tests, which `--quick` skips.
 const QUICK_SKIPPED_TESTS: [&str; 5] = [
@@ -56,7 +56,7 @@ const QUICK_SKIPPED_TESTS: [&str; 5] = [
     "concurrent_installs_download_once",
     "blocking_script_restarts_deno",
     "hundred_megabyte_response",
-    "redacts_any_length_and_position",
+    "redacts_random_secrets",
 ];
 
 /// Command-line options.
@@ -118,7 +118,7 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     // Compiling while the tools install keeps the CPU busy during downloads.
     let tools = thread::scope(|scope| {
         let installation = scope.spawn(|| tools::install(project, &options.tools()));
-        compile(project, options, &mut parts)?;
+        run_cargo_steps(project, options, &mut parts)?;
         parts.run("remaining tools", || installation.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
     })?;
     if options.runs_linters() {
@@ -131,13 +131,13 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
         })?;
     }
     if options.cargo_test.is_empty() {
-        let suite = parts.run("test list", || Suite::build(project))?;
-        parts.run("tests", || report(jobs::run(select_jobs(project, &tools, &suite, options)?)))?;
+        let suite = parts.run("test list", || TestSuite::build(project))?;
+        parts.run("tests", || report_results(jobs::run(select_jobs(project, &tools, &suite, options)?)))?;
     } else {
-        parts.run("tests", || cargo_test(project, &tools, options))?;
+        parts.run("tests", || run_cargo_test(project, &tools, options))?;
     }
     if options.runs_every_suite() {
-        parts.run("full disk", || full_disk_test(project, &tools))?;
+        parts.run("full disk", || run_full_disk_test(project, &tools))?;
     }
     parts.print();
     if options.quick {
@@ -150,7 +150,7 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
 }
 
 /// Runs the steps that need only the Rust toolchain.
-fn compile(project: &Project, options: &Options, parts: &mut StepTimings) -> Result<()> {
+fn run_cargo_steps(project: &Project, options: &Options, parts: &mut StepTimings) -> Result<()> {
     if options.runs_linters() {
         parts.run("clippy", || {
             let clippy = ["clippy", "--workspace", "--all-targets", "--", "--deny", "warnings"];
@@ -169,27 +169,27 @@ fn compile(project: &Project, options: &Options, parts: &mut StepTimings) -> Res
 
 /// The suites to run. Tests for lost data and leaked secrets come first. The longest suites follow, so that the workers
 /// finish at about the same time.
-fn select_jobs(project: &Project, tools: &Paths, suite: &Suite, options: &Options) -> Result<Vec<Job>> {
-    let job = |name: &str, program: &Program, arguments: &[&str]| {
+fn select_jobs(project: &Project, tools: &ToolPaths, suite: &TestSuite, options: &Options) -> Result<Vec<Job>> {
+    let job = |name: &str, program: &TestBinary, arguments: &[&str]| {
         program.command(project, Some(tools), arguments).map(|command| Job::new(name, command))
     };
-    let end_to_end = suite.programs().find(|program| program.label == END_TO_END);
+    let end_to_end = suite.binaries().find(|program| program.label == END_TO_END_LABEL);
     let end_to_end = end_to_end.context("Cargo did not build the end-to-end tests")?;
-    let others = suite.programs().filter(|program| program.label != END_TO_END);
+    let others = suite.binaries().filter(|program| program.label != END_TO_END_LABEL);
     if options.quick {
         let skipped = skip_arguments(QUICK_SKIPPED_TESTS);
         let units = others.filter(|program| !program.is_integration_test());
         let units = units.map(|program| job(&program.label, program, &skipped));
-        return [job(END_TO_END, end_to_end, &QUICK_CASES)].into_iter().chain(units).collect();
+        return [job(END_TO_END_LABEL, end_to_end, &QUICK_CASE_ARGS)].into_iter().chain(units).collect();
     }
     let [critical_cases, other_cases] = split_cases(end_to_end.tests());
     let mut doctests = project.cargo();
-    environment(doctests.args(["test", "--workspace", "--doc", "--no-fail-fast"]), tools)?;
+    set_test_env(doctests.args(["test", "--workspace", "--doc", "--no-fail-fast"]), tools)?;
     let first = [
         job("end-to-end cases: data loss and secrets", end_to_end, &critical_cases)?,
-        Job::new("real providers: data loss and secrets", differential::tests(project, tools, "critical")?),
-        Job::new("compatibility with releases", released::tests(project, tools)?),
-        Job::new("real providers: other tests", differential::tests(project, tools, "not critical")?),
+        Job::new("real providers: data loss and secrets", differential::test_command(project, tools, "critical")?),
+        Job::new("compatibility with releases", released::test_command(project, tools)?),
+        Job::new("real providers: other tests", differential::test_command(project, tools, "not critical")?),
         job("end-to-end cases: other cases", end_to_end, &other_cases)?,
         Job::new("doctests", doctests),
     ];
@@ -200,7 +200,7 @@ fn select_jobs(project: &Project, tools: &Paths, suite: &Suite, options: &Option
 /// so each selection skips the other's cases.
 fn split_cases<'a>(names: impl Iterator<Item = &'a str>) -> [Vec<&'a str>; 2] {
     let (critical, others): (Vec<_>, Vec<_>) =
-        names.partition(|name| CRITICAL_WORDS.iter().any(|word| name.contains(word)));
+        names.partition(|name| CRITICAL_KEYWORDS.iter().any(|word| name.contains(word)));
     [others, critical].map(|skipped| [vec!["--exact"], skip_arguments(skipped)].concat())
 }
 
@@ -209,7 +209,7 @@ fn skip_arguments<'a>(names: impl IntoIterator<Item = &'a str>) -> Vec<&'a str> 
 }
 
 /// Prints the durations, then the failures. Failures come last so that a truncated log still shows them.
-fn report(mut finished: Vec<FinishedJob>) -> Result<()> {
+fn report_results(mut finished: Vec<FinishedJob>) -> Result<()> {
     finished.sort_by_key(|job| Reverse(job.duration));
     println!("\nsuite durations (suites overlap):");
     for job in &finished {
@@ -230,7 +230,7 @@ fn print_duration(name: &str, duration: Duration) {
     println!("{:>7.1} s  {name}", duration.as_secs_f64());
 }
 
-fn cargo_test(project: &Project, tools: &Paths, options: &Options) -> Result<()> {
+fn run_cargo_test(project: &Project, tools: &ToolPaths, options: &Options) -> Result<()> {
     let arguments = &options.cargo_test;
     let mut test = project.cargo();
     test.arg("test");
@@ -243,31 +243,31 @@ fn cargo_test(project: &Project, tools: &Paths, options: &Options) -> Result<()>
         test.arg("--workspace");
     }
     test.args(arguments);
-    environment(&mut test, tools)?;
+    set_test_env(&mut test, tools)?;
     process::run(&mut test)
 }
 
-fn full_disk_test(project: &Project, tools: &Paths) -> Result<()> {
+fn run_full_disk_test(project: &Project, tools: &ToolPaths) -> Result<()> {
     let folder = tempfile::tempdir()?;
     let mut mount = Command::new("unshare");
     mount.args(["-rm", "mount", "-t", "tmpfs", "none"]).arg(folder.path());
-    if let Err(error) = process::capture(&mut mount).and_then(process::Captured::success) {
+    if let Err(error) = process::capture(&mut mount).and_then(process::CommandOutput::into_stdout) {
         println!("skipped {FULL_DISK_TEST}: {error:#}");
         return Ok(());
     }
     let mut test = project.cargo();
     test.args(["test", "--workspace", "--test", "registry", "--", "--ignored", "--exact", FULL_DISK_TEST]);
-    environment(&mut test, tools)?;
+    set_test_env(&mut test, tools)?;
     process::run(&mut test)
 }
 
 /// Sets the tool paths and other variables for tests.
-pub(crate) fn environment(test: &mut Command, tools: &Paths) -> Result<()> {
+pub(crate) fn set_test_env(test: &mut Command, tools: &ToolPaths) -> Result<()> {
     test.env("DENOBRIDGE_TEST_DENO", tools.get(Tool::Deno)?);
     test.env("DENOBRIDGE_TEST_TERRAFORM", tools.get(Tool::Terraform)?);
     test.env("DENOBRIDGE_TEST_PULUMI", tools.get(Tool::Pulumi)?);
     test.env("DENOBRIDGE_TEST_PULUMI_LANGUAGE_YAML", tools.get(Tool::PulumiYaml)?);
-    test.env("DENOBRIDGE_TEST_TOOLS_BIN", tools.bin());
+    test.env("DENOBRIDGE_TEST_TOOLS_BIN", tools.bin_dir());
     // Backtraces would push the assertion messages out of a truncated log.
     test.env("RUST_BACKTRACE", "0");
     // Never update snapshots or documentation, even if the user's environment enables that.
@@ -276,15 +276,15 @@ pub(crate) fn environment(test: &mut Command, tools: &Paths) -> Result<()> {
 }
 
 /// Runs the end-to-end cases that match `filter`, with one additional environment variable.
-pub(crate) fn end_to_end(
+pub(crate) fn run_end_to_end(
     project: &Project,
-    tools: &Paths,
+    tools: &ToolPaths,
     filter: &str,
     (variable, value): (&str, impl AsRef<OsStr>),
 ) -> Result<()> {
     let mut run = project.cargo();
     run.args(["test", "--workspace", "--test", "end_to_end", "--", filter]);
-    environment(&mut run, tools)?;
+    set_test_env(&mut run, tools)?;
     process::run(run.env(variable, value))
 }
 

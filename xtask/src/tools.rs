@@ -21,17 +21,17 @@ use anyhow::{Context, Result, anyhow};
 
 use crate::process;
 use crate::project::Project;
-use catalog::Source;
 pub use catalog::Tool;
-use store::{Recipe, Store};
+use catalog::ToolSource;
+use store::{InstallSpec, ToolStore};
 
 /// The paths of the requested tools.
-pub struct Paths {
+pub struct ToolPaths {
     bin: PathBuf,
     found: BTreeMap<Tool, PathBuf>,
 }
 
-impl Paths {
+impl ToolPaths {
     /// The executable of a tool.
     ///
     /// # Errors
@@ -46,20 +46,20 @@ impl Paths {
     }
 
     /// The folder of installed tools. Put it first on PATH: `pulumi` finds its language hosts there.
-    pub fn bin(&self) -> &Path {
+    pub fn bin_dir(&self) -> &Path {
         &self.bin
     }
 
     /// The PATH that finds `folders` first, then the installed tools, then everything else.
-    pub fn path_variable(&self, folders: &[&Path]) -> Result<OsString> {
+    pub fn path_env(&self, folders: &[&Path]) -> Result<OsString> {
         let deno_folder = self.find(Tool::Deno).and_then(Path::parent);
-        let tools = [Some(self.bin()), deno_folder];
-        process::path_with(&folders.iter().copied().chain(tools.into_iter().flatten()).collect::<Vec<_>>())
+        let tools = [Some(self.bin_dir()), deno_folder];
+        process::prepend_path(&folders.iter().copied().chain(tools.into_iter().flatten()).collect::<Vec<_>>())
     }
 }
 
 /// How a tool was obtained.
-enum Origin {
+enum ToolOrigin {
     OnPath,
     Cached,
     Installed { how: &'static str, took: Duration },
@@ -68,12 +68,12 @@ enum Origin {
 struct ResolvedTool {
     path: PathBuf,
     version: String,
-    origin: Origin,
+    origin: ToolOrigin,
 }
 
 /// Installs the missing tools and prints the status of each.
-pub fn install(project: &Project, wanted: &[Tool]) -> Result<Paths> {
-    let store = Store::open(project)?;
+pub fn install(project: &Project, wanted: &[Tool]) -> Result<ToolPaths> {
+    let store = ToolStore::open(project)?;
     let _lock = store.lock()?;
     let mut found = BTreeMap::new();
     for &tool in wanted {
@@ -84,15 +84,15 @@ pub fn install(project: &Project, wanted: &[Tool]) -> Result<Paths> {
                 install_tool(project, &store, tool).with_context(|| format!("failed to install {}", tool.name()))?
             }
         };
-        report(tool, &tool_found);
+        print_status(tool, &tool_found);
         found.insert(tool, tool_found.path);
     }
-    Ok(Paths { bin: store.bin(), found })
+    Ok(ToolPaths { bin: store.bin_dir(), found })
 }
 
 /// Finds tools without installing them. Falls back to unpinned hosts on PATH, so tests must use [`install`].
-pub fn find(project: &Project, wanted: &[Tool]) -> Result<Paths> {
-    let store = Store::open(project)?;
+pub fn find(project: &Project, wanted: &[Tool]) -> Result<ToolPaths> {
+    let store = ToolStore::open(project)?;
     let mut found = BTreeMap::new();
     for &tool in wanted {
         let path = locate(project, &store, tool)?.map(|located| located.path).or_else(|| match tool {
@@ -102,61 +102,61 @@ pub fn find(project: &Project, wanted: &[Tool]) -> Result<Paths> {
         });
         found.extend(path.map(|path| (tool, path)));
     }
-    Ok(Paths { bin: store.bin(), found })
+    Ok(ToolPaths { bin: store.bin_dir(), found })
 }
 
-fn report(tool: Tool, found: &ResolvedTool) {
+fn print_status(tool: Tool, found: &ResolvedTool) {
     let what = match &found.origin {
-        Origin::OnPath => "found on PATH".to_owned(),
-        Origin::Cached => "already there".to_owned(),
-        Origin::Installed { how, took } => format!("{how} in {:.0} s", took.as_secs_f64()),
+        ToolOrigin::OnPath => "found on PATH".to_owned(),
+        ToolOrigin::Cached => "already there".to_owned(),
+        ToolOrigin::Installed { how, took } => format!("{how} in {:.0} s", took.as_secs_f64()),
     };
     println!("{:<36} {:<10} {what}: {}", tool.name(), found.version, found.path.display());
 }
 
 /// Finds a recent enough version on PATH, or else an earlier installation.
-fn locate(project: &Project, store: &Store, tool: Tool) -> Result<Option<ResolvedTool>> {
+fn locate(project: &Project, store: &ToolStore, tool: Tool) -> Result<Option<ResolvedTool>> {
     let on_path = match tool {
-        Tool::Deno => deno::system_deno(),
+        Tool::Deno => deno::find_system_deno(),
         Tool::Pulumi => pulumi_on_path(),
         // Expected output and benchmark results depend on the exact versions of the others.
         _ => None,
     };
     if let Some((path, version)) = on_path {
-        return Ok(Some(ResolvedTool { path, version, origin: Origin::OnPath }));
+        return Ok(Some(ResolvedTool { path, version, origin: ToolOrigin::OnPath }));
     }
-    let recipe = recipe(project, store, tool)?;
+    let recipe = install_spec(project, store, tool)?;
     let kept = store.cached(&recipe);
-    Ok(kept.map(|path| ResolvedTool { path, version: recipe.version, origin: Origin::Cached }))
+    Ok(kept.map(|path| ResolvedTool { path, version: recipe.version, origin: ToolOrigin::Cached }))
 }
 
-fn recipe(project: &Project, store: &Store, tool: Tool) -> Result<Recipe> {
+fn install_spec(project: &Project, store: &ToolStore, tool: Tool) -> Result<InstallSpec> {
     match tool.source()? {
-        Source::Deno => Ok(deno::recipe()),
-        Source::OldestDeno => Ok(deno::oldest_recipe()),
-        Source::Go => go::recipe(project, tool),
-        Source::CondaProgram(program) => Ok(program.recipe(tool)),
-        Source::CondaEnvironment(environment) => Ok(environment.recipe(store)),
-        Source::Python(environment) => environment.recipe(project, store),
-        Source::LanguagePackages => languages::recipe(project, store),
+        ToolSource::Deno => Ok(deno::install_spec()),
+        ToolSource::OldestDeno => Ok(deno::oldest_install_spec()),
+        ToolSource::Go => go::install_spec(project, tool),
+        ToolSource::CondaProgram(program) => Ok(program.install_spec(tool)),
+        ToolSource::CondaEnvironment(environment) => Ok(environment.install_spec(store)),
+        ToolSource::Python(environment) => environment.install_spec(project, store),
+        ToolSource::LanguagePackages => languages::install_spec(project, store),
     }
 }
 
-fn install_tool(project: &Project, store: &Store, tool: Tool) -> Result<ResolvedTool> {
+fn install_tool(project: &Project, store: &ToolStore, tool: Tool) -> Result<ResolvedTool> {
     let started = Instant::now();
-    let recipe = recipe(project, store, tool)?;
+    let recipe = install_spec(project, store, tool)?;
     let (how, path) = match tool.source()? {
-        Source::Deno => deno::download(store, &recipe)?,
-        Source::OldestDeno => ("downloaded from npm", deno::download_oldest(store, &recipe)?),
-        Source::Go => ("built", go::build(project, store, tool, &recipe)?),
-        Source::CondaProgram(program) => ("installed from conda-forge", program.install(project, store, &recipe)?),
-        Source::CondaEnvironment(environment) => {
+        ToolSource::Deno => deno::download(store, &recipe)?,
+        ToolSource::OldestDeno => ("downloaded from npm", deno::download_oldest(store, &recipe)?),
+        ToolSource::Go => ("built", go::build(project, store, tool, &recipe)?),
+        ToolSource::CondaProgram(program) => ("installed from conda-forge", program.install(project, store, &recipe)?),
+        ToolSource::CondaEnvironment(environment) => {
             ("installed from conda-forge", environment.install(project, store, &recipe)?)
         }
-        Source::Python(environment) => ("installed from PyPI", environment.install(project, store)?),
-        Source::LanguagePackages => ("installed from npm and PyPI", languages::install(project, store, &recipe)?),
+        ToolSource::Python(environment) => ("installed from PyPI", environment.install(project, store)?),
+        ToolSource::LanguagePackages => ("installed from npm and PyPI", languages::install(project, store, &recipe)?),
     };
-    Ok(ResolvedTool { path, version: recipe.version, origin: Origin::Installed { how, took: started.elapsed() } })
+    Ok(ResolvedTool { path, version: recipe.version, origin: ToolOrigin::Installed { how, took: started.elapsed() } })
 }
 
 fn terraform_on_path() -> Option<PathBuf> {
@@ -164,19 +164,19 @@ fn terraform_on_path() -> Option<PathBuf> {
     let mut ask = Command::new(&path);
     // Without these, `version` checks for updates and warns about user settings.
     ask.args(["version", "-json"]).env("CHECKPOINT_DISABLE", "1").env_remove("TF_CLI_CONFIG_FILE");
-    let answer = process::capture(&mut ask).ok()?.success().ok()?;
+    let answer = process::capture(&mut ask).ok()?.into_stdout().ok()?;
     let answer: serde_json::Value = serde_json::from_str(&answer).ok()?;
     let version = answer["terraform_version"].as_str()?.to_owned();
     // Write-only attributes came with 1.11.
-    is_at_least(&version, (1, 11)).then_some(path)
+    is_version_at_least(&version, (1, 11)).then_some(path)
 }
 
 fn pulumi_on_path() -> Option<(PathBuf, String)> {
     let path = process::find_on_path("pulumi")?;
     let mut ask = Command::new(&path);
     ask.arg("version").env("PULUMI_SKIP_UPDATE_CHECK", "1");
-    let version = process::capture(&mut ask).ok()?.success().ok()?.trim().to_owned();
-    is_at_least(&version, (3, 200)).then_some((path, version))
+    let version = process::capture(&mut ask).ok()?.into_stdout().ok()?.trim().to_owned();
+    is_version_at_least(&version, (3, 200)).then_some((path, version))
 }
 
 fn yaml_host_on_path() -> Option<PathBuf> {
@@ -186,7 +186,7 @@ fn yaml_host_on_path() -> Option<PathBuf> {
 }
 
 /// Whether a version such as `v3.274.1` or `1.11.4` is at least the given major and minor.
-fn is_at_least(version: &str, (major, minor): (u64, u64)) -> bool {
+fn is_version_at_least(version: &str, (major, minor): (u64, u64)) -> bool {
     let mut numbers =
         version.trim_start_matches('v').split(|c: char| !c.is_ascii_digit()).map(|part| part.parse().ok());
     let found_major = numbers.next().flatten().unwrap_or(0);
@@ -196,15 +196,15 @@ fn is_at_least(version: &str, (major, minor): (u64, u64)) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::is_at_least;
+    use super::is_version_at_least;
 
     #[test]
     fn versions_compare_as_numbers() {
-        assert!(is_at_least("v3.274.1", (3, 200)));
-        assert!(is_at_least("1.11.4", (1, 11)));
-        assert!(is_at_least("2.0.0-rc.1", (2, 0)));
-        assert!(!is_at_least("v3.99.0", (3, 200)));
-        assert!(!is_at_least("1.9.9", (1, 11)));
-        assert!(!is_at_least("unknown", (1, 0)));
+        assert!(is_version_at_least("v3.274.1", (3, 200)));
+        assert!(is_version_at_least("1.11.4", (1, 11)));
+        assert!(is_version_at_least("2.0.0-rc.1", (2, 0)));
+        assert!(!is_version_at_least("v3.99.0", (3, 200)));
+        assert!(!is_version_at_least("1.9.9", (1, 11)));
+        assert!(!is_version_at_least("unknown", (1, 0)));
     }
 }

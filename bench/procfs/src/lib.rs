@@ -16,7 +16,7 @@ impl Process {
 
     /// The file name of the executable, which the kernel truncates to 15 bytes.
     pub fn name(self) -> Result<String> {
-        Ok(self.read("comm")?.trim_end().to_owned())
+        Ok(self.read_proc_file("comm")?.trim_end().to_owned())
     }
 
     /// Whether the process runs an executable named `terraform-provider-*`.
@@ -25,7 +25,7 @@ impl Process {
     }
 
     /// The user and system time of all threads, excluding child processes.
-    pub fn cpu(self) -> Result<Duration> {
+    pub fn cpu_time(self) -> Result<Duration> {
         // The CPU clock counts nanoseconds, whereas /proc/PID/stat counts 10 ms ticks.
         #[cfg(target_os = "linux")]
         return Ok(nix::time::clock_getcpuclockid(nix::unistd::Pid::from_raw(self.0.try_into()?))?.now()?.into());
@@ -34,18 +34,18 @@ impl Process {
     }
 
     /// The resident set size (RSS).
-    pub fn resident_mib(self) -> Result<f64> {
-        self.mebibytes("status", "VmRSS:")
+    pub fn rss_mib(self) -> Result<f64> {
+        self.read_mib("status", "VmRSS:")
     }
 
     /// The highest RSS so far.
-    pub fn peak_mib(self) -> Result<f64> {
-        self.mebibytes("status", "VmHWM:")
+    pub fn peak_rss_mib(self) -> Result<f64> {
+        self.read_mib("status", "VmHWM:")
     }
 
     /// The proportional set size (PSS). A sum over several processes counts their shared pages only once.
-    pub fn proportional_mib(self) -> Result<f64> {
-        self.mebibytes("smaps_rollup", "Pss:")
+    pub fn pss_mib(self) -> Result<f64> {
+        self.read_mib("smaps_rollup", "Pss:")
     }
 
     /// The direct children. A process that has exited has none.
@@ -57,18 +57,18 @@ impl Process {
     }
 
     /// The process, followed by all its descendants.
-    pub fn tree(self) -> Vec<Self> {
-        std::iter::once(self).chain(self.children().into_iter().flat_map(Self::tree)).collect()
+    pub fn self_and_descendants(self) -> Vec<Self> {
+        std::iter::once(self).chain(self.children().into_iter().flat_map(Self::self_and_descendants)).collect()
     }
 
-    fn mebibytes(self, file: &str, field: &str) -> Result<f64> {
-        let content = self.read(file)?;
+    fn read_mib(self, file: &str, field: &str) -> Result<f64> {
+        let content = self.read_proc_file(file)?;
         let value = content.lines().find_map(|line| line.strip_prefix(field));
         let value = value.with_context(|| format!("/proc/{}/{file} has no field {field}", self.0))?;
         Ok(value.trim_end_matches("kB").trim().parse::<f64>()? / 1024.0)
     }
 
-    fn read(self, file: &str) -> Result<String> {
+    fn read_proc_file(self, file: &str) -> Result<String> {
         let path = format!("/proc/{}/{file}", self.0);
         std::fs::read_to_string(&path).with_context(|| format!("failed to read {path}"))
     }
@@ -81,7 +81,7 @@ mod tests {
     #[test]
     fn memory_includes_new_allocation() {
         let _allocation = std::hint::black_box(vec![1_u8; 64 << 20]);
-        for read in [Process::resident_mib, Process::peak_mib, Process::proportional_mib] {
+        for read in [Process::rss_mib, Process::peak_rss_mib, Process::pss_mib] {
             let memory = read(Process::current()).unwrap();
             assert!((60.0..128.0).contains(&memory), "{memory}");
         }

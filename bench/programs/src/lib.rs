@@ -5,10 +5,10 @@ pub mod load;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 /// A typical line in a script's log.
-pub const LOG_LINE: &str = "step 2 of the creation succeeded, and the service responded without delay\n";
+pub const SAMPLE_LOG_LINE: &str = "step 2 of the creation succeeded, and the service responded without delay\n";
 
 /// Generates a distinct secret with the size of a private key.
-pub fn private_key(number: usize) -> String {
+pub fn fake_private_key(number: usize) -> String {
     let line = |line: u32| {
         let mut hasher = DefaultHasher::new();
         (number, line).hash(&mut hasher);

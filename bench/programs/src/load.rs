@@ -32,7 +32,7 @@ where
     F: Future<Output = Result<()>> + Send + 'static,
 {
     let next = Arc::new(AtomicUsize::new(0));
-    let cpu_before = server.cpu()?;
+    let cpu_before = server.cpu_time()?;
     let started = Instant::now();
     let workers: Vec<_> = (0..parallel)
         .map(|_| {
@@ -56,7 +56,7 @@ where
         latencies.extend(worker.await.context("a worker panicked")??);
     }
     let elapsed = started.elapsed();
-    let cpu = server.cpu()?.saturating_sub(cpu_before);
+    let cpu = server.cpu_time()?.saturating_sub(cpu_before);
     latencies.sort_unstable();
     let p99 = latencies.get(calls * 99 / 100).context("no calls were made")?;
     let per_call = |total: Duration| total.as_secs_f64() * 1e6 / calls as f64;

@@ -9,28 +9,28 @@ use denobridge_framework::prelude::*;
 use denobridge_terraform::{ServeOptions, refuse_direct_start, serve, started_by_host};
 
 /// The number of `bench_thing_*` resource types.
-const THING_TYPES: usize = 500;
+const RESOURCE_TYPE_COUNT: usize = 500;
 
 /// An empty model.
 #[derive(Model)]
-struct Empty {}
+struct EmptyModel {}
 
 /// A resource without attributes, which isolates the framework's overhead.
 struct EmptyResource;
 
 #[resource]
 impl Resource for EmptyResource {
-    type Model = Empty;
+    type Model = EmptyModel;
 
-    async fn create(&self, _: &Context, plan: Planned<'_, Self>) -> Outcome<Empty> {
+    async fn create(&self, _: &Context, plan: Planned<'_, Self>) -> Outcome<EmptyModel> {
         Ok(plan.state)
     }
 
-    async fn read(&self, _: &Context, now: Stored<'_, Self>) -> Result<Option<Empty>, Failure> {
+    async fn read(&self, _: &Context, now: Stored<'_, Self>) -> Result<Option<EmptyModel>, Failure> {
         Ok(Some(now.state))
     }
 
-    async fn update(&self, _: &Context, change: Change<'_, Self>) -> Outcome<Empty> {
+    async fn update(&self, _: &Context, change: Change<'_, Self>) -> Outcome<EmptyModel> {
         Ok(change.state)
     }
 
@@ -41,7 +41,7 @@ impl Resource for EmptyResource {
 
 /// A thing.
 #[derive(Model)]
-struct Thing {
+struct ThingModel {
     /// The identifier.
     #[tf(computed, keep)]
     id: Tf<String>,
@@ -78,18 +78,18 @@ struct ThingResource;
 
 #[resource]
 impl Resource for ThingResource {
-    type Model = Thing;
+    type Model = ThingModel;
 
-    async fn create(&self, _: &Context, plan: Planned<'_, Self>) -> Outcome<Thing> {
+    async fn create(&self, _: &Context, plan: Planned<'_, Self>) -> Outcome<ThingModel> {
         let id = plan.state.name.need("name")?.clone();
-        Ok(Thing { id: id.into(), ..plan.state })
+        Ok(ThingModel { id: id.into(), ..plan.state })
     }
 
-    async fn read(&self, _: &Context, now: Stored<'_, Self>) -> Result<Option<Thing>, Failure> {
+    async fn read(&self, _: &Context, now: Stored<'_, Self>) -> Result<Option<ThingModel>, Failure> {
         Ok(Some(now.state))
     }
 
-    async fn update(&self, _: &Context, change: Change<'_, Self>) -> Outcome<Thing> {
+    async fn update(&self, _: &Context, change: Change<'_, Self>) -> Outcome<ThingModel> {
         Ok(change.state)
     }
 
@@ -98,9 +98,9 @@ impl Resource for ThingResource {
     }
 }
 
-fn provider() -> Result<impl denobridge_core::Provider, BuildError> {
+fn build_provider() -> Result<impl denobridge_core::Provider, BuildError> {
     let mut builder = ProviderBuilder::new("bench").add_resource("bench_empty", EmptyResource);
-    for number in 0..THING_TYPES {
+    for number in 0..RESOURCE_TYPE_COUNT {
         builder = builder.add_resource(format!("bench_thing_{number:03}"), ThingResource);
     }
     builder.build()
@@ -111,7 +111,7 @@ async fn main() -> ExitCode {
     if !started_by_host() {
         return refuse_direct_start("terraform-provider-bench");
     }
-    let provider = match provider() {
+    let provider = match build_provider() {
         Ok(provider) => Arc::new(provider),
         Err(error) => return report_failure(&error),
     };

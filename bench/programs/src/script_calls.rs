@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _};
 
 /// The number of calls before each measurement.
-const WARM_UP: usize = 300;
+const WARMUP_CALLS: usize = 300;
 
 #[derive(Clone, Parser)]
 struct Workload {
@@ -23,67 +23,67 @@ struct Workload {
 
 fn main() -> Result<()> {
     let workload = Workload::parse();
-    let (blocking, pipelined) = workload.blocking_clients()?;
+    let (blocking, pipelined) = workload.measure_blocking()?;
     // As in a plugin, a spawned task makes the calls.
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
-    let asynchronous = runtime.block_on(runtime.spawn(workload.clone().async_client()))??;
-    let pool = runtime.block_on(runtime.spawn(workload.pool()))??;
+    let asynchronous = runtime.block_on(runtime.spawn(workload.clone().measure_async()))??;
+    let pool = runtime.block_on(runtime.spawn(workload.measure_pool()))??;
     println!("{}", json!({ "pipelined": pipelined, "blocking": blocking, "async": asynchronous, "pool": pool }));
     Ok(())
 }
 
 impl Workload {
     /// Measures sequential calls, then calls that are all written without waiting for responses.
-    fn blocking_clients(&self) -> Result<(f64, f64)> {
-        let mut child = self.command().spawn().context("failed to start Deno")?;
+    fn measure_blocking(&self) -> Result<(f64, f64)> {
+        let mut child = self.deno_command().spawn().context("failed to start Deno")?;
         let (mut input, output) = child.stdin.take().zip(child.stdout.take()).context("stdio is not piped")?;
         let mut lines = BufReader::new(output).lines();
         let mut started = Instant::now();
-        for calls in [WARM_UP, self.calls] {
+        for calls in [WARMUP_CALLS, self.calls] {
             started = Instant::now();
             for index in 0..calls {
-                input.write_all(request(index).as_bytes())?;
-                verify(lines.next().transpose()?)?;
+                input.write_all(encode_request(index).as_bytes())?;
+                verify_response(lines.next().transpose()?)?;
             }
         }
         let sequential = self.microseconds_per_call(started);
 
         let started = Instant::now();
-        let requests: String = (0..self.calls).map(request).collect();
+        let requests: String = (0..self.calls).map(encode_request).collect();
         // A failed write shows up as a missing response. The script exits when the thread closes its stdin.
         std::thread::spawn(move || input.write_all(requests.as_bytes()));
-        (0..self.calls).try_for_each(|_| verify(lines.next().transpose()?))?;
+        (0..self.calls).try_for_each(|_| verify_response(lines.next().transpose()?))?;
         let pipelined = self.microseconds_per_call(started);
         ensure!(child.wait()?.success(), "the script failed");
         Ok((sequential, pipelined))
     }
 
-    async fn async_client(self) -> Result<f64> {
-        let mut command = tokio::process::Command::from(self.command());
+    async fn measure_async(self) -> Result<f64> {
+        let mut command = tokio::process::Command::from(self.deno_command());
         let mut child = command.kill_on_drop(true).spawn().context("failed to start Deno")?;
         let (mut input, output) = child.stdin.take().zip(child.stdout.take()).context("stdio is not piped")?;
         let mut lines = tokio::io::BufReader::new(output).lines();
         let mut started = Instant::now();
-        for calls in [WARM_UP, self.calls] {
+        for calls in [WARMUP_CALLS, self.calls] {
             started = Instant::now();
             for index in 0..calls {
-                input.write_all(request(index).as_bytes()).await?;
-                verify(lines.next_line().await?)?;
+                input.write_all(encode_request(index).as_bytes()).await?;
+                verify_response(lines.next_line().await?)?;
             }
         }
         Ok(self.microseconds_per_call(started))
     }
 
-    async fn pool(self) -> Result<f64> {
+    async fn measure_pool(self) -> Result<f64> {
         let pool = Pool::new(PoolOptions::default());
         let mut spec = ScriptSpec::new(self.deno.as_path(), self.script.to_string_lossy());
         spec.working_directory = self.script.parent().map(Path::to_owned);
         spec.permissions.allow = vec!["write".to_owned()];
         let mut started = Instant::now();
-        for calls in [WARM_UP, self.calls] {
+        for calls in [WARMUP_CALLS, self.calls] {
             started = Instant::now();
             for index in 0..calls {
-                pool.call(&spec, "read", &params(index), &CallOptions::default()).await?;
+                pool.call(&spec, "read", &read_params(index), &CallOptions::default()).await?;
             }
         }
         let measured = self.microseconds_per_call(started);
@@ -91,7 +91,7 @@ impl Workload {
         Ok(measured)
     }
 
-    fn command(&self) -> Command {
+    fn deno_command(&self) -> Command {
         let mut command = Command::new(&self.deno);
         command.args(["run", "-q", "--allow-write"]).arg(&self.script).stdin(Stdio::piped()).stdout(Stdio::piped());
         command.env("DENO_NO_UPDATE_CHECK", "1");
@@ -103,15 +103,15 @@ impl Workload {
     }
 }
 
-fn params(index: usize) -> Value {
+fn read_params(index: usize) -> Value {
     json!({ "id": format!("item-{index}"), "props": { "name": format!("item-{index}") }, "state": { "created": true } })
 }
 
-fn request(index: usize) -> String {
-    json!({ "jsonrpc": "2.0", "id": index, "method": "read", "params": params(index) }).to_string() + "\n"
+fn encode_request(index: usize) -> String {
+    json!({ "jsonrpc": "2.0", "id": index, "method": "read", "params": read_params(index) }).to_string() + "\n"
 }
 
-fn verify(line: Option<String>) -> Result<()> {
+fn verify_response(line: Option<String>) -> Result<()> {
     let response: Value = serde_json::from_str(&line.context("the script exited without a response")?)?;
     ensure!(response["result"].is_object(), "the call failed: {response}");
     Ok(())

@@ -4,8 +4,8 @@ use anyhow::Result;
 use xtask::project::install_binary;
 use xtask::tools::Tool;
 
-use crate::bench::Bench;
-use crate::engine::Engine;
+use crate::bench::BenchContext;
+use crate::engine::EngineRunner;
 use crate::samples::Samples;
 use crate::table::Table;
 
@@ -15,24 +15,24 @@ const STARTS_PER_ROUND: u32 = 25;
 /// The largest ratio that the noise between two runs of one executable explains.
 const NOISE_TOLERANCE: f64 = 1.1;
 
-pub(super) fn run(bench: &Bench) -> Result<Table> {
-    let tools = bench.tools(&[Tool::TimeProvider])?;
+pub(super) fn run(bench: &BenchContext) -> Result<Table> {
+    let tools = bench.install_tools(&[Tool::TimeProvider])?;
     let (provider, count) = (tools.get(Tool::TimeProvider)?, bench.scaled(1000).to_string());
-    let engine = Engine::new(bench, &tools)?;
+    let engine = EngineRunner::new(bench, &tools)?;
     let name = engine.denobridge.file_name().unwrap_or_default().to_string_lossy();
-    let baseline = install_binary(bench.baseline()?, &bench.directory()?, &name)?;
+    let baseline = install_binary(bench.baseline_binary()?, &bench.create_temp_dir()?, &name)?;
     let plugins = [engine.denobridge.as_path(), &baseline];
     let starts = bench.rounds() * bench.scaled(STARTS_PER_ROUND);
     let [start, baseline_start] = Samples::collect(starts, &plugins, |plugin| engine.measure(plugin, &[&"start"]))?;
     let [crud, baseline_crud] =
-        bench.compare(&plugins, |plugin| engine.measure(plugin, &[&"crud", &provider, &count]))?;
+        bench.measure_cases(&plugins, |plugin| engine.measure(plugin, &[&"crud", &provider, &count]))?;
 
     let columns = [("time to handshake, ms", "elapsed_ms"), ("idle memory, MiB", "resident_mib")];
     let mut table = Table::new("The Pulumi plugin, compared with another build", &columns);
-    table.row("denobridge", &start)?;
-    table.row("baseline", &baseline_start)?;
-    table.target("time / baseline", start.ratio(&baseline_start, "elapsed_ms")?, NOISE_TOLERANCE);
-    table.target("memory / baseline", start.ratio(&baseline_start, "resident_mib")?, NOISE_TOLERANCE);
-    table.target("lifecycle CPU / baseline", crud.ratio(&baseline_crud, "cycle")?, NOISE_TOLERANCE);
+    table.add_row("denobridge", &start)?;
+    table.add_row("baseline", &baseline_start)?;
+    table.add_target("time / baseline", start.ratio(&baseline_start, "elapsed_ms")?, NOISE_TOLERANCE);
+    table.add_target("memory / baseline", start.ratio(&baseline_start, "resident_mib")?, NOISE_TOLERANCE);
+    table.add_target("lifecycle CPU / baseline", crud.ratio(&baseline_crud, "cycle")?, NOISE_TOLERANCE);
     Ok(table)
 }

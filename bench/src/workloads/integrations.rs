@@ -5,13 +5,15 @@ use std::path::Path;
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use crate::bench::Bench;
+use crate::bench::BenchContext;
 use crate::samples::Samples;
 use crate::table::Table;
-use crate::terraform::{self, INTEGRATIONS, PHASES, RESOURCE, Terraform, project, script_configuration};
+use crate::terraform::{
+    self, INTEGRATIONS_FILE, PHASES, RESOURCE_HEADER, TerraformRunner, create_project, script_config,
+};
 
-pub(super) fn run(bench: &Bench) -> Result<Table> {
-    let terraform = Terraform::new(bench)?;
+pub(super) fn run(bench: &BenchContext) -> Result<Table> {
+    let terraform = TerraformRunner::new(bench)?;
     let fake = bench.build("denobridge-integrations-testing", "fake-integration")?;
     let integration = |name: &str, behaviour: Value| json!({"name": name, "command": [fake, behaviour.to_string()]});
     let noop = integration("noop", json!({}));
@@ -21,36 +23,37 @@ pub(super) fn run(bench: &Bench) -> Result<Table> {
         integration("verbose", json!({"on": {"*": {"log": {"level": "info", "message": line}, "stderr": line}}}));
 
     let count = bench.scaled(2000);
-    let configuration = script_configuration(RESOURCE, count, "resource.ts");
+    let configuration = script_config(RESOURCE_HEADER, count, "resource.ts");
     let project_with = |integrations: Value| {
-        let directory = project(bench, &configuration)?;
-        std::fs::write(directory.join(INTEGRATIONS), integrations.to_string())?;
+        let directory = create_project(bench, &configuration)?;
+        std::fs::write(directory.join(INTEGRATIONS_FILE), integrations.to_string())?;
         anyhow::Ok(directory)
     };
     let reported = project_with(json!({"integration": [noop], "report": "report"}))?;
     let cases = [
-        ("none", project(bench, &configuration)?, 10),
+        ("none", create_project(bench, &configuration)?, 10),
         ("no-op", project_with(json!({"integration": [noop]}))?, 10),
         ("no-op with a report", reported.clone(), 10),
         ("no-op, slow and verbose", project_with(json!({"integration": [noop, slow, verbose]}))?, 100),
     ];
-    let measured = bench.compare(&cases, |(_, directory, parallelism)| terraform.lifecycle(directory, *parallelism))?;
+    let measured = bench
+        .measure_cases(&cases, |(_, directory, parallelism)| terraform.measure_lifecycle(directory, *parallelism))?;
 
     let title = format!("Integrations with {count} resources under Terraform");
-    let mut table = terraform::table(&title, &cases.map(|case| case.0), &measured)?;
+    let mut table = terraform::lifecycle_table(&title, &cases.map(|case| case.0), &measured)?;
     let [none, one, _, three] = &measured;
     for phase in PHASES {
         let (elapsed, peak) = (format!("{phase}/elapsed_s"), format!("{phase}/peak_mib"));
-        table.target(&format!("{phase}: elapsed time, no-op / none"), one.ratio(none, &elapsed)?, 1.1);
+        table.add_target(&format!("{phase}: elapsed time, no-op / none"), one.ratio(none, &elapsed)?, 1.1);
         let added = three.median(&peak)? - none.median(&peak)?;
-        table.target(&format!("{phase}: memory added by three integrations, MiB"), added, 32.0);
+        table.add_target(&format!("{phase}: memory added by three integrations, MiB"), added, 32.0);
     }
-    table.target("median hook latency, ms", responses(&reported.join("report"))?.median("duration_ms")?, 2.0);
+    table.add_target("median hook latency, ms", read_responses(&reported.join("report"))?.median("duration_ms")?, 2.0);
     Ok(table)
 }
 
 /// Reads the integration's responses from a report directory.
-fn responses(report: &Path) -> Result<Samples> {
+fn read_responses(report: &Path) -> Result<Samples> {
     let mut events: Vec<Value> = Vec::new();
     for file in xtask::files::find(report, &|name| name.ends_with(".jsonl"))? {
         for line in std::fs::read_to_string(file)?.lines() {

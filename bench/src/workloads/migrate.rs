@@ -7,15 +7,15 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
-use xtask::terraform::cli_configuration;
-use xtask::tools::{Paths, Tool};
+use xtask::terraform::render_cli_config;
+use xtask::tools::{Tool, ToolPaths};
 
-use super::scaling::TOLERANCE;
-use crate::bench::Bench;
+use super::scaling::GROWTH_TOLERANCE;
+use crate::bench::BenchContext;
 use crate::table::Table;
 use crate::usage;
 
-const RANDOM: Tool = Tool::Provider("random");
+const RANDOM_PROVIDER: Tool = Tool::Provider("random");
 
 const COLUMNS: [(&str, &str); 3] =
     [("total CPU, s", "cpu_s"), ("elapsed, s", "elapsed_s"), ("denobridge peak, MiB", "peak_mib")];
@@ -23,39 +23,40 @@ const COLUMNS: [(&str, &str); 3] =
 /// The measured commands, in the order in which they run.
 const STEPS: [&str; 5] = ["plan", "to-pulumi", "to-pulumi --write", "to-terraform", "to-terraform --write"];
 
-pub(super) fn run(bench: &Bench) -> Result<Table> {
-    let tools = bench.tools(&[Tool::Terraform, Tool::Pulumi, Tool::PulumiYaml, RANDOM])?;
+pub(super) fn run(bench: &BenchContext) -> Result<Table> {
+    let tools = bench.install_tools(&[Tool::Terraform, Tool::Pulumi, Tool::PulumiYaml, RANDOM_PROVIDER])?;
     let (binary, count) = (bench.binary()?, bench.scaled(1000).max(2));
     let counts = [count, 10 * count];
-    let [small, large] = bench.compare(&counts, |count| Workspace::new(bench, &tools, &binary)?.measure(*count))?;
+    let [small, large] =
+        bench.measure_cases(&counts, |count| Workspace::new(bench, &tools, &binary)?.measure(*count))?;
 
     let mut table = Table::new("Migration of resources with secrets, and `terraform plan -refresh=false`", &COLUMNS);
     for (count, samples) in counts.iter().zip([&small, &large]) {
         for step in STEPS {
-            table.nested_row(&format!("{count}: {step}"), samples, step)?;
+            table.add_nested_row(&format!("{count}: {step}"), samples, step)?;
         }
     }
     for step in &STEPS[1..] {
         let cpu = format!("{step}/cpu_s");
         for (count, samples) in counts.iter().zip([&small, &large]) {
-            table.target(
+            table.add_target(
                 &format!("{step}: CPU / plan, {count}"),
                 samples.median(&cpu)? / samples.median("plan/cpu_s")?,
                 1.0,
             );
         }
         for (name, path) in [("CPU", cpu), ("memory", format!("{step}/peak_mib"))] {
-            table.target(
+            table.add_target(
                 &format!("{step}: {name} growth for 10× the resources"),
                 large.ratio(&small, &path)?,
-                10.0 * TOLERANCE,
+                10.0 * GROWTH_TOLERANCE,
             );
         }
     }
     Ok(table)
 }
 
-fn configuration(count: usize) -> String {
+fn terraform_config(count: usize) -> String {
     format!(
         r#"resource "random_pet" "parent" {{}}
 resource "random_password" "item" {{
@@ -68,21 +69,21 @@ resource "random_password" "item" {{
 }
 
 struct Workspace<'a> {
-    tools: &'a Paths,
+    tools: &'a ToolPaths,
     binary: &'a PathBuf,
     root: PathBuf,
 }
 
 impl<'a> Workspace<'a> {
-    fn new(bench: &Bench, tools: &'a Paths, binary: &'a PathBuf) -> Result<Self> {
-        let root = bench.directory()?;
+    fn new(bench: &BenchContext, tools: &'a ToolPaths, binary: &'a PathBuf) -> Result<Self> {
+        let root = bench.create_temp_dir()?;
         for folder in ["source", "project", "backend"] {
             fs::create_dir(root.join(folder))?;
         }
-        let providers = tools.get(RANDOM)?.parent().context("the provider has no folder")?;
+        let providers = tools.get(RANDOM_PROVIDER)?.parent().context("the provider has no folder")?;
         fs::write(
             root.join("terraform.rc"),
-            cli_configuration(&[("registry.terraform.io/hashicorp/random", providers)]),
+            render_cli_config(&[("registry.terraform.io/hashicorp/random", providers)]),
         )?;
         // With an existing project, the secrets are not copied to the stack's configuration one by one.
         fs::write(root.join("project/Pulumi.yaml"), "name: bench\nruntime: yaml\n")?;
@@ -92,17 +93,17 @@ impl<'a> Workspace<'a> {
     fn command(&self, program: impl AsRef<std::ffi::OsStr>, arguments: &str) -> Result<Command> {
         let mut command = Command::new(program);
         command.args(arguments.split(' ')).current_dir(&self.root);
-        command.env("PATH", self.tools.path_variable(&[])?);
+        command.env("PATH", self.tools.path_env(&[])?);
         xtask::terraform::isolate(&mut command, &self.root.join("terraform.rc"));
         xtask::pulumi::isolate(&mut command, &self.root.join("home"), &self.root.join("backend"));
         Ok(command)
     }
 
     /// Applies one instance and copies it, because applying thousands takes minutes.
-    fn create(&self, count: usize) -> Result<()> {
+    fn create_state(&self, count: usize) -> Result<()> {
         let (main, file) = (self.root.join("source/main.tf"), self.root.join("source/terraform.tfstate"));
-        fs::write(&main, configuration(1))?;
-        xtask::process::capture(&mut self.command("terraform", "-chdir=source apply -auto-approve")?)?.success()?;
+        fs::write(&main, terraform_config(1))?;
+        xtask::process::capture(&mut self.command("terraform", "-chdir=source apply -auto-approve")?)?.into_stdout()?;
         let mut state: Value = serde_json::from_slice(&fs::read(&file)?)?;
         let mut resources = state["resources"].as_array_mut().into_iter().flatten();
         let items = resources.find(|resource| resource["name"] == "item").context("the state has no password")?;
@@ -115,12 +116,12 @@ impl<'a> Workspace<'a> {
         };
         items["instances"] = (1..count).map(|index| copy(index - 1)).collect();
         fs::write(file, state.to_string())?;
-        Ok(fs::write(main, configuration(count - 1))?)
+        Ok(fs::write(main, terraform_config(count - 1))?)
     }
 
     fn measure(&self, count: usize) -> Result<Value> {
-        xtask::process::capture(&mut self.command(self.binary, "install pulumi")?)?.success()?;
-        self.create(count)?;
+        xtask::process::capture(&mut self.command(self.binary, "install pulumi")?)?.into_stdout()?;
+        self.create_state(count)?;
         let measure = |step: &'static str| {
             let folders =
                 if step.starts_with("to-pulumi") { "--from source --to project" } else { "--from project --to back" };
@@ -134,9 +135,9 @@ impl<'a> Workspace<'a> {
             let mut peak = 0.0;
             let usage = usage::measure(&mut command, Duration::from_millis(50), |processes| {
                 let ours = processes.into_iter().filter(|it| it.name().is_ok_and(|name| name == "denobridge"));
-                peak = ours.flat_map(|process| process.peak_mib()).fold(peak, f64::max);
+                peak = ours.flat_map(|process| process.peak_rss_mib()).fold(peak, f64::max);
             })?;
-            usage.expect_output(&expected)?;
+            usage.ensure_stdout_contains(&expected)?;
             let mut measured = usage.to_json();
             measured["peak_mib"] = json!(peak);
             Ok((step, measured))

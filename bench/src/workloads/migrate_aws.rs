@@ -13,17 +13,17 @@ use serde::Deserialize;
 use serde_json::Value;
 use xtask::tools::Tool;
 
-use crate::bench::Bench;
+use crate::bench::BenchContext;
 use crate::fixture;
 use crate::table::Table;
 use crate::usage;
 
-const SERVICES: u32 = 5;
+const SERVICE_COUNT: u32 = 5;
 const RESOURCES_PER_SERVICE: usize = 10;
 const LANGUAGES: [&str; 3] = ["yaml", "python", "typescript"];
 
 /// The most CPU that a migration may use, in plans.
-const LIMIT: f64 = 10.0;
+const MAX_CPU_RATIO: f64 = 10.0;
 
 #[derive(Deserialize)]
 struct Workspace {
@@ -31,25 +31,26 @@ struct Workspace {
     env: HashMap<String, String>,
 }
 
-pub(super) fn run(bench: &Bench) -> Result<Table> {
+pub(super) fn run(bench: &BenchContext) -> Result<Table> {
     let hosts = [Tool::Terraform, Tool::Pulumi, Tool::PulumiYaml, Tool::LanguageHosts, Tool::PulumiPython];
-    let tools = bench.tools(&[&hosts[..], &[Tool::Python, Tool::LanguagePackages, Tool::Provider("aws")]].concat())?;
-    let (binary, services) = (bench.binary()?, bench.scaled(SERVICES));
+    let tools =
+        bench.install_tools(&[&hosts[..], &[Tool::Python, Tool::LanguagePackages, Tool::Provider("aws")]].concat())?;
+    let (binary, services) = (bench.binary()?, bench.scaled(SERVICE_COUNT));
     let mut command = Command::new(tools.get(Tool::Python)?);
     command.args(["-m", "benchmark.migration", &services.to_string()]).env("DENOBRIDGE", &binary);
     fixture::with_fixture(bench, command, |workspace: Workspace| {
         let mut round = 0;
-        let [samples] = bench.compare(&[()], |()| {
+        let [samples] = bench.measure_cases(&[()], |()| {
             round += 1;
             workspace.measure(binary.as_os_str(), round)
         })?;
         let title = format!("Migration of {} AWS resources", services * RESOURCES_PER_SERVICE);
         let mut table = Table::new(&title, &[("total CPU, s", "cpu_s"), ("elapsed, s", "elapsed_s")]);
-        table.nested_row("terraform plan", &samples, "plan")?;
+        table.add_nested_row("terraform plan", &samples, "plan")?;
         for step in LANGUAGES.into_iter().chain(["terraform"]) {
-            table.nested_row(&format!("to {step}"), &samples, step)?;
+            table.add_nested_row(&format!("to {step}"), &samples, step)?;
             let ratio = samples.median(&format!("{step}/cpu_s"))? / samples.median("plan/cpu_s")?;
-            table.target(&format!("to {step}: CPU / plan"), ratio, LIMIT);
+            table.add_target(&format!("to {step}: CPU / plan"), ratio, MAX_CPU_RATIO);
         }
         Ok(table)
     })
@@ -59,21 +60,21 @@ impl Workspace {
     /// Each round moves the resources into new folders.
     fn measure(&self, binary: &OsStr, round: usize) -> Result<Value> {
         let mut measured = Value::Null;
-        measured["plan"] = self.command("terraform".as_ref(), "-chdir=tf plan", "No changes.")?;
+        measured["plan"] = self.measure_command("terraform".as_ref(), "-chdir=tf plan", "No changes.")?;
         for language in LANGUAGES {
             let arguments = format!("migrate to-pulumi --from tf --to {language}{round} --language {language} --write");
-            measured[language] = self.command(binary, &arguments, "shows no changes.")?;
+            measured[language] = self.measure_command(binary, &arguments, "shows no changes.")?;
         }
         let arguments = format!("migrate to-terraform --from yaml{round} --to back{round} --tool terraform --write");
-        measured["terraform"] = self.command(binary, &arguments, "shows no changes.")?;
+        measured["terraform"] = self.measure_command(binary, &arguments, "shows no changes.")?;
         Ok(measured)
     }
 
-    fn command(&self, program: &OsStr, arguments: &str, expected: &str) -> Result<Value> {
+    fn measure_command(&self, program: &OsStr, arguments: &str, expected: &str) -> Result<Value> {
         let mut command = Command::new(program);
         command.args(arguments.split(' ')).current_dir(&self.directory).env_clear().envs(&self.env);
         let usage = usage::measure(&mut command, Duration::from_millis(100), |_| {})?;
-        usage.expect_output(expected)?;
+        usage.ensure_stdout_contains(expected)?;
         Ok(usage.to_json())
     }
 }

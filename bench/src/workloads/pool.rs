@@ -8,11 +8,11 @@ use anyhow::Result;
 use denobridge_bench_procfs::Process;
 use serde_json::{Value, json};
 use xtask::process;
-use xtask::tools::{Paths, Tool};
+use xtask::tools::{Tool, ToolPaths};
 
-use crate::bench::Bench;
+use crate::bench::BenchContext;
 use crate::table::Table;
-use crate::terraform::take_deno_starts;
+use crate::terraform::take_spawn_count;
 use crate::usage;
 
 const SCRIPT: &str = include_str!("../scripts/sdk_resource.ts");
@@ -22,8 +22,8 @@ const MEGABYTES_PER_MEBIBYTE: f64 = 1.048_576;
 /// Reading the PSS walks a process's page tables, so frequent samples would slow the workload down.
 const SAMPLING_INTERVAL: Duration = Duration::from_millis(250);
 
-pub(super) fn run(bench: &Bench) -> Result<Table> {
-    let tools = bench.tools(&[Tool::Deno, Tool::Pulumi, Tool::PulumiYaml])?;
+pub(super) fn run(bench: &BenchContext) -> Result<Table> {
+    let tools = bench.install_tools(&[Tool::Deno, Tool::Pulumi, Tool::PulumiYaml])?;
     let scripts = bench.scaled(50);
     // The warm-up lets Deno compile and cache the SDK.
     measure(bench, &tools, &[0], None)?;
@@ -42,29 +42,30 @@ pub(super) fn run(bench: &Bench) -> Result<Table> {
     // This is the worst order for eviction: a script is needed again only after all the others.
     let interleaved = resources.map(|index| index % scripts).collect();
     for (name, order) in [("grouped by script", grouped), ("interleaved", interleaved)] {
-        let [limited, unlimited] = bench.compare(&[None, Some("0")], |&limit| measure(bench, &tools, &order, limit))?;
-        table.row(&format!("{name}: default limit"), &limited)?;
-        table.row(&format!("{name}: no limit"), &unlimited)?;
-        table.target(&format!("{name}: memory of the plugin and Deno, MB"), limited.median("memory_mb")?, 400.0);
-        table.target(&format!("{name}: elapsed time / no limit"), limited.ratio(&unlimited, "elapsed_s")?, 1.0);
+        let [limited, unlimited] =
+            bench.measure_cases(&[None, Some("0")], |&limit| measure(bench, &tools, &order, limit))?;
+        table.add_row(&format!("{name}: default limit"), &limited)?;
+        table.add_row(&format!("{name}: no limit"), &unlimited)?;
+        table.add_target(&format!("{name}: memory of the plugin and Deno, MB"), limited.median("memory_mb")?, 400.0);
+        table.add_target(&format!("{name}: elapsed time / no limit"), limited.ratio(&unlimited, "elapsed_s")?, 1.0);
     }
     Ok(table)
 }
 
 /// Deploys one resource for each script number in `order`.
-fn measure(bench: &Bench, tools: &Paths, order: &[usize], limit: Option<&str>) -> Result<Value> {
-    let directory = bench.directory()?;
+fn measure(bench: &BenchContext, tools: &ToolPaths, order: &[usize], limit: Option<&str>) -> Result<Value> {
+    let directory = bench.create_temp_dir()?;
     write_project(bench, &directory, order)?;
     let pulumi = |arguments: &[&str]| {
         let mut command = Command::new(tools.get(Tool::Pulumi)?);
         xtask::pulumi::isolate(&mut command, &directory.join("home"), &directory);
-        process::remove_variables(&mut command, &["DENOBRIDGE_"]);
+        process::remove_env_vars(&mut command, &["DENOBRIDGE_"]);
         command.envs(limit.map(|limit| ("DENOBRIDGE_MAX_DENO_PROCESSES", limit)));
-        command.current_dir(&directory).env("PATH", tools.path_variable(&[&directory])?);
+        command.current_dir(&directory).env("PATH", tools.path_env(&[&directory])?);
         command.args(arguments).args(["--non-interactive", "--color=never"]);
         anyhow::Ok(command)
     };
-    process::capture(&mut pulumi(&["stack", "init", "bench"])?)?.success()?;
+    process::capture(&mut pulumi(&["stack", "init", "bench"])?)?.into_stdout()?;
 
     let (mut processes, mut memory) = (0, 0.0_f64);
     let usage = usage::measure(&mut pulumi(&["up", "--yes", "--parallel=32"])?, SAMPLING_INTERVAL, |running| {
@@ -72,19 +73,19 @@ fn measure(bench: &Bench, tools: &Paths, order: &[usize], limit: Option<&str>) -
             running.iter().copied().filter(move |process| process.name().is_ok_and(|name| name == wanted))
         };
         processes = processes.max(named("deno").count());
-        memory = memory.max(named("deno").chain(named("pulumi-resource")).flat_map(Process::proportional_mib).sum());
+        memory = memory.max(named("deno").chain(named("pulumi-resource")).flat_map(Process::pss_mib).sum());
     })?;
     // Pulumi counts the stack as a resource.
-    usage.expect_output(&format!(" {} created", order.len() + 1))?;
+    usage.ensure_stdout_contains(&format!(" {} created", order.len() + 1))?;
     let mut measured = usage.to_json();
     measured["processes"] = json!(processes);
-    measured["starts"] = json!(take_deno_starts(&directory)?);
+    measured["starts"] = json!(take_spawn_count(&directory)?);
     measured["memory_mb"] = json!(memory * MEGABYTES_PER_MEBIBYTE);
     Ok(measured)
 }
 
-fn write_project(bench: &Bench, directory: &Path, order: &[usize]) -> Result<()> {
-    bench.pulumi_plugin(directory)?;
+fn write_project(bench: &BenchContext, directory: &Path, order: &[usize]) -> Result<()> {
+    bench.link_pulumi_plugin(directory)?;
     let script = SCRIPT.replace("../../..", &bench.project.root().to_string_lossy());
     order.iter().try_for_each(|index| std::fs::write(directory.join(format!("{index}.ts")), &script))?;
     let resources = order.iter().enumerate().map(|(index, script)| {

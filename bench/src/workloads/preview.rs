@@ -14,13 +14,13 @@ use serde_json::{Value, json};
 use xtask::process;
 use xtask::tools::Tool;
 
-use crate::bench::Bench;
+use crate::bench::BenchContext;
 use crate::fixture;
 use crate::samples::Samples;
 use crate::table::Table;
 use crate::usage;
 
-const RESOURCES: u32 = 46;
+const RESOURCE_COUNT: u32 = 46;
 const SAMPLING_INTERVAL: Duration = Duration::from_millis(20);
 const LANGUAGES: [&str; 3] = ["python", "typescript", "yaml"];
 
@@ -37,7 +37,7 @@ const COLUMNS: [(&str, &str); 7] = [
 
 /// The projects for one bridge.
 #[derive(Deserialize)]
-struct Bridge {
+struct BridgeFixture {
     pulumi: PathBuf,
     env: HashMap<String, String>,
     /// The project of each language, for `flat` packages and for those with `modules`.
@@ -49,80 +49,85 @@ struct Bridge {
 /// One way to add a provider to a project.
 struct Case<'b> {
     name: &'static str,
-    bridge: &'b Bridge,
+    bridge: &'b BridgeFixture,
     provider: &'b Path,
     options: Vec<&'b str>,
     /// The number of deployed resources. An empty stack is not previewed.
     resources: usize,
 }
 
-pub(super) fn aws(bench: &Bench) -> Result<Table> {
-    let count = bench.scaled(RESOURCES).min(RESOURCES as usize);
+pub(super) fn run_aws(bench: &BenchContext) -> Result<Table> {
+    let count = bench.scaled(RESOURCE_COUNT).min(RESOURCE_COUNT as usize);
     run(bench, Tool::Provider("aws"), count, &format!("The AWS provider and {count} unchanged resources"))
 }
 
-pub(super) fn google(bench: &Bench) -> Result<Table> {
+pub(super) fn run_google(bench: &BenchContext) -> Result<Table> {
     run(bench, Tool::GoogleProvider, 0, "Adding the Google provider")
 }
 
-pub(super) fn azurerm(bench: &Bench) -> Result<Table> {
+pub(super) fn run_azurerm(bench: &BenchContext) -> Result<Table> {
     run(bench, Tool::AzureProvider, 0, "Adding the azurerm provider")
 }
 
-fn run(bench: &Bench, provider: Tool, resources: usize, title: &str) -> Result<Table> {
+fn run(bench: &BenchContext, provider: Tool, resources: usize, title: &str) -> Result<Table> {
     let hosts = [Tool::Pulumi, Tool::PulumiYaml, Tool::LanguageHosts, Tool::PulumiPython, Tool::LanguagePackages];
     let others = [Tool::Python, Tool::GoBridge, Tool::Provider("local"), provider];
-    let tools = bench.tools(&[&hosts[..], &others].concat())?;
+    let tools = bench.install_tools(&[&hosts[..], &others].concat())?;
     let mut command = Command::new(tools.get(Tool::Python)?);
     command.args(["-m", "benchmark", &resources.to_string()]).arg(bench.binary()?).arg(tools.get(Tool::GoBridge)?);
     let provider = tools.get(provider)?;
-    fixture::with_fixture(bench, command, |[ours, go]: [Bridge; 2]| {
+    fixture::with_fixture(bench, command, |[ours, go]: [BridgeFixture; 2]| {
         let case = |name, bridge, options| Case { name, bridge, provider, options, resources };
         let whole = [case("--modules", &ours, vec!["--modules"]), case("Go bridge", &go, Vec::new())];
         let include = vec!["--include", &ours.types];
         let subsets = [case("--include", &ours, include.clone()), case("Go bridge, --include", &go, include)];
         let mut table = Table::new(title, &COLUMNS);
         for language in LANGUAGES {
-            compare(bench, &mut table, language, &whole, (resources > 0).then_some(&subsets))?;
+            compare_bridges(bench, &mut table, language, &whole, (resources > 0).then_some(&subsets))?;
         }
-        table.target("schema with --modules, MB", whole[0].schema_bytes()? as f64 / 1e6, 15.0);
+        table.add_target("schema with --modules, MB", whole[0].schema_size()? as f64 / 1e6, 15.0);
         Ok(table)
     })
 }
 
-fn compare(
-    bench: &Bench,
+fn compare_bridges(
+    bench: &BenchContext,
     table: &mut Table,
     language: &str,
     whole: &[Case<'_>; 2],
     subsets: Option<&[Case<'_>; 2]>,
 ) -> Result<()> {
-    let [modules, go] = measure(bench, table, language, whole)?;
+    let [modules, go] = measure_cases(bench, table, language, whole)?;
     let go_finished = go.median("add/finished")? > 0.0;
     let baseline = if go_finished { "Go bridge" } else { "lower bound of the Go bridge" };
-    table.target(&format!("{language}: add, CPU / {baseline}"), modules.ratio(&go, "add/cpu_s")?, 0.1);
+    table.add_target(&format!("{language}: add, CPU / {baseline}"), modules.ratio(&go, "add/cpu_s")?, 0.1);
     let Some(subsets) = subsets else { return Ok(()) };
-    let [include, go_include] = measure(bench, table, language, subsets)?;
+    let [include, go_include] = measure_cases(bench, table, language, subsets)?;
     if language != "yaml" {
         // Without the whole SDK, the Go bridge's preview costs at least as much as with a part of it.
         let (go, baseline) = match go.median("later/cpu_s") {
             Ok(_) => (&go, "Go bridge"),
             Err(_) => (&go_include, "lower bound of the Go bridge"),
         };
-        table.target(&format!("{language}: later, CPU / {baseline}"), modules.ratio(go, "later/cpu_s")?, 0.2);
-        table.target(&format!("{language}: later, CPU / --include"), modules.ratio(&include, "later/cpu_s")?, 1.5);
+        table.add_target(&format!("{language}: later, CPU / {baseline}"), modules.ratio(go, "later/cpu_s")?, 0.2);
+        table.add_target(&format!("{language}: later, CPU / --include"), modules.ratio(&include, "later/cpu_s")?, 1.5);
     }
     Ok(())
 }
 
 /// Measures the cases and adds their rows to `table`.
-fn measure(bench: &Bench, table: &mut Table, language: &str, cases: &[Case<'_>; 2]) -> Result<[Samples; 2]> {
-    let measured = bench.compare(cases, |case| case.measure(bench, language))?;
+fn measure_cases(
+    bench: &BenchContext,
+    table: &mut Table,
+    language: &str,
+    cases: &[Case<'_>; 2],
+) -> Result<[Samples; 2]> {
+    let measured = bench.measure_cases(cases, |case| case.measure_cases(bench, language))?;
     for (case, samples) in cases.iter().zip(&measured) {
         for step in ["add", "first", "later"] {
             if let Ok(finished) = samples.median(&format!("{step}/finished")) {
                 let note = if finished > 0.0 { "" } else { " (not finished)" };
-                table.nested_row(&format!("{language}, {}: {step}{note}", case.name), samples, step)?;
+                table.add_nested_row(&format!("{language}, {}: {step}{note}", case.name), samples, step)?;
             }
         }
     }
@@ -131,7 +136,7 @@ fn measure(bench: &Bench, table: &mut Table, language: &str, cases: &[Case<'_>; 
 
 impl Case<'_> {
     /// Runs the steps in a new copy of the project, with empty caches.
-    fn measure(&self, bench: &Bench, language: &str) -> Result<Value> {
+    fn measure_cases(&self, bench: &BenchContext, language: &str) -> Result<Value> {
         let kind = if self.options.contains(&"--modules") { "modules" } else { "flat" };
         let project = self.bridge.projects.get(kind).and_then(|projects| projects.get(language));
         let (project, scratch) = (project.context("the project is missing")?, tempfile::tempdir()?);
@@ -141,7 +146,7 @@ impl Case<'_> {
         process::run(Command::new("cp").args(["-a", home]).arg(&own_home))?;
         let pulumi = |arguments: &[&str]| {
             let mut command = Command::new("timeout");
-            command.args(["--signal=KILL", &bench.time_limit().to_string()]).arg(&self.bridge.pulumi).args(arguments);
+            command.args(["--signal=KILL", &bench.timeout_secs().to_string()]).arg(&self.bridge.pulumi).args(arguments);
             command.current_dir(&directory).env_clear().envs(&self.bridge.env);
             command.env("PULUMI_HOME", &own_home).env("DENOBRIDGE_CACHE", scratch.path().join("cache"));
             command
@@ -164,10 +169,10 @@ impl Case<'_> {
         Ok(measured)
     }
 
-    fn schema_bytes(&self) -> Result<usize> {
+    fn schema_size(&self) -> Result<usize> {
         let mut command = Command::new(&self.bridge.pulumi);
         command.args(["package", "get-schema", "terraform-provider", "--"]).arg(self.provider).args(&self.options);
-        let printed = process::capture(command.env_clear().envs(&self.bridge.env))?.success()?;
+        let printed = process::capture(command.env_clear().envs(&self.bridge.env))?.into_stdout()?;
         // Pulumi indents the schema, but the plugin sends it compactly.
         Ok(serde_json::from_str::<Value>(&printed)?.to_string().len())
     }
@@ -175,15 +180,19 @@ impl Case<'_> {
 
 fn measure_step(command: &mut Command, expected: &str, may_fail: bool) -> Result<Value> {
     let (mut latest, mut peak) = (HashMap::new(), 0.0_f64);
-    let (usage, outcome) = usage::measure_attempt(command, SAMPLING_INTERVAL, |running| {
-        peak = peak.max(running.iter().filter_map(|process| process.resident_mib().ok()).sum());
-        latest.extend(running.into_iter().filter_map(|process| Some((process, (role(process)?, process.cpu().ok()?)))));
+    let (usage, outcome) = usage::measure_with_status(command, SAMPLING_INTERVAL, |running| {
+        peak = peak.max(running.iter().filter_map(|process| process.rss_mib().ok()).sum());
+        latest.extend(
+            running
+                .into_iter()
+                .filter_map(|process| Some((process, (process_role(process)?, process.cpu_time().ok()?)))),
+        );
     })?;
     let mut measured = usage.to_json();
     measured["finished"] = json!(u8::from(outcome.is_ok()));
     match outcome {
         Err(error) if may_fail => eprintln!("{error:#}"),
-        outcome => outcome.and_then(|()| usage.expect_output(expected))?,
+        outcome => outcome.and_then(|()| usage.ensure_stdout_contains(expected))?,
     }
     measured["peak_mib"] = json!(peak);
     for role in ["engine", "language", "plugin", "provider"] {
@@ -194,7 +203,7 @@ fn measure_step(command: &mut Command, expected: &str, may_fail: bool) -> Result
 }
 
 /// `language` covers the language host, its SDK generator, the compiler and the program.
-fn role(process: Process) -> Option<&'static str> {
+fn process_role(process: Process) -> Option<&'static str> {
     Some(match process.name().ok()?.as_str() {
         "pulumi" => "engine",
         "pulumi-resource" => "plugin",

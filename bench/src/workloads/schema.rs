@@ -5,8 +5,8 @@ use std::fs::File;
 use anyhow::{Result, ensure};
 use xtask::tools::Tool;
 
-use crate::bench::Bench;
-use crate::engine::Engine;
+use crate::bench::BenchContext;
+use crate::engine::EngineRunner;
 use crate::samples::Samples;
 use crate::table::Table;
 
@@ -26,7 +26,7 @@ enum Case {
     GoBridge,
 }
 
-pub(super) fn aws(bench: &Bench) -> Result<Table> {
+pub(super) fn run_aws(bench: &BenchContext) -> Result<Table> {
     let mut table = Table::new("Loading the AWS provider", &COLUMNS);
     let [cold, warm, go] = measure(bench, &mut table, Tool::Provider("aws"), "parameterize")?;
     let [schema, _, go_schema] = measure(bench, &mut table, Tool::Provider("aws"), "get-schema")?;
@@ -37,36 +37,36 @@ pub(super) fn aws(bench: &Bench) -> Result<Table> {
         ("Parameterize, warm cache", &warm, &go, 0.05, 0.2),
         ("Parameterize and GetSchema, cold cache", &schema, &go_schema, 0.05, 0.15),
     ] {
-        table.target(&format!("{name}: CPU / Go bridge"), ours.ratio(go, "plugin/cpu_s")?, cpu);
-        table.target(&format!("{name}: memory / Go bridge"), ours.ratio(go, "plugin/peak_mib")?, memory);
+        table.add_target(&format!("{name}: CPU / Go bridge"), ours.ratio(go, "plugin/cpu_s")?, cpu);
+        table.add_target(&format!("{name}: memory / Go bridge"), ours.ratio(go, "plugin/peak_mib")?, memory);
     }
     Ok(table)
 }
 
-pub(super) fn google(bench: &Bench) -> Result<Table> {
+pub(super) fn run_google(bench: &BenchContext) -> Result<Table> {
     let mut table = Table::new("Loading the Google provider, with schema repairs", &COLUMNS);
     let [cold, _, go] = measure(bench, &mut table, Tool::GoogleProvider, "parameterize")?;
-    table.target("Parameterize, cold cache: CPU / Go bridge", cold.ratio(&go, "plugin/cpu_s")?, 0.3);
+    table.add_target("Parameterize, cold cache: CPU / Go bridge", cold.ratio(&go, "plugin/cpu_s")?, 0.3);
     Ok(table)
 }
 
 /// Runs a subcommand of the engine for each [`Case`] and adds the rows to `table`.
-fn measure(bench: &Bench, table: &mut Table, provider: Tool, subcommand: &str) -> Result<[Samples; 3]> {
-    let tools = bench.tools(&[Tool::GoBridge, provider])?;
+fn measure(bench: &BenchContext, table: &mut Table, provider: Tool, subcommand: &str) -> Result<[Samples; 3]> {
+    let tools = bench.install_tools(&[Tool::GoBridge, provider])?;
     let (go_bridge, provider) = (tools.get(Tool::GoBridge)?, tools.get(provider)?);
-    let engine = Engine::new(bench, &tools)?;
+    let engine = EngineRunner::new(bench, &tools)?;
     // Filling the page cache is much cheaper than a warm-up round.
     for executable in [provider, go_bridge, &engine.denobridge] {
         std::io::copy(&mut File::open(executable)?, &mut std::io::sink())?;
     }
-    let measured = bench.compare(&[Case::ColdCache, Case::WarmCache, Case::GoBridge], |&case| {
-        if case == Case::ColdCache && engine.cache().exists() {
-            std::fs::remove_dir_all(engine.cache())?;
+    let measured = bench.measure_cases(&[Case::ColdCache, Case::WarmCache, Case::GoBridge], |&case| {
+        if case == Case::ColdCache && engine.cache_dir().exists() {
+            std::fs::remove_dir_all(engine.cache_dir())?;
         }
         engine.measure(if case == Case::GoBridge { go_bridge } else { &engine.denobridge }, &[&subcommand, &provider])
     })?;
     for (name, samples) in ["denobridge, cold cache", "denobridge, warm cache", "Go bridge"].iter().zip(&measured) {
-        table.row(&format!("{subcommand}: {name}"), samples)?;
+        table.add_row(&format!("{subcommand}: {name}"), samples)?;
     }
     Ok(measured)
 }

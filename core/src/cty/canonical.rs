@@ -5,19 +5,19 @@ use std::sync::Arc;
 use super::{ObjectType, Type, Value, ValueKind};
 
 /// A list of decoded elements.
-pub(super) fn list(element: &Type, mut items: Vec<Value>) -> Value {
+pub(super) fn build_list(element: &Type, mut items: Vec<Value>) -> Value {
     let element = infer_element_type(element, &mut items.iter_mut());
     Value::list(element, items)
 }
 
 /// A set of decoded elements.
-pub(super) fn set(element: &Type, mut items: Vec<Value>) -> Value {
+pub(super) fn build_set(element: &Type, mut items: Vec<Value>) -> Value {
     let element = infer_element_type(element, &mut items.iter_mut());
     Value::set(element, items)
 }
 
 /// A map of decoded elements by normalised key. The last duplicate key wins.
-pub(super) fn map(element: &Type, mut entries: Vec<(Arc<str>, Value)>) -> Value {
+pub(super) fn build_map(element: &Type, mut entries: Vec<(Arc<str>, Value)>) -> Value {
     let element = infer_element_type(element, &mut entries.iter_mut().map(|(_, value)| value));
     ValueKind::Map(element, Arc::new(entries.into_iter().collect())).into()
 }

@@ -34,6 +34,6 @@ impl TraversalError {
 }
 
 /// Nesting beyond [`crate::limits::MAX_DEPTH`].
-pub(super) fn too_deep() -> TraversalError {
+pub(super) fn depth_limit_error() -> TraversalError {
     TraversalError::new(format!("nested more than {} levels deep", crate::limits::MAX_DEPTH))
 }

@@ -9,8 +9,8 @@ use std::sync::Arc;
 use serde_json::Value as Json;
 use thiserror::Error;
 
-use super::conform::{attribute_mismatch, kind_mismatch};
-use super::error::{TraversalError, too_deep};
+use super::conformance::{attribute_mismatch, type_mismatch};
+use super::error::{TraversalError, depth_limit_error};
 use super::value::normalize;
 use super::{Number, NumberError, ObjectType, Path, PathStep, Type, Value, ValueKind, canonical, type_json};
 use crate::limits::MAX_DEPTH;
@@ -52,7 +52,7 @@ pub fn decode(bytes: &[u8], ty: &Type) -> Result<Value, JsonError> {
 /// # Errors
 /// As [`decode`].
 pub fn from_json(json: &Json, ty: &Type) -> Result<Value, JsonError> {
-    Ok(read(json, &ty.to_value_type(), MAX_DEPTH)?)
+    Ok(read_value(json, &ty.to_value_type(), MAX_DEPTH)?)
 }
 
 /// Encodes a value as type `ty`, with sorted keys. Marks are dropped.
@@ -60,7 +60,7 @@ pub fn from_json(json: &Json, ty: &Type) -> Result<Value, JsonError> {
 /// # Errors
 /// Fails if the value does not conform to the type or contains unknown values.
 pub fn to_json(value: &Value, ty: &Type) -> Result<Json, JsonError> {
-    Ok(write(value, ty, MAX_DEPTH)?)
+    Ok(write_value(value, ty, MAX_DEPTH)?)
 }
 
 /// Infers a type from JSON, using objects and tuples like Terraform's `jsondecode`.
@@ -78,7 +78,7 @@ pub fn implied_type(json: &Json) -> Type {
     }
 }
 
-fn read(json: &Json, ty: &Type, depth: usize) -> Result<Value, TraversalError> {
+fn read_value(json: &Json, ty: &Type, depth: usize) -> Result<Value, TraversalError> {
     if json.is_null() {
         return Ok(Value::null(ty.clone()));
     }
@@ -88,12 +88,14 @@ fn read(json: &Json, ty: &Type, depth: usize) -> Result<Value, TraversalError> {
         Type::String => return read_string(json),
         _ => {}
     }
-    let depth = depth.checked_sub(1).ok_or_else(too_deep)?;
+    let depth = depth.checked_sub(1).ok_or_else(depth_limit_error)?;
     match (ty, json) {
         (Type::List(element), Json::Array(items)) => {
-            Ok(canonical::list(element, read_elements(items, element, depth)?))
+            Ok(canonical::build_list(element, read_elements(items, element, depth)?))
         }
-        (Type::Set(element), Json::Array(items)) => Ok(canonical::set(element, read_elements(items, element, depth)?)),
+        (Type::Set(element), Json::Array(items)) => {
+            Ok(canonical::build_set(element, read_elements(items, element, depth)?))
+        }
         (Type::Map(element), Json::Object(entries)) => read_map(entries, element, depth),
         (Type::Object(object), Json::Object(entries)) => read_object(entries, object, depth),
         (Type::Tuple(types), Json::Array(items)) => read_tuple(items, types, depth),
@@ -132,7 +134,7 @@ fn read_string(json: &Json) -> Result<Value, TraversalError> {
 
 fn read_elements(items: &[Json], element: &Type, depth: usize) -> Result<Vec<Value>, TraversalError> {
     let read_one =
-        |(index, item): (usize, &Json)| read(item, element, depth).map_err(|failure| failure.at_index(index));
+        |(index, item): (usize, &Json)| read_value(item, element, depth).map_err(|failure| failure.at_index(index));
     items.iter().enumerate().map(read_one).collect()
 }
 
@@ -140,12 +142,12 @@ fn read_map(entries: &serde_json::Map<String, Json>, element: &Type, depth: usiz
     let mut values = Vec::with_capacity(entries.len());
     for (key, json) in entries {
         let key = normalize(key);
-        match read(json, element, depth) {
+        match read_value(json, element, depth) {
             Ok(value) => values.push((key, value)),
             Err(failure) => return Err(failure.with_parent(PathStep::Key(key))),
         }
     }
-    Ok(canonical::map(element, values))
+    Ok(canonical::build_map(element, values))
 }
 
 fn read_object(
@@ -159,7 +161,7 @@ fn read_object(
         let Some((name, ty)) = known.or_else(|| object.attributes.get_key_value(&*normalize(given))) else {
             return Err(TraversalError::new(format!("unsupported attribute {given:?}")));
         };
-        match read(json, ty, depth) {
+        match read_value(json, ty, depth) {
             Ok(value) => attributes.insert(Arc::clone(name), value),
             Err(failure) => return Err(failure.with_parent(PathStep::Attribute(Arc::clone(name)))),
         };
@@ -177,8 +179,9 @@ fn read_tuple(items: &[Json], types: &[Type], depth: usize) -> Result<Value, Tra
         let amount = if items.len() > types.len() { "too many" } else { "not enough" };
         return Err(TraversalError::new(format!("{amount} tuple elements (need {})", types.len())));
     }
-    let read_one =
-        |(index, (item, ty)): (usize, (&Json, &Type))| read(item, ty, depth).map_err(|failure| failure.at_index(index));
+    let read_one = |(index, (item, ty)): (usize, (&Json, &Type))| {
+        read_value(item, ty, depth).map_err(|failure| failure.at_index(index))
+    };
     let items: Result<Vec<Value>, TraversalError> = items.iter().zip(types).enumerate().map(read_one).collect();
     items.map(Value::tuple)
 }
@@ -192,10 +195,10 @@ fn read_dynamic(entries: &serde_json::Map<String, Json>, depth: usize) -> Result
     // Types are small, so serialize them again to reuse the type parser.
     let ty = type_json::decode_with_depth(ty.to_string().as_bytes(), depth)
         .map_err(|error| TraversalError::new(error.to_string()))?;
-    read(value, &ty.to_value_type(), depth)
+    read_value(value, &ty.to_value_type(), depth)
 }
 
-fn write(value: &Value, ty: &Type, depth: usize) -> Result<Json, TraversalError> {
+fn write_value(value: &Value, ty: &Type, depth: usize) -> Result<Json, TraversalError> {
     if !value.is_known() {
         return Err(TraversalError::new("value is not known"));
     }
@@ -209,7 +212,7 @@ fn write(value: &Value, ty: &Type, depth: usize) -> Result<Json, TraversalError>
         (ValueKind::Number(number), Type::Number) => return Ok(self::number(number)),
         _ => {}
     }
-    let depth = depth.checked_sub(1).ok_or_else(too_deep)?;
+    let depth = depth.checked_sub(1).ok_or_else(depth_limit_error)?;
     match (value.kind(), ty) {
         (ValueKind::List(_, items), Type::List(element)) | (ValueKind::Set(_, items), Type::Set(element)) => {
             write_elements(items.iter().map(|item| (item, &**element)), depth)
@@ -220,14 +223,14 @@ fn write(value: &Value, ty: &Type, depth: usize) -> Result<Json, TraversalError>
         (ValueKind::Map(_, entries), Type::Map(element)) => {
             let mut json = serde_json::Map::with_capacity(entries.len());
             for (key, item) in entries.iter() {
-                let item = write(item, element, depth)
+                let item = write_value(item, element, depth)
                     .map_err(|failure| failure.with_parent(PathStep::Key(Arc::clone(key))))?;
                 json.insert(key.to_string(), item);
             }
             Ok(Json::Object(json))
         }
         (ValueKind::Object(attributes), Type::Object(object)) => write_object(attributes, object, depth),
-        _ => Err(kind_mismatch(value, ty)),
+        _ => Err(type_mismatch(value, ty)),
     }
 }
 
@@ -236,7 +239,7 @@ fn write_elements<'v>(
     depth: usize,
 ) -> Result<Json, TraversalError> {
     let write_one = |(index, (item, ty)): (usize, (&Value, &Type))| {
-        write(item, ty, depth).map_err(|failure| failure.at_index(index))
+        write_value(item, ty, depth).map_err(|failure| failure.at_index(index))
     };
     let items: Result<Vec<Json>, TraversalError> = items.enumerate().map(write_one).collect();
     items.map(Json::Array)
@@ -252,8 +255,8 @@ fn write_object(
     }
     let mut json = serde_json::Map::with_capacity(attributes.len());
     for ((name, value), ty) in attributes.iter().zip(object.attributes.values()) {
-        let value =
-            write(value, ty, depth).map_err(|failure| failure.with_parent(PathStep::Attribute(Arc::clone(name))))?;
+        let value = write_value(value, ty, depth)
+            .map_err(|failure| failure.with_parent(PathStep::Attribute(Arc::clone(name))))?;
         json.insert(name.to_string(), value);
     }
     Ok(Json::Object(json))
@@ -264,9 +267,9 @@ fn write_dynamic(value: &Value, depth: usize) -> Result<Json, TraversalError> {
     if ty == Type::Dynamic {
         return Ok(Json::Null);
     }
-    let depth = depth.checked_sub(1).filter(|depth| ty.depth() <= *depth).ok_or_else(too_deep)?;
+    let depth = depth.checked_sub(1).filter(|depth| ty.depth() <= *depth).ok_or_else(depth_limit_error)?;
     let mut json = serde_json::Map::with_capacity(2);
-    json.insert("value".to_owned(), write(value, &ty, depth)?);
+    json.insert("value".to_owned(), write_value(value, &ty, depth)?);
     json.insert("type".to_owned(), type_json::to_json(&ty));
     Ok(Json::Object(json))
 }
@@ -304,7 +307,7 @@ mod tests {
     }
 
     #[test]
-    fn nulls_missing_and_rejects_unknown_attributes() {
+    fn allows_missing_but_rejects_extra_attributes() {
         let ty = Type::object([("a", Type::String), ("b", Type::list(Type::Number))]);
         let value = Value::object([("a", Value::string("x")), ("b", Value::null(Type::list(Type::Number)))]);
         assert_eq!(from_json(&json(r#"{"a":"x"}"#), &ty).unwrap(), value);

@@ -22,7 +22,7 @@ pub fn parse(text: &[u8]) -> Result<Json, serde_json::Error> {
     if *HAS_ARBITRARY_PRECISION {
         serde_json::from_slice(text)
     } else {
-        serde_json::from_slice(&quote_numbers(text, is_rounded))
+        serde_json::from_slice(&quote_numbers(text, loses_precision))
     }
 }
 
@@ -40,7 +40,7 @@ pub fn number(number: &Number) -> Json {
     digits.parse().ok().filter(is_exact).or_else(double).map_or(Json::String(digits), Json::Number)
 }
 
-fn is_rounded(literal: &str) -> bool {
+fn loses_precision(literal: &str) -> bool {
     match literal.parse::<serde_json::Number>() {
         Ok(held) => held.is_f64() && held.to_string().parse::<Number>() != literal.parse(),
         Err(_) => literal.parse().is_ok_and(f64::is_infinite),

@@ -122,7 +122,7 @@ impl Number {
     }
 
     /// Digits without trailing zeros, and the decimal point's place before them: the number is 0.DIGITS × 10^point.
-    pub(super) fn digits_and_point(&self) -> (bool, String, i64) {
+    pub(super) fn decimal_parts(&self) -> (bool, String, i64) {
         let (integer, scale) = self.to_decimal().as_bigint_and_exponent();
         let negative = integer.sign() == num_bigint::Sign::Minus;
         let digits = integer.magnitude().to_string();

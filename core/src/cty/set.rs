@@ -15,17 +15,17 @@ pub(super) fn canonicalize(mut items: Vec<Value>) -> Vec<Value> {
     if items.len() < 2 {
         return items;
     }
-    if items.iter().all(is_simple) {
+    if items.iter().all(is_primitive) {
         items.sort_by(compare);
     } else {
-        items.sort_by_cached_key(|item| SortKey { rank: rank(item), text: sort_key(item), item: item.clone() });
+        items.sort_by_cached_key(|item| SortKey { rank: sort_rank(item), text: sort_key(item), item: item.clone() });
     }
     items.dedup_by(|right, left| left == right && left.is_wholly_known());
     items
 }
 
 /// Whether the element needs no sort key.
-fn is_simple(item: &Value) -> bool {
+fn is_primitive(item: &Value) -> bool {
     match item.kind() {
         ValueKind::Bool(_) | ValueKind::Number(_) | ValueKind::String(_) => true,
         ValueKind::Null(ty) | ValueKind::Unknown(ty, _) => ty.is_primitive(),
@@ -63,7 +63,7 @@ impl PartialEq for SortKey {
 impl Eq for SortKey {}
 
 /// Known before unknown before null.
-fn rank(value: &Value) -> u8 {
+fn sort_rank(value: &Value) -> u8 {
     match value.kind() {
         ValueKind::Null(_) => 2,
         ValueKind::Unknown(..) => 1,
@@ -83,9 +83,9 @@ pub(super) fn compare(left: &Value, right: &Value) -> Ordering {
             left_type.cmp(right_type).then_with(|| left.cmp(right))
         }
         (List(left_type, left), List(right_type, right)) | (Set(left_type, left), Set(right_type, right)) => {
-            compare_all(left, right).then_with(|| left_type.cmp(right_type))
+            compare_slices(left, right).then_with(|| left_type.cmp(right_type))
         }
-        (Tuple(left), Tuple(right)) => compare_all(left, right),
+        (Tuple(left), Tuple(right)) => compare_slices(left, right),
         (Map(left_type, left), Map(right_type, right)) => {
             compare_entries(left, right).then_with(|| left_type.cmp(right_type))
         }
@@ -94,7 +94,7 @@ pub(super) fn compare(left: &Value, right: &Value) -> Ordering {
     }
 }
 
-fn compare_all(left: &[Value], right: &[Value]) -> Ordering {
+fn compare_slices(left: &[Value], right: &[Value]) -> Ordering {
     let differing = left.iter().zip(right).map(|(left, right)| compare(left, right)).find(|order| order.is_ne());
     differing.unwrap_or_else(|| left.len().cmp(&right.len()))
 }
@@ -168,7 +168,7 @@ fn append_items<'v>(open: char, items: impl Iterator<Item = &'v Value>, close: c
 /// A number to ten significant digits, in C's `%.10g` form.
 fn append_number(number: &Number, out: &mut String) {
     const DIGITS: usize = 10;
-    let (negative, digits, point) = number.digits_and_point();
+    let (negative, digits, point) = number.decimal_parts();
     let (digits, point) = round_digits(&digits, point, DIGITS);
     if negative {
         out.push('-');

@@ -34,7 +34,7 @@ pub fn decode(bytes: &[u8]) -> Result<Type, TypeJsonError> {
 /// Reads a type that nests at most `depth` levels.
 pub(super) fn decode_with_depth(bytes: &[u8], depth: usize) -> Result<Type, TypeJsonError> {
     let text = std::str::from_utf8(bytes).map_err(|_| parse_error("invalid UTF-8"))?;
-    let mut reader = Reader { text, position: 0 };
+    let mut reader = TypeParser { text, position: 0 };
     let ty = reader.read_type(depth)?;
     match reader.peek() {
         None => Ok(ty),
@@ -71,12 +71,12 @@ pub(super) fn to_json(ty: &Type) -> serde_json::Value {
     }
 }
 
-struct Reader<'t> {
+struct TypeParser<'t> {
     text: &'t str,
     position: usize,
 }
 
-impl Reader<'_> {
+impl TypeParser<'_> {
     /// Peeks at the next non-whitespace byte.
     fn peek(&mut self) -> Option<u8> {
         let rest = &self.text.as_bytes()[self.position..];
@@ -86,14 +86,14 @@ impl Reader<'_> {
     }
 
     /// Consumes `byte` if it is next.
-    fn take(&mut self, byte: u8) -> bool {
+    fn eat(&mut self, byte: u8) -> bool {
         let found = self.peek() == Some(byte);
         self.position += usize::from(found);
         found
     }
 
     fn expect(&mut self, byte: u8) -> Result<(), TypeJsonError> {
-        if self.take(byte) {
+        if self.eat(byte) {
             Ok(())
         } else {
             Err(parse_error(format!("expected '{}' at byte {}", char::from(byte), self.position)))
@@ -122,7 +122,7 @@ impl Reader<'_> {
     }
 
     fn read_type(&mut self, depth: usize) -> Result<Type, TypeJsonError> {
-        if !self.take(b'[') {
+        if !self.eat(b'[') {
             return match self.read_string()?.as_str() {
                 "string" => Ok(Type::String),
                 "number" => Ok(Type::Number),
@@ -151,18 +151,18 @@ impl Reader<'_> {
     fn read_object(&mut self, depth: usize) -> Result<Type, TypeJsonError> {
         let mut attributes = BTreeMap::new();
         self.expect(b'{')?;
-        if !self.take(b'}') {
+        if !self.eat(b'}') {
             loop {
                 let name = normalize(&self.read_string()?);
                 self.expect(b':')?;
                 attributes.insert(name, self.read_type(depth)?);
-                if !self.take(b',') {
+                if !self.eat(b',') {
                     break;
                 }
             }
             self.expect(b'}')?;
         }
-        let optional: BTreeSet<Arc<str>> = if self.take(b',') {
+        let optional: BTreeSet<Arc<str>> = if self.eat(b',') {
             self.read_elements(|reader| Ok(normalize(&reader.read_string()?)))?.into_iter().collect()
         } else {
             BTreeSet::new()
@@ -179,12 +179,12 @@ impl Reader<'_> {
     ) -> Result<Vec<T>, TypeJsonError> {
         let mut elements = Vec::new();
         self.expect(b'[')?;
-        if self.take(b']') {
+        if self.eat(b']') {
             return Ok(elements);
         }
         loop {
             elements.push(read(self)?);
-            if !self.take(b',') {
+            if !self.eat(b',') {
                 break;
             }
         }

@@ -4,23 +4,23 @@ use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::convert::{Mode, is_convertible};
+use super::convert::{ConversionMode, is_convertible};
 use super::{ObjectType, Type};
 
 /// Finds the most general common type, if any. `unsafe_conversions` allows conversions that can fail.
 #[must_use]
 pub fn unify(types: &[Type], unsafe_conversions: bool) -> Option<Type> {
-    unify_iter(types.iter(), if unsafe_conversions { Mode::Unsafe } else { Mode::Safe })
+    unify_iter(types.iter(), if unsafe_conversions { ConversionMode::Unsafe } else { ConversionMode::Safe })
 }
 
 /// Like [`unify`]. Deduplicates the types first, because the search takes quadratic time.
-pub(super) fn unify_iter<'t>(types: impl Iterator<Item = &'t Type>, mode: Mode) -> Option<Type> {
+pub(super) fn unify_iter<'t>(types: impl Iterator<Item = &'t Type>, mode: ConversionMode) -> Option<Type> {
     let mut seen = BTreeSet::new();
     let types: Vec<&Type> = types.filter(|ty| seen.insert(*ty)).collect();
     if types.is_empty() {
         return None;
     }
-    match unify_kind(&types, mode) {
+    match unify_by_kind(&types, mode) {
         UnifyResult::Done(result) => result,
         UnifyResult::Continue => most_general_type(&types, mode),
     }
@@ -42,7 +42,7 @@ impl UnifyResult {
 }
 
 /// Types of the same or compatible kinds may unify to a new type.
-fn unify_kind(types: &[&Type], mode: Mode) -> UnifyResult {
+fn unify_by_kind(types: &[&Type], mode: ConversionMode) -> UnifyResult {
     let count = |is: fn(&Type) -> bool| types.iter().filter(|ty| is(ty)).count();
     let maps = count(|ty| matches!(ty, Type::Map(_)));
     let lists = count(|ty| matches!(ty, Type::List(_)));
@@ -76,11 +76,11 @@ fn unify_kind(types: &[&Type], mode: Mode) -> UnifyResult {
 }
 
 /// The type if all the others convert to it.
-fn try_common_type(types: &[&Type], ty: Type, mode: Mode) -> Option<Type> {
+fn try_common_type(types: &[&Type], ty: Type, mode: ConversionMode) -> Option<Type> {
     types.iter().all(|given| is_convertible(given, &ty, mode)).then_some(ty)
 }
 
-fn unify_collections(collection: fn(Type) -> Type, types: &[&Type], mode: Mode) -> Option<Type> {
+fn unify_collections(collection: fn(Type) -> Type, types: &[&Type], mode: ConversionMode) -> Option<Type> {
     let element = unify_iter(types.iter().filter_map(|ty| ty.element()), mode)?;
     try_common_type(types, collection(element), mode)
 }
@@ -90,8 +90,8 @@ fn unify_collections(collection: fn(Type) -> Type, types: &[&Type], mode: Mode) 
 fn unify_via_collection(
     types: &[&Type],
     is_structure: fn(&Type) -> bool,
-    to_collection: fn(&[&Type], Mode) -> Option<Type>,
-    mode: Mode,
+    to_collection: fn(&[&Type], ConversionMode) -> Option<Type>,
+    mode: ConversionMode,
 ) -> Option<Type> {
     let structures: Vec<&Type> = types.iter().copied().filter(|ty| is_structure(ty)).collect();
     let collection = to_collection(&structures, mode)?;
@@ -101,7 +101,7 @@ fn unify_via_collection(
 }
 
 /// Objects with the same attribute names unify attribute by attribute, others to a map.
-fn unify_objects(types: &[&Type], mode: Mode) -> Option<Type> {
+fn unify_objects(types: &[&Type], mode: ConversionMode) -> Option<Type> {
     let objects: Vec<&ObjectType> = types.iter().filter_map(|ty| ty.as_object()).collect();
     let (first, rest) = objects.split_first()?;
     if rest.iter().any(|object| !object.attributes.keys().eq(first.attributes.keys())) {
@@ -116,13 +116,13 @@ fn unify_objects(types: &[&Type], mode: Mode) -> Option<Type> {
     try_common_type(types, Type::object(attributes), mode).or_else(|| objects_to_map(types, mode))
 }
 
-fn objects_to_map(types: &[&Type], mode: Mode) -> Option<Type> {
+fn objects_to_map(types: &[&Type], mode: ConversionMode) -> Option<Type> {
     let attributes = types.iter().filter_map(|ty| ty.as_object()).flat_map(|object| object.attributes.values());
     try_common_type(types, Type::map(unify_iter(attributes, mode)?), mode)
 }
 
 /// Tuples of the same length unify element by element, others to a list.
-fn unify_tuples(types: &[&Type], mode: Mode) -> Option<Type> {
+fn unify_tuples(types: &[&Type], mode: ConversionMode) -> Option<Type> {
     let tuples: Vec<&[Type]> = types.iter().filter_map(|ty| tuple_elements(ty)).collect();
     let (first, rest) = tuples.split_first()?;
     if rest.iter().any(|tuple| tuple.len() != first.len()) {
@@ -135,7 +135,7 @@ fn unify_tuples(types: &[&Type], mode: Mode) -> Option<Type> {
     try_common_type(types, Type::tuple(elements), mode).or_else(|| tuples_to_list(types, mode))
 }
 
-fn tuples_to_list(types: &[&Type], mode: Mode) -> Option<Type> {
+fn tuples_to_list(types: &[&Type], mode: ConversionMode) -> Option<Type> {
     let elements = types.iter().filter_map(|ty| tuple_elements(ty)).flatten();
     try_common_type(types, Type::list(unify_iter(elements, mode)?), mode)
 }
@@ -148,7 +148,7 @@ fn tuple_elements(ty: &Type) -> Option<&[Type]> {
 }
 
 /// The first of the given types, more general ones before others, that all convert to.
-fn most_general_type(types: &[&Type], mode: Mode) -> Option<Type> {
+fn most_general_type(types: &[&Type], mode: ConversionMode) -> Option<Type> {
     let candidates = sort_by_generality(types);
     candidates.into_iter().find_map(|candidate| try_common_type(types, candidate.clone(), mode))
 }

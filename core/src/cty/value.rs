@@ -170,10 +170,10 @@ impl Value {
             return self;
         }
         let kind = match self.kind {
-            ValueKind::List(ty, items) => ValueKind::List(ty, Arc::new(strip_all(&items))),
-            ValueKind::Tuple(items) => ValueKind::Tuple(Arc::new(strip_all(&items))),
-            ValueKind::Map(ty, entries) => ValueKind::Map(ty, Arc::new(strip_entries(&entries))),
-            ValueKind::Object(attributes) => ValueKind::Object(Arc::new(strip_entries(&attributes))),
+            ValueKind::List(ty, items) => ValueKind::List(ty, Arc::new(unmark_elements(&items))),
+            ValueKind::Tuple(items) => ValueKind::Tuple(Arc::new(unmark_elements(&items))),
+            ValueKind::Map(ty, entries) => ValueKind::Map(ty, Arc::new(unmark_entries(&entries))),
+            ValueKind::Object(attributes) => ValueKind::Object(Arc::new(unmark_entries(&attributes))),
             // A set holds no marks inside: the constructor has moved them to the whole.
             other => other,
         };
@@ -312,11 +312,11 @@ pub(super) fn normalize(text: &str) -> Arc<str> {
     if is_nfc(text) { Arc::from(text) } else { Arc::from(text.nfc().collect::<String>()) }
 }
 
-fn strip_all(items: &[Value]) -> Vec<Value> {
+fn unmark_elements(items: &[Value]) -> Vec<Value> {
     items.iter().cloned().map(Value::without_marks_deep).collect()
 }
 
-fn strip_entries(entries: &BTreeMap<Arc<str>, Value>) -> BTreeMap<Arc<str>, Value> {
+fn unmark_entries(entries: &BTreeMap<Arc<str>, Value>) -> BTreeMap<Arc<str>, Value> {
     entries.iter().map(|(key, value)| (Arc::clone(key), value.clone().without_marks_deep())).collect()
 }
 

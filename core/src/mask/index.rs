@@ -23,7 +23,7 @@ const EXCERPT_LEN: usize = 4 * STRIDE;
 
 /// How a pattern matches. If two patterns have the same bytes, the later variant wins.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Mode {
+pub(crate) enum MatchMode {
     /// In full, and not as part of a word.
     Word,
     /// Part of a longer pattern, in full or truncated.
@@ -34,7 +34,7 @@ pub(crate) enum Mode {
     Prefix,
 }
 
-impl Mode {
+impl MatchMode {
     /// The mode for every spelling of `secret`.
     pub(crate) fn for_secret(secret: &str) -> Self {
         if secret.len() < rules::MIN_SUBSTRING_LEN { Self::Word } else { Self::Prefix }
@@ -43,26 +43,26 @@ impl Mode {
 
 /// Patterns, each with a value.
 #[derive(Clone, Default)]
-pub(crate) struct Index<T> {
-    patterns: BTreeMap<Bytes, (Mode, T)>,
+pub(crate) struct PatternIndex<T> {
+    patterns: BTreeMap<Bytes, (MatchMode, T)>,
     heads: FxHashSet<[u8; SHORTEST]>,
     /// The first bytes of the patterns that are too short for `heads`.
     short_heads: FxHashSet<u8>,
 }
 
-impl<T: Clone> Index<T> {
-    pub(crate) fn insert(&mut self, pattern: &str, mode: Mode, value: T) {
+impl<T: Clone> PatternIndex<T> {
+    pub(crate) fn insert(&mut self, pattern: &str, mode: MatchMode, value: T) {
         let bytes = Bytes::copy_from_slice(pattern.as_bytes());
-        if mode == Mode::Prefix {
+        if mode == MatchMode::Prefix {
             for offset in (STRIDE..pattern.len().saturating_sub(MIN_PREFIX_LEN)).step_by(STRIDE) {
-                let excerpt = floor_boundary(pattern, offset)..floor_boundary(pattern, offset + EXCERPT_LEN);
-                self.insert_one(bytes.slice(excerpt), Mode::Excerpt, value.clone());
+                let excerpt = floor_char_boundary(pattern, offset)..floor_char_boundary(pattern, offset + EXCERPT_LEN);
+                self.insert_one(bytes.slice(excerpt), MatchMode::Excerpt, value.clone());
             }
         }
         self.insert_one(bytes, mode, value);
     }
 
-    fn insert_one(&mut self, pattern: Bytes, mode: Mode, value: T) {
+    fn insert_one(&mut self, pattern: Bytes, mode: MatchMode, value: T) {
         match (pattern.first_chunk(), pattern.first()) {
             (Some(head), _) => self.heads.insert(*head),
             (None, Some(first)) => self.short_heads.insert(*first),
@@ -90,7 +90,7 @@ impl<T: Clone> Index<T> {
         loop {
             let (pattern, (mode, value)) = self.floor_entry(candidate)?;
             let length = common_prefix_len(pattern, candidate);
-            if length == pattern.len() && (*mode != Mode::Word || rules::is_whole_word(before, &rest[length..])) {
+            if length == pattern.len() && (*mode != MatchMode::Word || rules::is_whole_word(before, &rest[length..])) {
                 return Some((length, value));
             }
             candidate = &candidate[..length.min(pattern.len() - 1)];
@@ -100,13 +100,15 @@ impl<T: Clone> Index<T> {
     fn truncated_matches(&self, rest: &str) -> impl Iterator<Item = (usize, &T)> {
         let after = self.patterns.range::<[u8], _>((Excluded(rest.as_bytes()), Unbounded)).next();
         self.floor_entry(rest.as_bytes()).into_iter().chain(after).filter_map(move |(pattern, (mode, value))| {
-            let (prefix, following) = rest.split_at(floor_boundary(rest, common_prefix_len(pattern, rest.as_bytes())));
-            let matches = matches!(mode, Mode::Prefix | Mode::Excerpt) && rules::is_truncation(prefix, following);
+            let (prefix, following) =
+                rest.split_at(floor_char_boundary(rest, common_prefix_len(pattern, rest.as_bytes())));
+            let matches =
+                matches!(mode, MatchMode::Prefix | MatchMode::Excerpt) && rules::is_truncation(prefix, following);
             matches.then_some((prefix.len(), value))
         })
     }
 
-    fn floor_entry(&self, bytes: &[u8]) -> Option<(&Bytes, &(Mode, T))> {
+    fn floor_entry(&self, bytes: &[u8]) -> Option<(&Bytes, &(MatchMode, T))> {
         self.patterns.range::<[u8], _>((Unbounded, Included(bytes))).next_back()
     }
 }
@@ -116,7 +118,7 @@ impl<T: Clone> Index<T> {
 ///
 /// `marker_length` recognises the output of an earlier redaction at the start of a string, which is left as it is.
 pub(crate) fn find<'i, T: Clone + PartialEq>(
-    indexes: &[&'i Index<T>],
+    indexes: &[&'i PatternIndex<T>],
     text: &str,
     marker_length: fn(&str) -> Option<usize>,
 ) -> Vec<(Range<usize>, &'i T)> {
@@ -150,7 +152,10 @@ pub(crate) fn find<'i, T: Clone + PartialEq>(
 }
 
 /// Replaces ordered, disjoint ranges of `text`.
-pub(crate) fn splice<'r>(text: &str, replacements: impl IntoIterator<Item = (Range<usize>, &'r str)>) -> String {
+pub(crate) fn replace_ranges<'r>(
+    text: &str,
+    replacements: impl IntoIterator<Item = (Range<usize>, &'r str)>,
+) -> String {
     let mut spliced = String::with_capacity(text.len());
     let mut copied = 0;
     for (range, replacement) in replacements {
@@ -164,7 +169,7 @@ fn common_prefix_len(left: &[u8], right: &[u8]) -> usize {
     left.iter().zip(right).take_while(|(left, right)| left == right).count()
 }
 
-fn floor_boundary(text: &str, offset: usize) -> usize {
+fn floor_char_boundary(text: &str, offset: usize) -> usize {
     (0..=offset).rfind(|offset| text.is_char_boundary(*offset)).unwrap_or_default()
 }
 
@@ -172,9 +177,9 @@ fn floor_boundary(text: &str, offset: usize) -> usize {
 mod tests {
     use super::*;
 
-    fn build_index(pattern: &str) -> Index<()> {
-        let mut index = Index::default();
-        index.insert(pattern, Mode::Prefix, ());
+    fn build_index(pattern: &str) -> PatternIndex<()> {
+        let mut index = PatternIndex::default();
+        index.insert(pattern, MatchMode::Prefix, ());
         index
     }
 
@@ -184,7 +189,7 @@ mod tests {
 
     /// A comparison can read a whole key, so the total length of the keys bounds the work.
     #[test]
-    fn keys_grow_linearly() {
+    fn index_size_grows_linearly() {
         for pattern in long_patterns() {
             let bytes: usize = build_index(&pattern).patterns.keys().map(Bytes::len).sum();
             assert!(bytes < 6 * pattern.len(), "{bytes} bytes of keys");
@@ -192,9 +197,9 @@ mod tests {
     }
 
     #[test]
-    fn long_excerpts_match_to_their_end() {
+    fn matches_entire_long_excerpt() {
         for pattern in long_patterns() {
-            let excerpt = &pattern[floor_boundary(&pattern, 1000)..floor_boundary(&pattern, 50_001)];
+            let excerpt = &pattern[floor_char_boundary(&pattern, 1000)..floor_char_boundary(&pattern, 50_001)];
             let index = build_index(&pattern);
             let found = find(&[&index], excerpt, |_| None);
             assert!(matches!(&found[..], [(range, ())] if range.start < STRIDE && range.end == excerpt.len()));

@@ -35,7 +35,7 @@ type MarkedScalars<'v> = FxHashMap<(&'v str, Value), Marks>;
 /// An element that differs from its source may have moved, so it is also marked wherever it repeats a marked scalar.
 fn copy_element_marks(sources: &[Value], items: &[Value]) -> Vec<Value> {
     let mut scalars = MarkedScalars::default();
-    sources.iter().for_each(|source| collect_scalars("", source, Marks::NONE, &mut scalars));
+    sources.iter().for_each(|source| collect_marked_scalars("", source, Marks::NONE, &mut scalars));
     let carry = |(position, item)| {
         let source = sources.get(position);
         let carried = copy_marks(source, item);
@@ -59,12 +59,12 @@ fn matches_source(source: &Value, item: &Value) -> bool {
     }
 }
 
-fn collect_scalars<'v>(name: &'v str, value: &'v Value, inherited: Marks, scalars: &mut MarkedScalars<'v>) {
+fn collect_marked_scalars<'v>(name: &'v str, value: &'v Value, inherited: Marks, scalars: &mut MarkedScalars<'v>) {
     let marks = inherited.union(value.marks());
     if let Some(entries) = value.as_entries() {
-        entries.iter().for_each(|(name, entry)| collect_scalars(name, entry, marks, scalars));
+        entries.iter().for_each(|(name, entry)| collect_marked_scalars(name, entry, marks, scalars));
     } else if let Some(items) = value.as_elements() {
-        items.iter().for_each(|item| collect_scalars(name, item, marks, scalars));
+        items.iter().for_each(|item| collect_marked_scalars(name, item, marks, scalars));
     } else if !marks.is_empty() && value.is_known() && !value.is_null() {
         let known = scalars.entry((name, value.kind().clone().into())).or_default();
         *known = known.union(marks);

@@ -16,7 +16,7 @@ pub(super) const MIN_PREFIX_LEN: usize = 16;
 const UNAMBIGUOUS_PREFIX_LEN: usize = 64;
 
 /// A run of letters of this length is no longer assumed to be an ordinary word.
-const NON_WORD_LEN: usize = 16;
+const MIN_NON_WORD_LEN: usize = 16;
 
 /// Whether a secret has at least [`SHORTEST`] bytes, ignoring surrounding whitespace.
 #[must_use]
@@ -61,7 +61,7 @@ pub(super) fn is_truncation(prefix: &str, following: &str) -> bool {
 /// does. JSON does not distinguish attribute names from map keys, which can hold real secrets.
 pub(crate) fn is_attribute_name_match(key: &str, found: &str) -> bool {
     let is_identifier = key.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_$:.[]".contains(&byte));
-    let is_word = |word: &str| word.len() < NON_WORD_LEN && word.bytes().all(|byte| byte.is_ascii_alphabetic());
+    let is_word = |word: &str| word.len() < MIN_NON_WORD_LEN && word.bytes().all(|byte| byte.is_ascii_alphabetic());
     !is_long(found) || is_identifier && found.split('_').all(is_word)
 }
 

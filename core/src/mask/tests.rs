@@ -6,7 +6,7 @@ use serde_json::json;
 use super::*;
 use crate::planning::mark_sensitive;
 
-fn block() -> Block {
+fn test_block() -> Block {
     let mut keys = Attribute::new("keys", Type::map(Type::list(Type::String)));
     (keys.optional, keys.sensitive) = (true, true);
     let mut name = Attribute::new("name", Type::String);
@@ -14,20 +14,20 @@ fn block() -> Block {
     Block { attributes: vec![keys, name], ..Block::default() }
 }
 
-fn value() -> Value {
+fn test_value() -> Value {
     let texts = Value::list(Type::String, ["canary-1", "x"].map(Value::string));
     Value::object([("keys", Value::map(Type::list(Type::String), [("k", texts)])), ("name", Value::string("visible"))])
 }
 
 #[test]
 fn masks_nested_sensitive_values() {
-    let marked = mark_sensitive(&block(), &value());
+    let marked = mark_sensitive(&test_block(), &test_value());
     assert_eq!(shown(&marked), json!({"keys": MASK, "name": "visible"}));
 }
 
 #[test]
 fn masks_only_secrets_in_strings() {
-    let secrets = Secrets::of(&block(), &value());
+    let secrets = Secrets::of(&test_block(), &test_value());
     for (text, masked) in [
         ("the key canary-1 of visible", "the key (sensitive) of visible"),
         ("canary-1canary-1", "(sensitive)(sensitive)"),
@@ -81,7 +81,7 @@ fn masks_json_keys_and_values() {
 #[test]
 fn masks_secrets_from_stored_state() {
     let mut secrets = Secrets::default();
-    secrets.add_stored(&block(), &json!({"keys": {"k": ["canary-1", 12345]}, "name": "visible"}));
+    secrets.add_stored(&test_block(), &json!({"keys": {"k": ["canary-1", 12345]}, "name": "visible"}));
     assert_eq!(secrets.mask("canary-1 and 12345 of visible"), "(sensitive) and (sensitive) of visible");
 }
 
@@ -99,7 +99,7 @@ fn masks_secrets_in_logs() {
         }
     }
     let lines = Arc::new(CapturedLog::default());
-    let call = Secrets::of(&block(), &value()).out_of_log(Call::new().with_log(Arc::clone(&lines) as _));
+    let call = Secrets::of(&test_block(), &test_value()).out_of_log(Call::new().with_log(Arc::clone(&lines) as _));
     call.log(LogLevel::Debug, "test", "not even asked");
     call.log_sink().log(LogLevel::Info, "test", "got canary-1", &[("key", "canary-1"), ("name", "visible")]);
     let expected = r#"test: got (sensitive) [("key", "(sensitive)"), ("name", "visible")]"#;
@@ -121,14 +121,14 @@ fn masks_overlapping_secrets() {
 }
 
 #[test]
-fn masks_truncated_secrets_not_similar_values() {
+fn masks_truncated_secrets() {
     let secrets = secrets(&["https://example.com/hooks/T0123456789"]);
     assert_eq!(secrets.mask("POST https://example.com/hooks/T012... failed"), "POST (sensitive)... failed");
     assert!(!secrets.contains("https://example.com/health"));
 }
 
 #[test]
-fn finds_encoded_and_json_embedded_secrets() {
+fn finds_encoded_and_embedded_secrets() {
     let secrets = secrets(&["a<b>&ü c~*", r#"{"token":"canary-1","kind":"user"}"#]);
     for text in [r"a\u003cb\u003e\u0026ü c~*", r"a<b>&\u00fc c~*", "a%3Cb%3E%26%C3%BC+c~%2A", "canary-1"] {
         assert_eq!(secrets.mask(text), MASK);
@@ -140,7 +140,7 @@ fn finds_encoded_and_json_embedded_secrets() {
 }
 
 #[test]
-fn long_excludes_short_secrets_and_syntax() {
+fn partitions_secrets_by_length() {
     let secrets = secrets(&["admin", "-----BEGIN CERTIFICATE-----\nMIIBsecret\nlast\n-----END CERTIFICATE-----"]);
     assert_eq!(secrets.short().mask("admin last"), "(sensitive) (sensitive)");
     assert!(!secrets.long().contains("admin last -----BEGIN CERTIFICATE-----\nMIIBpublic\n-----END CERTIFICATE-----"));
@@ -184,6 +184,6 @@ proptest! {
             let matching = texts.iter().filter(|secret| text[start..].starts_with(*secret));
             expected.extend(matching.flat_map(|secret| start..start + secret.len()));
         }
-        prop_assert_eq!(find(&[secrets.index()], &text).into_iter().flatten().collect::<BTreeSet<_>>(), expected);
+        prop_assert_eq!(find_secrets(&[secrets.index()], &text).into_iter().flatten().collect::<BTreeSet<_>>(), expected);
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use rustc_hash::FxHashMap;
 
-use super::{Features, Group, group_by_features};
+use super::{Features, MatchGroup, group_by_features};
 
 /// For each element of one collection, the elements of another one that may match it. All are identified by index.
 #[derive(Clone, Default)]
@@ -25,9 +25,9 @@ impl Candidates {
         Self::from_groups(group_by_features(patterns, subjects))
     }
 
-    pub(crate) fn from_groups(groups: impl IntoIterator<Item = Group>) -> Self {
+    pub(crate) fn from_groups(groups: impl IntoIterator<Item = MatchGroup>) -> Self {
         let mut candidates = Self::default();
-        for (index, Group { patterns, subjects }) in groups.into_iter().enumerate() {
+        for (index, MatchGroup { patterns, subjects }) in groups.into_iter().enumerate() {
             for pattern in patterns {
                 candidates.groups_of_element.entry(pattern).or_default().push(index);
             }

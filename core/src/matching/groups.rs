@@ -10,16 +10,16 @@ use super::Features;
 /// Patterns that require the same features, and the subjects that have them. Listing the pairs instead would take
 /// quadratic space when many elements look alike.
 #[derive(Default)]
-pub(crate) struct Group {
+pub(crate) struct MatchGroup {
     pub patterns: Vec<usize>,
     pub subjects: Vec<usize>,
 }
 
 #[derive(Default)]
-struct Node {
+struct TrieNode {
     /// The index of the next node, by feature.
     edges: FxHashMap<u64, usize>,
-    group: Group,
+    group: MatchGroup,
 }
 
 /// If one side has at most this many elements, comparing all pairs is cheaper than computing features.
@@ -29,9 +29,9 @@ const MAX_UNINDEXED: usize = 2;
 pub(crate) fn group_by_features(
     patterns: impl ExactSizeIterator<Item = Features>,
     subjects: impl ExactSizeIterator<Item = Features>,
-) -> Vec<Group> {
+) -> Vec<MatchGroup> {
     if patterns.len().min(subjects.len()) <= MAX_UNINDEXED {
-        return vec![Group { patterns: (0..patterns.len()).collect(), subjects: (0..subjects.len()).collect() }];
+        return vec![MatchGroup { patterns: (0..patterns.len()).collect(), subjects: (0..subjects.len()).collect() }];
     }
     let subjects: Vec<_> = subjects.collect();
     let mut nodes = build_trie(patterns, &subjects);
@@ -39,7 +39,7 @@ pub(crate) fn group_by_features(
     for (subject, Features(features)) in subjects.iter().enumerate() {
         pending.push(0);
         while let Some(at) = pending.pop() {
-            let Node { edges, group } = &mut nodes[at];
+            let TrieNode { edges, group } = &mut nodes[at];
             if !group.patterns.is_empty() {
                 group.subjects.push(subject);
             }
@@ -54,12 +54,12 @@ pub(crate) fn group_by_features(
 }
 
 /// The nodes of the trie, starting with the root. Patterns with a feature that no subject has are left out.
-fn build_trie(patterns: impl Iterator<Item = Features>, subjects: &[Features]) -> Vec<Node> {
+fn build_trie(patterns: impl Iterator<Item = Features>, subjects: &[Features]) -> Vec<TrieNode> {
     let mut counts = FxHashMap::<u64, usize>::default();
     for feature in subjects.iter().flat_map(|subject| &subject.0) {
         *counts.entry(*feature).or_default() += 1;
     }
-    let mut nodes = vec![Node::default()];
+    let mut nodes = vec![TrieNode::default()];
     for (pattern, Features(features)) in patterns.enumerate() {
         let path = features.into_iter().map(|feature| Some((*counts.get(&feature)?, feature)));
         let Some(mut path) = path.collect::<Option<Vec<_>>>() else { continue };
@@ -71,7 +71,7 @@ fn build_trie(patterns: impl Iterator<Item = Features>, subjects: &[Features]) -
             let unused = nodes.len();
             at = *nodes[at].edges.entry(feature).or_insert(unused);
             if at == unused {
-                nodes.push(Node::default());
+                nodes.push(TrieNode::default());
             }
         }
         nodes[at].group.patterns.push(pattern);

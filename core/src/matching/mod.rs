@@ -14,13 +14,13 @@
 mod candidates;
 mod features;
 mod groups;
-mod paths;
+mod path_set;
 mod similarity;
 #[cfg(test)]
 mod tests;
 
 pub use candidates::Candidates;
 pub use features::{Features, Position};
-pub(crate) use groups::{Group, group_by_features};
-pub use paths::PathSet;
+pub(crate) use groups::{MatchGroup, group_by_features};
+pub use path_set::PathSet;
 pub use similarity::Lookalikes;

@@ -15,7 +15,7 @@ pub(super) fn get_field(object: &Value, name: &str, ty: impl FnOnce() -> Type) -
 /// The elements of a known collection or structure, each with the step that leads to it.
 #[doc(hidden)]
 #[must_use]
-pub fn elements(value: &Value) -> Vec<(PathStep, &Value)> {
+pub fn keyed_elements(value: &Value) -> Vec<(PathStep, &Value)> {
     match value.kind() {
         ValueKind::List(_, items) | ValueKind::Tuple(items) => {
             items.iter().enumerate().map(|(index, item)| (index_step(index), item)).collect()
@@ -66,34 +66,34 @@ pub fn same_value(left: &Value, right: &Value) -> bool {
         (ValueKind::Number(left), ValueKind::Number(right)) => left == right,
         (ValueKind::String(left), ValueKind::String(right)) => left == right,
         (ValueKind::List(left_type, left), ValueKind::List(right_type, right)) => {
-            left_type == right_type && same_items(left, right)
+            left_type == right_type && elements_equal(left, right)
         }
-        (ValueKind::Tuple(left), ValueKind::Tuple(right)) => same_items(left, right),
+        (ValueKind::Tuple(left), ValueKind::Tuple(right)) => elements_equal(left, right),
         (ValueKind::Set(left_type, left_items), ValueKind::Set(right_type, right_items)) => {
             left_type == right_type
                 && if left.is_wholly_known() && right.is_wholly_known() {
-                    same_items(left_items, right_items)
+                    elements_equal(left_items, right_items)
                 } else {
                     // Removing refinements can merge and reorder set elements.
                     strip_refinements(left).into_kind() == strip_refinements(right).into_kind()
                 }
         }
         (ValueKind::Map(left_type, left), ValueKind::Map(right_type, right)) => {
-            left_type == right_type && same_entries(left, right)
+            left_type == right_type && entries_equal(left, right)
         }
-        (ValueKind::Object(left), ValueKind::Object(right)) => same_entries(left, right),
+        (ValueKind::Object(left), ValueKind::Object(right)) => entries_equal(left, right),
         _ => false,
     }
 }
 
-fn same_items(left: &Arc<Vec<Value>>, right: &Arc<Vec<Value>>) -> bool {
+fn elements_equal(left: &Arc<Vec<Value>>, right: &Arc<Vec<Value>>) -> bool {
     Arc::ptr_eq(left, right)
         || (left.len() == right.len() && left.iter().zip(right.iter()).all(|(left, right)| same_value(left, right)))
 }
 
 type Entries = Arc<std::collections::BTreeMap<Arc<str>, Value>>;
 
-fn same_entries(left: &Entries, right: &Entries) -> bool {
+fn entries_equal(left: &Entries, right: &Entries) -> bool {
     Arc::ptr_eq(left, right)
         || (left.len() == right.len()
             && left
@@ -137,7 +137,7 @@ pub fn unknown_paths(value: &Value) -> Vec<Path> {
         if !value.is_known() {
             found.push(path.clone());
         }
-        for (step, element) in elements(value) {
+        for (step, element) in keyed_elements(value) {
             path.push(step);
             walk(element, path, found);
             path.pop();

@@ -28,18 +28,18 @@ pub struct ConfigProblem {
 /// # Errors
 /// Returns all problems, in schema order.
 pub fn conform_config(block: &Block, value: &Value) -> Result<Value, Vec<ConfigProblem>> {
-    let mut reader = Reader { path: Path::root(), problems: Vec::new() };
+    let mut reader = ConfigDecoder { path: Path::root(), problems: Vec::new() };
     let config = reader.read_block(block, value);
     if reader.problems.is_empty() { Ok(config) } else { Err(reader.problems) }
 }
 
 /// Replaces invalid values with null and continues, to report all problems at once.
-struct Reader {
+struct ConfigDecoder {
     path: Path,
     problems: Vec<ConfigProblem>,
 }
 
-impl Reader {
+impl ConfigDecoder {
     fn report(&mut self, summary: &'static str, message: String) {
         self.problems.push(ConfigProblem { path: self.path.clone(), summary, message });
     }
@@ -53,10 +53,13 @@ impl Reader {
 
     fn read_block(&mut self, block: &Block, value: &Value) -> Value {
         if value.is_null() || !value.is_known() {
-            return with_type(value, block.implied_type());
+            return retype(value, block.implied_type());
         }
         let Some(given) = value.as_entries() else {
-            self.report("Unsuitable value type", format!("expected an object, found {}", with_article(&value.ty())));
+            self.report(
+                "Unsuitable value type",
+                format!("expected an object, found {}", type_with_article(&value.ty())),
+            );
             return Value::null(block.implied_type());
         };
         let mut content = self.read_attributes(&block.attributes, value);
@@ -128,19 +131,19 @@ impl Reader {
 
     fn read_nested_attribute(&mut self, name: &str, nested: &NestedObject, given: &Value) -> Value {
         if !given.is_known() {
-            return with_type(given, nested.implied_type());
+            return retype(given, nested.implied_type());
         }
         let object_type = nested.object_type();
         self.read_collection(nested.nesting, name, given, &object_type, &mut |reader, object| {
             if !object.is_known() || object.is_null() {
-                return with_type(object, nested.object_type());
+                return retype(object, nested.object_type());
             }
             let Some(entries) = object.as_entries() else {
                 reader.report(
                     "Incorrect attribute value type",
                     format!(
                         "inappropriate value for attribute {name:?}: object required, not {}",
-                        with_article(&object.ty())
+                        type_with_article(&object.ty())
                     ),
                 );
                 return Value::null(nested.object_type());
@@ -154,7 +157,7 @@ impl Reader {
 
     fn read_nested_blocks(&mut self, nested: &NestedBlock, given: &Value) -> Value {
         if !given.is_known() {
-            return with_type(given, nested.implied_type());
+            return retype(given, nested.implied_type());
         }
         let content = nested.block.implied_type();
         self.read_collection(nested.nesting, &nested.name, given, &content, &mut |reader, element| {
@@ -205,8 +208,10 @@ impl Reader {
             }
             _ => {
                 let want = if nesting == Nesting::Map { "a map" } else { "a list" };
-                let message =
-                    format!("inappropriate value for {name:?}: {want} is required, not {}", with_article(&given.ty()));
+                let message = format!(
+                    "inappropriate value for {name:?}: {want} is required, not {}",
+                    type_with_article(&given.ty())
+                );
                 self.report("Incorrect attribute value type", message);
                 return Value::null(nesting.wrap(element_type.clone()));
             }
@@ -247,12 +252,12 @@ impl Reader {
 }
 
 /// A null or unknown value with another type.
-fn with_type(value: &Value, ty: Type) -> Value {
+fn retype(value: &Value, ty: Type) -> Value {
     let retyped = if value.is_known() { Value::null(ty) } else { Value::unknown(ty) };
     retyped.with_marks(value.marks())
 }
 
-fn with_article(ty: &Type) -> String {
+fn type_with_article(ty: &Type) -> String {
     match ty {
         Type::Object(_) => "an object".to_owned(),
         Type::Tuple(_) | Type::List(_) => "a list".to_owned(),

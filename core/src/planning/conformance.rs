@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::compare::elements;
+use super::compare::keyed_elements;
 use crate::cty::{Path, PathStep, Type, Value, ValueKind};
 use crate::schema::{Block, NestedBlock, Nesting};
 
@@ -101,7 +101,7 @@ impl MismatchCollector {
             };
             return self.add(format!("{want} of nested blocks is required, but received {}", value.ty()));
         }
-        for (step, element) in elements(value) {
+        for (step, element) in keyed_elements(value) {
             self.with_step(step, |found| found.check_block(&nested.block, element));
         }
     }
@@ -113,7 +113,7 @@ impl MismatchCollector {
             (ValueKind::List(..), Type::List(element))
             | (ValueKind::Set(..), Type::Set(element))
             | (ValueKind::Map(..), Type::Map(element)) => {
-                let parts = elements(value);
+                let parts = keyed_elements(value);
                 if parts.is_empty() {
                     return self.check_type(&value.ty(), want);
                 }
@@ -122,7 +122,7 @@ impl MismatchCollector {
                 }
             }
             (ValueKind::Tuple(items), Type::Tuple(types)) if items.len() == types.len() => {
-                for ((step, part), ty) in elements(value).into_iter().zip(types.iter()) {
+                for ((step, part), ty) in keyed_elements(value).into_iter().zip(types.iter()) {
                     self.with_step(step, |found| found.check_value(part, ty));
                 }
             }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::compare::{elements, with_elements};
+use super::compare::{keyed_elements, with_elements};
 use crate::cty::{Type, Value};
 use crate::schema::{Block, NestedBlock, Nesting};
 
@@ -43,8 +43,8 @@ pub fn unset_computed_blocks(block: &Block, config: &Value) -> Value {
             return config;
         }
         let collection = !matches!(nested.nesting, Nesting::Single | Nesting::Group);
-        let value = if collection && elements(&value).is_empty() {
-            if nested.block.computed { Value::null(type_of(&value, nested)) } else { value }
+        let value = if collection && keyed_elements(&value).is_empty() {
+            if nested.block.computed { Value::null(concrete_block_type(&value, nested)) } else { value }
         } else if collection {
             let content = value.children().map(|element| unset_computed_blocks(&nested.block, element)).collect();
             with_elements(&value, content)
@@ -55,7 +55,7 @@ pub fn unset_computed_blocks(block: &Block, config: &Value) -> Value {
     })
 }
 
-fn type_of(value: &Value, nested: &NestedBlock) -> Type {
+fn concrete_block_type(value: &Value, nested: &NestedBlock) -> Type {
     // Use the schema's type if it is concrete. Blocks with dynamic attributes are typed by their value.
     match nested.implied_type() {
         Type::Dynamic => value.ty(),

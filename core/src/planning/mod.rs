@@ -24,7 +24,7 @@ mod tests;
 mod write_only;
 
 pub use action::{Action, Decision, decide_action};
-pub use compare::{elements, with_elements};
+pub use compare::{keyed_elements, with_elements};
 pub use compare::{same_value, unknown_paths, unknowns_as_null};
 pub use computed::computed_unknown;
 pub use config::{ConfigProblem, conform_config};

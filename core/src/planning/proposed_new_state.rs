@@ -3,7 +3,7 @@
 //! The behaviour matches Terraform 1.17's `objchange.ProposedNew`, including its quirks, because providers depend on
 //! them.
 
-use super::compare::{elements, get_field, same_value, with_elements};
+use super::compare::{get_field, keyed_elements, same_value, with_elements};
 use super::empty::empty_block;
 use super::set_index::prior_candidates;
 use crate::cty::{PathStep, Type, Value, ValueKind};
@@ -156,7 +156,7 @@ impl<'s> ElementSchema<'s> {
 
 /// Merges by index. New elements are unchanged.
 fn proposed_list(content: ElementSchema<'_>, prior: &Value, config: &Value) -> Value {
-    let proposed = elements(config)
+    let proposed = keyed_elements(config)
         .into_iter()
         .map(|(step, element)| match prior.step(&step) {
             _ if !prior.is_known() => content.proposed_value(&Value::unknown(element.ty()), element),
@@ -177,7 +177,7 @@ fn proposed_map(content: ElementSchema<'_>, prior: &Value, config: &Value) -> Va
         let found = prior.as_entries().and_then(|entries| entries.get(key));
         found.cloned().unwrap_or_else(|| Value::null(element.ty()))
     };
-    let proposed = elements(config)
+    let proposed = keyed_elements(config)
         .into_iter()
         .map(|(step, element)| content.proposed_value(&prior_of(&step, element), element))
         .collect();
@@ -234,7 +234,7 @@ pub(super) fn matches_prior(content: ElementSchema<'_>, config: &Value, prior: &
 fn nested_matches_prior(nesting: Nesting, content: ElementSchema<'_>, config: &Value, prior: &Value) -> bool {
     match nesting {
         Nesting::Single | Nesting::Group => matches_prior(content, config, prior),
-        Nesting::List | Nesting::Set | Nesting::Map => elements(prior).into_iter().all(|(step, prior)| {
+        Nesting::List | Nesting::Set | Nesting::Map => keyed_elements(prior).into_iter().all(|(step, prior)| {
             config_child(config, &step, prior).is_some_and(|config| matches_prior(content, &config, prior))
         }),
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::compare::{elements, with_elements};
+use super::compare::{keyed_elements, with_elements};
 use crate::cty::{Path, Value};
 use crate::schema::{Attribute, AttributeType, Block, NestedObject, Nesting};
 
@@ -45,7 +45,7 @@ fn for_each_object(nesting: Nesting, value: &Value, path: &mut Path, visit: &mut
     match nesting {
         Nesting::Single | Nesting::Group => visit(value, path),
         Nesting::List | Nesting::Set | Nesting::Map => {
-            for (step, element) in elements(value) {
+            for (step, element) in keyed_elements(value) {
                 path.push(step);
                 visit(element, path);
                 path.pop();

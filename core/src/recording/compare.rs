@@ -29,17 +29,17 @@ impl std::fmt::Display for Difference {
 #[must_use]
 pub fn differences(recorded: &Json, now: &Json) -> Vec<Difference> {
     let mut found = Vec::new();
-    compare(recorded, now, &mut String::new(), &mut found);
+    collect_differences(recorded, now, &mut String::new(), &mut found);
     found
 }
 
-fn compare(recorded: &Json, now: &Json, path: &mut String, found: &mut Vec<Difference>) {
+fn collect_differences(recorded: &Json, now: &Json, path: &mut String, found: &mut Vec<Difference>) {
     match (recorded, now) {
         (Json::Object(one), now) if one.contains_key(HIDDEN_KEY) && !now.is_null() => {}
         (Json::Object(one), Json::Object(other)) => {
             for (name, recorded) in one {
                 with_segment(path, &field_segment(name), |path| match other.get(name) {
-                    Some(now) => compare(recorded, now, path, found),
+                    Some(now) => collect_differences(recorded, now, path, found),
                     None => found.push(Difference { path: path.clone(), recorded: Some(recorded.clone()), now: None }),
                 });
             }
@@ -51,14 +51,14 @@ fn compare(recorded: &Json, now: &Json, path: &mut String, found: &mut Vec<Diffe
         }
         (Json::Array(one), Json::Array(other)) if one.len() == other.len() => {
             for (index, (recorded, now)) in one.iter().zip(other).enumerate() {
-                with_segment(path, &format!("[{index}]"), |path| compare(recorded, now, path, found));
+                with_segment(path, &format!("[{index}]"), |path| collect_differences(recorded, now, path, found));
             }
         }
         (Json::String(one), Json::String(other)) if one != other => match (parse_object(one), parse_object(other)) {
-            (Some(recorded), Some(now)) => compare(&recorded, &now, path, found),
+            (Some(recorded), Some(now)) => collect_differences(&recorded, &now, path, found),
             _ => found.push(new_difference(recorded, now, path)),
         },
-        _ if is_same(recorded, now) => {}
+        _ if json_eq(recorded, now) => {}
         _ => found.push(new_difference(recorded, now, path)),
     }
 }
@@ -67,7 +67,7 @@ fn new_difference(recorded: &Json, now: &Json, path: &str) -> Difference {
     Difference { path: path.to_owned(), recorded: Some(recorded.clone()), now: Some(now.clone()) }
 }
 
-fn is_same(recorded: &Json, now: &Json) -> bool {
+fn json_eq(recorded: &Json, now: &Json) -> bool {
     let number = |json: &Json| match json {
         Json::Number(number) => number.to_string().parse::<Number>().ok(),
         _ => None,

@@ -13,12 +13,12 @@ use parking_lot::{Mutex, MutexGuard};
 use serde_json::{Value as Json, json};
 
 use super::STRUCTURAL;
-use super::substitution::{PREFIX, Substitutions, placeholder_length};
+use super::substitution::{PLACEHOLDER_PREFIX, Substitutions, placeholder_length};
 use crate::cty::{Number, Type, Value};
 use crate::mask::rules::{self, MIN_SUBSTRING_LEN, is_long};
 
 /// The first numeric placeholder. It fits every number type and is unlikely to occur in real data.
-const FIRST_NUMBER: u64 = 900_000_001;
+const FIRST_NUMERIC_PLACEHOLDER: u64 = 900_000_001;
 
 /// Fields that contain type tags rather than data. The last is Pulumi's signature key.
 const TYPE_TAG_FIELDS: [&str; 3] = ["$unknown", "$type", "4dabf18193072939515e22adb298388d"];
@@ -86,15 +86,15 @@ impl Placeholders {
     ///
     /// A short secret is replaced only if its placeholder occurs in this call or an earlier one for the same `subject`.
     pub fn mask_call(&self, subject: Option<&str>, messages: &mut [&mut Json]) {
-        self.lock_table().with_scope(subject, |known, short| {
-            messages.iter().for_each(|message| known.collect_short(message, short));
+        self.lock_table().with_resource_secrets(subject, |known, short| {
+            messages.iter().for_each(|message| known.collect_short_secrets(message, short));
             messages.iter_mut().for_each(|message| known.mask_message(message, &STRUCTURAL, short));
         });
     }
 
     /// Assigns the short secrets whose placeholders occur in `message` to `subject`; see [`Self::mask_call`].
     pub fn assign(&self, subject: Option<&str>, message: &Json) {
-        self.lock_table().with_scope(subject, |known, short| known.collect_short(message, short));
+        self.lock_table().with_resource_secrets(subject, |known, short| known.collect_short_secrets(message, short));
     }
 
     /// Notes which keys of a value are attribute names and which are map keys.
@@ -149,16 +149,16 @@ impl PlaceholderTable {
         }
         let placeholder = self.json_placeholder(secret).unwrap_or_else(|| self.next_placeholder());
         self.texts.insert(secret.to_owned(), placeholder.clone());
-        self.replace_copies(secret, &placeholder);
+        self.add_substitution(secret, &placeholder);
         placeholder
     }
 
     fn next_placeholder(&mut self) -> String {
         self.count += 1;
-        format!("{PREFIX}{}", self.count)
+        format!("{PLACEHOLDER_PREFIX}{}", self.count)
     }
 
-    fn replace_copies(&mut self, secret: &str, placeholder: &str) {
+    fn add_substitution(&mut self, secret: &str, placeholder: &str) {
         if is_long(secret) {
             self.long.add(secret, placeholder);
         } else if !is_short_number(secret) {
@@ -208,11 +208,11 @@ impl PlaceholderTable {
     }
 
     fn number_placeholder(&mut self, secret: Number) -> u64 {
-        let next = FIRST_NUMBER + self.number_count;
+        let next = FIRST_NUMERIC_PLACEHOLDER + self.number_count;
         let is_placeholder = |number: &Number| {
-            number
-                .to_i64()
-                .is_some_and(|number| u64::try_from(number).is_ok_and(|number| (FIRST_NUMBER..next).contains(&number)))
+            number.to_i64().is_some_and(|number| {
+                u64::try_from(number).is_ok_and(|number| (FIRST_NUMERIC_PLACEHOLDER..next).contains(&number))
+            })
         };
         if is_placeholder(&secret) {
             return secret.to_i64().and_then(|number| u64::try_from(number).ok()).unwrap_or(next);
@@ -225,14 +225,14 @@ impl PlaceholderTable {
         let known = double.as_ref().and_then(|double| self.numbers.get(double)).copied();
         let placeholder = known.unwrap_or(next);
         self.number_count += u64::from(known.is_none());
-        self.replace_copies(&secret.to_string(), &placeholder.to_string());
+        self.add_substitution(&secret.to_string(), &placeholder.to_string());
         self.numbers.extend(double.map(|double| (double, placeholder)));
         self.numbers.insert(secret, placeholder);
         placeholder
     }
 
     /// Runs `action` with the short secrets of `subject`. A call without a subject starts with none.
-    fn with_scope(&mut self, subject: Option<&str>, action: impl FnOnce(&mut Self, &mut Substitutions)) {
+    fn with_resource_secrets(&mut self, subject: Option<&str>, action: impl FnOnce(&mut Self, &mut Substitutions)) {
         let subject = subject.filter(|subject| !subject.is_empty());
         let mut short = subject.and_then(|subject| self.resources.remove(subject)).unwrap_or_default();
         action(self, &mut short);
@@ -246,7 +246,7 @@ impl PlaceholderTable {
     }
 
     /// Adds the short secrets whose placeholders occur in `json`.
-    fn collect_short(&self, json: &Json, found: &mut Substitutions) {
+    fn collect_short_secrets(&self, json: &Json, found: &mut Substitutions) {
         let mut add = |placeholder: &str| {
             if let Some(secret) = self.short.get(placeholder) {
                 found.add(secret, placeholder);
@@ -254,12 +254,12 @@ impl PlaceholderTable {
         };
         match json {
             Json::String(text) => {
-                let candidates = text.match_indices(PREFIX).map(|(start, _)| &text[start..]);
+                let candidates = text.match_indices(PLACEHOLDER_PREFIX).map(|(start, _)| &text[start..]);
                 candidates.filter_map(|rest| rest.get(..placeholder_length(rest)?)).for_each(add);
             }
             Json::Number(number) => add(&number.to_string()),
-            Json::Array(items) => items.iter().for_each(|item| self.collect_short(item, found)),
-            Json::Object(fields) => fields.values().for_each(|field| self.collect_short(field, found)),
+            Json::Array(items) => items.iter().for_each(|item| self.collect_short_secrets(item, found)),
+            Json::Object(fields) => fields.values().for_each(|field| self.collect_short_secrets(field, found)),
             Json::Null | Json::Bool(_) => {}
         }
     }
@@ -305,7 +305,7 @@ impl PlaceholderTable {
             Json::Object(fields) => {
                 for (key, mut field) in std::mem::take(fields) {
                     if TYPE_TAG_FIELDS.contains(&key.as_str()) {
-                        self.mask_syntax(&mut field);
+                        self.mask_type_tag(&mut field);
                         fields.insert(key, field);
                     } else {
                         self.mask(&mut field, short);
@@ -318,13 +318,13 @@ impl PlaceholderTable {
     }
 
     /// Redacts a type or a signature. Its strings are keywords, and its keys must match those of the value.
-    fn mask_syntax(&self, json: &mut Json) {
+    fn mask_type_tag(&self, json: &mut Json) {
         match json {
             Json::String(text) => *text = self.masked_key(text),
-            Json::Array(items) => items.iter_mut().for_each(|item| self.mask_syntax(item)),
+            Json::Array(items) => items.iter_mut().for_each(|item| self.mask_type_tag(item)),
             Json::Object(fields) => {
                 for (key, mut field) in std::mem::take(fields) {
-                    self.mask_syntax(&mut field);
+                    self.mask_type_tag(&mut field);
                     rules::insert_unique(fields, self.masked_key(&key), field);
                 }
             }

@@ -3,16 +3,16 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use crate::mask::index::{self, Index, Mode};
+use crate::mask::index::{self, MatchMode, PatternIndex};
 use crate::mask::{encodings, rules};
 
 /// The start of a string placeholder. A number follows.
-pub(super) const PREFIX: &str = "denobridge-secret-";
+pub(super) const PLACEHOLDER_PREFIX: &str = "denobridge-secret-";
 
 /// Secrets in all their spellings, each with the matching spelling of its placeholder.
 #[derive(Default)]
 pub(super) struct Substitutions {
-    index: Index<Arc<str>>,
+    index: PatternIndex<Arc<str>>,
     secrets: HashSet<String>,
 }
 
@@ -22,17 +22,21 @@ impl Substitutions {
             return;
         }
         // JSON documents often start alike, and replacing a prefix would corrupt the others.
-        let mode = if rules::parse_json_secret(secret).is_some() { Mode::Complete } else { Mode::for_secret(secret) };
+        let mode = if rules::parse_json_secret(secret).is_some() {
+            MatchMode::Complete
+        } else {
+            MatchMode::for_secret(secret)
+        };
         self.insert(encodings::escaped_variants(secret, placeholder), mode);
         self.insert(encodings::base64_variants(secret.as_bytes(), placeholder), mode);
     }
 
     /// Adds binary data, which can only appear in base64.
     pub(super) fn add_bytes(&mut self, secret: &[u8], placeholder: &str) {
-        self.insert(encodings::base64_variants(secret, placeholder), Mode::Prefix);
+        self.insert(encodings::base64_variants(secret, placeholder), MatchMode::Prefix);
     }
 
-    fn insert(&mut self, spellings: impl IntoIterator<Item = (String, String)>, mode: Mode) {
+    fn insert(&mut self, spellings: impl IntoIterator<Item = (String, String)>, mode: MatchMode) {
         for (pattern, replacement) in spellings {
             self.index.insert(&pattern, mode, replacement.into());
         }
@@ -46,12 +50,12 @@ impl Substitutions {
     pub(super) fn apply(&self, other: &Self, text: &str, skip: impl Fn(&str) -> bool) -> String {
         let found = index::find(&[&self.index, &other.index], text, placeholder_length).into_iter();
         let found = found.filter(|(range, _)| !skip(&text[range.clone()]));
-        index::splice(text, found.map(|(range, placeholder)| (range, &**placeholder)))
+        index::replace_ranges(text, found.map(|(range, placeholder)| (range, &**placeholder)))
     }
 }
 
 /// The length of the placeholder at the start of `text`.
 pub(super) fn placeholder_length(text: &str) -> Option<usize> {
-    let digits = text.strip_prefix(PREFIX)?.bytes().take_while(u8::is_ascii_digit).count();
-    (digits > 0).then_some(PREFIX.len() + digits)
+    let digits = text.strip_prefix(PLACEHOLDER_PREFIX)?.bytes().take_while(u8::is_ascii_digit).count();
+    (digits > 0).then_some(PLACEHOLDER_PREFIX.len() + digits)
 }

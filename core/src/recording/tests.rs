@@ -122,7 +122,7 @@ fn json_secrets_remain_valid_json() {
 
 /// Providers that are made with terraform-plugin-sdk have `{"schema_version":"1"}` in their private data.
 #[test]
-fn does_not_replace_short_numbers_elsewhere() {
+fn skips_copies_of_short_numbers() {
     let placeholders = Placeholders::default();
     assert_eq!(placeholders.text(r#"{"schema_version":"1"}"#), r#"{"schema_version":"denobridge-secret-1"}"#);
     assert_eq!(placeholders.text("1"), "denobridge-secret-1");
@@ -220,7 +220,7 @@ fn scopes_short_secrets_to_resource() {
 }
 
 #[test]
-fn replaces_map_keys_not_attribute_names() {
+fn replaces_secrets_in_map_keys() {
     let placeholders = Placeholders::default();
     placeholders.replace(&mut json!(["swordfish", "sha256sum", "string"]));
     let ty = Type::object([("sha256sum", Type::map(Type::Dynamic))]);

@@ -75,35 +75,35 @@ fn write_unmasked(value: &Value, ty: &Type, placeholders: &Placeholders) -> Json
 /// # Errors
 /// Fails if the JSON does not match the type. The error includes the path.
 pub fn from_json(json: &Json, ty: &Type) -> Result<Value, String> {
-    read(json, ty, MAX_DEPTH)
+    read_value(json, ty, MAX_DEPTH)
 }
 
-fn read(json: &Json, ty: &Type, depth: usize) -> Result<Value, String> {
+fn read_value(json: &Json, ty: &Type, depth: usize) -> Result<Value, String> {
     let depth = depth.checked_sub(1).ok_or("the value is nested too deeply")?;
     let each = |items: &[Json], element: &Type| -> Result<Vec<Value>, String> {
-        let item = |(index, item)| read(item, element, depth).map_err(|error| format!("[{index}]: {error}"));
+        let item = |(index, item)| read_value(item, element, depth).map_err(|error| format!("[{index}]: {error}"));
         items.iter().enumerate().map(item).collect()
     };
     let inside =
-        |name: &str, json: &Json, ty: &Type| read(json, ty, depth).map_err(|error| format!(".{name}: {error}"));
+        |name: &str, json: &Json, ty: &Type| read_value(json, ty, depth).map_err(|error| format!(".{name}: {error}"));
     match (ty, json) {
         (_, Json::Null) => Ok(Value::null(ty.clone())),
         (_, Json::Object(members)) if members.contains_key("$unknown") => read_unknown(&members["$unknown"], ty),
         (Type::Dynamic, Json::Object(members)) if members.contains_key("$type") => {
             let own = type_json::decode(members["$type"].to_string().as_bytes()).map_err(|error| error.to_string())?;
-            read(members.get("$value").unwrap_or(&Json::Null), &own, depth)
+            read_value(members.get("$value").unwrap_or(&Json::Null), &own, depth)
         }
         (Type::List(element), Json::Array(items)) => Ok(Value::list((**element).clone(), each(items, element)?)),
         (Type::Set(element), Json::Array(items)) => Ok(Value::set((**element).clone(), each(items, element)?)),
         (Type::Tuple(types), Json::Array(items)) => {
-            let typed = items.iter().zip(types.iter()).map(|(item, ty)| read(item, ty, depth));
+            let typed = items.iter().zip(types.iter()).map(|(item, ty)| read_value(item, ty, depth));
             Ok(Value::tuple(typed.collect::<Result<Vec<_>, _>>()?))
         }
         (Type::Map(element), Json::Object(members)) => {
             let entry = |(key, json): (&String, &Json)| Ok((unescape_key(key).to_owned(), inside(key, json, element)?));
             Ok(Value::map((**element).clone(), members.iter().map(entry).collect::<Result<Vec<_>, String>>()?))
         }
-        (Type::Object(object), Json::Object(members)) => object_value(members, object, inside),
+        (Type::Object(object), Json::Object(members)) => read_object(members, object, inside),
         (Type::Bool | Type::Number | Type::String, Json::Bool(_) | Json::Number(_) | Json::String(_)) => {
             cty::json::from_json(json, ty).map_err(|error| error.to_string())
         }
@@ -111,7 +111,7 @@ fn read(json: &Json, ty: &Type, depth: usize) -> Result<Value, String> {
     }
 }
 
-fn object_value(
+fn read_object(
     members: &Map<String, Json>,
     object: &cty::ObjectType,
     inside: impl Fn(&str, &Json, &Type) -> Result<Value, String>,

@@ -52,10 +52,10 @@ pub trait SchemaDecoder: Send + Sync + RefUnwindSafe + UnwindSafe {
 #[derive(Clone)]
 pub struct SchemaCatalog {
     base: GetProviderSchemaResponse,
-    lazy: Option<Arc<LazyTypes>>,
+    lazy: Option<Arc<LazySchemas>>,
 }
 
-struct LazyTypes {
+struct LazySchemas {
     slots: BTreeMap<SchemaKind, BTreeMap<Arc<str>, OnceLock<Schema>>>,
     decoder: Box<dyn SchemaDecoder>,
     /// The whole schema, and a warning for each invalid type.
@@ -77,7 +77,10 @@ impl SchemaCatalog {
         for (kind, name) in names {
             slots.entry(kind).or_default().insert(name, OnceLock::new());
         }
-        Self { base, lazy: Some(Arc::new(LazyTypes { slots, decoder: Box::new(decoder), complete: OnceLock::new() })) }
+        Self {
+            base,
+            lazy: Some(Arc::new(LazySchemas { slots, decoder: Box::new(decoder), complete: OnceLock::new() })),
+        }
     }
 
     /// Replaces the capabilities, for a layer that adds a feature to its provider.
@@ -183,7 +186,7 @@ impl SchemaCatalog {
     }
 }
 
-impl LazyTypes {
+impl LazySchemas {
     fn decode_into(&self, mut all: ProviderSchema) -> Result<(Arc<ProviderSchema>, Diagnostics), CatalogError> {
         let mut warnings = Diagnostics::new();
         for (&kind, slots) in &self.slots {

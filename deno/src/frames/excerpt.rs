@@ -9,19 +9,19 @@ use super::decode_lossy;
 /// The number of bytes shown on each side of the error.
 const CONTEXT_BYTES: usize = 80;
 /// Strings up to this length, including quotes, are shown. This covers `"2.0"` and request IDs.
-const MAX_VISIBLE_STRING: usize = 5;
+const MAX_VISIBLE_STRING_LEN: usize = 5;
 /// Numbers of up to this length are shown.
-const MAX_VISIBLE_NUMBER: usize = 3;
+const MAX_VISIBLE_NUMBER_LEN: usize = 3;
 
 /// An excerpt of `line` around the error at offset `at`. Ellipses mark omissions.
 pub(super) fn around_error(line: &[u8], at: usize) -> String {
     let (shown, at) = RedactedLine::render(line, at);
-    window(&shown, at.saturating_sub(CONTEXT_BYTES), at + CONTEXT_BYTES)
+    slice_with_ellipses(&shown, at.saturating_sub(CONTEXT_BYTES), at + CONTEXT_BYTES)
 }
 
 /// The beginning of a message that is JSON up to the index `at`.
 pub(super) fn message_prefix(head: &[u8], at: usize) -> String {
-    window(&RedactedLine::render(head, at).0, 0, 2 * CONTEXT_BYTES)
+    slice_with_ellipses(&RedactedLine::render(head, at).0, 0, 2 * CONTEXT_BYTES)
 }
 
 /// The offset after the string that begins at `start`, or the end of the line if it is unterminated.
@@ -35,7 +35,7 @@ pub(super) fn end_of_string(line: &[u8], start: usize) -> usize {
     close.map_or(line.len(), |index| start + 1 + index + 1)
 }
 
-fn window(shown: &str, start: usize, end: usize) -> String {
+fn slice_with_ellipses(shown: &str, start: usize, end: usize) -> String {
     let boundary =
         |index: usize| (0..=index.min(shown.len())).rfind(|index| shown.is_char_boundary(*index)).unwrap_or(0);
     let (start, end) = (boundary(start), boundary(end));
@@ -82,7 +82,7 @@ impl RedactedLine {
         let next = end_of_string(line, index);
         let is_whole = next <= at && next > index + 1 && line[next - 1] == b'"';
         let is_name = is_whole && line[next..at].trim_ascii_start().first() == Some(&b':');
-        match (is_whole, is_name || next - index <= MAX_VISIBLE_STRING) {
+        match (is_whole, is_name || next - index <= MAX_VISIBLE_STRING_LEN) {
             (true, true) => self.kept.push_str(&decode_lossy(&line[index..next])),
             (true, false) => self.kept.push_str("\"…\""),
             (false, _) => self.kept.push_str("\"…"),
@@ -112,7 +112,7 @@ impl RedactedLine {
 
     fn push_word(&mut self, word: &[u8]) {
         let is_number = word.first().is_some_and(|byte| byte.is_ascii_digit() || *byte == b'-');
-        if is_number && word.len() > MAX_VISIBLE_NUMBER {
+        if is_number && word.len() > MAX_VISIBLE_NUMBER_LEN {
             self.kept.push('…');
         } else {
             self.kept.push_str(&String::from_utf8_lossy(word));

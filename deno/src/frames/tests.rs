@@ -4,7 +4,7 @@ use serde_json::json;
 /// The frames of `output`, which must not depend on how the pipe cuts it.
 fn decode_frames(output: &str) -> Vec<Frame> {
     let read = |size: usize| {
-        let mut framer = Framer::new(1 << 20).with_response_predicate(|value| value["id"] == 1);
+        let mut framer = FrameDecoder::new(1 << 20).with_response_predicate(|value| value["id"] == 1);
         let mut frames: Vec<Frame> = output.as_bytes().chunks(size).flat_map(|piece| framer.push(piece)).collect();
         frames.extend(framer.finish());
         frames
@@ -146,7 +146,7 @@ fn redacts_values_in_malformed_response() {
     ] {
         assert_eq!(expect_malformed(&self::decode_frames(&format!("{line}\n"))[0]).0, shown);
     }
-    let mut framer = Framer::new(1 << 20);
+    let mut framer = FrameDecoder::new(1 << 20);
     framer.push(br#"{"id":1,"result":{"password":"hunter2"#);
     assert_eq!(framer.partial_excerpt().unwrap(), r#"{"id":1,"result":{"password":"…"#);
 }
@@ -154,7 +154,7 @@ fn redacts_values_in_malformed_response() {
 #[test]
 fn excessive_nesting_preserves_surrounding_values() {
     let deep = format!("{}{}", "[".repeat(100_000), "]".repeat(100_000));
-    let mut framer = Framer::new(1 << 20);
+    let mut framer = FrameDecoder::new(1 << 20);
     let frames = framer.push(format!("{{\"id\":1,\"result\":{{\"state\":{deep},\"id\":\"x\"}}}}\n").as_bytes());
     let Frame::Value(value) = &frames[0] else { panic!("{frames:?}") };
     assert_eq!((&value["id"], &value["result"]["id"]), (&json!(1), &json!("x")));
@@ -170,7 +170,7 @@ fn recovers_id_from_malformed_response() {
     assert_eq!(object("{\"id\":1,\"result\":{\"id\":\"x\",\"state\":\nnoise\n\"a\"}}\n"), found);
     assert_eq!(object("{\"id\":1,\"result\":{\"id\":\"x\",\"state\":01}}\n"), found);
     assert_eq!(object("{\"id\":1,\"result\":{\"state\":01,\"id\":\"x\"}}\n"), None);
-    let mut framer = Framer::new(1000);
+    let mut framer = FrameDecoder::new(1000);
     framer.push(b"{\"id\":1,\"result\":{\"id\":\"x\",\"state\":[");
     assert_eq!(framer.partial_object_id(), found);
     assert_eq!(framer.push("1,".repeat(1000).as_bytes()), [Frame::TooLarge { object: found }]);
@@ -178,7 +178,7 @@ fn recovers_id_from_malformed_response() {
 
 #[test]
 fn chunks_long_stray_lines() {
-    let mut framer = Framer::new(1 << 20);
+    let mut framer = FrameDecoder::new(1 << 20);
     let output = format!("{}{}\n", "x".repeat(2 * STRAY_CHUNK_SIZE), json!({"jsonrpc": "2.0", "id": 1}));
     let mut frames = Vec::new();
     for piece in output.as_bytes().chunks(1000) {
@@ -192,7 +192,7 @@ fn chunks_long_stray_lines() {
 
 #[test]
 fn reports_oversized_message_once() {
-    let mut framer = Framer::new(1000);
+    let mut framer = FrameDecoder::new(1000);
     assert_eq!(
         framer.push(format!("{{\"id\":1,\"result\":\"{}", "x".repeat(2000)).as_bytes()),
         [Frame::TooLarge { object: None }]
@@ -212,7 +212,7 @@ fn arbitrary_bytes_never_panic() {
         (seed >> 16) as usize
     };
     for _ in 0..20_000 {
-        let mut framer = Framer::new(64).with_response_predicate(|_| true);
+        let mut framer = FrameDecoder::new(64).with_response_predicate(|_| true);
         for _ in 0..next() % 30 {
             framer.push(pieces[next() % pieces.len()]);
             framer.partial_excerpt();

@@ -1,6 +1,6 @@
 //! Calls scripts over HTTP.
 
-use super::contract::Request;
+use super::protocol::Request;
 use crate::error::ScriptErrorKind;
 use crate::frames;
 use crate::message::RpcError;
@@ -13,7 +13,7 @@ use std::sync::LazyLock;
 
 /// Returns the client of this process, which keeps connections open between calls. It follows no redirects, which would
 /// repeat a change somewhere else.
-fn client() -> Result<Client, ScriptErrorKind> {
+fn shared_client() -> Result<Client, ScriptErrorKind> {
     static CLIENT: LazyLock<Result<Client, String>> = LazyLock::new(Client::system);
     CLIENT.clone().map_err(|reason| ScriptErrorKind::Unreachable {
         address: "the network".to_owned(),
@@ -32,7 +32,7 @@ pub(crate) struct Endpoint {
 }
 
 /// The response to `/health`.
-pub(crate) enum Health {
+pub(crate) enum HealthStatus {
     /// The script is ready and declares these capabilities.
     Ready(Value),
     /// The script is not ready.
@@ -42,17 +42,17 @@ pub(crate) enum Health {
 impl Endpoint {
     /// A script on another machine.
     pub(super) fn remote(address: Url, token: Option<String>) -> Result<Self, ScriptErrorKind> {
-        Ok(Self { client: client()?, address, token, is_remote: true })
+        Ok(Self { client: shared_client()?, address, token, is_remote: true })
     }
 
     /// A local script on a loopback port. Proxies are bypassed.
     pub(crate) fn local(port: u16) -> Result<Self, ScriptErrorKind> {
         let address = Url::parse(&format!("http://127.0.0.1:{port}/"));
         let address = address.map_err(|error| ScriptErrorKind::UnusablePath { reason: error.to_string() })?;
-        Ok(Self { client: client()?, address, token: None, is_remote: false })
+        Ok(Self { client: shared_client()?, address, token: None, is_remote: false })
     }
 
-    pub(crate) fn address(&self) -> &str {
+    pub(crate) fn url(&self) -> &str {
         self.address.as_str()
     }
 
@@ -65,7 +65,7 @@ impl Endpoint {
         // Preserve the query, which may select the script.
         let base = address.path().trim_end_matches('/').to_owned();
         address.set_path(&format!("{base}/{path}"));
-        self.client.request(method, &address).map_err(|failure| self.unreachable(failure.to_string()))
+        self.client.request(method, &address).map_err(|failure| self.connection_error(failure.to_string()))
     }
 
     async fn send(&self, mut request: RequestBuilder) -> Result<Response, ScriptErrorKind> {
@@ -77,29 +77,29 @@ impl Endpoint {
             request = match value {
                 Ok(value) => request.header(AUTHORIZATION, value),
                 Err(_) => {
-                    return Err(
-                        self.unreachable("the token contains characters that are invalid in an HTTP header".to_owned())
-                    );
+                    return Err(self.connection_error(
+                        "the token contains characters that are invalid in an HTTP header".to_owned(),
+                    ));
                 }
             };
         }
-        request.send().await.map_err(|error| self.unreachable(self.client.explain(error).to_string()))
+        request.send().await.map_err(|error| self.connection_error(self.client.explain(error).to_string()))
     }
 
-    fn unreachable(&self, reason: String) -> ScriptErrorKind {
+    fn connection_error(&self, reason: String) -> ScriptErrorKind {
         ScriptErrorKind::Unreachable { address: self.address.to_string(), reason, is_remote: self.is_remote }
     }
 
     /// Runs the health check.
-    pub(crate) async fn health(&self, longest: usize) -> Result<Health, ScriptErrorKind> {
+    pub(crate) async fn check_health(&self, longest: usize) -> Result<HealthStatus, ScriptErrorKind> {
         let response = self.send(self.request(Method::GET, "health")?).await?;
         match response.status() {
             StatusCode::OK | StatusCode::NO_CONTENT => {
                 // The body is optional, so invalid JSON is ignored.
                 let text = self.read_text(response, longest).await?;
-                Ok(Health::Ready(serde_json::from_str(&text).unwrap_or_default()))
+                Ok(HealthStatus::Ready(serde_json::from_str(&text).unwrap_or_default()))
             }
-            other => Ok(Health::Status(other.as_u16())),
+            other => Ok(HealthStatus::Status(other.as_u16())),
         }
     }
 
@@ -133,7 +133,7 @@ impl Endpoint {
 
     async fn read_text(&self, mut response: Response, longest: usize) -> Result<String, ScriptErrorKind> {
         let mut bytes = Vec::new();
-        while let Some(chunk) = response.chunk().await.map_err(|error| self.unreachable(causes(&error)))? {
+        while let Some(chunk) = response.chunk().await.map_err(|error| self.connection_error(causes(&error)))? {
             bytes.extend_from_slice(&chunk);
             if bytes.len() > longest {
                 return Err(ScriptErrorKind::TooLarge { limit: longest, object: recover_object_id(&bytes) });
@@ -150,7 +150,7 @@ impl Endpoint {
         longest: usize,
     ) -> Result<(), ScriptErrorKind> {
         let mut line = Vec::new();
-        while let Some(chunk) = response.chunk().await.map_err(|error| self.unreachable(causes(&error)))? {
+        while let Some(chunk) = response.chunk().await.map_err(|error| self.connection_error(causes(&error)))? {
             for part in chunk.split_inclusive(|byte| *byte == b'\n') {
                 line.extend_from_slice(part);
                 if line.len() > longest {
@@ -199,5 +199,5 @@ fn malformed_response(text: &str, error: &serde_json::Error) -> ScriptErrorKind 
 /// Recovers the ID of a created object from a truncated or malformed response.
 fn recover_object_id(body: &[u8]) -> Option<Box<str>> {
     let result = [br#"{"result":"#, &body[..body.len().min(ID_SEARCH_BYTES)]].concat();
-    frames::object_id(&result).map(Into::into)
+    frames::find_object_id(&result).map(Into::into)
 }

@@ -4,7 +4,7 @@
 //! write permissions). Callers always use JSON-RPC methods and params, which `contract` translates.
 
 mod client;
-mod contract;
+mod protocol;
 #[cfg(test)]
 mod tests;
 
@@ -12,7 +12,7 @@ use super::error::ScriptErrorKind;
 use reqwest::Url;
 use std::fmt;
 
-pub(crate) use client::{Endpoint, Health};
+pub(crate) use client::{Endpoint, HealthStatus};
 
 /// The transport used to call a script.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]

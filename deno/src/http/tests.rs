@@ -1,9 +1,9 @@
 //! Tests for local and remote HTTP scripts.
 
-use super::contract::Request;
+use super::protocol::Request;
 use super::{Remote, RemoteError, Transport};
 use crate::error::ScriptError;
-use crate::tests::server::{Reply, Server};
+use crate::tests::server::{MockResponse, MockServer};
 use crate::tests::{PoolFixture, deno};
 use crate::{CallOptions, Configuration, Limits, LogLevel, Pool, PoolOptions, ScriptSpec};
 use denobridge_core::mask::Secrets;
@@ -20,7 +20,7 @@ struct HttpFixture {
 impl HttpFixture {
     fn new() -> Self {
         let bench = PoolFixture::new(Limits { call: Some(Duration::from_secs(60)), ..Limits::default() });
-        let spec = bench.raw_script(include_str!("../tests/testdata/served.ts"));
+        let spec = bench.write_raw_script(include_str!("../tests/testdata/served.ts"));
         Self { bench, spec }
     }
 
@@ -94,7 +94,7 @@ async fn one_process_serves_all_calls() {
 }
 
 #[tokio::test]
-async fn sends_requested_configuration_first() {
+async fn sends_configuration_before_first_call() {
     let mut secrets = Secrets::default();
     secrets.add_text("canary-token");
     let params = json!({ "config": null, "sensitiveConfig": { "token": "canary-token" } });
@@ -120,14 +120,14 @@ async fn sends_requested_configuration_first() {
         configuration,
         ..PoolOptions::default()
     });
-    served.spec = served.bench.raw_script(&script(204));
+    served.spec = served.bench.write_raw_script(&script(204));
     let told = json!(["/configure", { "config": null, "sensitiveConfig": { "token": "canary-token" } }]);
     for further in [json!(["/look", {}]), json!(["/look", {}, "/look", {}])] {
         let expected: Vec<Value> =
             told.as_array().unwrap().iter().chain(further.as_array().unwrap()).cloned().collect();
         assert_eq!(served.call("look", json!({})).await.unwrap(), Value::from(expected));
     }
-    served.spec = served.bench.raw_script(&script(500));
+    served.spec = served.bench.write_raw_script(&script(500));
     let error = served.call("look", json!({})).await.unwrap_err().to_string();
     insta::assert_snapshot!(error, @r#"
     Failed to configure script script.ts: "configure" failed: not with (sensitive) (code 500)
@@ -156,7 +156,7 @@ async fn honors_package_json_beside_deno_json() {
         script: beside.join("script.ts").to_string_lossy().into_owned(),
         working_directory: Some(elsewhere.path().to_owned()),
         transport: Transport::Http,
-        ..served.bench.raw_script(script)
+        ..served.bench.write_raw_script(script)
     };
     assert_eq!(served.call("greet", json!({})).await.unwrap(), json!({ "greeting": "hello" }));
     served.bench.pool.shutdown().await;
@@ -175,7 +175,7 @@ async fn prefers_script_config_over_working_directory() {
     served.spec = ScriptSpec {
         script: beside.join("script.ts").to_string_lossy().into_owned(),
         working_directory: Some(elsewhere.path().to_owned()),
-        ..served.bench.raw_script(script)
+        ..served.bench.write_raw_script(script)
     };
     assert_eq!(served.call("greet", json!({})).await.unwrap(), json!({ "greeting": "hello" }));
     served.spec.config_file = Some("deno.json".into());
@@ -245,7 +245,7 @@ async fn replaces_process_after_mid_call_exit() {
 }
 
 #[test]
-fn omits_params_outside_contract() {
+fn omits_unsupported_params() {
     let body = |method: &str, params: Value| Request::new(method, &params, &[]).body;
     assert_eq!(
         body(
@@ -297,7 +297,7 @@ fn converts_responses_to_json_rpc() {
     assert_eq!(result("renew", json!({}), 200, json!({ "private": 1 })), json!({ "privateData": 1 }));
 }
 
-fn remote_spec(server: &Server, token: Option<&str>) -> ScriptSpec {
+fn remote_spec(server: &MockServer, token: Option<&str>) -> ScriptSpec {
     let remote = Remote::new(&format!("{}/scripts", server.address), token).unwrap();
     ScriptSpec {
         remote: Some(Arc::new(remote)),
@@ -307,13 +307,13 @@ fn remote_spec(server: &Server, token: Option<&str>) -> ScriptSpec {
 
 #[tokio::test]
 async fn calls_remote_script() {
-    let server = Server::start(|asked| match (asked.path.as_str(), asked.authorization.as_deref()) {
-        (_, Some("Bearer hunter2-token")) if asked.path.ends_with("/health") => Reply::Text(204, String::new()),
+    let server = MockServer::start(|asked| match (asked.path.as_str(), asked.authorization.as_deref()) {
+        (_, Some("Bearer hunter2-token")) if asked.path.ends_with("/health") => MockResponse::Text(204, String::new()),
         ("/scripts/quote.ts/create", Some("Bearer hunter2-token")) => {
-            Reply::Text(200, r#"{"id":"q","state":null}"#.into())
+            MockResponse::Text(200, r#"{"id":"q","state":null}"#.into())
         }
-        ("/scripts/quote.ts/delete", _) => Reply::Text(500, r#"{"error":"not with hunter2-token"}"#.into()),
-        _ => Reply::Text(401, String::new()),
+        ("/scripts/quote.ts/delete", _) => MockResponse::Text(500, r#"{"error":"not with hunter2-token"}"#.into()),
+        _ => MockResponse::Text(401, String::new()),
     })
     .await;
     let bench = PoolFixture::new(Limits::default());
@@ -325,7 +325,10 @@ async fn calls_remote_script() {
     for _ in 0..2 {
         assert_eq!(call(&spec, "create").await.unwrap(), json!({ "id": "q", "state": null }));
     }
-    assert_eq!(server.paths(), ["/scripts/quote.ts/health", "/scripts/quote.ts/create", "/scripts/quote.ts/create"]);
+    assert_eq!(
+        server.requested_paths(),
+        ["/scripts/quote.ts/health", "/scripts/quote.ts/create", "/scripts/quote.ts/create"]
+    );
     let error = call(&spec, "delete").await.unwrap_err().to_string();
     assert!(error.contains("not with (sensitive)") && !error.contains("hunter2"), "{error}");
     assert_eq!(bench.pool.process_count(), 0);
@@ -342,10 +345,10 @@ async fn calls_remote_script() {
 
 #[tokio::test]
 async fn reports_unreachable_server_and_malformed_responses() {
-    let server = Server::start(|asked| match asked.path.as_str() {
-        path if path.ends_with("/health") => Reply::Text(200, "fine".into()),
-        path if path.ends_with("/create") => Reply::Text(200, r#"{"id":"made","state":{"#.into()),
-        _ => Reply::Truncated(b"{".to_vec()),
+    let server = MockServer::start(|asked| match asked.path.as_str() {
+        path if path.ends_with("/health") => MockResponse::Text(200, "fine".into()),
+        path if path.ends_with("/create") => MockResponse::Text(200, r#"{"id":"made","state":{"#.into()),
+        _ => MockResponse::Truncated(b"{".to_vec()),
     })
     .await;
     let bench = PoolFixture::new(Limits::default());

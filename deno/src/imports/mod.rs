@@ -6,8 +6,8 @@
 //! - A script inside a Node.js project imports an `npm:` package that the project has not installed. Deno would look only
 //!   in `node_modules`, so a flag selects its global cache.
 
-mod map;
-mod node;
+mod import_map;
+mod node_modules;
 mod project;
 mod relocate;
 mod scan;
@@ -21,17 +21,17 @@ use std::path::{Path, PathBuf};
 use reqwest::Url;
 use sha2::{Digest as _, Sha256};
 
-use self::map::ImportMap;
-pub use self::map::relative_url;
+use self::import_map::ImportMap;
+pub use self::import_map::relative_url;
 pub use self::project::Project;
-pub use self::relocate::{Relocation, ResolvedImport};
-use self::scan::Scan;
+pub use self::relocate::{ModuleRelocator, ResolvedImport};
+use self::scan::ImportScan;
 use super::command::{self, ConfigurationFile, Location, Mode, Permissions};
-use super::library::{self, ALL_EXPORTS, NAME};
+use super::library::{self, ALL_EXPORTS, PACKAGE_NAME};
 use denobridge_process::files::write_if_changed;
 
 /// Version requirements that are mapped in advance, for modules that cannot be scanned.
-const VERSIONS: [&str; 16] = [
+const SDK_VERSION_REQS: [&str; 16] = [
     "", "@*", "@0", "@^0", "@0.1", "@^0.1", "@~0.1", "@0.1.0", "@^0.1.0", "@~0.1.0", "@0.2", "@^0.2", "@~0.2",
     "@0.2.0", "@^0.2.0", "@~0.2.0",
 ];
@@ -45,21 +45,21 @@ pub fn script_arguments(
     directory: &Path,
 ) -> io::Result<Vec<OsString>> {
     let configuration = configuration.in_mode(mode, script);
-    let flags = [permissions.flags(directory), Imports::for_script(&configuration, script).flags()?];
+    let flags = [permissions.flags(directory), ScriptImports::for_script(&configuration, script).flags()?];
     Ok(command::arguments_with_flags(mode, script, &configuration, flags.concat()))
 }
 
 /// The imports of scripts that share a Deno configuration.
-pub struct Imports {
+pub struct ScriptImports {
     project: Project,
-    scan: Scan,
+    scan: ImportScan,
 }
 
-impl Imports {
+impl ScriptImports {
     /// Scans scripts. Deno searches for its configuration from `folder`, which remote scripts do not have.
     pub fn new(configuration: &ConfigurationFile, folder: Option<&Path>, scripts: &[Location]) -> Self {
         let project = Project::find(configuration, folder);
-        Self { scan: Scan::new(&project, scripts), project }
+        Self { scan: ImportScan::new(&project, scripts), project }
     }
 
     /// Scans a script that is Deno's main module.
@@ -75,12 +75,16 @@ impl Imports {
     /// Whether a script imports an `npm:` package that Deno would fail to find in `node_modules`.
     pub fn needs_npm_cache(&self) -> bool {
         self.project.defaults_to_node_modules()
-            && self.scan.npm.iter().any(|import| !node::is_satisfied(&import.module, &import.specifier))
+            && self.scan.npm.iter().any(|import| !node_modules::is_installed(&import.module, &import.specifier))
     }
 
     /// Whether a script imports a package that is installed in `node_modules`.
     pub fn uses_node_modules(&self) -> bool {
-        self.scan.npm.iter().chain(&self.scan.bare).any(|import| node::is_satisfied(&import.module, &import.specifier))
+        self.scan
+            .npm
+            .iter()
+            .chain(&self.scan.bare)
+            .any(|import| node_modules::is_installed(&import.module, &import.specifier))
     }
 
     /// The specifiers that resolve to the embedded library, each with the library file that it refers to.
@@ -103,22 +107,22 @@ impl Imports {
 
     /// The flags that resolve the embedded library.
     pub(crate) fn import_map_flags(&self) -> io::Result<Vec<OsString>> {
-        Ok(self.import_map()?.map(|map| vec!["--import-map".into(), map.into()]).unwrap_or_default())
+        Ok(self.prepare_import_map()?.map(|map| vec!["--import-map".into(), map.into()]).unwrap_or_default())
     }
 
-    fn import_map(&self) -> io::Result<Option<PathBuf>> {
+    fn prepare_import_map(&self) -> io::Result<Option<PathBuf>> {
         let imports = &self.scan.library;
         match &self.project.map {
             Ok(map) if !imports.is_empty() => self.write_map(map.clone()).map(Some).map_err(|error| {
                 io::Error::other(format!(
-                    "cannot write {NAME} to the cache: {error}\nhint: set DENOBRIDGE_CACHE to a writable folder"
+                    "cannot write {PACKAGE_NAME} to the cache: {error}\nhint: set DENOBRIDGE_CACHE to a writable folder"
                 ))
             }),
             // A script that is not known to use the library must run without a writable cache.
             Ok(map) if self.scan.is_incomplete => Ok(self.write_map(map.clone()).ok()),
-            Err(error) if imports.iter().any(|(import, _)| !import.specifier.starts_with(NAME)) => {
+            Err(error) if imports.iter().any(|(import, _)| !import.specifier.starts_with(PACKAGE_NAME)) => {
                 Err(io::Error::other(format!(
-                    "cannot add {NAME} to the import map: {error}\nhint: use a valid, local import map"
+                    "cannot add {PACKAGE_NAME} to the import map: {error}\nhint: use a valid, local import map"
                 )))
             }
             _ => Ok(None),
@@ -130,8 +134,12 @@ impl Imports {
         let folder = library::extract()?;
         let base = Url::from_directory_path(&folder).map_err(|()| io::Error::other("invalid cache path"))?;
         let url = |module: &str| format!("{base}{module}");
-        map.redirect(|target| library::module_for_specifier(target).map(url));
-        for name in VERSIONS.iter().map(|version| format!("jsr:{NAME}{version}")).chain([NAME.to_owned()]) {
+        map.replace_targets(|target| library::module_for_specifier(target).map(url));
+        for name in SDK_VERSION_REQS
+            .iter()
+            .map(|version| format!("jsr:{PACKAGE_NAME}{version}"))
+            .chain([PACKAGE_NAME.to_owned()])
+        {
             for export in ALL_EXPORTS {
                 map.insert_default(format!("{name}{}", export.subpath), url(export.file));
             }

@@ -8,7 +8,7 @@ use jsonc_parser::ParseOptions;
 use reqwest::Url;
 use serde_json::Value as Json;
 
-use super::map::ImportMap;
+use super::import_map::ImportMap;
 use crate::command::ConfigurationFile;
 use denobridge_process::files::without_dots;
 use denobridge_process::user_file;
@@ -40,9 +40,9 @@ impl Project {
         };
         let workspace = folder.as_deref().and_then(workspace_root);
         let root_config = workspace.map_or_else(|| config.clone(), find_config);
-        let map = import_map(root_config.as_deref()).and_then(|mut map| {
+        let map = load_import_map(root_config.as_deref()).and_then(|mut map| {
             if let Some(Ok(member)) = workspace.and(folder.as_deref()).map(Url::from_directory_path) {
-                map.add_member(member, import_map(config.as_deref())?);
+                map.add_workspace_member(member, load_import_map(config.as_deref())?);
             }
             Ok(map)
         });
@@ -59,7 +59,7 @@ impl Project {
     /// The file that holds the project's `imports`: its configuration, or the local import map that it names.
     pub fn import_map_file(&self) -> Option<PathBuf> {
         let config = self.config.as_deref()?;
-        map_file(config, &read_settings(Some(config))).ok()
+        resolve_import_map_path(config, &read_settings(Some(config))).ok()
     }
 
     /// The lock file that Deno uses, which may not exist yet.
@@ -75,7 +75,7 @@ impl Project {
     }
 
     /// A configuration file that Deno cannot parse because it starts with a byte order mark.
-    pub fn config_with_byte_order_mark(&self) -> Option<&Path> {
+    pub fn config_with_bom(&self) -> Option<&Path> {
         let has_mark = |file: &&Path| {
             std::fs::read(file)
                 .is_ok_and(|bytes| matches!(bytes[..], [0xef, 0xbb, 0xbf, ..] | [0xff, 0xfe, ..] | [0xfe, 0xff, ..]))
@@ -133,7 +133,7 @@ fn workspace_root(folder: &Path) -> Option<&Path> {
 }
 
 /// Deno ignores `importMap` in a configuration that has `imports` or `scopes`.
-fn map_file(config: &Path, settings: &Json) -> io::Result<PathBuf> {
+fn resolve_import_map_path(config: &Path, settings: &Json) -> io::Result<PathBuf> {
     match settings["importMap"].as_str() {
         Some(map) if settings["imports"].is_null() && settings["scopes"].is_null() => {
             let url = file_url(config)?.join(map).ok().filter(|url| url.scheme() == "file");
@@ -144,9 +144,9 @@ fn map_file(config: &Path, settings: &Json) -> io::Result<PathBuf> {
     }
 }
 
-fn import_map(config: Option<&Path>) -> io::Result<ImportMap> {
+fn load_import_map(config: Option<&Path>) -> io::Result<ImportMap> {
     let Some(config) = config else { return Ok(ImportMap::default()) };
-    let file = map_file(config, &read_jsonc(config)?)?;
+    let file = resolve_import_map_path(config, &read_jsonc(config)?)?;
     let map = ImportMap::parse(&read_jsonc(&file)?, &file_url(&file)?);
     Ok(if file == config { map.with_package_subpaths() } else { map })
 }

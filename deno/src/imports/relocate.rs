@@ -9,8 +9,8 @@ use std::path::{Path, PathBuf};
 use reqwest::Url;
 use serde_json::{Map, Value as Json, json};
 
-use super::map::{ImportMap, absolute_specifier};
-use super::node;
+use super::import_map::{ImportMap, absolute_specifier};
+use super::node_modules;
 use super::project::{Project, read_settings};
 use crate::{library, release};
 
@@ -29,13 +29,13 @@ pub struct ResolvedImport<'a> {
 }
 
 /// Maps local modules to their locations in a release.
-pub struct Relocation {
+pub struct ModuleRelocator {
     release: Url,
     /// The old and new URL of each folder.
     folders: Vec<(String, String)>,
 }
 
-impl Relocation {
+impl ModuleRelocator {
     /// Moves the modules in `sources` and the script library into `release`. Both paths must be absolute.
     pub fn new(sources: &Path, release: &Path) -> io::Result<Self> {
         let url = |folder: &Path| {
@@ -43,19 +43,19 @@ impl Relocation {
             Url::from_directory_path(folder).map_err(invalid)
         };
         let release = url(release)?;
-        let library = library::cached_folder().ok().map(|folder| (folder, library::FOLDER));
-        let folders = library.into_iter().chain([(sources.to_owned(), release::SOURCES)]);
+        let library = library::extracted_dir().ok().map(|folder| (folder, library::VENDOR_DIR));
+        let folders = library.into_iter().chain([(sources.to_owned(), release::SOURCE_DIR)]);
         let folders = folders.map(|(from, to)| Ok((url(&from)?.into(), format!("{release}{to}/"))));
         Ok(Self { folders: folders.collect::<io::Result<_>>()?, release })
     }
 
     /// The new path of a file, if it is in one of the moved folders.
-    pub fn file(&self, path: &Path) -> Option<PathBuf> {
-        Url::parse(&self.url(Url::from_file_path(path).ok()?.as_str())?).ok()?.to_file_path().ok()
+    pub fn relocate_path(&self, path: &Path) -> Option<PathBuf> {
+        Url::parse(&self.relocate_url(Url::from_file_path(path).ok()?.as_str())?).ok()?.to_file_path().ok()
     }
 
     /// The new URL of a module. Returns `None` for a local file outside the moved folders.
-    fn url(&self, url: &str) -> Option<String> {
+    fn relocate_url(&self, url: &str) -> Option<String> {
         if !url.starts_with("file:") {
             return Some(url.to_owned());
         }
@@ -71,16 +71,16 @@ impl Relocation {
     }
 
     /// The `deno.json` with which all `imports` resolve as they did in `project`.
-    pub fn config<'a>(&self, project: &Project, imports: impl Iterator<Item = ResolvedImport<'a>>) -> Json {
-        let mut map = project.map.as_ref().cloned().unwrap_or_default().convert(|url| self.url(url));
-        map.redirect(|target| {
-            Some(format!("{}{}/{}", self.release, library::FOLDER, library::module_for_specifier(target)?))
+    pub fn generate_config<'a>(&self, project: &Project, imports: impl Iterator<Item = ResolvedImport<'a>>) -> Json {
+        let mut map = project.map.as_ref().cloned().unwrap_or_default().filter_map_urls(|url| self.relocate_url(url));
+        map.replace_targets(|target| {
+            Some(format!("{}{}/{}", self.release, library::VENDOR_DIR, library::module_for_specifier(target)?))
         });
         for import in imports {
             self.ensure_mapped(&mut map, &import);
         }
         let relative = |url: &str| url.strip_prefix(self.release.as_str()).map(|path| format!("./{path}"));
-        let mut config = json!(map.convert(|url| Some(relative(url).unwrap_or_else(|| url.to_owned()))));
+        let mut config = json!(map.filter_map_urls(|url| Some(relative(url).unwrap_or_else(|| url.to_owned()))));
         let (root, own) = (read_settings(project.root_config.as_deref()), read_settings(project.config.as_deref()));
         let options = [&root, &own].into_iter().filter_map(|config| config["compilerOptions"].as_object()).flatten();
         // `types` lists declaration files, which only the type checker reads.
@@ -100,8 +100,8 @@ impl Relocation {
 
     /// Adds an entry for `import` unless `map` already resolves it to its target.
     fn ensure_mapped(&self, map: &mut ImportMap, import: &ResolvedImport<'_>) {
-        let module = self.url(import.module).and_then(|module| Url::parse(&module).ok());
-        let target = if import.is_installed { pinned_specifier(import) } else { self.url(import.target) };
+        let module = self.relocate_url(import.module).and_then(|module| Url::parse(&module).ok());
+        let target = if import.is_installed { pinned_specifier(import) } else { self.relocate_url(import.target) };
         if let (Some(module), Some(target)) = (module, target)
             && map.resolve(import.specifier, &module) != target
         {
@@ -115,5 +115,5 @@ fn pinned_specifier(import: &ResolvedImport<'_>) -> Option<String> {
     let module = Url::parse(import.module).ok()?;
     let mapped = import.project.map.as_ref().ok().map(|map| map.resolve(import.specifier, &module));
     let specifier = mapped.as_deref().unwrap_or(import.specifier);
-    node::pinned_specifier(&module, specifier.strip_prefix("npm:").unwrap_or(specifier).trim_start_matches('/'))
+    node_modules::pinned_specifier(&module, specifier.strip_prefix("npm:").unwrap_or(specifier).trim_start_matches('/'))
 }

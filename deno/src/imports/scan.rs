@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use denobridge_process::user_file;
 use reqwest::Url;
 
-use super::map::ImportMap;
+use super::import_map::ImportMap;
 use super::project::Project;
 use crate::command::Location;
 use crate::library;
@@ -21,7 +21,7 @@ pub(super) struct Import {
 
 /// The imports that do not resolve to local files.
 #[derive(Default)]
-pub(super) struct Scan {
+pub(super) struct ImportScan {
     /// Imports of the library, each with the library file that it refers to.
     pub library: Vec<(Import, String)>,
     /// `npm:` imports, after mapping and without the scheme.
@@ -32,7 +32,7 @@ pub(super) struct Scan {
     pub is_incomplete: bool,
 }
 
-impl Scan {
+impl ImportScan {
     pub(super) fn new(project: &Project, scripts: &[Location]) -> Self {
         let empty = ImportMap::default();
         let map = project.map.as_ref().unwrap_or(&empty);
@@ -40,16 +40,16 @@ impl Scan {
         let mut pending: Vec<Url> = files.filter_map(|file| Url::from_file_path(without_dots(file)).ok()).collect();
         let mut scan = Self { is_incomplete: pending.len() < scripts.len(), ..Self::default() };
         let mut seen = BTreeSet::new();
-        let project_copy = format!("/{}/", library::FOLDER);
+        let project_copy = format!("/{}/", library::VENDOR_DIR);
         while let Some(module) = pending.pop() {
             if module.path().contains(&project_copy) || !seen.insert(module.clone()) {
                 continue;
             }
-            let Some(code) = read_code(&module) else {
+            let Some(code) = read_without_comments(&module) else {
                 scan.is_incomplete = true;
                 continue;
             };
-            for specifier in specifiers(&code) {
+            for specifier in find_specifiers(&code) {
                 let target = map.resolve(specifier, &module);
                 pending
                     .extend(scan.record(Import { module: module.clone(), specifier: specifier.to_owned() }, &target));
@@ -82,7 +82,7 @@ impl Scan {
 }
 
 /// A module's source without comment lines, in which documentation often quotes imports.
-fn read_code(module: &Url) -> Option<String> {
+fn read_without_comments(module: &Url) -> Option<String> {
     let source = std::fs::read(module.to_file_path().ok().filter(|path| path.is_file())?).ok()?;
     let is_block_comment =
         |line: &str| line.starts_with("/*") && line.find("*/").is_some_and(|end| end + 2 == line.len());
@@ -95,7 +95,7 @@ fn read_code(module: &Url) -> Option<String> {
 }
 
 /// The string literals that follow `from`, `import` or `import(`, and any other that names the library.
-fn specifiers(code: &str) -> impl Iterator<Item = &str> {
+fn find_specifiers(code: &str) -> impl Iterator<Item = &str> {
     code.match_indices(['"', '\'', '`']).filter_map(|(start, quote)| {
         let (literal, _) = code[start + 1..].split_once(quote)?;
         let before = code[..start].trim_end();

@@ -5,25 +5,25 @@ use std::process::Command;
 use super::*;
 use denobridge_test_support::deno;
 
-const SCRIPT: &str = "my app/main.ts";
+const SCRIPT_PATH: &str = "my app/main.ts";
 
-fn project(files: &[(&str, &str)]) -> (tempfile::TempDir, Location) {
+fn create_project(files: &[(&str, &str)]) -> (tempfile::TempDir, Location) {
     let folder = tempfile::tempdir().unwrap();
     for (name, text) in files {
         write_if_changed(&folder.path().join(name), text.as_bytes()).unwrap();
     }
-    let script = Location::File(folder.path().join("my app/..").join(SCRIPT));
+    let script = Location::File(folder.path().join("my app/..").join(SCRIPT_PATH));
     (folder, script)
 }
 
-fn flags(files: &[(&str, &str)]) -> io::Result<Vec<OsString>> {
-    let (_folder, script) = project(files);
-    Imports::for_script(&ConfigurationFile::Discovered, &script).flags()
+fn import_flags(files: &[(&str, &str)]) -> io::Result<Vec<OsString>> {
+    let (_folder, script) = create_project(files);
+    ScriptImports::for_script(&ConfigurationFile::Discovered, &script).flags()
 }
 
 #[track_caller]
 fn assert_runs(files: &[(&str, &str)]) {
-    let (_folder, script) = project(files);
+    let (_folder, script) = create_project(files);
     let mut arguments =
         script_arguments(Mode::Run, &script, &ConfigurationFile::Discovered, &Permissions::default(), Path::new("."))
             .unwrap();
@@ -35,21 +35,24 @@ fn assert_runs(files: &[(&str, &str)]) {
 #[test]
 fn all_specifiers_resolve_without_config() {
     assert_runs(&[
-        (SCRIPT, "import '@denobridge/script-sdk'; import 'jsr:@denobridge/script-sdk/compat'; import '../shared.ts';"),
+        (
+            SCRIPT_PATH,
+            "import '@denobridge/script-sdk'; import 'jsr:@denobridge/script-sdk/compat'; import '../shared.ts';",
+        ),
         ("shared.ts", "export { resource } from\n  \"jsr:@denobridge/script-sdk@^0.1.7/testing\";"),
     ]);
 }
 
 #[test]
-fn utf16_script_resolves_library() {
+fn resolves_sdk_in_utf16_script() {
     // ASCII text with a zero byte after each character is UTF-16.
     let script: String = "import '@denobridge/script-sdk';".chars().flat_map(|character| [character, '\0']).collect();
-    assert!(!flags(&[(SCRIPT, &script)]).unwrap().is_empty());
+    assert!(!import_flags(&[(SCRIPT_PATH, &script)]).unwrap().is_empty());
 }
 
 #[test]
-fn unscannable_modules_resolve_library() {
-    assert_runs(&[(SCRIPT, "import 'data:text/javascript,import%22jsr:@denobridge/script-sdk@^0.1%22';")]);
+fn resolves_sdk_in_unscannable_modules() {
+    assert_runs(&[(SCRIPT_PATH, "import 'data:text/javascript,import%22jsr:@denobridge/script-sdk@^0.1%22';")]);
 }
 
 #[test]
@@ -58,7 +61,7 @@ fn project_import_map_still_applies() {
         "imports": { "sdk": "jsr:@denobridge/script-sdk@^0.1", "lib/": "./lib/" },
         "scopes": { "./lib/": { "scoped": "./scoped.ts" } }
     }"#;
-    let code = [(SCRIPT, "import 'lib/a.ts';"), ("lib/a.ts", "import 'sdk'; import 'scoped';"), ("scoped.ts", "")];
+    let code = [(SCRIPT_PATH, "import 'lib/a.ts';"), ("lib/a.ts", "import 'sdk'; import 'scoped';"), ("scoped.ts", "")];
     assert_runs(&[&code[..], &[("deno.json", map)]].concat());
     let config = "// A comment.\n{ \"importMap\": \"../map.json\", \"fmt\": { \"lineWidth\": 100 }, }";
     assert_runs(&[&code[..], &[("my app/deno.jsonc", config), ("map.json", map)]].concat());
@@ -69,7 +72,7 @@ fn workspace_maps_still_apply() {
     assert_runs(&[
         ("deno.json", r#"{ "workspace": ["./my app", "./other"], "imports": { "root": "./root.ts" } }"#),
         ("my app/deno.json", r#"{ "imports": { "sdk": "jsr:@denobridge/script-sdk" } }"#),
-        (SCRIPT, "import 'root'; import 'sdk/testing'; import '@acme/other';"),
+        (SCRIPT_PATH, "import 'root'; import 'sdk/testing'; import '@acme/other';"),
         ("root.ts", ""),
         ("other/deno.json", r#"{ "name": "@acme/other", "exports": "./mod.ts" }"#),
         ("other/mod.ts", "import '@denobridge/script-sdk';"),
@@ -77,15 +80,18 @@ fn workspace_maps_still_apply() {
 }
 
 #[test]
-fn project_copy_takes_precedence() {
+fn vendored_sdk_takes_precedence() {
     let config = r#"{ "imports": { "@denobridge/script-sdk": "./denobridge-sdk/mod.ts" } }"#;
-    assert!(flags(&[("deno.json", config), (SCRIPT, "import '@denobridge/script-sdk';")]).unwrap().is_empty());
+    assert!(
+        import_flags(&[("deno.json", config), (SCRIPT_PATH, "import '@denobridge/script-sdk';")]).unwrap().is_empty()
+    );
 }
 
 #[test]
 fn remote_import_map_uses_embedded_library() {
     let config = r#"{ "importMap": "https://example.invalid/map.json" }"#;
-    let error = flags(&[("deno.json", config), (SCRIPT, "import 'jsr:@denobridge/script-sdk';")]).unwrap_err();
+    let error =
+        import_flags(&[("deno.json", config), (SCRIPT_PATH, "import 'jsr:@denobridge/script-sdk';")]).unwrap_err();
     assert!(error.to_string().contains("is not a local file"), "{error}");
 }
 
@@ -100,7 +106,9 @@ fn bypasses_node_modules_for_missing_packages() {
         ("npm:@acme/api@^4", true),
         ("npm:zod", true),
     ] {
-        let flags = flags(&[("package.json", "{}"), installed, (SCRIPT, &format!("import '{specifier}';"))]).unwrap();
+        let flags =
+            import_flags(&[("package.json", "{}"), installed, (SCRIPT_PATH, &format!("import '{specifier}';"))])
+                .unwrap();
         assert_eq!(flags.contains(&"--node-modules-dir=none".into()), is_bypassed, "{specifier}");
     }
 }

@@ -35,7 +35,7 @@ pub struct InUse {
 }
 
 /// The result of [`Cache::claim`].
-pub(super) enum Claim {
+pub(super) enum ClaimOutcome {
     Installed(InUse),
     /// The caller must install the version while it holds this lock.
     Missing(InstallLock),
@@ -53,16 +53,16 @@ impl Cache {
         Self { folder: folder.join("deno") }
     }
 
-    pub(super) fn folder(&self) -> &Path {
+    pub(super) fn dir(&self) -> &Path {
         &self.folder
     }
 
-    pub(super) fn version_folder(&self, version: &Version) -> PathBuf {
+    pub(super) fn version_dir(&self, version: &Version) -> PathBuf {
         self.folder.join(format!("v{version}"))
     }
 
-    fn program(&self, version: &Version) -> Option<PathBuf> {
-        let program = self.version_folder(version).join(executable_name());
+    fn find_executable(&self, version: &Version) -> Option<PathBuf> {
+        let program = self.version_dir(version).join(executable_name());
         program.is_file().then_some(program)
     }
 
@@ -71,7 +71,7 @@ impl Cache {
         let entries = fs::read_dir(&self.folder).into_iter().flatten().flatten();
         let mut versions: Vec<Version> = entries
             .filter_map(|entry| Version::parse(entry.file_name().to_str()?.strip_prefix('v')?).ok())
-            .filter(|version| self.program(version).is_some())
+            .filter(|version| self.find_executable(version).is_some())
             .collect();
         versions.sort_by(|one, other| other.cmp(one));
         versions
@@ -79,22 +79,26 @@ impl Cache {
 
     /// Protects an installed version from eviction. Returns `None` if it is not installed.
     pub fn take(&self, version: &Version) -> Option<InUse> {
-        self.program(version)?;
+        self.find_executable(version)?;
         // A read-only cache needs no lock.
-        let lock = self.lock_file(version).ok();
+        let lock = self.open_lock_file(version).ok();
         // Another process is removing or installing this version.
         if matches!(lock.as_ref().map(File::try_lock_shared), Some(Err(TryLockError::WouldBlock))) {
             return None;
         }
         // The version may have been removed before the lock was acquired.
-        self.program(version).map(|program| InUse { program, version: version.clone(), _lock: lock.map(Arc::new) })
+        self.find_executable(version).map(|program| InUse {
+            program,
+            version: version.clone(),
+            _lock: lock.map(Arc::new),
+        })
     }
 
     fn lock_path(&self, version: &Version) -> PathBuf {
         self.folder.join(format!("v{version}.lock"))
     }
 
-    fn lock_file(&self, version: &Version) -> Result<File, InstallError> {
+    fn open_lock_file(&self, version: &Version) -> Result<File, InstallError> {
         let path = self.lock_path(version);
         OpenOptions::new().create(true).truncate(false).write(true).open(&path).map_err(InstallError::io(path))
     }
@@ -103,7 +107,7 @@ impl Cache {
     ///
     /// Waiting only for the exclusive lock would deadlock, because the process that installs the version then holds a
     /// shared lock for as long as it runs.
-    pub(super) async fn claim(&self, version: &Version, limit: Duration) -> Result<Claim, InstallError> {
+    pub(super) async fn claim(&self, version: &Version, limit: Duration) -> Result<ClaimOutcome, InstallError> {
         let poll = async {
             loop {
                 match self.try_claim(version)? {
@@ -115,18 +119,18 @@ impl Cache {
         heartbeat::wait(&self.lock_path(version), limit, poll).await.unwrap_or(Err(InstallError::TimedOut { limit }))
     }
 
-    fn try_claim(&self, version: &Version) -> Result<Option<Claim>, InstallError> {
-        if self.program(version).is_some() {
-            return Ok(self.take(version).map(Claim::Installed));
+    fn try_claim(&self, version: &Version) -> Result<Option<ClaimOutcome>, InstallError> {
+        if self.find_executable(version).is_some() {
+            return Ok(self.take(version).map(ClaimOutcome::Installed));
         }
         create_private_dir(&self.folder)?;
-        let file = self.lock_file(version)?;
+        let file = self.open_lock_file(version)?;
         match file.try_lock() {
             // The previous holder has just installed this version.
-            Ok(()) if self.program(version).is_some() => Ok(None),
+            Ok(()) if self.find_executable(version).is_some() => Ok(None),
             Ok(()) => {
                 let heartbeat = Heartbeat::start(self.lock_path(version));
-                Ok(Some(Claim::Missing(InstallLock { _heartbeat: heartbeat, _file: file })))
+                Ok(Some(ClaimOutcome::Missing(InstallLock { _heartbeat: heartbeat, _file: file })))
             }
             Err(TryLockError::WouldBlock) => Ok(None),
             Err(TryLockError::Error(error)) => Err(InstallError::io(&self.folder)(error)),
@@ -136,11 +140,11 @@ impl Cache {
     /// Removes the oldest unused versions and the leftovers of interrupted installations.
     pub(super) fn prune(&self, installed: &Version) {
         for version in self.versions().into_iter().filter(|version| version != installed).skip(MAX_VERSIONS - 1) {
-            if let Ok(lock) = self.lock_file(&version)
+            if let Ok(lock) = self.open_lock_file(&version)
                 && lock.try_lock().is_ok()
             {
                 // The next installation retries a failed removal.
-                let _ = fs::remove_dir_all(self.version_folder(&version));
+                let _ = fs::remove_dir_all(self.version_dir(&version));
             }
         }
         for entry in fs::read_dir(&self.folder).into_iter().flatten().flatten() {

@@ -12,18 +12,18 @@ use super::InstallError;
 const MAX_DOCUMENT_BYTES: u64 = 32 << 20;
 /// An archive is about 50 MB.
 const MAX_ARCHIVE_BYTES: u64 = 1 << 30;
-const RETRIES: u32 = 3;
+const MAX_RETRIES: u32 = 3;
 const FIRST_RETRY_DELAY: Duration = Duration::from_millis(250);
 
 /// The HTTP client for one installation.
 #[derive(Clone, Copy)]
-pub(super) struct Client<'a> {
+pub(super) struct ReleaseClient<'a> {
     pub(super) downloader: &'a Downloader,
     /// How long a server may send nothing.
     pub(super) timeout: Duration,
 }
 
-impl Client<'_> {
+impl ReleaseClient<'_> {
     /// Reads a text document. Only the origin of `address` receives the token.
     pub(super) async fn get_text(self, address: &str, token: Option<&str>) -> Result<String, InstallError> {
         let url = parse_url(address)?;
@@ -33,7 +33,7 @@ impl Client<'_> {
         Ok(String::from_utf8_lossy(&document.map_err(|error| to_install_error(address, &error))?.body).into_owned())
     }
 
-    pub(super) async fn save(self, address: &str, path: &Path) -> Result<(), InstallError> {
+    pub(super) async fn download_archive(self, address: &str, path: &Path) -> Result<(), InstallError> {
         let limits = self.limits(MAX_ARCHIVE_BYTES);
         let result = self.downloader.save(&parse_url(address)?, &Access::default(), limits, path).await;
         result.map_err(|error| match error.failure {
@@ -46,7 +46,7 @@ impl Client<'_> {
         Limits {
             max_bytes: Some(max_bytes),
             timeout: Some(self.timeout),
-            retries: RETRIES,
+            retries: MAX_RETRIES,
             first_delay: FIRST_RETRY_DELAY,
             ..Limits::default()
         }

@@ -8,10 +8,10 @@
 //!
 //! Concurrent processes wait on the version's lock, so only the first one downloads it.
 
-mod bundle;
 mod cache;
 mod client;
-mod fetch;
+mod cross_platform;
+mod installer;
 mod platform;
 mod release;
 #[cfg(test)]
@@ -22,10 +22,10 @@ use semver::Version;
 use std::io;
 use std::path::PathBuf;
 
-#[doc(hidden)]
-pub use bundle::download_for_platform;
 pub use cache::{Cache, InUse};
-pub use fetch::Installer;
+#[doc(hidden)]
+pub use cross_platform::download_for_platform;
+pub use installer::Installer;
 pub use platform::{CACHE_VARIABLE, cache_folder, cache_folder_of};
 
 /// Where releases come from.
@@ -48,7 +48,7 @@ pub enum Source {
 /// The mirror to use if none is configured.
 pub const MIRROR_VARIABLE: &str = "DENOBRIDGE_DENO_MIRROR";
 
-const GITHUB: &str = "https://api.github.com";
+const GITHUB_API_URL: &str = "https://api.github.com";
 
 impl Source {
     /// Selects `mirror`, then the mirror in [`MIRROR_VARIABLE`], then GitHub with `GITHUB_TOKEN`.
@@ -56,7 +56,7 @@ impl Source {
         let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
         match mirror.filter(|mirror| !mirror.is_empty()).map(str::to_owned).or_else(|| variable(MIRROR_VARIABLE)) {
             Some(base) => Self::Mirror { base },
-            None => Self::GitHub { api: GITHUB.to_owned(), token: variable("GITHUB_TOKEN") },
+            None => Self::GitHub { api: GITHUB_API_URL.to_owned(), token: variable("GITHUB_TOKEN") },
         }
     }
 }

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 pub const CACHE_VARIABLE: &str = "DENOBRIDGE_CACHE";
 
 /// The target of this build in the names of Deno's archives; `None` where Deno has no releases.
-pub(super) fn target(system: &str, architecture: &str) -> Option<&'static str> {
+pub(super) fn target_triple(system: &str, architecture: &str) -> Option<&'static str> {
     Some(match (system, architecture) {
         ("linux", "x86_64") => "x86_64-unknown-linux-gnu",
         ("linux", "aarch64") => "aarch64-unknown-linux-gnu",
@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn resolves_per_user_cache_folder() {
+    fn resolves_user_cache_dir() {
         let folder = |system, variables: &[(&str, &str)]| {
             let found = |name: &str| variables.iter().find(|(known, _)| *known == name).map(|(_, value)| value.into());
             cache_folder_of(system, &found).map(|path| path.to_string_lossy().into_owned())
@@ -70,9 +70,9 @@ mod tests {
     fn supported_platforms_have_archives() {
         for system in ["linux", "macos", "windows"] {
             for architecture in ["x86_64", "aarch64"] {
-                assert!(target(system, architecture).is_some_and(|target| target.starts_with(architecture)));
+                assert!(target_triple(system, architecture).is_some_and(|target| target.starts_with(architecture)));
             }
         }
-        assert_eq!(target("freebsd", "x86_64"), None);
+        assert_eq!(target_triple("freebsd", "x86_64"), None);
     }
 }

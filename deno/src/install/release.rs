@@ -1,7 +1,7 @@
 //! Resolves a version constraint to a release, its URL and its checksum.
 
 use super::super::version::{MINIMUM, VersionRequest};
-use super::client::Client;
+use super::client::ReleaseClient;
 use super::{InstallError, Source};
 use semver::Version;
 use serde::Deserialize;
@@ -16,12 +16,12 @@ const MAX_PAGES: usize = 5;
 pub(super) struct Release {
     pub(super) version: Version,
     pub(super) archive: String,
-    pub(super) checksum: Checksum,
+    pub(super) checksum: ChecksumSource,
 }
 
 /// Where the archive's SHA-256 is published.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Checksum {
+pub(super) enum ChecksumSource {
     /// In the release metadata.
     Known(String),
     /// In a file next to the archive.
@@ -37,11 +37,11 @@ struct GitHubRelease {
     #[serde(default)]
     prerelease: bool,
     #[serde(default)]
-    assets: Vec<Asset>,
+    assets: Vec<GitHubAsset>,
 }
 
 #[derive(Debug, Deserialize)]
-struct Asset {
+struct GitHubAsset {
     name: String,
     browser_download_url: String,
     /// `sha256:HEX`. Older releases have no digest.
@@ -50,7 +50,7 @@ struct Asset {
 
 /// Queries a release source.
 pub(super) struct ReleaseResolver<'a> {
-    pub(super) client: Client<'a>,
+    pub(super) client: ReleaseClient<'a>,
     pub(super) source: &'a Source,
     /// The target in archive names.
     pub(super) target: &'static str,
@@ -105,8 +105,8 @@ impl ReleaseResolver<'_> {
         let archive = asset(&name).ok_or_else(|| unusable(format!("the asset {name} is missing")))?;
         let digest = archive.digest.as_deref().and_then(|digest| digest.strip_prefix("sha256:"));
         let checksum = match (digest, asset(&format!("{name}.sha256sum"))) {
-            (Some(digest), _) => Checksum::Known(digest.to_ascii_lowercase()),
-            (None, Some(file)) => Checksum::File(file.browser_download_url.clone()),
+            (Some(digest), _) => ChecksumSource::Known(digest.to_ascii_lowercase()),
+            (None, Some(file)) => ChecksumSource::File(file.browser_download_url.clone()),
             (None, None) => return Err(unusable(format!("no checksum is published for {name}"))),
         };
         Ok(Release { version, archive: archive.browser_download_url.clone(), checksum })
@@ -114,7 +114,7 @@ impl ReleaseResolver<'_> {
 
     fn mirror_release(&self, base: &str, version: Version) -> Release {
         let archive = format!("{}/v{version}/{}", base.trim_end_matches('/'), self.archive_name());
-        Release { version, checksum: Checksum::File(format!("{archive}.sha256sum")), archive }
+        Release { version, checksum: ChecksumSource::File(format!("{archive}.sha256sum")), archive }
     }
 
     /// A mirror has no index, so only its latest release is known.

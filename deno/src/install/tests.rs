@@ -2,10 +2,10 @@
 
 use super::super::program::{Deno, Search};
 use super::super::{DenoSource, FindError, VersionRequest};
-use super::platform::{executable_name, target};
+use super::platform::{executable_name, target_triple};
 use super::{Cache, InstallError, Installer, Source};
 use crate::tests::deno;
-use crate::tests::server::{Reply, Server};
+use crate::tests::server::{MockResponse, MockServer};
 use semver::Version;
 use serde_json::json;
 use sha2::{Digest, Sha256};
@@ -36,7 +36,7 @@ fn reopen_file(path: &Path) -> File {
 }
 
 fn archive_name() -> String {
-    format!("deno-{}.zip", target(std::env::consts::OS, std::env::consts::ARCH).unwrap())
+    format!("deno-{}.zip", target_triple(std::env::consts::OS, std::env::consts::ARCH).unwrap())
 }
 
 /// A shell script that says it is a Deno; quick to copy, and as good as a real one until it is to run something.
@@ -45,7 +45,7 @@ fn fake_deno(version: &str) -> Vec<u8> {
 }
 
 /// A mirror with the given releases, the first of them the newest.
-async fn start_mirror(folder: &Path, releases: &[&str]) -> Server {
+async fn start_mirror(folder: &Path, releases: &[&str]) -> MockServer {
     let folder = folder.to_owned();
     let newest = format!("v{}\n", releases[0]);
     let files: Vec<(String, PathBuf, String)> = releases
@@ -57,24 +57,24 @@ async fn start_mirror(folder: &Path, releases: &[&str]) -> Server {
             (format!("/v{version}/{}", archive_name()), path, sum)
         })
         .collect();
-    Server::start(move |asked| {
+    MockServer::start(move |asked| {
         if asked.path == "/release-latest.txt" {
-            return Reply::Text(200, newest.clone());
+            return MockResponse::Text(200, newest.clone());
         }
         for (path, file, sum) in &files {
             if asked.path == *path {
-                return Reply::File(file.clone());
+                return MockResponse::File(file.clone());
             }
             if asked.path == format!("{path}.sha256sum") {
-                return Reply::Text(200, format!("{sum}  {}\n", archive_name()));
+                return MockResponse::Text(200, format!("{sum}  {}\n", archive_name()));
             }
         }
-        Reply::Text(404, String::new())
+        MockResponse::Text(404, String::new())
     })
     .await
 }
 
-fn mirror_search(server: &Server, cache: &Path, version: &str) -> Search {
+fn mirror_search(server: &MockServer, cache: &Path, version: &str) -> Search {
     Search {
         source: DenoSource::default(),
         version: VersionRequest::parse(Some(version)).unwrap(),
@@ -93,9 +93,9 @@ async fn concurrent_installs_download_once() {
     let (files, cache) = temp_dirs();
     let real = super::super::version::query_version(&deno()).await.unwrap();
     let (path, sum) = build_archive(files.path(), &std::fs::read(deno()).unwrap());
-    let server = Server::start(move |asked| match asked.path.ends_with(".sha256sum") {
-        true => Reply::Text(200, sum.clone()),
-        false => Reply::File(path.clone()),
+    let server = MockServer::start(move |asked| match asked.path.ends_with(".sha256sum") {
+        true => MockResponse::Text(200, sum.clone()),
+        false => MockResponse::File(path.clone()),
     })
     .await;
     // Each with clients and locks of its own, as processes have them.
@@ -107,7 +107,7 @@ async fn concurrent_installs_download_once() {
     let expected = cache.path().join(format!("deno/v{real}")).join(executable_name());
     assert!(found.iter().all(|program| *program == expected), "{found:?}");
     assert_eq!(super::super::version::query_version(&expected).await.unwrap(), real);
-    let archives = server.paths().iter().filter(|path| path.ends_with(".zip")).count();
+    let archives = server.requested_paths().iter().filter(|path| path.ends_with(".zip")).count();
     assert_eq!(archives, 1);
     let left: Vec<_> =
         std::fs::read_dir(cache.path().join("deno")).unwrap().flatten().map(|entry| entry.file_name()).collect();
@@ -115,11 +115,11 @@ async fn concurrent_installs_download_once() {
 }
 
 /// A mirror of one release that sends its archive with a pause before each part.
-async fn slow_mirror(folder: &Path, pause: Duration) -> Server {
+async fn start_slow_mirror(folder: &Path, pause: Duration) -> MockServer {
     let (path, sum) = build_archive(folder, &fake_deno("2.1.4"));
-    Server::start(move |asked| match asked.path.ends_with(".sha256sum") {
-        true => Reply::Text(200, sum.clone()),
-        false => Reply::Slow(path.clone(), pause),
+    MockServer::start(move |asked| match asked.path.ends_with(".sha256sum") {
+        true => MockResponse::Text(200, sum.clone()),
+        false => MockResponse::Slow(path.clone(), pause),
     })
     .await
 }
@@ -127,18 +127,18 @@ async fn slow_mirror(folder: &Path, pause: Duration) -> Server {
 #[tokio::test]
 async fn shared_download_outlasts_timeout() {
     let (files, cache) = temp_dirs();
-    let server = slow_mirror(files.path(), Duration::from_millis(100)).await;
+    let server = start_slow_mirror(files.path(), Duration::from_millis(100)).await;
     let search = Search { download_limit: Duration::from_secs(2), ..mirror_search(&server, cache.path(), "2.1.4") };
     // Each provider keeps its shared lock until all of them have Deno.
     let providers = [(); 3].map(|()| Deno::from(search.clone()));
     futures::future::try_join_all(providers.iter().map(Deno::locate)).await.unwrap();
-    assert_eq!(server.paths().iter().filter(|path| path.ends_with(".zip")).count(), 1);
+    assert_eq!(server.requested_paths().iter().filter(|path| path.ends_with(".zip")).count(), 1);
 }
 
 #[tokio::test]
 async fn stalled_download_and_lock_time_out() {
     let (files, cache) = temp_dirs();
-    let server = slow_mirror(files.path(), TIMEOUT).await;
+    let server = start_slow_mirror(files.path(), TIMEOUT).await;
     let search = Search { download_limit: Duration::from_millis(300), ..mirror_search(&server, cache.path(), "2.1.4") };
     let times_out = async || {
         let error = Deno::from(search.clone()).locate().await.unwrap_err().to_string();
@@ -155,15 +155,15 @@ async fn server_errors_are_retried() {
     let (files, cache) = temp_dirs();
     let (archive, sum) = build_archive(files.path(), &fake_deno("2.1.4"));
     let statuses = std::sync::Mutex::new([500, 200, 522, 200, 503, 200].into_iter());
-    let server = Server::start(move |asked| match statuses.lock().unwrap().next().unwrap() {
-        200 if asked.path.ends_with(".txt") => Reply::Text(200, "v2.1.4".to_owned()),
-        200 if asked.path.ends_with(".sha256sum") => Reply::Text(200, sum.clone()),
-        200 => Reply::File(archive.clone()),
-        status => Reply::Text(status, String::new()),
+    let server = MockServer::start(move |asked| match statuses.lock().unwrap().next().unwrap() {
+        200 if asked.path.ends_with(".txt") => MockResponse::Text(200, "v2.1.4".to_owned()),
+        200 if asked.path.ends_with(".sha256sum") => MockResponse::Text(200, sum.clone()),
+        200 => MockResponse::File(archive.clone()),
+        status => MockResponse::Text(status, String::new()),
     })
     .await;
     Deno::from(mirror_search(&server, cache.path(), "")).locate().await.unwrap();
-    assert_eq!(server.paths().len(), 6);
+    assert_eq!(server.requested_paths().len(), 6);
 }
 
 #[tokio::test]
@@ -189,14 +189,14 @@ async fn resolves_exact_range_and_latest_versions() {
 }
 
 #[tokio::test]
-async fn rejects_corrupt_truncated_and_missing_archives() {
+async fn rejects_invalid_archives() {
     let (files, cache) = temp_dirs();
     let (archive, _) = build_archive(files.path(), &fake_deno("2.1.4"));
-    let server = Server::start(move |asked| match asked.path.as_str() {
-        path if path.ends_with(".sha256sum") => Reply::Text(200, "0".repeat(64)),
-        path if path.starts_with("/v2.1.4/") => Reply::File(archive.clone()),
-        path if path.starts_with("/v2.1.5/") => Reply::Truncated(vec![1; 100]),
-        _ => Reply::Text(404, String::new()),
+    let server = MockServer::start(move |asked| match asked.path.as_str() {
+        path if path.ends_with(".sha256sum") => MockResponse::Text(200, "0".repeat(64)),
+        path if path.starts_with("/v2.1.4/") => MockResponse::File(archive.clone()),
+        path if path.starts_with("/v2.1.5/") => MockResponse::Truncated(vec![1; 100]),
+        _ => MockResponse::Text(404, String::new()),
     })
     .await;
     let installer = Installer::new(Source::Mirror { base: server.address.clone() }, Cache::new(cache.path())).unwrap();
@@ -222,7 +222,7 @@ async fn sends_token_only_to_github() {
     let (archive, sum) = build_archive(files.path(), &fake_deno("2.3.1"));
     let address: std::sync::Arc<OnceLock<String>> = std::sync::Arc::default();
     let own = std::sync::Arc::clone(&address);
-    let server = Server::start(move |asked| {
+    let server = MockServer::start(move |asked| {
         let release = |tag: &str, digest: Option<String>| {
             let url = format!("{}/files/{}", own.get().unwrap(), archive_name());
             json!({ "tag_name": tag, "assets": [
@@ -237,11 +237,11 @@ async fn sends_token_only_to_github() {
             path if path.starts_with("/repos/denoland/deno/releases?") => {
                 json!([release("v2.9.0", digest()), release("v2.4.0", digest()), release("v2.3.1", digest())])
             }
-            path if path.ends_with(".sha256sum") => return Reply::Text(200, sum.clone()),
-            path if path.starts_with("/files/") => return Reply::File(archive.clone()),
-            _ => return Reply::Text(403, String::new()),
+            path if path.ends_with(".sha256sum") => return MockResponse::Text(200, sum.clone()),
+            path if path.starts_with("/files/") => return MockResponse::File(archive.clone()),
+            _ => return MockResponse::Text(403, String::new()),
         };
-        Reply::Text(200, answer.to_string())
+        MockResponse::Text(200, answer.to_string())
     })
     .await;
     address.set(server.address.clone()).unwrap();
@@ -322,7 +322,7 @@ async fn errors_include_summary_and_hint() {
 }
 
 #[tokio::test]
-async fn reports_unwritable_cache_folder() {
+async fn reports_unwritable_cache_dir() {
     let (files, cache) = temp_dirs();
     let server = start_mirror(files.path(), &["2.9.0"]).await;
     let blocked = cache.path().join("file");

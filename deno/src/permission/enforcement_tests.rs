@@ -17,9 +17,9 @@ use crate::version::{MINIMUM, query_version};
 use crate::{CallOptions, Limits, Permissions, ScriptSpec};
 
 /// Kinds, a target (empty for all targets), and the probed targets that it matches.
-type Row = (&'static str, &'static str, &'static str);
+type PermissionCase = (&'static str, &'static str, &'static str);
 
-const EVERY_VERSION: &[Row] = &[
+const COMMON_CASES: &[PermissionCase] = &[
     ("read write ffi", "", "a/f a/b/f ab/f"),
     ("read write ffi", ".", "a/f a/b/f ab/f"),
     ("read write ffi", "a", "a/f a/b/f"),
@@ -42,7 +42,7 @@ const EVERY_VERSION: &[Row] = &[
     ("run", "./one,./two", "$DIR/one $DIR/two"),
 ];
 
-const SINCE_2_4: &[Row] = &[
+const CASES_SINCE_2_4: &[PermissionCase] = &[
     ("env", "PROBE_*", "PROBE_A PROBE_AB PROBE_C"),
     ("env", "PROBE_A*", "PROBE_A PROBE_AB"),
     ("net", "127.0.0.0/8", "$ONE $TWO"),
@@ -52,7 +52,7 @@ const SINCE_2_4: &[Row] = &[
     ("import", "a.b.test", "a.b.test:80 a.b.test:81"),
 ];
 
-struct Entry {
+struct PermissionEntry {
     text: String,
     matches: Vec<String>,
 }
@@ -77,7 +77,7 @@ impl Sandbox {
             denobridge_registry_testing::write_executable(&directory.join(name), "#!/bin/sh\n").unwrap();
         }
         std::fs::write(directory.join("probe.ts"), include_str!("probe.ts")).unwrap();
-        let mut spec = bench.script(r#"case "probe": return (await import("./probe.ts")).run(params.probes);"#);
+        let mut spec = bench.write_script(r#"case "probe": return (await import("./probe.ts")).run(params.probes);"#);
         spec.deno = deno.into();
         spec.working_directory = Some(directory.clone());
         // Cargo sets LD_LIBRARY_PATH, with which Deno refuses to run listed programs.
@@ -88,7 +88,7 @@ impl Sandbox {
         Self { bench, spec, directory, listeners: [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap()) }
     }
 
-    fn entries(&self, rows: &[Row]) -> Vec<Entry> {
+    fn entries(&self, rows: &[PermissionCase]) -> Vec<PermissionEntry> {
         let [one, two] = self.listeners.each_ref().map(|listener| listener.local_addr().unwrap());
         let entry = |kind: &str, target: &str| {
             format!("{kind}={target}")
@@ -99,7 +99,7 @@ impl Sandbox {
                 .replace("$PORT", &two.port().to_string())
         };
         let entries = rows.iter().flat_map(|(kinds, target, matches)| {
-            kinds.split(' ').map(|kind| Entry {
+            kinds.split(' ').map(|kind| PermissionEntry {
                 text: entry(kind, target),
                 matches: matches.split(' ').map(|probed| entry(kind, probed)).collect(),
             })
@@ -117,11 +117,11 @@ impl Sandbox {
     }
 }
 
-fn matched_probes<'a>(entries: impl IntoIterator<Item = &'a Entry>) -> BTreeSet<String> {
+fn matched_probes<'a>(entries: impl IntoIterator<Item = &'a PermissionEntry>) -> BTreeSet<String> {
     entries.into_iter().flat_map(|entry| entry.matches.clone()).collect()
 }
 
-async fn check_random_sets(deno: PathBuf, rows: &[Row]) {
+async fn check_random_sets(deno: PathBuf, rows: &[PermissionCase]) {
     let seeds = std::env::var("DENOBRIDGE_TEST_PERMISSION_SEEDS").map_or(30, |count| count.parse().unwrap());
     for seed in 0..seeds {
         let sandbox = Sandbox::new(deno.clone());
@@ -131,7 +131,7 @@ async fn check_random_sets(deno: PathBuf, rows: &[Row]) {
         let all = random.random_bool(0.2);
         let [allow, deny] =
             [0.4, 0.2].map(|chance| entries.iter().filter(|_| random.random_bool(chance)).collect::<Vec<_>>());
-        let texts = |entries: &[&Entry]| entries.iter().map(|entry| entry.text.clone()).collect();
+        let texts = |entries: &[&PermissionEntry]| entries.iter().map(|entry| entry.text.clone()).collect();
         let permissions = Permissions { all, allow: texts(&allow), deny: texts(&deny) };
 
         let granted = if all { matched_probes(&entries) } else { matched_probes(allow) };
@@ -155,13 +155,13 @@ fn permissions(allow: &str, deny: &str) -> Permissions {
 #[tokio::test]
 async fn oldest_deno_enforces_random_sets() {
     assert_eq!(query_version(&oldest_deno()).await.unwrap(), MINIMUM);
-    check_random_sets(oldest_deno(), EVERY_VERSION).await;
+    check_random_sets(oldest_deno(), COMMON_CASES).await;
 }
 
 #[tokio::test]
 async fn newest_deno_enforces_random_sets() {
     let is_recent = query_version(&deno()).await.unwrap() >= semver::Version::new(2, 4, 0);
-    check_random_sets(deno(), &[EVERY_VERSION, if is_recent { SINCE_2_4 } else { &[] }].concat()).await;
+    check_random_sets(deno(), &[COMMON_CASES, if is_recent { CASES_SINCE_2_4 } else { &[] }].concat()).await;
 }
 
 #[tokio::test]

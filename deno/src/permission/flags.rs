@@ -9,7 +9,7 @@
 use std::ffi::OsString;
 use std::path::Path;
 
-use super::rule::{ALL, KINDS, Rule};
+use super::rule::{ALL, KINDS, PermissionRule};
 use crate::Permissions;
 
 /// The hosts that Deno imports from unless `--allow-import` lists others.
@@ -24,12 +24,12 @@ pub const DEFAULT_IMPORT_HOSTS: [&str; 7] = [
 ];
 
 /// A reserved name that stands in for an empty list of import hosts, which would restore the default hosts.
-const NO_HOST: &str = "none.invalid";
+const PLACEHOLDER_HOST: &str = "none.invalid";
 
 /// The hosts that Deno substitutes in `net=:PORT`.
 const LOCAL_HOSTS: [&str; 3] = ["0.0.0.0", "127.0.0.1", "localhost"];
 
-const IMPORT: &str = "import";
+const IMPORT_KIND: &str = "import";
 
 impl Permissions {
     /// At most one `--allow-` and one `--deny-` flag per kind, for a script that runs in `directory`.
@@ -38,32 +38,34 @@ impl Permissions {
         if allows_all && self.deny.is_empty() {
             return vec!["--allow-all".into()];
         }
-        let mut allow = if allows_all { expand(&[ALL.to_owned()]) } else { expand(&self.allow) };
-        let mut deny = expand(&self.deny);
+        let mut allow = if allows_all { expand_shorthands(&[ALL.to_owned()]) } else { expand_shorthands(&self.allow) };
+        let mut deny = expand_shorthands(&self.deny);
 
-        let has_import = |rules: &[Rule]| rules.iter().any(|rule| rule.kind == IMPORT);
+        let has_import = |rules: &[PermissionRule]| rules.iter().any(|rule| rule.kind == IMPORT_KIND);
         if has_import(&deny) && !has_import(&allow) {
-            allow.extend(DEFAULT_IMPORT_HOSTS.map(|host| Rule::new(IMPORT, Some(host))));
+            allow.extend(DEFAULT_IMPORT_HOSTS.map(|host| PermissionRule::new(IMPORT_KIND, Some(host))));
         }
         allow.retain(|grant| !deny.iter().any(|denial| denial.covers(grant, directory)));
         if has_import(&deny) && !has_import(&allow) {
-            allow.push(Rule::new(IMPORT, Some(NO_HOST)));
+            allow.push(PermissionRule::new(IMPORT_KIND, Some(PLACEHOLDER_HOST)));
             // The denials are now redundant, and Deno has no `--deny-import` before 2.4.
-            deny.retain(|denial| denial.kind != IMPORT);
+            deny.retain(|denial| denial.kind != IMPORT_KIND);
         }
-        let ports = allow.iter().flat_map(|grant| deny.iter().filter_map(|denial| deny_granted_port(grant, denial)));
+        let ports = allow.iter().flat_map(|grant| deny.iter().filter_map(|denial| port_specific_denial(grant, denial)));
         deny.extend(ports.collect::<Vec<_>>());
 
-        merge("allow", &allow).chain(merge("deny", &deny)).collect()
+        rules_to_flags("allow", &allow).chain(rules_to_flags("deny", &deny)).collect()
     }
 }
 
 /// Parses entries and replaces the shorthands `all` and `:PORT`.
-fn expand(entries: &[String]) -> Vec<Rule> {
-    let rules = Rule::parse(entries).into_iter().flat_map(|rule| {
-        match rule.endpoint().and_then(|endpoint| endpoint.port.filter(|_| endpoint.host.is_empty())) {
-            Some(port) => LOCAL_HOSTS.map(|host| Rule::new(&rule.kind, Some(&format!("{host}:{port}")))).into(),
-            None if rule.is_all() => KINDS.map(|kind| Rule::new(kind, None)).into(),
+fn expand_shorthands(entries: &[String]) -> Vec<PermissionRule> {
+    let rules = PermissionRule::parse(entries).into_iter().flat_map(|rule| {
+        match rule.host_pattern().and_then(|endpoint| endpoint.port.filter(|_| endpoint.host.is_empty())) {
+            Some(port) => {
+                LOCAL_HOSTS.map(|host| PermissionRule::new(&rule.kind, Some(&format!("{host}:{port}")))).into()
+            }
+            None if rule.is_all() => KINDS.map(|kind| PermissionRule::new(kind, None)).into(),
             None => vec![rule],
         }
     });
@@ -71,15 +73,15 @@ fn expand(entries: &[String]) -> Vec<Rule> {
 }
 
 /// Deno ranks a grant of `*.example.com:443` above a denial of `a.example.com`, so the denial needs the port too.
-fn deny_granted_port(grant: &Rule, denial: &Rule) -> Option<Rule> {
-    let (granted, denied) = (grant.endpoint()?, denial.endpoint()?);
+fn port_specific_denial(grant: &PermissionRule, denial: &PermissionRule) -> Option<PermissionRule> {
+    let (granted, denied) = (grant.host_pattern()?, denial.host_pattern()?);
     let port = granted.port?;
     (grant.kind == denial.kind && denied.port.is_none() && granted.covers_host(&denied))
-        .then(|| Rule::new(&denial.kind, Some(&format!("{}:{port}", denied.host))))
+        .then(|| PermissionRule::new(&denial.kind, Some(&format!("{}:{port}", denied.host))))
 }
 
 /// One flag per kind. A rule without a target supersedes the others. Unknown kinds are left for Deno to reject.
-fn merge(action: &str, rules: &[Rule]) -> impl Iterator<Item = OsString> {
+fn rules_to_flags(action: &str, rules: &[PermissionRule]) -> impl Iterator<Item = OsString> {
     unique(rules.iter().map(|rule| &rule.kind)).into_iter().map(move |kind| {
         let targets = unique(rules.iter().filter(|rule| rule.kind == *kind).map(|rule| rule.target.as_deref()));
         match targets.into_iter().collect::<Option<Vec<_>>>() {

@@ -15,13 +15,13 @@ pub(super) const KINDS: [&str; 8] = ["read", "write", "net", "env", "run", "sys"
 /// One kind of permission for one target.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[doc(hidden)]
-pub struct Rule {
+pub struct PermissionRule {
     pub kind: String,
     /// `None` for every target.
     pub target: Option<String>,
 }
 
-impl Rule {
+impl PermissionRule {
     pub fn new(kind: &str, target: Option<&str>) -> Self {
         Self { kind: kind.to_owned(), target: target.map(str::to_owned) }
     }
@@ -46,20 +46,20 @@ impl Rule {
         }
         let (Some(outer), Some(inner)) = (&self.target, &other.target) else { return self.target.is_none() };
         match self.kind.as_str() {
-            "read" | "write" | "ffi" => resolve(directory, inner).starts_with(resolve(directory, outer)),
-            "net" | "import" => Endpoint::parse(outer).covers(&Endpoint::parse(inner)),
+            "read" | "write" | "ffi" => resolve_path(directory, inner).starts_with(resolve_path(directory, outer)),
+            "net" | "import" => HostPattern::parse(outer).covers(&HostPattern::parse(inner)),
             "env" => crate::environment::matches_pattern(&fold_case(inner), &fold_case(outer)),
             _ => outer == inner,
         }
     }
 
     /// The target of a `net` or `import` rule.
-    pub(super) fn endpoint(&self) -> Option<Endpoint> {
-        self.target.as_deref().filter(|_| matches!(self.kind.as_str(), "net" | "import")).map(Endpoint::parse)
+    pub(super) fn host_pattern(&self) -> Option<HostPattern> {
+        self.target.as_deref().filter(|_| matches!(self.kind.as_str(), "net" | "import")).map(HostPattern::parse)
     }
 }
 
-impl fmt::Display for Rule {
+impl fmt::Display for PermissionRule {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.target {
             Some(target) => write!(formatter, "{}={target}", self.kind),
@@ -69,7 +69,7 @@ impl fmt::Display for Rule {
 }
 
 /// Like Deno, does not follow symbolic links.
-fn resolve(directory: &Path, path: &str) -> PathBuf {
+fn resolve_path(directory: &Path, path: &str) -> PathBuf {
     let path = directory.join(path);
     let absolute = std::path::absolute(&path).unwrap_or(path);
     fold_case(&without_dots(&absolute).to_string_lossy()).into()
@@ -81,12 +81,12 @@ fn fold_case(name: &str) -> String {
 }
 
 /// A host name, `*.domain`, IP address or subnet, with an optional port.
-pub(super) struct Endpoint {
+pub(super) struct HostPattern {
     pub host: String,
     pub port: Option<u16>,
 }
 
-impl Endpoint {
+impl HostPattern {
     fn parse(target: &str) -> Self {
         let with_port = target.rsplit_once(':').filter(|_| target.parse::<IpAddr>().is_err());
         let with_port = with_port.and_then(|(host, port)| Some((host, Some(port.parse().ok()?))));

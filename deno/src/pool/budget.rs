@@ -10,18 +10,18 @@ mod policy;
 #[cfg(test)]
 mod tests;
 
-use super::entry::Entry;
+use super::entry::ScriptEntry;
 use crate::log::{LogLevel, LogSink};
-use crate::process::Activity;
+use crate::process::ProcessActivity;
 use parking_lot::{Mutex, MutexGuard};
-use policy::{Decision, Status};
+use policy::{ProcessStatus, StartDecision};
 use std::num::NonZeroUsize;
 use std::sync::{Arc, LazyLock, OnceLock, Weak};
 use std::time::{Duration, Instant};
 use tokio::task::JoinHandle;
 
 /// Overrides [`DEFAULT_LIMIT`]. Zero disables the limit.
-const LIMIT_VARIABLE: &str = "DENOBRIDGE_MAX_DENO_PROCESSES";
+const LIMIT_ENV_VAR: &str = "DENOBRIDGE_MAX_DENO_PROCESSES";
 /// Keeps small scripts below 400 MB in total.
 pub(super) const DEFAULT_LIMIT: usize = 24;
 
@@ -34,9 +34,9 @@ const EXIT_TIMEOUT: Duration = Duration::from_millis(500);
 /// The idle timeout above the limit. It lets consecutive slow calls reuse their processes.
 const SURPLUS_IDLE_TIMEOUT: Duration = Duration::from_secs(1);
 
-static CORES: LazyLock<usize> = LazyLock::new(|| std::thread::available_parallelism().map_or(1, NonZeroUsize::get));
+static CPU_COUNT: LazyLock<usize> = LazyLock::new(|| std::thread::available_parallelism().map_or(1, NonZeroUsize::get));
 
-pub(super) struct Budget {
+pub(super) struct ProcessBudget {
     limit: Option<NonZeroUsize>,
     members: Mutex<Vec<TrackedProcess>>,
     /// Admits starts one at a time, in order of arrival.
@@ -48,27 +48,27 @@ pub(super) struct Budget {
 /// A counted process. The references are weak, so a process stops counting however it ends.
 #[derive(Clone)]
 struct TrackedProcess {
-    entry: Weak<Entry>,
-    activity: Weak<Activity>,
+    entry: Weak<ScriptEntry>,
+    activity: Weak<ProcessActivity>,
 }
 
 /// A member that still exists.
 struct LiveProcess {
-    entry: Arc<Entry>,
-    activity: Arc<Activity>,
+    entry: Arc<ScriptEntry>,
+    activity: Arc<ProcessActivity>,
 }
 
 impl LiveProcess {
-    fn status(&self, now: Instant) -> Status {
+    fn status(&self, now: Instant) -> ProcessStatus {
         match self.activity.idle_since() {
-            Some(since) => Status::Idle(since),
-            None if self.activity.is_blocked(now) => Status::Blocked,
-            None => Status::Working,
+            Some(since) => ProcessStatus::Idle(since),
+            None if self.activity.is_blocked(now) => ProcessStatus::Blocked,
+            None => ProcessStatus::Working,
         }
     }
 }
 
-impl Budget {
+impl ProcessBudget {
     /// Creates a budget of `limit` processes. Zero disables the limit.
     pub(super) fn new(limit: usize) -> Arc<Self> {
         let (members, queue, trimming) = Default::default();
@@ -77,9 +77,9 @@ impl Budget {
 
     /// The process-wide budget. The first call reports an invalid limit to `log`.
     pub(super) fn shared(log: &dyn LogSink) -> Arc<Self> {
-        static SHARED: OnceLock<Arc<Budget>> = OnceLock::new();
+        static SHARED: OnceLock<Arc<ProcessBudget>> = OnceLock::new();
         Arc::clone(SHARED.get_or_init(|| {
-            let setting = std::env::var_os(LIMIT_VARIABLE).unwrap_or_default();
+            let setting = std::env::var_os(LIMIT_ENV_VAR).unwrap_or_default();
             Self::new(parse_limit(&setting.to_string_lossy(), log))
         }))
     }
@@ -87,8 +87,8 @@ impl Budget {
     /// Waits until `entry` may start a process, which counts until the returned activity is dropped.
     ///
     /// Returns `None` if the entry no longer needs the process.
-    pub(super) async fn reserve(self: &Arc<Self>, entry: &Arc<Entry>) -> Option<Arc<Activity>> {
-        let activity = Arc::new(Activity::starting());
+    pub(super) async fn reserve(self: &Arc<Self>, entry: &Arc<ScriptEntry>) -> Option<Arc<ProcessActivity>> {
+        let activity = Arc::new(ProcessActivity::starting());
         let Some(limit) = self.limit.map(NonZeroUsize::get) else { return Some(activity) };
         let turn = self.queue.lock().await;
         let deadline = Instant::now() + MAX_WAIT;
@@ -96,27 +96,28 @@ impl Budget {
             if !entry.needs_process() {
                 return None;
             }
-            let (residents, now) = (self.unpinned(), Instant::now());
+            let (residents, now) = (self.unpinned_processes(), Instant::now());
             if residents.len() < limit || now >= deadline {
                 break None;
             }
             let statuses: Vec<_> = residents.iter().map(|resident| resident.status(now)).collect();
             match policy::decide_at_limit(limit, &statuses, entry.dormant_since()) {
-                Decision::Exceed => break None,
-                Decision::Replace(index) => {
+                StartDecision::Exceed => break None,
+                StartDecision::Replace(index) => {
                     if let Some(exit) = self.evict(&residents[index]) {
                         break Some(exit);
                     }
                 }
-                Decision::Wait => {}
+                StartDecision::Wait => {}
             }
             drop(residents);
             tokio::time::sleep(POLL_INTERVAL).await;
         };
-        self.members().push(TrackedProcess { entry: Arc::downgrade(entry), activity: Arc::downgrade(&activity) });
+        self.lock_processes()
+            .push(TrackedProcess { entry: Arc::downgrade(entry), activity: Arc::downgrade(&activity) });
         drop(turn);
-        if self.members().len() > limit {
-            tokio::spawn(Arc::clone(self).trim(limit));
+        if self.lock_processes().len() > limit {
+            tokio::spawn(Arc::clone(self).evict_excess(limit));
         }
         if let Some(exit) = replaced {
             let _ = tokio::time::timeout(EXIT_TIMEOUT, exit).await;
@@ -125,20 +126,20 @@ impl Budget {
     }
 
     /// Whether the counted processes already occupy every core.
-    pub(super) fn cpu_is_saturated(&self, now: Instant) -> bool {
-        let activities: Vec<_> = self.members().iter().filter_map(|member| member.activity.upgrade()).collect();
-        activities.iter().filter(|activity| activity.needs_cpu(now)).take(*CORES).count() == *CORES
+    pub(super) fn is_cpu_saturated(&self, now: Instant) -> bool {
+        let activities: Vec<_> = self.lock_processes().iter().filter_map(|member| member.activity.upgrade()).collect();
+        activities.iter().filter(|activity| activity.needs_cpu(now)).take(*CPU_COUNT).count() == *CPU_COUNT
     }
 
-    fn members(&self) -> MutexGuard<'_, Vec<TrackedProcess>> {
+    fn lock_processes(&self) -> MutexGuard<'_, Vec<TrackedProcess>> {
         let mut members = self.members.lock();
         members.retain(|member| member.activity.strong_count() > 0);
         members
     }
 
     /// A snapshot of the processes that the limit applies to.
-    fn unpinned(&self) -> Vec<LiveProcess> {
-        let members = self.members().clone();
+    fn unpinned_processes(&self) -> Vec<LiveProcess> {
+        let members = self.lock_processes().clone();
         let upgrade = |member: TrackedProcess| {
             Some(LiveProcess { entry: member.entry.upgrade()?, activity: member.activity.upgrade()? })
         };
@@ -148,17 +149,17 @@ impl Budget {
     /// Stops a process unless it has just received a call. The returned task ends when the process has exited.
     fn evict(&self, resident: &LiveProcess) -> Option<JoinHandle<()>> {
         let exit = resident.entry.evict(&resident.activity)?;
-        self.members().retain(|member| member.activity.as_ptr() != Arc::as_ptr(&resident.activity));
+        self.lock_processes().retain(|member| member.activity.as_ptr() != Arc::as_ptr(&resident.activity));
         Some(exit)
     }
 
     /// Stops idle processes, least recently used first, until the limit holds again.
-    async fn trim(self: Arc<Self>, limit: usize) {
-        while self.members().len() > limit {
+    async fn evict_excess(self: Arc<Self>, limit: usize) {
+        while self.lock_processes().len() > limit {
             let Ok(_only_task) = self.trimming.try_lock() else { return };
             let began = Instant::now();
             tokio::time::sleep(SURPLUS_IDLE_TIMEOUT).await;
-            let mut residents = self.unpinned();
+            let mut residents = self.unpinned_processes();
             let surplus = residents.len().saturating_sub(limit);
             residents.retain(|resident| resident.activity.idle_since().is_some_and(|since| since <= began));
             residents.sort_by_cached_key(|resident| resident.activity.idle_since());
@@ -175,7 +176,7 @@ fn parse_limit(setting: &str, log: &dyn LogSink) -> usize {
     }
     setting.trim().parse().unwrap_or_else(|_| {
         let warning = format!(
-            "Ignoring {LIMIT_VARIABLE}={setting:?} because it is not a number of processes; using {DEFAULT_LIMIT}.\n\
+            "Ignoring {LIMIT_ENV_VAR}={setting:?} because it is not a number of processes; using {DEFAULT_LIMIT}.\n\
              hint: Set it to a positive integer, or to 0 for no limit."
         );
         log.log(LogLevel::Warning, "deno", &warning);

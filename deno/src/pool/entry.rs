@@ -6,15 +6,15 @@ mod launch;
 #[cfg(target_os = "linux")]
 mod tests;
 
-use super::budget::Budget;
+use super::budget::ProcessBudget;
 use super::scaling::{LoadSnapshot, ScalingStats};
-use super::stamp::Stamp;
+use super::stamp::ScriptStamp;
 use super::{PoolOptions, ScriptSpec};
 use crate::command::{ConfigurationFile, Location};
 use crate::error::ScriptErrorKind;
-use crate::lock::Lock;
+use crate::lock::CallLock;
 use crate::log::{LogLevel, LogSink};
-use crate::process::{Phase, Process};
+use crate::process::{ProcessPhase, ScriptProcess};
 use crate::release::PreparedRelease;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
@@ -38,38 +38,38 @@ const STAMP_TTL: Duration = if cfg!(test) { Duration::ZERO } else { Duration::fr
 
 /// State shared by all scripts in a pool.
 #[derive(Clone)]
-pub(super) struct PoolShared {
+pub(super) struct PoolContext {
     pub(super) options: PoolOptions,
-    pub(super) budget: Arc<Budget>,
+    pub(super) budget: Arc<ProcessBudget>,
     /// Cancelled when the pool shuts down or is dropped.
     pub(super) closed: CancellationToken,
     /// Tasks that start or stop processes.
     pub(super) tasks: TaskTracker,
 }
 
-pub(super) struct Entry {
+pub(super) struct ScriptEntry {
     spec: ScriptSpec,
     location: Location,
     configuration: ConfigurationFile,
     working_directory: PathBuf,
     /// The settings for a script in a release, from the first start.
     release: OnceCell<PreparedRelease>,
-    pool: PoolShared,
+    pool: PoolContext,
     /// Limits concurrency when each call needs a new process.
     fresh: Semaphore,
     /// The version of the script that turned out to be written for `deno serve`.
-    served: Mutex<Option<Stamp>>,
+    served: Mutex<Option<ScriptStamp>>,
     /// The cached stamp and the time it was read.
-    seen: Mutex<Option<(Instant, Stamp)>>,
+    seen: Mutex<Option<(Instant, ScriptStamp)>>,
     /// Whether the latest process requested one call at a time.
     exclusive: AtomicBool,
     /// Each [`PinGuard`] holds a reference.
     pins: Arc<()>,
-    state: Mutex<State>,
+    state: Mutex<EntryState>,
 }
 
-struct State {
-    slots: Vec<Slot>,
+struct EntryState {
+    slots: Vec<ProcessSlot>,
     /// The number of pending starts, including those that wait for the budget.
     starting: usize,
     waiters: VecDeque<Waiter>,
@@ -82,25 +82,25 @@ struct State {
     tended: bool,
 }
 
-struct Slot {
+struct ProcessSlot {
     id: u64,
-    process: Arc<Process>,
-    stamp: Stamp,
+    process: Arc<ScriptProcess>,
+    stamp: ScriptStamp,
     calls: usize,
     last_used: Instant,
 }
 
-impl State {
+impl EntryState {
     /// The most recently used free process. It is the warmest, and choosing it lets the others expire.
-    fn free_slot<'s>(slots: &'s mut [Slot], current: Option<&Stamp>) -> Option<&'s mut Slot> {
+    fn find_free_slot<'s>(slots: &'s mut [ProcessSlot], current: Option<&ScriptStamp>) -> Option<&'s mut ProcessSlot> {
         let free = slots.iter_mut().filter(|slot| slot.is_current(current));
         free.filter(|slot| slot.calls == 0 || slot.process.concurrent).max_by_key(|slot| slot.last_used)
     }
 }
 
-impl Slot {
+impl ProcessSlot {
     /// Whether the process runs the current script and accepts calls.
-    fn is_current(&self, current: Option<&Stamp>) -> bool {
+    fn is_current(&self, current: Option<&ScriptStamp>) -> bool {
         self.process.is_usable() && current.is_none_or(|current| *current == self.stamp)
     }
 }
@@ -108,51 +108,51 @@ impl Slot {
 struct Waiter {
     since: Instant,
     log: Option<Arc<dyn LogSink>>,
-    reply: oneshot::Sender<Result<Lease, ScriptErrorKind>>,
+    reply: oneshot::Sender<Result<ProcessLease, ScriptErrorKind>>,
 }
 
 /// A process for one call. Dropping it gives the process back.
-pub(super) struct Lease {
-    process: Arc<Process>,
-    origin: Origin,
+pub(super) struct ProcessLease {
+    process: Arc<ScriptProcess>,
+    origin: LeaseOrigin,
     /// The number of the call, once there is one.
     call: Option<u64>,
 }
 
-enum Origin {
-    Slot { entry: Arc<Entry>, id: u64 },
-    Fresh { entry: Arc<Entry> },
+enum LeaseOrigin {
+    Slot { entry: Arc<ScriptEntry>, id: u64 },
+    Fresh { entry: Arc<ScriptEntry> },
 }
 
-impl Lease {
+impl ProcessLease {
     /// Routes the process's output to `caller`.
     pub(super) fn with_caller_log(mut self, caller: Option<&Arc<dyn LogSink>>) -> Self {
         self.call = Some(self.process.attach_caller(caller));
         self
     }
 
-    pub(super) fn process(&self) -> &Process {
+    pub(super) fn process(&self) -> &ScriptProcess {
         &self.process
     }
 }
 
-impl Drop for Lease {
+impl Drop for ProcessLease {
     fn drop(&mut self) {
         if let Some(call) = self.call {
-            self.process.release(call);
+            self.process.release_caller(call);
         }
         match &self.origin {
-            Origin::Slot { entry, id } => entry.release(*id),
-            Origin::Fresh { entry } => {
-                entry.stop(Arc::clone(&self.process));
+            LeaseOrigin::Slot { entry, id } => entry.release(*id),
+            LeaseOrigin::Fresh { entry } => {
+                entry.stop_process(Arc::clone(&self.process));
                 entry.fresh.add_permits(1);
             }
         }
     }
 }
 
-impl Entry {
-    pub(super) fn new(spec: &ScriptSpec, pool: PoolShared) -> Result<Self, ScriptErrorKind> {
+impl ScriptEntry {
+    pub(super) fn new(spec: &ScriptSpec, pool: PoolContext) -> Result<Self, ScriptErrorKind> {
         let failed = |error: io::Error| ScriptErrorKind::UnusablePath { reason: error.to_string() };
         let working_directory = match &spec.working_directory {
             Some(path) => std::path::absolute(path),
@@ -169,7 +169,7 @@ impl Entry {
             seen: Mutex::default(),
             exclusive: AtomicBool::new(false),
             pins: Arc::default(),
-            state: Mutex::new(State {
+            state: Mutex::new(EntryState {
                 slots: Vec::new(),
                 starting: 0,
                 waiters: VecDeque::new(),
@@ -185,7 +185,7 @@ impl Entry {
     }
 
     /// The script's current stamp, briefly cached.
-    fn stamp(&self) -> Result<Stamp, ScriptErrorKind> {
+    fn current_stamp(&self) -> Result<ScriptStamp, ScriptErrorKind> {
         let now = Instant::now();
         let mut seen = self.seen.lock();
         if let Some((when, stamp)) = &*seen
@@ -193,7 +193,7 @@ impl Entry {
         {
             return Ok(stamp.clone());
         }
-        let stamp = Stamp::read(&self.location, &self.configuration).map_err(|path| match path.is_dir() {
+        let stamp = ScriptStamp::read(&self.location, &self.configuration).map_err(|path| match path.is_dir() {
             true => ScriptErrorKind::Folder { path },
             false => ScriptErrorKind::Missing { path },
         })?;
@@ -207,7 +207,7 @@ impl Entry {
     }
 
     #[cfg(test)]
-    pub(super) fn usable_count(&self) -> usize {
+    pub(super) fn usable_process_count(&self) -> usize {
         self.state.lock().slots.iter().filter(|slot| slot.process.is_usable()).count()
     }
 
@@ -216,29 +216,32 @@ impl Entry {
     }
 
     /// If the script is known to be exclusive, waits until no process runs a call of it.
-    pub(super) async fn lock_if_exclusive(&self) -> Result<Option<Lock>, ScriptErrorKind> {
+    pub(super) async fn lock_if_exclusive(&self) -> Result<Option<CallLock>, ScriptErrorKind> {
         if !self.exclusive.load(Ordering::Relaxed) {
             return Ok(None);
         }
-        let lock = Lock::acquire(&format!("script {:?}", self.location)).await;
+        let lock = CallLock::acquire(&format!("script {:?}", self.location)).await;
         let failed = |error| ScriptErrorKind::UnusablePath { reason: format!("failed to create a lock file: {error}") };
         lock.map(Some).map_err(failed)
     }
 
     /// Waits for a free process, starting another if that is faster.
-    pub(super) async fn acquire(self: &Arc<Self>, caller: Option<&Arc<dyn LogSink>>) -> Result<Lease, ScriptErrorKind> {
-        let current = self.stamp()?;
+    pub(super) async fn acquire(
+        self: &Arc<Self>,
+        caller: Option<&Arc<dyn LogSink>>,
+    ) -> Result<ProcessLease, ScriptErrorKind> {
+        let current = self.current_stamp()?;
         if self.spec.fresh {
             return self.acquire_fresh(caller).await;
         }
-        if let Some(lease) = self.acquire_free(&current) {
+        if let Some(lease) = self.try_acquire(&current) {
             return Ok(lease);
         }
         let mut current = Some(current);
         let (reply, mut lease) = oneshot::channel();
         self.state.lock().waiters.push_back(Waiter { since: Instant::now(), log: caller.cloned(), reply });
         loop {
-            self.dispatch(current.take().or_else(|| self.stamp().ok()).as_ref());
+            self.dispatch(current.take().or_else(|| self.current_stamp().ok()).as_ref());
             let again = self.state.lock().pace.startup_time() / 2;
             tokio::select! {
                 biased;
@@ -249,35 +252,42 @@ impl Entry {
     }
 
     /// Leases a free process, unless calls are queued.
-    fn acquire_free(self: &Arc<Self>, current: &Stamp) -> Option<Lease> {
+    fn try_acquire(self: &Arc<Self>, current: &ScriptStamp) -> Option<ProcessLease> {
         let mut state = self.state.lock();
         if !state.waiters.is_empty()
             || state.slots.iter().any(|slot| slot.calls == 0 && !slot.is_current(Some(current)))
         {
             return None;
         }
-        let slot = State::free_slot(&mut state.slots, Some(current))?;
+        let slot = EntryState::find_free_slot(&mut state.slots, Some(current))?;
         Some(self.lease(slot))
     }
 
-    fn lease(self: &Arc<Self>, slot: &mut Slot) -> Lease {
+    fn lease(self: &Arc<Self>, slot: &mut ProcessSlot) -> ProcessLease {
         if slot.calls == 0 {
-            slot.process.activity.enter(Phase::Busy, Instant::now());
+            slot.process.activity.set_phase(ProcessPhase::Busy, Instant::now());
         }
         slot.calls += 1;
-        let origin = Origin::Slot { entry: Arc::clone(self), id: slot.id };
-        Lease { process: Arc::clone(&slot.process), origin, call: None }
+        let origin = LeaseOrigin::Slot { entry: Arc::clone(self), id: slot.id };
+        ProcessLease { process: Arc::clone(&slot.process), origin, call: None }
     }
 
-    async fn acquire_fresh(self: &Arc<Self>, caller: Option<&Arc<dyn LogSink>>) -> Result<Lease, ScriptErrorKind> {
+    async fn acquire_fresh(
+        self: &Arc<Self>,
+        caller: Option<&Arc<dyn LogSink>>,
+    ) -> Result<ProcessLease, ScriptErrorKind> {
         // The semaphore is never closed.
         let permit = self.fresh.acquire().await.map_err(|_| ScriptErrorKind::ShutDown)?;
         // These calls bypass the entry's queue, so the budget never abandons their start.
         let activity = self.pool.budget.reserve(self).await.ok_or(ScriptErrorKind::ShutDown)?;
         let process = self.launch(caller, &activity).await?;
-        activity.enter(Phase::Busy, Instant::now());
+        activity.set_phase(ProcessPhase::Busy, Instant::now());
         permit.forget();
-        Ok(Lease { process: Arc::new(process), origin: Origin::Fresh { entry: Arc::clone(self) }, call: None })
+        Ok(ProcessLease {
+            process: Arc::new(process),
+            origin: LeaseOrigin::Fresh { entry: Arc::clone(self) },
+            call: None,
+        })
     }
 
     fn release(self: &Arc<Self>, id: u64) {
@@ -294,31 +304,31 @@ impl Entry {
                 slot.calls -= 1;
                 slot.last_used = now;
                 if slot.calls == 0 {
-                    slot.process.activity.enter(Phase::Idle, now);
+                    slot.process.activity.set_phase(ProcessPhase::Idle, now);
                 }
                 slot.is_current(seen)
             });
             current && !calls_wait
         };
         if !settled {
-            self.dispatch(self.stamp().ok().as_ref());
+            self.dispatch(self.current_stamp().ok().as_ref());
         }
     }
 
     /// Assigns free processes to queued calls, stops unusable processes and starts new ones.
     ///
     /// `current` is `None` if the script was deleted, which does not invalidate its processes.
-    fn dispatch(self: &Arc<Self>, current: Option<&Stamp>) {
+    fn dispatch(self: &Arc<Self>, current: Option<&ScriptStamp>) {
         let now = Instant::now();
         let (mut useless, mut grants) = (Vec::new(), Vec::new());
         {
             let mut state = self.state.lock();
             let state = &mut *state;
-            let is_current = |slot: &Slot| slot.is_current(current);
+            let is_current = |slot: &ProcessSlot| slot.is_current(current);
             useless.extend(state.slots.extract_if(.., |slot| slot.calls == 0 && !is_current(slot)));
             state.waiters.retain(|waiter| !waiter.reply.is_closed());
             while !state.waiters.is_empty() {
-                let Some(slot) = State::free_slot(&mut state.slots, current) else { break };
+                let Some(slot) = EntryState::find_free_slot(&mut state.slots, current) else { break };
                 let Some(waiter) = state.waiters.pop_front() else { break };
                 grants.push((waiter.reply, self.lease(slot)));
             }
@@ -327,7 +337,7 @@ impl Entry {
                 let starter = state.waiters.get(state.starting).or(state.waiters.front());
                 let starter = starter.and_then(|waiter| waiter.log.clone());
                 state.starting += 1;
-                self.pool.tasks.spawn(Arc::clone(self).start(starter));
+                self.pool.tasks.spawn(Arc::clone(self).start_process(starter));
             }
         }
         // Send outside the lock, because an unclaimed lease is released immediately.
@@ -335,11 +345,11 @@ impl Entry {
             let _ = reply.send(Ok(lease));
         }
         for slot in useless {
-            self.stop(slot.process);
+            self.stop_process(slot.process);
         }
     }
 
-    fn processes_to_start(&self, state: &State, is_current: impl Fn(&Slot) -> bool, now: Instant) -> usize {
+    fn processes_to_start(&self, state: &EntryState, is_current: impl Fn(&ProcessSlot) -> bool, now: Instant) -> usize {
         let processes = state.slots.iter().filter(|slot| is_current(slot)).count();
         if self.pool.closed.is_cancelled() || (processes > 0 && state.no_more_until.is_some_and(|until| now < until)) {
             return 0;
@@ -359,16 +369,16 @@ impl Entry {
         // Another process cannot help calls that only wait for a core.
         let waits_for_cpu = || {
             state.slots.iter().all(|slot| slot.process.activity.needs_cpu(now))
-                && self.pool.budget.cpu_is_saturated(now)
+                && self.pool.budget.is_cpu_saturated(now)
         };
         if wanted > 0 && processes > 0 && waits_for_cpu() { 0 } else { wanted }
     }
 
-    async fn start(self: Arc<Self>, starter: Option<Arc<dyn LogSink>>) {
+    async fn start_process(self: Arc<Self>, starter: Option<Arc<dyn LogSink>>) {
         let launch = async {
             let Some(activity) = self.pool.budget.reserve(&self).await else { return Ok(None) };
             // Read the stamp first, so a change during startup marks the process as outdated.
-            Ok(Some((self.stamp()?, self.launch(starter.as_ref(), &activity).await?)))
+            Ok(Some((self.current_stamp()?, self.launch(starter.as_ref(), &activity).await?)))
         };
         let started = tokio::select! {
             biased;
@@ -384,11 +394,11 @@ impl Entry {
             match started {
                 Ok(None) => {}
                 Ok(Some((stamp, process))) => {
-                    process.activity.enter(Phase::Idle, now);
+                    process.activity.set_phase(ProcessPhase::Idle, now);
                     state.pace.record_startup(process.start_time, now);
                     state.next_slot += 1;
                     let id = state.next_slot;
-                    state.slots.push(Slot { id, process: Arc::new(process), stamp, calls: 0, last_used: now });
+                    state.slots.push(ProcessSlot { id, process: Arc::new(process), stamp, calls: 0, last_used: now });
                     if !std::mem::replace(&mut state.tended, true) {
                         tokio::spawn(reap_idle_processes(Arc::downgrade(&self), self.pool.clone()));
                     }
@@ -410,13 +420,13 @@ impl Entry {
         if self.pool.closed.is_cancelled() {
             self.stop_all();
         } else {
-            self.dispatch(self.stamp().ok().as_ref());
+            self.dispatch(self.current_stamp().ok().as_ref());
         }
     }
 
     /// Stops a process in the background. Pool shutdown waits for it.
-    fn stop(&self, process: Arc<Process>) -> Option<JoinHandle<()>> {
-        process.activity.enter(Phase::Busy, Instant::now());
+    fn stop_process(&self, process: Arc<ScriptProcess>) -> Option<JoinHandle<()>> {
+        process.activity.set_phase(ProcessPhase::Busy, Instant::now());
         let grace = self.pool.options.limits.stop;
         // Without a runtime, dropping the process kills it.
         let runtime = tokio::runtime::Handle::try_current().ok()?;
@@ -432,7 +442,7 @@ impl Entry {
             let _ = waiter.reply.send(Err(ScriptErrorKind::ShutDown));
         }
         for slot in slots {
-            self.stop(slot.process);
+            self.stop_process(slot.process);
         }
     }
 
@@ -441,21 +451,21 @@ impl Entry {
         let idle = self.pool.options.limits.idle;
         let now = Instant::now();
         let mut state = self.state.lock();
-        let expired: Vec<Slot> =
+        let expired: Vec<ProcessSlot> =
             state.slots.extract_if(.., |slot| slot.calls == 0 && now.duration_since(slot.last_used) >= idle).collect();
         let next = state.slots.iter().filter(|slot| slot.calls == 0).map(|slot| slot.last_used + idle).min();
         state.tended = !state.slots.is_empty();
         let tended = state.tended;
         drop(state);
         for slot in expired {
-            self.stop(slot.process);
+            self.stop_process(slot.process);
         }
         tended.then(|| next.map_or(idle, |next| next.saturating_duration_since(now)))
     }
 }
 
 /// Stops idle processes until none remain.
-async fn reap_idle_processes(entry: Weak<Entry>, pool: PoolShared) {
+async fn reap_idle_processes(entry: Weak<ScriptEntry>, pool: PoolContext) {
     let mut pause = pool.options.limits.idle;
     loop {
         tokio::select! {

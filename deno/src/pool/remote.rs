@@ -2,7 +2,7 @@
 
 use super::{Pool, ScriptSpec};
 use crate::error::ScriptErrorKind;
-use crate::http::{Endpoint, Health};
+use crate::http::{Endpoint, HealthStatus};
 use crate::log::LogLevel;
 use crate::process::CallOptions;
 use crate::script_log::ScriptLog;
@@ -48,30 +48,30 @@ impl Pool {
                 unfinished: None,
             }),
         };
-        outcome.map_err(|kind| refine_error(kind, &log))
+        outcome.map_err(|kind| classify_error(kind, &log))
     }
 
     /// Checks health before the first call, so an incorrect URL produces a clear error.
     async fn ensure_healthy(&self, endpoint: &Endpoint) -> Result<(), ScriptErrorKind> {
         let known = || self.healthy.lock();
-        if known().contains(endpoint.address()) {
+        if known().contains(endpoint.url()) {
             return Ok(());
         }
         let limits = &self.shared.options.limits;
-        let asked = tokio::time::timeout(limits.start, endpoint.health(limits.message_bytes)).await;
+        let asked = tokio::time::timeout(limits.start, endpoint.check_health(limits.message_bytes)).await;
         let late = |_| ScriptErrorKind::StartTimeout { limit: limits.start, output: Box::default() };
         match asked.map_err(late)?? {
-            Health::Ready(_) => {
-                known().insert(endpoint.address().to_owned());
+            HealthStatus::Ready(_) => {
+                known().insert(endpoint.url().to_owned());
                 Ok(())
             }
-            Health::Status(status @ (401 | 403)) => Err(ScriptErrorKind::NotAdmitted { status }),
-            Health::Status(status) => Err(ScriptErrorKind::NotServing { status }),
+            HealthStatus::Status(status @ (401 | 403)) => Err(ScriptErrorKind::NotAdmitted { status }),
+            HealthStatus::Status(status) => Err(ScriptErrorKind::NotServing { status }),
         }
     }
 }
 
-fn refine_error(kind: ScriptErrorKind, log: &ScriptLog) -> ScriptErrorKind {
+fn classify_error(kind: ScriptErrorKind, log: &ScriptLog) -> ScriptErrorKind {
     match kind {
         ScriptErrorKind::Refused { error, .. } if matches!(error.code, 401 | 403) => {
             ScriptErrorKind::NotAdmitted { status: u16::try_from(error.code).unwrap_or_default() }

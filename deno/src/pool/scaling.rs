@@ -88,7 +88,7 @@ mod tests {
     const MS: Duration = Duration::from_millis(1);
 
     /// Runs calls that take `call` each, all there at the start, and returns the most processes and the time at the end.
-    fn simulate(calls: usize, call: Duration, start: Duration) -> (usize, Duration) {
+    fn simulate_calls(calls: usize, call: Duration, start: Duration) -> (usize, Duration) {
         let zero = Instant::now();
         let mut pace = ScalingStats::new(zero);
         let (mut waiting, mut ends, mut ready): (usize, Vec<Duration>, Vec<Duration>) = (calls, vec![], vec![]);
@@ -131,27 +131,27 @@ mod tests {
 
     #[test]
     fn many_quick_calls_need_one_process() {
-        assert_eq!(simulate(200, MS, MS * 60).0, 1);
-        assert_eq!(simulate(10, MS * 5, MS * 60).0, 1);
+        assert_eq!(simulate_calls(200, MS, MS * 60).0, 1);
+        assert_eq!(simulate_calls(10, MS * 5, MS * 60).0, 1);
     }
 
     #[test]
     fn slow_calls_run_in_parallel() {
-        let (processes, time) = simulate(10, MS * 2000, MS * 60);
+        let (processes, time) = simulate_calls(10, MS * 2000, MS * 60);
         assert_eq!(processes, 10);
         assert!(time < MS * 3000, "{time:?}");
     }
 
     #[test]
     fn long_queue_adds_processes() {
-        let (processes, time) = simulate(200, MS * 40, MS * 60);
+        let (processes, time) = simulate_calls(200, MS * 40, MS * 60);
         assert!((4..=16).contains(&processes), "{processes}");
         assert!(time < MS * 2500, "{time:?}");
     }
 
     #[test]
     fn respects_limit_and_empty_queue() {
-        assert_eq!(simulate(1000, MS * 500, MS * 60).0, 16);
+        assert_eq!(simulate_calls(1000, MS * 500, MS * 60).0, 16);
         let pace = ScalingStats::new(Instant::now());
         let idle =
             LoadSnapshot { waiting: 0, longest_wait: Duration::ZERO, processes: 0, starting: 0, most_processes: 16 };

@@ -6,7 +6,7 @@ use std::time::SystemTime;
 
 /// File metadata of a script and its configuration. Changes to imported modules only apply to new processes.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Stamp {
+pub(super) struct ScriptStamp {
     script: Option<FileStamp>,
     configuration: Option<FileStamp>,
 }
@@ -19,22 +19,22 @@ struct FileStamp {
     identity: (u64, u64),
 }
 
-impl Stamp {
+impl ScriptStamp {
     /// Reads the current stamp. Fails with the script's path if it is missing or a directory.
     pub(super) fn read(location: &Location, configuration: &ConfigurationFile) -> Result<Self, PathBuf> {
         let script = match location.file() {
-            Some(path) => Some(file_stamp(path).ok_or_else(|| path.to_owned())?),
+            Some(path) => Some(read_file_stamp(path).ok_or_else(|| path.to_owned())?),
             None => None,
         };
         let configuration = match configuration {
-            ConfigurationFile::File(path) => file_stamp(path),
+            ConfigurationFile::File(path) => read_file_stamp(path),
             ConfigurationFile::Discovered | ConfigurationFile::Off => None,
         };
         Ok(Self { script, configuration })
     }
 }
 
-fn file_stamp(path: &Path) -> Option<FileStamp> {
+fn read_file_stamp(path: &Path) -> Option<FileStamp> {
     let metadata = path.metadata().ok().filter(|metadata| !metadata.is_dir())?;
     #[cfg(unix)]
     let identity = (std::os::unix::fs::MetadataExt::dev(&metadata), std::os::unix::fs::MetadataExt::ino(&metadata));

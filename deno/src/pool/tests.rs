@@ -1,6 +1,6 @@
 //! The pool with real scripts.
 
-use crate::tests::{PoolFixture, RecordingLog, eventually};
+use crate::tests::{PoolFixture, RecordingLog, wait_until};
 use crate::{CallOptions, Configuration, Limits, LogLevel, Pool, PoolOptions, ScriptErrorKind, ScriptSpec};
 use denobridge_core::mask::Secrets;
 use denobridge_process::children::{Watcher, WatcherProgram};
@@ -14,7 +14,7 @@ pub(super) async fn call(bench: &PoolFixture, spec: &ScriptSpec, method: &str, p
     bench.pool.call(spec, method, &params, &CallOptions::default()).await.unwrap_or_else(|error| panic!("{error}"))
 }
 
-pub(super) async fn pid(bench: &PoolFixture, spec: &ScriptSpec) -> u64 {
+pub(super) async fn query_pid(bench: &PoolFixture, spec: &ScriptSpec) -> u64 {
     call(bench, spec, "pid", json!({})).await["pid"].as_u64().unwrap()
 }
 
@@ -28,7 +28,7 @@ async fn quick_calls_share_one_process() {
     // Speed is relative to startup time, so a slow start keeps these calls fast on a busy machine.
     let slow_start =
         include_str!("../tests/testdata/server.ts").replace("let calls = 0;", "let calls = 0;\nawait sleep(4000);");
-    let spec = bench.raw_script(&slow_start);
+    let spec = bench.write_raw_script(&slow_start);
     let answers = join_all((0..200).map(|_| call(&bench, &spec, "pid", json!({})))).await;
     assert_eq!(count_distinct_pids(&answers), 1);
     assert_eq!(bench.pool.process_count(), 1);
@@ -38,12 +38,12 @@ async fn quick_calls_share_one_process() {
 #[tokio::test]
 async fn restarts_script_that_exits_after_call() {
     let bench = PoolFixture::new(Limits::default());
-    let spec = bench.script("case \"once\": setTimeout(() => Deno.exit(0)); return { pid: Deno.pid };");
+    let spec = bench.write_script("case \"once\": setTimeout(() => Deno.exit(0)); return { pid: Deno.pid };");
     let mut answers = Vec::new();
     for _ in 0..5 {
         answers.push(call(&bench, &spec, "once", json!({})).await);
         // A call that reaches an exiting process must fail, because its effect is unknown.
-        eventually("its process ends", || bench.pool.usable_count() == 0).await;
+        wait_until("its process ends", || bench.pool.live_process_count() == 0).await;
     }
     assert_eq!(count_distinct_pids(&answers), 5);
     bench.pool.shutdown().await;
@@ -57,7 +57,7 @@ pub(super) fn barrier_script(bench: &PoolFixture) -> ScriptSpec {
       while (here() < params.count) await sleep(20);
       return { pid: Deno.pid };
     }"#;
-    let mut spec = bench.script(meets);
+    let mut spec = bench.write_script(meets);
     spec.permissions.allow = vec!["read".into(), "write".into()];
     spec
 }
@@ -103,13 +103,13 @@ async fn concurrent_script_receives_calls_in_parallel() {
 #[tokio::test]
 async fn isolates_fresh_scripts_and_distinct_specs() {
     let bench = PoolFixture::new(Limits::default());
-    let spec = bench.script("");
-    let first = pid(&bench, &spec).await;
-    assert_eq!(pid(&bench, &spec).await, first);
+    let spec = bench.write_script("");
+    let first = query_pid(&bench, &spec).await;
+    assert_eq!(query_pid(&bench, &spec).await, first);
     let other = ScriptSpec { configuration_digest: "other".into(), ..spec.clone() };
-    assert_ne!(pid(&bench, &other).await, first);
+    assert_ne!(query_pid(&bench, &other).await, first);
     let fresh = ScriptSpec { fresh: true, ..spec.clone() };
-    assert_ne!(pid(&bench, &fresh).await, pid(&bench, &fresh).await);
+    assert_ne!(query_pid(&bench, &fresh).await, query_pid(&bench, &fresh).await);
     bench.pool.shutdown().await;
     assert_eq!(bench.pool.process_count(), 0);
     let error = bench.pool.call(&spec, "pid", &json!({}), &CallOptions::default()).await.unwrap_err();
@@ -120,11 +120,11 @@ async fn isolates_fresh_scripts_and_distinct_specs() {
 async fn edited_script_gets_new_process() {
     let bench = PoolFixture::new(Limits::default());
     let spec = gated_script(&bench, "{ ok: true }");
-    let first = pid(&bench, &spec).await;
+    let first = query_pid(&bench, &spec).await;
     let slow = call(&bench, &spec, "gate", json!({ "text": "waiting" }));
     let edit = async {
         bench.log.wait_for("waiting").await;
-        bench.script("case \"create\": return \"edited\";");
+        bench.write_script("case \"create\": return \"edited\";");
         let edited = call(&bench, &spec, "create", json!({})).await;
         open_gate(&bench);
         edited
@@ -132,37 +132,37 @@ async fn edited_script_gets_new_process() {
     let (slow, edited) = tokio::join!(slow, edit);
     assert_eq!(slow["pid"], first);
     assert_eq!(edited, "edited");
-    eventually("the old process ends", || bench.pool.process_count() == 1).await;
+    wait_until("the old process ends", || bench.pool.process_count() == 1).await;
     bench.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn shuts_down_idle_processes() {
     let bench = PoolFixture::new(Limits { idle: Duration::from_millis(200), ..Limits::default() });
-    let spec = bench.script("");
-    let first = pid(&bench, &spec).await;
-    eventually("idle processes end", || bench.pool.process_count() == 0).await;
-    eventually("by themselves", || bench.log.lines_at(LogLevel::Debug).contains(&"script.ts: exited".into())).await;
-    assert_ne!(pid(&bench, &spec).await, first);
+    let spec = bench.write_script("");
+    let first = query_pid(&bench, &spec).await;
+    wait_until("idle processes end", || bench.pool.process_count() == 0).await;
+    wait_until("by themselves", || bench.log.lines_at(LogLevel::Debug).contains(&"script.ts: exited".into())).await;
+    assert_ne!(query_pid(&bench, &spec).await, first);
     bench.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn crash_fails_only_its_own_call() {
     let bench = PoolFixture::new(Limits::default());
-    let spec = bench.script("case \"create\": Deno.exit(3);");
-    let first = pid(&bench, &spec).await;
+    let spec = bench.write_script("case \"create\": Deno.exit(3);");
+    let first = query_pid(&bench, &spec).await;
     let error = bench.pool.call(&spec, "create", &json!({}), &CallOptions::default()).await.unwrap_err();
     assert!(matches!(error.kind, ScriptErrorKind::Ended { .. }));
-    assert_ne!(pid(&bench, &spec).await, first);
+    assert_ne!(query_pid(&bench, &spec).await, first);
     bench.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn cancelled_call_retires_process() {
     let bench = PoolFixture::new(Limits::default());
-    let spec = bench.script("");
-    let first = pid(&bench, &spec).await;
+    let spec = bench.write_script("");
+    let first = query_pid(&bench, &spec).await;
 
     let options = CallOptions::default();
     let params = json!({ "ms": 60_000 });
@@ -171,17 +171,17 @@ async fn cancelled_call_retires_process() {
         options.cancel.cancel();
     });
     assert!(cancelled.unwrap_err().is_cancelled());
-    let second = pid(&bench, &spec).await;
+    let second = query_pid(&bench, &spec).await;
     assert_ne!(second, first);
 
     // Dropping the future also cancels the call.
     let dropped = call(&bench, &spec, "sleep", params);
     assert!(tokio::time::timeout(Duration::from_millis(100), dropped).await.is_err());
-    assert_ne!(pid(&bench, &spec).await, second);
+    assert_ne!(query_pid(&bench, &spec).await, second);
 
     for gone in [first, second] {
         let folder = std::path::PathBuf::from(format!("/proc/{gone}"));
-        eventually("the process is reaped", || !folder.exists()).await;
+        wait_until("the process is reaped", || !folder.exists()).await;
     }
     bench.pool.shutdown().await;
 }
@@ -189,7 +189,7 @@ async fn cancelled_call_retires_process() {
 #[tokio::test]
 async fn startup_failure_fails_all_queued_calls() {
     let bench = PoolFixture::new(Limits::default());
-    let spec = bench.raw_script("await new Promise((r) => setTimeout(r, 300)); throw new Error(\"no\");\n");
+    let spec = bench.write_raw_script("await new Promise((r) => setTimeout(r, 300)); throw new Error(\"no\");\n");
     let options = CallOptions::default();
     let params = json!({});
     let results = join_all((0..50).map(|_| bench.pool.call(&spec, "pid", &params, &options))).await;
@@ -204,7 +204,7 @@ async fn startup_failure_fails_all_queued_calls() {
 async fn logs_output_at_declared_level() {
     let bench = PoolFixture::new(Limits::default());
     let says = r#"case "say": for (const level of ["", "<7>", "<6>", "<4>", "<3>"]) console.error(level + "said"); return {};"#;
-    let spec = bench.script(says);
+    let spec = bench.write_script(says);
     call(&bench, &spec, "say", json!({})).await;
     bench.pool.shutdown().await;
     for level in [LogLevel::Info, LogLevel::Warning, LogLevel::Error] {
@@ -218,7 +218,7 @@ async fn logs_output_at_declared_level() {
 async fn sdk_console_logs_with_levels() {
     let bench = PoolFixture::new(Limits::default());
     let library = denobridge_test_support::project_root().join("script-sdk/mod.ts");
-    let spec = bench.raw_script(&format!(
+    let spec = bench.write_raw_script(&format!(
         r#"import {{ DatasourceProvider }} from "file://{}";
         new DatasourceProvider({{
           read() {{
@@ -244,7 +244,7 @@ async fn sdk_console_logs_with_levels() {
 #[tokio::test]
 async fn progress_precedes_response_in_order() {
     let bench = PoolFixture::new(Limits::default());
-    let spec = bench.script(
+    let spec = bench.write_script(
         "case \"invoke\":
            for (let i = 0; i < 100; i++) send({ method: \"invokeProgress\", params: { message: `step ${i}` } });
            send({ id: \"a\", method: \"invokeProgress\", params: { message: \"asked\" } });
@@ -277,8 +277,8 @@ async fn routes_concurrent_progress_by_request_id() {
            for (calls++; calls < 5;) await sleep(10);
            return null;",
         );
-    let spec = bench.raw_script(&text);
-    pid(&bench, &spec).await;
+    let spec = bench.write_raw_script(&text);
+    query_pid(&bench, &spec).await;
     let run = async |name: &str| {
         let seen = Arc::new(Mutex::new(Vec::new()));
         let sink = Arc::clone(&seen);
@@ -296,7 +296,7 @@ async fn routes_concurrent_progress_by_request_id() {
 #[tokio::test]
 async fn warns_on_duplicate_and_unknown_responses() {
     let bench = PoolFixture::new(Limits::default());
-    let spec = bench.script("case \"create\": send({ id, result: 1 }); send({ id: 77, result: 2 }); return 3;");
+    let spec = bench.write_script("case \"create\": send({ id, result: 1 }); send({ id: 77, result: 2 }); return 3;");
     assert_eq!(call(&bench, &spec, "create", json!({})).await, json!(1));
     assert_eq!(call(&bench, &spec, "create", json!({})).await, json!(1));
     let warnings = bench.log.lines_at(LogLevel::Warning).join("\n");
@@ -308,8 +308,8 @@ async fn warns_on_duplicate_and_unknown_responses() {
 async fn kills_script_that_ignores_shutdown() {
     let bench = PoolFixture::new(Limits { stop: Duration::from_millis(300), ..Limits::default() });
     let text = include_str!("../tests/testdata/server.ts").replace("Deno.exit(0)", "setInterval(() => {}, 1000)");
-    let spec = bench.raw_script(&text);
-    let pid = pid(&bench, &spec).await;
+    let spec = bench.write_raw_script(&text);
+    let pid = query_pid(&bench, &spec).await;
     tokio::time::timeout(Duration::from_secs(30), bench.pool.shutdown()).await.unwrap();
     assert!(!std::path::PathBuf::from(format!("/proc/{pid}")).exists());
     assert!(
@@ -324,7 +324,7 @@ async fn kills_script_that_ignores_shutdown() {
 #[tokio::test]
 async fn finds_config_beside_script() {
     let bench = PoolFixture::new(Limits::default());
-    let mut spec = bench.script("case \"create\": return (await import(\"mapped\")).default;");
+    let mut spec = bench.write_script("case \"create\": return (await import(\"mapped\")).default;");
     let write = |name: &str, text: &str| std::fs::write(bench.folder.path().join(name), text).unwrap();
     write("deno.json", "{\"imports\": {\"mapped\": \"./mapped.ts\"}}");
     write("mapped.ts", "export default \"from the map\";");
@@ -357,13 +357,13 @@ fn configured_fixture() -> PoolFixture {
 #[tokio::test]
 async fn configures_each_process_once() {
     let bench = configured_fixture();
-    let spec = bench.script(
+    let spec = bench.write_script(
         "case \"configure\": told.push(params); return {};
          case \"told\": await sleep(300); return { pid: Deno.pid, told };",
     );
     let text = std::fs::read_to_string(bench.folder.path().join("script.ts")).unwrap();
     let text = text.replace("{ ok: true }", "{ ok: true, configure: true };\nconst told: any[] = []");
-    let spec = ScriptSpec { script: bench.raw_script(&text).script, ..spec };
+    let spec = ScriptSpec { script: bench.write_raw_script(&text).script, ..spec };
     let answers = join_all((0..4).map(|_| call(&bench, &spec, "told", json!({})))).await;
     for answer in &answers {
         let wanted = json!([{ "config": { "region": "eu" }, "sensitiveConfig": { "token": "canary-token" } }]);
@@ -375,8 +375,8 @@ async fn configures_each_process_once() {
 #[tokio::test]
 async fn skips_configure_unless_requested() {
     let bench = configured_fixture();
-    let spec = bench.script("case \"configure\": Deno.exit(3);");
-    pid(&bench, &spec).await;
+    let spec = bench.write_script("case \"configure\": Deno.exit(3);");
+    query_pid(&bench, &spec).await;
     bench.pool.shutdown().await;
 }
 
@@ -386,7 +386,7 @@ async fn configure_error_redacts_secrets() {
     let text = include_str!("../tests/testdata/server.ts")
         .replace("{ ok: true }", "{ ok: true, configure: true }")
         .replace("/* CASES */", "case \"configure\": throw new Error(`${params.sensitiveConfig.token} has expired`);");
-    let spec = bench.raw_script(&text);
+    let spec = bench.write_raw_script(&text);
     let error = bench.pool.call(&spec, "pid", &json!({}), &CallOptions::default()).await.unwrap_err();
     insta::assert_snapshot!(error, @r#"
     Failed to configure script script.ts: "configure" failed: (sensitive) has expired (code -32000)
@@ -404,7 +404,7 @@ fn gated_script(bench: &PoolFixture, health: &str) -> ScriptSpec {
       while (!await Deno.stat("open").catch(() => false)) await sleep(10);
       return { pid: Deno.pid };
     case "barrier": for (calls++; calls < params.count;) await sleep(10); return { pid: Deno.pid };"#;
-    let mut spec = bench.raw_script(&script_source(cases).replace("{ ok: true }", health));
+    let mut spec = bench.write_raw_script(&script_source(cases).replace("{ ok: true }", health));
     spec.permissions.allow = vec!["read".into()];
     spec
 }

@@ -6,14 +6,14 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 
 /// A call counts as blocked if its process is asleep after this time.
-const SLOW_CALL: Duration = Duration::from_millis(250);
+const SLOW_CALL_THRESHOLD: Duration = Duration::from_millis(250);
 /// The same for startup, during which Deno also sleeps briefly on the locks of its cache.
-const SLOW_START: Duration = Duration::from_secs(1);
+const SLOW_START_THRESHOLD: Duration = Duration::from_secs(1);
 /// A call counts as blocked after this time even if it uses the CPU, because it may be polling for another call.
-const OVERDUE_CALL: Duration = Duration::from_secs(2);
+const OVERDUE_CALL_THRESHOLD: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Phase {
+pub(crate) enum ProcessPhase {
     Starting,
     /// Handling at least one call, which may be `shutdown`.
     Busy,
@@ -21,40 +21,40 @@ pub(crate) enum Phase {
 }
 
 /// The current activity of one process. It exists from before the process is spawned until the process is dropped.
-pub(crate) struct Activity {
+pub(crate) struct ProcessActivity {
     /// Zero until the process is spawned.
     pid: AtomicU32,
-    phase: Mutex<(Phase, Instant)>,
+    phase: Mutex<(ProcessPhase, Instant)>,
 }
 
-impl Activity {
+impl ProcessActivity {
     pub(crate) fn starting() -> Self {
-        Self { pid: AtomicU32::new(0), phase: Mutex::new((Phase::Starting, Instant::now())) }
+        Self { pid: AtomicU32::new(0), phase: Mutex::new((ProcessPhase::Starting, Instant::now())) }
     }
 
     pub(crate) fn set_pid(&self, pid: u32) {
         self.pid.store(pid, Ordering::Relaxed);
-        self.enter(Phase::Starting, Instant::now());
+        self.set_phase(ProcessPhase::Starting, Instant::now());
     }
 
-    pub(crate) fn enter(&self, phase: Phase, now: Instant) {
+    pub(crate) fn set_phase(&self, phase: ProcessPhase, now: Instant) {
         *self.phase.lock() = (phase, now);
     }
 
-    fn phase(&self) -> (Phase, Instant) {
+    fn phase(&self) -> (ProcessPhase, Instant) {
         *self.phase.lock()
     }
 
     pub(crate) fn idle_since(&self) -> Option<Instant> {
         let (phase, since) = self.phase();
-        (phase == Phase::Idle).then_some(since)
+        (phase == ProcessPhase::Idle).then_some(since)
     }
 
     /// Whether the process only needs CPU time to become free.
     pub(crate) fn needs_cpu(&self, now: Instant) -> bool {
         match (self.phase(), self.pid.load(Ordering::Relaxed)) {
-            ((Phase::Idle, _), _) => false,
-            ((Phase::Busy, since), _) if now.duration_since(since) >= OVERDUE_CALL => false,
+            ((ProcessPhase::Idle, _), _) => false,
+            ((ProcessPhase::Busy, since), _) if now.duration_since(since) >= OVERDUE_CALL_THRESHOLD => false,
             (_, pid) => pid == 0 || is_runnable(pid),
         }
     }
@@ -62,9 +62,9 @@ impl Activity {
     /// Whether the process waits for something that may take indefinitely, such as an API or another call.
     pub(crate) fn is_blocked(&self, now: Instant) -> bool {
         let slow_from = match self.phase() {
-            (Phase::Starting, since) => since + SLOW_START,
-            (Phase::Busy, since) => since + SLOW_CALL,
-            (Phase::Idle, _) => return false,
+            (ProcessPhase::Starting, since) => since + SLOW_START_THRESHOLD,
+            (ProcessPhase::Busy, since) => since + SLOW_CALL_THRESHOLD,
+            (ProcessPhase::Idle, _) => return false,
         };
         now >= slow_from && !self.needs_cpu(now)
     }
@@ -82,10 +82,10 @@ fn is_runnable(pid: u32) -> bool {
 mod tests {
     use super::*;
 
-    fn busy_activity(pid: u32, now: Instant) -> Activity {
-        let activity = Activity::starting();
+    fn busy_activity(pid: u32, now: Instant) -> ProcessActivity {
+        let activity = ProcessActivity::starting();
         activity.set_pid(pid);
-        activity.enter(Phase::Busy, now);
+        activity.set_phase(ProcessPhase::Busy, now);
         activity
     }
 
@@ -94,7 +94,7 @@ mod tests {
         let now = Instant::now();
         let activity = busy_activity(u32::MAX, now);
         assert!(!activity.is_blocked(now));
-        assert!(activity.is_blocked(now + SLOW_CALL));
+        assert!(activity.is_blocked(now + SLOW_CALL_THRESHOLD));
     }
 
     #[test]
@@ -102,9 +102,9 @@ mod tests {
     fn running_call_is_blocked_when_overdue() {
         let now = Instant::now();
         let activity = busy_activity(std::process::id(), now);
-        assert!(!activity.is_blocked(now + SLOW_CALL));
-        assert!(activity.is_blocked(now + OVERDUE_CALL));
-        activity.enter(Phase::Starting, now);
-        assert!(!activity.is_blocked(now + OVERDUE_CALL));
+        assert!(!activity.is_blocked(now + SLOW_CALL_THRESHOLD));
+        assert!(activity.is_blocked(now + OVERDUE_CALL_THRESHOLD));
+        activity.set_phase(ProcessPhase::Starting, now);
+        assert!(!activity.is_blocked(now + OVERDUE_CALL_THRESHOLD));
     }
 }

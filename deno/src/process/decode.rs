@@ -1,19 +1,19 @@
 //! Decodes a script's output streams into messages and log lines.
 
-use super::shared::Shared;
+use super::connection::Connection;
 use crate::error::{PartialResponse, ScriptErrorKind};
-use crate::frames::{Frame, Framer};
+use crate::frames::{Frame, FrameDecoder};
 use crate::log::LevelParser;
 use crate::message;
-use crate::stderr::Lines;
+use crate::stderr::LineDecoder;
 use std::sync::Arc;
 
 /// A decoder for JSON-RPC messages of at most `limit` bytes.
-pub(super) fn message_decoder(shared: Arc<Shared>, limit: usize) -> impl FnMut(&Shared, &[u8]) {
-    let mut framer = Framer::new(limit).with_response_predicate(move |value| shared.is_pending_response(value));
+pub(super) fn message_decoder(shared: Arc<Connection>, limit: usize) -> impl FnMut(&Connection, &[u8]) {
+    let mut framer = FrameDecoder::new(limit).with_response_predicate(move |value| shared.is_pending_response(value));
     move |shared, bytes| {
         if !bytes.is_empty() {
-            framer.push(bytes).into_iter().for_each(|frame| dispatch(frame, shared, limit));
+            framer.push(bytes).into_iter().for_each(|frame| dispatch_frame(frame, shared, limit));
             return shared.set_partial_response(partial_response(&framer));
         }
         // Report a response that EOF truncated as incomplete rather than malformed.
@@ -21,21 +21,23 @@ pub(super) fn message_decoder(shared: Arc<Shared>, limit: usize) -> impl FnMut(&
         let mut frames = framer.finish();
         frames.retain(|frame| truncated.is_none() || !matches!(frame, Frame::Malformed { .. }));
         shared.set_partial_response(truncated);
-        frames.into_iter().for_each(|frame| dispatch(frame, shared, limit));
+        frames.into_iter().for_each(|frame| dispatch_frame(frame, shared, limit));
     }
 }
 
-fn partial_response(framer: &Framer) -> Option<Box<PartialResponse>> {
+fn partial_response(framer: &FrameDecoder) -> Option<Box<PartialResponse>> {
     framer.partial_excerpt().map(|excerpt| Box::new(PartialResponse { excerpt, object: framer.partial_object_id() }))
 }
 
-fn dispatch(frame: Frame, shared: &Shared, limit: usize) {
+fn dispatch_frame(frame: Frame, shared: &Connection, limit: usize) {
     match frame {
         Frame::Value(value) => {
             message::parse_messages(value).into_iter().for_each(|message| shared.handle_message(message))
         }
         Frame::Stray(line) => shared.handle_stray_line(&line),
-        Frame::Malformed { line, reason, head, object } => shared.handle_malformed(&line, reason, &head, object),
+        Frame::Malformed { line, reason, head, object } => {
+            shared.handle_malformed_message(&line, reason, &head, object)
+        }
         Frame::TooLarge { object } => {
             shared.close(ScriptErrorKind::TooLarge { limit, object: object.map(Into::into) });
             shared.kill();
@@ -43,8 +45,8 @@ fn dispatch(frame: Frame, shared: &Shared, limit: usize) {
     }
 }
 
-pub(super) fn log_decoder() -> impl FnMut(&Shared, &[u8]) {
-    let (mut lines, mut levels) = (Lines::default(), LevelParser::default());
+pub(super) fn log_decoder() -> impl FnMut(&Connection, &[u8]) {
+    let (mut lines, mut levels) = (LineDecoder::default(), LevelParser::default());
     move |shared, bytes| {
         for line in lines.push(bytes) {
             let (level, text) = levels.parse_line(&line);

@@ -1,9 +1,9 @@
 //! Runs an HTTP script under `deno serve`.
 
-use super::shared::Shared;
-use super::{CallOptions, Capabilities, Channel, LaunchSpec, Process};
+use super::connection::Connection;
+use super::{CallOptions, CallTransport, LaunchSpec, ScriptCapabilities, ScriptProcess};
 use crate::error::ScriptErrorKind;
-use crate::http::{Endpoint, Health};
+use crate::http::{Endpoint, HealthStatus};
 use crate::limits::Limits;
 use crate::log::LogLevel;
 use crate::script_log::ScriptLog;
@@ -17,9 +17,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long to wait for the exit status after a connection error, which usually means that the process exited.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(1);
 
-impl Process {
+impl ScriptProcess {
     /// Starts `deno serve` and waits until `/health` succeeds.
-    pub(crate) async fn serve(
+    pub(crate) async fn start_http(
         launch: LaunchSpec,
         limits: &Limits,
         log: ScriptLog,
@@ -35,18 +35,18 @@ impl Process {
                 other => other,
             }),
             () = tokio::time::sleep(limits.start) => {
-                Err(ScriptErrorKind::StartTimeout { limit: limits.start, output: shared.output() })
+                Err(ScriptErrorKind::StartTimeout { limit: limits.start, output: shared.recent_output() })
             }
         };
         let configured = match starting {
             Ok((endpoint, announced)) => {
                 let start_time = began.elapsed();
-                let serves = format!("listening on {} after {start_time:?}", endpoint.address());
+                let serves = format!("listening on {} after {start_time:?}", endpoint.url());
                 shared.log.log_lifecycle(LogLevel::Debug, &serves);
-                let channel = Channel::Http { endpoint, longest: limits.message_bytes };
+                let channel = CallTransport::Http { endpoint, longest: limits.message_bytes };
                 let process = Self::new(&launch, Arc::clone(&shared), channel, announced, start_time);
                 process.configure(announced, &launch.configuration, limits.start).await.map(|()| {
-                    shared.log.detach_caller();
+                    shared.log.reset_idle_log();
                     process
                 })
             }
@@ -60,7 +60,7 @@ impl Process {
     }
 
     /// Sends a call over HTTP and waits for the response or for the process to exit.
-    pub(super) async fn request(
+    pub(super) async fn call_http(
         &self,
         endpoint: &Endpoint,
         longest: usize,
@@ -86,17 +86,20 @@ impl Process {
 }
 
 /// Waits for Deno to print its port, then for the script to become healthy.
-async fn wait_for_server(shared: &Shared, longest: usize) -> Result<(Endpoint, Capabilities), ScriptErrorKind> {
+async fn wait_for_server(
+    shared: &Connection,
+    longest: usize,
+) -> Result<(Endpoint, ScriptCapabilities), ScriptErrorKind> {
     let port = shared.stderr.find_since(0, parse_listening_port).await;
     let endpoint = Endpoint::local(port)?;
     loop {
-        match endpoint.health(longest).await {
-            Ok(Health::Ready(says)) => return Ok((endpoint, Capabilities::from_response(&says))),
+        match endpoint.check_health(longest).await {
+            Ok(HealthStatus::Ready(says)) => return Ok((endpoint, ScriptCapabilities::from_response(&says))),
             // Retrying cannot fix a missing route.
-            Ok(Health::Status(status @ (404 | 405))) => {
+            Ok(HealthStatus::Status(status @ (404 | 405))) => {
                 return Err(ScriptErrorKind::NotServing { status });
             }
-            Ok(Health::Status(_)) | Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
+            Ok(HealthStatus::Status(_)) | Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
         }
     }
 }

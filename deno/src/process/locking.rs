@@ -6,9 +6,9 @@ use serde_json::Value;
 use tokio::sync::mpsc::UnboundedReceiver;
 use tokio_util::sync::CancellationToken;
 
-use super::shared::Shared;
+use super::connection::Connection;
 use super::wait_for_timeout;
-use crate::lock::Lock;
+use crate::lock::CallLock;
 use crate::message;
 
 pub(super) struct LockRequest {
@@ -19,13 +19,13 @@ pub(super) struct LockRequest {
 
 /// Grants one lock and holds it until the future is dropped. Completes when the call has run for `limit`, which excludes
 /// the wait for the lock. With one lock for each call, that wait cannot deadlock.
-pub(super) async fn serve_until_timeout(
-    shared: &Shared,
+pub(super) async fn serve_lock_requests(
+    shared: &Connection,
     mut requests: UnboundedReceiver<LockRequest>,
     cancel: &CancellationToken,
     limit: Option<Duration>,
 ) -> Duration {
-    let (mut left, mut held) = (limit, None::<(String, Lock)>);
+    let (mut left, mut held) = (limit, None::<(String, CallLock)>);
     loop {
         let began = Instant::now();
         let LockRequest { id, key } = tokio::select! {
@@ -36,7 +36,7 @@ pub(super) async fn serve_until_timeout(
         let outcome = match &held {
             Some((own, _)) if *own == key => Ok(()),
             Some(_) => Err("a call can hold only one lock".to_owned()),
-            None => match cancel.run_until_cancelled(Lock::acquire(&format!("key {key}"))).await {
+            None => match cancel.run_until_cancelled(CallLock::acquire(&format!("key {key}"))).await {
                 Some(Ok(lock)) => {
                     held = Some((key, lock));
                     Ok(())

@@ -22,33 +22,33 @@ use serde::{Deserialize, Serialize};
 
 pub use prepare::PreparedRelease;
 
-/// The file with the [`Descriptor`].
-pub const DESCRIPTOR: &str = "denobridge-release.json";
+/// The file with the [`ReleaseDescriptor`].
+pub const DESCRIPTOR_FILE: &str = "denobridge-release.json";
 /// The Deno configuration.
-pub const CONFIG: &str = "deno.json";
+pub const CONFIG_FILE: &str = "deno.json";
 /// The lock file.
-pub const LOCK: &str = "deno.lock";
+pub const LOCK_FILE: &str = "deno.lock";
 /// The folder of the package's local modules.
-pub const SOURCES: &str = "src";
+pub const SOURCE_DIR: &str = "src";
 /// The bundled Deno, without the `.exe` suffix.
-pub const BUNDLED_DENO: &str = "runtime/deno";
+pub const BUNDLED_DENO_PATH: &str = "runtime/deno";
 /// The bundled dependencies.
-pub const BUNDLED_CACHE: &str = "runtime/cache";
+pub const BUNDLED_CACHE_DIR: &str = "runtime/cache";
 /// Deno's cache has a folder for each npm registry. All bundled packages are stored under this one.
 pub const NPM_REGISTRY_HOST: &str = "registry.npmjs.org";
 
 /// Describes how to run the scripts of a release.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Descriptor {
+pub struct ReleaseDescriptor {
     /// Present if the release includes Deno and all dependencies.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub standalone: Option<Standalone>,
+    pub standalone: Option<BundledRuntime>,
 }
 
 /// The bundled runtime of a standalone release.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Standalone {
+pub struct BundledRuntime {
     /// The version of the bundled Deno.
     pub deno_version: String,
     /// The registry under whose URL the JSR packages are cached.
@@ -57,11 +57,11 @@ pub struct Standalone {
 
 /// An installed release.
 #[derive(Clone, Debug)]
-pub struct ReleaseFolder {
+pub struct ReleaseDir {
     root: PathBuf,
 }
 
-impl ReleaseFolder {
+impl ReleaseDir {
     /// The release that contains `path`, if any.
     pub fn containing(path: &Path) -> Option<Self> {
         let is_release = |folder: &&Path| {
@@ -74,12 +74,12 @@ impl ReleaseFolder {
     /// The bundled Deno and its version, if the release is standalone.
     pub fn bundled_deno(&self) -> Option<(PathBuf, semver::Version)> {
         // Starting a script reports an invalid descriptor.
-        let version = self.descriptor().ok()??.standalone?.deno_version.parse().ok()?;
-        Some((self.root.join(BUNDLED_DENO).with_extension(std::env::consts::EXE_EXTENSION), version))
+        let version = self.read_descriptor().ok()??.standalone?.deno_version.parse().ok()?;
+        Some((self.root.join(BUNDLED_DENO_PATH).with_extension(std::env::consts::EXE_EXTENSION), version))
     }
 
-    fn descriptor(&self) -> io::Result<Option<Descriptor>> {
-        let path = self.root.join(DESCRIPTOR);
+    fn read_descriptor(&self) -> io::Result<Option<ReleaseDescriptor>> {
+        let path = self.root.join(DESCRIPTOR_FILE);
         match fs::read(&path).and_then(|json| Ok(serde_json::from_slice(&json)?)) {
             Ok(descriptor) => Ok(Some(descriptor)),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
@@ -93,7 +93,7 @@ fn read_error(path: &Path, error: &io::Error) -> io::Error {
 }
 
 /// Creates a temporary folder that other users cannot access.
-pub fn create_private_folder() -> io::Result<tempfile::TempDir> {
+pub fn create_private_dir() -> io::Result<tempfile::TempDir> {
     let mut builder = tempfile::Builder::new();
     #[cfg(unix)]
     builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));

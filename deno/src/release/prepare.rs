@@ -13,13 +13,15 @@ use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 use tempfile::TempDir;
 
-use super::{BUNDLED_CACHE, CONFIG, LOCK, NPM_REGISTRY_HOST, ReleaseFolder, Standalone, list_files, read_error};
+use super::{
+    BUNDLED_CACHE_DIR, BundledRuntime, CONFIG_FILE, LOCK_FILE, NPM_REGISTRY_HOST, ReleaseDir, list_files, read_error,
+};
 use crate::command::{ConfigurationFile, Location};
-use crate::imports::Imports;
+use crate::imports::ScriptImports;
 use crate::install::CACHE_VARIABLE;
 
 /// Overrides the registry in the release's `.npmrc`.
-const NPM_REGISTRY_VARIABLE: &str = "NPM_CONFIG_REGISTRY";
+const NPM_REGISTRY_ENV_VAR: &str = "NPM_CONFIG_REGISTRY";
 
 /// The replacement for an unusable cache, which all scripts share. The lock also keeps them from copying the same files.
 static TEMPORARY_CACHE: Mutex<Weak<TempDir>> = Mutex::new(Weak::new());
@@ -29,14 +31,14 @@ static TEMPORARY_CACHE: Mutex<Weak<TempDir>> = Mutex::new(Weak::new());
 pub struct PreparedRelease {
     /// Replaces the requested configuration.
     pub configuration: ConfigurationFile,
-    /// Replaces [`Imports::flags`].
+    /// Replaces [`ScriptImports::flags`].
     pub flags: Vec<OsString>,
     /// Additional environment variables.
     pub environment: Vec<(OsString, OsString)>,
     temporary: Option<Arc<TempDir>>,
 }
 
-impl ReleaseFolder {
+impl ReleaseDir {
     /// Prepares to run `scripts` with the executable `deno`. `cache` is the user's cache folder.
     pub async fn prepare(
         self,
@@ -57,19 +59,19 @@ impl ReleaseFolder {
         cache: Option<PathBuf>,
     ) -> io::Result<PreparedRelease> {
         let mut prepared = PreparedRelease {
-            configuration: ConfigurationFile::File(self.root.join(CONFIG)),
+            configuration: ConfigurationFile::File(self.root.join(CONFIG_FILE)),
             flags: vec!["--node-modules-dir=none".into(), "--vendor=false".into()],
             environment: Vec::new(),
             temporary: None,
         };
-        let descriptor = self.descriptor()?;
+        let descriptor = self.read_descriptor()?;
         let lock = if descriptor.is_some() {
             // Deno verifies the locked dependencies, and may add those that a script imports by a computed name.
             prepared.flags.push("--frozen=false".into());
-            Some(self.root.join(LOCK))
+            Some(self.root.join(LOCK_FILE))
         } else {
-            prepared.configuration = self.fallback_configuration(configuration, scripts);
-            let imports = Imports::new(&prepared.configuration, None, scripts);
+            prepared.configuration = self.fallback_config(configuration, scripts);
+            let imports = ScriptImports::new(&prepared.configuration, None, scripts);
             prepared.flags.extend(imports.import_map_flags()?);
             imports.project().active_lock_file().filter(|lock| lock.starts_with(&self.root))
         };
@@ -79,21 +81,21 @@ impl ReleaseFolder {
         };
         let lock = fs::read(&lock).map_err(|error| read_error(&lock, &error))?;
         let standalone = descriptor.and_then(|descriptor| descriptor.standalone);
-        let name = copy_name(&lock, deno, standalone.as_ref());
+        let name = cache_key(&lock, deno, standalone.as_ref());
         let copy;
-        (copy, prepared.temporary) = self.writable_copy(cache, &name, &lock)?;
+        (copy, prepared.temporary) = self.ensure_writable_copy(cache, &name, &lock)?;
         let mut lock_flag = OsString::from("--lock=");
-        lock_flag.push(copy.join(LOCK));
+        lock_flag.push(copy.join(LOCK_FILE));
         prepared.flags.push(lock_flag);
         if let Some(standalone) = standalone {
             prepared.flags.push("--cached-only".into());
-            prepared.environment = offline_environment(copy, standalone);
+            prepared.environment = offline_env(copy, standalone);
         }
         Ok(prepared)
     }
 
     /// The configuration of a release without a descriptor. Discovery must not reach the consumer's project.
-    fn fallback_configuration(&self, requested: &ConfigurationFile, scripts: &[Location]) -> ConfigurationFile {
+    fn fallback_config(&self, requested: &ConfigurationFile, scripts: &[Location]) -> ConfigurationFile {
         if *requested != ConfigurationFile::Discovered {
             return requested.clone();
         }
@@ -101,7 +103,7 @@ impl ReleaseFolder {
         found.filter(|file| file.starts_with(&self.root)).map_or(ConfigurationFile::Off, ConfigurationFile::File)
     }
 
-    fn writable_copy(
+    fn ensure_writable_copy(
         &self,
         cache: Option<PathBuf>,
         name: &str,
@@ -121,7 +123,7 @@ impl ReleaseFolder {
             ))
         };
         let temporary =
-            shared.upgrade().map_or_else(|| super::create_private_folder().map(Arc::new), Ok).map_err(failed)?;
+            shared.upgrade().map_or_else(|| super::create_private_dir().map(Arc::new), Ok).map_err(failed)?;
         *shared = Arc::downgrade(&temporary);
         let copy = temporary.path().join(name);
         self.copy_to(&copy, lock).map_err(failed)?;
@@ -132,8 +134,8 @@ impl ReleaseFolder {
     fn copy_to(&self, copy: &Path, lock: &[u8]) -> io::Result<()> {
         let size = |path: &Path| path.metadata().ok().map(|metadata| metadata.len());
         // Deno adds the URLs of the machine's npm registry to the copy, and rejects them once the registry changes.
-        write_if_changed(&copy.join(LOCK), lock)?;
-        let bundled = self.root.join(BUNDLED_CACHE);
+        write_if_changed(&copy.join(LOCK_FILE), lock)?;
+        let bundled = self.root.join(BUNDLED_CACHE_DIR);
         for file in list_files(&bundled)? {
             let (from, to) = (bundled.join(&file), copy.join(&file));
             if size(&from) != size(&to) {
@@ -146,7 +148,7 @@ impl ReleaseFolder {
 }
 
 /// Names the copy by its content, so that all installations of a release share it.
-fn copy_name(lock: &[u8], deno: &Path, standalone: Option<&Standalone>) -> String {
+fn cache_key(lock: &[u8], deno: &Path, standalone: Option<&BundledRuntime>) -> String {
     // Deno versions differ in their lock file format. The size distinguishes them without running them.
     let deno_size = deno.metadata().map_or(0, |metadata| metadata.len());
     let runtime = standalone.map(|standalone| (&standalone.deno_version, &standalone.jsr_url));
@@ -155,14 +157,14 @@ fn copy_name(lock: &[u8], deno: &Path, standalone: Option<&Standalone>) -> Strin
 }
 
 /// Makes Deno find the bundled dependencies, whichever registries the machine is configured for.
-fn offline_environment(copy: PathBuf, standalone: Standalone) -> Vec<(OsString, OsString)> {
+fn offline_env(copy: PathBuf, standalone: BundledRuntime) -> Vec<(OsString, OsString)> {
     let mut environment = vec![
         ("DENO_DIR".into(), copy.into()),
         ("JSR_URL".into(), standalone.jsr_url.into()),
         ("DENO_NO_UPDATE_CHECK".into(), "1".into()),
     ];
-    if env::var_os(NPM_REGISTRY_VARIABLE).is_some() {
-        environment.push((NPM_REGISTRY_VARIABLE.into(), format!("https://{NPM_REGISTRY_HOST}/").into()));
+    if env::var_os(NPM_REGISTRY_ENV_VAR).is_some() {
+        environment.push((NPM_REGISTRY_ENV_VAR.into(), format!("https://{NPM_REGISTRY_HOST}/").into()));
     }
     environment
 }

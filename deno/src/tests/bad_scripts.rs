@@ -7,31 +7,31 @@ use serde_json::{Value, json};
 use std::path::Path;
 use std::time::Duration;
 
-struct Outcome {
+struct CallOutcome {
     bench: PoolFixture,
     result: Result<Value, ScriptError>,
 }
 
-fn limits() -> Limits {
+fn test_limits() -> Limits {
     Limits { call: Some(Duration::from_secs(60)), ..Limits::default() }
 }
 
-async fn run(bench: PoolFixture, spec: ScriptSpec, method: &str) -> Outcome {
+async fn run(bench: PoolFixture, spec: ScriptSpec, method: &str) -> CallOutcome {
     let result = bench.pool.call(&spec, method, &json!({}), &CallOptions::default()).await;
     // Leave no process behind, whatever the result.
     bench.pool.shutdown().await;
-    Outcome { bench, result }
+    CallOutcome { bench, result }
 }
 
-async fn run_raw(text: &str) -> Outcome {
-    let bench = PoolFixture::new(limits());
-    let spec = bench.raw_script(text);
+async fn run_raw_script(text: &str) -> CallOutcome {
+    let bench = PoolFixture::new(test_limits());
+    let spec = bench.write_raw_script(text);
     run(bench, spec, "create").await
 }
 
-async fn run_case(cases: &str) -> Outcome {
-    let bench = PoolFixture::new(limits());
-    let spec = bench.script(cases);
+async fn run_case(cases: &str) -> CallOutcome {
+    let bench = PoolFixture::new(test_limits());
+    let spec = bench.write_script(cases);
     run(bench, spec, "create").await
 }
 
@@ -40,7 +40,7 @@ async fn timeout_error(limits: impl Fn(Duration) -> Limits, script: impl Fn(&Poo
     for limit in [300, 1500, 30_000].map(Duration::from_millis) {
         let bench = PoolFixture::new(limits(limit));
         let spec = script(&bench);
-        let message = run(bench, spec, "create").await.message();
+        let message = run(bench, spec, "create").await.error_message();
         if message.contains(":\n  ") {
             return message.replace(&format!("{limit:?}"), "LIMIT");
         }
@@ -48,8 +48,8 @@ async fn timeout_error(limits: impl Fn(Duration) -> Limits, script: impl Fn(&Poo
     panic!("the error never quoted the script's output");
 }
 
-impl Outcome {
-    fn message(&self) -> String {
+impl CallOutcome {
+    fn error_message(&self) -> String {
         let folder = self.bench.folder.path().to_str().unwrap();
         self.result.as_ref().unwrap_err().to_string().replace(folder, "DIR")
     }
@@ -61,10 +61,10 @@ impl Outcome {
 
 #[tokio::test]
 async fn script_missing() {
-    let bench = PoolFixture::new(limits());
+    let bench = PoolFixture::new(test_limits());
     let spec = bench.spec();
     let outcome = run(bench, spec, "create").await;
-    insta::assert_snapshot!(outcome.message(), @r#"
+    insta::assert_snapshot!(outcome.error_message(), @r#"
     Script script.ts does not exist: The file DIR/script.ts was not found.
     hint: Check `path`. Relative paths are resolved from the working directory.
     "#);
@@ -72,11 +72,11 @@ async fn script_missing() {
 
 #[tokio::test]
 async fn deno_missing() {
-    let bench = PoolFixture::new(limits());
-    let mut spec = bench.script("");
+    let bench = PoolFixture::new(test_limits());
+    let mut spec = bench.write_script("");
     spec.deno = Path::new("/nonexistent/deno").into();
     let outcome = run(bench, spec, "create").await;
-    insta::assert_snapshot!(outcome.message(), @r#"
+    insta::assert_snapshot!(outcome.error_message(), @r#"
     Script script.ts failed to start: Failed to run /nonexistent/deno: No such file or directory (os error 2).
     hint: Check that `deno_binary_path` points to a Deno 2 executable for this platform.
     "#);
@@ -84,7 +84,7 @@ async fn deno_missing() {
 
 #[tokio::test]
 async fn syntax_error() {
-    insta::assert_snapshot!(run_raw("const x: = 1;\n").await.message(), @r#"
+    insta::assert_snapshot!(run_raw_script("const x: = 1;\n").await.error_message(), @r#"
     Script script.ts failed to start: The process terminated with exit code 1 before responding to "health".
 
     Recent stderr output:
@@ -98,7 +98,7 @@ async fn syntax_error() {
 
 #[tokio::test]
 async fn uncaught_throw() {
-    insta::assert_snapshot!(run_raw("throw new Error(\"no luck\");\n").await.message(), @r#"
+    insta::assert_snapshot!(run_raw_script("throw new Error(\"no luck\");\n").await.error_message(), @r#"
     Script script.ts failed to start: The process terminated with exit code 1 before responding to "health".
 
     Recent stderr output:
@@ -111,7 +111,7 @@ async fn uncaught_throw() {
 
 #[tokio::test]
 async fn immediate_exit() {
-    insta::assert_snapshot!(run_raw("console.log(\"done\");\n").await.message(), @r#"
+    insta::assert_snapshot!(run_raw_script("console.log(\"done\");\n").await.error_message(), @r#"
     Script script.ts failed to start: The process terminated with exit code 0 before responding to "health".
 
     Unexpected stdout output:
@@ -122,11 +122,11 @@ async fn immediate_exit() {
 
 #[tokio::test]
 async fn unknown_permission() {
-    let bench = PoolFixture::new(limits());
-    let mut spec = bench.script("");
+    let bench = PoolFixture::new(test_limits());
+    let mut spec = bench.write_script("");
     spec.permissions.allow.push("fly".into());
     let outcome = run(bench, spec, "create").await;
-    insta::assert_snapshot!(outcome.message(), @r#"
+    insta::assert_snapshot!(outcome.error_message(), @r#"
     Script script.ts failed to start: The process terminated with exit code 1 before responding to "health".
 
     Recent stderr output:
@@ -138,8 +138,8 @@ async fn unknown_permission() {
 
 #[tokio::test]
 async fn http_script_without_health_route() {
-    let outcome = run_raw("export default { fetch: () => new Response(null, { status: 404 }) };\n").await;
-    insta::assert_snapshot!(outcome.message(), @r#"
+    let outcome = run_raw_script("export default { fetch: () => new Response(null, { status: 404 }) };\n").await;
+    insta::assert_snapshot!(outcome.error_message(), @r#"
     Script script.ts failed to start: GET /health returned status 404; expected 204.
     hint: Add a GET /health route that returns status 204.
     "#);
@@ -147,10 +147,10 @@ async fn http_script_without_health_route() {
 
 #[tokio::test]
 async fn failed_health_check() {
-    let bench = PoolFixture::new(limits());
-    let spec = bench.raw_script(&include_str!("testdata/server.ts").replace("{ ok: true }", "{ ok: \"yes\" }"));
+    let bench = PoolFixture::new(test_limits());
+    let spec = bench.write_raw_script(&include_str!("testdata/server.ts").replace("{ ok: true }", "{ ok: \"yes\" }"));
     let outcome = run(bench, spec, "create").await;
-    insta::assert_snapshot!(outcome.message(), @r#"
+    insta::assert_snapshot!(outcome.error_message(), @r#"
     Script script.ts failed to start: Invalid "health" response: expected {"ok": true}, found {"ok":"yes"}.
     hint: Return {"ok": true} from the script's "health" method.
     "#);
@@ -159,8 +159,8 @@ async fn failed_health_check() {
 #[tokio::test]
 async fn health_check_timeout() {
     let message = timeout_error(
-        |limit| Limits { start: limit, ..limits() },
-        |bench| bench.raw_script("console.error(\"waiting\");\nsetInterval(() => {}, 1000);\n"),
+        |limit| Limits { start: limit, ..test_limits() },
+        |bench| bench.write_raw_script("console.error(\"waiting\");\nsetInterval(() => {}, 1000);\n"),
     )
     .await;
     insta::assert_snapshot!(message, @r#"
@@ -175,13 +175,13 @@ async fn health_check_timeout() {
 #[tokio::test]
 async fn throw_inside_method() {
     let outcome = run_case("case \"create\": throw new Error(\"disk full\");").await;
-    insta::assert_snapshot!(outcome.message(), @r#"Script script.ts reported an error: "create" failed: disk full (code -32000)"#);
+    insta::assert_snapshot!(outcome.error_message(), @r#"Script script.ts reported an error: "create" failed: disk full (code -32000)"#);
 }
 
 #[tokio::test]
 async fn error_with_code_and_data() {
     let outcome = run_case("case \"create\": throw { code: 7, message: \"quota\", data: { used: 3 } };").await;
-    insta::assert_snapshot!(outcome.message(), @r#"
+    insta::assert_snapshot!(outcome.error_message(), @r#"
     Script script.ts reported an error: "create" failed: quota (code 7)
     Error data: {"used":3}
     "#);
@@ -197,7 +197,7 @@ async fn sdk_internal_error() {
            return send;",
     )
     .await;
-    insta::assert_snapshot!(outcome.message(), @r#"
+    insta::assert_snapshot!(outcome.error_message(), @r#"
     Script script.ts reported an error: "create" failed: Internal error (code -32603)
     Uncaught exception: Error: disk full
     "#);
@@ -207,7 +207,7 @@ async fn sdk_internal_error() {
 async fn method_not_implemented() {
     let outcome = run_case("").await;
     assert!(outcome.result.as_ref().unwrap_err().is_method_not_found());
-    insta::assert_snapshot!(outcome.message(), @r#"Script script.ts does not implement create: "create" failed: Method not found (code -32601)"#);
+    insta::assert_snapshot!(outcome.error_message(), @r#"Script script.ts does not implement create: "create" failed: Method not found (code -32601)"#);
 }
 
 #[tokio::test]
@@ -220,7 +220,7 @@ async fn missing_result_and_string_id() {
 async fn invalid_json() {
     let outcome =
         run_case("case \"create\": write('{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":{id:1}}\\n'); return send;").await;
-    insta::assert_snapshot!(outcome.message(), @r#"
+    insta::assert_snapshot!(outcome.error_message(), @r#"
     Script script.ts returned invalid JSON: Failed to parse the response to "create" (key must be a string):
       {"jsonrpc":"2.0","id":1,"result":{id:1}}
     hint: Write only JSON-RPC messages to stdout. Use console.error for logging.
@@ -229,10 +229,10 @@ async fn invalid_json() {
 
 #[tokio::test]
 async fn stray_output_logs_warning() {
-    let bench = PoolFixture::new(limits());
+    let bench = PoolFixture::new(test_limits());
     let server = include_str!("testdata/server.ts")
         .replace("/* CASES */", "case \"create\": console.log(\"creating\"); console.log({ a: 1 }); return 1;");
-    let spec = bench.raw_script(&format!("console.log(\"hello\");\n{server}"));
+    let spec = bench.write_raw_script(&format!("console.log(\"hello\");\n{server}"));
     let outcome = run(bench, spec, "create").await;
     assert_eq!(*outcome.result.as_ref().unwrap(), json!(1));
     insta::assert_snapshot!(outcome.warnings().join("\n"), @r#"
@@ -252,7 +252,7 @@ async fn stray_output_inside_response() {
            return send;",
     )
     .await;
-    insta::assert_snapshot!(outcome.message(), @r#"
+    insta::assert_snapshot!(outcome.error_message(), @r#"
     Script script.ts returned invalid JSON: Failed to parse the response to "create" (key must be a string):
       {"jsonrpc":"2.0","id":1,creating now
     hint: Write only JSON-RPC messages to stdout. Use console.error for logging.
@@ -269,7 +269,7 @@ async fn stray_line_inside_pretty_printed_response() {
            return send;",
     )
     .await;
-    insta::assert_snapshot!(outcome.message(), @r#"
+    insta::assert_snapshot!(outcome.error_message(), @r#"
     Script script.ts returned invalid JSON: Failed to parse the response to "create" (key must be a string):
       creating now
     hint: Write only JSON-RPC messages to stdout. Use console.error for logging.
@@ -286,10 +286,10 @@ async fn ten_megabyte_response() {
 
 #[tokio::test]
 async fn response_exceeds_size_limit() {
-    let bench = PoolFixture::new(Limits { message_bytes: 1 << 20, ..limits() });
-    let spec = bench.script("case \"create\": return \"x\".repeat(2 << 20);");
+    let bench = PoolFixture::new(Limits { message_bytes: 1 << 20, ..test_limits() });
+    let spec = bench.write_script("case \"create\": return \"x\".repeat(2 << 20);");
     let outcome = run(bench, spec, "create").await;
-    insta::assert_snapshot!(outcome.message(), @r#"
+    insta::assert_snapshot!(outcome.error_message(), @r#"
     Script script.ts exceeded the response size limit: The response to "create" exceeds the limit of 1048576 bytes.
     hint: Return less data, or increase `max_message_bytes` in the provider's `limits`.
     "#);
@@ -307,8 +307,8 @@ async fn long_stderr_lines_do_not_block() {
 #[tokio::test]
 async fn response_timeout() {
     let message = timeout_error(
-        |limit| Limits { call: Some(limit), ..limits() },
-        |bench| bench.script("case \"create\": console.error(\"still at it\"); await sleep(60000);"),
+        |limit| Limits { call: Some(limit), ..test_limits() },
+        |bench| bench.write_script("case \"create\": console.error(\"still at it\"); await sleep(60000);"),
     )
     .await;
     insta::assert_snapshot!(message, @r#"
@@ -323,8 +323,8 @@ async fn response_timeout() {
 #[tokio::test]
 async fn incomplete_response() {
     let message = timeout_error(
-        |limit| Limits { call: Some(limit), ..limits() },
-        |bench| bench.script("case \"create\": write('{\"id\":1,\"result\":{\"a\":'); return send;"),
+        |limit| Limits { call: Some(limit), ..test_limits() },
+        |bench| bench.write_script("case \"create\": write('{\"id\":1,\"result\":{\"a\":'); return send;"),
     )
     .await;
     insta::assert_snapshot!(message, @r#"
@@ -339,7 +339,7 @@ async fn exit_during_call() {
     let outcome =
         run_case("case \"create\": console.error(\"giving up\"); write('{\"id\":1,\"result\":{\"a\":'); Deno.exit(3);")
             .await;
-    insta::assert_snapshot!(outcome.message(), @r#"
+    insta::assert_snapshot!(outcome.error_message(), @r#"
     Script script.ts exited unexpectedly: The process terminated with exit code 3 during "create". The response was incomplete:
       {"id":1,"result":{"a":
 
@@ -352,19 +352,19 @@ async fn exit_during_call() {
 #[tokio::test]
 async fn stdout_closed() {
     // A Deno script cannot really close its output, so a shell plays Deno: `sh run …` runs the file "run".
-    let bench = PoolFixture::new(limits());
-    let mut spec = bench.script("");
+    let bench = PoolFixture::new(test_limits());
+    let mut spec = bench.write_script("");
     let answers = "read line; echo '{\"id\":0,\"result\":{\"ok\":true}}'; read line; exec 1>&-; sleep 60";
     std::fs::write(bench.folder.path().join("run"), answers).unwrap();
     spec.deno = Path::new("/bin/sh").into();
     let outcome = run(bench, spec, "create").await;
-    insta::assert_snapshot!(outcome.message(), @r#"Script script.ts closed stdout unexpectedly: The process closed stdout during "create" without responding or exiting."#);
+    insta::assert_snapshot!(outcome.error_message(), @r#"Script script.ts closed stdout unexpectedly: The process closed stdout during "create" without responding or exiting."#);
 }
 
 #[tokio::test]
 async fn permission_denied_in_response() {
     let outcome = run_case("case \"create\": Deno.writeTextFileSync(\"/etc/hosts\", \"\");").await;
-    insta::assert_snapshot!(outcome.message(), @r#"
+    insta::assert_snapshot!(outcome.error_message(), @r#"
     Script script.ts is missing a permission: "create" failed: Requires write access to "/etc/hosts", run again with the --allow-write flag.
     hint: To grant access, add "write=/etc/hosts" to `permissions.allow` (Deno's flag --allow-write=/etc/hosts).
     "#);
@@ -378,7 +378,7 @@ async fn permission_denied_behind_internal_error() {
            throw { code: -32603, message: \"Internal error\" };",
     )
     .await;
-    insta::assert_snapshot!(outcome.message(), @r#"
+    insta::assert_snapshot!(outcome.error_message(), @r#"
     Script script.ts is missing a permission: "create" failed: NotCapable: Requires net access to "example.com:443", run again with the --allow-net flag.
     hint: To grant access, add "net=example.com:443" to `permissions.allow` (Deno's flag --allow-net=example.com:443).
     "#);
@@ -386,7 +386,7 @@ async fn permission_denied_behind_internal_error() {
 
 #[tokio::test]
 async fn permission_denied_at_startup() {
-    insta::assert_snapshot!(run_raw("Deno.readTextFileSync(\"/etc/hosts\");\n").await.message(), @r#"
+    insta::assert_snapshot!(run_raw_script("Deno.readTextFileSync(\"/etc/hosts\");\n").await.error_message(), @r#"
     Script script.ts is missing a permission: Startup failed: NotCapable: Requires read access to "/etc/hosts", run again with the --allow-read flag.
     hint: To grant access, add "read=/etc/hosts" to `permissions.allow` (Deno's flag --allow-read=/etc/hosts).
     "#);
@@ -394,8 +394,8 @@ async fn permission_denied_at_startup() {
 
 #[tokio::test]
 async fn errors_redact_secrets() {
-    let bench = PoolFixture::new(limits());
-    let spec = bench.script(
+    let bench = PoolFixture::new(test_limits());
+    let spec = bench.write_script(
         "case \"create\":
            console.error(\"debug\", params.password);
            console.log(\"stray\", params.password);

@@ -1,14 +1,14 @@
 //! Killed processes, full disks and output floods must produce clear errors without losing data or leaking processes.
 
-use crate::tests::server::{Reply, Server};
-use crate::tests::{PoolFixture, eventually};
+use crate::tests::server::{MockResponse, MockServer};
+use crate::tests::{PoolFixture, wait_until};
 use crate::{CallOptions, Limits, LogLevel, ScriptSpec};
 use serde_json::{Value, json};
 use std::path::Path;
 use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 
-fn limits() -> Limits {
+fn test_limits() -> Limits {
     Limits { call: Some(Duration::from_secs(60)), ..Limits::default() }
 }
 
@@ -24,15 +24,15 @@ async fn call(bench: &PoolFixture, spec: &ScriptSpec, method: &str) -> Result<Va
 
 async fn wait_for_exit(id: &Value) {
     let place = format!("/proc/{id}");
-    eventually(&format!("process {id} exits"), || !Path::new(&place).exists()).await;
+    wait_until(&format!("process {id} exits"), || !Path::new(&place).exists()).await;
 }
 
 const KILL_SELF: &str = "Deno.kill(Deno.pid, \"SIGKILL\");";
 
 #[tokio::test]
 async fn killed_during_startup() {
-    let bench = PoolFixture::new(limits());
-    let spec = with_all_permissions(bench.raw_script(&format!("{KILL_SELF}\nawait new Promise(() => {{}});\n")));
+    let bench = PoolFixture::new(test_limits());
+    let spec = with_all_permissions(bench.write_raw_script(&format!("{KILL_SELF}\nawait new Promise(() => {{}});\n")));
     let error = call(&bench, &spec, "create").await.unwrap_err();
     insta::assert_snapshot!(error, @r#"
     Script script.ts failed to start: The process terminated with signal 9 before responding to "health".
@@ -42,11 +42,11 @@ async fn killed_during_startup() {
 
 #[tokio::test]
 async fn killed_during_call_idle_and_shutdown() {
-    let bench = PoolFixture::new(limits());
+    let bench = PoolFixture::new(test_limits());
     let dies = format!(
         "case \"create\": {KILL_SELF} return;\ncase \"last\": globalThis.dies = true; return {{ pid: Deno.pid }};"
     );
-    let spec = with_all_permissions(bench.script(&dies));
+    let spec = with_all_permissions(bench.write_script(&dies));
     insta::assert_snapshot!(call(&bench, &spec, "create").await.unwrap_err(), @r#"
     Script script.ts exited unexpectedly: The process terminated with signal 9 during "create".
     "#);
@@ -54,10 +54,10 @@ async fn killed_during_call_idle_and_shutdown() {
     let process = rustix::process::Pid::from_raw(first.as_i64().unwrap() as i32).unwrap();
     rustix::process::kill_process(process, rustix::process::Signal::KILL).unwrap();
     wait_for_exit(&first).await;
-    eventually("the pool notices the exit", || bench.pool.usable_count() == 0).await;
+    wait_until("the pool notices the exit", || bench.pool.live_process_count() == 0).await;
     let second = call(&bench, &spec, "pid").await.unwrap()["pid"].clone();
     assert_ne!(first, second);
-    let at_the_end = bench.script(&format!("case \"shutdown\": {KILL_SELF} return;"));
+    let at_the_end = bench.write_script(&format!("case \"shutdown\": {KILL_SELF} return;"));
     let third = call(&bench, &with_all_permissions(at_the_end), "pid").await.unwrap()["pid"].clone();
     bench.pool.shutdown().await;
     wait_for_exit(&second).await;
@@ -68,9 +68,9 @@ async fn killed_during_call_idle_and_shutdown() {
 
 #[tokio::test]
 async fn subprocesses_exit_with_script() {
-    let bench = PoolFixture::new(limits());
+    let bench = PoolFixture::new(test_limits());
     let forks = "case \"fork\": return { pid: new Deno.Command(\"sleep\", { args: [\"600\"] }).spawn().pid };";
-    let spec = with_all_permissions(bench.script(forks));
+    let spec = with_all_permissions(bench.write_script(forks));
     // The subprocess holds the script's pipes open.
     let child = call(&bench, &spec, "fork").await.unwrap()["pid"].clone();
     bench.pool.shutdown().await;
@@ -79,7 +79,7 @@ async fn subprocesses_exit_with_script() {
 
 #[tokio::test]
 async fn response_survives_output_flood() {
-    let bench = PoolFixture::new(limits());
+    let bench = PoolFixture::new(test_limits());
     let flood = r#"
     case "create": {
       const line = new TextEncoder().encode("noise ".repeat(1000) + "\n");
@@ -89,15 +89,16 @@ async fn response_survives_output_flood() {
       }
       return { id: "made" };
     }"#;
-    let spec = bench.script(flood);
+    let spec = bench.write_script(flood);
     assert_eq!(call(&bench, &spec, "create").await.unwrap(), json!({ "id": "made" }));
     bench.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn hundred_megabyte_response() {
-    let bench = PoolFixture::new(limits());
-    let spec = bench.script("case \"create\": return { id: \"made\", state: { text: \"x\".repeat(100_000_000) } };");
+    let bench = PoolFixture::new(test_limits());
+    let spec =
+        bench.write_script("case \"create\": return { id: \"made\", state: { text: \"x\".repeat(100_000_000) } };");
     let answer = call(&bench, &spec, "create").await.unwrap();
     assert_eq!(answer["state"]["text"].as_str().map(str::len), Some(100_000_000));
     call(&bench, &spec, "pid").await.unwrap();
@@ -106,9 +107,9 @@ async fn hundred_megabyte_response() {
 
 #[tokio::test]
 async fn ignores_malformed_shutdown_response() {
-    let bench = PoolFixture::new(limits());
-    let spec =
-        bench.script("case \"shutdown\": write('{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":oh}\\n'); Deno.exit(0);");
+    let bench = PoolFixture::new(test_limits());
+    let spec = bench
+        .write_script("case \"shutdown\": write('{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":oh}\\n'); Deno.exit(0);");
     call(&bench, &spec, "pid").await.unwrap();
     bench.pool.shutdown().await;
     assert!(bench.log.lines_at(LogLevel::Warning).is_empty(), "{:?}", bench.log.lines_at(LogLevel::Warning));
@@ -122,13 +123,13 @@ fn cancellable_script(bench: &PoolFixture, health: &str) -> ScriptSpec {
     let script = script.replace("/* CASES */", waits);
     let notices =
         "if (method === \"$/cancelRequest\") { (globalThis as any).told(params.id); continue; }\n    call(id,";
-    bench.raw_script(&script.replace("call(id, method, params).then", &format!("{notices} method, params).then")))
+    bench.write_raw_script(&script.replace("call(id, method, params).then", &format!("{notices} method, params).then")))
 }
 
 #[tokio::test]
 async fn notifies_cancellable_script_and_accepts_response() {
     for health in ["{ ok: true, cancel: true }", "{ ok: true, cancel: true, concurrent: true }"] {
-        let bench = PoolFixture::new(limits());
+        let bench = PoolFixture::new(test_limits());
         let spec = cancellable_script(&bench, health);
         let options =
             CallOptions { cancel: CancellationToken::new(), grace: Duration::from_secs(60), ..CallOptions::default() };
@@ -147,7 +148,7 @@ async fn notifies_cancellable_script_and_accepts_response() {
 
 #[tokio::test]
 async fn skips_cancel_notification_unless_supported() {
-    let bench = PoolFixture::new(limits());
+    let bench = PoolFixture::new(test_limits());
     let spec = cancellable_script(&bench, "{ ok: true }");
     let options = CallOptions { grace: Duration::from_millis(300), ..CallOptions::default() };
     let cancel = options.cancel.clone();
@@ -162,9 +163,9 @@ async fn skips_cancel_notification_unless_supported() {
 #[cfg(target_os = "linux")]
 #[tokio::test]
 async fn script_survives_full_disk_error() {
-    let bench = PoolFixture::new(limits());
+    let bench = PoolFixture::new(test_limits());
     let writes = "case \"create\": Deno.writeTextFileSync(\"/dev/full\", \"x\"); return { id: \"made\" };";
-    let spec = with_all_permissions(bench.script(writes));
+    let spec = with_all_permissions(bench.write_script(writes));
     insta::assert_snapshot!(call(&bench, &spec, "create").await.unwrap_err(), @r#"
     Script script.ts reported an error: "create" failed: No space left on device (os error 28): writefile '/dev/full' (code -32603)
     "#);
@@ -175,7 +176,7 @@ async fn script_survives_full_disk_error() {
 /// Sixteen scripts start concurrently. All respond, and no process remains.
 #[tokio::test]
 async fn concurrent_cold_starts() {
-    let bench = PoolFixture::new(limits());
+    let bench = PoolFixture::new(test_limits());
     let script = include_str!("testdata/server.ts");
     let specs: Vec<_> = (0..16)
         .map(|index| {
@@ -196,17 +197,17 @@ async fn concurrent_cold_starts() {
     assert!(bench.log.lines_at(LogLevel::Warning).is_empty(), "{:?}", bench.log.lines_at(LogLevel::Warning));
 }
 
-/// The working directory of a test that [`with_full_disk`] starts.
-const FULL_DISK: &str = "DENOBRIDGE_TEST_FULL_DISK";
+/// The working directory of a test that [`rerun_with_full_disk`] starts.
+const FULL_DISK_ENV_VAR: &str = "DENOBRIDGE_TEST_FULL_DISK";
 
 /// Runs a test again where no file can grow beyond 512 bytes, as on a disk that is full.
-fn with_full_disk(test: &str, folder: &Path) {
+fn rerun_with_full_disk(test: &str, folder: &Path) {
     // The signal would end the process before it could see the error.
     let command = format!("trap '' XFSZ; ulimit -f 1; exec \"$0\" --exact tests::faults::{test}");
     let output = std::process::Command::new("sh")
         .args(["-c", &command])
         .arg(std::env::current_exe().unwrap())
-        .env(FULL_DISK, folder)
+        .env(FULL_DISK_ENV_VAR, folder)
         .output()
         .unwrap();
     let stdout = String::from_utf8_lossy(&output.stdout);
@@ -216,13 +217,13 @@ fn with_full_disk(test: &str, folder: &Path) {
 #[tokio::test]
 async fn full_disk_leaves_no_partial_install() {
     use crate::install::{Cache, Installer, Source};
-    let Some(folder) = std::env::var_os(FULL_DISK) else {
-        return with_full_disk("full_disk_leaves_no_partial_install", tempfile::tempdir().unwrap().path());
+    let Some(folder) = std::env::var_os(FULL_DISK_ENV_VAR) else {
+        return rerun_with_full_disk("full_disk_leaves_no_partial_install", tempfile::tempdir().unwrap().path());
     };
     let folder = Path::new(&folder);
-    let server = Server::start(|asked| match asked.path.ends_with(".sha256sum") {
-        true => Reply::Text(200, "0".repeat(64)),
-        false => Reply::Text(200, "x".repeat(100_000)),
+    let server = MockServer::start(|asked| match asked.path.ends_with(".sha256sum") {
+        true => MockResponse::Text(200, "0".repeat(64)),
+        false => MockResponse::Text(200, "x".repeat(100_000)),
     })
     .await;
     let installer = Installer::new(Source::Mirror { base: server.address.clone() }, Cache::new(folder)).unwrap();
@@ -237,8 +238,8 @@ async fn full_disk_leaves_no_partial_install() {
 
 /// Calls a script that Deno has to download first, with its cache in a folder.
 async fn call_remote_module(cache: &Path) -> Result<Value, String> {
-    let bench = PoolFixture::new(limits());
-    let server = Server::start(|_| Reply::Text(200, include_str!("testdata/server.ts").to_owned())).await;
+    let bench = PoolFixture::new(test_limits());
+    let server = MockServer::start(|_| MockResponse::Text(200, include_str!("testdata/server.ts").to_owned())).await;
     let mut spec = with_all_permissions(ScriptSpec { script: format!("{}/script.ts", server.address), ..bench.spec() });
     spec.environment = [("DENO_DIR", cache.as_os_str()), ("RUST_BACKTRACE", "0".as_ref())]
         .map(|(name, value)| (name.into(), value.to_owned()))
@@ -250,9 +251,9 @@ async fn call_remote_module(cache: &Path) -> Result<Value, String> {
 
 #[tokio::test]
 async fn module_download_recovers_from_full_disk() {
-    let Some(folder) = std::env::var_os(FULL_DISK) else {
+    let Some(folder) = std::env::var_os(FULL_DISK_ENV_VAR) else {
         let folder = tempfile::tempdir().unwrap();
-        with_full_disk("module_download_recovers_from_full_disk", folder.path());
+        rerun_with_full_disk("module_download_recovers_from_full_disk", folder.path());
         call_remote_module(folder.path()).await.unwrap();
         return;
     };
@@ -272,13 +273,13 @@ async fn module_download_recovers_from_full_disk() {
 
 #[tokio::test]
 async fn local_script_runs_on_full_disk() {
-    if std::env::var_os(FULL_DISK).is_none() {
+    if std::env::var_os(FULL_DISK_ENV_VAR).is_none() {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join("script.ts"), include_str!("testdata/server.ts")).unwrap();
-        return with_full_disk("local_script_runs_on_full_disk", folder.path());
+        return rerun_with_full_disk("local_script_runs_on_full_disk", folder.path());
     }
-    let folder = std::env::var(FULL_DISK).unwrap();
-    let bench = PoolFixture::new(limits());
+    let folder = std::env::var(FULL_DISK_ENV_VAR).unwrap();
+    let bench = PoolFixture::new(test_limits());
     let script = format!("{folder}/script.ts");
     let mut spec = ScriptSpec { script, ..bench.spec() };
     spec.environment = vec![("DENO_DIR".into(), format!("{folder}/cache").into())];

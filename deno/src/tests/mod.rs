@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 pub(crate) use denobridge_test_support::deno;
 
 /// Waits until a condition holds.
-pub(crate) async fn eventually(what: &str, holds: impl Fn() -> bool) {
+pub(crate) async fn wait_until(what: &str, holds: impl Fn() -> bool) {
     let began = Instant::now();
     while !holds() {
         assert!(began.elapsed() < Duration::from_secs(60), "never: {what}");
@@ -34,7 +34,7 @@ impl LogSink for RecordingLog {
 impl RecordingLog {
     /// Waits until a line ends with `text`.
     pub(crate) async fn wait_for(&self, text: &str) {
-        eventually(text, || self.0.lock().unwrap().iter().any(|(_, line)| line.ends_with(text))).await;
+        wait_until(text, || self.0.lock().unwrap().iter().any(|(_, line)| line.ends_with(text))).await;
     }
 
     pub(crate) fn lines_at(&self, level: LogLevel) -> Vec<String> {
@@ -59,11 +59,11 @@ impl PoolFixture {
     }
 
     /// Writes a minimal JSON-RPC server with `cases` added to its method switch.
-    pub(crate) fn script(&self, cases: &str) -> ScriptSpec {
-        self.raw_script(&include_str!("testdata/server.ts").replace("/* CASES */", cases))
+    pub(crate) fn write_script(&self, cases: &str) -> ScriptSpec {
+        self.write_raw_script(&include_str!("testdata/server.ts").replace("/* CASES */", cases))
     }
 
-    pub(crate) fn raw_script(&self, text: &str) -> ScriptSpec {
+    pub(crate) fn write_raw_script(&self, text: &str) -> ScriptSpec {
         let path = self.folder.path().join("script.ts");
         std::fs::write(path, text).unwrap();
         self.spec()

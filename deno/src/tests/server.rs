@@ -14,7 +14,7 @@ pub(crate) struct RecordedRequest {
 }
 
 /// A response.
-pub(crate) enum Reply {
+pub(crate) enum MockResponse {
     Text(u16, String),
     File(PathBuf),
     /// A body that is shorter than its Content-Length.
@@ -23,23 +23,23 @@ pub(crate) enum Reply {
     Slow(PathBuf, Duration),
 }
 
-type Handler = dyn Fn(&RecordedRequest) -> Reply + Send + Sync;
+type Handler = dyn Fn(&RecordedRequest) -> MockResponse + Send + Sync;
 
-pub(crate) struct Server {
+pub(crate) struct MockServer {
     pub(crate) address: String,
     pub(crate) asked: Arc<Mutex<Vec<RecordedRequest>>>,
     task: tokio::task::JoinHandle<()>,
 }
 
-impl Server {
-    pub(crate) async fn start(answer: impl Fn(&RecordedRequest) -> Reply + Send + Sync + 'static) -> Self {
+impl MockServer {
+    pub(crate) async fn start(answer: impl Fn(&RecordedRequest) -> MockResponse + Send + Sync + 'static) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = format!("http://{}", listener.local_addr().unwrap());
         let asked: Arc<Mutex<Vec<RecordedRequest>>> = Arc::default();
         let (kept, answer): (_, Arc<Handler>) = (Arc::clone(&asked), Arc::new(answer));
         let task = tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
-                tokio::spawn(serve(stream, Arc::clone(&kept), Arc::clone(&answer)));
+                tokio::spawn(handle_connection(stream, Arc::clone(&kept), Arc::clone(&answer)));
             }
         });
         Self { address, asked, task }
@@ -51,30 +51,30 @@ impl Server {
         let _ = (&mut self.task).await;
     }
 
-    pub(crate) fn paths(&self) -> Vec<String> {
+    pub(crate) fn requested_paths(&self) -> Vec<String> {
         self.asked.lock().unwrap().iter().map(|asked| asked.path.clone()).collect()
     }
 }
 
-impl Drop for Server {
+impl Drop for MockServer {
     fn drop(&mut self) {
         self.task.abort();
     }
 }
 
-async fn serve(stream: TcpStream, kept: Arc<Mutex<Vec<RecordedRequest>>>, answer: Arc<Handler>) {
+async fn handle_connection(stream: TcpStream, kept: Arc<Mutex<Vec<RecordedRequest>>>, answer: Arc<Handler>) {
     let mut stream = BufReader::new(stream);
     let Some(asked) = read_request(&mut stream).await else { return };
     kept.lock().unwrap().push(asked.clone());
     let mut pause = None;
     let (status, body, missing) = match answer(&asked) {
-        Reply::Text(status, text) => (status, text.into_bytes(), 0),
-        Reply::File(path) => match tokio::fs::read(path).await {
+        MockResponse::Text(status, text) => (status, text.into_bytes(), 0),
+        MockResponse::File(path) => match tokio::fs::read(path).await {
             Ok(bytes) => (200, bytes, 0),
             Err(_) => (404, Vec::new(), 0),
         },
-        Reply::Truncated(bytes) => (200, bytes, 10),
-        Reply::Slow(path, time) => {
+        MockResponse::Truncated(bytes) => (200, bytes, 10),
+        MockResponse::Slow(path, time) => {
             pause = Some(time);
             (200, tokio::fs::read(path).await.unwrap(), 0)
         }

@@ -7,7 +7,7 @@ use syn::{Error, Expr, LitStr, Result};
 
 /// The arguments of a component attribute.
 #[derive(Default)]
-pub(crate) struct Arguments {
+pub(crate) struct ComponentArgs {
     pub name: Option<LitStr>,
     pub new: Option<Expr>,
     pub capability: Option<LitStr>,
@@ -16,7 +16,7 @@ pub(crate) struct Arguments {
     words: Vec<syn::Path>,
 }
 
-impl Arguments {
+impl ComponentArgs {
     pub(crate) fn parse(tokens: proc_macro::TokenStream) -> Result<Self> {
         let mut arguments = Self::default();
         let parser = syn::meta::parser(|meta| {
@@ -51,7 +51,7 @@ impl Arguments {
     }
 
     /// Generates the discovery marker. `make` is an expression of type `Result<Component, String>`.
-    pub(crate) fn marker(&self, kind: &str, name: &str, make: &TokenStream) -> TokenStream {
+    pub(crate) fn expand_marker(&self, kind: &str, name: &str, make: &TokenStream) -> TokenStream {
         let kind = format_ident!("{kind}");
         let capability = self.capability.iter().map(|capability| quote!(.of_capability(#capability)));
         quote! {

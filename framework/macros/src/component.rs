@@ -4,11 +4,11 @@ use proc_macro2::TokenStream;
 use quote::{format_ident, quote};
 use syn::{Error, ImplItem, ItemImpl, Result, parse_quote};
 
-use crate::arguments::Arguments;
+use crate::arguments::ComponentArgs;
 use crate::request;
 
 /// A component kind that is defined by a trait `impl`.
-pub(crate) struct Kind {
+pub(crate) struct ComponentSpec {
     /// The name of the trait and of the `ComponentKind` variant.
     pub of_trait: &'static str,
     /// The constructor of `hub::Component`.
@@ -21,14 +21,14 @@ pub(crate) struct Kind {
     pub is_value: bool,
 }
 
-impl Kind {
+impl ComponentSpec {
     /// A kind with no inferred items.
-    pub(crate) const fn plain(of_trait: &'static str, make: &'static str) -> Self {
+    pub(crate) const fn basic(of_trait: &'static str, make: &'static str) -> Self {
         Self { of_trait, make, nothing_unless_written: &[], written: &[], is_value: true }
     }
 }
 
-pub(crate) fn expand(kind: &Kind, arguments: &Arguments, mut item: ItemImpl) -> Result<TokenStream> {
+pub(crate) fn expand(kind: &ComponentSpec, arguments: &ComponentArgs, mut item: ItemImpl) -> Result<TokenStream> {
     arguments.ensure_supported(if kind.is_value { &["name", "new", "capability"] } else { &["name", "capability"] })?;
     let of_trait = item.trait_.as_ref().and_then(|(_, path, _)| path.segments.last());
     if of_trait.is_none_or(|segment| segment.ident != kind.of_trait) {
@@ -36,14 +36,14 @@ pub(crate) fn expand(kind: &Kind, arguments: &Arguments, mut item: ItemImpl) -> 
         return Err(Error::new_spanned(&item.self_ty, message));
     }
     if kind.of_trait == "Resource" {
-        request::adapt(&mut item);
+        request::adapt_request_types(&mut item);
     }
     add_default_items(kind, &mut item);
     let marker = expand_marker(kind, arguments, &item)?;
     Ok(quote!(#item #marker))
 }
 
-fn add_default_items(kind: &Kind, item: &mut ItemImpl) {
+fn add_default_items(kind: &ComponentSpec, item: &mut ItemImpl) {
     let has = |name: &str| {
         item.items.iter().any(|item| match item {
             ImplItem::Const(item) => item.ident == name,
@@ -64,7 +64,7 @@ fn add_default_items(kind: &Kind, item: &mut ItemImpl) {
     item.items.extend(missing);
 }
 
-fn expand_marker(kind: &Kind, arguments: &Arguments, item: &ItemImpl) -> Result<TokenStream> {
+fn expand_marker(kind: &ComponentSpec, arguments: &ComponentArgs, item: &ItemImpl) -> Result<TokenStream> {
     let (ty, make) = (&item.self_ty, format_ident!("{}", kind.make));
     let Some(name) = &arguments.name else {
         if arguments.new.is_some() || arguments.capability.is_some() {
@@ -85,5 +85,5 @@ fn expand_marker(kind: &Kind, arguments: &Arguments, item: &ItemImpl) -> Result<
     } else {
         quote!(::core::result::Result::Ok(#component::#make::<#ty>()))
     };
-    Ok(arguments.marker(kind.of_trait, &name.value(), &made))
+    Ok(arguments.expand_marker(kind.of_trait, &name.value(), &made))
 }

@@ -6,8 +6,8 @@ use syn::ext::IdentExt;
 use syn::spanned::Spanned;
 use syn::{Error, FnArg, Ident, ItemFn, Pat, PatType, Result, ReturnType, Type};
 
-use crate::arguments::Arguments;
-use crate::field::documentation;
+use crate::arguments::ComponentArgs;
+use crate::options::parse_doc_comment;
 
 /// How a parameter takes its argument.
 enum ParameterKind {
@@ -28,7 +28,7 @@ struct Parameter {
     way: ParameterKind,
 }
 
-pub(crate) fn expand(arguments: &Arguments, mut function: ItemFn) -> Result<TokenStream> {
+pub(crate) fn expand(arguments: &ComponentArgs, mut function: ItemFn) -> Result<TokenStream> {
     arguments.ensure_supported(&["name", "summary", "deprecated", "capability"])?;
     if let Some(parameter) = function.sig.generics.params.first() {
         return Err(Error::new(parameter.span(), "provider functions cannot be generic"));
@@ -40,7 +40,7 @@ pub(crate) fn expand(arguments: &Arguments, mut function: ItemFn) -> Result<Toke
     let body = expand_body(&function, &parameters);
     let visibility = &function.vis;
     let documentation = format!("The provider function `{name}`. Pass this type to `add_function`.");
-    let marker = arguments.marker(
+    let marker = arguments.expand_marker(
         "Function",
         &name,
         &quote!(::core::result::Result::Ok(::denobridge_framework::hub::Component::function::<#ident>())),
@@ -89,7 +89,7 @@ fn parse_parameters(function: &mut ItemFn) -> Result<Vec<Parameter>> {
         if matches!(way, ParameterKind::Context) && position > 0 {
             return Err(Error::new(ty.span(), "`&Context` must be the first parameter"));
         }
-        let description = documentation(attrs).text;
+        let description = parse_doc_comment(attrs).text;
         attrs.retain(|attribute| !attribute.path().is_ident("doc"));
         let ident = match &**pat {
             Pat::Ident(pattern) => pattern.ident.unraw(),
@@ -126,9 +126,9 @@ fn parameter_kind(ty: &Type, last: bool) -> ParameterKind {
     }
 }
 
-fn expand_signature(arguments: &Arguments, function: &ItemFn, parameters: &[Parameter]) -> TokenStream {
+fn expand_signature(arguments: &ComponentArgs, function: &ItemFn, parameters: &[Parameter]) -> TokenStream {
     let returned = result_type(&function.sig.output);
-    let documentation = documentation(&function.attrs).text;
+    let documentation = parse_doc_comment(&function.attrs).text;
     let summary = match &arguments.summary {
         Some(summary) => summary.value(),
         // The first paragraph, on one line.

@@ -2,19 +2,19 @@
 //! generated code refers to that crate.
 
 mod arguments;
-mod behavior;
 mod component;
-mod enumeration;
-mod field;
 mod function;
 mod model;
+mod options;
 mod request;
+mod rules;
+mod string_enum;
 
 use proc_macro::TokenStream;
 use syn::{DeriveInput, ItemFn, ItemImpl, parse_macro_input};
 
-use arguments::Arguments;
-use component::Kind;
+use arguments::ComponentArgs;
+use component::ComponentSpec;
 
 /// Derives a schema and value conversions. A struct can describe a component, a nested block or a nested attribute, and
 /// its doc comments become Markdown descriptions. An enum without fields becomes a string with a fixed set of values.
@@ -37,9 +37,9 @@ pub fn model(input: TokenStream) -> TokenStream {
     model::expand(&parse_macro_input!(input as DeriveInput)).unwrap_or_else(syn::Error::into_compile_error).into()
 }
 
-fn expand_component(kind: &Kind, arguments: TokenStream, item: TokenStream) -> TokenStream {
+fn expand_component(kind: &ComponentSpec, arguments: TokenStream, item: TokenStream) -> TokenStream {
     let item = parse_macro_input!(item as ItemImpl);
-    Arguments::parse(arguments)
+    ComponentArgs::parse(arguments)
         .and_then(|arguments| component::expand(kind, &arguments, item))
         .unwrap_or_else(syn::Error::into_compile_error)
         .into()
@@ -54,10 +54,10 @@ fn expand_component(kind: &Kind, arguments: TokenStream, item: TokenStream) -> T
 /// - `capability = "…"` assigns the resource to a capability. Requires `name`.
 #[proc_macro_attribute]
 pub fn resource(arguments: TokenStream, item: TokenStream) -> TokenStream {
-    let kind = Kind {
+    let kind = ComponentSpec {
         nothing_unless_written: &["Private", "Identity"],
         written: &[("UPDATES", "update"), ("GENERATES_CONFIG", "generate_config"), ("HAS_IDENTITY_METHOD", "identity")],
-        ..Kind::plain("Resource", "resource")
+        ..ComponentSpec::basic("Resource", "resource")
     };
     expand_component(&kind, arguments, item)
 }
@@ -65,42 +65,45 @@ pub fn resource(arguments: TokenStream, item: TokenStream) -> TokenStream {
 /// Registers an `impl DataSource` for discovery if `name` is set. Takes the arguments of `#[resource]`.
 #[proc_macro_attribute]
 pub fn data_source(arguments: TokenStream, item: TokenStream) -> TokenStream {
-    expand_component(&Kind::plain("DataSource", "data_source"), arguments, item)
+    expand_component(&ComponentSpec::basic("DataSource", "data_source"), arguments, item)
 }
 
 /// Completes an `impl EphemeralResource`: `Private` defaults to `()`. Registers it for discovery if `name` is set.
 /// Takes the arguments of `#[resource]`.
 #[proc_macro_attribute]
 pub fn ephemeral_resource(arguments: TokenStream, item: TokenStream) -> TokenStream {
-    let kind = Kind { nothing_unless_written: &["Private"], ..Kind::plain("EphemeralResource", "ephemeral_resource") };
+    let kind = ComponentSpec {
+        nothing_unless_written: &["Private"],
+        ..ComponentSpec::basic("EphemeralResource", "ephemeral_resource")
+    };
     expand_component(&kind, arguments, item)
 }
 
 /// Registers an `impl Action` for discovery if `name` is set. Takes the arguments of `#[resource]`.
 #[proc_macro_attribute]
 pub fn action(arguments: TokenStream, item: TokenStream) -> TokenStream {
-    expand_component(&Kind::plain("Action", "action"), arguments, item)
+    expand_component(&ComponentSpec::basic("Action", "action"), arguments, item)
 }
 
 /// Registers an `impl ListResource` for discovery if `name` is set to the name of its managed resource. Takes the
 /// arguments of `#[resource]`.
 #[proc_macro_attribute]
 pub fn list_resource(arguments: TokenStream, item: TokenStream) -> TokenStream {
-    expand_component(&Kind::plain("ListResource", "list_resource"), arguments, item)
+    expand_component(&ComponentSpec::basic("ListResource", "list_resource"), arguments, item)
 }
 
 /// Registers an `impl StateStore` for discovery if `name` is set. Takes the arguments of `#[resource]` except `new`,
 /// because `configure` constructs a state store.
 #[proc_macro_attribute]
 pub fn state_store(arguments: TokenStream, item: TokenStream) -> TokenStream {
-    let kind = Kind { is_value: false, ..Kind::plain("StateStore", "state_store") };
+    let kind = ComponentSpec { is_value: false, ..ComponentSpec::basic("StateStore", "state_store") };
     expand_component(&kind, arguments, item)
 }
 
 /// Registers an `impl Capability` for discovery if `name` is set. Takes the arguments of `#[resource]`.
 #[proc_macro_attribute]
 pub fn capability(arguments: TokenStream, item: TokenStream) -> TokenStream {
-    expand_component(&Kind::plain("Capability", "capability"), arguments, item)
+    expand_component(&ComponentSpec::basic("Capability", "capability"), arguments, item)
 }
 
 /// Defines a provider function from a Rust function.
@@ -123,7 +126,7 @@ pub fn capability(arguments: TokenStream, item: TokenStream) -> TokenStream {
 #[proc_macro_attribute]
 pub fn function(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let item = parse_macro_input!(item as ItemFn);
-    Arguments::parse(arguments)
+    ComponentArgs::parse(arguments)
         .and_then(|arguments| function::expand(&arguments, item))
         .unwrap_or_else(syn::Error::into_compile_error)
         .into()

@@ -6,14 +6,14 @@ use syn::ext::IdentExt;
 use syn::spanned::Spanned;
 use syn::{Data, DeriveInput, Error, Expr, Fields, Ident, Result, Type};
 
-use crate::field::{Nesting, Options};
-use crate::{behavior, enumeration};
+use crate::options::{FieldOptions, Nesting};
+use crate::{rules, string_enum};
 
 pub(crate) struct Field<'f> {
     ident: &'f Ident,
     pub ty: &'f Type,
     pub name: String,
-    pub options: Options,
+    pub options: FieldOptions,
 }
 
 pub(crate) fn expand(input: &DeriveInput) -> Result<TokenStream> {
@@ -21,13 +21,13 @@ pub(crate) fn expand(input: &DeriveInput) -> Result<TokenStream> {
         return Err(Error::new(parameter.span(), "`Model` cannot be derived for generic types"));
     }
     if let Data::Enum(data) = &input.data {
-        return enumeration::expand(input, data);
+        return string_enum::expand(input, data);
     }
     let fields = parse_fields(input)?;
-    behavior::check_relations(&fields)?;
-    let options = Options::parse(&input.attrs, true)?;
+    rules::check_relations(&fields)?;
+    let options = FieldOptions::parse(&input.attrs, true)?;
     let ident = &input.ident;
-    let promises = fields.iter().map(type_assertions);
+    let promises = fields.iter().map(expand_type_assertions);
     let values = expand_conversions(ident, &fields, options.timeouts);
     let definition = expand_definition(ident, &fields, &options);
     Ok(quote! {
@@ -53,7 +53,7 @@ fn parse_fields(input: &DeriveInput) -> Result<Vec<Field<'_>>> {
     let mut read = Vec::new();
     for field in &fields.named {
         let Some(ident) = &field.ident else { continue };
-        let options = Options::parse(&field.attrs, false)?;
+        let options = FieldOptions::parse(&field.attrs, false)?;
         options.check_conflicts(ident.span())?;
         let name = options.name.clone().unwrap_or_else(|| ident.unraw().to_string());
         read.push(Field { ident, ty: &field.ty, name, options });
@@ -62,7 +62,7 @@ fn parse_fields(input: &DeriveInput) -> Result<Vec<Field<'_>>> {
 }
 
 /// Generates compile-time assertions that a field's type supports its options.
-fn type_assertions(field: &Field<'_>) -> TokenStream {
+fn expand_type_assertions(field: &Field<'_>) -> TokenStream {
     let Field { ty, name, options, .. } = field;
     let promise =
         |holds: TokenStream, message: String| quote_spanned!(ty.span()=> const _: () = assert!(#holds, #message););
@@ -127,18 +127,16 @@ fn expand_conversions(ident: &Ident, fields: &[Field<'_>], is_timeouts: bool) ->
         let (name, field_ident) = (&field.name, field.ident);
         match &field.options.default {
             Some(default) => {
-                let default = default_value(default);
+                let default = expand_default(default);
                 quote!(#field_ident: support::field_or(object, #name, || #default)?)
             }
             None => quote!(#field_ident: support::field(object, #name)?),
         }
     });
-    let checks = fields.iter().map(behavior::expand_checks);
+    let checks = fields.iter().map(rules::expand_checks);
     let rules = fields.iter().map(|field| {
-        let (name, rules) = (
-            &field.name,
-            behavior::expand_rules(field, field.options.blocks.is_none().then(|| expand_attribute(field))),
-        );
+        let (name, rules) =
+            (&field.name, rules::expand_rules(field, field.options.blocks.is_none().then(|| expand_attribute(field))));
         quote!((#name, #rules))
     });
     let has_blocks = fields.iter().any(|field| field.options.blocks.is_some());
@@ -187,14 +185,14 @@ fn expand_conversions(ident: &Ident, fields: &[Field<'_>], is_timeouts: bool) ->
     }
 }
 
-fn expand_definition(ident: &Ident, fields: &[Field<'_>], options: &Options) -> TokenStream {
+fn expand_definition(ident: &Ident, fields: &[Field<'_>], options: &FieldOptions) -> TokenStream {
     let attributes = fields.iter().filter(|field| field.options.blocks.is_none()).map(|field| {
         let (attribute, variables) = (expand_attribute(field), &field.options.variables);
         quote!(support::with_environment(#attribute, &[#(#variables),*]))
     });
     let blocks = fields.iter().filter(|field| field.options.blocks.is_some()).map(expand_block);
     let name = ident.to_string();
-    let description = options.description.builder_call();
+    let description = options.description.expand_setter();
     let deprecated = options.deprecated.iter().map(|text| quote!(.deprecated(#text)));
     let computed = options.computed;
     quote! {
@@ -229,19 +227,19 @@ fn expand_attribute(field: &Field<'_>) -> TokenStream {
     ];
     let flags = flags.into_iter().filter(|(set, _)| *set).map(|(_, call)| call);
     let one_of = options.one_of.iter().map(|values| quote!(.one_of(#values)));
-    let description = options.description.builder_call();
+    let description = options.description.expand_setter();
     let deprecated = options.deprecated.iter().map(|text| quote!(.deprecated(#text)));
     let attribute = quote!(support::attribute::<#ty>(#name, #held) #(#flags)* #(#one_of)* #description #(#deprecated)*);
-    match options.default.as_ref().map(default_value) {
+    match options.default.as_ref().map(expand_default) {
         Some(default) => quote!(support::with_default(#attribute, #default)),
         None => attribute,
     }
 }
 
-fn default_value(default: &Expr) -> TokenStream {
+fn expand_default(default: &Expr) -> TokenStream {
     match default {
         Expr::Array(array) => {
-            let elements = array.elems.iter().map(default_value);
+            let elements = array.elems.iter().map(expand_default);
             quote!(Value::tuple([#(#elements),*]))
         }
         _ => quote!(support::value(#default)),
@@ -250,11 +248,11 @@ fn default_value(default: &Expr) -> TokenStream {
 
 fn expand_block(field: &Field<'_>) -> TokenStream {
     let (name, ty, options) = (&field.name, field.ty, &field.options);
-    let nesting = options.blocks.map(Nesting::variant);
+    let nesting = options.blocks.map(Nesting::expand_variant);
     let min = options.min.iter().map(|count| quote!(.at_least(#count)));
     let max = options.max.iter().map(|count| quote!(.at_most(#count)));
     let computed = options.computed.then(|| quote!(.computed()));
-    let description = options.description.builder_call();
+    let description = options.description.expand_setter();
     let deprecated = options.deprecated.iter().map(|text| quote!(.deprecated(#text)));
     quote! {
         support::block::<#ty>(#name, Nesting::#nesting) #(#min)* #(#max)* #computed #description #(#deprecated)*

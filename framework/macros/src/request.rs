@@ -6,12 +6,12 @@
 use proc_macro2::Span;
 use syn::{FnArg, Ident, ImplItem, ItemImpl, Type, parse_quote};
 
-pub(crate) fn adapt(item: &mut ItemImpl) {
+pub(crate) fn adapt_request_types(item: &mut ItemImpl) {
     for item in &mut item.items {
         let ImplItem::Fn(method) = item else { continue };
         let name = method.sig.ident.to_string();
         let Some(FnArg::Typed(parameter)) = method.sig.inputs.last_mut() else { continue };
-        let Some(released) = released_type(&name, &parameter.ty) else { continue };
+        let Some(released) = legacy_request_type(&name, &parameter.ty) else { continue };
         let argument = Ident::new("request", Span::mixed_site());
         let pattern = std::mem::replace(&mut *parameter.pat, parse_quote!(#argument));
         let declared = std::mem::replace(&mut *parameter.ty, released);
@@ -19,7 +19,7 @@ pub(crate) fn adapt(item: &mut ItemImpl) {
     }
 }
 
-fn released_type(method: &str, declared: &Type) -> Option<Type> {
+fn legacy_request_type(method: &str, declared: &Type) -> Option<Type> {
     let Type::Path(declared) = declared else { return None };
     // A provider's own type may have the same name, but it cannot be the request of this method.
     Some(match (method, declared.path.segments.last()?.ident.to_string().as_str()) {

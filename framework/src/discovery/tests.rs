@@ -33,15 +33,15 @@ mod all_kinds {
     }
 
     #[derive(Model)]
-    pub(super) struct PlaceConfig {
+    pub(super) struct LocationConfig {
         pub place: Option<String>,
     }
 
     #[derive(Default)]
-    pub(super) struct Things;
+    pub(super) struct ThingComponent;
 
     #[resource(name = "all_thing")]
-    impl Resource for Things {
+    impl Resource for ThingComponent {
         type Model = Thing;
         type Identity = ThingIdentity;
 
@@ -59,7 +59,7 @@ mod all_kinds {
     }
 
     #[data_source(name = "all_thing")]
-    impl DataSource for Things {
+    impl DataSource for ThingComponent {
         type Model = Thing;
 
         async fn read(&self, _: &Context, asked: Asked<'_, Thing>) -> Result<Thing, Failure> {
@@ -67,8 +67,8 @@ mod all_kinds {
         }
     }
 
-    #[ephemeral_resource(name = "all_thing", new = Things::open())]
-    impl EphemeralResource for Things {
+    #[ephemeral_resource(name = "all_thing", new = ThingComponent::open())]
+    impl EphemeralResource for ThingComponent {
         type Model = Thing;
 
         async fn open(&self, _: &Context, opening: Opening<'_, Self>) -> Result<Thing, Failure> {
@@ -76,43 +76,43 @@ mod all_kinds {
         }
     }
 
-    impl Things {
+    impl ThingComponent {
         fn open() -> std::io::Result<Self> {
             Ok(Self)
         }
     }
 
-    #[action(name = "all_thing", capability = "place", new = Things)]
-    impl Action for Things {
-        type Config = PlaceConfig;
+    #[action(name = "all_thing", capability = "place", new = ThingComponent)]
+    impl Action for ThingComponent {
+        type Config = LocationConfig;
 
-        async fn invoke(&self, _: &Context, _: Invocation<'_, PlaceConfig>) -> Result<(), Failure> {
+        async fn invoke(&self, _: &Context, _: Invocation<'_, LocationConfig>) -> Result<(), Failure> {
             Ok(())
         }
     }
 
     #[list_resource(name = "all_thing")]
-    impl ListResource for Things {
-        type Config = PlaceConfig;
+    impl ListResource for ThingComponent {
+        type Config = LocationConfig;
         type Resource = Self;
 
-        async fn list(&self, _: &Context, _: Search<'_, PlaceConfig, Self>) -> Result<(), Failure> {
+        async fn list(&self, _: &Context, _: Search<'_, LocationConfig, Self>) -> Result<(), Failure> {
             Ok(())
         }
     }
 
     #[capability(name = "place")]
-    impl Capability for Things {
-        type Settings = PlaceConfig;
+    impl Capability for ThingComponent {
+        type Settings = LocationConfig;
     }
 
-    pub(super) struct Store;
+    pub(super) struct StubStateStore;
 
     #[state_store(name = "all_store")]
-    impl StateStore for Store {
-        type Config = PlaceConfig;
+    impl StateStore for StubStateStore {
+        type Config = LocationConfig;
 
-        async fn configure(_: &Context, _: Asked<'_, PlaceConfig>) -> Result<Self, Failure> {
+        async fn configure(_: &Context, _: Asked<'_, LocationConfig>) -> Result<Self, Failure> {
             Ok(Self)
         }
 
@@ -170,17 +170,17 @@ async fn fetch_schema(builder: ProviderBuilder, lines: &Arc<LogBuffer>) -> GetPr
 
 #[tokio::test]
 async fn matches_manual_registration() {
-    use all_kinds::{Store, Things, upper};
+    use all_kinds::{StubStateStore, ThingComponent, upper};
     let lines = Arc::new(LogBuffer::default());
     let found = fetch_schema(ProviderBuilder::new("all").discover_in(ALL_KINDS_MODULE), &lines).await;
     let by_hand = ProviderBuilder::new("all")
-        .add_resource("all_thing", Things)
-        .add_data_source("all_thing", Things)
-        .add_ephemeral_resource("all_thing", Things)
-        .component_of("place", "all_thing", Component::action(Things))
-        .add_list_resource("all_thing", Things)
-        .add_state_store::<Store>("all_store")
-        .add_capability("place", Things)
+        .add_resource("all_thing", ThingComponent)
+        .add_data_source("all_thing", ThingComponent)
+        .add_ephemeral_resource("all_thing", ThingComponent)
+        .component_of("place", "all_thing", Component::action(ThingComponent))
+        .add_list_resource("all_thing", ThingComponent)
+        .add_state_store::<StubStateStore>("all_store")
+        .add_capability("place", ThingComponent)
         .add_function::<upper>();
     let by_hand = fetch_schema(by_hand, &Arc::default()).await;
     assert_eq!(found.diagnostics, by_hand.diagnostics);
@@ -217,7 +217,7 @@ fn is_idempotent_and_scoped_to_module() {
 
 #[tokio::test]
 async fn skips_failed_constructors_with_warning() {
-    let make: fn() -> Result<Component, String> = || Ok(Component::data_source(all_kinds::Things));
+    let make: fn() -> Result<Component, String> = || Ok(Component::data_source(all_kinds::ThingComponent));
     let marked = |name: &'static str, make| Marker::new(ComponentKind::DataSource, name, "here", make);
     let markers = [
         marked("all_broken", || Err("the file is not there".to_owned())),

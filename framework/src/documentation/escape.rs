@@ -6,16 +6,16 @@ use pulldown_cmark::{CodeBlockKind, Event, Parser, Tag};
 pub(super) fn escape_markdown(markdown: &str) -> String {
     let mut text = markdown.to_owned();
     // Escaping the start of an HTML block turns its other lines into Markdown, so parse again.
-    while let Some(at) = first_tag(&text) {
+    while let Some(at) = find_html_tag(&text) {
         text.replace_range(at..=at, "&lt;");
     }
-    match unclosed_fence(&text) {
+    match find_unclosed_fence(&text) {
         Some(fence) => format!("{text}\n{fence}"),
         None => text,
     }
 }
 
-fn first_tag(text: &str) -> Option<usize> {
+fn find_html_tag(text: &str) -> Option<usize> {
     Parser::new(text).into_offset_iter().find_map(|(event, range)| match event {
         Event::Html(html) | Event::InlineHtml(html) if !matches!(html.trim(), "<br>" | "<br/>" | "<br />") => {
             Some(range.start + text.get(range)?.find('<')?)
@@ -25,7 +25,7 @@ fn first_tag(text: &str) -> Option<usize> {
 }
 
 /// The fence of a code block that would continue past the end of the text.
-fn unclosed_fence(text: &str) -> Option<String> {
+fn find_unclosed_fence(text: &str) -> Option<String> {
     let continued = format!("{text}\n\nnext");
     let (_, range) = Parser::new(&continued).into_offset_iter().find(|(event, range)| {
         matches!(event, Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(_)))) && range.end == continued.len()

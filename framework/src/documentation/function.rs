@@ -33,5 +33,5 @@ fn render_argument(parameter: &FunctionParameter, variadic: &str) -> String {
     let nullable = if parameter.allow_null { ", Nullable" } else { "" };
     let ty = types::attribute_type_name(&parameter.ty);
     let head = format!("1. `{}` ({variadic}{ty}{nullable})", parameter.name);
-    format!("{}\n", super::schema::with_description(head, &parameter.description.text))
+    format!("{}\n", super::schema::append_description(head, &parameter.description.text))
 }

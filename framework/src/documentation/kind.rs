@@ -34,7 +34,7 @@ impl PageKind {
     ];
 
     /// The folder below `docs/` and `examples/`. The provider's page is `docs/index.md` itself.
-    pub(super) fn folder(self) -> &'static str {
+    pub(super) fn dir_name(self) -> &'static str {
         match self {
             Self::Provider => "provider",
             Self::Resource => "resources",
@@ -63,7 +63,7 @@ impl PageKind {
 
     /// The prefix of example file names.
     pub(super) fn example_prefix(self) -> &'static str {
-        let folder = self.folder();
+        let folder = self.dir_name();
         folder.strip_suffix('s').unwrap_or(folder)
     }
 
@@ -80,7 +80,7 @@ impl PageKind {
         if self == Self::Provider {
             return "docs/index.md".to_owned();
         }
-        format!("docs/{}/{}.md", self.folder(), self.short_name(provider, name))
+        format!("docs/{}/{}.md", self.dir_name(), self.short_name(provider, name))
     }
 
     fn short_name<'n>(self, provider: &str, name: &'n str) -> &'n str {
@@ -92,10 +92,10 @@ impl PageKind {
     }
 
     /// The component's example directory, with a trailing slash.
-    pub(super) fn example_folder(self, name: &str) -> String {
+    pub(super) fn example_dir(self, name: &str) -> String {
         match self {
             Self::Provider => "examples/provider/".to_owned(),
-            _ => format!("examples/{}/{name}/", self.folder()),
+            _ => format!("examples/{}/{name}/", self.dir_name()),
         }
     }
 }

@@ -17,13 +17,13 @@
 //! existing links and tools keep working. Pages also show defaults, allowed values, replacement and deprecation
 //! messages.
 
+mod error;
 mod escape;
-mod folder;
 mod function;
 mod kind;
+mod output_dir;
 mod page;
 mod plain_text;
-mod problem;
 mod schema;
 mod sources;
 #[cfg(test)]
@@ -38,9 +38,9 @@ use denobridge_core::provider::GetProviderSchemaRequest;
 use denobridge_core::schema::{FunctionSignature, ProviderSchema, Schema};
 use denobridge_core::{Call, Provider};
 
-pub use self::folder::{check, write};
+pub use self::error::{Error, Problem};
 pub use self::kind::PageKind;
-pub use self::problem::{Error, Problem};
+pub use self::output_dir::{check, write};
 pub use self::sources::Sources;
 
 /// The registry requires pages to be smaller than this many bytes.
@@ -118,21 +118,24 @@ impl Documentation {
     #[must_use]
     pub fn generate(&self) -> Generated {
         let mut generated = Generated::default();
-        let subjects = self.subjects();
+        let subjects = self.page_subjects();
         for subject in &subjects {
             generated.pages.push(page::render_page(self, subject, &mut generated.problems));
         }
         self.copy_custom_pages(&mut generated.pages);
         generated.pages.sort_by(|one, other| one.path.cmp(&other.path));
         generated.problems.extend(self.sources.orphaned_examples(&subjects));
-        generated.problems.extend(problem::check_registry_limits(&generated.pages));
+        generated.problems.extend(error::check_registry_limits(&generated.pages));
         generated
     }
 
-    fn subjects(&self) -> Vec<Subject<'_>> {
+    fn page_subjects(&self) -> Vec<PageSubject<'_>> {
         let schema = &*self.schema;
-        let provider =
-            Subject { kind: PageKind::Provider, name: &self.provider, content: Content::Schema(&schema.provider) };
+        let provider = PageSubject {
+            kind: PageKind::Provider,
+            name: &self.provider,
+            content: PageContent::Schema(&schema.provider),
+        };
         let mut subjects = vec![provider];
         for (kind, components) in [
             (PageKind::Resource, &schema.resources),
@@ -142,16 +145,16 @@ impl Documentation {
             (PageKind::Action, &schema.actions),
             (PageKind::StateStore, &schema.state_stores),
         ] {
-            subjects.extend(components.iter().map(|(name, schema)| Subject {
+            subjects.extend(components.iter().map(|(name, schema)| PageSubject {
                 kind,
                 name,
-                content: Content::Schema(schema),
+                content: PageContent::Schema(schema),
             }));
         }
-        subjects.extend(schema.functions.iter().map(|(name, signature)| Subject {
+        subjects.extend(schema.functions.iter().map(|(name, signature)| PageSubject {
             kind: PageKind::Function,
             name,
-            content: Content::Function(signature),
+            content: PageContent::Function(signature),
         }));
         subjects.retain(|subject| self.with_deprecated || subject.content.deprecation().is_none());
         subjects
@@ -167,19 +170,19 @@ impl Documentation {
 }
 
 /// The subject of a page.
-struct Subject<'s> {
+struct PageSubject<'s> {
     kind: PageKind,
     /// The full name of the component or provider.
     name: &'s str,
-    content: Content<'s>,
+    content: PageContent<'s>,
 }
 
-enum Content<'s> {
+enum PageContent<'s> {
     Schema(&'s Schema),
     Function(&'s FunctionSignature),
 }
 
-impl Content<'_> {
+impl PageContent<'_> {
     fn deprecation(&self) -> Option<&str> {
         match self {
             Self::Schema(schema) => schema.block.deprecation.as_deref(),

@@ -4,27 +4,31 @@ use denobridge_core::schema::{Description, DescriptionKind};
 
 use super::escape::escape_markdown;
 use super::sources::Example;
-use super::{Content, Documentation, Page, PageKind, Problem, Subject, function, plain_text, schema};
+use super::{Documentation, Page, PageContent, PageKind, PageSubject, Problem, function, plain_text, schema};
 
 /// Identifies generated pages on disk. Only pages with this exact line are ever removed.
 pub(super) const GENERATED_MARKER: &str =
     "# Generated from the provider's schema. Changes are lost; write them into the schema.";
 
 /// Renders the page for `subject` and adds invalid examples to `problems`.
-pub(super) fn render_page(documentation: &Documentation, subject: &Subject<'_>, problems: &mut Vec<Problem>) -> Page {
-    let writer = PageWriter { documentation, subject };
-    let mut sections = vec![writer.front_matter(), writer.title()];
-    sections.extend(writer.deprecation().as_deref().map(escape_markdown));
-    sections.extend(writer.description().as_deref().map(escape_markdown));
-    sections.extend(writer.examples(problems));
+pub(super) fn render_page(
+    documentation: &Documentation,
+    subject: &PageSubject<'_>,
+    problems: &mut Vec<Problem>,
+) -> Page {
+    let writer = PageRenderer { documentation, subject };
+    let mut sections = vec![writer.render_front_matter(), writer.render_title()];
+    sections.extend(writer.render_deprecation().as_deref().map(escape_markdown));
+    sections.extend(writer.render_description().as_deref().map(escape_markdown));
+    sections.extend(writer.render_examples(problems));
     match subject.content {
-        Content::Schema(content) => {
+        PageContent::Schema(content) => {
             sections.push(schema::render_schema(&content.block, subject.kind == PageKind::Resource))
         }
-        Content::Function(signature) => sections.push(function::render_sections(subject.name, signature)),
+        PageContent::Function(signature) => sections.push(function::render_sections(subject.name, signature)),
     }
     if subject.kind == PageKind::Resource {
-        sections.extend(writer.import(problems));
+        sections.extend(writer.render_import(problems));
     }
     let sections: Vec<&str> = sections.iter().map(|section| section.trim_end()).collect();
     Page {
@@ -33,13 +37,13 @@ pub(super) fn render_page(documentation: &Documentation, subject: &Subject<'_>, 
     }
 }
 
-struct PageWriter<'p> {
+struct PageRenderer<'p> {
     documentation: &'p Documentation,
-    subject: &'p Subject<'p>,
+    subject: &'p PageSubject<'p>,
 }
 
-impl PageWriter<'_> {
-    fn front_matter(&self) -> String {
+impl PageRenderer<'_> {
+    fn render_front_matter(&self) -> String {
         let Self { documentation, subject } = self;
         let kind = subject.kind;
         let title = match kind {
@@ -62,15 +66,15 @@ impl PageWriter<'_> {
     /// The description for lists and search results.
     fn summary(&self) -> String {
         match self.subject.content {
-            Content::Schema(schema) => plain_description(&schema.block.description),
-            Content::Function(signature) if signature.summary.trim().is_empty() => {
+            PageContent::Schema(schema) => plain_description(&schema.block.description),
+            PageContent::Function(signature) if signature.summary.trim().is_empty() => {
                 plain_description(&signature.description)
             }
-            Content::Function(signature) => signature.summary.trim().to_owned(),
+            PageContent::Function(signature) => signature.summary.trim().to_owned(),
         }
     }
 
-    fn title(&self) -> String {
+    fn render_title(&self) -> String {
         let (name, title) = (self.subject.name, self.subject.kind.title());
         match self.subject.kind {
             PageKind::Provider => format!("# {name} Provider"),
@@ -79,16 +83,16 @@ impl PageWriter<'_> {
         }
     }
 
-    fn deprecation(&self) -> Option<String> {
+    fn render_deprecation(&self) -> Option<String> {
         let instead = self.subject.content.deprecation()?.trim();
         // A callout, in the registry's own Markdown.
         Some(if instead.is_empty() { "~> **Deprecated**".to_owned() } else { format!("~> **Deprecated:** {instead}") })
     }
 
-    fn description(&self) -> Option<String> {
+    fn render_description(&self) -> Option<String> {
         let text = match self.subject.content {
-            Content::Schema(schema) => schema.block.description.text.trim(),
-            Content::Function(signature) => match signature.description.text.trim() {
+            PageContent::Schema(schema) => schema.block.description.text.trim(),
+            PageContent::Function(signature) => match signature.description.text.trim() {
                 "" => signature.summary.trim(),
                 text => text,
             },
@@ -96,19 +100,19 @@ impl PageWriter<'_> {
         (!text.is_empty()).then(|| text.to_owned())
     }
 
-    fn examples(&self, problems: &mut Vec<Problem>) -> Option<String> {
+    fn render_examples(&self, problems: &mut Vec<Problem>) -> Option<String> {
         let examples = self.documentation.sources.examples(self.subject.kind, self.subject.name);
         let blocks: Vec<String> =
             examples.iter().filter_map(|example| render_code_block("terraform", example, problems)).collect();
         (!blocks.is_empty()).then(|| format!("## Example Usage\n\n{}", blocks.join("\n\n")))
     }
 
-    fn import(&self, problems: &mut Vec<Problem>) -> Option<String> {
-        let folder = self.subject.kind.example_folder(self.subject.name);
+    fn render_import(&self, problems: &mut Vec<Problem>) -> Option<String> {
+        let folder = self.subject.kind.example_dir(self.subject.name);
         let source = |file: &str| self.documentation.sources.get(&format!("{folder}{file}"));
         let mut ways = Vec::new();
         if let Some(example) = source("import-by-identity.tf") {
-            ways.extend(self.import_by_identity(&example, problems));
+            ways.extend(self.render_identity_import(&example, problems));
         }
         if let Some(block) =
             source("import-by-string-id.tf").and_then(|file| render_code_block("terraform", &file, problems))
@@ -123,7 +127,7 @@ impl PageWriter<'_> {
         (!ways.is_empty()).then(|| format!("## Import\n\n{}", ways.join("\n\n")))
     }
 
-    fn import_by_identity(&self, example: &Example<'_>, problems: &mut Vec<Problem>) -> Option<String> {
+    fn render_identity_import(&self, example: &Example<'_>, problems: &mut Vec<Problem>) -> Option<String> {
         let Some(identity) = self.documentation.schema.identities.get(self.subject.name) else {
             let resource = self.subject.name.to_owned();
             problems.push(Problem::NoIdentity { path: example.path.to_owned(), resource });

@@ -15,10 +15,10 @@ const WRITE_ONLY_DOCS_URL: &str =
 
 /// Renders a component's Schema section.
 pub(super) fn render_schema(block: &Block, is_resource: bool) -> String {
-    let mut writer = Writer { text: "## Schema\n\n".to_owned(), is_resource };
+    let mut writer = SchemaWriter { text: "## Schema\n\n".to_owned(), is_resource };
     writer.write_children(
         &[],
-        block.attributes.iter().map(Child::Attribute).chain(block.blocks.iter().map(Child::Block)),
+        block.attributes.iter().map(BlockItem::Attribute).chain(block.blocks.iter().map(BlockItem::Block)),
     );
     let text = writer.text.trim_end();
     format!("{text}\n")
@@ -40,14 +40,14 @@ pub(super) fn render_identity(identity: &IdentitySchema) -> String {
         }
         for attribute in members {
             let head = format!("- `{}` ({})", attribute.name, types::attribute_type_name(&attribute.ty));
-            let _ = writeln!(text, "{}", with_description(head, &attribute.description));
+            let _ = writeln!(text, "{}", append_description(head, &attribute.description));
         }
     }
     text
 }
 
 /// Appends the description to `head`, indenting continuation lines to keep them in the list item.
-pub(super) fn with_description(head: String, description: &str) -> String {
+pub(super) fn append_description(head: String, description: &str) -> String {
     let mut text = head;
     for (index, line) in escape_markdown(description.trim()).lines().enumerate() {
         let is_flush = !line.starts_with([' ', '\t']) && !line.trim().is_empty();
@@ -81,7 +81,7 @@ impl Section {
     fn for_attribute(attribute: &Attribute, is_root: bool) -> Self {
         if attribute.required {
             Self::Required
-        } else if is_root && is_undescribed_id(attribute) || attribute.computed && !attribute.optional {
+        } else if is_root && is_implicit_id(attribute) || attribute.computed && !attribute.optional {
             Self::ReadOnly
         } else {
             Self::Optional
@@ -100,7 +100,7 @@ impl Section {
 }
 
 /// Older SDKs give every resource an `id` that configurations could set and never do.
-fn is_undescribed_id(attribute: &Attribute) -> bool {
+fn is_implicit_id(attribute: &Attribute) -> bool {
     &*attribute.name == "id" && attribute.description.text.trim().is_empty()
 }
 
@@ -119,12 +119,12 @@ fn has_write_only(block: &Block) -> bool {
 }
 
 #[derive(Clone, Copy)]
-enum Child<'s> {
+enum BlockItem<'s> {
     Attribute(&'s Attribute),
     Block(&'s NestedBlock),
 }
 
-impl<'s> Child<'s> {
+impl<'s> BlockItem<'s> {
     fn name(self) -> &'s str {
         match self {
             Self::Attribute(attribute) => &attribute.name,
@@ -147,12 +147,12 @@ impl<'s> Child<'s> {
     }
 
     /// The nested schema, if any.
-    fn content(self) -> Option<Content<'s>> {
+    fn nested_content(self) -> Option<NestedContent<'s>> {
         match self {
-            Self::Block(block) => Some(Content::Block(&block.block)),
+            Self::Block(block) => Some(NestedContent::Block(&block.block)),
             Self::Attribute(attribute) => match &attribute.ty {
-                AttributeType::Nested(nested) => Some(Content::Attributes(&nested.attributes)),
-                AttributeType::Plain(ty) => types::nested_object_type(ty).map(Content::Object),
+                AttributeType::Nested(nested) => Some(NestedContent::Attributes(&nested.attributes)),
+                AttributeType::Plain(ty) => types::nested_object_type(ty).map(NestedContent::Object),
             },
         }
     }
@@ -165,7 +165,7 @@ impl<'s> Child<'s> {
     }
 }
 
-enum Content<'s> {
+enum NestedContent<'s> {
     Block(&'s Block),
     Attributes(&'s [Attribute]),
     Object(&'s ObjectType),
@@ -175,12 +175,18 @@ enum Content<'s> {
 struct NestedSchema<'s> {
     anchor: String,
     path: Vec<&'s str>,
-    content: Content<'s>,
+    content: NestedContent<'s>,
     section: Section,
 }
 
 impl<'s> NestedSchema<'s> {
-    fn new(anchor_prefix: &str, parents: &[&'s str], name: &'s str, content: Content<'s>, section: Section) -> Self {
+    fn new(
+        anchor_prefix: &str,
+        parents: &[&'s str],
+        name: &'s str,
+        content: NestedContent<'s>,
+        section: Section,
+    ) -> Self {
         let path: Vec<&str> = parents.iter().copied().chain([name]).collect();
         Self { anchor: format!("{anchor_prefix}--{}", path.join("--")), path, content, section }
     }
@@ -190,20 +196,20 @@ impl<'s> NestedSchema<'s> {
     }
 }
 
-struct Writer {
+struct SchemaWriter {
     text: String,
     /// Other components may share a resource's model, but are never replaced.
     is_resource: bool,
 }
 
-impl Writer {
-    fn write_children<'s>(&mut self, parents: &[&'s str], children: impl Iterator<Item = Child<'s>>) {
+impl SchemaWriter {
+    fn write_children<'s>(&mut self, parents: &[&'s str], children: impl Iterator<Item = BlockItem<'s>>) {
         let is_root = parents.is_empty();
-        let mut children: Vec<Child<'_>> = children.collect();
+        let mut children: Vec<BlockItem<'_>> = children.collect();
         children.sort_by_key(|child| child.name());
         let mut below = Vec::new();
         for section in [Section::Required, Section::Optional, Section::ReadOnly] {
-            let members: Vec<Child<'_>> =
+            let members: Vec<BlockItem<'_>> =
                 children.iter().copied().filter(|child| child.section(is_root) == section).collect();
             if members.is_empty() {
                 continue;
@@ -216,7 +222,7 @@ impl Writer {
                 );
             }
             for child in members {
-                let content = child.content();
+                let content = child.nested_content();
                 let nested = content
                     .map(|content| NestedSchema::new(child.anchor_prefix(), parents, child.name(), content, section));
                 let link = nested.as_ref().map(NestedSchema::link).unwrap_or_default();
@@ -238,14 +244,14 @@ impl Writer {
             let path = nested.path.join(".");
             let _ = write!(self.text, "<a id=\"{}\"></a>\n### Nested Schema for `{path}`\n\n", nested.anchor);
             match nested.content {
-                Content::Block(block) => {
-                    let blocks = block.blocks.iter().map(Child::Block);
-                    self.write_children(&nested.path, block.attributes.iter().map(Child::Attribute).chain(blocks));
+                NestedContent::Block(block) => {
+                    let blocks = block.blocks.iter().map(BlockItem::Block);
+                    self.write_children(&nested.path, block.attributes.iter().map(BlockItem::Attribute).chain(blocks));
                 }
-                Content::Attributes(attributes) => {
-                    self.write_children(&nested.path, attributes.iter().map(Child::Attribute));
+                NestedContent::Attributes(attributes) => {
+                    self.write_children(&nested.path, attributes.iter().map(BlockItem::Attribute));
                 }
-                Content::Object(object) => self.write_object(&nested.path, object, nested.section),
+                NestedContent::Object(object) => self.write_object(&nested.path, object, nested.section),
             }
         }
     }
@@ -255,7 +261,7 @@ impl Writer {
         self.write_heading(section, false);
         let mut below = Vec::new();
         for (name, ty) in &object.attributes {
-            let content = types::nested_object_type(ty).map(Content::Object);
+            let content = types::nested_object_type(ty).map(NestedContent::Object);
             let nested = content.map(|content| NestedSchema::new("nestedobjatt", parents, name, content, section));
             let link = nested.as_ref().map(NestedSchema::link).unwrap_or_default();
             let _ = writeln!(self.text, "- `{name}` ({}){link}", types::attribute_type_name(ty));
@@ -266,21 +272,21 @@ impl Writer {
     }
 }
 
-fn render_item(child: Child<'_>, is_root: bool, section: Section, is_resource: bool) -> String {
+fn render_item(child: BlockItem<'_>, is_root: bool, section: Section, is_resource: bool) -> String {
     let (marks, description, deprecation) = match child {
-        Child::Attribute(attribute) => (
+        BlockItem::Attribute(attribute) => (
             attribute_labels(attribute),
             attribute_description(attribute, is_root, is_resource),
             &attribute.deprecation,
         ),
-        Child::Block(block) => {
+        BlockItem::Block(block) => {
             (block_labels(block, section), block.block.description.text.trim().to_owned(), &block.block.deprecation)
         }
     };
     let head = format!("- `{}` ({})", child.name(), marks.join(", "));
-    let mut text = with_description(head, &description);
+    let mut text = append_description(head, &description);
     if let Some(instead) = deprecation.as_deref().map(str::trim).filter(|instead| !instead.is_empty()) {
-        text.push_str(&with_description(" **Deprecated:**".to_owned(), instead));
+        text.push_str(&append_description(" **Deprecated:**".to_owned(), instead));
     }
     text
 }
@@ -331,7 +337,7 @@ fn nesting_suffix(nesting: Nesting) -> &'static str {
 
 fn attribute_description(attribute: &Attribute, is_root: bool, is_resource: bool) -> String {
     let mut text = attribute.description.text.trim().to_owned();
-    if is_root && is_undescribed_id(attribute) {
+    if is_root && is_implicit_id(attribute) {
         text.push_str("Identifies the object.");
     }
     let known =

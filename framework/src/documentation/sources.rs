@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use super::problem::{Error, Problem};
-use super::{PageKind, Subject};
+use super::error::{Error, Problem};
+use super::{PageKind, PageSubject};
 
 /// Documentation source files, keyed by slash-separated path relative to the provider's root.
 ///
@@ -35,7 +35,7 @@ impl Sources {
     pub fn read(root: &Path) -> Result<Self, Error> {
         let mut sources = Self::default();
         for folder in ["examples", "templates"] {
-            sources.read_folder(&root.join(folder), folder)?;
+            sources.read_dir(&root.join(folder), folder)?;
         }
         Ok(sources)
     }
@@ -45,20 +45,20 @@ impl Sources {
         self.0.insert(path.into(), text.into());
     }
 
-    fn read_folder(&mut self, folder: &Path, name: &str) -> Result<(), Error> {
+    fn read_dir(&mut self, folder: &Path, name: &str) -> Result<(), Error> {
         let entries = match std::fs::read_dir(folder) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
-            entries => entries.map_err(|error| Error::file(folder, &error))?,
+            entries => entries.map_err(|error| Error::from_io(folder, &error))?,
         };
         for entry in entries {
-            let path = entry.map_err(|error| Error::file(folder, &error))?.path();
+            let path = entry.map_err(|error| Error::from_io(folder, &error))?.path();
             // A non-Unicode name cannot match any source.
             let Some(file_name) = path.file_name().and_then(|name| name.to_str()) else { continue };
             let name = format!("{name}/{file_name}");
             if path.is_dir() {
-                self.read_folder(&path, &name)?;
-            } else if is_source(file_name) {
-                let text = std::fs::read_to_string(&path).map_err(|error| Error::file(&path, &error))?;
+                self.read_dir(&path, &name)?;
+            } else if has_source_extension(file_name) {
+                let text = std::fs::read_to_string(&path).map_err(|error| Error::from_io(&path, &error))?;
                 // A checkout on Windows must give the same pages.
                 self.add(name, text.replace("\r\n", "\n"));
             }
@@ -73,7 +73,7 @@ impl Sources {
 
     /// The examples of a component, by name.
     pub(super) fn examples(&self, kind: PageKind, name: &str) -> Vec<Example<'_>> {
-        let folder = kind.example_folder(name);
+        let folder = kind.example_dir(name);
         let is_example = |path: &str| {
             let file = path.strip_prefix(&folder).filter(|file| !file.contains('/'));
             file.is_some_and(|file| file.starts_with(kind.example_prefix()) && file.ends_with(kind.example_suffix()))
@@ -90,11 +90,11 @@ impl Sources {
     }
 
     /// Finds examples that match no component.
-    pub(super) fn orphaned_examples(&self, subjects: &[Subject<'_>]) -> Vec<Problem> {
-        let folders: Vec<String> = subjects.iter().map(|subject| subject.kind.example_folder(subject.name)).collect();
+    pub(super) fn orphaned_examples(&self, subjects: &[PageSubject<'_>]) -> Vec<Problem> {
+        let folders: Vec<String> = subjects.iter().map(|subject| subject.kind.example_dir(subject.name)).collect();
         let is_of_a_kind = |path: &str| {
             let kind = path.strip_prefix("examples/").and_then(|rest| rest.split_once('/')).map(|(kind, _)| kind);
-            PageKind::ALL.iter().any(|known| kind == Some(known.folder()))
+            PageKind::ALL.iter().any(|known| kind == Some(known.dir_name()))
         };
         let is_of_nothing =
             |path: &&String| is_of_a_kind(path) && !folders.iter().any(|folder| path.starts_with(folder.as_str()));
@@ -103,6 +103,6 @@ impl Sources {
 }
 
 /// Whether the file has a source extension. Other files may be binary.
-fn is_source(file_name: &str) -> bool {
+fn has_source_extension(file_name: &str) -> bool {
     [".tf", ".hcl", ".sh", ".md"].iter().any(|suffix| file_name.ends_with(suffix))
 }

@@ -7,7 +7,7 @@ use denobridge_core::schema::{Annotations, Attribute, Block, ProviderSchema, Sch
 use super::plain_text::to_plain_text;
 use super::*;
 
-fn provider() -> Arc<ProviderSchema> {
+fn provider_schema() -> Arc<ProviderSchema> {
     let name = Attribute { required: true, ..Attribute::new("name", Type::String) };
     let thing = Schema { version: 0, block: Block { attributes: vec![name], ..Block::default() } };
     Arc::new(ProviderSchema { resources: [("some_thing".into(), thing)].into(), ..ProviderSchema::default() })
@@ -18,10 +18,10 @@ fn generate(sources: &[(&str, &str)]) -> Generated {
     for (path, text) in sources {
         files.add(*path, *text);
     }
-    Documentation::new("some", provider()).with_sources(files).generate()
+    Documentation::new("some", provider_schema()).with_sources(files).generate()
 }
 
-fn paths(generated: &Generated) -> Vec<&str> {
+fn page_paths(generated: &Generated) -> Vec<&str> {
     generated.pages.iter().map(|page| page.path.as_str()).collect()
 }
 
@@ -76,7 +76,7 @@ fn rejects_empty_and_inapplicable_examples() {
 #[test]
 fn custom_page_overrides_generated_page() {
     let generated = generate(&[("templates/resources/thing.md", "mine"), ("templates/guides/start.md", "guide")]);
-    assert_eq!(paths(&generated), ["docs/guides/start.md", "docs/index.md", "docs/resources/thing.md"]);
+    assert_eq!(page_paths(&generated), ["docs/guides/start.md", "docs/index.md", "docs/resources/thing.md"]);
     assert_eq!(generated.pages[2].text, "mine");
 }
 
@@ -98,12 +98,12 @@ fn reports_pages_exceeding_registry_limits() {
     let page = |number: usize, size: usize| Page { path: format!("docs/{number}.md"), text: "x".repeat(size) };
     let mut pages: Vec<Page> = (0..MAX_PAGES).map(|number| page(number, 1)).collect();
     pages[3] = page(3, MAX_PAGE_BYTES - 1);
-    assert_eq!(problem::check_registry_limits(&pages), []);
+    assert_eq!(error::check_registry_limits(&pages), []);
     pages.push(page(MAX_PAGES, MAX_PAGE_BYTES));
     let path = format!("docs/{MAX_PAGES}.md");
     let expected =
         [Problem::PageTooLarge { path, size: MAX_PAGE_BYTES }, Problem::TooManyPages { count: MAX_PAGES + 1 }];
-    assert_eq!(problem::check_registry_limits(&pages), expected);
+    assert_eq!(error::check_registry_limits(&pages), expected);
 }
 
 /// A folder that goes with the test.

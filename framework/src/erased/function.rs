@@ -40,16 +40,16 @@ where
     F: Fn(Vec<Value>) -> R + Send + Sync + 'static,
     R: Future<Output = Result<Value, FunctionError>> + Send + 'static,
 {
-    Box::new(Closure { signature, body })
+    Box::new(ClosureFunction { signature, body })
 }
 
-struct Closure<F> {
+struct ClosureFunction<F> {
     signature: FunctionSignature,
     body: F,
 }
 
 #[async_trait]
-impl<F, R> ErasedFunction for Closure<F>
+impl<F, R> ErasedFunction for ClosureFunction<F>
 where
     F: Fn(Vec<Value>) -> R + Send + Sync,
     R: Future<Output = Result<Value, FunctionError>> + Send,

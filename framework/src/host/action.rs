@@ -11,12 +11,12 @@ use denobridge_core::provider::{
 };
 use futures::{StreamExt as _, TryFutureExt as _};
 
-use super::component::{Component, component_methods};
-use super::{CAPABILITIES, Step};
+use super::component::{ComponentHost, component_methods};
+use super::{CLIENT_CAPABILITIES, Step};
 
 /// Drives an action. Created by [`super::Host::action`].
 pub struct ActionHost<'h> {
-    pub(super) component: Component<'h>,
+    pub(super) component: ComponentHost<'h>,
 }
 
 struct ActionEvents {
@@ -48,13 +48,13 @@ impl ActionHost<'_> {
         let request = PlanActionRequest {
             type_name: Arc::clone(&component.type_name),
             config: config.clone().into(),
-            client_capabilities: CAPABILITIES,
+            client_capabilities: CLIENT_CAPABILITIES,
         };
         let answer = component.host.provider.plan_action(&component.call, request);
         if let Some((exchange, response)) = component.await_response(exchange, answer, &mut report).await {
             let violations = match response.diagnostics.has_errors() {
                 true => Vec::new(),
-                false => rules::deferral(CAPABILITIES.deferral_allowed, response.deferred),
+                false => rules::deferral(CLIENT_CAPABILITIES.deferral_allowed, response.deferred),
             };
             component.finish_exchange(exchange, response.diagnostics, violations, &mut report);
         }
@@ -74,7 +74,7 @@ impl ActionHost<'_> {
         let request = InvokeActionRequest {
             type_name: Arc::clone(&component.type_name),
             config: config.clone().into(),
-            client_capabilities: CAPABILITIES,
+            client_capabilities: CLIENT_CAPABILITIES,
         };
         let Some((exchange, told)) =
             component.await_response(exchange, self.collect_events(request), &mut report).await

@@ -11,7 +11,7 @@ use denobridge_core::provider::ApplyResourceChangeRequest;
 use super::{Plan, Report, ResourceHost, ResourceState, Step};
 
 /// One change to make.
-struct Change<'c> {
+struct ApplyInputs<'c> {
     action: Action,
     before: Option<&'c ResourceState>,
     planned: &'c Value,
@@ -26,13 +26,13 @@ impl ResourceHost<'_> {
     pub async fn apply(&self, plan: &Plan, config: &Value) -> Step<Option<ResourceState>> {
         match plan.action {
             Action::NoOp => Step { value: plan.before.clone(), report: Report::default() },
-            Action::Delete => self.delete(plan).await,
+            Action::Delete => self.apply_delete(plan).await,
             Action::Create | Action::Update | Action::Replace => {
                 if let Some(diagnostic) = self.component.unknown_config_error(config) {
                     let report = Report { diagnostics: diagnostic.into(), ..Report::default() };
                     return Step { value: plan.before.clone(), report };
                 }
-                self.change(plan, config).await
+                self.replan_and_apply(plan, config).await
             }
         }
     }
@@ -42,14 +42,14 @@ impl ResourceHost<'_> {
         let step = self.plan_destroy(state).await;
         let Some(plan) = step.value else { return Step { value: Some(state.clone()), report: step.report } };
         let mut report = step.report;
-        let deleted = self.delete(&plan).await;
+        let deleted = self.apply_delete(&plan).await;
         report.extend(deleted.report);
         Step { value: deleted.value, report }
     }
 
-    async fn delete(&self, plan: &Plan) -> Step<Option<ResourceState>> {
+    async fn apply_delete(&self, plan: &Plan) -> Step<Option<ResourceState>> {
         let null = Value::null(self.component.ty());
-        let change = Change {
+        let change = ApplyInputs {
             action: Action::Delete,
             before: plan.before.as_ref(),
             planned: &null,
@@ -62,11 +62,11 @@ impl ResourceHost<'_> {
         Step { value, report }
     }
 
-    async fn change(&self, plan: &Plan, config: &Value) -> Step<Option<ResourceState>> {
+    async fn replan_and_apply(&self, plan: &Plan, config: &Value) -> Step<Option<ResourceState>> {
         let mut report = Report::default();
         let mut left = plan.before.clone();
         if plan.action == Action::Replace && left.is_some() {
-            let deleted = self.delete(plan).await;
+            let deleted = self.apply_delete(plan).await;
             report.extend(deleted.report);
             left = deleted.value;
             if report.failed() || left.is_some() {
@@ -87,7 +87,7 @@ impl ResourceHost<'_> {
             return Step { value: left, report };
         }
         let config = unset_computed_blocks(self.component.block(), config);
-        let change = Change {
+        let change = ApplyInputs {
             action: last.action,
             before: left.as_ref(),
             planned: &last.after,
@@ -100,7 +100,7 @@ impl ResourceHost<'_> {
     }
 
     /// Sends one apply request, validates the response and returns the resulting state.
-    async fn apply_change(&self, change: Change<'_>, report: &mut Report) -> Option<ResourceState> {
+    async fn apply_change(&self, change: ApplyInputs<'_>, report: &mut Report) -> Option<ResourceState> {
         let block = self.component.block();
         let null = Value::null(self.component.ty());
         let prior = change.before.map_or(&null, |before| &before.value);
@@ -117,7 +117,7 @@ impl ResourceHost<'_> {
             config: change.config.clone().into(),
             planned_private: change.private,
             planned_identity: change.identity.cloned().map(Into::into),
-            provider_meta: self.component.host.meta(),
+            provider_meta: self.component.host.encode_provider_meta(),
         };
         let answer = self.component.host.provider.apply_resource_change(&self.component.call, request);
         let Some((exchange, response)) = self.component.await_response(exchange, answer, report).await else {

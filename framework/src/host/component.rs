@@ -14,7 +14,7 @@ use denobridge_core::schema::{Block, Schema};
 use super::{Exchange, Host, Report, Step, config_diagnostic};
 
 /// A component with its schema and display address.
-pub(super) struct Component<'h> {
+pub(super) struct ComponentHost<'h> {
     pub(super) host: &'h Host,
     pub(super) schema: &'h Schema,
     pub(super) type_name: Arc<str>,
@@ -57,7 +57,7 @@ macro_rules! component_methods {
 }
 pub(super) use component_methods;
 
-impl<'h> Component<'h> {
+impl<'h> ComponentHost<'h> {
     /// Looks up a component by type name. `kind` is used in the error message.
     pub(super) fn find(
         host: &'h Host,
@@ -67,7 +67,7 @@ impl<'h> Component<'h> {
         subject: String,
     ) -> Result<Self, Diagnostic> {
         let Some((type_name, schema)) = among.get_key_value(type_name) else {
-            return Err(unknown_component(kind, type_name));
+            return Err(unknown_component_error(kind, type_name));
         };
         let call = host.options.call.clone().with_subject(subject.as_str());
         Ok(Self { host, schema, type_name: Arc::clone(type_name), call, subject })
@@ -169,7 +169,7 @@ impl<'h> Component<'h> {
     }
 }
 
-pub(super) fn unknown_component(kind: &str, name: &str) -> Diagnostic {
+pub(super) fn unknown_component_error(kind: &str, name: &str) -> Diagnostic {
     Diagnostic::error(format!("Unknown {kind}"), format!("The provider has no {kind} {name:?}."))
 }
 

@@ -7,12 +7,12 @@ use denobridge_core::planning::rules;
 use denobridge_core::provider::{ReadDataSourceRequest, ValidateDataResourceConfigRequest};
 use futures::TryFutureExt as _;
 
-use super::component::{Component, component_methods};
-use super::{CAPABILITIES, Step};
+use super::component::{ComponentHost, component_methods};
+use super::{CLIENT_CAPABILITIES, Step};
 
 /// Drives a data source. Created by [`super::Host::data_source`].
 pub struct DataSourceHost<'h> {
-    pub(super) component: Component<'h>,
+    pub(super) component: ComponentHost<'h>,
 }
 
 impl DataSourceHost<'_> {
@@ -44,8 +44,8 @@ impl DataSourceHost<'_> {
         let request = ReadDataSourceRequest {
             type_name: Arc::clone(&component.type_name),
             config: config.clone().into(),
-            provider_meta: component.host.meta(),
-            client_capabilities: CAPABILITIES,
+            provider_meta: component.host.encode_provider_meta(),
+            client_capabilities: CLIENT_CAPABILITIES,
         };
         let answer = component.host.provider.read_data_source(&component.call, request);
         let Some((exchange, response)) = component.await_response(exchange, answer, &mut report).await else {
@@ -54,7 +54,7 @@ impl DataSourceHost<'_> {
         let mut violations = Vec::new();
         let state = component.decode_object(&response.state, &mut violations);
         if !response.diagnostics.has_errors() {
-            violations.extend(rules::deferral(CAPABILITIES.deferral_allowed, response.deferred));
+            violations.extend(rules::deferral(CLIENT_CAPABILITIES.deferral_allowed, response.deferred));
             if violations.is_empty() {
                 violations.extend(rules::data_result(component.block(), &state));
             }

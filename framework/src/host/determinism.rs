@@ -10,11 +10,11 @@ const MAX_RESULTS: usize = 256;
 
 #[derive(Default)]
 pub(super) struct ResultHistory {
-    validations: Mutex<Vec<Validation>>,
-    results: Mutex<Vec<FunctionCall>>,
+    validations: Mutex<Vec<ValidationRecord>>,
+    results: Mutex<Vec<FunctionCallRecord>>,
 }
 
-struct Validation {
+struct ValidationRecord {
     procedure: &'static str,
     type_name: String,
     config: Value,
@@ -24,7 +24,7 @@ struct Validation {
 /// The parts of a diagnostic that must repeat. The detail may vary, for example with a timestamp.
 type DiagnosticKey = (Severity, String, Path);
 
-struct FunctionCall {
+struct FunctionCallRecord {
     function: String,
     arguments: Vec<Value>,
     result: Value,
@@ -63,7 +63,7 @@ impl ResultHistory {
             None => {
                 push_bounded(
                     &mut known,
-                    Validation { procedure, type_name: type_name.to_owned(), config: config.clone(), verdict },
+                    ValidationRecord { procedure, type_name: type_name.to_owned(), config: config.clone(), verdict },
                 );
                 Vec::new()
             }
@@ -85,7 +85,7 @@ impl ResultHistory {
             }
             None => {
                 let (function, arguments) = (function.to_owned(), arguments.to_vec());
-                push_bounded(&mut known, FunctionCall { function, arguments, result: result.clone() });
+                push_bounded(&mut known, FunctionCallRecord { function, arguments, result: result.clone() });
                 Vec::new()
             }
         }

@@ -13,12 +13,12 @@ use denobridge_core::provider::{
 };
 use futures::TryFutureExt as _;
 
-use super::component::{Component, component_methods};
-use super::{CAPABILITIES, Report, Step};
+use super::component::{ComponentHost, component_methods};
+use super::{CLIENT_CAPABILITIES, Report, Step};
 
 /// Drives an ephemeral resource. The caller owns the result of [`EphemeralResourceHost::open`] and must close it.
 pub struct EphemeralResourceHost<'h> {
-    pub(super) component: Component<'h>,
+    pub(super) component: ComponentHost<'h>,
 }
 
 /// An open ephemeral resource.
@@ -61,7 +61,7 @@ impl EphemeralResourceHost<'_> {
         let request = OpenEphemeralResourceRequest {
             type_name: Arc::clone(&component.type_name),
             config: config.clone().into(),
-            client_capabilities: CAPABILITIES,
+            client_capabilities: CLIENT_CAPABILITIES,
         };
         let answer = component.host.provider.open_ephemeral_resource(&component.call, request);
         let Some((exchange, response)) = component.await_response(exchange, answer, &mut report).await else {
@@ -70,7 +70,7 @@ impl EphemeralResourceHost<'_> {
         let mut violations = Vec::new();
         let value = component.decode_object(&response.result, &mut violations);
         if !response.diagnostics.has_errors() {
-            violations.extend(rules::deferral(CAPABILITIES.deferral_allowed, response.deferred));
+            violations.extend(rules::deferral(CLIENT_CAPABILITIES.deferral_allowed, response.deferred));
             if violations.is_empty() {
                 violations.extend(rules::ephemeral_result(component.block(), config, &value));
             }

@@ -7,7 +7,7 @@ use denobridge_core::diagnostics::Diagnostic;
 use denobridge_core::planning::rules;
 use denobridge_core::provider::{ImportResourceStateRequest, ImportResourceStateResponse};
 
-use super::{CAPABILITIES, Exchange, Report, ResourceHost, ResourceState, Step};
+use super::{CLIENT_CAPABILITIES, Exchange, Report, ResourceHost, ResourceState, Step};
 
 impl ResourceHost<'_> {
     /// Imports an object by ID and reads it. Returns `None` on failure.
@@ -44,7 +44,7 @@ impl ResourceHost<'_> {
         ImportResourceStateRequest {
             type_name: Arc::clone(&self.component.type_name),
             id,
-            client_capabilities: CAPABILITIES,
+            client_capabilities: CLIENT_CAPABILITIES,
             identity: identity.map(Into::into),
         }
     }
@@ -88,7 +88,7 @@ impl ResourceHost<'_> {
         let Some((exchange, response)) = self.component.await_response(exchange, answer, &mut report).await else {
             return Step { value: None, report };
         };
-        let imported = self.single_imported_object(exchange, response, by_identity, &mut report);
+        let imported = self.decode_import_response(exchange, response, by_identity, &mut report);
         let Some(imported) = imported.filter(|_| !report.failed()) else { return Step { value: None, report } };
         let read = self.refresh(&imported).await;
         report.extend(read.report);
@@ -102,7 +102,7 @@ impl ResourceHost<'_> {
         Step { value, report }
     }
 
-    fn single_imported_object(
+    fn decode_import_response(
         &self,
         exchange: Exchange,
         response: ImportResourceStateResponse,
@@ -112,7 +112,7 @@ impl ResourceHost<'_> {
         let mut violations = Vec::new();
         let mut imported = None;
         if !response.diagnostics.has_errors() {
-            violations.extend(rules::deferral(CAPABILITIES.deferral_allowed, response.deferred));
+            violations.extend(rules::deferral(CLIENT_CAPABILITIES.deferral_allowed, response.deferred));
             let first = response.imported_resources.first();
             let state = first.map(|first| first.state.clone()).unwrap_or_default();
             let value = self.component.decode_object(&state, &mut violations);

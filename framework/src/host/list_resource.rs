@@ -10,14 +10,14 @@ use denobridge_core::provider::{ListResourceEvent, ListResourceRequest, Validate
 use denobridge_core::schema::IdentitySchema;
 use futures::{StreamExt as _, TryFutureExt as _};
 
-use super::component::{Component, component_methods, decode_value};
+use super::component::{ComponentHost, component_methods, decode_value};
 use super::{Exchange, Step};
 
 /// Drives a list resource. Created by [`super::Host::list_resource`].
 pub struct ListResourceHost<'h> {
-    component: Component<'h>,
+    component: ComponentHost<'h>,
     /// The managed resource with the same name.
-    resource: Component<'h>,
+    resource: ComponentHost<'h>,
     identity: &'h IdentitySchema,
 }
 
@@ -40,7 +40,7 @@ struct CollectedResults {
 }
 
 impl<'h> ListResourceHost<'h> {
-    pub(super) fn new(component: Component<'h>) -> Result<Self, Diagnostic> {
+    pub(super) fn new(component: ComponentHost<'h>) -> Result<Self, Diagnostic> {
         let (host, type_name) = (component.host, Arc::clone(&component.type_name));
         let Some(identity) = host.schema.identities.get(&type_name) else {
             let detail = format!(
@@ -49,7 +49,7 @@ impl<'h> ListResourceHost<'h> {
             return Err(Diagnostic::error("Invalid list resource", detail));
         };
         let among = &host.schema.resources;
-        let resource = Component::find(host, "resource type", among, &type_name, component.subject.clone())?;
+        let resource = ComponentHost::find(host, "resource type", among, &type_name, component.subject.clone())?;
         Ok(Self { component, resource, identity })
     }
 }

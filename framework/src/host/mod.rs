@@ -57,7 +57,7 @@ mod determinism;
 mod ephemeral_resource;
 mod exchange;
 mod function;
-mod generate;
+mod generate_config;
 mod import;
 mod list_resource;
 mod move_state;
@@ -81,7 +81,7 @@ use denobridge_core::planning::ConfigProblem;
 use denobridge_core::provider::{ClientCapabilities, GetProviderSchemaRequest, Provider, ServerCapabilities};
 use denobridge_core::schema::ProviderSchema;
 
-use component::Component;
+use component::ComponentHost;
 use determinism::ResultHistory;
 
 pub use action::ActionHost;
@@ -169,7 +169,7 @@ impl Host {
     /// Fails if the provider has no such resource type.
     pub fn resource(&self, type_name: &str, name: &str) -> Result<ResourceHost<'_>, Diagnostic> {
         let subject = format!("{type_name}.{name}");
-        let component = Component::find(self, "resource type", &self.schema.resources, type_name, subject)?;
+        let component = ComponentHost::find(self, "resource type", &self.schema.resources, type_name, subject)?;
         let identity = self.schema.identities.get(type_name);
         Ok(ResourceHost { component, identity })
     }
@@ -180,7 +180,7 @@ impl Host {
     /// Fails if the provider has no such data source.
     pub fn data_source(&self, type_name: &str, name: &str) -> Result<DataSourceHost<'_>, Diagnostic> {
         let subject = format!("data.{type_name}.{name}");
-        let component = Component::find(self, "data source", &self.schema.data_sources, type_name, subject)?;
+        let component = ComponentHost::find(self, "data source", &self.schema.data_sources, type_name, subject)?;
         Ok(DataSourceHost { component })
     }
 
@@ -191,7 +191,9 @@ impl Host {
     pub fn ephemeral_resource(&self, type_name: &str, name: &str) -> Result<EphemeralResourceHost<'_>, Diagnostic> {
         let subject = format!("ephemeral.{type_name}.{name}");
         let among = &self.schema.ephemeral_resources;
-        Ok(EphemeralResourceHost { component: Component::find(self, "ephemeral resource", among, type_name, subject)? })
+        Ok(EphemeralResourceHost {
+            component: ComponentHost::find(self, "ephemeral resource", among, type_name, subject)?,
+        })
     }
 
     /// Returns a host for an action. `name` identifies the instance in messages.
@@ -200,7 +202,7 @@ impl Host {
     /// Fails if the provider has no such action.
     pub fn action(&self, type_name: &str, name: &str) -> Result<ActionHost<'_>, Diagnostic> {
         let subject = format!("action.{type_name}.{name}");
-        Ok(ActionHost { component: Component::find(self, "action", &self.schema.actions, type_name, subject)? })
+        Ok(ActionHost { component: ComponentHost::find(self, "action", &self.schema.actions, type_name, subject)? })
     }
 
     /// Returns a host for a list resource. `name` identifies the instance in messages.
@@ -209,7 +211,7 @@ impl Host {
     /// Fails if the provider has no such list resource, or no matching managed resource with an identity.
     pub fn list_resource(&self, type_name: &str, name: &str) -> Result<ListResourceHost<'_>, Diagnostic> {
         let subject = format!("list.{type_name}.{name}");
-        let component = Component::find(self, "list resource", &self.schema.list_resources, type_name, subject)?;
+        let component = ComponentHost::find(self, "list resource", &self.schema.list_resources, type_name, subject)?;
         ListResourceHost::new(component)
     }
 
@@ -219,7 +221,7 @@ impl Host {
     /// Fails if the provider has no such state store.
     pub fn state_store(&self, type_name: &str) -> Result<StateStoreHost<'_>, Diagnostic> {
         let subject = format!("state store {type_name}");
-        let component = Component::find(self, "state store", &self.schema.state_stores, type_name, subject)?;
+        let component = ComponentHost::find(self, "state store", &self.schema.state_stores, type_name, subject)?;
         Ok(StateStoreHost { component })
     }
 
@@ -229,14 +231,14 @@ impl Host {
     /// Fails if the provider has no such function.
     pub fn function(&self, name: &str) -> Result<FunctionHost<'_>, Diagnostic> {
         let Some((name, signature)) = self.schema.functions.get_key_value(name) else {
-            return Err(component::unknown_component("function", name));
+            return Err(component::unknown_component_error("function", name));
         };
         Ok(FunctionHost { host: self, name: Arc::clone(name), signature })
     }
 }
 
 /// This host never allows deferral, because it has no later round to defer to.
-const CAPABILITIES: ClientCapabilities = ClientCapabilities {
+const CLIENT_CAPABILITIES: ClientCapabilities = ClientCapabilities {
     deferral_allowed: false,
     write_only_attributes_allowed: true,
     store_planned_private: true,

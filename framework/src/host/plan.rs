@@ -9,7 +9,7 @@ use denobridge_core::planning::{Action, decide_action, proposed_new_state, unset
 use denobridge_core::provider::{PlanResourceChangeRequest, ValidateResourceConfigRequest};
 use futures::TryFutureExt as _;
 
-use super::{CAPABILITIES, Report, ResourceHost, ResourceState, Step};
+use super::{CLIENT_CAPABILITIES, Report, ResourceHost, ResourceState, Step};
 
 /// A planned resource change.
 #[derive(Clone, Debug)]
@@ -47,7 +47,7 @@ impl ResourceHost<'_> {
         let request = ValidateResourceConfigRequest {
             type_name: Arc::clone(&self.component.type_name),
             config: config.clone().into(),
-            client_capabilities: CAPABILITIES,
+            client_capabilities: CLIENT_CAPABILITIES,
         };
         let answer = self.component.host.provider.validate_resource_config(&self.component.call, request);
         self.component.validate("ValidateResourceConfig", config, answer.map_ok(|response| response.diagnostics)).await
@@ -185,10 +185,10 @@ impl ResourceHost<'_> {
             proposed_new_state: proposed.into(),
             config: config.clone().into(),
             prior_private: start.private,
-            client_capabilities: CAPABILITIES,
+            client_capabilities: CLIENT_CAPABILITIES,
             prior_identity: start.identity.cloned().map(Into::into),
             planned_private: start.planned_private,
-            provider_meta: self.component.host.meta(),
+            provider_meta: self.component.host.encode_provider_meta(),
         };
         let answer = self.component.host.provider.plan_resource_change(&self.component.call, request);
         let (exchange, response) = self.component.await_response(exchange, answer, report).await?;
@@ -197,7 +197,7 @@ impl ResourceHost<'_> {
         let may_be_unknown = start.prior.is_null() || destroy;
         let identity = self.decode_identity(response.planned_identity.as_ref(), may_be_unknown, &mut violations);
         if !response.diagnostics.has_errors() {
-            violations.extend(rules::deferral(CAPABILITIES.deferral_allowed, response.deferred));
+            violations.extend(rules::deferral(CLIENT_CAPABILITIES.deferral_allowed, response.deferred));
             if violations.is_empty() {
                 let broken = rules::plan_result(block, &start.prior, &config, &planned);
                 violations.extend(broken.into_iter().filter(|broken| {

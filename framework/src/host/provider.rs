@@ -13,7 +13,7 @@ use denobridge_core::provider::{
     ValidateProviderConfigRequest,
 };
 
-use super::{CAPABILITIES, Exchange, Host, Report, Step, config_diagnostic};
+use super::{CLIENT_CAPABILITIES, Exchange, Host, Report, Step, config_diagnostic};
 
 impl Host {
     /// Converts and validates a loosely typed configuration, then configures the provider.
@@ -42,7 +42,7 @@ impl Host {
         let request = ConfigureProviderRequest {
             terraform_version: self.options.terraform_version.clone(),
             config: config.into(),
-            client_capabilities: CAPABILITIES,
+            client_capabilities: CLIENT_CAPABILITIES,
         };
         let answer = self.provider.configure_provider(&self.options.call, request);
         if let Some((exchange, response)) = self.await_response(exchange, answer, &mut report).await {
@@ -69,7 +69,7 @@ impl Host {
     }
 
     /// The `provider_meta` value for a request.
-    pub(super) fn meta(&self) -> DynamicValue {
+    pub(super) fn encode_provider_meta(&self) -> DynamicValue {
         match (&self.meta, &self.schema.provider_meta) {
             (Some(meta), _) => meta.clone().into(),
             (None, Some(schema)) => Value::null(schema.implied_type()).into(),
@@ -86,12 +86,12 @@ impl Host {
         else {
             return Step { value: None, report };
         };
-        let violations = self.metadata_mismatches(&response);
+        let violations = self.check_metadata(&response);
         self.finish_provider_exchange(exchange, response.diagnostics.clone(), violations, &mut report);
         Step { value: Some(response), report }
     }
 
-    fn metadata_mismatches(&self, metadata: &GetMetadataResponse) -> Vec<Violation> {
+    fn check_metadata(&self, metadata: &GetMetadataResponse) -> Vec<Violation> {
         let schema = &self.schema;
         let mut violations = Vec::new();
         let broken = |message: String| Violation::new(Rule::Protocol, Path::root(), message);

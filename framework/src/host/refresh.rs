@@ -5,7 +5,7 @@ use std::sync::Arc;
 use denobridge_core::planning::rules;
 use denobridge_core::provider::ReadResourceRequest;
 
-use super::{CAPABILITIES, Report, ResourceHost, ResourceState, Step};
+use super::{CLIENT_CAPABILITIES, Report, ResourceHost, ResourceState, Step};
 
 impl ResourceHost<'_> {
     /// Reads the object. Returns `None` if it no longer exists, or the prior state on failure.
@@ -19,9 +19,9 @@ impl ResourceHost<'_> {
             type_name: Arc::clone(&self.component.type_name),
             current_state: state.value.clone().into(),
             private: state.private.clone(),
-            client_capabilities: CAPABILITIES,
+            client_capabilities: CLIENT_CAPABILITIES,
             current_identity: state.identity.clone().map(Into::into),
-            provider_meta: self.component.host.meta(),
+            provider_meta: self.component.host.encode_provider_meta(),
         };
         let answer = self.component.host.provider.read_resource(&self.component.call, request);
         let Some((exchange, response)) = self.component.await_response(exchange, answer, &mut report).await else {
@@ -31,7 +31,7 @@ impl ResourceHost<'_> {
         let value = self.component.decode_object(&response.new_state, &mut violations);
         let identity = self.decode_identity(response.new_identity.as_ref(), false, &mut violations);
         if !response.diagnostics.has_errors() {
-            violations.extend(rules::deferral(CAPABILITIES.deferral_allowed, response.deferred));
+            violations.extend(rules::deferral(CLIENT_CAPABILITIES.deferral_allowed, response.deferred));
             violations.extend(rules::identity_kept(state.identity.as_ref(), identity.as_ref()));
             if violations.is_empty() {
                 violations.extend(rules::read_result(self.component.block(), &value));

@@ -4,12 +4,12 @@ use denobridge_core::planning::Action;
 use denobridge_core::schema::IdentitySchema;
 use denobridge_core::{Diagnostic, cty::Value};
 
-use super::component::{Component, component_methods};
+use super::component::{ComponentHost, component_methods};
 use super::{Report, ResourceState, Step};
 
 /// Drives one resource instance. The caller stores the state that [`ResourceHost::apply`] returns.
 pub struct ResourceHost<'h> {
-    pub(super) component: Component<'h>,
+    pub(super) component: ComponentHost<'h>,
     pub(super) identity: Option<&'h IdentitySchema>,
 }
 

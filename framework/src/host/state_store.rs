@@ -13,7 +13,7 @@ use denobridge_core::provider::{
 };
 use futures::{StreamExt as _, TryFutureExt as _, stream};
 
-use super::component::{Component, component_methods};
+use super::component::{ComponentHost, component_methods};
 use super::{Report, Step};
 
 /// The chunk size that Terraform requests, in bytes.
@@ -24,12 +24,12 @@ const MAX_CHUNK_SIZE: i64 = 128 << 20;
 
 /// An unconfigured state store. Created by [`super::Host::state_store`].
 pub struct StateStoreHost<'h> {
-    pub(super) component: Component<'h>,
+    pub(super) component: ComponentHost<'h>,
 }
 
 /// A configured state store.
 pub struct OpenStateStore<'h> {
-    component: Component<'h>,
+    component: ComponentHost<'h>,
     chunk_size: usize,
 }
 
@@ -154,7 +154,7 @@ impl OpenStateStore<'_> {
     /// Validates a chunk that follows `read` of `total` bytes.
     fn check_chunk(&self, chunk: &StateChunk, total: i64, read: usize) -> Option<String> {
         let (length, size) = (chunk.bytes.len(), self.chunk_size);
-        let (start, end) = (as_i64(read), as_i64(read + length) - 1);
+        let (start, end) = (saturating_i64(read), saturating_i64(read + length) - 1);
         if (chunk.start, chunk.end) != (start, end) {
             return Some(format!(
                 "invalid chunk range: found bytes {} to {}, expected bytes {start} to {end}",
@@ -181,7 +181,7 @@ impl OpenStateStore<'_> {
         let exchange = component
             .start_exchange("WriteStateBytes")
             .with_request_value("state id", Value::string(state_id))
-            .with_request_value("length", Value::number(as_i64(state.len())));
+            .with_request_value("length", Value::number(saturating_i64(state.len())));
         let request = WriteStateBytesRequest {
             type_name: Arc::clone(&component.type_name),
             state_id: state_id.to_owned(),
@@ -199,9 +199,9 @@ impl OpenStateStore<'_> {
                 let end = (start + self.chunk_size).min(state.len());
                 StateChunk {
                     bytes: state.slice(start..end),
-                    total_length: as_i64(state.len()),
-                    start: as_i64(start),
-                    end: as_i64(end) - 1,
+                    total_length: saturating_i64(state.len()),
+                    start: saturating_i64(start),
+                    end: saturating_i64(end) - 1,
                 }
             })
             .collect()
@@ -276,6 +276,6 @@ fn protocol_violation(message: String) -> Violation {
 }
 
 /// Converts a length to the protocol's integer type.
-fn as_i64(length: usize) -> i64 {
+fn saturating_i64(length: usize) -> i64 {
     i64::try_from(length).unwrap_or(i64::MAX)
 }

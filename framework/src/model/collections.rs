@@ -5,7 +5,7 @@ use std::hash::{BuildHasher, Hash};
 use std::sync::Arc;
 
 use denobridge_core::cty::{PathStep, Type, Value};
-use denobridge_core::planning::elements;
+use denobridge_core::planning::keyed_elements;
 use denobridge_core::schema::Nesting;
 
 use super::{Checks, FieldRules, ModelError, ModelProblem, ModelValue, Shape, ToValue};
@@ -20,7 +20,10 @@ const fn one_more(models: Option<u8>) -> Option<u8> {
 
 fn read_elements<T: ModelValue, C: FromIterator<T>>(value: &Value, ty: fn() -> Type) -> Result<C, ModelError> {
     value.as_elements().ok_or_else(|| ModelError::mismatch(value, ty()))?;
-    elements(value).into_iter().map(|(step, item)| T::from_value(item).map_err(|error| error.within(step))).collect()
+    keyed_elements(value)
+        .into_iter()
+        .map(|(step, item)| T::from_value(item).map_err(|error| error.within(step)))
+        .collect()
 }
 
 fn read_entries<T: ModelValue, C: FromIterator<(String, T)>>(value: &Value, ty: fn() -> Type) -> Result<C, ModelError> {
@@ -66,7 +69,7 @@ macro_rules! collections {
             }
 
             fn check(value: &Value, checks: &mut Checks) {
-                elements(value).into_iter().for_each(|(step, item)| checks.at(step, |checks| T::check(item, checks)));
+                keyed_elements(value).into_iter().for_each(|(step, item)| checks.at(step, |checks| T::check(item, checks)));
             }
         }
     )*};

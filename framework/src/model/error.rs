@@ -6,7 +6,7 @@ use thiserror::Error;
 
 /// An error from converting a value to a model.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-#[error("{}{}", path_prefix(.steps), self.reason())]
+#[error("{}{}", format_path_prefix(.steps), self.reason())]
 pub struct ModelError {
     /// The path in reverse order. It is built while unwinding, so successful conversions do not pay for it.
     steps: Vec<PathStep>,
@@ -106,7 +106,7 @@ impl ModelError {
     }
 }
 
-fn path_prefix(steps: &[PathStep]) -> String {
+fn format_path_prefix(steps: &[PathStep]) -> String {
     if steps.is_empty() {
         return String::new();
     }

@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use denobridge_core::cty::{PathStep, Value};
-use denobridge_core::planning::elements;
+use denobridge_core::planning::keyed_elements;
 
 use super::{Checks, ModelValue, ToValue};
 use crate::plan::traversal::is_empty_collection;
 use crate::validate;
 
 /// A field validator.
-pub(super) type Check<F> = dyn Fn(&<F as ModelValue>::Known) -> Result<(), String>;
+pub(super) type FieldValidator<F> = dyn Fn(&<F as ModelValue>::Known) -> Result<(), String>;
 
 /// A field type with elements.
 #[diagnostic::on_unimplemented(message = "`validate_each` requires a list, set or map, but found `{Self}`")]
@@ -48,7 +48,7 @@ impl<T> Keyed for BTreeMap<String, T> {}
 impl<T, S> Keyed for HashMap<String, T, S> {}
 
 /// Runs the validators of one field, and those of the models in it.
-pub fn check_field<F: ModelValue>(object: &Value, name: &'static str, checks: &mut Checks, own: &[&Check<F>]) {
+pub fn check_field<F: ModelValue>(object: &Value, name: &'static str, checks: &mut Checks, own: &[&FieldValidator<F>]) {
     with_field(object, name, checks, |value, checks| {
         F::check(value, checks);
         check_value::<F>(value, checks, own);
@@ -56,16 +56,21 @@ pub fn check_field<F: ModelValue>(object: &Value, name: &'static str, checks: &m
 }
 
 /// Runs a validator on each known element of a field.
-pub fn check_elements<E: ModelValue>(object: &Value, name: &'static str, checks: &mut Checks, check: &Check<E>) {
+pub fn check_elements<E: ModelValue>(
+    object: &Value,
+    name: &'static str,
+    checks: &mut Checks,
+    check: &FieldValidator<E>,
+) {
     with_field(object, name, checks, |value, checks| {
-        for (step, element) in elements(value) {
+        for (step, element) in keyed_elements(value) {
             checks.at(step, |checks| check_value::<E>(element, checks, &[check]));
         }
     });
 }
 
 /// Runs a validator on each key of a field.
-pub fn check_keys<M: Keyed>(object: &Value, name: &'static str, checks: &mut Checks, check: &Check<String>) {
+pub fn check_keys<M: Keyed>(object: &Value, name: &'static str, checks: &mut Checks, check: &FieldValidator<String>) {
     with_field(object, name, checks, |value, checks| {
         for key in value.as_entries().into_iter().flat_map(BTreeMap::keys) {
             if let Err(reason) = check(&key.to_string()) {
@@ -96,7 +101,7 @@ fn with_field(object: &Value, name: &'static str, checks: &mut Checks, check: im
     }
 }
 
-fn check_value<F: ModelValue>(value: &Value, checks: &mut Checks, validators: &[&Check<F>]) {
+fn check_value<F: ModelValue>(value: &Value, checks: &mut Checks, validators: &[&FieldValidator<F>]) {
     if validators.is_empty() || value.is_null() || !value.is_wholly_known() {
         return;
     }

@@ -69,7 +69,7 @@ pub use denobridge_framework_macros::Model;
 pub use error::{ModelError, ModelProblem};
 #[doc(hidden)]
 pub use rules::FieldRules;
-pub(crate) use rules::{Environment, Kind, Replacement};
+pub(crate) use rules::{EnvFallback, FieldKind, ReplacePolicy};
 pub use secret::Secret;
 pub use shape::Shape;
 pub(crate) use strings::parse_duration;

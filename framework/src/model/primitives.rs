@@ -2,7 +2,7 @@
 
 use denobridge_core::cty::{Number, Type, Value};
 
-use super::{FieldRules, Kind, ModelError, ModelProblem, ModelValue, Shape, ToValue};
+use super::{FieldKind, FieldRules, ModelError, ModelProblem, ModelValue, Shape, ToValue};
 
 impl ToValue for &str {
     fn to_value(&self) -> Value {
@@ -97,7 +97,7 @@ macro_rules! integers {
                 }
 
                 fn rules() -> FieldRules {
-                    FieldRules::from_kind(Kind::Integer)
+                    FieldRules::from_kind(FieldKind::Integer)
                 }
 
                 fn from_value(value: &Value) -> Result<Self, ModelError> {

@@ -11,19 +11,19 @@ use super::{Checks, ModelValue};
 use crate::schema::AttributeDefinition;
 
 /// Compares two values of one field.
-pub(crate) type Comparison = fn(&Value, &Value) -> bool;
+pub(crate) type ValuePredicate = fn(&Value, &Value) -> bool;
 
 /// When a change forces replacement.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Replacement {
+pub(crate) enum ReplacePolicy {
     Always,
     /// Receives the prior and the planned value.
-    If(Comparison),
+    If(ValuePredicate),
 }
 
 /// A Rust type with a special meaning.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Kind {
+pub(crate) enum FieldKind {
     #[default]
     Other,
     Integer,
@@ -35,7 +35,7 @@ pub(crate) enum Kind {
 
 /// The fallback for a setting that the configuration omits.
 #[derive(Clone, Debug)]
-pub(crate) struct Environment {
+pub(crate) struct EnvFallback {
     pub variables: &'static [&'static str],
     pub is_required: bool,
 }
@@ -46,10 +46,10 @@ pub struct FieldRules {
     /// By attribute name, or by index for a tuple.
     pub(crate) fields: BTreeMap<Arc<str>, Self>,
     pub(crate) element: Option<Box<Self>>,
-    pub(crate) kind: Kind,
-    pub(crate) replacement: Option<Replacement>,
-    pub(crate) equality: Option<Comparison>,
-    pub(crate) environment: Option<Environment>,
+    pub(crate) kind: FieldKind,
+    pub(crate) replacement: Option<ReplacePolicy>,
+    pub(crate) equality: Option<ValuePredicate>,
+    pub(crate) environment: Option<EnvFallback>,
     pub(crate) default: Option<Value>,
     pub(crate) is_sensitive: bool,
     /// An option that has no effect unless the schema has this attribute, which it lacks inside a plain object.
@@ -59,7 +59,7 @@ pub struct FieldRules {
     /// For a component: the limit of an operation whose timeout is not configured.
     pub(crate) default_timeout: Option<Duration>,
     pub(crate) schema: SchemaFlags,
-    pub(crate) contains: Contents,
+    pub(crate) contains: RuleSummary,
 }
 
 /// What the schema declares for a value.
@@ -76,7 +76,7 @@ pub(crate) struct SchemaFlags {
 
 /// The rules that a value or any of its parts has, so that a traversal can skip the others.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Contents {
+pub(crate) struct RuleSummary {
     pub replacement: bool,
     pub equality: bool,
     pub environment: bool,
@@ -90,19 +90,19 @@ impl FieldRules {
     #[must_use]
     pub fn model(fields: Vec<(&'static str, Self)>, is_timeouts: bool) -> Self {
         let fields = fields.into_iter().map(|(name, rules)| (name.into(), rules)).collect();
-        Self { fields, ..Self::from_kind(if is_timeouts { Kind::Timeouts } else { Kind::Model }) }
+        Self { fields, ..Self::from_kind(if is_timeouts { FieldKind::Timeouts } else { FieldKind::Model }) }
     }
 
     /// The rules of an enum.
     #[must_use]
     pub fn enumeration(values: &'static [&'static str]) -> Self {
-        Self::from_kind(Kind::Enum(values))
+        Self::from_kind(FieldKind::Enum(values))
     }
 
     /// The rules of a block field.
     #[must_use]
     pub fn block<F: ModelValue>(replaces: bool) -> Self {
-        Self { replacement: replaces.then_some(Replacement::Always), ..F::rules() }
+        Self { replacement: replaces.then_some(ReplacePolicy::Always), ..F::rules() }
     }
 
     /// The rules of an attribute field.
@@ -134,7 +134,7 @@ impl FieldRules {
             if !ty.is_primitive() {
                 rules.problems.push("`env` requires a string, number or bool".to_owned());
             }
-            rules.environment = Some(Environment { variables, is_required: definition.required });
+            rules.environment = Some(EnvFallback { variables, is_required: definition.required });
             rules.default = definition.default;
         }
         rules
@@ -149,12 +149,12 @@ impl FieldRules {
     /// Forces replacement for the changes that `condition` selects.
     #[must_use]
     pub fn with_replacement_if(self, condition: fn(&Value, &Value) -> bool) -> Self {
-        Self { replacement: Some(Replacement::If(condition)), ..self }
+        Self { replacement: Some(ReplacePolicy::If(condition)), ..self }
     }
 }
 
 impl FieldRules {
-    pub(crate) fn from_kind(kind: Kind) -> Self {
+    pub(crate) fn from_kind(kind: FieldKind) -> Self {
         Self { kind, ..Self::default() }
     }
 
@@ -169,32 +169,32 @@ impl FieldRules {
             PathStep::Index(index) if !self.fields.is_empty() => self.fields.get(index.to_string().as_str()),
             _ => None,
         };
-        field.unwrap_or_else(|| self.elements())
+        field.unwrap_or_else(|| self.element_rules())
     }
 
-    pub(crate) fn elements(&self) -> &Self {
+    pub(crate) fn element_rules(&self) -> &Self {
         static NONE: LazyLock<FieldRules> = LazyLock::new(FieldRules::default);
         self.element.as_deref().unwrap_or(&NONE)
     }
 
     /// The kind of the value inside any collections.
-    pub(crate) fn innermost_kind(&self) -> Kind {
+    pub(crate) fn innermost_kind(&self) -> FieldKind {
         self.element.as_deref().map_or(self.kind, Self::innermost_kind)
     }
 
-    pub(crate) fn has_sensitive_part(&self) -> bool {
-        self.is_sensitive || self.fields.values().chain(self.element.as_deref()).any(Self::has_sensitive_part)
+    pub(crate) fn contains_sensitive(&self) -> bool {
+        self.is_sensitive || self.fields.values().chain(self.element.as_deref()).any(Self::contains_sensitive)
     }
 
     /// The name of the component's timeouts attribute or block.
-    pub(crate) fn timeouts(&self) -> Option<&Arc<str>> {
-        self.fields.iter().find(|(_, field)| field.kind == Kind::Timeouts).map(|(name, _)| name)
+    pub(crate) fn timeouts_field(&self) -> Option<&Arc<str>> {
+        self.fields.iter().find(|(_, field)| field.kind == FieldKind::Timeouts).map(|(name, _)| name)
     }
 
     /// Adds the flags of a component's schema, which override those of the model.
     pub(crate) fn with_schema(mut self, block: &Block) -> Self {
         self.add_object(Nesting::Single, &block.attributes, &block.blocks);
-        self.summarize();
+        self.update_summary();
         self
     }
 
@@ -227,24 +227,24 @@ impl FieldRules {
         if self.environment.is_none() {
             self.default = annotations.and_then(|annotations| annotations.default.clone());
         }
-        if !matches!(self.replacement, Some(Replacement::If(_))) {
+        if !matches!(self.replacement, Some(ReplacePolicy::If(_))) {
             self.replacement =
-                annotations.is_some_and(|annotations| annotations.replaces).then_some(Replacement::Always);
+                annotations.is_some_and(|annotations| annotations.replaces).then_some(ReplacePolicy::Always);
         }
         if let AttributeType::Nested(nested) = &attribute.ty {
             self.add_object(nested.nesting, &nested.attributes, &[]);
         }
     }
 
-    fn summarize(&mut self) {
-        let mut contains = Contents {
+    fn update_summary(&mut self) {
+        let mut contains = RuleSummary {
             replacement: self.replacement.is_some(),
-            equality: self.equality.is_some() || self.kind == Kind::Timeouts,
+            equality: self.equality.is_some() || self.kind == FieldKind::Timeouts,
             environment: self.environment.is_some(),
             fallback: self.default.is_some() || self.schema.uses_state,
         };
         for part in self.fields.values_mut().chain(self.element.as_deref_mut()) {
-            part.summarize();
+            part.update_summary();
             contains.replacement |= part.contains.replacement;
             contains.equality |= part.contains.equality;
             contains.environment |= part.contains.environment;

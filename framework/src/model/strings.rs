@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use denobridge_core::cty::{Type, Value, json};
 
-use super::rules::Kind;
+use super::rules::FieldKind;
 use super::{Checks, FieldRules, ModelError, ModelValue, Shape, ToValue};
 use crate::validators;
 
@@ -95,19 +95,19 @@ macro_rules! strings {
 strings! {
     /// A JSON document. Whitespace, the order of keys and the spelling of numbers do not count as changes.
     JsonString {
-        kind: Kind::Other,
+        kind: FieldKind::Other,
         equal: |(left, right)| both_some_and_equal(parse_document(left), parse_document(right)),
         validate: validators::json
     }
     /// A string whose letter case does not count as a change.
     CaseInsensitive {
-        kind: Kind::Other,
+        kind: FieldKind::Other,
         equal: |(left, right)| left.to_lowercase() == right.to_lowercase(),
         validate: |_| Ok(())
     }
     /// A duration such as `90s` or `1h30m`. Equally long durations do not count as a change.
     DurationString {
-        kind: Kind::Duration,
+        kind: FieldKind::Duration,
         equal: |(left, right)| both_some_and_equal(parse_duration(left), parse_duration(right)),
         validate: validators::duration
     }

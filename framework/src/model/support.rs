@@ -3,7 +3,7 @@
 use denobridge_core::cty::{PathStep, Type, Value, ValueKind, convert};
 use denobridge_core::schema::Nesting;
 
-use super::{Kind, ModelError, ModelProblem, ModelValue, Shape, ToValue};
+use super::{FieldKind, ModelError, ModelProblem, ModelValue, Shape, ToValue};
 use crate::schema::{AttributeDefinition, BlockDefinition, NestedBlockDefinition};
 
 pub use super::field_checks::{Collection, Relation, check_elements, check_field, check_keys, check_one_of};
@@ -30,12 +30,12 @@ pub fn attribute<F: ModelValue>(name: &'static str, held: As) -> AttributeDefini
     };
     let rules = F::rules();
     // The parts of a plain type have no flags of their own.
-    let sensitive = F::SENSITIVE || (matches!(shape, Shape::Plain(_)) && rules.has_sensitive_part());
+    let sensitive = F::SENSITIVE || (matches!(shape, Shape::Plain(_)) && rules.contains_sensitive());
     let mut definition =
         AttributeDefinition { sensitive, ..AttributeDefinition::new(name, shape.into_attribute_type()) };
     match rules.innermost_kind() {
-        Kind::Integer => definition.annotations.whole_number = true,
-        Kind::Enum(values) => definition.annotations.enum_values = values.iter().map(Value::string).collect(),
+        FieldKind::Integer => definition.annotations.whole_number = true,
+        FieldKind::Enum(values) => definition.annotations.enum_values = values.iter().map(Value::string).collect(),
         _ => {}
     }
     definition

@@ -102,7 +102,7 @@ proptest! {
     }
 }
 
-fn inner(port: Value) -> Value {
+fn inner_value(port: Value) -> Value {
     Value::object([("port", port)])
 }
 
@@ -121,7 +121,7 @@ fn conversion_errors_include_attribute_path() {
         port: u16,
     }
     let read = |port: Value| {
-        let rule = inner(port);
+        let rule = inner_value(port);
         let outer = Value::object([("rules", Value::list(rule.ty(), [rule]))]);
         Outer::from_value(&outer).unwrap_err().to_string()
     };
@@ -146,8 +146,8 @@ fn checks_collection_elements_and_skips_unknowns() {
         #[tf(required)]
         name: String,
     }
-    let rules = [("a", 80), ("b", 8080)].map(|(key, port)| (key, inner(Value::number(port))));
-    let rules = Value::map(Inner::ty(), rules.into_iter().chain([("c", inner(Value::unknown(Type::Number)))]));
+    let rules = [("a", 80), ("b", 8080)].map(|(key, port)| (key, inner_value(Value::number(port))));
+    let rules = Value::map(Inner::ty(), rules.into_iter().chain([("c", inner_value(Value::unknown(Type::Number)))]));
     // The model cannot represent the unknown name, but the rules are still validated.
     let found = Outer::check_all(&Value::object([("rules", rules), ("name", Value::unknown(Type::String))]));
     let told: Vec<_> = found.iter().map(|found| (found.attribute.to_string(), found.detail.as_str())).collect();

@@ -5,13 +5,13 @@ use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use denobridge_core::cty::{PathStep, Value, ValueKind};
-use denobridge_core::planning::{elements, same_value, unknowns_as_null, with_elements};
+use denobridge_core::planning::{keyed_elements, same_value, unknowns_as_null, with_elements};
 
-use super::traversal::map_parts;
-use crate::model::{FieldRules, Kind};
+use super::traversal::map_children;
+use crate::model::{FieldKind, FieldRules};
 
 /// Whether the field's own equality holds for two different values.
-pub(super) fn is_equal(rules: &FieldRules, left: &Value, right: &Value) -> bool {
+pub(super) fn is_semantically_equal(rules: &FieldRules, left: &Value, right: &Value) -> bool {
     let is_comparable = |value: &Value| !value.is_null() && value.is_wholly_known();
     rules.equality.is_some_and(|equal| is_comparable(left) && is_comparable(right) && equal(left, right))
 }
@@ -21,20 +21,20 @@ pub(super) fn is_unchanged(rules: &FieldRules, existing: &Value, wanted: &Value)
     if wanted.is_null() {
         return rules.schema.is_computed || existing.is_null();
     }
-    if same_value(existing, wanted) || is_equal(rules, existing, wanted) {
+    if same_value(existing, wanted) || is_semantically_equal(rules, existing, wanted) {
         return true;
     }
     match (existing.kind(), wanted.kind()) {
         (ValueKind::Set(_, existing), ValueKind::Set(_, wanted)) => {
             existing.len() == wanted.len()
-                && pair_elements(rules.elements(), existing, wanted).iter().all(Option::is_some)
+                && pair_elements(rules.element_rules(), existing, wanted).iter().all(Option::is_some)
         }
         (ValueKind::List(..), ValueKind::List(..))
         | (ValueKind::Tuple(_), ValueKind::Tuple(_))
         | (ValueKind::Map(..), ValueKind::Map(..))
         | (ValueKind::Object(_), ValueKind::Object(_)) => {
             existing.children().count() == wanted.children().count()
-                && elements(wanted).iter().all(|(step, wanted)| {
+                && keyed_elements(wanted).iter().all(|(step, wanted)| {
                     existing.step(step).is_some_and(|existing| is_unchanged(rules.child(step), existing, wanted))
                 })
         }
@@ -50,7 +50,7 @@ pub(super) fn pair_elements(rules: &FieldRules, existing: &[Value], wanted: &[Va
     }
     // An element that omits a computed attribute must not take the partner of one that sets it.
     let mut order: Vec<usize> = (0..wanted.len()).collect();
-    order.sort_by_cached_key(|index| Reverse(value_size(&wanted[*index])));
+    order.sort_by_cached_key(|index| Reverse(count_non_null(&wanted[*index])));
     let mut partners = vec![None; wanted.len()];
     for index in order {
         let Some(candidates) = unpaired.get_mut(&fingerprint(rules, &wanted[index])) else { continue };
@@ -67,67 +67,70 @@ fn fingerprint(rules: &FieldRules, value: &Value) -> u64 {
         _ if rules.schema.is_computed || rules.equality.is_some() => {}
         ValueKind::Null(_) | ValueKind::Unknown(..) | ValueKind::Set(..) => {}
         leaf @ (ValueKind::Bool(_) | ValueKind::Number(_) | ValueKind::String(_)) => leaf.hash(&mut hasher),
-        _ => elements(value).iter().for_each(|(step, part)| fingerprint(rules.child(step), part).hash(&mut hasher)),
+        _ => {
+            keyed_elements(value).iter().for_each(|(step, part)| fingerprint(rules.child(step), part).hash(&mut hasher))
+        }
     }
     hasher.finish()
 }
 
-fn value_size(value: &Value) -> usize {
-    usize::from(!value.is_null()) + value.children().map(value_size).sum::<usize>()
+fn count_non_null(value: &Value) -> usize {
+    usize::from(!value.is_null()) + value.children().map(count_non_null).sum::<usize>()
 }
 
 /// Gives each part of a handler's result the spelling that it has in `request`, if both mean the same. Terraform would
 /// otherwise reject the result or report drift. Also restores the timeouts, which no server stores.
-pub(crate) fn with_requested_spelling(rules: &FieldRules, result: &Value, request: &Value) -> Value {
+pub(crate) fn normalize_to_request(rules: &FieldRules, result: &Value, request: &Value) -> Value {
     if !rules.contains.equality {
         return result.clone();
     }
-    if rules.kind == Kind::Timeouts || is_equal(rules, request, result) {
+    if rules.kind == FieldKind::Timeouts || is_semantically_equal(rules, request, result) {
         return request.clone().with_marks(result.marks());
     }
     if let (ValueKind::Set(_, returned), ValueKind::Set(_, requested)) = (result.kind(), request.kind()) {
         let known: Vec<Value> = requested.iter().map(unknowns_as_null).collect();
         let mut elements = returned.to_vec();
-        for (partner, requested) in pair_elements(rules.elements(), returned, &known).into_iter().zip(requested.iter())
+        for (partner, requested) in
+            pair_elements(rules.element_rules(), returned, &known).into_iter().zip(requested.iter())
         {
             if let Some(index) = partner {
-                elements[index] = with_requested_spelling(rules.elements(), &returned[index], requested);
+                elements[index] = normalize_to_request(rules.element_rules(), &returned[index], requested);
             }
         }
         return with_elements(result, elements);
     }
-    map_parts(result, |step, part| match request.step(step) {
-        Some(requested) => with_requested_spelling(rules.child(step), part, requested),
+    map_children(result, |step, part| match request.step(step) {
+        Some(requested) => normalize_to_request(rules.child(step), part, requested),
         None => part.clone(),
     })
 }
 
 /// Spells each part of a set element like an equal part of a prior element. The plan then stays the same if the element
 /// gets a partner once its unknown values are known.
-pub(super) fn with_prior_spelling_in_sets(rules: &FieldRules, planned: &Value, prior: &Value) -> Value {
+pub(super) fn normalize_set_elements(rules: &FieldRules, planned: &Value, prior: &Value) -> Value {
     match planned.kind() {
         _ if !rules.contains.equality || !rules.schema.is_nested => planned.clone(),
-        ValueKind::Set(..) => with_prior_spelling(rules, planned, &[prior]),
-        _ => map_parts(planned, |step, part| match prior.step(step) {
-            Some(prior) => with_prior_spelling_in_sets(rules.child(step), part, prior),
+        ValueKind::Set(..) => normalize_to_prior(rules, planned, &[prior]),
+        _ => map_children(planned, |step, part| match prior.step(step) {
+            Some(prior) => normalize_set_elements(rules.child(step), part, prior),
             None => part.clone(),
         }),
     }
 }
 
-fn with_prior_spelling(rules: &FieldRules, wanted: &Value, candidates: &[&Value]) -> Value {
+fn normalize_to_prior(rules: &FieldRules, wanted: &Value, candidates: &[&Value]) -> Value {
     if !rules.contains.equality || candidates.iter().any(|prior| same_value(prior, wanted)) {
         return wanted.clone();
     }
-    if let Some(prior) = candidates.iter().find(|prior| is_equal(rules, prior, wanted)) {
+    if let Some(prior) = candidates.iter().find(|prior| is_semantically_equal(rules, prior, wanted)) {
         return (*prior).clone().with_marks(wanted.marks_deep());
     }
-    let respelled = map_parts(wanted, |step, part| {
+    let respelled = map_children(wanted, |step, part| {
         let candidates: Vec<&Value> = match step {
             PathStep::Element(_) => candidates.iter().flat_map(|prior| prior.children()).collect(),
             _ => candidates.iter().filter_map(|prior| prior.step(step)).collect(),
         };
-        with_prior_spelling(rules.child(step), part, &candidates)
+        normalize_to_prior(rules.child(step), part, &candidates)
     });
     // Elements that differ only in spelling must stay distinct.
     if respelled.children().count() == wanted.children().count() { respelled } else { wanted.clone() }

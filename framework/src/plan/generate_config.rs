@@ -3,12 +3,12 @@
 use denobridge_core::cty::Value;
 use denobridge_core::schema::{Attribute, AttributeType, Block, Nesting};
 
-use super::traversal::map_parts;
+use super::traversal::map_children;
 
 /// Derives a configuration from state by clearing read-only, write-only and optional deprecated attributes.
 #[must_use]
 pub fn config_of(block: &Block, state: &Value) -> Value {
-    let config = filter_attributes(&block.attributes, state);
+    let config = clear_unconfigurable(&block.attributes, state);
     block.blocks.iter().fold(config, |config, nested| {
         let Some(content) = config.attribute(&nested.name) else { return config };
         let content = map_objects(nested.nesting, content, &|object| config_of(&nested.block, object));
@@ -16,7 +16,7 @@ pub fn config_of(block: &Block, state: &Value) -> Value {
     })
 }
 
-fn filter_attributes(attributes: &[Attribute], object: &Value) -> Value {
+fn clear_unconfigurable(attributes: &[Attribute], object: &Value) -> Value {
     if object.as_entries().is_none() {
         return object.clone();
     }
@@ -27,7 +27,7 @@ fn filter_attributes(attributes: &[Attribute], object: &Value) -> Value {
             (_, None) => return object,
             _ if left_out => Value::null(attribute.implied_type()),
             (AttributeType::Nested(nested), Some(value)) => {
-                map_objects(nested.nesting, value, &|object| self::filter_attributes(&nested.attributes, object))
+                map_objects(nested.nesting, value, &|object| self::clear_unconfigurable(&nested.attributes, object))
             }
             (AttributeType::Plain(_), Some(_)) => return object,
         };
@@ -38,6 +38,6 @@ fn filter_attributes(attributes: &[Attribute], object: &Value) -> Value {
 fn map_objects(nesting: Nesting, value: &Value, change: &dyn Fn(&Value) -> Value) -> Value {
     match nesting {
         Nesting::Single | Nesting::Group => change(value),
-        _ => map_parts(value, |_, child| change(child)),
+        _ => map_children(value, |_, child| change(child)),
     }
 }

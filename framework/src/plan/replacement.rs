@@ -3,22 +3,22 @@
 use std::collections::HashSet;
 
 use denobridge_core::cty::{Path, PathStep, Type, Value, ValueKind};
-use denobridge_core::planning::elements;
+use denobridge_core::planning::keyed_elements;
 
 use super::equality::{is_unchanged, pair_elements};
 use super::traversal::is_empty_collection;
-use crate::model::{FieldRules, Replacement};
+use crate::model::{FieldRules, ReplacePolicy};
 
 /// Returns the paths that force replacement. Computed attributes of `planned` must not be marked unknown yet, because
 /// an unrelated update would then replace the object.
-pub(super) fn find_paths(rules: &FieldRules, prior: &Value, planned: &Value) -> Vec<Path> {
+pub(super) fn find_replace_paths(rules: &FieldRules, prior: &Value, planned: &Value) -> Vec<Path> {
     let mut found = Vec::new();
-    collect_paths(rules, Some(prior), Some(planned), &mut Path::root(), &mut found);
+    collect_replace_paths(rules, Some(prior), Some(planned), &mut Path::root(), &mut found);
     found
 }
 
 /// A value is `None` if the object or element that would hold it does not exist.
-fn collect_paths(
+fn collect_replace_paths(
     rules: &FieldRules,
     prior: Option<&Value>,
     planned: Option<&Value>,
@@ -41,19 +41,19 @@ fn collect_paths(
     }
     let is_set = |value: &Value| matches!(value.kind(), ValueKind::Set(..));
     let replaces = match rules.replacement {
-        Some(Replacement::Always) => true,
-        Some(Replacement::If(condition)) if !after.is_wholly_known() || condition(before, after) => true,
+        Some(ReplacePolicy::Always) => true,
+        Some(ReplacePolicy::If(condition)) if !after.is_wholly_known() || condition(before, after) => true,
         // Terraform rejects a plan that becomes a replacement during the apply.
         _ if !after.is_known() => true,
         // A path cannot name a set element.
-        _ if is_set(before) || is_set(after) => changes_set(rules.elements(), before, after),
+        _ if is_set(before) || is_set(after) => set_requires_replace(rules.element_rules(), before, after),
         _ => {
             let mut seen = HashSet::new();
-            let steps = elements(after).into_iter().chain(elements(before)).map(|(step, _)| step);
+            let steps = keyed_elements(after).into_iter().chain(keyed_elements(before)).map(|(step, _)| step);
             for step in steps.filter(|step| seen.insert(step.clone())) {
                 let (rules, prior, planned) = (rules.child(&step), before.step(&step), after.step(&step));
                 path.push(step);
-                collect_paths(rules, prior, planned, path, found);
+                collect_replace_paths(rules, prior, planned, path, found);
                 path.pop();
             }
             false
@@ -68,7 +68,7 @@ fn collect_paths(
 ///
 /// Elements have no identity, so a changed element is an edit of the most similar one. It is updated in place only if
 /// no equally similar element would force replacement: `update` cannot move an immutable value between elements.
-fn changes_set(rules: &FieldRules, prior: &Value, planned: &Value) -> bool {
+fn set_requires_replace(rules: &FieldRules, prior: &Value, planned: &Value) -> bool {
     let (prior, planned) = (prior.as_elements().unwrap_or_default(), planned.as_elements().unwrap_or_default());
     let partners = pair_elements(rules, prior, planned);
     let paired: HashSet<usize> = partners.iter().flatten().copied().collect();
@@ -81,14 +81,15 @@ fn changes_set(rules: &FieldRules, prior: &Value, planned: &Value) -> bool {
     let edit = |own, other| if grows { (own, other) } else { (other, own) };
     let replaces = |(prior, planned)| {
         let mut found = Vec::new();
-        collect_paths(rules, prior, planned, &mut Path::root(), &mut found);
+        collect_replace_paths(rules, prior, planned, &mut Path::root(), &mut found);
         !found.is_empty()
     };
     while !pending.is_empty() {
         let count = pending.len();
         pending.retain(|element| {
             let edits: Vec<_> = candidates.iter().map(|other| edit(Some(*element), Some(*other))).collect();
-            let distances: Vec<_> = edits.iter().map(|(prior, planned)| distance(rules, *prior, *planned)).collect();
+            let distances: Vec<_> =
+                edits.iter().map(|(prior, planned)| count_changed_attributes(rules, *prior, *planned)).collect();
             let least = distances.iter().min();
             let closest: Vec<_> = (0..edits.len()).filter(|index| Some(&distances[*index]) == least).collect();
             let partner = closest.first().filter(|_| !closest.iter().any(|index| replaces(edits[*index])));
@@ -102,9 +103,9 @@ fn changes_set(rules: &FieldRules, prior: &Value, planned: &Value) -> bool {
 }
 
 /// The number of attributes in which two elements differ.
-fn distance(rules: &FieldRules, prior: Option<&Value>, planned: Option<&Value>) -> usize {
+fn count_changed_attributes(rules: &FieldRules, prior: Option<&Value>, planned: Option<&Value>) -> usize {
     let is_kept = |step: &PathStep, wanted: &Value| {
         prior.and_then(|prior| prior.step(step)).is_some_and(|prior| is_unchanged(rules.child(step), prior, wanted))
     };
-    planned.into_iter().flat_map(elements).filter(|(step, wanted)| !is_kept(step, wanted)).count()
+    planned.into_iter().flat_map(keyed_elements).filter(|(step, wanted)| !is_kept(step, wanted)).count()
 }

@@ -28,20 +28,20 @@ fn block() -> Block {
     Block { attributes, ..Block::default() }
 }
 
-fn rules() -> Rules {
-    Rules::new(&block(), vec![PlanModifier::KeepState(Path::root().attribute("id"))])
+fn rules() -> PlanRules {
+    PlanRules::new(&block(), vec![PlanModifier::KeepState(Path::root().attribute("id"))])
 }
 
-fn null() -> Value {
+fn null_state() -> Value {
     Value::null(block().implied_type())
 }
 
-fn rule(port: i32, handle: Option<&str>) -> Value {
+fn rule_value(port: i32, handle: Option<&str>) -> Value {
     let handle = handle.map_or_else(|| Value::null(Type::String), Value::string);
     Value::object([("port", Value::number(port)), ("handle", handle)])
 }
 
-fn thing(name: &str, size: Option<i32>, computed: bool, rules: Vec<Value>) -> Value {
+fn thing_value(name: &str, size: Option<i32>, computed: bool, rules: Vec<Value>) -> Value {
     let known = |value: Value| if computed { value } else { Value::null(value.ty()) };
     Value::object([
         ("name", Value::string(name)),
@@ -49,7 +49,7 @@ fn thing(name: &str, size: Option<i32>, computed: bool, rules: Vec<Value>) -> Va
         ("secret", Value::null(Type::String)),
         ("id", known(Value::string("id-1"))),
         ("serial", known(Value::number(7))),
-        ("rules", Value::list(rule(0, Some("")).ty(), rules)),
+        ("rules", Value::list(rule_value(0, Some("")).ty(), rules)),
     ])
 }
 
@@ -67,8 +67,8 @@ fn replace_paths(edit: PlanEdit) -> Vec<String> {
 
 #[test]
 fn create_marks_computed_unknown_and_clears_write_only() {
-    let config = thing("a", None, false, vec![rule(80, None)]).with_attribute("secret", Value::string("s"));
-    let edit = start_plan(config.clone(), null(), config);
+    let config = thing_value("a", None, false, vec![rule_value(80, None)]).with_attribute("secret", Value::string("s"));
+    let edit = start_plan(config.clone(), null_state(), config);
     assert_eq!(edit.kind(), PlanKind::Create);
     assert_eq!(planned_unknowns(&edit), ["id", "rules[0].handle", "serial", "size"]);
     assert!(edit.planned().attribute("secret").is_some_and(Value::is_null));
@@ -77,17 +77,17 @@ fn create_marks_computed_unknown_and_clears_write_only() {
 
 #[test]
 fn no_op_has_no_unknowns() {
-    let prior = thing("a", Some(3), true, vec![rule(80, Some("h"))]);
-    let edit = start_plan(thing("a", None, false, vec![rule(80, None)]), prior.clone(), prior.clone());
+    let prior = thing_value("a", Some(3), true, vec![rule_value(80, Some("h"))]);
+    let edit = start_plan(thing_value("a", None, false, vec![rule_value(80, None)]), prior.clone(), prior.clone());
     assert!(!edit.has_changes());
     assert_eq!(edit.planned(), &prior);
 }
 
 #[test]
 fn update_marks_computed_unknown_unless_preserved() {
-    let prior = thing("a", Some(3), true, vec![rule(80, Some("h"))]);
-    let config = thing("a", Some(4), false, vec![rule(80, None)]);
-    let proposed = thing("a", Some(4), true, vec![rule(80, Some("h"))]);
+    let prior = thing_value("a", Some(3), true, vec![rule_value(80, Some("h"))]);
+    let config = thing_value("a", Some(4), false, vec![rule_value(80, None)]);
+    let proposed = thing_value("a", Some(4), true, vec![rule_value(80, Some("h"))]);
     let edit = start_plan(config, prior, proposed);
     assert_eq!(edit.kind(), PlanKind::Update);
     assert_eq!(planned_unknowns(&edit), ["rules[0].handle", "serial"]);
@@ -97,15 +97,15 @@ fn update_marks_computed_unknown_unless_preserved() {
 
 #[test]
 fn changed_annotated_attributes_force_replacement() {
-    let prior = thing("a", Some(3), true, vec![]);
-    let edit = start_plan(thing("b", None, false, vec![]), prior, thing("b", Some(3), true, vec![]));
+    let prior = thing_value("a", Some(3), true, vec![]);
+    let edit = start_plan(thing_value("b", None, false, vec![]), prior, thing_value("b", Some(3), true, vec![]));
     assert_eq!(replace_paths(edit), ["name"]);
 }
 
 #[test]
 fn replace_paths_are_sorted_and_deduplicated() {
-    let prior = thing("a", Some(3), true, vec![]);
-    let mut edit = start_plan(thing("b", None, false, vec![]), prior, thing("b", Some(3), true, vec![]));
+    let prior = thing_value("a", Some(3), true, vec![]);
+    let mut edit = start_plan(thing_value("b", None, false, vec![]), prior, thing_value("b", Some(3), true, vec![]));
     for name in ["size", "name", "id", "size"] {
         edit.require_replace(Path::root().attribute(name));
     }
@@ -114,8 +114,8 @@ fn replace_paths_are_sorted_and_deduplicated() {
 
 #[test]
 fn resource_can_force_and_suppress_changes() {
-    let prior = thing("a", Some(3), true, vec![]);
-    let mut edit = start_plan(thing("a", Some(3), false, vec![]), prior.clone(), prior.clone());
+    let prior = thing_value("a", Some(3), true, vec![]);
+    let mut edit = start_plan(thing_value("a", Some(3), false, vec![]), prior.clone(), prior.clone());
     edit.expect_changes();
     assert_eq!(planned_unknowns(&edit), ["serial"]);
     edit.set("serial", Value::number(8));
@@ -127,7 +127,7 @@ fn resource_can_force_and_suppress_changes() {
 
 #[test]
 fn delete_plans_null() {
-    let mut edit = start_plan(null(), thing("a", Some(3), true, vec![]), null());
+    let mut edit = start_plan(null_state(), thing_value("a", Some(3), true, vec![]), null_state());
     assert_eq!(edit.kind(), PlanKind::Delete);
     edit.expect_changes();
     assert!(edit.finish().0.is_null());
@@ -143,31 +143,31 @@ fn unset_computed_values_in_sets_are_unknown() {
     let block = Block { attributes: vec![rules], ..Block::default() };
     let of = |items: Vec<Value>| Value::object([("rules", Value::set(rule_type(), items))]);
     let input = PlanInput {
-        config: of(vec![rule(80, None), rule(81, None)]),
-        prior: of(vec![rule(80, Some("h"))]),
-        proposed: of(vec![rule(80, Some("h")), rule(81, None)]),
+        config: of(vec![rule_value(80, None), rule_value(81, None)]),
+        prior: of(vec![rule_value(80, Some("h"))]),
+        proposed: of(vec![rule_value(80, Some("h")), rule_value(81, None)]),
         private: PrivateData::default(),
     };
-    let edit = PlanEdit::start(&Rules::new(&block, Vec::new()), input);
+    let edit = PlanEdit::start(&PlanRules::new(&block, Vec::new()), input);
     let open = |port: Value| Value::object([("port", port), ("handle", Value::unknown(Type::String))]);
     let new = open(Value::number(81));
-    assert_eq!(edit.planned(), &of(vec![rule(80, Some("h")), new]));
+    assert_eq!(edit.planned(), &of(vec![rule_value(80, Some("h")), new]));
     // Once it is known, the other element may be the one that was there before.
     let unknown = |handle| Value::object([("port", Value::unknown(Type::Number)), ("handle", handle)]);
     let null = || Value::null(Type::String);
     let input = PlanInput {
-        config: of(vec![rule(80, None), unknown(null())]),
-        prior: of(vec![rule(80, Some("h"))]),
-        proposed: of(vec![rule(80, Some("h")), unknown(null())]),
+        config: of(vec![rule_value(80, None), unknown(null())]),
+        prior: of(vec![rule_value(80, Some("h"))]),
+        proposed: of(vec![rule_value(80, Some("h")), unknown(null())]),
         private: PrivateData::default(),
     };
-    let edit = PlanEdit::start(&Rules::new(&block, Vec::new()), input);
+    let edit = PlanEdit::start(&PlanRules::new(&block, Vec::new()), input);
     assert_eq!(edit.planned(), &of(vec![open(Value::number(80)), open(Value::unknown(Type::Number))]));
     // One that is not known at all is planned with all of its parts.
-    let config = of(vec![rule(80, None), Value::unknown(rule_type())]);
+    let config = of(vec![rule_value(80, None), Value::unknown(rule_type())]);
     let input =
         PlanInput { config: config.clone(), prior: of(vec![]), proposed: config, private: PrivateData::default() };
-    let edit = PlanEdit::start(&Rules::new(&block, Vec::new()), input);
+    let edit = PlanEdit::start(&PlanRules::new(&block, Vec::new()), input);
     assert_eq!(edit.planned(), &of(vec![open(Value::number(80)), open(Value::unknown(Type::Number))]));
 }
 
@@ -197,14 +197,14 @@ fn default_applies_in_a_partly_unknown_set() {
         proposed: of(vec![before, other]),
         private: PrivateData::default(),
     };
-    let edit = PlanEdit::start(&Rules::new(&block, Vec::new()), input);
+    let edit = PlanEdit::start(&PlanRules::new(&block, Vec::new()), input);
     let unknown = || Value::unknown(Type::String);
     let planned = [Value::number(80), Value::unknown(Type::Number)].map(|port| rule(port, text("d"), unknown()));
     assert_eq!(edit.planned(), &of(planned.into()));
 }
 
 fn rule_type() -> Type {
-    rule(0, Some("")).ty()
+    rule_value(0, Some("")).ty()
 }
 
 #[test]
@@ -227,12 +227,12 @@ fn unknown_parent_forces_replacement() {
             proposed: with(disk.clone()),
             private: PrivateData::default(),
         };
-        let edit = PlanEdit::start(&Rules::new(&block, Vec::new()), input);
+        let edit = PlanEdit::start(&PlanRules::new(&block, Vec::new()), input);
         assert_eq!(replace_paths(edit), expected, "{disk:?}");
     }
     // What is neither there nor was there is no reason to replace: core refuses a path to it.
     // What may come to be there is one.
-    let (block, nothing) = (Rules::new(&block, Vec::new()), with(Value::null(disk_type.clone())));
+    let (block, nothing) = (PlanRules::new(&block, Vec::new()), with(Value::null(disk_type.clone())));
     for (now, expected) in [(nothing.clone(), vec![]), (with(Value::unknown(disk_type)), vec!["disk"])] {
         let (config, prior, proposed) = (now.clone(), nothing.clone(), now);
         let mut edit = PlanEdit::start(&block, PlanInput { config, prior, proposed, private: PrivateData::default() });
@@ -292,7 +292,7 @@ fn defaults_apply_in_every_nesting() {
     };
     let plan = |config: Value, prior: Value, proposed: Value| {
         let input = PlanInput { config, prior, proposed, private: PrivateData::default() };
-        PlanEdit::start(&Rules::new(&block_with_all_nestings(default), Vec::new()), input)
+        PlanEdit::start(&PlanRules::new(&block_with_all_nestings(default), Vec::new()), input)
     };
     let new = Value::null(value_with_size(None).ty());
     assert_eq!(plan(value_with_size(None), new.clone(), value_with_size(None)).planned(), &value_with_size(Some(5)));
@@ -306,8 +306,8 @@ fn defaults_apply_in_every_nesting() {
 
 #[test]
 fn generated_config_has_only_configurable_attributes() {
-    type Flag = fn(&mut Attribute);
-    let flags: [(Flag, bool); 6] = [
+    type AttributeMutator = fn(&mut Attribute);
+    let flags: [(AttributeMutator, bool); 6] = [
         (|_| {}, true),
         (|a| a.computed = false, true),
         (|a| a.optional = false, false),

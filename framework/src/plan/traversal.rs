@@ -1,7 +1,7 @@
 //! Traverses the parts of a value.
 
 use denobridge_core::cty::{PathStep, Value, ValueKind};
-use denobridge_core::planning::{elements, with_elements};
+use denobridge_core::planning::{keyed_elements, with_elements};
 
 /// Whether a value is a known collection without elements, as omitted blocks are.
 pub(crate) fn is_empty_collection(value: &Value) -> bool {
@@ -10,6 +10,6 @@ pub(crate) fn is_empty_collection(value: &Value) -> bool {
 }
 
 /// Replaces each element or attribute of a value.
-pub(crate) fn map_parts(value: &Value, mut change: impl FnMut(&PathStep, &Value) -> Value) -> Value {
-    with_elements(value, elements(value).iter().map(|(step, part)| change(step, part)).collect())
+pub(crate) fn map_children(value: &Value, mut change: impl FnMut(&PathStep, &Value) -> Value) -> Value {
+    with_elements(value, keyed_elements(value).iter().map(|(step, part)| change(step, part)).collect())
 }

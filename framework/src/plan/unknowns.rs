@@ -3,12 +3,12 @@
 use denobridge_core::cty::{PathStep, Type, Value, ValueKind};
 use denobridge_core::schema::{Attribute, AttributeType, Block, NestedObject, Nesting};
 
-use super::traversal::map_parts;
+use super::traversal::map_children;
 
 /// Marks unconfigured computed attributes as unknown. Set elements cannot be matched with configured ones, so only
 /// their null attributes become unknown, or all of them if the set is not fully known.
 pub(super) fn mark_computed_unknown(block: &Block, planned: &Value, config: &Value) -> Value {
-    let planned = mark_attributes(&block.attributes, planned, config);
+    let planned = mark_attributes_unknown(&block.attributes, planned, config);
     block.blocks.iter().fold(planned, |planned, nested| {
         let (Some(inner), Some(inner_config)) = (planned.attribute(&nested.name), config.attribute(&nested.name))
         else {
@@ -21,7 +21,7 @@ pub(super) fn mark_computed_unknown(block: &Block, planned: &Value, config: &Val
     })
 }
 
-fn mark_attributes(attributes: &[Attribute], planned: &Value, config: &Value) -> Value {
+fn mark_attributes_unknown(attributes: &[Attribute], planned: &Value, config: &Value) -> Value {
     if planned.as_entries().is_none() {
         return planned.clone();
     }
@@ -36,14 +36,16 @@ fn mark_attributes(attributes: &[Attribute], planned: &Value, config: &Value) ->
             }
             (_, None) if attribute.computed => {
                 // The proposed state already contains the prior value.
-                if keeps_state(attribute) && planned.attribute(&attribute.name).is_some_and(|value| !value.is_null()) {
+                if uses_state_for_unknown(attribute)
+                    && planned.attribute(&attribute.name).is_some_and(|value| !value.is_null())
+                {
                     return planned;
                 }
                 Value::unknown(attribute.implied_type())
             }
             (AttributeType::Nested(nested), Some(config)) => {
                 let Some(inner) = planned.attribute(&attribute.name) else { return planned };
-                mark_nested(nested, inner, config)
+                mark_nested_unknown(nested, inner, config)
             }
             _ => return planned,
         };
@@ -51,12 +53,14 @@ fn mark_attributes(attributes: &[Attribute], planned: &Value, config: &Value) ->
     })
 }
 
-fn keeps_state(attribute: &Attribute) -> bool {
+fn uses_state_for_unknown(attribute: &Attribute) -> bool {
     attribute.annotations.as_ref().is_some_and(|annotations| annotations.keeps_state)
 }
 
-fn mark_nested(nested: &NestedObject, planned: &Value, config: &Value) -> Value {
-    map_objects(nested.nesting, planned, config, &|object, config| mark_attributes(&nested.attributes, object, config))
+fn mark_nested_unknown(nested: &NestedObject, planned: &Value, config: &Value) -> Value {
+    map_objects(nested.nesting, planned, config, &|object, config| {
+        mark_attributes_unknown(&nested.attributes, object, config)
+    })
 }
 
 fn map_objects(nesting: Nesting, planned: &Value, config: &Value, change: &dyn Fn(&Value, &Value) -> Value) -> Value {
@@ -73,7 +77,7 @@ fn map_objects(nesting: Nesting, planned: &Value, config: &Value, change: &dyn F
         }
         (Nesting::Set, _) => planned.clone(),
         (Nesting::Single | Nesting::Group, _) => change(planned, config),
-        (Nesting::List | Nesting::Map, _) => map_parts(planned, |step, child| match config.step(step) {
+        (Nesting::List | Nesting::Map, _) => map_children(planned, |step, child| match config.step(step) {
             Some(config) => change(child, config),
             None => child.clone(),
         }),
@@ -96,12 +100,12 @@ pub(super) fn without_refinements(value: &Value) -> Value {
     match value.kind() {
         ValueKind::Unknown(ty, _) => Value::unknown(ty.clone()).with_marks(value.marks()),
         _ if value.is_wholly_known() => value.clone(),
-        _ => map_parts(value, |_, part| without_refinements(part)),
+        _ => map_children(value, |_, part| without_refinements(part)),
     }
 }
 
 /// The value with its part at `steps` replaced; unchanged where there is no such part.
 pub(super) fn replace_at(value: &Value, steps: &[PathStep], part: Value) -> Value {
     let Some((first, rest)) = steps.split_first() else { return part.with_marks(value.marks()) };
-    map_parts(value, |step, child| if step == first { replace_at(child, rest, part.clone()) } else { child.clone() })
+    map_children(value, |step, child| if step == first { replace_at(child, rest, part.clone()) } else { child.clone() })
 }

@@ -20,17 +20,18 @@ pub enum SchemaKind {
 }
 
 /// Terraform's meta-arguments for resources, data sources and actions.
-const RESERVED: [&str; 7] = ["connection", "count", "depends_on", "for_each", "lifecycle", "provider", "provisioner"];
+const RESERVED_NAMES: [&str; 7] =
+    ["connection", "count", "depends_on", "for_each", "lifecycle", "provider", "provisioner"];
 
 /// Names that Terraform uses or reserves in provider blocks.
-const RESERVED_FOR_PROVIDERS: [&str; 6] = ["alias", "count", "depends_on", "for_each", "source", "version"];
+const RESERVED_PROVIDER_NAMES: [&str; 6] = ["alias", "count", "depends_on", "for_each", "source", "version"];
 
 /// Returns whether Terraform reserves `name` at the top level of this kind of schema.
 #[must_use]
 pub fn is_reserved(kind: SchemaKind, name: &str) -> bool {
     let names: &[&str] = match kind {
-        SchemaKind::Provider => &RESERVED_FOR_PROVIDERS,
-        SchemaKind::Resource | SchemaKind::Other => &RESERVED,
+        SchemaKind::Provider => &RESERVED_PROVIDER_NAMES,
+        SchemaKind::Resource | SchemaKind::Other => &RESERVED_NAMES,
     };
     names.contains(&name)
 }
@@ -39,7 +40,7 @@ pub fn is_reserved(kind: SchemaKind, name: &str) -> bool {
 #[must_use]
 pub fn check(component: &str, kind: SchemaKind, schema: &Schema) -> Vec<SchemaProblem> {
     let mut checker =
-        Checker { component, kind, path: Path::root(), within: NestingContext::default(), problems: Vec::new() };
+        SchemaChecker { component, kind, path: Path::root(), within: NestingContext::default(), problems: Vec::new() };
     if schema.version < 0 {
         checker.report(SchemaFault::NegativeVersion(schema.version));
     }
@@ -52,7 +53,7 @@ pub fn check(component: &str, kind: SchemaKind, schema: &Schema) -> Vec<SchemaPr
 pub fn check_identity(component: &str, schema: &IdentitySchema) -> Vec<SchemaProblem> {
     let kind = SchemaKind::Other;
     let mut checker =
-        Checker { component, kind, path: Path::root(), within: NestingContext::default(), problems: Vec::new() };
+        SchemaChecker { component, kind, path: Path::root(), within: NestingContext::default(), problems: Vec::new() };
     if schema.version < 0 {
         checker.report(SchemaFault::NegativeVersion(schema.version));
     }
@@ -99,7 +100,7 @@ impl NestingContext {
     }
 }
 
-struct Checker<'c> {
+struct SchemaChecker<'c> {
     component: &'c str,
     kind: SchemaKind,
     path: Path,
@@ -107,7 +108,7 @@ struct Checker<'c> {
     problems: Vec<SchemaProblem>,
 }
 
-impl Checker<'_> {
+impl SchemaChecker<'_> {
     fn report(&mut self, fault: SchemaFault) {
         self.problems.push(SchemaProblem { component: self.component.to_owned(), path: self.path.clone(), fault });
     }
@@ -141,7 +142,7 @@ impl Checker<'_> {
         let mut names: BTreeSet<&str> = block.attributes.iter().map(|attribute| &*attribute.name).collect();
         for nested in &block.blocks {
             self.with_path(&nested.name, |checker| {
-                checker.report_if(!is_block_name(&nested.name), SchemaFault::Name);
+                checker.report_if(!is_valid_block_name(&nested.name), SchemaFault::Name);
                 checker.report_if(!names.insert(&nested.name), SchemaFault::Duplicate);
                 checker.check_reserved(&nested.name);
                 checker.check_nested_block(nested);
@@ -228,14 +229,14 @@ impl Checker<'_> {
             }
         }
         if nested.block.computed {
-            let wrong = min > 0 || nested.nesting == Nesting::Group || !all_computed(&nested.block);
+            let wrong = min > 0 || nested.nesting == Nesting::Group || !is_fully_computed(&nested.block);
             self.report_if(wrong, SchemaFault::ComputedBlock);
         }
         self.with_nesting(nested.nesting, |checker| checker.check_block(&nested.block));
     }
 }
 
-fn all_computed(block: &Block) -> bool {
+fn is_fully_computed(block: &Block) -> bool {
     block.attributes.iter().all(|attribute| attribute.computed)
         && block.blocks.iter().all(|nested| nested.block.computed)
 }
@@ -250,10 +251,10 @@ fn has_dynamic_in_collection(ty: &Type) -> bool {
     }
 }
 
-fn is_block_name(name: &str) -> bool {
+fn is_valid_block_name(name: &str) -> bool {
     !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_')
 }
 
 fn is_identifier(name: &str) -> bool {
-    is_block_name(name) && !name.starts_with(|first: char| first.is_ascii_digit())
+    is_valid_block_name(name) && !name.starts_with(|first: char| first.is_ascii_digit())
 }

@@ -24,23 +24,23 @@
 //! validates a value against a schema. [`lint()`] finds style problems in valid schemas.
 
 mod check;
+mod constructors;
 mod definition;
 mod error;
-mod factory;
 mod lint;
 mod options;
 mod value;
 
 pub use check::{SchemaKind, check, check_identity, is_reserved};
-pub use definition::{AttributeDefinition, BlockDefinition, NestedBlockDefinition, SchemaDefinition, TypeDefinition};
-pub use error::{SchemaFault, SchemaProblem};
-pub use factory::{
+pub use constructors::{
     attribute, bool, data_source, dynamic, group_block, identity, integer, list, list_block, map, map_block,
     nested_list, nested_map, nested_set, nested_single, number, object, provider, resource, set, set_block,
     single_block, string, tuple,
 };
+pub use definition::{AttributeDefinition, BlockDefinition, NestedBlockDefinition, SchemaDefinition, TypeDefinition};
+pub use error::{SchemaFault, SchemaProblem};
 pub use lint::{Advice, SchemaAdvice, lint};
-pub(crate) use options::{Usage, check_options};
+pub(crate) use options::{ModelUsage, check_options};
 pub use value::check_value;
 
 #[cfg(test)]

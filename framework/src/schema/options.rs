@@ -2,11 +2,11 @@
 
 use denobridge_core::cty::Path;
 
-use crate::model::{FieldRules, Kind, Replacement};
+use crate::model::{FieldKind, FieldRules, ReplacePolicy};
 
 /// The use of a model, which determines the options that it supports.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Usage {
+pub(crate) enum ModelUsage {
     Settings,
     Resource,
     DataSource,
@@ -15,7 +15,7 @@ pub(crate) enum Usage {
 
 #[derive(Clone, Copy)]
 struct FieldContext {
-    usage: Usage,
+    usage: ModelUsage,
     is_root_field: bool,
     in_set: bool,
     in_plain_type: bool,
@@ -23,20 +23,20 @@ struct FieldContext {
 }
 
 /// Checks rules that include their schema. The error lists every problem with its path.
-pub(crate) fn check_options(usage: Usage, rules: &FieldRules) -> Result<(), String> {
+pub(crate) fn check_options(usage: ModelUsage, rules: &FieldRules) -> Result<(), String> {
     let place = FieldContext { usage, is_root_field: true, in_set: false, in_plain_type: false, is_write_only: false };
     let mut problems = rules.problems.clone();
     // A script decides its replacements itself, also for write-only values.
-    for (name, field) in rules.fields.iter().filter(|_| rules.kind == Kind::Model) {
-        collect_problems(field, place, &Path::root().attribute(name.clone()), &mut problems);
+    for (name, field) in rules.fields.iter().filter(|_| rules.kind == FieldKind::Model) {
+        collect_errors(field, place, &Path::root().attribute(name.clone()), &mut problems);
     }
     if problems.is_empty() { Ok(()) } else { Err(problems.join("; ")) }
 }
 
-fn collect_problems(rules: &FieldRules, mut place: FieldContext, path: &Path, problems: &mut Vec<String>) {
+fn collect_errors(rules: &FieldRules, mut place: FieldContext, path: &Path, problems: &mut Vec<String>) {
     place.is_write_only |= rules.schema.is_write_only;
     problems.extend(
-        rules.problems.iter().cloned().chain(option_problem(rules, place)).map(|text| format!("{path}: {text}")),
+        rules.problems.iter().cloned().chain(check_field_options(rules, place)).map(|text| format!("{path}: {text}")),
     );
     // The provider sets a read-only value as a whole.
     if rules.schema.is_read_only && !rules.schema.is_nested {
@@ -46,30 +46,32 @@ fn collect_problems(rules: &FieldRules, mut place: FieldContext, path: &Path, pr
     place.in_set |= rules.schema.is_set;
     place.in_plain_type |= !rules.schema.is_nested;
     for (name, field) in &rules.fields {
-        collect_problems(field, place, &path.clone().attribute(name.clone()), problems);
+        collect_errors(field, place, &path.clone().attribute(name.clone()), problems);
     }
     if let Some(element) = &rules.element {
-        collect_problems(element, place, path, problems);
+        collect_errors(element, place, path, problems);
     }
 }
 
-fn option_problem(rules: &FieldRules, place: FieldContext) -> Option<String> {
+fn check_field_options(rules: &FieldRules, place: FieldContext) -> Option<String> {
     if let Some(option) = rules.schema_option.filter(|_| place.in_plain_type) {
         return Some(format!(
             "`{option}` cannot work in a plain object, which is a model with `nested = \"object\"`, in a tuple or in a \
              collection of collections"
         ));
     }
-    if rules.kind == Kind::Timeouts {
-        return timeouts_problem(rules, place);
+    if rules.kind == FieldKind::Timeouts {
+        return check_timeouts(rules, place);
     }
     let problem = match rules.replacement {
-        _ if rules.environment.is_some() && place.usage != Usage::Settings => "only provider settings can have `env`",
+        _ if rules.environment.is_some() && place.usage != ModelUsage::Settings => {
+            "only provider settings can have `env`"
+        }
         Some(_) if place.is_write_only => {
             "a write-only value is not stored, so its changes cannot force replacement; add a version attribute with \
              `requires_replace`"
         }
-        Some(Replacement::If(_)) if place.in_set => {
+        Some(ReplacePolicy::If(_)) if place.in_set => {
             "`requires_replace_if` cannot work inside a set, whose elements have no prior value; set it on the whole set"
         }
         _ => return None,
@@ -77,14 +79,14 @@ fn option_problem(rules: &FieldRules, place: FieldContext) -> Option<String> {
     Some(problem.to_owned())
 }
 
-fn timeouts_problem(rules: &FieldRules, place: FieldContext) -> Option<String> {
+fn check_timeouts(rules: &FieldRules, place: FieldContext) -> Option<String> {
     let operations: &[&str] = match place.usage {
-        Usage::Resource if place.is_root_field => &["create", "read", "update", "delete"],
-        Usage::DataSource if place.is_root_field => &["read"],
+        ModelUsage::Resource if place.is_root_field => &["create", "read", "update", "delete"],
+        ModelUsage::DataSource if place.is_root_field => &["read"],
         _ => return Some("timeouts must be a top-level field of a resource or data source".to_owned()),
     };
     let is_valid =
-        rules.fields.iter().all(|(name, field)| operations.contains(&&**name) && field.kind == Kind::Duration);
+        rules.fields.iter().all(|(name, field)| operations.contains(&&**name) && field.kind == FieldKind::Duration);
     (!is_valid).then(|| {
         format!("the timeouts of this component can only be these `DurationString` fields: {}", operations.join(", "))
     })

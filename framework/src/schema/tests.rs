@@ -1,4 +1,4 @@
-mod factories;
+mod constructors;
 mod lint;
 
 use std::collections::BTreeMap;
@@ -52,7 +52,7 @@ struct Disk {
     part: Rule,
 }
 
-fn schema_from_factories() -> Schema {
+fn schema_from_constructors() -> Schema {
     let port = || integer("port").required();
     resource([
         string("id").computed().keep().markdown("Its id."),
@@ -132,12 +132,12 @@ fn schema_from_definitions() -> Schema {
 #[test]
 fn all_definition_styles_are_equivalent() {
     let schema = Server::schema(0);
-    assert_eq!(schema, schema_from_factories());
+    assert_eq!(schema, schema_from_constructors());
     assert_eq!(schema, schema_from_definitions());
     assert_eq!(check("resource server", SchemaKind::Resource, &schema), []);
 }
 
-fn flags(attribute: &Attribute) -> String {
+fn format_flags(attribute: &Attribute) -> String {
     let flags = [("r", attribute.required), ("o", attribute.optional), ("c", attribute.computed)];
     flags.iter().filter(|(_, set)| *set).map(|(name, _)| *name).collect()
 }
@@ -168,7 +168,7 @@ fn resolves_flags_and_rejects_conflicts() {
         let found: Vec<SchemaFault> =
             check("resource x", SchemaKind::Resource, &schema).into_iter().map(|problem| problem.fault).collect();
         assert_eq!(found, faults, "{definition:?}");
-        assert_eq!(flags(&schema.block.attributes[0]), expected, "{definition:?}");
+        assert_eq!(format_flags(&schema.block.attributes[0]), expected, "{definition:?}");
     }
 }
 
@@ -212,7 +212,7 @@ fn reports_all_errors_with_paths() {
 }
 
 #[test]
-fn identity_is_flat_with_import_flags() {
+fn validates_identity_schema() {
     let schema = identity([string("region"), map("tags", Type::String).required()]);
     assert!(schema.attributes[0].optional_for_import && schema.attributes[1].required_for_import);
     let problems = check_identity("identity of x", &schema);
@@ -234,16 +234,18 @@ fn any_type() -> impl Strategy<Value = Type> {
 }
 
 /// A value of a type, with one element in each collection.
-fn sample(ty: &Type) -> Value {
+fn sample_value(ty: &Type) -> Value {
     match ty {
         Type::String | Type::Dynamic => Value::string("x"),
         Type::Number => Value::number(1),
         Type::Bool => Value::bool(true),
-        Type::List(element) => Value::list((**element).clone(), [sample(element)]),
-        Type::Set(element) => Value::set((**element).clone(), [sample(element)]),
-        Type::Map(element) => Value::map((**element).clone(), [("k", sample(element))]),
-        Type::Object(object) => Value::object(object.attributes.iter().map(|(name, ty)| (name.clone(), sample(ty)))),
-        Type::Tuple(parts) => Value::tuple(parts.iter().map(sample)),
+        Type::List(element) => Value::list((**element).clone(), [sample_value(element)]),
+        Type::Set(element) => Value::set((**element).clone(), [sample_value(element)]),
+        Type::Map(element) => Value::map((**element).clone(), [("k", sample_value(element))]),
+        Type::Object(object) => {
+            Value::object(object.attributes.iter().map(|(name, ty)| (name.clone(), sample_value(ty))))
+        }
+        Type::Tuple(parts) => Value::tuple(parts.iter().map(sample_value)),
     }
 }
 
@@ -262,10 +264,10 @@ proptest! {
         let part = |value: Value| Value::object([("part", value)]);
         let of = |items: Vec<Value>| Value::list(part_type.clone(), items);
         let good = Value::object([
-            ("needed", sample(&ty)),
+            ("needed", sample_value(&ty)),
             ("free", Value::null(ty.clone())),
-            ("objects", of(vec![part(sample(&nested))])),
-            ("item", of(vec![part(sample(&nested)); usize::try_from(max).unwrap()])),
+            ("objects", of(vec![part(sample_value(&nested))])),
+            ("item", of(vec![part(sample_value(&nested)); usize::try_from(max).unwrap()])),
         ]);
         let told = |value: &Value| -> Vec<String> {
             check_value(&block, value).iter().map(|problem| problem.attribute.to_string()).collect()
@@ -274,7 +276,7 @@ proptest! {
         prop_assert_eq!(told(&good.clone().with_attribute("needed", Value::unknown(ty.clone()))), Vec::<String>::new());
         prop_assert_eq!(told(&good.clone().with_attribute("needed", Value::null(ty.clone()))), vec!["needed"]);
         prop_assert_eq!(told(&good.clone().with_attribute("item", of(vec![]))), vec!["item"]);
-        let many = of(vec![part(sample(&nested)); usize::try_from(max).unwrap() + 1]);
+        let many = of(vec![part(sample_value(&nested)); usize::try_from(max).unwrap() + 1]);
         prop_assert_eq!(told(&good.clone().with_attribute("item", many)), vec!["item"]);
         let hollow = of(vec![part(Value::null(nested.clone()))]);
         prop_assert_eq!(told(&good.clone().with_attribute("objects", hollow)), vec!["objects[0].part"]);
@@ -284,7 +286,7 @@ proptest! {
 }
 
 #[test]
-fn only_allowed_values_pass() {
+fn rejects_disallowed_values() {
     let block = resource([string("size").one_of(["small", "large"])]).build().block;
     let check = |size: Value| check_value(&block, &Value::object([("size", size)]));
     assert!(check(Value::string("small")).is_empty());

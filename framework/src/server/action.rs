@@ -7,10 +7,10 @@ use denobridge_core::{Call, Diagnostic, Diagnostics};
 use futures::stream::{self, BoxStream, StreamExt};
 use tokio::sync::mpsc;
 
-use super::{Server, decode, forbidden_deferral};
+use super::{Server, check_deferral_allowed, decode};
 use crate::erased::Progress;
-use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
+use crate::panic_guard::HandlerLabel;
 
 const KIND: &str = "action";
 
@@ -21,7 +21,7 @@ pub(super) async fn validate(
 ) -> ValidateActionConfigResponse {
     let type_name = &request.type_name;
     let diagnostics = async {
-        let entry = server.find(&server.catalog().actions, KIND, type_name)?;
+        let entry = server.find_component(&server.catalog().actions, KIND, type_name)?;
         let config = decode(&request.config, &entry.ty, "configuration", type_name)?;
         let context = |call| server.context(call, type_name).with_capability(entry.capability.clone());
         let validate = |call| async { entry.component.validate(&context(call), &config).await };
@@ -41,27 +41,32 @@ pub(super) async fn plan(server: &Server, call: &Call, request: PlanActionReques
 
 async fn try_plan(server: &Server, call: &Call, request: PlanActionRequest) -> Result<PlanActionResponse, Diagnostics> {
     let type_name = &request.type_name;
-    let entry = server.find(&server.catalog().actions, KIND, type_name)?;
-    let config = entry.config(&request.config, type_name)?;
+    let entry = server.find_component(&server.catalog().actions, KIND, type_name)?;
+    let config = entry.decode_config(&request.config, type_name)?;
     let client = request.client_capabilities;
-    if let Some(deferred) = server.deferral(client) {
+    if let Some(deferred) = server.deferral_reason(client) {
         return Ok(PlanActionResponse { deferred: Some(deferred), ..Default::default() });
     }
     server.ensure_configured(type_name, entry.capability.as_ref())?;
     let operation = HandlerLabel { verb: "plan", component: type_name };
     let secrets = Secrets::of(&entry.schema.block, &config);
-    let context = |call| server.context(call, type_name).with_capabilities(client);
+    let context = |call| server.context(call, type_name).with_client_capabilities(client);
     let context = |call| context(call).with_capability(entry.capability.clone());
     let plan = server
-        .run(call, operation, &secrets, |call| async { entry.component.plan(&context(call), &config).await })
+        .run_handler(call, operation, &secrets, |call| async { entry.component.plan(&context(call), &config).await })
         .await;
-    let plan = plan.map_err(|panic| server.finalize(operation, &secrets, panic.into()))?;
+    let plan = plan.map_err(|panic| server.finalize_diagnostics(operation, &secrets, panic.into()))?;
     let mut diagnostics = plan.diagnostics;
-    diagnostics.extend(forbidden_deferral(operation, client, plan.deferred));
+    diagnostics.extend(check_deferral_allowed(operation, client, plan.deferred));
     if plan.deferred.is_some_and(|reason| reason != Deferred::ProviderConfigUnknown) {
-        diagnostics.push(operation.error("An action can only be deferred when the provider configuration is unknown."));
+        diagnostics.push(
+            operation.internal_error("An action can only be deferred when the provider configuration is unknown."),
+        );
     }
-    Ok(PlanActionResponse { diagnostics: server.finalize(operation, &secrets, diagnostics), deferred: plan.deferred })
+    Ok(PlanActionResponse {
+        diagnostics: server.finalize_diagnostics(operation, &secrets, diagnostics),
+        deferred: plan.deferred,
+    })
 }
 
 pub(super) async fn invoke(server: &Server, call: &Call, request: InvokeActionRequest) -> InvokeActionResponse {
@@ -76,11 +81,11 @@ fn try_invoke(
     request: InvokeActionRequest,
 ) -> Result<BoxStream<'static, InvokeActionEvent>, Diagnostic> {
     let InvokeActionRequest { type_name, config, client_capabilities } = request;
-    let entry = server.find(&server.catalog().actions, KIND, &type_name)?;
-    let config = entry.config(&config, &type_name)?;
+    let entry = server.find_component(&server.catalog().actions, KIND, &type_name)?;
+    let config = entry.decode_config(&config, &type_name)?;
     server.ensure_configured(&type_name, entry.capability.as_ref())?;
     let secrets = Secrets::of(&entry.schema.block, &config);
-    let context = server.context(call.clone(), &type_name).with_capabilities(client_capabilities);
+    let context = server.context(call.clone(), &type_name).with_client_capabilities(client_capabilities);
     let context = context.with_capability(entry.capability.clone());
     let component = Arc::clone(&entry.component);
     let (sender, progress) = mpsc::unbounded_channel();
@@ -93,8 +98,8 @@ fn try_invoke(
             let context = context.with_call(call);
             component.invoke(&context, config, &progress).await
         };
-        let diagnostics = worker.run(&call, operation, &secrets, handler).await.unwrap_or_else(Into::into);
-        worker.finalize(operation, &secrets, diagnostics)
+        let diagnostics = worker.run_handler(&call, operation, &secrets, handler).await.unwrap_or_else(Into::into);
+        worker.finalize_diagnostics(operation, &secrets, diagnostics)
     };
     let progress = Box::pin(stream::unfold(progress, |mut progress: mpsc::UnboundedReceiver<String>| async {
         let message = progress.recv().await?;

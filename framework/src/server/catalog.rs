@@ -11,20 +11,20 @@ use denobridge_core::schema::{FunctionSignature, IdentitySchema, ProviderSchema,
 use denobridge_core::{Diagnostic, Diagnostics, DynamicValue};
 
 use super::signature;
-use crate::composite::{ExpansionFailure, expand_composites};
+use crate::composite::{ExpansionError, expand_composites};
 use crate::erased::{
     ErasedAction, ErasedCapability, ErasedDataSource, ErasedEphemeralResource, ErasedFunction, ErasedListResource,
     ErasedResource, ErasedStateStore, MoveSource, StateUpgrades,
 };
-use crate::guard::panic_message;
 use crate::hub::{Component, ComponentKind, Registration};
-use crate::model::{FieldRules, Kind};
-use crate::plan::{Rules, with_defaults};
+use crate::model::{FieldKind, FieldRules};
+use crate::panic_guard::panic_message;
+use crate::plan::{PlanRules, with_defaults};
 use crate::provider::{BuildError, ConfigModel};
-use crate::schema::{SchemaKind, SchemaProblem, Usage, check, check_identity, check_options};
+use crate::schema::{ModelUsage, SchemaKind, SchemaProblem, check, check_identity, check_options};
 
 /// A component with its cached schema and type.
-pub(crate) struct Entry<C: ?Sized> {
+pub(crate) struct ComponentEntry<C: ?Sized> {
     pub component: Arc<C>,
     pub schema: Schema,
     pub ty: Type,
@@ -32,9 +32,9 @@ pub(crate) struct Entry<C: ?Sized> {
     pub capability: Option<Arc<str>>,
 }
 
-impl<C: ?Sized> Entry<C> {
+impl<C: ?Sized> ComponentEntry<C> {
     /// Decodes the configuration for a handler, with its defaults.
-    pub(super) fn config(&self, config: &DynamicValue, type_name: &str) -> Result<Value, Diagnostic> {
+    pub(super) fn decode_config(&self, config: &DynamicValue, type_name: &str) -> Result<Value, Diagnostic> {
         super::decode(config, &self.ty, "configuration", type_name).map(|config| with_defaults(&self.rules, &config))
     }
 }
@@ -44,27 +44,27 @@ pub(crate) struct ResourceEntry {
     pub resource: Arc<dyn ErasedResource>,
     pub schema: Schema,
     pub ty: Type,
-    pub rules: Rules,
-    pub identity: Option<Identity>,
+    pub rules: PlanRules,
+    pub identity: Option<IdentityEntry>,
     pub upgrades: StateUpgrades,
     pub move_sources: Vec<MoveSource>,
     pub capability: Option<Arc<str>>,
 }
 
 /// The identity of a resource's objects.
-pub(crate) struct Identity {
+pub(crate) struct IdentityEntry {
     pub schema: IdentitySchema,
     pub ty: Type,
 }
 
 /// A function with its cached signature.
-pub(crate) struct Function {
+pub(crate) struct FunctionEntry {
     pub function: Arc<dyn ErasedFunction>,
     pub signature: FunctionSignature,
     pub capability: Option<Arc<str>>,
 }
 
-type ByName<T> = BTreeMap<Arc<str>, T>;
+type NameMap<T> = BTreeMap<Arc<str>, T>;
 
 /// All components of a provider.
 #[derive(Default)]
@@ -76,14 +76,14 @@ pub(crate) struct Catalog {
     pub server_capabilities: ServerCapabilities,
     /// Warnings about skipped components.
     pub diagnostics: Diagnostics,
-    pub resources: ByName<ResourceEntry>,
-    pub data_sources: ByName<Entry<dyn ErasedDataSource>>,
-    pub functions: ByName<Function>,
-    pub ephemeral_resources: ByName<Entry<dyn ErasedEphemeralResource>>,
-    pub actions: ByName<Entry<dyn ErasedAction>>,
-    pub list_resources: ByName<Entry<dyn ErasedListResource>>,
-    pub state_stores: ByName<Entry<dyn ErasedStateStore>>,
-    pub capabilities: ByName<Arc<dyn ErasedCapability>>,
+    pub resources: NameMap<ResourceEntry>,
+    pub data_sources: NameMap<ComponentEntry<dyn ErasedDataSource>>,
+    pub functions: NameMap<FunctionEntry>,
+    pub ephemeral_resources: NameMap<ComponentEntry<dyn ErasedEphemeralResource>>,
+    pub actions: NameMap<ComponentEntry<dyn ErasedAction>>,
+    pub list_resources: NameMap<ComponentEntry<dyn ErasedListResource>>,
+    pub state_stores: NameMap<ComponentEntry<dyn ErasedStateStore>>,
+    pub capabilities: NameMap<Arc<dyn ErasedCapability>>,
 }
 
 /// The immutable inputs from the builder.
@@ -97,29 +97,30 @@ pub(crate) struct CatalogInputs {
 }
 
 /// Why a component is not in the catalog.
-enum Fault {
+enum ComponentError {
     Schema(Vec<SchemaProblem>),
     Other(String),
 }
 
 /// Builds the catalog. Invalid builder components are errors. Invalid hub components are skipped with a warning.
-pub(crate) fn assemble(parts: &CatalogInputs, hub: &[(Arc<str>, Registration)]) -> Result<Catalog, BuildError> {
+pub(crate) fn build_catalog(parts: &CatalogInputs, hub: &[(Arc<str>, Registration)]) -> Result<Catalog, BuildError> {
     let (components, broken) = expand_composites(&parts.components);
-    if let Some(ExpansionFailure { component, reason }) = broken.into_iter().next() {
+    if let Some(ExpansionError { component, reason }) = broken.into_iter().next() {
         return Err(BuildError::Component { provider: parts.name.clone(), component, reason });
     }
     let (hub, broken) = expand_composites(hub);
-    let mut catalog = assemble_expanded(&CatalogInputs { components, ..parts.clone() }, &hub)?;
-    let left_out =
-        broken.into_iter().map(|broken| skipped_component_warning(&broken.component, &Fault::Other(broken.reason)));
+    let mut catalog = build_from_expanded(&CatalogInputs { components, ..parts.clone() }, &hub)?;
+    let left_out = broken
+        .into_iter()
+        .map(|broken| skipped_component_warning(&broken.component, &ComponentError::Other(broken.reason)));
     catalog.diagnostics.extend(left_out);
     Ok(catalog)
 }
 
-fn assemble_expanded(parts: &CatalogInputs, hub: &[(Arc<str>, Registration)]) -> Result<Catalog, BuildError> {
+fn build_from_expanded(parts: &CatalogInputs, hub: &[(Arc<str>, Registration)]) -> Result<Catalog, BuildError> {
     let mut catalog = Catalog::default();
     let mut schema = ProviderSchema {
-        provider: merged_settings(parts, hub)?,
+        provider: merge_config_schema(parts, hub)?,
         provider_meta: parts.meta_schema.clone(),
         ..ProviderSchema::default()
     };
@@ -147,14 +148,15 @@ fn assemble_expanded(parts: &CatalogInputs, hub: &[(Arc<str>, Registration)]) ->
         let fault = match added {
             Ok(Ok(())) => continue,
             Ok(Err(fault)) => fault,
-            Err(panic) => {
-                Fault::Other(format!("the component panicked while declaring its schema: {}", panic_message(&*panic)))
-            }
+            Err(panic) => ComponentError::Other(format!(
+                "the component panicked while declaring its schema: {}",
+                panic_message(&*panic)
+            )),
         };
         match fault {
             fault if from_hub => catalog.diagnostics.push(skipped_component_warning(&component, &fault)),
-            Fault::Schema(found) => problems.extend(found),
-            Fault::Other(reason) => {
+            ComponentError::Schema(found) => problems.extend(found),
+            ComponentError::Other(reason) => {
                 return Err(BuildError::Component { provider: parts.name.clone(), component, reason });
             }
         }
@@ -162,14 +164,14 @@ fn assemble_expanded(parts: &CatalogInputs, hub: &[(Arc<str>, Registration)]) ->
     if !problems.is_empty() {
         return Err(BuildError::Schema { provider: parts.name.clone(), problems });
     }
-    catalog.check_lists(parts, &mut schema)?;
+    catalog.check_list_resources(parts, &mut schema)?;
     catalog.server_capabilities = ServerCapabilities {
         plan_destroy: true,
         get_provider_schema_optional: true,
         move_resource_state: catalog.resources.values().any(|entry| !entry.move_sources.is_empty()),
         generate_resource_config: catalog.resources.values().any(|entry| entry.resource.generates_config()),
     };
-    catalog.config_rules = settings_rules(parts, hub, &schema.provider)?;
+    catalog.config_rules = merge_config_rules(parts, hub, &schema.provider)?;
     catalog.meta_rules =
         schema.provider_meta.iter().fold(FieldRules::default(), |rules, meta| rules.with_schema(&meta.block));
     catalog.config_type = Some(schema.provider.implied_type());
@@ -177,10 +179,10 @@ fn assemble_expanded(parts: &CatalogInputs, hub: &[(Arc<str>, Registration)]) ->
     Ok(catalog)
 }
 
-fn skipped_component_warning(component: &str, fault: &Fault) -> Diagnostic {
+fn skipped_component_warning(component: &str, fault: &ComponentError) -> Diagnostic {
     let reason = match fault {
-        Fault::Schema(problems) => problems.iter().map(|problem| format!("\n  - {problem}")).collect(),
-        Fault::Other(reason) => format!(" {reason}"),
+        ComponentError::Schema(problems) => problems.iter().map(|problem| format!("\n  - {problem}")).collect(),
+        ComponentError::Other(reason) => format!(" {reason}"),
     };
     Diagnostic::warning(
         format!("The {component} is not available"),
@@ -202,7 +204,7 @@ fn capabilities<'p>(
 }
 
 /// The provider's configuration with the settings of every capability.
-fn merged_settings(parts: &CatalogInputs, hub: &[(Arc<str>, Registration)]) -> Result<Schema, BuildError> {
+fn merge_config_schema(parts: &CatalogInputs, hub: &[(Arc<str>, Registration)]) -> Result<Schema, BuildError> {
     let mut merged = parts.config_schema.clone();
     let mut owners: BTreeMap<Arc<str>, String> = BTreeMap::new();
     let own = merged.block.attributes.iter().map(|attribute| &attribute.name);
@@ -233,7 +235,7 @@ fn merged_settings(parts: &CatalogInputs, hub: &[(Arc<str>, Registration)]) -> R
 }
 
 /// The rules for the provider's own settings and those of every capability.
-fn settings_rules(
+fn merge_config_rules(
     parts: &CatalogInputs,
     hub: &[(Arc<str>, Registration)],
     schema: &Schema,
@@ -241,14 +243,14 @@ fn settings_rules(
     let mut rules = FieldRules::default();
     let own = parts.config_model.iter().map(|model| model.rules.clone());
     for model in own.chain(capabilities(parts, hub).map(|(_, capability)| capability.field_rules())) {
-        if model.kind == Kind::Model {
-            rules.kind = Kind::Model;
+        if model.kind == FieldKind::Model {
+            rules.kind = FieldKind::Model;
             rules.fields.extend(model.fields);
         }
     }
     let rules = rules.with_schema(&schema.block);
     let component = "provider configuration".to_owned();
-    check_options(Usage::Settings, &rules).map_err(|reason| BuildError::Component {
+    check_options(ModelUsage::Settings, &rules).map_err(|reason| BuildError::Component {
         provider: parts.name.clone(),
         component,
         reason,
@@ -278,22 +280,28 @@ impl Catalog {
         label: &str,
         name: &Arc<str>,
         registration: &Registration,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), ComponentError> {
         let name = Arc::clone(name);
         macro_rules! entry {
             ($component:ident, $entries:ident, $usage:ident) => {{
                 let schema = $component.schema();
                 let problems = $component.schema_problems(label, &schema);
-                let entry =
-                    entry(label, Arc::clone($component), schema, $component.field_rules(), problems, registration)?;
-                check_options(Usage::$usage, &entry.rules).map_err(Fault::Other)?;
+                let entry = build_entry(
+                    label,
+                    Arc::clone($component),
+                    schema,
+                    $component.field_rules(),
+                    problems,
+                    registration,
+                )?;
+                check_options(ModelUsage::$usage, &entry.rules).map_err(ComponentError::Other)?;
                 served.$entries.insert(Arc::clone(&name), entry.schema.clone());
                 self.$entries.insert(name, entry);
             }};
         }
         match &registration.component {
             Component::Resource(resource) => {
-                let entry = resource_entry(label, resource, registration)?;
+                let entry = build_resource_entry(label, resource, registration)?;
                 served.resources.insert(Arc::clone(&name), entry.schema.clone());
                 if let Some(identity) = &entry.identity {
                     served.identities.insert(Arc::clone(&name), identity.schema.clone());
@@ -307,10 +315,10 @@ impl Catalog {
             Component::StateStore(component) => entry!(component, state_stores, Other),
             Component::Function(function) => {
                 let signature = function.signature();
-                signature::check(&name, &signature).map_err(Fault::Other)?;
+                signature::check(&name, &signature).map_err(ComponentError::Other)?;
                 served.functions.insert(Arc::clone(&name), signature.clone());
                 let capability = registration.capability.clone();
-                self.functions.insert(name, Function { function: Arc::clone(function), signature, capability });
+                self.functions.insert(name, FunctionEntry { function: Arc::clone(function), signature, capability });
             }
             Component::Capability(capability) => {
                 self.capabilities.insert(name, Arc::clone(capability));
@@ -322,7 +330,7 @@ impl Catalog {
     }
 
     /// Checks that each list resource has a managed resource with an identity.
-    fn check_lists(&mut self, parts: &CatalogInputs, served: &mut ProviderSchema) -> Result<(), BuildError> {
+    fn check_list_resources(&mut self, parts: &CatalogInputs, served: &mut ProviderSchema) -> Result<(), BuildError> {
         let without = |name: &&Arc<str>| self.resources.get(*name).is_none_or(|entry| entry.identity.is_none());
         let wrong: Vec<Arc<str>> = self.list_resources.keys().filter(without).cloned().collect();
         for name in wrong {
@@ -336,7 +344,7 @@ impl Catalog {
             }
             self.list_resources.remove(&name);
             served.list_resources.remove(&name);
-            self.diagnostics.push(skipped_component_warning(&component, &Fault::Other(reason)));
+            self.diagnostics.push(skipped_component_warning(&component, &ComponentError::Other(reason)));
         }
         Ok(())
     }
@@ -354,28 +362,34 @@ impl Catalog {
     }
 }
 
-fn entry<C: ?Sized>(
+fn build_entry<C: ?Sized>(
     label: &str,
     component: Arc<C>,
     schema: Schema,
     rules: FieldRules,
     of_component: Vec<SchemaProblem>,
     registration: &Registration,
-) -> Result<Entry<C>, Fault> {
+) -> Result<ComponentEntry<C>, ComponentError> {
     let mut problems = check(label, SchemaKind::Other, &schema);
     problems.extend(of_component);
     if !problems.is_empty() {
-        return Err(Fault::Schema(problems));
+        return Err(ComponentError::Schema(problems));
     }
     let rules = rules.with_schema(&schema.block);
-    Ok(Entry { component, ty: schema.implied_type(), schema, rules, capability: registration.capability.clone() })
+    Ok(ComponentEntry {
+        component,
+        ty: schema.implied_type(),
+        schema,
+        rules,
+        capability: registration.capability.clone(),
+    })
 }
 
-fn resource_entry(
+fn build_resource_entry(
     label: &str,
     resource: &Arc<dyn ErasedResource>,
     registration: &Registration,
-) -> Result<ResourceEntry, Fault> {
+) -> Result<ResourceEntry, ComponentError> {
     let schema = resource.schema();
     let mut problems = check(label, SchemaKind::Resource, &schema);
     problems.extend(resource.schema_problems(label, &schema));
@@ -384,20 +398,20 @@ fn resource_entry(
         problems.extend(check_identity(&format!("identity of {label}"), identity));
     }
     if !problems.is_empty() {
-        return Err(Fault::Schema(problems));
+        return Err(ComponentError::Schema(problems));
     }
     let upgrades = resource.state_upgrades();
     if let Some(gap) = upgrades.missing_version(schema.version) {
-        return Err(Fault::Other(format!("missing state upgrade step from schema version {gap}")));
+        return Err(ComponentError::Other(format!("missing state upgrade step from schema version {gap}")));
     }
-    let rules = Rules::with_fields(&schema.block, resource.plan_modifiers(), resource.field_rules());
-    check_options(Usage::Resource, &rules.fields).map_err(Fault::Other)?;
+    let rules = PlanRules::with_fields(&schema.block, resource.plan_modifiers(), resource.field_rules());
+    check_options(ModelUsage::Resource, &rules.fields).map_err(ComponentError::Other)?;
     Ok(ResourceEntry {
         resource: Arc::clone(resource),
         rules,
         ty: schema.implied_type(),
         schema,
-        identity: identity.map(|schema| Identity { ty: schema.implied_type(), schema }),
+        identity: identity.map(|schema| IdentityEntry { ty: schema.implied_type(), schema }),
         upgrades,
         move_sources: resource.move_sources(),
         capability: registration.capability.clone(),

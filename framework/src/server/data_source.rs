@@ -5,10 +5,10 @@ use denobridge_core::planning::{mark_sensitive, rules};
 use denobridge_core::provider::*;
 use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue};
 
-use super::{Server, decode, forbidden_deferral, timeouts};
-use crate::guard::HandlerLabel;
+use super::{Server, check_deferral_allowed, decode, timeouts};
 use crate::mask::Secrets;
-use crate::plan::with_requested_spelling;
+use crate::panic_guard::HandlerLabel;
+use crate::plan::normalize_to_request;
 
 const KIND: &str = "data source";
 
@@ -19,7 +19,7 @@ pub(super) async fn validate(
 ) -> ValidateDataResourceConfigResponse {
     let type_name = &request.type_name;
     let diagnostics = async {
-        let entry = server.find(&server.catalog().data_sources, KIND, type_name)?;
+        let entry = server.find_component(&server.catalog().data_sources, KIND, type_name)?;
         let config = decode(&request.config, &entry.ty, "configuration", type_name)?;
         let context = |call| server.context(call, type_name).with_capability(entry.capability.clone());
         let validate = |call| async { entry.component.validate(&context(call), &config).await };
@@ -43,46 +43,46 @@ async fn try_read(
     request: ReadDataSourceRequest,
 ) -> Result<ReadDataSourceResponse, Diagnostics> {
     let type_name = &request.type_name;
-    let entry = server.find(&server.catalog().data_sources, KIND, type_name)?;
-    let config = entry.config(&request.config, type_name)?;
+    let entry = server.find_component(&server.catalog().data_sources, KIND, type_name)?;
+    let config = entry.decode_config(&request.config, type_name)?;
     let (block, client) = (&entry.schema.block, request.client_capabilities);
-    if let Some(deferred) = server.deferral(client) {
+    if let Some(deferred) = server.deferral_reason(client) {
         let state = DynamicValue::from(Value::unknown(entry.ty.clone()));
         return Ok(ReadDataSourceResponse { state, deferred: Some(deferred), ..Default::default() });
     }
     server.ensure_configured(type_name, entry.capability.as_ref())?;
-    let meta = server.meta(&request.provider_meta)?;
+    let meta = server.decode_provider_meta(&request.provider_meta)?;
     let operation = HandlerLabel { verb: "read", component: type_name };
     let mut secrets = Secrets::of(block, &config);
     let context = |call| {
-        let context = server.context(call, type_name).with_capabilities(client).with_meta(meta);
+        let context = server.context(call, type_name).with_client_capabilities(client).with_provider_meta(meta);
         context.with_capability(entry.capability.clone())
     };
-    let limit = timeouts::limit(&entry.rules, &config, "read");
+    let limit = timeouts::operation_timeout(&entry.rules, &config, "read");
     let handler = |call| async { entry.component.read(&context(call), config.clone()).await };
     let read = server.run_with_timeout(limit, call, operation, &secrets, handler).await;
-    let read = read.map_err(|panic| server.finalize(operation, &secrets, panic.into()))?;
+    let read = read.map_err(|panic| server.finalize_diagnostics(operation, &secrets, panic.into()))?;
     let mut diagnostics = read.diagnostics;
-    diagnostics.extend(forbidden_deferral(operation, client, read.deferred));
+    diagnostics.extend(check_deferral_allowed(operation, client, read.deferred));
     let state = match read.state {
         Some(state) => {
             secrets.add(block, &state);
-            let state = with_requested_spelling(&entry.rules, &state, &config);
+            let state = normalize_to_request(&entry.rules, &state, &config);
             if read.deferred.is_none() && !diagnostics.has_errors() {
                 let broken = rules::data_result(block, &state);
-                diagnostics.extend(broken.into_iter().map(|broken| operation.violation(broken)));
+                diagnostics.extend(broken.into_iter().map(|broken| operation.violation_error(broken)));
             }
             mark_sensitive(block, &state)
         }
         None if read.deferred.is_some() => Value::unknown(entry.ty.clone()),
         None => {
             if !diagnostics.has_errors() {
-                diagnostics.push(operation.error("The provider returned neither a result nor an error."));
+                diagnostics.push(operation.internal_error("The provider returned neither a result nor an error."));
             }
             Value::null(entry.ty.clone())
         }
     };
-    let diagnostics = server.finalize(operation, &secrets, diagnostics);
+    let diagnostics = server.finalize_diagnostics(operation, &secrets, diagnostics);
     // Omit an invalid result, because the host might fail to decode it.
     let state = if diagnostics.has_errors() { DynamicValue::Absent } else { state.into() };
     Ok(ReadDataSourceResponse { state, diagnostics, deferred: read.deferred })

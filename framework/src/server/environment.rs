@@ -5,8 +5,8 @@ use std::ffi::OsString;
 use denobridge_core::cty::{Path, Type, Value, convert};
 use denobridge_core::{Diagnostic, Diagnostics};
 
-use crate::model::{Environment, FieldRules};
-use crate::plan::traversal::map_parts;
+use crate::model::{EnvFallback, FieldRules};
+use crate::plan::traversal::map_children;
 
 /// Makes the omitted settings unknown. Validation may run where the variables are not set.
 pub(super) fn mark_omitted_unknown(rules: &FieldRules, config: &Value) -> Value {
@@ -26,10 +26,10 @@ pub(super) fn resolve(rules: &FieldRules, config: &Value) -> Result<Value, Diagn
 }
 
 /// Names the variable in each diagnostic about a value from the environment.
-pub(super) fn with_sources(rules: &FieldRules, config: &Value, diagnostics: Diagnostics) -> Diagnostics {
+pub(super) fn annotate_env_sources(rules: &FieldRules, config: &Value, diagnostics: Diagnostics) -> Diagnostics {
     let mut diagnostics: Vec<Diagnostic> = diagnostics.into_iter().collect();
     fill_omitted(rules, config, &mut Path::root(), &mut |environment, null, path| {
-        if let Some((name, _)) = first_variable(environment) {
+        if let Some((name, _)) = find_env_var(environment) {
             for diagnostic in diagnostics.iter_mut().filter(|diagnostic| diagnostic.attribute == *path) {
                 diagnostic.detail.push_str(&format!(" The value is from the environment variable {name}."));
             }
@@ -39,13 +39,13 @@ pub(super) fn with_sources(rules: &FieldRules, config: &Value, diagnostics: Diag
     diagnostics.into_iter().collect()
 }
 
-fn first_variable(environment: &Environment) -> Option<(&str, OsString)> {
+fn find_env_var(environment: &EnvFallback) -> Option<(&str, OsString)> {
     let mut values = environment.variables.iter().filter_map(|name| Some((*name, std::env::var_os(name)?)));
     values.find(|(_, value)| !value.is_empty())
 }
 
-fn read_setting(environment: &Environment, null: &Value, path: &Path) -> Result<Value, Diagnostic> {
-    match first_variable(environment) {
+fn read_setting(environment: &EnvFallback, null: &Value, path: &Path) -> Result<Value, Diagnostic> {
+    match find_env_var(environment) {
         Some((name, value)) => {
             let converted = value.to_str().and_then(|text| convert::convert(&Value::string(text), &null.ty()).ok());
             let expected =
@@ -67,12 +67,12 @@ fn fill_omitted(
     rules: &FieldRules,
     value: &Value,
     path: &mut Path,
-    fallback: &mut impl FnMut(&Environment, &Value, &Path) -> Value,
+    fallback: &mut impl FnMut(&EnvFallback, &Value, &Path) -> Value,
 ) -> Value {
     match &rules.environment {
         Some(environment) if value.is_null() => fallback(environment, value, path),
         _ if !rules.contains.environment => value.clone(),
-        _ => map_parts(value, |step, part| {
+        _ => map_children(value, |step, part| {
             path.push(step.clone());
             let filled = fill_omitted(rules.child(step), part, path, fallback);
             path.pop();

@@ -7,10 +7,10 @@ use denobridge_core::provider::*;
 use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue};
 
 use super::resource::decode_private;
-use super::{Server, decode, forbidden_deferral};
-use crate::guard::HandlerLabel;
+use super::{Server, check_deferral_allowed, decode};
 use crate::mask::Secrets;
-use crate::plan::with_requested_spelling;
+use crate::panic_guard::HandlerLabel;
+use crate::plan::normalize_to_request;
 use crate::private::PrivateData;
 
 const KIND: &str = "ephemeral resource";
@@ -22,7 +22,7 @@ pub(super) async fn validate(
 ) -> ValidateEphemeralResourceConfigResponse {
     let type_name = &request.type_name;
     let diagnostics = async {
-        let entry = server.find(&server.catalog().ephemeral_resources, KIND, type_name)?;
+        let entry = server.find_component(&server.catalog().ephemeral_resources, KIND, type_name)?;
         let config = decode(&request.config, &entry.ty, "configuration", type_name)?;
         let context = |call| server.context(call, type_name).with_capability(entry.capability.clone());
         let validate = |call| async { entry.component.validate(&context(call), &config).await };
@@ -50,10 +50,10 @@ async fn try_open(
     request: OpenEphemeralResourceRequest,
 ) -> Result<OpenEphemeralResourceResponse, Diagnostics> {
     let type_name = &request.type_name;
-    let entry = server.find(&server.catalog().ephemeral_resources, KIND, type_name)?;
-    let config = entry.config(&request.config, type_name)?;
+    let entry = server.find_component(&server.catalog().ephemeral_resources, KIND, type_name)?;
+    let config = entry.decode_config(&request.config, type_name)?;
     let (block, client) = (&entry.schema.block, request.client_capabilities);
-    if let Some(deferred) = server.deferral(client) {
+    if let Some(deferred) = server.deferral_reason(client) {
         let result = DynamicValue::from(Value::unknown(entry.ty.clone()));
         return Ok(OpenEphemeralResourceResponse { result, deferred: Some(deferred), ..Default::default() });
     }
@@ -63,35 +63,35 @@ async fn try_open(
     let mut private = PrivateData::default();
     let opened = {
         let (config, private) = (config.clone(), &mut private);
-        let context = |call| server.context(call, type_name).with_capabilities(client);
+        let context = |call| server.context(call, type_name).with_client_capabilities(client);
         let context = |call| context(call).with_capability(entry.capability.clone());
         let handler = |call| async { entry.component.open(&context(call), config, private).await };
-        server.run(call, operation, &secrets, handler).await
+        server.run_handler(call, operation, &secrets, handler).await
     };
-    let opened = opened.map_err(|panic| server.finalize(operation, &secrets, panic.into()))?;
+    let opened = opened.map_err(|panic| server.finalize_diagnostics(operation, &secrets, panic.into()))?;
     let mut diagnostics = opened.diagnostics;
-    diagnostics.extend(forbidden_deferral(operation, client, opened.deferred));
+    diagnostics.extend(check_deferral_allowed(operation, client, opened.deferred));
     let result = match opened.result {
         Some(result) => {
             secrets.add(block, &result);
-            let result = with_requested_spelling(&entry.rules, &result, &config);
+            let result = normalize_to_request(&entry.rules, &result, &config);
             if !diagnostics.has_errors() {
                 // The result need not repeat a default.
                 let config = decode(&request.config, &entry.ty, "configuration", type_name)?;
                 let broken = rules::ephemeral_result(block, &config, &result);
-                diagnostics.extend(broken.into_iter().map(|broken| operation.violation(broken)));
+                diagnostics.extend(broken.into_iter().map(|broken| operation.violation_error(broken)));
             }
             mark_sensitive(block, &result)
         }
         None if opened.deferred.is_some() => Value::unknown(entry.ty.clone()),
         None => {
             if !diagnostics.has_errors() {
-                diagnostics.push(operation.error("The provider returned neither a result nor an error."));
+                diagnostics.push(operation.internal_error("The provider returned neither a result nor an error."));
             }
             Value::null(entry.ty.clone())
         }
     };
-    let diagnostics = server.finalize(operation, &secrets, diagnostics);
+    let diagnostics = server.finalize_diagnostics(operation, &secrets, diagnostics);
     let result = if diagnostics.has_errors() { DynamicValue::Absent } else { result.into() };
     let (renew_at, deferred) = (opened.renew_at, opened.deferred);
     Ok(OpenEphemeralResourceResponse { diagnostics, renew_at, result, private: private.encode(), deferred })
@@ -116,20 +116,20 @@ async fn try_renew(
     request: RenewEphemeralResourceRequest,
 ) -> Result<RenewEphemeralResourceResponse, Diagnostics> {
     let type_name = &request.type_name;
-    let entry = server.find(&server.catalog().ephemeral_resources, KIND, type_name)?;
+    let entry = server.find_component(&server.catalog().ephemeral_resources, KIND, type_name)?;
     let mut private = decode_private(&request.private, type_name)?;
     let operation = HandlerLabel { verb: "renew", component: type_name };
     let renewed = {
         let private = &mut private;
         let context = |call| server.context(call, type_name).with_capability(entry.capability.clone());
         server
-            .run(call, operation, &Secrets::default(), |call| async {
+            .run_handler(call, operation, &Secrets::default(), |call| async {
                 entry.component.renew(&context(call), private).await
             })
             .await
     };
-    let renewed = renewed.map_err(|panic| server.finalize(operation, &Secrets::default(), panic.into()))?;
-    let diagnostics = server.finalize(operation, &Secrets::default(), renewed.diagnostics);
+    let renewed = renewed.map_err(|panic| server.finalize_diagnostics(operation, &Secrets::default(), panic.into()))?;
+    let diagnostics = server.finalize_diagnostics(operation, &Secrets::default(), renewed.diagnostics);
     let private: Bytes = private.encode();
     Ok(RenewEphemeralResourceResponse { diagnostics, renew_at: renewed.renew_at, private })
 }
@@ -142,15 +142,17 @@ pub(super) async fn close(
     let type_name = &request.type_name;
     let operation = HandlerLabel { verb: "close", component: type_name };
     let closed = async {
-        let entry = server.find(&server.catalog().ephemeral_resources, KIND, type_name)?;
+        let entry = server.find_component(&server.catalog().ephemeral_resources, KIND, type_name)?;
         let private = decode_private(&request.private, type_name)?;
         let context = |call| server.context(call, type_name).with_capability(entry.capability.clone());
         server
-            .run(call, operation, &Secrets::default(), |call| async {
+            .run_handler(call, operation, &Secrets::default(), |call| async {
                 entry.component.close(&context(call), &private).await
             })
             .await
     };
     let diagnostics = closed.await.unwrap_or_else(Into::into);
-    CloseEphemeralResourceResponse { diagnostics: server.finalize(operation, &Secrets::default(), diagnostics) }
+    CloseEphemeralResourceResponse {
+        diagnostics: server.finalize_diagnostics(operation, &Secrets::default(), diagnostics),
+    }
 }

@@ -7,8 +7,8 @@ use denobridge_core::{Call, Diagnostic, DynamicValue};
 
 use super::Server;
 use crate::erased::argument_error;
-use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
+use crate::panic_guard::HandlerLabel;
 
 pub(super) async fn call(server: &Server, call: &Call, request: CallFunctionRequest) -> CallFunctionResponse {
     match try_call(server, call, request).await {
@@ -22,25 +22,26 @@ pub(super) async fn call(server: &Server, call: &Call, request: CallFunctionRequ
 
 async fn try_call(server: &Server, call: &Call, request: CallFunctionRequest) -> Result<DynamicValue, FunctionError> {
     let name = &request.name;
-    let entry = server.find(&server.catalog().functions, "function", name).map_err(to_function_error)?;
+    let entry = server.find_component(&server.catalog().functions, "function", name).map_err(to_function_error)?;
     let signature = &entry.signature;
     let arguments = decode_arguments(name, signature, &request.arguments)?;
     // Like Terraform, return unknown if a parameter receives an unknown value that it does not allow.
-    let parameters = parameters(signature, arguments.len());
+    let parameters = expand_parameters(signature, arguments.len());
     if parameters.zip(&arguments).any(|(parameter, argument)| !parameter.allow_unknown && !argument.is_wholly_known()) {
         return Ok(Value::unknown(signature.returns.without_optional()).into());
     }
     let operation = HandlerLabel { verb: "call", component: name };
     let context = |call| server.context(call, name).with_capability(entry.capability.clone());
     let handler = |call| async { entry.function.call(&context(call), arguments).await };
-    let result = server.run(call, operation, &Secrets::default(), handler).await.map_err(to_function_error)??;
+    let result =
+        server.run_handler(call, operation, &Secrets::default(), handler).await.map_err(to_function_error)??;
     if !result.ty().conforms_to(&signature.returns) {
         let text = format!(
             "The function returned a value of type {}, but its declared return type is {}.",
             result.ty(),
             signature.returns
         );
-        return Err(to_function_error(operation.error(text)));
+        return Err(to_function_error(operation.internal_error(text)));
     }
     Ok(result.into())
 }
@@ -57,7 +58,7 @@ fn decode_arguments(
         let argument = if given.len() > wanted { i64::try_from(wanted).ok() } else { None };
         return Err(FunctionError { text, argument });
     }
-    parameters(signature, given.len())
+    expand_parameters(signature, given.len())
         .zip(given)
         .enumerate()
         .map(|(index, (parameter, argument))| {
@@ -77,7 +78,7 @@ fn decode_arguments(
 }
 
 /// The parameter of each of `count` arguments.
-fn parameters(signature: &FunctionSignature, count: usize) -> impl Iterator<Item = &FunctionParameter> {
+fn expand_parameters(signature: &FunctionSignature, count: usize) -> impl Iterator<Item = &FunctionParameter> {
     signature.parameters.iter().chain(signature.variadic.iter().cycle()).take(count)
 }
 

@@ -11,8 +11,8 @@ use tokio::sync::mpsc;
 
 use super::{Server, decode};
 use crate::erased::{ListQuery, ListSink, Listed};
-use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
+use crate::panic_guard::HandlerLabel;
 
 const KIND: &str = "list resource";
 
@@ -23,7 +23,7 @@ pub(super) async fn validate(
 ) -> ValidateListResourceConfigResponse {
     let type_name = &request.type_name;
     let diagnostics = async {
-        let entry = server.find(&server.catalog().list_resources, KIND, type_name)?;
+        let entry = server.find_component(&server.catalog().list_resources, KIND, type_name)?;
         let config = decode(&request.config, &entry.ty, "configuration", type_name)?;
         decode(&request.include_resource_object, &Type::Bool, "include_resource", type_name)?;
         let limit = decode(&request.limit, &Type::Number, "limit", type_name)?;
@@ -59,8 +59,8 @@ fn try_list(
     request: ListResourceRequest,
 ) -> Result<BoxStream<'static, ListResourceEvent>, Diagnostic> {
     let ListResourceRequest { type_name, config, include_resource_object: include_object, limit } = request;
-    let entry = server.find(&server.catalog().list_resources, KIND, &type_name)?;
-    let config = entry.config(&config, &type_name)?;
+    let entry = server.find_component(&server.catalog().list_resources, KIND, &type_name)?;
+    let config = entry.decode_config(&config, &type_name)?;
     server.ensure_configured(&type_name, entry.capability.as_ref())?;
     let secrets = Secrets::of(&entry.schema.block, &config);
     let context = server.context(call.clone(), &type_name).with_capability(entry.capability.clone());
@@ -76,8 +76,8 @@ fn try_list(
             let context = context.with_call(call);
             component.list(&context, query, &found).await
         };
-        let diagnostics = worker.run(&call, operation, &secrets, handler).await.unwrap_or_else(Into::into);
-        worker.finalize(operation, &secrets, diagnostics)
+        let diagnostics = worker.run_handler(&call, operation, &secrets, handler).await.unwrap_or_else(Into::into);
+        worker.finalize_diagnostics(operation, &secrets, diagnostics)
     };
     let most = usize::try_from(limit).ok().filter(|limit| *limit > 0).unwrap_or(usize::MAX);
     let finds = Box::pin(stream::unfold((finds, 0), move |(mut finds, taken)| async move {
@@ -109,15 +109,16 @@ fn result_event(server: &Server, type_name: &Arc<str>, listed: Listed, include_o
     if let Some(schema) = &resource.identity {
         let mut broken = rules::identity_result(&schema.schema, &identity, false);
         if identity.is_null() {
-            diagnostics.push(operation.error("The provider returned an object without an identity."));
+            diagnostics.push(operation.internal_error("The provider returned an object without an identity."));
         }
-        diagnostics.extend(broken.drain(..).map(|broken| operation.violation(broken)));
+        diagnostics.extend(broken.drain(..).map(|broken| operation.violation_error(broken)));
     }
     let block = &resource.schema.block;
     let object = object.filter(|_| include_object).map(|object| {
         secrets.add(block, &object);
         let object = write_only_nulled(block, &object);
-        diagnostics.extend(rules::read_result(block, &object).into_iter().map(|broken| operation.violation(broken)));
+        diagnostics
+            .extend(rules::read_result(block, &object).into_iter().map(|broken| operation.violation_error(broken)));
         mark_sensitive(block, &object)
     });
     if include_object && object.is_none() && !diagnostics.has_errors() {
@@ -126,7 +127,7 @@ fn result_event(server: &Server, type_name: &Arc<str>, listed: Listed, include_o
             format!("The full {type_name} object was requested, but the provider returned only its identity."),
         ));
     }
-    let diagnostics = server.finalize(operation, &secrets, diagnostics);
+    let diagnostics = server.finalize_diagnostics(operation, &secrets, diagnostics);
     let sendable = |value: Value| if diagnostics.has_errors() { DynamicValue::Absent } else { value.into() };
     ListResourceEvent {
         identity: sendable(identity),

@@ -30,43 +30,43 @@ use tokio_util::sync::CancellationToken;
 
 use crate::context::Context;
 use crate::discovery::Discovery;
-use crate::guard::{HandlerLabel, run_guarded};
 use crate::hub::Hub;
 use crate::instances::{InstanceLocks, Lifecycle};
 use crate::mask::Secrets;
-use crate::model::{FieldRules, Kind};
+use crate::model::{FieldKind, FieldRules};
+use crate::panic_guard::{HandlerLabel, catch_handler_panic};
 use crate::plan::with_defaults;
-use crate::provider::{BuildError, Configure, Defer, ProviderBuilder, ProviderData, Validate};
+use crate::provider::{BuildError, ConfigureFn, DeferFn, ProviderBuilder, ProviderData, ValidateFn};
 use crate::validate as schema_check;
 
 use catalog::{Catalog, CatalogInputs, ResourceEntry};
 
 /// The provider. Cheap to clone, so that response streams can outlive their requests.
 #[derive(Clone)]
-pub(crate) struct Server(Arc<Shared>);
+pub(crate) struct Server(Arc<ServerInner>);
 
-struct Shared {
+struct ServerInner {
     parts: CatalogInputs,
     hub: Option<Arc<Hub>>,
     /// The discovery result, held until a log is available.
     discovery: Mutex<Option<Discovery>>,
     /// Built on the first request if there is a hub, and at startup otherwise.
     catalog: OnceLock<Catalog>,
-    validate: Option<Validate>,
-    configure: Option<Configure>,
-    defer: Option<Defer>,
-    configured: RwLock<Settings>,
+    validate: Option<ValidateFn>,
+    configure: Option<ConfigureFn>,
+    defer: Option<DeferFn>,
+    configured: RwLock<ProviderState>,
     turns: InstanceLocks,
     lifecycle: Arc<Lifecycle>,
     /// The settings of each state store.
-    stores: Mutex<BTreeMap<Arc<str>, StoreSettings>>,
+    stores: Mutex<BTreeMap<Arc<str>, StoreSession>>,
     /// StopProvider cancels and replaces this token, so later requests are unaffected.
     stop: Mutex<CancellationToken>,
 }
 
 /// The result of configuring the provider.
 #[derive(Default)]
-struct Settings {
+struct ProviderState {
     data: ProviderData,
     /// The missing settings of each capability. `None` until the provider is configured.
     missing: Option<BTreeMap<Arc<str>, Vec<Arc<str>>>>,
@@ -77,7 +77,7 @@ struct Settings {
 
 /// The result of configuring a state store.
 #[derive(Default)]
-struct StoreSettings {
+struct StoreSession {
     /// The negotiated chunk size in bytes, if configured.
     chunk_size: Option<usize>,
     secrets: Secrets,
@@ -102,13 +102,13 @@ impl Server {
         let discovery = hub.as_ref().zip(discover).map(|(hub, module)| hub.discover(module));
         let parts = CatalogInputs { name, config_schema, config_model, meta_schema, components };
         // Check the hub's current components for conflicts. More may be registered later.
-        let (registered, _) = hub.as_ref().map(|hub| hub.contents()).unwrap_or_default();
-        let first = catalog::assemble(&parts, &registered)?;
+        let (registered, _) = hub.as_ref().map(|hub| hub.snapshot()).unwrap_or_default();
+        let first = catalog::build_catalog(&parts, &registered)?;
         let catalog = OnceLock::new();
         if hub.is_none() {
             let _ = catalog.set(first);
         }
-        Ok(Self(Arc::new(Shared {
+        Ok(Self(Arc::new(ServerInner {
             parts,
             hub,
             discovery: Mutex::new(discovery),
@@ -134,13 +134,13 @@ impl Server {
             let (registered, warnings) = match &self.0.hub {
                 Some(hub) => {
                     hub.seal();
-                    hub.contents()
+                    hub.snapshot()
                 }
                 None => Default::default(),
             };
-            let mut catalog = catalog::assemble(parts, &registered).unwrap_or_else(|error| {
+            let mut catalog = catalog::build_catalog(parts, &registered).unwrap_or_else(|error| {
                 // The builder's own components were already validated.
-                let mut catalog = catalog::assemble(parts, &[]).unwrap_or_default();
+                let mut catalog = catalog::build_catalog(parts, &[]).unwrap_or_default();
                 catalog.diagnostics.push(Diagnostic::error("Invalid provider implementation", format!("{error}.")));
                 catalog
             });
@@ -154,10 +154,15 @@ impl Server {
     }
 
     fn resource(&self, type_name: &str) -> Result<&ResourceEntry, Diagnostic> {
-        self.find(&self.catalog().resources, "resource type", type_name)
+        self.find_component(&self.catalog().resources, "resource type", type_name)
     }
 
-    fn find<'s, T>(&self, among: &'s BTreeMap<Arc<str>, T>, kind: &str, name: &str) -> Result<&'s T, Diagnostic> {
+    fn find_component<'s, T>(
+        &self,
+        among: &'s BTreeMap<Arc<str>, T>,
+        kind: &str,
+        name: &str,
+    ) -> Result<&'s T, Diagnostic> {
         among.get(name).ok_or_else(|| {
             if name.is_empty() {
                 return Diagnostic::error("Invalid request", format!("The request does not specify the {kind} name."));
@@ -193,14 +198,14 @@ impl Server {
     }
 
     /// Decodes the `provider_meta` block, if it is declared and set.
-    fn meta(&self, meta: &DynamicValue) -> Result<Option<Value>, Diagnostic> {
+    fn decode_provider_meta(&self, meta: &DynamicValue) -> Result<Option<Value>, Diagnostic> {
         let Some(schema) = &self.catalog().schema.provider_meta else { return Ok(None) };
         let meta = decode(meta, &schema.implied_type(), "provider_meta", &format!("the provider {}", self.name()))?;
         Ok(Some(with_defaults(&self.catalog().meta_rules, &meta)).filter(|meta| !meta.is_null()))
     }
 
     /// The provider-wide deferral reason, if the client allows deferral.
-    fn deferral(&self, client: ClientCapabilities) -> Option<Deferred> {
+    fn deferral_reason(&self, client: ClientCapabilities) -> Option<Deferred> {
         self.0.configured.read().deferred.filter(|_| client.deferral_allowed)
     }
 
@@ -210,7 +215,7 @@ impl Server {
 
     /// Runs a handler, catching panics and redacting `secrets` and the provider's secrets from its logs. StopProvider
     /// cancels the call, but the handler may still return a partial result.
-    async fn run<T, F: Future<Output = T>>(
+    async fn run_handler<T, F: Future<Output = T>>(
         &self,
         call: &Call,
         operation: HandlerLabel<'_>,
@@ -221,7 +226,7 @@ impl Server {
         let cancellation = call.cancellation().child_token();
         let call = self.with_provider_secrets(secrets).out_of_log(call.clone());
         let call = call.with_cancellation(cancellation.clone());
-        let mut handler = pin!(run_guarded(operation, async move { handler(call).await }));
+        let mut handler = pin!(catch_handler_panic(operation, async move { handler(call).await }));
         tokio::select! {
             biased;
             outcome = &mut handler => return outcome,
@@ -245,14 +250,19 @@ impl Server {
         }
         let operation = HandlerLabel { verb: "validate", component: type_name };
         let secrets = Secrets::of(block, config);
-        let validated = self.run(call, operation, &secrets, validate).await.unwrap_or_else(Into::into);
-        found.extend(deprecations(block, rules, config));
-        found.extend(self.finalize(operation, &secrets, validated));
+        let validated = self.run_handler(call, operation, &secrets, validate).await.unwrap_or_else(Into::into);
+        found.extend(deprecation_warnings(block, rules, config));
+        found.extend(self.finalize_diagnostics(operation, &secrets, validated));
         found
     }
 
     /// Fills in missing summaries and redacts secrets in a component's diagnostics.
-    fn finalize(&self, operation: HandlerLabel<'_>, secrets: &Secrets, diagnostics: Diagnostics) -> Diagnostics {
+    fn finalize_diagnostics(
+        &self,
+        operation: HandlerLabel<'_>,
+        secrets: &Secrets,
+        diagnostics: Diagnostics,
+    ) -> Diagnostics {
         let named: Diagnostics = diagnostics
             .into_iter()
             .map(|mut diagnostic| {
@@ -277,8 +287,8 @@ impl Server {
 }
 
 /// Warns about the deprecated parts of a model that a configuration uses.
-fn deprecations(block: &Block, rules: &FieldRules, config: &Value) -> Diagnostics {
-    if rules.kind == Kind::Model { schema_check::deprecations(block, config) } else { Diagnostics::new() }
+fn deprecation_warnings(block: &Block, rules: &FieldRules, config: &Value) -> Diagnostics {
+    if rules.kind == FieldKind::Model { schema_check::deprecation_warnings(block, config) } else { Diagnostics::new() }
 }
 
 /// Decodes a request value.
@@ -293,13 +303,13 @@ fn decode(value: &DynamicValue, ty: &Type, what: &str, of: &str) -> Result<Value
 }
 
 /// Returns an error for a deferral that the client did not allow.
-fn forbidden_deferral(
+fn check_deferral_allowed(
     operation: HandlerLabel<'_>,
     client: ClientCapabilities,
     deferred: Option<Deferred>,
 ) -> Option<Diagnostic> {
     let broken = denobridge_core::planning::rules::deferral(client.deferral_allowed, deferred);
-    broken.into_iter().next().map(|violation| operation.error(violation.message))
+    broken.into_iter().next().map(|violation| operation.internal_error(violation.message))
 }
 
 macro_rules! procedures {

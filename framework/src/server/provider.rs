@@ -7,11 +7,11 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_core::provider::*;
 use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue};
 
-use super::{Server, Settings, decode, deprecations, environment, forbidden_deferral, schema_check};
-use crate::guard::HandlerLabel;
+use super::{ProviderState, Server, check_deferral_allowed, decode, deprecation_warnings, environment, schema_check};
 use crate::mask::Secrets;
-use crate::model::Kind;
-use crate::panics::{self, Panic};
+use crate::model::FieldKind;
+use crate::panic_guard::HandlerLabel;
+use crate::panics::{self, CaughtPanic};
 use crate::plan::with_defaults;
 use crate::provider::{ConfigureContext, Configured};
 
@@ -66,7 +66,7 @@ pub(super) async fn validate(
     let diagnostics = match decode_config(server, &request.config) {
         Ok(config) => {
             let rules = &server.catalog().config_rules;
-            let mut diagnostics = deprecations(server.config_block(), rules, &config);
+            let mut diagnostics = deprecation_warnings(server.config_block(), rules, &config);
             diagnostics.extend(run_validators(server, &environment::mark_omitted_unknown(rules, &config)));
             diagnostics
         }
@@ -91,12 +91,12 @@ fn run_validators(server: &Server, config: &Value) -> Diagnostics {
         found.extend(run_validator(name, || capability.validate(config)));
     }
     let operation = HandlerLabel { verb: "validate", component: server.name() };
-    server.finalize(operation, &Secrets::of(server.config_block(), config), found)
+    server.finalize_diagnostics(operation, &Secrets::of(server.config_block(), config), found)
 }
 
 fn run_validator(component: &str, validate: impl FnOnce() -> Diagnostics) -> Diagnostics {
     let operation = HandlerLabel { verb: "validate", component };
-    panics::catch(validate).unwrap_or_else(|panic| operation.error(panic).into())
+    panics::catch(validate).unwrap_or_else(|panic| operation.internal_error(panic).into())
 }
 
 fn decode_config(server: &Server, config: &DynamicValue) -> Result<Value, Diagnostic> {
@@ -105,14 +105,14 @@ fn decode_config(server: &Server, config: &DynamicValue) -> Result<Value, Diagno
 }
 
 /// The configuration with its environment variables and defaults.
-fn complete_config(server: &Server, config: &DynamicValue) -> Result<Value, Diagnostics> {
+fn resolve_config(server: &Server, config: &DynamicValue) -> Result<Value, Diagnostics> {
     let rules = &server.catalog().config_rules;
     let written = decode_config(server, config)?;
     let config = environment::resolve(rules, &written)?;
     // Validation has not seen the variables, or the values that were unknown then.
-    let found = if rules.kind == Kind::Model { run_validators(server, &config) } else { Diagnostics::new() };
+    let found = if rules.kind == FieldKind::Model { run_validators(server, &config) } else { Diagnostics::new() };
     if found.has_errors() {
-        Err(environment::with_sources(rules, &written, found))
+        Err(environment::annotate_env_sources(rules, &written, found))
     } else {
         Ok(with_defaults(rules, &config))
     }
@@ -123,21 +123,23 @@ pub(super) async fn configure(
     call: &Call,
     request: ConfigureProviderRequest,
 ) -> ConfigureProviderResponse {
-    let config = match complete_config(server, &request.config) {
+    let config = match resolve_config(server, &request.config) {
         Ok(config) => config,
         Err(diagnostics) => return ConfigureProviderResponse { diagnostics },
     };
     let operation = HandlerLabel { verb: "configure", component: server.name() };
     let block = server.config_block();
     let secrets = Secrets::of(block, &config);
-    let mut settings = match derive_settings(server, &config) {
+    let mut settings = match derive_provider_state(server, &config) {
         Ok(settings) => settings,
         Err(panic) => {
-            let diagnostic = operation.error(panic);
-            return ConfigureProviderResponse { diagnostics: server.finalize(operation, &secrets, diagnostic.into()) };
+            let diagnostic = operation.internal_error(panic);
+            return ConfigureProviderResponse {
+                diagnostics: server.finalize_diagnostics(operation, &secrets, diagnostic.into()),
+            };
         }
     };
-    if let Some(diagnostic) = forbidden_deferral(operation, request.client_capabilities, settings.deferred) {
+    if let Some(diagnostic) = check_deferral_allowed(operation, request.client_capabilities, settings.deferred) {
         return ConfigureProviderResponse { diagnostics: diagnostic.into() };
     }
     settings.secrets = secrets.clone();
@@ -145,7 +147,7 @@ pub(super) async fn configure(
         Some(configure) => {
             let (terraform_version, client_capabilities) = (request.terraform_version, request.client_capabilities);
             server
-                .run(call, operation, &secrets, |call| {
+                .run_handler(call, operation, &secrets, |call| {
                     configure(ConfigureContext { call, config, terraform_version, client_capabilities })
                 })
                 .await
@@ -157,20 +159,20 @@ pub(super) async fn configure(
         settings.data = configured.data;
         *server.0.configured.write() = settings;
     }
-    ConfigureProviderResponse { diagnostics: server.finalize(operation, &secrets, configured.diagnostics) }
+    ConfigureProviderResponse { diagnostics: server.finalize_diagnostics(operation, &secrets, configured.diagnostics) }
 }
 
 /// Derives the capability and deferral settings from the configuration.
-fn derive_settings(server: &Server, config: &Value) -> Result<Settings, Panic> {
+fn derive_provider_state(server: &Server, config: &Value) -> Result<ProviderState, CaughtPanic> {
     panics::catch(|| {
         let capabilities = server.catalog().capabilities.iter();
         let missing = capabilities
             .filter(|(_, capability)| !capability.is_configured(config))
             .map(|(name, capability)| (Arc::clone(name), capability.missing_settings(config)));
-        Settings {
+        ProviderState {
             missing: Some(missing.collect()),
             deferred: server.0.defer.as_ref().and_then(|defer| defer(config)),
-            ..Settings::default()
+            ..ProviderState::default()
         }
     })
 }

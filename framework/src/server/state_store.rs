@@ -8,12 +8,12 @@ use denobridge_core::provider::*;
 use denobridge_core::{Call, Diagnostic, Diagnostics};
 use futures::stream::{self, BoxStream, StreamExt};
 
-use super::catalog::Entry;
+use super::catalog::ComponentEntry;
 use super::{Server, decode};
 use crate::context::Context;
 use crate::erased::ErasedStateStore;
-use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
+use crate::panic_guard::HandlerLabel;
 
 const KIND: &str = "state store";
 
@@ -23,26 +23,26 @@ const DEFAULT_CHUNK_SIZE: usize = 8 << 20;
 /// The maximum state size in bytes.
 const MAX_STATE_SIZE: usize = MAX_MESSAGE_BYTES;
 
-type Store = Entry<dyn ErasedStateStore>;
+type StoreEntry = ComponentEntry<dyn ErasedStateStore>;
 
-fn store<'s>(server: &'s Server, type_name: &str) -> Result<&'s Store, Diagnostic> {
-    let entry = server.find(&server.catalog().state_stores, KIND, type_name)?;
+fn find_store<'s>(server: &'s Server, type_name: &str) -> Result<&'s StoreEntry, Diagnostic> {
+    let entry = server.find_component(&server.catalog().state_stores, KIND, type_name)?;
     server.ensure_configured(type_name, entry.capability.as_ref())?;
     Ok(entry)
 }
 
-fn context(server: &Server, entry: &Store, call: Call, type_name: &Arc<str>) -> Context {
+fn store_context(server: &Server, entry: &StoreEntry, call: Call, type_name: &Arc<str>) -> Context {
     server.context(call, type_name).with_capability(entry.capability.clone())
 }
 
 /// The secrets in the store's configuration, which are redacted from all later requests.
-fn secrets(server: &Server, type_name: &str) -> Secrets {
+fn store_secrets(server: &Server, type_name: &str) -> Secrets {
     let stores = server.0.stores.lock();
     stores.get(type_name).map(|settings| settings.secrets.clone()).unwrap_or_default()
 }
 
-fn finalize(server: &Server, operation: HandlerLabel<'_>, diagnostics: Diagnostics) -> Diagnostics {
-    server.finalize(operation, &secrets(server, operation.component), diagnostics)
+fn finalize_diagnostics(server: &Server, operation: HandlerLabel<'_>, diagnostics: Diagnostics) -> Diagnostics {
+    server.finalize_diagnostics(operation, &store_secrets(server, operation.component), diagnostics)
 }
 
 pub(super) async fn validate(
@@ -52,10 +52,10 @@ pub(super) async fn validate(
 ) -> ValidateStateStoreConfigResponse {
     let type_name = &request.type_name;
     let diagnostics = async {
-        let entry = server.find(&server.catalog().state_stores, KIND, type_name)?;
+        let entry = server.find_component(&server.catalog().state_stores, KIND, type_name)?;
         let config = decode(&request.config, &entry.ty, "configuration", type_name)?;
         let validate =
-            |call| async { entry.component.validate(&context(server, entry, call, type_name), &config).await };
+            |call| async { entry.component.validate(&store_context(server, entry, call, type_name), &config).await };
         Ok::<_, Diagnostic>(
             server.validate_config(call, type_name, (&entry.schema.block, &entry.rules), &config, validate).await,
         )
@@ -73,13 +73,13 @@ pub(super) async fn configure(
     let wanted = usize::try_from(request.chunk_size).ok().filter(|size| *size > 0).unwrap_or(DEFAULT_CHUNK_SIZE);
     let chunk_size = wanted.min(MAX_STATE_SIZE);
     let configured = async {
-        let entry = store(server, type_name)?;
-        let config = entry.config(&request.config, type_name)?;
+        let entry = find_store(server, type_name)?;
+        let config = entry.decode_config(&request.config, type_name)?;
         let secrets = Secrets::of(&entry.schema.block, &config);
         let handler =
-            |call| async { entry.component.configure(&context(server, entry, call, type_name), config).await };
-        let diagnostics = server.run(call, operation, &secrets, handler).await.unwrap_or_else(Into::into);
-        let diagnostics = server.finalize(operation, &secrets, diagnostics);
+            |call| async { entry.component.configure(&store_context(server, entry, call, type_name), config).await };
+        let diagnostics = server.run_handler(call, operation, &secrets, handler).await.unwrap_or_else(Into::into);
+        let diagnostics = server.finalize_diagnostics(operation, &secrets, diagnostics);
         let mut stores = server.0.stores.lock();
         let settings = stores.entry(Arc::clone(type_name)).or_default();
         if !diagnostics.has_errors() {
@@ -97,10 +97,11 @@ pub(super) async fn read(server: &Server, call: &Call, request: ReadStateBytesRe
     let type_name = &request.type_name;
     let operation = HandlerLabel { verb: "read state from", component: type_name };
     let state = async {
-        let entry = store(server, type_name)?;
-        let handler =
-            |call| async { entry.component.read(&context(server, entry, call, type_name), &request.state_id).await };
-        server.run(call, operation, &secrets(server, type_name), handler).await?
+        let entry = find_store(server, type_name)?;
+        let handler = |call| async {
+            entry.component.read(&store_context(server, entry, call, type_name), &request.state_id).await
+        };
+        server.run_handler(call, operation, &store_secrets(server, type_name), handler).await?
     };
     let chunks: BoxStream<'static, _> = match state.await {
         Ok(state) => {
@@ -108,7 +109,7 @@ pub(super) async fn read(server: &Server, call: &Call, request: ReadStateBytesRe
             let size = stores.get(type_name).and_then(|settings| settings.chunk_size).unwrap_or(DEFAULT_CHUNK_SIZE);
             stream::iter(split_chunks(state.unwrap_or_default(), size).map(Ok)).boxed()
         }
-        Err(diagnostics) => stream::iter([Err(finalize(server, operation, diagnostics))]).boxed(),
+        Err(diagnostics) => stream::iter([Err(finalize_diagnostics(server, operation, diagnostics))]).boxed(),
     };
     ReadStateBytesResponse { chunks }
 }
@@ -132,15 +133,16 @@ pub(super) async fn write(server: &Server, call: &Call, request: WriteStateBytes
     let type_name = &type_name;
     let operation = HandlerLabel { verb: "write state to", component: type_name };
     let written = async {
-        let entry = store(server, type_name)?;
+        let entry = find_store(server, type_name)?;
         let state =
             join_chunks(chunks).await.map_err(|reason| Diagnostic::error(operation.failure_summary(), reason))?;
-        let handler =
-            |call| async { entry.component.write(&context(server, entry, call, type_name), &state_id, state).await };
-        server.run(call, operation, &secrets(server, type_name), handler).await
+        let handler = |call| async {
+            entry.component.write(&store_context(server, entry, call, type_name), &state_id, state).await
+        };
+        server.run_handler(call, operation, &store_secrets(server, type_name), handler).await
     };
     let diagnostics = written.await.unwrap_or_else(Into::into);
-    WriteStateBytesResponse { diagnostics: finalize(server, operation, diagnostics) }
+    WriteStateBytesResponse { diagnostics: finalize_diagnostics(server, operation, diagnostics) }
 }
 
 /// Joins chunks, and fails unless they form a complete state.
@@ -170,22 +172,23 @@ pub(super) async fn lock(server: &Server, call: &Call, request: LockStateRequest
     let type_name = &request.type_name;
     let operation = HandlerLabel { verb: "lock state in", component: type_name };
     let locked = async {
-        let entry = store(server, type_name)?;
+        let entry = find_store(server, type_name)?;
         let handler = |call| async {
-            let context = context(server, entry, call, type_name);
+            let context = store_context(server, entry, call, type_name);
             entry.component.lock(&context, &request.state_id, &request.operation).await
         };
-        server.run(call, operation, &secrets(server, type_name), handler).await?
+        server.run_handler(call, operation, &store_secrets(server, type_name), handler).await?
     };
     match locked.await {
         Ok(lock_id) if lock_id.is_empty() => LockStateResponse {
             lock_id,
-            diagnostics: operation.error("The provider returned an empty lock ID.").into(),
+            diagnostics: operation.internal_error("The provider returned an empty lock ID.").into(),
         },
         Ok(lock_id) => LockStateResponse { lock_id, diagnostics: Diagnostics::new() },
-        Err(diagnostics) => {
-            LockStateResponse { lock_id: String::new(), diagnostics: finalize(server, operation, diagnostics) }
-        }
+        Err(diagnostics) => LockStateResponse {
+            lock_id: String::new(),
+            diagnostics: finalize_diagnostics(server, operation, diagnostics),
+        },
     }
 }
 
@@ -193,29 +196,32 @@ pub(super) async fn unlock(server: &Server, call: &Call, request: UnlockStateReq
     let type_name = &request.type_name;
     let operation = HandlerLabel { verb: "unlock state in", component: type_name };
     let unlocked = async {
-        let entry = store(server, type_name)?;
+        let entry = find_store(server, type_name)?;
         let handler = |call| async {
-            let context = context(server, entry, call, type_name);
+            let context = store_context(server, entry, call, type_name);
             entry.component.unlock(&context, &request.state_id, &request.lock_id).await
         };
-        server.run(call, operation, &secrets(server, type_name), handler).await
+        server.run_handler(call, operation, &store_secrets(server, type_name), handler).await
     };
-    UnlockStateResponse { diagnostics: finalize(server, operation, unlocked.await.unwrap_or_else(Into::into)) }
+    UnlockStateResponse {
+        diagnostics: finalize_diagnostics(server, operation, unlocked.await.unwrap_or_else(Into::into)),
+    }
 }
 
 pub(super) async fn list(server: &Server, call: &Call, request: GetStatesRequest) -> GetStatesResponse {
     let type_name = &request.type_name;
     let operation = HandlerLabel { verb: "list states in", component: type_name };
     let listed = async {
-        let entry = store(server, type_name)?;
-        let handler = |call| async { entry.component.list(&context(server, entry, call, type_name)).await };
-        server.run(call, operation, &secrets(server, type_name), handler).await?
+        let entry = find_store(server, type_name)?;
+        let handler = |call| async { entry.component.list(&store_context(server, entry, call, type_name)).await };
+        server.run_handler(call, operation, &store_secrets(server, type_name), handler).await?
     };
     match listed.await {
         Ok(state_ids) => GetStatesResponse { state_ids, diagnostics: Diagnostics::new() },
-        Err(diagnostics) => {
-            GetStatesResponse { state_ids: Vec::new(), diagnostics: finalize(server, operation, diagnostics) }
-        }
+        Err(diagnostics) => GetStatesResponse {
+            state_ids: Vec::new(),
+            diagnostics: finalize_diagnostics(server, operation, diagnostics),
+        },
     }
 }
 
@@ -223,10 +229,13 @@ pub(super) async fn delete(server: &Server, call: &Call, request: DeleteStateReq
     let type_name = &request.type_name;
     let operation = HandlerLabel { verb: "delete state from", component: type_name };
     let deleted = async {
-        let entry = store(server, type_name)?;
-        let handler =
-            |call| async { entry.component.delete(&context(server, entry, call, type_name), &request.state_id).await };
-        server.run(call, operation, &secrets(server, type_name), handler).await
+        let entry = find_store(server, type_name)?;
+        let handler = |call| async {
+            entry.component.delete(&store_context(server, entry, call, type_name), &request.state_id).await
+        };
+        server.run_handler(call, operation, &store_secrets(server, type_name), handler).await
     };
-    DeleteStateResponse { diagnostics: finalize(server, operation, deleted.await.unwrap_or_else(Into::into)) }
+    DeleteStateResponse {
+        diagnostics: finalize_diagnostics(server, operation, deleted.await.unwrap_or_else(Into::into)),
+    }
 }

@@ -1,12 +1,12 @@
 //! Tests the built provider through the `Provider` trait.
 
+mod components;
 pub(crate) mod fixtures;
 mod hub;
-mod kinds;
-mod objects;
 mod panics;
-mod random;
-mod safety;
+mod properties;
+mod resources;
+mod runtime;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,10 +21,10 @@ use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue, Provider};
 use crate::erased::{Create, Delete, Import, ImportTarget, Read, Update};
 use crate::{BuildError, Context, ErasedResource, Outcome, ProviderBuilder};
 
-const TYPE: &str = "test_thing";
+const TYPE_NAME: &str = "test_thing";
 
 /// Does what its `name` says.
-struct Thing;
+struct TestResource;
 
 fn attribute(name: &str, change: impl FnOnce(&mut Attribute)) -> Attribute {
     let mut attribute = Attribute::new(name, Type::String);
@@ -33,7 +33,7 @@ fn attribute(name: &str, change: impl FnOnce(&mut Attribute)) -> Attribute {
 }
 
 #[async_trait]
-impl ErasedResource for Thing {
+impl ErasedResource for TestResource {
     fn schema(&self) -> Schema {
         let attributes = vec![
             attribute("name", |a| a.required = true),
@@ -43,7 +43,7 @@ impl ErasedResource for Thing {
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        match name(config).as_str() {
+        match name_of(config).as_str() {
             "invalid" => Diagnostic::error("invalid name", "").into(),
             "panic in validate" => panic!("validate"),
             _ => Diagnostics::new(),
@@ -52,7 +52,7 @@ impl ErasedResource for Thing {
 
     async fn create(&self, context: &Context, request: Create<'_>) -> Outcome {
         let made = request.planned.clone().with_attribute("secret", Value::string("s"));
-        match name(&request.planned).as_str() {
+        match name_of(&request.planned).as_str() {
             "panic" => panic!("deliberate {}", 1),
             "half" => Outcome { state: Some(made), diagnostics: Diagnostic::error("half made", "").into() },
             "unknown" => Outcome::of(request.planned),
@@ -69,7 +69,7 @@ impl ErasedResource for Thing {
     }
 
     async fn read(&self, _: &Context, request: Read<'_>) -> Outcome {
-        match name(&request.state).as_str() {
+        match name_of(&request.state).as_str() {
             "gone" => Outcome::default(),
             "unreachable" => Outcome::failed(Diagnostic::error("unreachable", "")),
             "panic" => panic!("read"),
@@ -78,14 +78,14 @@ impl ErasedResource for Thing {
     }
 
     async fn update(&self, _: &Context, request: Update<'_>) -> Outcome {
-        match name(&request.planned).as_str() {
+        match name_of(&request.planned).as_str() {
             "refused" => Outcome::failed(Diagnostic::error("refused", "")),
             _ => Outcome::of(request.planned.with_attribute("secret", Value::string("s2"))),
         }
     }
 
     async fn delete(&self, _: &Context, request: Delete<'_>) -> Diagnostics {
-        match name(&request.prior).as_str() {
+        match name_of(&request.prior).as_str() {
             "protected" => Diagnostic::error("protected", "").into(),
             _ => Diagnostics::new(),
         }
@@ -94,33 +94,33 @@ impl ErasedResource for Thing {
     async fn import(&self, _: &Context, request: Import<'_>) -> Outcome {
         let ImportTarget::Id(id) = request.target;
         request.private.set("imported", &id).unwrap();
-        Outcome::of(thing(id, Value::null(Type::String)))
+        Outcome::of(thing_value(id, Value::null(Type::String)))
     }
 }
 
-fn name(value: &Value) -> String {
+fn name_of(value: &Value) -> String {
     value.attribute("name").and_then(Value::as_str).unwrap_or_default().to_owned()
 }
 
-fn thing(name: &str, secret: Value) -> Value {
+fn thing_value(name: &str, secret: Value) -> Value {
     Value::object([("name", Value::string(name)), ("secret", secret)])
 }
 
 fn created_thing(name: &str) -> Value {
-    thing(name, Value::string("s"))
+    thing_value(name, Value::string("s"))
 }
 
-fn null() -> Value {
-    Value::null(Thing.schema().implied_type())
+fn null_state() -> Value {
+    Value::null(TestResource.schema().implied_type())
 }
 
 fn provider() -> impl Provider {
-    ProviderBuilder::new("test").resource(TYPE, Box::new(Thing)).build().unwrap()
+    ProviderBuilder::new("test").resource(TYPE_NAME, Box::new(TestResource)).build().unwrap()
 }
 
 async fn apply(prior: Value, planned: Value) -> ApplyResourceChangeResponse {
     let request = ApplyResourceChangeRequest {
-        type_name: TYPE.into(),
+        type_name: TYPE_NAME.into(),
         config: planned.clone().into(),
         prior_state: prior.into(),
         planned_state: planned.into(),
@@ -131,11 +131,11 @@ async fn apply(prior: Value, planned: Value) -> ApplyResourceChangeResponse {
 }
 
 async fn create(name: &str) -> ApplyResourceChangeResponse {
-    apply(null(), thing(name, Value::unknown(Type::String))).await
+    apply(null_state(), thing_value(name, Value::unknown(Type::String))).await
 }
 
-fn state(value: &DynamicValue) -> Value {
-    value.decode(&Thing.schema().implied_type()).unwrap().without_marks_deep()
+fn decode_state(value: &DynamicValue) -> Value {
+    value.decode(&TestResource.schema().implied_type()).unwrap().without_marks_deep()
 }
 
 fn summaries(diagnostics: &Diagnostics) -> Vec<&str> {
@@ -155,9 +155,11 @@ async fn metadata_matches_schema() {
 
 #[test]
 fn rejects_duplicate_component_names() {
-    let builder = ProviderBuilder::new("test").resource(TYPE, Box::new(Thing)).resource(TYPE, Box::new(Thing));
+    let builder = ProviderBuilder::new("test")
+        .resource(TYPE_NAME, Box::new(TestResource))
+        .resource(TYPE_NAME, Box::new(TestResource));
     let error = builder.build().map(|_| ()).unwrap_err();
-    assert!(matches!(&error, BuildError::Duplicate { name, .. } if name == TYPE), "{error}");
+    assert!(matches!(&error, BuildError::Duplicate { name, .. } if name == TYPE_NAME), "{error}");
 }
 
 #[tokio::test]
@@ -170,13 +172,13 @@ async fn unknown_type_returns_diagnostic() {
 }
 
 #[tokio::test]
-async fn null_states_select_the_operation() {
+async fn null_states_select_operation() {
     let response = create("a").await;
-    assert_eq!(state(&response.new_state), created_thing("a"));
+    assert_eq!(decode_state(&response.new_state), created_thing("a"));
     assert_eq!(response.private, Bytes::from_static(br#"{"made":"dHJ1ZQ==","old":"dHJ1ZQ=="}"#));
-    let response = apply(created_thing("a"), thing("b", Value::unknown(Type::String))).await;
-    assert_eq!(state(&response.new_state), thing("b", Value::string("s2")));
-    let response = apply(created_thing("a"), null()).await;
+    let response = apply(created_thing("a"), thing_value("b", Value::unknown(Type::String))).await;
+    assert_eq!(decode_state(&response.new_state), thing_value("b", Value::string("s2")));
+    let response = apply(created_thing("a"), null_state()).await;
     assert!(response.new_state.is_null() && response.private.is_empty() && response.diagnostics.is_empty());
 }
 
@@ -184,13 +186,13 @@ async fn null_states_select_the_operation() {
 async fn undecodable_plan_does_not_delete() {
     let broken = DynamicValue::MessagePack(Bytes::from_static(&[0xff]));
     let request = ApplyResourceChangeRequest {
-        type_name: TYPE.into(),
+        type_name: TYPE_NAME.into(),
         prior_state: created_thing("a").into(),
         planned_state: broken,
         ..Default::default()
     };
     let response = provider().apply_resource_change(&Call::new(), request).await.unwrap();
-    assert_eq!(state(&response.new_state), created_thing("a"));
+    assert_eq!(decode_state(&response.new_state), created_thing("a"));
     assert_eq!(summaries(&response.diagnostics), ["Failed to decode the planned state of test_thing"]);
 }
 
@@ -206,14 +208,14 @@ async fn panic_becomes_diagnostic() {
 #[tokio::test]
 async fn returns_partial_state_with_errors() {
     let response = create("half").await;
-    assert_eq!(state(&response.new_state), created_thing("half"));
+    assert_eq!(decode_state(&response.new_state), created_thing("half"));
     assert_eq!(summaries(&response.diagnostics), ["half made"]);
 }
 
 #[tokio::test]
 async fn unknown_after_apply_becomes_null_with_error() {
     let response = create("unknown").await;
-    assert_eq!(state(&response.new_state), thing("unknown", Value::null(Type::String)));
+    assert_eq!(decode_state(&response.new_state), thing_value("unknown", Value::null(Type::String)));
     let diagnostic = response.diagnostics.iter().next().unwrap();
     assert_eq!(diagnostic.attribute.to_string(), "secret");
 }
@@ -226,11 +228,11 @@ async fn missing_state_without_error_fails() {
 
 #[tokio::test]
 async fn failed_changes_keep_prior_state() {
-    let response = apply(created_thing("a"), thing("refused", Value::unknown(Type::String))).await;
-    assert_eq!(state(&response.new_state), created_thing("a"));
+    let response = apply(created_thing("a"), thing_value("refused", Value::unknown(Type::String))).await;
+    assert_eq!(decode_state(&response.new_state), created_thing("a"));
     assert_eq!(response.private, Bytes::from_static(br#"{"old":"dHJ1ZQ=="}"#));
-    let response = apply(created_thing("protected"), null()).await;
-    assert_eq!(state(&response.new_state), created_thing("protected"));
+    let response = apply(created_thing("protected"), null_state()).await;
+    assert_eq!(decode_state(&response.new_state), created_thing("protected"));
     assert_eq!(response.private, Bytes::from_static(br#"{"old":"dHJ1ZQ=="}"#));
 }
 
@@ -244,7 +246,7 @@ async fn marks_secrets_in_responses() {
 async fn read(name: &str) -> ReadResourceResponse {
     let private = Bytes::from_static(br#"{ "old": "dHJ1ZQ==" }"#);
     let request = ReadResourceRequest {
-        type_name: TYPE.into(),
+        type_name: TYPE_NAME.into(),
         current_state: created_thing(name).into(),
         private,
         ..Default::default()
@@ -253,7 +255,7 @@ async fn read(name: &str) -> ReadResourceResponse {
 }
 
 #[tokio::test]
-async fn read_preserves_private_data_and_unreachable_objects() {
+async fn read_preserves_private_data_and_state() {
     for (name, exists, summary) in [
         ("a", true, None),
         ("gone", false, None),
@@ -268,10 +270,10 @@ async fn read_preserves_private_data_and_unreachable_objects() {
 }
 
 async fn plan(name: &str) -> PlanResourceChangeResponse {
-    let config = thing(name, Value::null(Type::String));
+    let config = thing_value(name, Value::null(Type::String));
     let request = PlanResourceChangeRequest {
-        type_name: TYPE.into(),
-        prior_state: null().into(),
+        type_name: TYPE_NAME.into(),
+        prior_state: null_state().into(),
         proposed_new_state: config.clone().into(),
         config: config.into(),
         ..Default::default()
@@ -291,15 +293,15 @@ async fn plan_rejects_invalid_config() {
 
 async fn upgrade(version: i64, json: &'static str) -> UpgradeResourceStateResponse {
     let raw_state = RawState { json: Bytes::from_static(json.as_bytes()), ..RawState::default() };
-    let request = UpgradeResourceStateRequest { type_name: TYPE.into(), version, raw_state };
+    let request = UpgradeResourceStateRequest { type_name: TYPE_NAME.into(), version, raw_state };
     provider().upgrade_resource_state(&Call::new(), request).await.unwrap()
 }
 
 #[tokio::test]
-async fn current_version_tolerates_different_attributes() {
+async fn upgrade_tolerates_changed_attributes() {
     let response = upgrade(2, r#"{"name":"a","of_later":1}"#).await;
     assert!(response.diagnostics.is_empty(), "{:?}", response.diagnostics);
-    assert_eq!(state(&response.upgraded_state), thing("a", Value::null(Type::String)));
+    assert_eq!(decode_state(&response.upgraded_state), thing_value("a", Value::null(Type::String)));
 }
 
 #[tokio::test]
@@ -329,10 +331,10 @@ async fn state_type_mismatch_suggests_fix() {
 
 #[tokio::test]
 async fn import_returns_state_and_private_data() {
-    let request = ImportResourceStateRequest { type_name: TYPE.into(), id: "a".to_owned(), ..Default::default() };
+    let request = ImportResourceStateRequest { type_name: TYPE_NAME.into(), id: "a".to_owned(), ..Default::default() };
     let response = provider().import_resource_state(&Call::new(), request).await.unwrap();
     let imported = &response.imported_resources[0];
-    assert_eq!(state(&imported.state), thing("a", Value::null(Type::String)));
+    assert_eq!(decode_state(&imported.state), thing_value("a", Value::null(Type::String)));
     assert_eq!(imported.private, Bytes::from_static(br#"{"imported":"ImEi"}"#));
 }
 
@@ -342,11 +344,11 @@ async fn stop_cancels_only_running_operations() {
     let running = tokio::spawn({
         let provider = Arc::clone(&provider);
         async move {
-            let planned = thing("slow", Value::unknown(Type::String));
+            let planned = thing_value("slow", Value::unknown(Type::String));
             let request = ApplyResourceChangeRequest {
-                type_name: TYPE.into(),
+                type_name: TYPE_NAME.into(),
                 config: planned.clone().into(),
-                prior_state: null().into(),
+                prior_state: null_state().into(),
                 planned_state: planned.into(),
                 ..Default::default()
             };
@@ -356,6 +358,6 @@ async fn stop_cancels_only_running_operations() {
     tokio::task::yield_now().await;
     provider.stop_provider(&Call::new(), StopProviderRequest {}).await.unwrap();
     let response = tokio::time::timeout(Duration::from_secs(30), running).await.unwrap().unwrap();
-    assert_eq!(state(&response.new_state), created_thing("slow"), "what was made is kept");
+    assert_eq!(decode_state(&response.new_state), created_thing("slow"), "what was made is kept");
     assert!(!read("a").await.diagnostics.has_errors());
 }

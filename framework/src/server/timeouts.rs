@@ -8,21 +8,21 @@ use denobridge_core::{Call, Diagnostic};
 use tokio::time::timeout;
 
 use super::Server;
-use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
 use crate::model::{FieldRules, parse_duration};
+use crate::panic_guard::HandlerLabel;
 
 /// How long a cancelled handler has to return, for example with the state of a partly created object.
 const GRACE_PERIOD: Duration = Duration::from_secs(5);
 
 /// The limit that `object` sets for an operation, or else the component's default.
-pub(super) fn limit(rules: &FieldRules, object: &Value, operation: &str) -> Option<Duration> {
-    let configured = rules.timeouts().and_then(|name| object.attribute(name)?.attribute(operation)?.as_str());
+pub(super) fn operation_timeout(rules: &FieldRules, object: &Value, operation: &str) -> Option<Duration> {
+    let configured = rules.timeouts_field().and_then(|name| object.attribute(name)?.attribute(operation)?.as_str());
     configured.and_then(parse_duration).or(rules.default_timeout)
 }
 
 impl Server {
-    /// Like [`Server::run`]. At the limit, cancels the call, and drops a handler that does not return soon after.
+    /// Like [`Server::run_handler`]. At the limit, cancels the call, and drops a handler that does not return soon after.
     pub(super) async fn run_with_timeout<T, F: Future<Output = T>>(
         &self,
         limit: Option<Duration>,
@@ -35,7 +35,7 @@ impl Server {
         let deadline =
             limit.and_then(|limit| Instant::now().checked_add(limit)).into_iter().chain(call.deadline()).min();
         let call = call.clone().with_cancellation(cancellation.clone()).with_deadline(deadline);
-        let mut work = pin!(self.run(&call, operation, secrets, handler));
+        let mut work = pin!(self.run_handler(&call, operation, secrets, handler));
         let Some(limit) = limit else { return work.await };
         if let Ok(result) = timeout(limit, &mut work).await {
             return result;

@@ -34,7 +34,7 @@ use denobridge_core::schema::Schema;
 
 use super::data_source::ConfigRequest;
 use super::failure::Failure;
-use super::{parity, values};
+use super::{schema_check, values};
 use crate::context::Context;
 use crate::erased::{ActionPlan, ErasedAction, Progress};
 use crate::model::{FieldRules, Model, ModelProblem, ModelValue};
@@ -119,7 +119,7 @@ impl<A: Action> ErasedAction for Bridge<A> {
     }
 
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
-        parity::find_mismatches::<A::Config>(component, schema)
+        schema_check::find_mismatches::<A::Config>(component, schema)
     }
 
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {

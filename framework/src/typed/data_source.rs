@@ -35,7 +35,7 @@ use denobridge_core::provider::Deferred;
 use denobridge_core::schema::Schema;
 
 use super::failure::Failure;
-use super::{parity, values};
+use super::{schema_check, values};
 use crate::context::Context;
 use crate::erased::{DataRead, ErasedDataSource};
 use crate::model::{FieldRules, Model, ModelValue, ToValue};
@@ -105,7 +105,7 @@ impl<D: DataSource> ErasedDataSource for Bridge<D> {
     }
 
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
-        parity::find_mismatches::<D::Model>(component, schema)
+        schema_check::find_mismatches::<D::Model>(component, schema)
     }
 
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {

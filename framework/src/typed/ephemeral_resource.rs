@@ -46,7 +46,7 @@ use denobridge_core::schema::Schema;
 
 use super::failure::Failure;
 use super::private::{Private, load, store};
-use super::{parity, values};
+use super::{schema_check, values};
 use crate::context::Context;
 use crate::erased::{ErasedEphemeralResource, Opened, Renewed};
 use crate::model::{FieldRules, Model, ModelValue, ToValue};
@@ -169,7 +169,7 @@ impl<E: EphemeralResource> ErasedEphemeralResource for Bridge<E> {
     }
 
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
-        parity::find_mismatches::<E::Model>(component, schema)
+        schema_check::find_mismatches::<E::Model>(component, schema)
     }
 
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {

@@ -10,7 +10,7 @@ use denobridge_core::schema::Schema;
 use super::failure::Failure;
 use super::identity::Identity;
 use super::resource::Resource;
-use super::{parity, values};
+use super::{schema_check, values};
 use crate::context::Context;
 use crate::erased::{self, ErasedListResource, ListQuery};
 use crate::model::{FieldRules, Model, ModelValue, ToValue};
@@ -128,7 +128,7 @@ impl<L: ListResource> ErasedListResource for Bridge<L> {
     }
 
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
-        parity::find_mismatches::<L::Config>(component, schema)
+        schema_check::find_mismatches::<L::Config>(component, schema)
     }
 
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {

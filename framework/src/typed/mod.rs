@@ -47,11 +47,11 @@ mod failure;
 mod function;
 mod identity;
 mod list_resource;
-mod parity;
 mod precision;
 mod private;
 mod registration;
 mod resource;
+mod schema_check;
 mod state_store;
 #[doc(hidden)]
 pub mod support;

@@ -74,9 +74,9 @@ fn restore_by_index(items: &[Value], held: &[Value], exact: &[Value]) -> Arc<Vec
     Arc::new(items.iter().map(one).collect())
 }
 
-type Entries = BTreeMap<Arc<str>, Value>;
+type ValueMap = BTreeMap<Arc<str>, Value>;
 
-fn restore_by_key(entries: &Entries, held: &Entries, exact: &Entries) -> Arc<Entries> {
+fn restore_by_key(entries: &ValueMap, held: &ValueMap, exact: &ValueMap) -> Arc<ValueMap> {
     let one = |(name, value): (&Arc<str>, &Value)| {
         let value = match (held.get(name), exact.get(name)) {
             (Some(held), Some(exact)) => restore_precision(value.clone(), held, exact),
@@ -90,7 +90,8 @@ fn restore_by_key(entries: &Entries, held: &Entries, exact: &Entries) -> Arc<Ent
 /// Set elements have no index, so match each rounded element with the exact element that rounds to it.
 fn restore_set(items: &[Value], held: &[Value], exact: &[Value]) -> Vec<Value> {
     let (given, shortened) = (difference(exact, held), difference(held, exact));
-    let sources = Candidates::new(shortened.iter().copied().map(features), given.iter().copied().map(features));
+    let sources =
+        Candidates::new(shortened.iter().copied().map(element_features), given.iter().copied().map(element_features));
     let pairs = shortened.iter().enumerate().filter_map(|(index, held)| {
         Some((
             *held,
@@ -101,7 +102,9 @@ fn restore_set(items: &[Value], held: &[Value], exact: &[Value]) -> Vec<Value> {
         ))
     });
     let pairs: Vec<(&Value, &Value)> = pairs.collect();
-    let origins = Candidates::new(pairs.iter().map(|(held, _)| features(held)), items.iter().map(features)).reversed();
+    let origins =
+        Candidates::new(pairs.iter().map(|(held, _)| element_features(held)), items.iter().map(element_features))
+            .reversed();
     let one = |(index, item): (usize, &Value)| {
         // Unknown values may have become known.
         let is_held = |held: &Value| matches_structurally(item, held, &|item, held| item == held || !held.is_known());
@@ -119,7 +122,7 @@ fn difference<'v>(values: &'v [Value], excluded: &[Value]) -> Vec<&'v Value> {
 }
 
 /// The known leaves of a set element, with numbers rounded to doubles.
-fn features(element: &Value) -> Features {
+fn element_features(element: &Value) -> Features {
     fn add_features(value: &Value, at: Position, features: &mut Features) {
         match value.kind() {
             ValueKind::Number(number) => features.add(at, Number::from_f64(number.to_f64())),

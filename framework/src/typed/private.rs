@@ -12,10 +12,10 @@ pub trait Private: Serialize + DeserializeOwned + Default + Send + Sync + 'stati
 impl<T: Serialize + DeserializeOwned + Default + Send + Sync + 'static> Private for T {}
 
 /// The key that stores the typed value.
-const KEY: &str = "typed";
+const STORAGE_KEY: &str = "typed";
 
 pub(super) fn load<P: Private>(data: &PrivateData, type_name: &str) -> Result<P, Diagnostic> {
-    match data.get(KEY) {
+    match data.get(STORAGE_KEY) {
         Ok(stored) => Ok(stored.unwrap_or_default()),
         Err(error) => {
             Err(Diagnostic::error(format!("Failed to read the private state of {type_name}"), format!("{error}.")))
@@ -30,9 +30,9 @@ pub(super) fn store<P: Private>(private: &P, data: &mut PrivateData, type_name: 
     };
     // A `Value` cannot hold every integer, so it serves only to compare.
     let json = serde_json::to_value(private).ok();
-    let before = data.get::<serde_json::Value>(KEY).ok().flatten();
+    let before = data.get::<serde_json::Value>(STORAGE_KEY).ok().flatten();
     if json.is_some_and(|json| json == before.unwrap_or_default()) {
         return Ok(());
     }
-    data.set(KEY, private).map_err(|error| unwritable(error.to_string()))
+    data.set(STORAGE_KEY, private).map_err(|error| unwritable(error.to_string()))
 }

@@ -12,7 +12,7 @@ use parking_lot::RwLock;
 
 use super::data_source::ConfigRequest;
 use super::failure::Failure;
-use super::{parity, values};
+use super::{schema_check, values};
 use crate::context::Context;
 use crate::erased::ErasedStateStore;
 use crate::model::{FieldRules, Model, ModelValue};
@@ -130,7 +130,7 @@ impl<S: StateStore> ErasedStateStore for Bridge<S> {
     }
 
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
-        parity::find_mismatches::<S::Config>(component, schema)
+        schema_check::find_mismatches::<S::Config>(component, schema)
     }
 
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {

@@ -1,5 +1,5 @@
+mod components;
 mod functions;
-mod kinds;
 mod precision;
 mod upgrades;
 
@@ -23,10 +23,10 @@ struct Thing {
 }
 
 /// Only what must be written.
-struct Things;
+struct ThingResource;
 
 #[resource]
-impl Resource for Things {
+impl Resource for ThingResource {
     type Model = Thing;
     type Private = u32;
 
@@ -48,8 +48,8 @@ impl Resource for Things {
     }
 }
 
-async fn host() -> Host {
-    let provider = ProviderBuilder::new("test").add_resource("test_thing", Things).build().unwrap();
+async fn start_host() -> Host {
+    let provider = ProviderBuilder::new("test").add_resource("test_thing", ThingResource).build().unwrap();
     Host::start(Arc::new(provider), HostOptions::default()).await.unwrap()
 }
 
@@ -64,7 +64,7 @@ fn expect_success<T>(step: Step<T>) -> T {
 
 #[tokio::test]
 async fn defaults_to_replacement_and_import_by_id() {
-    let host = host().await;
+    let host = start_host().await;
     let thing = host.resource("test_thing", "one").unwrap();
     let config = thing.config(&named_config("a")).unwrap();
     let plan = expect_success(thing.plan(&config, None).await).unwrap();
@@ -87,7 +87,7 @@ async fn defaults_to_replacement_and_import_by_id() {
 
 #[tokio::test]
 async fn partial_create_keeps_tainted_state() {
-    let host = host().await;
+    let host = start_host().await;
     let thing = host.resource("test_thing", "one").unwrap();
     let config = thing.config(&named_config("half")).unwrap();
     let plan = expect_success(thing.plan(&config, None).await).unwrap();
@@ -96,10 +96,10 @@ async fn partial_create_keeps_tainted_state() {
     assert!(step.value.unwrap().tainted);
 }
 
-struct CustomSchema(Schema);
+struct CustomSchemaResource(Schema);
 
 #[resource]
-impl Resource for CustomSchema {
+impl Resource for CustomSchemaResource {
     type Model = Thing;
 
     fn schema(&self) -> Schema {
@@ -122,7 +122,8 @@ impl Resource for CustomSchema {
 #[test]
 fn reports_all_schema_model_mismatches() {
     let schema = resource_schema([number("id").computed(), list("Tags", Type::Dynamic)]).build();
-    let error = ProviderBuilder::new("test").add_resource("test_thing", CustomSchema(schema)).build().err().unwrap();
+    let error =
+        ProviderBuilder::new("test").add_resource("test_thing", CustomSchemaResource(schema)).build().err().unwrap();
     let BuildError::Schema { problems, .. } = &error else { panic!("{error}") };
     let told: Vec<(String, SchemaFault)> =
         problems.iter().map(|problem| (problem.path.to_string(), problem.fault.clone())).collect();
@@ -140,7 +141,7 @@ fn reports_all_schema_model_mismatches() {
     let text = error.to_string();
     assert!(text.starts_with("provider test has 5 errors in its schemas:\n  - resource test_thing, Tags: "), "{text}");
     let agreed = resource_schema([string("id").computed(), string("name")]).build();
-    assert!(ProviderBuilder::new("test").add_resource("test_thing", CustomSchema(agreed)).build().is_ok());
+    assert!(ProviderBuilder::new("test").add_resource("test_thing", CustomSchemaResource(agreed)).build().is_ok());
 }
 
 #[test]

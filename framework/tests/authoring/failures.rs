@@ -5,7 +5,7 @@ use denobridge_framework::blocking;
 use denobridge_framework::prelude::*;
 use serde_json::json;
 
-use crate::{config, provider, start, to_json};
+use crate::{config, provider, start_host, to_json};
 
 #[derive(Model)]
 struct Job {
@@ -16,13 +16,13 @@ struct Job {
 }
 
 #[derive(Model)]
-struct Misspelled {
+struct MisspelledIdentity {
     #[tf(required)]
     nmae: Option<String>,
 }
 
 /// The job's name selects the failure.
-async fn run(job: Job) -> Outcome<Job> {
+async fn run_job(job: Job) -> Outcome<Job> {
     match job.name.as_str() {
         "anyhow" => Err(anyhow::anyhow!("cause").context("context"))?,
         "boxed" => Err(Box::<dyn Error + Send + Sync>::from("boxed error"))?,
@@ -36,15 +36,15 @@ async fn run(job: Job) -> Outcome<Job> {
 }
 
 /// Implements the trait without `#[resource]`, and with the released names.
-struct Jobs<I>(std::marker::PhantomData<I>);
+struct JobResource<I>(std::marker::PhantomData<I>);
 
-impl<I: Identity> Resource for Jobs<I> {
+impl<I: Identity> Resource for JobResource<I> {
     type Model = Job;
     type Private = ();
     type Identity = I;
 
     async fn create(&self, _: &Context, plan: Planned<'_, Self>) -> Outcome<Job> {
-        run(plan.state).await
+        run_job(plan.state).await
     }
 
     async fn read(&self, _: &Context, now: Stored<'_, Self>) -> Result<Option<Job>, Failure> {
@@ -52,7 +52,7 @@ impl<I: Identity> Resource for Jobs<I> {
     }
 
     async fn update(&self, _: &Context, change: Change<'_, Self>) -> Outcome<Job> {
-        run(change.state).await
+        run_job(change.state).await
     }
 
     async fn delete(&self, _: &Context, _: Removed<'_, Self>) -> Result<(), Failure> {
@@ -61,8 +61,8 @@ impl<I: Identity> Resource for Jobs<I> {
 }
 
 #[tokio::test]
-async fn each_failure_gives_one_error() {
-    let host = start(provider(Jobs::<()>(std::marker::PhantomData))).await;
+async fn reports_one_error_per_failure() {
+    let host = start_host(provider(JobResource::<()>(std::marker::PhantomData))).await;
     let resource = host.resource("test_thing", "one").unwrap();
     for (name, expected) in [
         ("anyhow", "context\nCaused by: cause".to_owned()),
@@ -80,8 +80,8 @@ async fn each_failure_gives_one_error() {
 }
 
 #[tokio::test]
-async fn partial_state_loses_no_stored_value() {
-    let host = start(provider(Jobs::<()>(std::marker::PhantomData))).await;
+async fn partial_state_preserves_stored_values() {
+    let host = start_host(provider(JobResource::<()>(std::marker::PhantomData))).await;
     let resource = host.resource("test_thing", "one").unwrap();
     let partial = config(&json!({"name": "partial"}));
     let created = resource.converge(&partial, None).await.expect_error("halfway").unwrap().state;
@@ -92,16 +92,16 @@ async fn partial_state_loses_no_stored_value() {
 }
 
 #[tokio::test]
-async fn misspelled_identity_is_an_error() {
+async fn rejects_misspelled_identity() {
     struct MisspelledIdentityResource;
 
     #[resource]
     impl Resource for MisspelledIdentityResource {
         type Model = Job;
-        type Identity = Misspelled;
+        type Identity = MisspelledIdentity;
 
         async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Job> {
-            run(request.plan).await
+            run_job(request.plan).await
         }
 
         async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Job>, Failure> {
@@ -115,7 +115,7 @@ async fn misspelled_identity_is_an_error() {
     assert!(
         provider(MisspelledIdentityResource).build().err().unwrap().to_string().contains("identity attribute \"nmae\"")
     );
-    let host = start(provider(Jobs::<Misspelled>(std::marker::PhantomData))).await;
+    let host = start_host(provider(JobResource::<MisspelledIdentity>(std::marker::PhantomData))).await;
     let resource = host.resource("test_thing", "one").unwrap();
     resource.converge(&config(&json!({"name": "a"})), None).await.expect_violation(Rule::Identity);
 }

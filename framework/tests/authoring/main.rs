@@ -64,13 +64,13 @@ fn build_error<M: Model>() -> String {
     provider(EchoResource::<M>(|model| model)).build().err().unwrap().to_string()
 }
 
-async fn start(provider: ProviderBuilder) -> Host {
+async fn start_host(provider: ProviderBuilder) -> Host {
     let provider = Layered(Reencode::new(Arc::new(provider.build().unwrap())));
     Host::start(Arc::new(provider), HostOptions::default()).await.unwrap()
 }
 
 /// Applies each configuration in turn, and checks its action. Returns the last state.
-async fn converge(host: &Host, steps: &[(Json, Action)]) -> ResourceState {
+async fn apply_steps(host: &Host, steps: &[(Json, Action)]) -> ResourceState {
     let (resource, mut state) = (host.resource("test_thing", "one").unwrap(), None);
     for (written, expected) in steps {
         let converged = resource.converge(&config(written), state.as_ref()).await.expect_some();

@@ -5,7 +5,7 @@ use denobridge_framework::model::{CaseInsensitive, DurationString, JsonString};
 use denobridge_framework::prelude::*;
 use serde_json::{Value as Json, json};
 
-use crate::{EchoResource, build_error, config, converge, provider, start, to_json};
+use crate::{EchoResource, apply_steps, build_error, config, provider, start_host, to_json};
 
 #[derive(Model)]
 struct Disk {
@@ -15,7 +15,7 @@ struct Disk {
 }
 
 #[derive(Model)]
-struct Disks {
+struct NestedDisks {
     #[tf(blocks = "single")]
     single_block: Option<Disk>,
     #[tf(blocks = "list")]
@@ -40,7 +40,7 @@ type WrapFn = fn(Json) -> Json;
 
 #[tokio::test]
 async fn replacement_works_in_every_nesting() {
-    let host = start(provider(EchoResource::<Disks>(|model| model))).await;
+    let host = start_host(provider(EchoResource::<NestedDisks>(|model| model))).await;
     let holders: [(&[&str], WrapFn); 4] = [
         (&["single_block", "single", "object"], |disk| disk),
         (&["list_block", "set_block", "list", "set", "tuple"], |disk| json!([disk])),
@@ -51,7 +51,7 @@ async fn replacement_works_in_every_nesting() {
         let disk = |zone, label| json!({name: hold(json!({"zone": zone, "label": label}))});
         let steps =
             [(json!({}), Create), (disk("a", "1"), Replace), (disk("a", "2"), Update), (disk("b", "2"), Replace)];
-        let state = converge(&host, &steps).await;
+        let state = apply_steps(&host, &steps).await;
         let resource = host.resource("test_thing", "one").unwrap();
         for (written, expected) in [(disk("?", "2"), Replace), (disk("b", "?"), Update), (json!({}), Replace)] {
             let plan = resource.plan(&resource.config(&config(&written)).unwrap(), Some(&state)).await.expect_some();
@@ -61,8 +61,8 @@ async fn replacement_works_in_every_nesting() {
 }
 
 #[tokio::test]
-async fn moving_value_between_set_elements_replaces() {
-    let host = start(provider(EchoResource::<Disks>(|model| model))).await;
+async fn moved_set_value_forces_replacement() {
+    let host = start_host(provider(EchoResource::<NestedDisks>(|model| model))).await;
     // Each word is the zone and the label of one disk.
     let disks = |name: &str, words: &str| {
         let disks = words.split(' ').map(|word| json!({"zone": &word[..1], "label": &word[1..]}));
@@ -78,7 +78,7 @@ async fn moving_value_between_set_elements_replaces() {
         ("a1 a2 b3", "a4 a5 b3", Update),
     ] {
         for name in ["set_block", "set"] {
-            converge(&host, &[(disks(name, before), Create), (disks(name, after), expected)]).await;
+            apply_steps(&host, &[(disks(name, before), Create), (disks(name, after), expected)]).await;
         }
     }
 }
@@ -102,15 +102,15 @@ struct Firewall {
     rule: Vec<Rule>,
     #[tf(optional, computed, requires_replace)]
     zone: Tf<String>,
-    #[tf(requires_replace_if = shrinks)]
+    #[tf(requires_replace_if = is_shrinking)]
     size: Option<u32>,
 }
 
-fn shrinks(prior: Option<&u32>, planned: Option<&u32>) -> bool {
+fn is_shrinking(prior: Option<&u32>, planned: Option<&u32>) -> bool {
     planned < prior
 }
 
-fn firewalls() -> ProviderBuilder {
+fn firewall_provider() -> ProviderBuilder {
     provider(EchoResource(|mut firewall: Firewall| {
         firewall.fixed.iter_mut().chain(&mut firewall.rule).for_each(|rule| rule.id = rule.port.to_string().into());
         Firewall { zone: firewall.zone.into_known().unwrap_or_default().into(), ..firewall }
@@ -125,13 +125,13 @@ async fn computed_values_never_force_replacement() {
         (json!({"fixed": [{"port": 2}]}), Replace),
         (json!({"fixed": [{"port": 2}], "zone": "b"}), Replace),
     ];
-    converge(&start(firewalls()).await, &steps).await;
+    apply_steps(&start_host(firewall_provider()).await, &steps).await;
 }
 
 #[tokio::test]
-async fn condition_selects_replacements() {
+async fn replaces_only_when_condition_holds() {
     let steps = [(json!({"size": 2}), Create), (json!({"size": 3}), Update), (json!({"size": 1}), Replace)];
-    converge(&start(firewalls()).await, &steps).await;
+    apply_steps(&start_host(firewall_provider()).await, &steps).await;
 }
 
 #[tokio::test]
@@ -142,13 +142,13 @@ async fn restores_default_in_set_element() {
         (json!({"rule": [{"port": 1, "weight": 1}, {"port": 2}]}), NoOp),
         (json!({"rule": [{"port": 1, "weight": 5}, {"port": 1}]}), Update),
     ];
-    let state = converge(&start(firewalls()).await, &steps).await;
+    let state = apply_steps(&start_host(firewall_provider()).await, &steps).await;
     let expected = json!([{"id": "1", "port": 1, "weight": 1}, {"id": "1", "port": 1, "weight": 5}]);
     assert_eq!(to_json(&state.value)["rule"], expected);
 }
 
 #[tokio::test]
-async fn plain_fields_get_their_defaults() {
+async fn applies_defaults_to_plain_fields() {
     #[derive(Model)]
     struct Pool {
         #[tf(default = 1)]
@@ -158,12 +158,13 @@ async fn plain_fields_get_their_defaults() {
         #[tf(default = [])]
         tags: HashMap<String, String>,
     }
-    let state = converge(&start(provider(EchoResource::<Pool>(|pool| pool))).await, &[(json!({}), Create)]).await;
+    let state =
+        apply_steps(&start_host(provider(EchoResource::<Pool>(|pool| pool))).await, &[(json!({}), Create)]).await;
     assert_eq!(to_json(&state.value), json!({"size": 1, "tags": {}, "zones": ["a", "b"]}));
 }
 
 #[tokio::test]
-async fn nested_attribute_uses_its_prior_state() {
+async fn nested_attribute_uses_prior_state() {
     #[derive(Model)]
     struct Weights {
         #[tf(required)]
@@ -179,7 +180,7 @@ async fn nested_attribute_uses_its_prior_state() {
     }
     let server = |service| Service { weights: Weights { passing: 1 }.into(), revision: 1.into(), ..service };
     let steps = [(json!({}), Create), (json!({}), NoOp), (json!({"note": "edited"}), Update)];
-    converge(&start(provider(EchoResource(server))).await, &steps).await;
+    apply_steps(&start_host(provider(EchoResource(server))).await, &steps).await;
 }
 
 #[derive(Model, PartialEq, Eq, PartialOrd, Ord)]
@@ -191,7 +192,7 @@ struct Member {
 }
 
 #[derive(Model)]
-struct Spellings {
+struct SemanticValues {
     policy: Option<JsonString>,
     #[tf(requires_replace)]
     name: Option<CaseInsensitive>,
@@ -202,9 +203,9 @@ struct Spellings {
     host: Option<String>,
 }
 
-fn normalize(model: Spellings) -> Spellings {
+fn normalize(model: SemanticValues) -> SemanticValues {
     let member = |member: Member| Member { name: member.name.to_lowercase().into(), id: "1".into() };
-    Spellings {
+    SemanticValues {
         policy: model.policy.map(|text| text.replace(' ', "").into()),
         name: model.name.map(|name| name.to_lowercase().into()),
         delays: model.delays.map(|delays| delays.iter().map(|delay| delay.to_duration().unwrap().into()).collect()),
@@ -214,8 +215,8 @@ fn normalize(model: Spellings) -> Spellings {
 }
 
 #[tokio::test]
-async fn equivalent_values_are_not_changes() {
-    let host = start(provider(EchoResource(normalize))).await;
+async fn ignores_equivalent_values() {
+    let host = start_host(provider(EchoResource(normalize))).await;
     for (name, [first, same, other], action) in [
         ("policy", [json!(r#"{"a": 1.0, "b": 2}"#), json!(r#"{"b":2,"a":1}"#), json!(r#"{"a": "1", "b": 2}"#)], Update),
         ("name", [json!("Web"), json!("WEB"), json!("Other")], Replace),
@@ -227,13 +228,16 @@ async fn equivalent_values_are_not_changes() {
         ),
         ("host", [json!("a.test"), json!("a.test."), json!("b.test")], Update),
     ] {
-        converge(&host, &[(json!({name: first}), Create), (json!({name: same}), NoOp), (json!({name: other}), action)])
-            .await;
+        apply_steps(
+            &host,
+            &[(json!({name: first}), Create), (json!({name: same}), NoOp), (json!({name: other}), action)],
+        )
+        .await;
     }
 }
 
 #[tokio::test]
-async fn unknown_element_makes_a_collection_unknown() {
+async fn unknown_element_makes_collection_unknown() {
     #[derive(Model)]
     struct Thing {
         #[tf(required)]
@@ -245,10 +249,10 @@ async fn unknown_element_makes_a_collection_unknown() {
 }
 
 #[test]
-fn ineffective_options_fail_the_build() {
+fn rejects_ineffective_options() {
     #[derive(Model)]
-    struct Sized {
-        #[tf(requires_replace_if = shrinks)]
+    struct Volume {
+        #[tf(requires_replace_if = is_shrinking)]
         size: Option<u32>,
     }
     #[derive(Model)]
@@ -265,7 +269,7 @@ fn ineffective_options_fail_the_build() {
         token: Option<String>,
         rules: Option<Vec<Vec<Rule>>>,
         #[tf(blocks = "set")]
-        volume: Vec<Sized>,
+        volume: Vec<Volume>,
     }
     let error = build_error::<Thing>();
     for expected in [

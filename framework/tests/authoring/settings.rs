@@ -2,51 +2,51 @@ use denobridge_framework::documentation::Documentation;
 use denobridge_framework::prelude::*;
 use serde_json::json;
 
-use crate::{config, start, to_json};
+use crate::{config, start_host, to_json};
 
 #[derive(Model)]
-struct Region {
+struct RegionConfig {
     #[tf(default = "eu", requires_replace)]
     region: Tf<String>,
 }
 
-struct Lookup;
+struct RegionComponent;
 
-impl DataSource for Lookup {
-    type Model = Region;
+impl DataSource for RegionComponent {
+    type Model = RegionConfig;
 
-    async fn read(&self, _: &Context, request: ConfigRequest<'_, Region>) -> Result<Region, Failure> {
+    async fn read(&self, _: &Context, request: ConfigRequest<'_, RegionConfig>) -> Result<RegionConfig, Failure> {
         Ok(request.config)
     }
 }
 
 #[ephemeral_resource]
-impl EphemeralResource for Lookup {
-    type Model = Region;
+impl EphemeralResource for RegionComponent {
+    type Model = RegionConfig;
 
-    async fn open(&self, _: &Context, request: OpenRequest<'_, Self>) -> Result<Region, Failure> {
+    async fn open(&self, _: &Context, request: OpenRequest<'_, Self>) -> Result<RegionConfig, Failure> {
         assert_eq!(request.config.region.require()?, "eu");
         Ok(request.config)
     }
 }
 
-impl Action for Lookup {
-    type Config = Region;
+impl Action for RegionComponent {
+    type Config = RegionConfig;
 
-    async fn invoke(&self, context: &Context, request: InvokeRequest<'_, Region>) -> Result<(), Failure> {
+    async fn invoke(&self, context: &Context, request: InvokeRequest<'_, RegionConfig>) -> Result<(), Failure> {
         request.progress.report(format!("{} {}", request.config.region.require()?, context.data::<String>()?));
         Ok(())
     }
 }
 
 #[tokio::test]
-async fn defaults_reach_every_kind_of_component() {
+async fn defaults_apply_to_all_components() {
     let provider = ProviderBuilder::new("test")
-        .configured_by(async |request: ConfigureRequest<Region>| Ok(request.config.region.require()?.clone()))
-        .add_data_source("test_lookup", Lookup)
-        .add_ephemeral_resource("test_lookup", Lookup)
-        .add_action("test_lookup", Lookup);
-    let (host, empty) = (start(provider).await, config(&json!({})));
+        .configured_by(async |request: ConfigureRequest<RegionConfig>| Ok(request.config.region.require()?.clone()))
+        .add_data_source("test_lookup", RegionComponent)
+        .add_ephemeral_resource("test_lookup", RegionComponent)
+        .add_action("test_lookup", RegionComponent);
+    let (host, empty) = (start_host(provider).await, config(&json!({})));
     host.configure(&empty).await.expect_ok();
     let data_source = host.data_source("test_lookup", "one").unwrap();
     let empty = data_source.config(&empty).unwrap();
@@ -69,7 +69,7 @@ struct Settings {
 async fn configure_errors<M: Model>(written: serde_json::Value, describe: fn(M) -> String) -> String {
     let configure =
         move |request: ConfigureRequest<M>| std::future::ready(Err::<(), _>(describe(request.config).into()));
-    let host = start(ProviderBuilder::new("test").configured_by(configure)).await;
+    let host = start_host(ProviderBuilder::new("test").configured_by(configure)).await;
     host.configure(&config(&written)).await.report.diagnostics.errors().map(|error| error.detail.clone()).collect()
 }
 
@@ -86,7 +86,7 @@ async fn environment_supplies_redacted_settings() {
 #[tokio::test]
 async fn environment_values_are_validated() {
     #[derive(Model)]
-    struct Invalid {
+    struct InvalidSettings {
         #[tf(required, env = "TEST_UNSET")]
         url: String,
         #[tf(env = "CARGO_MANIFEST_DIR")]
@@ -94,7 +94,7 @@ async fn environment_values_are_validated() {
         #[tf(env = "CARGO_MANIFEST_DIR", one_of = ["eu"])]
         region: Option<String>,
     }
-    let errors = |written| configure_errors(written, |_: Invalid| String::new());
+    let errors = |written| configure_errors(written, |_: InvalidSettings| String::new());
     assert!(errors(json!({"port": 1})).await.ends_with("or the environment variable TEST_UNSET."));
     assert!(errors(json!({"url": "a"})).await.ends_with("CARGO_MANIFEST_DIR sets \"port\", so it must be a number."));
     let expected = r#""region" must be one of "eu". The value is from the environment variable CARGO_MANIFEST_DIR."#;

@@ -5,7 +5,7 @@ use denobridge_framework::model::Timeouts;
 use denobridge_framework::prelude::*;
 use serde_json::json;
 
-use crate::{build_error, config, converge, provider, start};
+use crate::{apply_steps, build_error, config, provider, start_host};
 
 #[derive(Model)]
 struct Server {
@@ -18,10 +18,10 @@ struct Server {
 }
 
 /// Has no `update`.
-struct Servers;
+struct ServerResource;
 
 #[resource]
-impl Resource for Servers {
+impl Resource for ServerResource {
     type Model = Server;
 
     const TIMEOUT: Option<Duration> = Some(Duration::from_millis(1));
@@ -47,19 +47,19 @@ impl Resource for Servers {
 }
 
 #[tokio::test]
-async fn changing_a_timeout_never_replaces() {
+async fn timeout_change_does_not_replace() {
     let steps = [
         (json!({"name": "a", "timeouts": {"create": "1m"}}), Create),
         (json!({"name": "a", "timeouts": {"create": "2m"}}), Update),
         (json!({"name": "a"}), Update),
         (json!({"name": "b", "timeouts": {"delete": "1m"}}), Replace),
     ];
-    converge(&start(provider(Servers)).await, &steps).await;
+    apply_steps(&start_host(provider(ServerResource)).await, &steps).await;
 }
 
 #[tokio::test]
-async fn timeout_ends_the_operation() {
-    let host = start(provider(Servers)).await;
+async fn timeout_cancels_operation() {
+    let host = start_host(provider(ServerResource)).await;
     let resource = host.resource("test_thing", "one").unwrap();
     let slow = resource.converge(&config(&json!({"name": "slow"})), None).await;
     assert!(slow.expect_error("timed out while waiting for the server").unwrap().state.tainted);
@@ -68,10 +68,10 @@ async fn timeout_ends_the_operation() {
 }
 
 #[test]
-fn misplaced_timeouts_fail_the_build() {
+fn rejects_misplaced_timeouts() {
     #[derive(Model)]
-    struct Nested {
+    struct NestedTimeouts {
         timeouts: Option<Vec<Timeouts>>,
     }
-    assert!(build_error::<Nested>().contains("timeouts must be a top-level field"));
+    assert!(build_error::<NestedTimeouts>().contains("timeouts must be a top-level field"));
 }

@@ -4,7 +4,7 @@ use denobridge_framework::model::{DurationString, JsonString};
 use denobridge_framework::prelude::*;
 use serde_json::json;
 
-use crate::{EchoResource, config, provider, start};
+use crate::{EchoResource, config, provider, start_host};
 
 #[derive(Model, Debug, PartialEq)]
 enum Access {
@@ -47,15 +47,15 @@ struct Thing {
     title: Option<String>,
 }
 
-async fn messages<M: Model>(written: &serde_json::Value) -> String {
-    let host = start(provider(EchoResource::<M>(|model| model))).await;
+async fn validation_messages<M: Model>(written: &serde_json::Value) -> String {
+    let host = start_host(provider(EchoResource::<M>(|model| model))).await;
     let resource = host.resource("test_thing", "one").unwrap();
     let report = resource.validate(&resource.config(&config(written)).unwrap()).await.report;
     report.diagnostics.iter().map(|diagnostic| diagnostic.detail.as_str()).collect()
 }
 
 #[tokio::test]
-async fn validators_name_the_invalid_value() {
+async fn validators_report_invalid_value() {
     for (written, expected) in [
         (
             json!({"name": "ééé", "method": "GET", "ports": [1, "?"], "roles": ["r", "?"], "access": ["rw", "read_only"]}),
@@ -79,12 +79,12 @@ async fn validators_name_the_invalid_value() {
         (json!({"part": [{"kind": "a", "other": ""}]}), r#""part[0].other" cannot be set together with "kind"."#),
         (json!({"title": "a"}), r#""title" is deprecated. Use `name`."#),
     ] {
-        assert_eq!(messages::<Thing>(&written).await, expected, "{written}");
+        assert_eq!(validation_messages::<Thing>(&written).await, expected, "{written}");
     }
 }
 
 #[tokio::test]
-async fn unknown_values_defer_relations() {
+async fn unknown_values_defer_cross_field_checks() {
     #[derive(Model)]
     struct Source {
         #[tf(exactly_one_of = ["file", "url"])]
@@ -101,7 +101,7 @@ async fn unknown_values_defer_relations() {
         (json!({"file": "a", "url": "b"}), r#""text" allows only one of "file" and "url"."#),
         (json!({}), r#""text" or "file" or "url" must be set."file" or "text" or "url" must be set."#),
     ] {
-        assert_eq!(messages::<Source>(&written).await, expected, "{written}");
+        assert_eq!(validation_messages::<Source>(&written).await, expected, "{written}");
     }
 }
 

@@ -17,13 +17,13 @@ use denobridge_framework::erased::{
 use denobridge_framework::{Context, ProviderBuilder};
 use futures::executor::block_on;
 
-const TYPE: &str = "fuzz_thing";
+const TYPE_NAME: &str = "fuzz_thing";
 
 /// The schema version. There is an upgrade step from version 1 but not from 0.
 const CURRENT_VERSION: i64 = 2;
 
 static PROVIDER: LazyLock<Arc<dyn Provider>> = LazyLock::new(|| {
-    let built = ProviderBuilder::new("fuzz").resource(TYPE, Box::new(TestResource)).build();
+    let built = ProviderBuilder::new("fuzz").resource(TYPE_NAME, Box::new(TestResource)).build();
     Arc::new(built.unwrap())
 });
 
@@ -122,7 +122,7 @@ pub fn raw_state(data: &[u8]) {
     let Some((version, stored)) = data.split_first() else { return };
     let version = i64::from(*version % 4);
     let raw = RawState { json: Bytes::copy_from_slice(stored), ..RawState::default() };
-    let request = UpgradeResourceStateRequest { type_name: TYPE.into(), version, raw_state: raw.clone() };
+    let request = UpgradeResourceStateRequest { type_name: TYPE_NAME.into(), version, raw_state: raw.clone() };
     let response = block_on(PROVIDER.upgrade_resource_state(&Call::new(), request)).unwrap();
     if !response.diagnostics.has_errors() {
         let block = schema().block;
@@ -131,7 +131,7 @@ pub fn raw_state(data: &[u8]) {
         assert_eq!(rules::upgraded_state(&block, &state), []);
         assert!(version == 1 || version == CURRENT_VERSION, "no upgrade path exists from version {version}");
     }
-    let request = UpgradeResourceIdentityRequest { type_name: TYPE.into(), version, raw_identity: raw };
+    let request = UpgradeResourceIdentityRequest { type_name: TYPE_NAME.into(), version, raw_identity: raw };
     check_identity(&block_on(PROVIDER.upgrade_resource_identity(&Call::new(), request)).unwrap());
 }
 

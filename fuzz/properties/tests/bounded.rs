@@ -42,7 +42,7 @@ fn mutated_seed() -> impl Strategy<Value = Vec<u8>> {
     })
 }
 
-fn input() -> impl Strategy<Value = Vec<u8>> {
+fn arbitrary_input() -> impl Strategy<Value = Vec<u8>> {
     prop_oneof![1 => vec(any::<u8>(), 0..80), 4 => mutated_seed()]
 }
 
@@ -57,27 +57,27 @@ proptest! {
     #![proptest_config(bounded_config())]
 
     #[test]
-    fn msgpack_round_trips(input in input()) {
+    fn msgpack_round_trips(input in arbitrary_input()) {
         denobridge_properties::msgpack(&input);
     }
 
     #[test]
-    fn json_round_trips(input in input()) {
+    fn json_round_trips(input in arbitrary_input()) {
         denobridge_properties::json(&input);
     }
 
     #[test]
-    fn type_json_round_trips(input in input()) {
+    fn type_json_round_trips(input in arbitrary_input()) {
         denobridge_properties::type_json(&input);
     }
 
     #[test]
-    fn handshake_parser_never_panics(input in input()) {
+    fn handshake_parser_never_panics(input in arbitrary_input()) {
         denobridge_properties::handshake(&input);
     }
 
     #[test]
-    fn state_upgrade_is_valid_or_fails(input in input()) {
+    fn state_upgrade_is_valid_or_fails(input in arbitrary_input()) {
         denobridge_properties::raw_state(&input);
     }
 }

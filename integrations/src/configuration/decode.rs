@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use serde_json::{Map, Value as Json};
 
-use super::document::{Kind, Table, TableEntry, Value};
+use super::document::{Table, TableEntry, Value, ValueKind};
 use super::error::{ConfigurationErrorKind, ErrorCollector};
 use super::{
     ConfigurationFile, DEFAULT_GIVE_UP_AFTER, DEFAULT_TIMEOUT, Dynamic, FailMode, Integration, MAXIMUM_TIMEOUT,
@@ -64,8 +64,8 @@ pub(super) fn decode(table: &Table, directory: &Path, faults: &mut ErrorCollecto
 /// Decodes `report`, which is either a directory or a table.
 fn decode_report(member: &TableEntry, base: &Path, file: &mut ConfigurationFile, faults: &mut ErrorCollector) {
     let table = match &member.value.kind {
-        Kind::Table(table) => table,
-        Kind::String(directory) => {
+        ValueKind::Table(table) => table,
+        ValueKind::String(directory) => {
             file.configuration.report = Some(base.join(directory));
             return;
         }
@@ -99,7 +99,7 @@ fn decode_integration(
     names: &mut BTreeMap<String, usize>,
     faults: &mut ErrorCollector,
 ) -> Option<Integration> {
-    let Kind::Table(table) = &value.kind else {
+    let ValueKind::Table(table) = &value.kind else {
         faults.add_type_mismatch(value.line, "an integration", "a table", value);
         return None;
     };
@@ -129,7 +129,7 @@ fn decode_name<'t>(table: &'t Table, line: usize, faults: &mut ErrorCollector) -
         faults.add(line, ConfigurationErrorKind::NoName);
         return (None, line);
     };
-    let Kind::String(name) = &member.value.kind else {
+    let ValueKind::String(name) = &member.value.kind else {
         faults.add_type_mismatch(member.line, "`name`", "a string", &member.value);
         return (None, member.line);
     };
@@ -150,7 +150,7 @@ struct Decoder<'f> {
 impl ErrorCollector {
     /// Records a type mismatch, unless the value already has an error.
     fn add_type_mismatch(&mut self, line: usize, what: impl Into<String>, expected: &'static str, found: &Value) {
-        if found.kind != Kind::Invalid {
+        if found.kind != ValueKind::Invalid {
             self.add(line, ConfigurationErrorKind::Type { what: what.into(), expected, found: found.type_name() });
         }
     }
@@ -239,7 +239,7 @@ impl Decoder<'_> {
         let mut hooks = BTreeSet::new();
         let values = expect_list(member, what, self.faults);
         for value in values {
-            let Kind::String(name) = &value.kind else {
+            let ValueKind::String(name) = &value.kind else {
                 self.faults.add_type_mismatch(value.line, format!("each element in {what}"), "a string", value);
                 continue;
             };
@@ -254,7 +254,7 @@ impl Decoder<'_> {
                 }
             }
         }
-        if values.is_empty() && matches!(member.value.kind, Kind::List(_)) {
+        if values.is_empty() && matches!(member.value.kind, ValueKind::List(_)) {
             let text = format!(
                 "`hooks` for {} is empty, so the integration would never run\nhint: remove `hooks` to allow all hooks",
                 self.called
@@ -278,7 +278,7 @@ impl Decoder<'_> {
     }
 
     fn decode_count(&mut self, member: &TableEntry, what: &str) -> u32 {
-        let Kind::Number(number) = &member.value.kind else {
+        let ValueKind::Number(number) = &member.value.kind else {
             self.faults.add_type_mismatch(member.line, what, "a number", &member.value);
             return DEFAULT_GIVE_UP_AFTER;
         };
@@ -327,7 +327,7 @@ impl Decoder<'_> {
     }
 
     fn decode_bool(&mut self, member: &TableEntry, what: &str) -> bool {
-        if let Kind::Bool(flag) = member.value.kind {
+        if let ValueKind::Bool(flag) = member.value.kind {
             return flag;
         }
         self.faults.add_type_mismatch(member.line, what, "a boolean", &member.value);
@@ -339,7 +339,7 @@ impl Decoder<'_> {
     }
 
     fn expect_table<'t>(&mut self, member: &'t TableEntry, what: &str) -> Option<&'t Table> {
-        if let Kind::Table(table) = &member.value.kind {
+        if let ValueKind::Table(table) = &member.value.kind {
             return Some(table);
         }
         self.faults.add_type_mismatch(member.line, what, "a table", &member.value);
@@ -355,7 +355,7 @@ fn report_unknown_key(member: &TableEntry, within: &str, known: &'static [&'stat
 }
 
 fn expect_string(member: &TableEntry, what: &str, faults: &mut ErrorCollector) -> Option<String> {
-    if let Kind::String(text) = &member.value.kind {
+    if let ValueKind::String(text) = &member.value.kind {
         return Some(text.clone());
     }
     faults.add_type_mismatch(member.line, what, "a string", &member.value);
@@ -364,7 +364,7 @@ fn expect_string(member: &TableEntry, what: &str, faults: &mut ErrorCollector) -
 
 /// Returns a list's elements. Records an error for any other type.
 fn expect_list<'t>(member: &'t TableEntry, what: &str, faults: &mut ErrorCollector) -> &'t [Value] {
-    if let Kind::List(values) = &member.value.kind {
+    if let ValueKind::List(values) = &member.value.kind {
         return values;
     }
     faults.add_type_mismatch(member.line, what, "a list", &member.value);
@@ -373,13 +373,13 @@ fn expect_list<'t>(member: &'t TableEntry, what: &str, faults: &mut ErrorCollect
 
 /// Returns `None` unless the value is a list of strings.
 fn expect_strings(member: &TableEntry, what: &str, faults: &mut ErrorCollector) -> Option<Vec<String>> {
-    let Kind::List(values) = &member.value.kind else {
+    let ValueKind::List(values) = &member.value.kind else {
         faults.add_type_mismatch(member.line, what, "a list of strings", &member.value);
         return None;
     };
     let mut texts = Some(Vec::new());
     for value in values {
-        if let Kind::String(text) = &value.kind {
+        if let ValueKind::String(text) = &value.kind {
             texts.iter_mut().for_each(|texts| texts.push(text.clone()));
         } else {
             faults.add_type_mismatch(value.line, format!("each element in {what}"), "a string", value);

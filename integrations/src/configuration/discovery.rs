@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use thiserror::Error;
 
-use super::document::Syntax;
+use super::document::FileFormat;
 
 /// The environment variable that selects a configuration file. An empty value disables integrations.
 pub const VARIABLE: &str = "DENOBRIDGE_INTEGRATIONS";
@@ -67,9 +67,9 @@ impl Search<'_> {
             return Ok(Discovery::File(self.working_directory.join(path)));
         }
         let is_open = (self.variable)(GATE).is_some_and(|value| value == "1");
-        let folders = self.working_directory.ancestors().map(Path::to_path_buf).chain(self.user_directory());
+        let folders = self.working_directory.ancestors().map(Path::to_path_buf).chain(self.user_config_dir());
         for folder in folders {
-            match find_in_folder(&folder) {
+            match find_in_dir(&folder) {
                 Ok(None) => {}
                 Ok(Some(path)) if is_open => return Ok(Discovery::File(path)),
                 Ok(Some(path)) => return Ok(Discovery::Gated(path)),
@@ -81,7 +81,7 @@ impl Search<'_> {
         Ok(Discovery::Nothing)
     }
 
-    fn user_directory(&self) -> Option<PathBuf> {
+    fn user_config_dir(&self) -> Option<PathBuf> {
         let path = |name: &str| (self.variable)(name).map(PathBuf::from).filter(|path| path.is_absolute());
         let parent = if cfg!(windows) {
             path("APPDATA")
@@ -94,8 +94,8 @@ impl Search<'_> {
     }
 }
 
-fn find_in_folder(folder: &Path) -> Result<Option<PathBuf>, SeveralFiles> {
-    let names = Syntax::ALL.iter().map(|(end, _)| format!("{FILE_STEM}.{end}"));
+fn find_in_dir(folder: &Path) -> Result<Option<PathBuf>, SeveralFiles> {
+    let names = FileFormat::ALL.iter().map(|(end, _)| format!("{FILE_STEM}.{end}"));
     let mut files: Vec<String> = names.filter(|name| folder.join(name).is_file()).collect();
     match files.len() {
         0 | 1 => Ok(files.pop().map(|name| folder.join(name))),
@@ -166,7 +166,7 @@ mod tests {
 
     #[test]
     #[cfg(all(unix, not(target_os = "macos")))]
-    fn prefers_nearest_folder_over_user_directory() {
+    fn prefers_nearest_dir_over_user_config() {
         let home = TestHome::with_files(&["integrations.hcl", "settings/denobridge/integrations.json"]);
         assert_eq!(home.find(&[GATE_ENABLED], None), Ok(home.file("integrations.hcl")));
         let home = TestHome::with_files(&["settings/denobridge/integrations.json"]);
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn rejects_multiple_files_in_one_folder() {
+    fn rejects_multiple_files_in_one_dir() {
         let home = TestHome::with_files(&["project/integrations.toml", "project/integrations.hcl"]);
         let error = home.find(&[GATE_ENABLED], None).unwrap_err().to_string();
         insta::assert_snapshot!(error.replace(&home.folder.path().display().to_string(), "HOME").replace('\\', "/"));

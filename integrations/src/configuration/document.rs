@@ -15,12 +15,12 @@ const MAX_DEPTH: usize = 64;
 pub(super) struct Value {
     /// One-based.
     pub(super) line: usize,
-    pub(super) kind: Kind,
+    pub(super) kind: ValueKind,
 }
 
 /// The type and content of a value.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Kind {
+pub(super) enum ValueKind {
     Null,
     /// An invalid value whose error is already recorded.
     Invalid,
@@ -47,13 +47,13 @@ pub(super) struct TableEntry {
 
 /// The supported file formats.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Syntax {
+pub(super) enum FileFormat {
     Toml,
     Json,
     Hcl,
 }
 
-impl Syntax {
+impl FileFormat {
     /// The formats by extension, in search order.
     pub(super) const ALL: [(&'static str, Self); 3] = [("toml", Self::Toml), ("json", Self::Json), ("hcl", Self::Hcl)];
 
@@ -66,9 +66,9 @@ impl Syntax {
     /// Parses a file. Returns `None` on a syntax error.
     pub(super) fn parse(self, text: &str, faults: &mut ErrorCollector) -> Option<Table> {
         match self {
-            Self::Toml => toml::read(text, faults),
-            Self::Json => json::read(text, faults),
-            Self::Hcl => hcl::read(text, faults),
+            Self::Toml => toml::parse(text, faults),
+            Self::Json => json::parse(text, faults),
+            Self::Hcl => hcl::parse(text, faults),
         }
     }
 }
@@ -77,24 +77,24 @@ impl Value {
     /// Converts to JSON. Null table entries are omitted.
     pub(super) fn to_json(&self) -> Json {
         match &self.kind {
-            Kind::Null | Kind::Invalid => Json::Null,
-            Kind::Bool(flag) => Json::Bool(*flag),
-            Kind::Number(number) => Json::Number(number.clone()),
-            Kind::String(text) => Json::String(text.clone()),
-            Kind::List(values) => values.iter().map(Self::to_json).collect(),
-            Kind::Table(table) => Json::Object(table.to_json()),
+            ValueKind::Null | ValueKind::Invalid => Json::Null,
+            ValueKind::Bool(flag) => Json::Bool(*flag),
+            ValueKind::Number(number) => Json::Number(number.clone()),
+            ValueKind::String(text) => Json::String(text.clone()),
+            ValueKind::List(values) => values.iter().map(Self::to_json).collect(),
+            ValueKind::Table(table) => Json::Object(table.to_json()),
         }
     }
 
     /// The type name for error messages.
     pub(super) fn type_name(&self) -> &'static str {
         match self.kind {
-            Kind::Null | Kind::Invalid => "null",
-            Kind::Bool(_) => "a boolean",
-            Kind::Number(_) => "a number",
-            Kind::String(_) => "a string",
-            Kind::List(_) => "a list",
-            Kind::Table(_) => "a table",
+            ValueKind::Null | ValueKind::Invalid => "null",
+            ValueKind::Bool(_) => "a boolean",
+            ValueKind::Number(_) => "a number",
+            ValueKind::String(_) => "a string",
+            ValueKind::List(_) => "a list",
+            ValueKind::Table(_) => "a table",
         }
     }
 }
@@ -106,14 +106,14 @@ impl Table {
     }
 
     /// Adds an entry, or records a duplicate key error.
-    pub(super) fn add(&mut self, member: TableEntry, faults: &mut ErrorCollector) {
+    pub(super) fn insert(&mut self, member: TableEntry, faults: &mut ErrorCollector) {
         if let Some(first) = self.members.iter().find(|other| other.key == member.key) {
             let key = member.key.clone();
             faults.add(member.line, ConfigurationErrorKind::Repeated { key, first: first.line });
             return;
         }
         // In JSON and HCL, null means unset.
-        if member.value.kind != Kind::Null {
+        if member.value.kind != ValueKind::Null {
             self.members.push(member);
         }
     }
@@ -141,7 +141,7 @@ impl<'t> LineIndex<'t> {
 pub(super) struct Depth(usize);
 
 impl Depth {
-    pub(super) const TOP: Self = Self(0);
+    pub(super) const ROOT: Self = Self(0);
 
     /// Descends one level, or records an error at the depth limit.
     pub(super) fn descend(self, line: usize, faults: &mut ErrorCollector) -> Option<Self> {

@@ -6,14 +6,14 @@ use hcl_edit::structure::{Block, Body, Structure};
 use hcl_edit::template::{Element, HeredocTemplate};
 use hcl_edit::{Number, Span};
 
-use super::document::{Depth, Kind, LineIndex, Table, TableEntry, Value};
+use super::document::{Depth, LineIndex, Table, TableEntry, Value, ValueKind};
 use super::error::{ConfigurationErrorKind, ErrorCollector};
 
 /// The optional enclosing blocks, outermost first.
 const ENCLOSING_BLOCKS: [&str; 2] = ["terraform", "integrations"];
 
 /// Produces the same tree as the other formats: an `integration` list of tables with a `name`.
-pub(super) fn read(text: &str, faults: &mut ErrorCollector) -> Option<Table> {
+pub(super) fn parse(text: &str, faults: &mut ErrorCollector) -> Option<Table> {
     let body = match hcl_edit::parser::parse_body(text) {
         Ok(body) => body,
         Err(error) => {
@@ -21,33 +21,33 @@ pub(super) fn read(text: &str, faults: &mut ErrorCollector) -> Option<Table> {
             return None;
         }
     };
-    let mut reader = Reader { lines: LineIndex::new(text), faults };
+    let mut reader = HclReader { lines: LineIndex::new(text), faults };
     let (mut table, mut integrations) = (Table::default(), Vec::new());
-    reader.read_outer(&body, &ENCLOSING_BLOCKS, &mut table, &mut integrations);
+    reader.read_top_level(&body, &ENCLOSING_BLOCKS, &mut table, &mut integrations);
     if let Some(first) = integrations.first() {
         let line = first.line;
-        let value = Value { line, kind: Kind::List(integrations) };
-        table.add(TableEntry { key: "integration".to_owned(), line, value }, faults);
+        let value = Value { line, kind: ValueKind::List(integrations) };
+        table.insert(TableEntry { key: "integration".to_owned(), line, value }, faults);
     }
     Some(table)
 }
 
-struct Reader<'t, 'f> {
+struct HclReader<'t, 'f> {
     lines: LineIndex<'t>,
     faults: &'f mut ErrorCollector,
 }
 
-impl Reader<'_, '_> {
-    fn line(&self, of: &impl Span) -> usize {
+impl HclReader<'_, '_> {
+    fn line_of(&self, of: &impl Span) -> usize {
         self.lines.line_at(of.span().map_or(0, |span| span.start))
     }
 
     /// Reads the levels above the integrations. `around` lists the enclosing blocks that are still allowed.
-    fn read_outer(&mut self, body: &Body, around: &[&str], table: &mut Table, integrations: &mut Vec<Value>) {
+    fn read_top_level(&mut self, body: &Body, around: &[&str], table: &mut Table, integrations: &mut Vec<Value>) {
         for structure in body {
             let block = match structure {
                 Structure::Attribute(_) => {
-                    self.read_structure(structure, Depth::TOP, table);
+                    self.read_structure(structure, Depth::ROOT, table);
                     continue;
                 }
                 Structure::Block(block) => block,
@@ -56,20 +56,20 @@ impl Reader<'_, '_> {
                 Some(_) if !block.labels.is_empty() => {
                     let fault =
                         ConfigurationErrorKind::Labels("`terraform` and `integrations` blocks do not accept labels");
-                    self.faults.add(self.line(&block.ident), fault);
+                    self.faults.add(self.line_of(&block.ident), fault);
                 }
                 Some(index) => {
                     let further = around.get(index + 1..).unwrap_or_default();
-                    self.read_outer(&block.body, further, table, integrations);
+                    self.read_top_level(&block.body, further, table, integrations);
                 }
                 None if block.ident.as_str() == "integration" => integrations.extend(self.read_integration(block)),
-                None => self.read_structure(structure, Depth::TOP, table),
+                None => self.read_structure(structure, Depth::ROOT, table),
             }
         }
     }
 
     fn read_integration(&mut self, block: &Block) -> Option<Value> {
-        let line = self.line(&block.ident);
+        let line = self.line_of(&block.ident);
         let [label] = block.labels.as_slice() else {
             self.faults.add(
                 line,
@@ -80,10 +80,10 @@ impl Reader<'_, '_> {
             return None;
         };
         let mut table = Table::default();
-        let name = Value { line, kind: Kind::String(label.as_str().to_owned()) };
-        table.add(TableEntry { key: "name".to_owned(), line, value: name }, self.faults);
-        self.read_body(&block.body, Depth::TOP, &mut table);
-        Some(Value { line, kind: Kind::Table(table) })
+        let name = Value { line, kind: ValueKind::String(label.as_str().to_owned()) };
+        table.insert(TableEntry { key: "name".to_owned(), line, value: name }, self.faults);
+        self.read_body(&block.body, Depth::ROOT, &mut table);
+        Some(Value { line, kind: ValueKind::Table(table) })
     }
 
     fn read_body(&mut self, body: &Body, depth: Depth, table: &mut Table) {
@@ -96,7 +96,7 @@ impl Reader<'_, '_> {
     fn read_structure(&mut self, structure: &Structure, depth: Depth, table: &mut Table) {
         let member = match structure {
             Structure::Attribute(attribute) => {
-                let line = self.line(&attribute.key);
+                let line = self.line_of(&attribute.key);
                 TableEntry {
                     key: attribute.key.as_str().to_owned(),
                     line,
@@ -104,7 +104,7 @@ impl Reader<'_, '_> {
                 }
             }
             Structure::Block(block) => {
-                let line = self.line(&block.ident);
+                let line = self.line_of(&block.ident);
                 if !block.labels.is_empty() {
                     self.faults.add(line, ConfigurationErrorKind::Labels("only `integration` blocks accept labels"));
                     return;
@@ -112,39 +112,39 @@ impl Reader<'_, '_> {
                 let Some(depth) = depth.descend(line, self.faults) else { return };
                 let mut inner = Table::default();
                 self.read_body(&block.body, depth, &mut inner);
-                let value = Value { line, kind: Kind::Table(inner) };
+                let value = Value { line, kind: ValueKind::Table(inner) };
                 TableEntry { key: block.ident.as_str().to_owned(), line, value }
             }
         };
-        table.add(member, self.faults);
+        table.insert(member, self.faults);
     }
 
     fn read_value(&mut self, expression: &Expression, depth: Depth) -> Value {
-        let line = self.line(expression);
-        let Some(depth) = depth.descend(line, self.faults) else { return Value { line, kind: Kind::Invalid } };
+        let line = self.line_of(expression);
+        let Some(depth) = depth.descend(line, self.faults) else { return Value { line, kind: ValueKind::Invalid } };
         let kind = match expression {
-            Expression::Null(_) => Kind::Null,
-            Expression::Bool(flag) => Kind::Bool(*flag.value()),
+            Expression::Null(_) => ValueKind::Null,
+            Expression::Bool(flag) => ValueKind::Bool(*flag.value()),
             Expression::Number(number) => self.read_number(number.value(), line),
-            Expression::String(text) => Kind::String(text.value().clone()),
+            Expression::String(text) => ValueKind::String(text.value().clone()),
             Expression::Array(array) => {
-                Kind::List(array.iter().map(|element| self.read_value(element, depth)).collect())
+                ValueKind::List(array.iter().map(|element| self.read_value(element, depth)).collect())
             }
-            Expression::Object(object) => Kind::Table(self.read_object(object, depth)),
+            Expression::Object(object) => ValueKind::Table(self.read_object(object, depth)),
             Expression::HeredocTemplate(template) => match literal_text(template) {
-                Some(text) => Kind::String(text),
-                None => self.reject("a string interpolation", line),
+                Some(text) => ValueKind::String(text),
+                None => self.reject_non_literal("a string interpolation", line),
             },
-            Expression::StringTemplate(_) => self.reject("a string interpolation", line),
+            Expression::StringTemplate(_) => self.reject_non_literal("a string interpolation", line),
             Expression::UnaryOp(operation) => match (operation.operator.value().as_str(), &operation.expr) {
                 ("-", Expression::Number(number)) => self.read_negative(number.value(), line),
-                _ => self.reject("an operator", line),
+                _ => self.reject_non_literal("an operator", line),
             },
             Expression::Parenthesis(inner) => return self.read_value(inner.inner(), depth),
-            Expression::Variable(_) | Expression::Traversal(_) => self.reject("a reference", line),
-            Expression::FuncCall(_) => self.reject("a function call", line),
-            Expression::Conditional(_) | Expression::BinaryOp(_) => self.reject("an operator", line),
-            Expression::ForExpr(_) => self.reject("a `for` expression", line),
+            Expression::Variable(_) | Expression::Traversal(_) => self.reject_non_literal("a reference", line),
+            Expression::FuncCall(_) => self.reject_non_literal("a function call", line),
+            Expression::Conditional(_) | Expression::BinaryOp(_) => self.reject_non_literal("an operator", line),
+            Expression::ForExpr(_) => self.reject_non_literal("a `for` expression", line),
         };
         Value { line, kind }
     }
@@ -153,39 +153,39 @@ impl Reader<'_, '_> {
         let mut table = Table::default();
         for (key, value) in object {
             let (name, line) = match key {
-                ObjectKey::Ident(name) => (name.as_str().to_owned(), self.line(name)),
-                ObjectKey::Expression(Expression::String(name)) => (name.value().clone(), self.line(name)),
+                ObjectKey::Ident(name) => (name.as_str().to_owned(), self.line_of(name)),
+                ObjectKey::Expression(Expression::String(name)) => (name.value().clone(), self.line_of(name)),
                 ObjectKey::Expression(other) => {
-                    self.reject("a computed key", self.line(other));
+                    self.reject_non_literal("a computed key", self.line_of(other));
                     continue;
                 }
             };
             let value = self.read_value(value.expr(), depth);
-            table.add(TableEntry { key: name, line, value }, self.faults);
+            table.insert(TableEntry { key: name, line, value }, self.faults);
         }
         table
     }
 
-    fn reject(&mut self, what: &'static str, line: usize) -> Kind {
+    fn reject_non_literal(&mut self, what: &'static str, line: usize) -> ValueKind {
         self.faults.add(line, ConfigurationErrorKind::NotLiteral(what));
-        Kind::Invalid
+        ValueKind::Invalid
     }
 
-    fn read_number(&mut self, number: &Number, line: usize) -> Kind {
+    fn read_number(&mut self, number: &Number, line: usize) -> ValueKind {
         let whole = number.as_u64().map(Into::into).or_else(|| number.as_i64().map(Into::into));
         match whole.or_else(|| number.as_f64().and_then(serde_json::Number::from_f64)) {
-            Some(number) => Kind::Number(number),
+            Some(number) => ValueKind::Number(number),
             None => {
                 self.faults.add(
                     line,
                     ConfigurationErrorKind::Syntax(format!("the number {number} cannot be represented in JSON")),
                 );
-                Kind::Invalid
+                ValueKind::Invalid
             }
         }
     }
 
-    fn read_negative(&mut self, number: &Number, line: usize) -> Kind {
+    fn read_negative(&mut self, number: &Number, line: usize) -> ValueKind {
         self.read_number(&-*number, line)
     }
 }

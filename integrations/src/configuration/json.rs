@@ -4,11 +4,11 @@ use jsonc_parser::ast::{Object, Value as Ast};
 use jsonc_parser::common::Ranged;
 use jsonc_parser::{CollectOptions, ParseOptions, parse_to_ast};
 
-use super::document::{Depth, Kind, LineIndex, Table, TableEntry, Value};
+use super::document::{Depth, LineIndex, Table, TableEntry, Value, ValueKind};
 use super::error::{ConfigurationErrorKind, ErrorCollector};
 
 /// Standard JSON with comments and trailing commas.
-const SYNTAX: ParseOptions = ParseOptions {
+const PARSE_OPTIONS: ParseOptions = ParseOptions {
     allow_comments: true,
     allow_loose_object_property_names: false,
     allow_trailing_commas: true,
@@ -22,9 +22,9 @@ const SYNTAX: ParseOptions = ParseOptions {
 };
 
 /// Parses a JSON document.
-pub(super) fn read(text: &str, faults: &mut ErrorCollector) -> Option<Table> {
+pub(super) fn parse(text: &str, faults: &mut ErrorCollector) -> Option<Table> {
     let lines = LineIndex::new(text);
-    let parsed = match parse_to_ast(text, &CollectOptions::default(), &SYNTAX) {
+    let parsed = match parse_to_ast(text, &CollectOptions::default(), &PARSE_OPTIONS) {
         Ok(parsed) => parsed,
         Err(error) => {
             faults.add(error.line_display(), ConfigurationErrorKind::Syntax(error.kind().to_string()));
@@ -36,10 +36,10 @@ pub(super) fn read(text: &str, faults: &mut ErrorCollector) -> Option<Table> {
         return None;
     };
     match value {
-        Ast::Object(object) => Some(read_object(&object, &lines, Depth::TOP, faults)),
+        Ast::Object(object) => Some(read_object(&object, &lines, Depth::ROOT, faults)),
         other => {
             let line = lines.line_at(other.range().start);
-            let found = read_value(&other, &lines, Depth::TOP, faults).type_name();
+            let found = read_value(&other, &lines, Depth::ROOT, faults).type_name();
             faults
                 .add(line, ConfigurationErrorKind::Type { what: "the file".to_owned(), expected: "an object", found });
             None
@@ -52,33 +52,33 @@ fn read_object(object: &Object<'_>, lines: &LineIndex<'_>, depth: Depth, faults:
     for property in &object.properties {
         let value = read_value(&property.value, lines, depth, faults);
         let (key, line) = (property.name.as_str().to_owned(), lines.line_at(property.range.start));
-        table.add(TableEntry { key, line, value }, faults);
+        table.insert(TableEntry { key, line, value }, faults);
     }
     table
 }
 
 fn read_value(value: &Ast<'_>, lines: &LineIndex<'_>, depth: Depth, faults: &mut ErrorCollector) -> Value {
     let line = lines.line_at(value.range().start);
-    let Some(depth) = depth.descend(line, faults) else { return Value { line, kind: Kind::Invalid } };
+    let Some(depth) = depth.descend(line, faults) else { return Value { line, kind: ValueKind::Invalid } };
     let kind = match value {
-        Ast::StringLit(text) => Kind::String(text.value.to_string()),
+        Ast::StringLit(text) => ValueKind::String(text.value.to_string()),
         Ast::NumberLit(number) => read_number(number.value, line, faults),
-        Ast::BooleanLit(flag) => Kind::Bool(flag.value),
-        Ast::Object(object) => Kind::Table(read_object(object, lines, depth, faults)),
+        Ast::BooleanLit(flag) => ValueKind::Bool(flag.value),
+        Ast::Object(object) => ValueKind::Table(read_object(object, lines, depth, faults)),
         Ast::Array(array) => {
-            Kind::List(array.elements.iter().map(|value| read_value(value, lines, depth, faults)).collect())
+            ValueKind::List(array.elements.iter().map(|value| read_value(value, lines, depth, faults)).collect())
         }
-        Ast::NullKeyword(_) => Kind::Null,
+        Ast::NullKeyword(_) => ValueKind::Null,
     };
     Value { line, kind }
 }
 
-fn read_number(text: &str, line: usize, faults: &mut ErrorCollector) -> Kind {
+fn read_number(text: &str, line: usize, faults: &mut ErrorCollector) -> ValueKind {
     match text.parse() {
-        Ok(number) => Kind::Number(number),
+        Ok(number) => ValueKind::Number(number),
         Err(_) => {
             faults.add(line, ConfigurationErrorKind::Syntax(format!("invalid JSON number {text}")));
-            Kind::Invalid
+            ValueKind::Invalid
         }
     }
 }

@@ -23,14 +23,14 @@ use std::time::Duration;
 
 use serde_json::{Map, Value as Json};
 
-use self::document::Syntax;
+use self::document::FileFormat;
 use self::error::ErrorCollector;
 use crate::Hook;
 
 pub use self::discovery::{Discovery, GATE, Search, SeveralFiles, VARIABLE};
 pub use self::duration::BadDuration;
 pub use self::error::{ConfigurationError, ConfigurationErrorKind, ConfigurationErrors};
-pub(crate) use self::scope::matches as names_provider;
+pub(crate) use self::scope::matches_provider as names_provider;
 
 // Released names.
 #[doc(hidden)]
@@ -115,7 +115,7 @@ impl ConfigurationFile {
         // Programs must resolve against the file's directory even if the working directory changes.
         let absolute = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
         let directory = absolute.parent().unwrap_or(Path::new(""));
-        match Syntax::from_path(path) {
+        match FileFormat::from_path(path) {
             // Some Windows editors write a byte order mark.
             Some(syntax) => {
                 let text = text.strip_prefix('\u{feff}').unwrap_or(text);

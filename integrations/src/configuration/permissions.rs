@@ -9,10 +9,10 @@ pub(super) const NONE: &str = "none";
 pub(super) fn is_well_formed(permissions: &Json) -> bool {
     match permissions {
         Json::String(word) => word == "all" || word == NONE,
-        Json::Array(_) => is_entry_list(permissions),
+        Json::Array(_) => is_permission_list(permissions),
         Json::Object(members) => members.iter().all(|(name, value)| match name.as_str() {
             "all" => value.is_boolean(),
-            "allow" | "deny" => is_entry_list(value),
+            "allow" | "deny" => is_permission_list(value),
             _ => false,
         }),
         _ => false,
@@ -20,7 +20,7 @@ pub(super) fn is_well_formed(permissions: &Json) -> bool {
 }
 
 /// Permissions of Deno without the dashes: `read`, `net=example.com:443`.
-fn is_entry_list(value: &Json) -> bool {
+fn is_permission_list(value: &Json) -> bool {
     let is_entry = |entry: &Json| entry.as_str().is_some_and(|entry| !entry.is_empty() && !entry.starts_with('-'));
     value.as_array().is_some_and(|entries| entries.iter().all(is_entry))
 }

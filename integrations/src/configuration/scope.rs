@@ -3,13 +3,13 @@
 use super::Integration;
 
 /// Terraform's and OpenTofu's registries, which publish the same providers.
-const PUBLIC_HOSTS: [&str; 2] = ["registry.terraform.io", "registry.opentofu.org"];
+const PUBLIC_REGISTRIES: [&str; 2] = ["registry.terraform.io", "registry.opentofu.org"];
 
 /// The namespace of a script package that was built without an address.
 const PLACEHOLDER_NAMESPACE: &str = "local";
 
 /// The embedded provider, which cannot tell under which address it was installed.
-const EMBEDDED: &str = "denobridge";
+const EMBEDDED_PROVIDER: &str = "denobridge";
 
 impl Integration {
     /// Whether the scope includes a provider, given by its source address or, if that is unknown, by its name.
@@ -18,40 +18,40 @@ impl Integration {
     /// incomplete address never exempts a provider from a policy.
     #[must_use]
     pub fn is_for(&self, provider: &str) -> bool {
-        self.providers.is_empty() || self.providers.iter().any(|entry| matches(entry, provider))
+        self.providers.is_empty() || self.providers.iter().any(|entry| matches_provider(entry, provider))
     }
 }
 
-pub(crate) fn matches(entry: &str, provider: &str) -> bool {
+pub(crate) fn matches_provider(entry: &str, provider: &str) -> bool {
     let (entry, provider) = (entry.to_lowercase(), provider.to_lowercase());
-    let entry = Identity::parse(&entry);
+    let entry = ProviderAddress::parse(&entry);
     if !provider.contains('/') {
         // The name may come from an executable, where Terraform allows a suffix: `terraform-provider-random_linux`.
         return provider.strip_prefix(entry.name).is_some_and(|rest| rest.is_empty() || rest.starts_with(['_', '.']));
     }
-    let provider = Identity::parse(&provider);
+    let provider = ProviderAddress::parse(&provider);
     entry.name == provider.name && entry.publisher.zip(provider.publisher).is_none_or(|(left, right)| left == right)
 }
 
 /// A provider address in a form that does not depend on the host or the installation method.
-struct Identity<'a> {
+struct ProviderAddress<'a> {
     name: &'a str,
     /// The registry host and the namespace, if known.
     publisher: Option<(&'a str, &'a str)>,
 }
 
-impl<'a> Identity<'a> {
+impl<'a> ProviderAddress<'a> {
     fn parse(address: &'a str) -> Self {
         let mut segments = address.rsplitn(3, '/');
         let (name, namespace) = (segments.next().unwrap_or_default(), segments.next());
         let host = segments.next().map(|host| host.strip_suffix(":443").unwrap_or(host));
-        let private_host = host.filter(|host| !PUBLIC_HOSTS.contains(host));
+        let private_host = host.filter(|host| !PUBLIC_REGISTRIES.contains(host));
         let publisher = match (private_host, namespace) {
-            _ if name == EMBEDDED => None,
+            _ if name == EMBEDDED_PROVIDER => None,
             (_, None) | (None | Some("denobridge.invalid"), Some(PLACEHOLDER_NAMESPACE)) => None,
             // OpenTofu publishes its builds of HashiCorp's providers under both namespaces.
-            (None, Some("opentofu")) => Some((PUBLIC_HOSTS[0], "hashicorp")),
-            (host, Some(namespace)) => Some((host.unwrap_or(PUBLIC_HOSTS[0]), namespace)),
+            (None, Some("opentofu")) => Some((PUBLIC_REGISTRIES[0], "hashicorp")),
+            (host, Some(namespace)) => Some((host.unwrap_or(PUBLIC_REGISTRIES[0]), namespace)),
         };
         Self { name, publisher }
     }
@@ -82,20 +82,20 @@ mod tests {
         ];
         for entry in spellings {
             for provider in spellings {
-                assert!(matches(entry, provider), "{entry} must match {provider}");
+                assert!(matches_provider(entry, provider), "{entry} must match {provider}");
             }
-            assert!(matches(entry, "random_v3") && !matches(entry, "random-beta"), "{entry}");
-            assert!(!matches(entry, "rand") && !matches(entry, "hashicorp/time"), "{entry}");
+            assert!(matches_provider(entry, "random_v3") && !matches_provider(entry, "random-beta"), "{entry}");
+            assert!(!matches_provider(entry, "rand") && !matches_provider(entry, "hashicorp/time"), "{entry}");
         }
     }
 
     #[test]
     fn compares_publishers_only_when_both_known() {
         for entry in ["other/random", "example.com/hashicorp/random", "example.com/local/random"] {
-            assert!(!matches(entry, "registry.terraform.io/hashicorp/random"), "{entry}");
-            assert!(matches(entry, entry) && matches(entry, "random"), "{entry}");
+            assert!(!matches_provider(entry, "registry.terraform.io/hashicorp/random"), "{entry}");
+            assert!(matches_provider(entry, entry) && matches_provider(entry, "random"), "{entry}");
         }
-        assert!(matches("example.com/team/denobridge", "registry.terraform.io/brad-jones/denobridge"));
+        assert!(matches_provider("example.com/team/denobridge", "registry.terraform.io/brad-jones/denobridge"));
     }
 
     #[test]

@@ -117,18 +117,18 @@ integration "audit" {
 }
 "#;
 
-fn read(name: &str, text: &str) -> Result<Configuration, ConfigurationErrors> {
+fn parse_config(name: &str, text: &str) -> Result<Configuration, ConfigurationErrors> {
     Configuration::parse(Path::new(name), text)
 }
 
 /// Everything that is wrong with a text.
-fn errors(name: &str, text: &str) -> String {
-    read(name, text).unwrap_err().to_string()
+fn parse_errors(name: &str, text: &str) -> String {
+    parse_config(name, text).unwrap_err().to_string()
 }
 
 #[test]
 fn parses_proposal_example() {
-    let mut configuration = read("/project/integrations.hcl", PROPOSAL_EXAMPLE).unwrap();
+    let mut configuration = parse_config("/project/integrations.hcl", PROPOSAL_EXAMPLE).unwrap();
     for integration in &mut configuration.integrations {
         // On Windows it has a drive.
         assert!(integration.directory.ends_with("project"));
@@ -136,14 +136,14 @@ fn parses_proposal_example() {
     }
     assert_debug_snapshot!(configuration);
     let bare = PROPOSAL_EXAMPLE.trim().trim_start_matches("terraform {").trim_end_matches('}');
-    assert_eq!(read("p/a.hcl", bare), read("p/b.hcl", PROPOSAL_EXAMPLE), "without the outer block");
+    assert_eq!(parse_config("p/a.hcl", bare), parse_config("p/b.hcl", PROPOSAL_EXAMPLE), "without the outer block");
 }
 
 #[test]
 fn toml_json_and_hcl_are_equivalent() {
-    let configuration = read("p/i.toml", FULL_TOML).unwrap();
-    assert_eq!(read("p/i.json", FULL_JSON).unwrap(), configuration);
-    assert_eq!(read("p/i.hcl", FULL_HCL).unwrap(), configuration);
+    let configuration = parse_config("p/i.toml", FULL_TOML).unwrap();
+    assert_eq!(parse_config("p/i.json", FULL_JSON).unwrap(), configuration);
+    assert_eq!(parse_config("p/i.hcl", FULL_HCL).unwrap(), configuration);
 
     assert!(configuration.report.as_deref().unwrap().ends_with("p/reports"), "from the file's folder");
     let [policy, audit] = configuration.integrations.as_slice() else { panic!("{configuration:?}") };
@@ -168,7 +168,7 @@ fn toml_json_and_hcl_are_equivalent() {
 
 #[test]
 fn scripts_default_to_no_permissions() {
-    let configuration = read("i.toml", "[[integration]]\nname = \"a\"\nscript = \"a.ts\"\n").unwrap();
+    let configuration = parse_config("i.toml", "[[integration]]\nname = \"a\"\nscript = \"a.ts\"\n").unwrap();
     let permissions = json!("none");
     assert_eq!(configuration.integrations[0].program, Program::Script { script: "a.ts".into(), permissions });
 }
@@ -223,7 +223,7 @@ timeout = "10"
 give_up_after = 1.5
 attributes = ["a", 1]
 "#;
-    assert_snapshot!(errors("integrations.toml", text));
+    assert_snapshot!(parse_errors("integrations.toml", text));
 }
 
 #[test]
@@ -247,7 +247,7 @@ fn reports_all_json_errors_with_lines() {
   ],
   "integrations": []
 }"#;
-    assert_snapshot!(errors("integrations.json", text));
+    assert_snapshot!(parse_errors("integrations.json", text));
 }
 
 #[test]
@@ -272,7 +272,7 @@ terraform {
 }
 provider "aws" {}
 "#;
-    assert_snapshot!(errors("integrations.hcl", text));
+    assert_snapshot!(parse_errors("integrations.hcl", text));
 }
 
 #[test]
@@ -285,7 +285,7 @@ fn reports_syntax_errors() {
         ("a.hcl", "integration \"a\" {\n  command = [\n"),
         ("a.yaml", "integration: []"),
     ];
-    assert_snapshot!(texts.map(|(name, text)| errors(name, text)).join("\n"));
+    assert_snapshot!(texts.map(|(name, text)| parse_errors(name, text)).join("\n"));
     assert!(
         Configuration::read(Path::new("/nowhere/integrations.toml"))
             .unwrap_err()
@@ -302,7 +302,7 @@ fn rejects_deeply_nested_values() {
     {
         for depth in [70, 20_000] {
             let (open, close) = deep(depth);
-            let told = errors(name, &format!("{before}{open}{close}{after}"));
+            let told = parse_errors(name, &format!("{before}{open}{close}{after}"));
             assert!(told.contains("deep") || told.contains("depth") || told.contains("nest"), "{name}: {told}");
         }
     }
@@ -314,7 +314,7 @@ fn preserves_declaration_order() {
         ["c", "a", "b"].map(|name| format!("[[integration]]\nname = \"{name}\"\ncommand = [\"x\"]\n")).concat();
     let hcl: String =
         ["c", "a", "b"].map(|name| format!("integration \"{name}\" {{\n  command = [\"x\"]\n}}\n")).concat();
-    for configuration in [read("i.toml", &toml), read("i.hcl", &hcl)] {
+    for configuration in [parse_config("i.toml", &toml), parse_config("i.hcl", &hcl)] {
         let names: Vec<_> = configuration.unwrap().integrations.iter().map(|one| one.name.to_string()).collect();
         assert_eq!(names, ["c", "a", "b"]);
     }
@@ -329,7 +329,7 @@ fn accepts_file_without_integrations() {
         ("i.json", "\u{feff}{}"),
         ("i.json", "// A comment.\n{\"integration\": [],}"),
     ] {
-        assert_eq!(read(name, text), Ok(Configuration::default()), "{name}");
+        assert_eq!(parse_config(name, text), Ok(Configuration::default()), "{name}");
     }
 }
 
@@ -340,7 +340,7 @@ proptest! {
         text in r#"([a-z"{}\[\]=,<\-\\#/*\n .0-9u$:é]|integration|name|command|timeout|env|scope|<<E\n|\$\{|"x"|\[\[)*"#,
         name in "a\\.(toml|json|hcl)",
     ) {
-        if let Err(errors) = read(&name, &text) {
+        if let Err(errors) = parse_config(&name, &text) {
             prop_assert!(!errors.errors.is_empty());
         }
     }

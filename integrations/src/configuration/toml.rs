@@ -3,14 +3,14 @@
 use toml::Spanned;
 use toml::de::{DeInteger, DeTable, DeValue};
 
-use super::document::{Depth, Kind, LineIndex, Table, TableEntry, Value};
+use super::document::{Depth, LineIndex, Table, TableEntry, Value, ValueKind};
 use super::error::{ConfigurationErrorKind, ErrorCollector};
 
 /// Parses a TOML document.
-pub(super) fn read(text: &str, faults: &mut ErrorCollector) -> Option<Table> {
+pub(super) fn parse(text: &str, faults: &mut ErrorCollector) -> Option<Table> {
     let lines = LineIndex::new(text);
     match DeTable::parse(text) {
-        Ok(table) => Some(read_table(table.get_ref(), &lines, Depth::TOP, faults)),
+        Ok(table) => Some(read_table(table.get_ref(), &lines, Depth::ROOT, faults)),
         Err(error) => {
             let line = lines.line_at(error.span().map_or(0, |span| span.start));
             faults.add(line, ConfigurationErrorKind::Syntax(error.message().trim().replace('\n', "; ")));
@@ -24,7 +24,7 @@ fn read_table(table: &DeTable<'_>, lines: &LineIndex<'_>, depth: Depth, faults: 
     for (key, value) in table {
         let value = read_value(value, lines, depth, faults);
         let (line, key) = (lines.line_at(key.span().start), key.get_ref().to_string());
-        read.add(TableEntry { key, line, value }, faults);
+        read.insert(TableEntry { key, line, value }, faults);
     }
     // The parser sorts by name.
     read.members.sort_by_key(|member| member.line);
@@ -33,21 +33,21 @@ fn read_table(table: &DeTable<'_>, lines: &LineIndex<'_>, depth: Depth, faults: 
 
 fn read_value(value: &Spanned<DeValue<'_>>, lines: &LineIndex<'_>, depth: Depth, faults: &mut ErrorCollector) -> Value {
     let line = lines.line_at(value.span().start);
-    let Some(depth) = depth.descend(line, faults) else { return Value { line, kind: Kind::Invalid } };
+    let Some(depth) = depth.descend(line, faults) else { return Value { line, kind: ValueKind::Invalid } };
     let kind = match value.get_ref() {
-        DeValue::String(text) => Kind::String(text.to_string()),
+        DeValue::String(text) => ValueKind::String(text.to_string()),
         DeValue::Integer(integer) => read_number(integer_to_json(integer), integer.as_str(), line, faults),
         DeValue::Float(float) => {
             let number = float.as_str().parse().ok().and_then(serde_json::Number::from_f64);
             read_number(number, float.as_str(), line, faults)
         }
-        DeValue::Boolean(flag) => Kind::Bool(*flag),
+        DeValue::Boolean(flag) => ValueKind::Bool(*flag),
         // Settings are sent as JSON, which has no date type.
-        DeValue::Datetime(time) => Kind::String(time.to_string()),
+        DeValue::Datetime(time) => ValueKind::String(time.to_string()),
         DeValue::Array(values) => {
-            Kind::List(values.iter().map(|value| read_value(value, lines, depth, faults)).collect())
+            ValueKind::List(values.iter().map(|value| read_value(value, lines, depth, faults)).collect())
         }
-        DeValue::Table(table) => Kind::Table(read_table(table, lines, depth, faults)),
+        DeValue::Table(table) => ValueKind::Table(read_table(table, lines, depth, faults)),
     };
     Value { line, kind }
 }
@@ -56,13 +56,13 @@ fn integer_to_json(integer: &DeInteger<'_>) -> Option<serde_json::Number> {
     i64::from_str_radix(integer.as_str(), integer.radix()).ok().map(Into::into)
 }
 
-fn read_number(number: Option<serde_json::Number>, text: &str, line: usize, faults: &mut ErrorCollector) -> Kind {
+fn read_number(number: Option<serde_json::Number>, text: &str, line: usize, faults: &mut ErrorCollector) -> ValueKind {
     match number {
-        Some(number) => Kind::Number(number),
+        Some(number) => ValueKind::Number(number),
         None => {
             faults
                 .add(line, ConfigurationErrorKind::Syntax(format!("the number {text} cannot be represented in JSON")));
-            Kind::Invalid
+            ValueKind::Invalid
         }
     }
 }

@@ -8,22 +8,22 @@ use tokio_util::sync::CancellationToken;
 
 /// The in-flight provider calls that have hooks.
 #[derive(Clone, Default)]
-pub(crate) struct InFlightCalls(Arc<State>);
+pub(crate) struct InFlightCalls(Arc<InFlightState>);
 
 #[derive(Default)]
-struct State {
+struct InFlightState {
     under_way: AtomicUsize,
     is_cut_off: AtomicBool,
 }
 
 pub(crate) struct CallGuard {
-    state: Arc<State>,
+    state: Arc<InFlightState>,
     cancellation: CancellationToken,
 }
 
 impl InFlightCalls {
     /// Starts tracking a call.
-    pub(crate) fn begin(&self, call: &Call) -> CallGuard {
+    pub(crate) fn track(&self, call: &Call) -> CallGuard {
         self.0.under_way.fetch_add(1, Ordering::SeqCst);
         CallGuard { state: Arc::clone(&self.0), cancellation: call.cancellation().clone() }
     }
@@ -33,7 +33,7 @@ impl InFlightCalls {
     }
 
     /// Marks the work as interrupted if a call is in flight.
-    pub(crate) fn stop(&self) {
+    pub(crate) fn interrupt_if_busy(&self) {
         if self.0.under_way.load(Ordering::SeqCst) > 0 {
             self.mark_interrupted();
         }
@@ -62,21 +62,21 @@ mod tests {
     #[test]
     fn stop_interrupts_only_in_flight_calls() {
         let work = InFlightCalls::default();
-        drop(work.begin(&Call::new()));
-        work.stop();
+        drop(work.track(&Call::new()));
+        work.interrupt_if_busy();
         assert!(!work.is_interrupted());
-        let _under_way = work.begin(&Call::new());
-        work.stop();
+        let _under_way = work.track(&Call::new());
+        work.interrupt_if_busy();
         assert!(work.is_interrupted());
     }
 
     #[test]
     fn cancelled_call_counts_as_interrupted() {
         let (work, cancellation) = (InFlightCalls::default(), CancellationToken::new());
-        let under_way = work.begin(&Call::new().with_cancellation(cancellation.clone()));
+        let under_way = work.track(&Call::new().with_cancellation(cancellation.clone()));
         cancellation.cancel();
         drop(under_way);
-        work.stop();
+        work.interrupt_if_busy();
         assert!(work.is_interrupted());
     }
 }

@@ -25,17 +25,17 @@ pub(crate) struct Label(Arc<str>);
 
 impl Label {
     /// A stage.
-    pub(crate) fn stage(hook: Hook) -> Self {
+    pub(crate) fn for_stage(hook: Hook) -> Self {
         Self(hook.configured().into())
     }
 
     /// An instance with a known address.
-    pub(crate) fn address(address: &str) -> Self {
+    pub(crate) fn from_address(address: &str) -> Self {
         Self(address.into())
     }
 
     /// An instance by its type and its ID, or else the first name in `values`. `id` must not contain a secret.
-    pub(crate) fn instance(type_name: &str, id: Option<&str>, values: &[&Value], known: &KnownSecrets) -> Self {
+    pub(crate) fn for_instance(type_name: &str, id: Option<&str>, values: &[&Value], known: &KnownSecrets) -> Self {
         let named = id.map(str::to_owned).or_else(|| values.iter().find_map(|value| find_name(value, known)));
         match named {
             Some(name) => Self(format!("{type_name} {name}").into()),
@@ -43,7 +43,7 @@ impl Label {
         }
     }
 
-    pub(crate) fn text(&self) -> &str {
+    pub(crate) fn as_str(&self) -> &str {
         &self.0
     }
 }
@@ -110,7 +110,7 @@ impl ResponseFormatter {
     }
 
     /// Appends a counter to a summary that has been used before.
-    pub(super) fn deduplicate(&self, summary: String) -> String {
+    pub(super) fn unique_summary(&self, summary: String) -> String {
         let mut used = self.used.lock();
         let count = used.entry(summary.clone()).or_insert(0);
         *count += 1;

@@ -16,16 +16,16 @@ use tokio_util::sync::CancellationToken;
 
 use super::apply_gate::{ApplyGate, record_hard_response};
 use super::deferred_log::DeferredLog;
+use super::effect::{HookPosition, ResponseEffect, response_effect};
 use super::label::{Label, ResponseFormatter};
 use super::metadata::MetadataBudget;
-use super::outcome::{Effect, HookPosition, response_effect};
 use super::{EngineOptions, HookCall, Outcome, Recipients, halt_error};
 use crate::Hook;
 use crate::configuration::{Configuration, FailMode, Integration, Values};
 use crate::process::{Client, Failure, Launcher, Limits};
 use crate::protocol::{HookResult, Initialize, PROTOCOL_VERSION, ShutdownReason, Status};
 use crate::redaction::{KnownSecrets, View};
-use crate::report::{self, Report, ResponseRecord};
+use crate::report::{self, ReportWriter, ResponseRecord};
 use crate::run_state::{RunFolder, Verdict};
 
 /// The integrations that this process starts on demand.
@@ -37,7 +37,7 @@ pub(super) struct LocalEngine {
     /// Created by the first hook, which identifies the host.
     clients: tokio::sync::OnceCell<Vec<Arc<Client>>>,
     run: RunFolder,
-    report: Option<Report>,
+    report: Option<ReportWriter>,
     known: KnownSecrets,
     log: Arc<DeferredLog>,
     metadata: MetadataBudget,
@@ -63,7 +63,8 @@ impl LocalEngine {
     ) -> Self {
         let EngineOptions { launcher, limits, version, run, .. } = options;
         let log = Arc::new(DeferredLog::new(known.clone()));
-        let report = configuration.report.as_deref().map(|folder| Report::new(folder, &run, Arc::clone(&log) as _));
+        let report =
+            configuration.report.as_deref().map(|folder| ReportWriter::new(folder, &run, Arc::clone(&log) as _));
         Self {
             configuration,
             launcher,
@@ -126,7 +127,7 @@ impl LocalEngine {
         let mut subject = String::new();
         if let Some((report, view)) = self.report.as_ref().zip(report_view) {
             let params = (messages.params)(&view);
-            subject = report::event_subject(question.label.text(), &view, &params);
+            subject = report::event_subject(question.label.as_str(), &view, &params);
             report.append_event(question.hook, question.number, &subject, &params);
             messages.made.push((view, serialize_params(&params)));
         }
@@ -152,7 +153,7 @@ impl LocalEngine {
             let began = Instant::now();
             let answer = client.call(question.hook, text).await;
             // A denial is settled only after it is saved.
-            if response_effect(client.integration(), place, &answer) != Effect::ApplyDenied {
+            if response_effect(client.integration(), place, &answer) != ResponseEffect::ApplyDenied {
                 record_hard_response(awaited.as_ref(), client.integration());
             }
             (answer, began.elapsed())
@@ -168,8 +169,8 @@ impl LocalEngine {
             self.apply_response(question, &subject, client.integration(), answer, took, &mut outcome);
             self.emit_warnings(client, place, &mut outcome);
         }
-        self.warn_about_report(place, &mut outcome);
-        self.release(awaited.as_ref());
+        self.emit_report_warning(place, &mut outcome);
+        self.release_gate(awaited.as_ref());
         outcome
     }
 
@@ -190,7 +191,7 @@ impl LocalEngine {
     }
 
     /// Removes the marker that blocks the apply, unless it has to stand in for a denial.
-    fn release(&self, awaited: Option<&ApplyGate>) {
+    fn release_gate(&self, awaited: Option<&ApplyGate>) {
         if let Some(awaited) = awaited.filter(|_| !self.has_unsaved.load(Ordering::Acquire)) {
             awaited.release();
         }
@@ -217,13 +218,13 @@ impl LocalEngine {
                 self.apply_response(question, subject, integration, Ok(denial), Duration::ZERO, outcome);
                 continue;
             }
-            if !question.may_receive(integration) {
+            if !question.is_allowed_for(integration) {
                 continue;
             }
             match client.wants(question.hook, question.type_name, question.action).await {
                 Ok(true) => asked.push((client, messages.for_view(View::from(&**integration)))),
                 Ok(false) => {
-                    Self::warn_about_hooks(client, place, outcome);
+                    Self::emit_hook_warnings(client, place, outcome);
                     record_hard_response(awaited, integration);
                 }
                 Err(failure) => {
@@ -246,7 +247,7 @@ impl LocalEngine {
         if let Some(awaited) = awaited.filter(|awaited| awaited.is_pending()) {
             outcome.denied = true;
             self.save_verdict(&awaited.verdict, RunFolder::deny_apply);
-            self.release(Some(awaited));
+            self.release_gate(Some(awaited));
         }
         let mut integrations = asked.iter().map(|(client, _)| client.integration());
         if HookPosition::from_hook(question.hook) == HookPosition::Before
@@ -258,9 +259,9 @@ impl LocalEngine {
     }
 
     /// Warns once if the report cannot be written. The host accepts no diagnostics at the end of a stage.
-    fn warn_about_report(&self, place: HookPosition, outcome: &mut Outcome) {
+    fn emit_report_warning(&self, place: HookPosition, outcome: &mut Outcome) {
         if !place.is_end_of_stage() {
-            outcome.diagnostics.extend(self.report.as_ref().and_then(Report::take_warning));
+            outcome.diagnostics.extend(self.report.as_ref().and_then(ReportWriter::take_warning));
         }
     }
 
@@ -273,7 +274,7 @@ impl LocalEngine {
         let mut outcome = Outcome::default();
         for client in self.clients.get().into_iter().flatten() {
             client.check_filter(types);
-            Self::warn_about_hooks(client, HookPosition::Before, &mut outcome);
+            Self::emit_hook_warnings(client, HookPosition::Before, &mut outcome);
         }
         outcome.diagnostics
     }
@@ -290,7 +291,7 @@ impl LocalEngine {
             return None;
         }
         let all = self.configuration.integrations.iter();
-        let mut hard = all.filter(|one| one.fail_mode == FailMode::Hard && question.may_receive(one));
+        let mut hard = all.filter(|one| one.fail_mode == FailMode::Hard && question.is_allowed_for(one));
         let integration = Arc::clone(&hard.next()?.name);
         let message = format!("The integration did not respond to {} in time.", question.hook);
         let verdict = Verdict { integration, message };
@@ -351,18 +352,18 @@ impl LocalEngine {
                 duration: took,
             });
         }
-        if effect.halts() || effect == Effect::ApplyDenied {
+        if effect.halts() || effect == ResponseEffect::ApplyDenied {
             let verdict = Verdict { integration: Arc::clone(&integration.name), message: lines.join("\n") };
             self.save_verdict(&verdict, if effect.halts() { RunFolder::halt } else { RunFolder::deny_apply });
         }
         // Report a permanent failure once, not for every resource.
-        if effect == Effect::Warning
+        if effect == ResponseEffect::Warning
             && answer.as_ref().is_err_and(Failure::is_lasting)
-            && !insert(&self.disabled, &integration.name)
+            && !insert_name(&self.disabled, &integration.name)
         {
             return;
         }
-        outcome.denied |= effect.denies() || effect == Effect::ApplyDenied;
+        outcome.denied |= effect.denies() || effect == ResponseEffect::ApplyDenied;
         self.emit_response(question, integration, effect, &lines, &mut outcome.diagnostics);
         // The host ignores these, but `denobridge run` prints them.
         if place.is_end_of_stage() && !is_agreement {
@@ -375,28 +376,28 @@ impl LocalEngine {
         &self,
         question: &HookCall<'_>,
         integration: &Integration,
-        effect: Effect,
+        effect: ResponseEffect,
         lines: &[String],
         diagnostics: &mut Diagnostics,
     ) {
         let (first, rest) = match lines.split_first() {
             Some((first, rest)) => (first.as_str(), rest.join("\n")),
-            None if effect == Effect::Logged => return,
+            None if effect == ResponseEffect::Logged => return,
             None => ("check failed (no reason given)", String::new()),
         };
         let label = question.label;
         match effect {
-            Effect::Logged | Effect::ApplyDenied => {
-                let level = if effect == Effect::Logged { LogLevel::Info } else { LogLevel::Error };
+            ResponseEffect::Logged | ResponseEffect::ApplyDenied => {
+                let level = if effect == ResponseEffect::Logged { LogLevel::Info } else { LogLevel::Error };
                 let text = lines.join("; ").replace("; hint: ", "\nhint: ");
                 let log = question.log.map_or(&*self.log as &dyn LogSink, |log| &**log);
                 log.log(level, &integration.name, &format!("{label}: {text}"), &[]);
             }
-            Effect::Warning | Effect::WarningAndHalt => {
-                let summary = self.lines.deduplicate(format!("[{}] {label}: {first}", integration.name));
+            ResponseEffect::Warning | ResponseEffect::WarningAndHalt => {
+                let summary = self.lines.unique_summary(format!("[{}] {label}: {first}", integration.name));
                 diagnostics.push(Diagnostic::warning(summary, rest));
             }
-            Effect::Error | Effect::Denied | Effect::DeniedAndHalt => {
+            ResponseEffect::Error | ResponseEffect::Denied | ResponseEffect::DeniedAndHalt => {
                 diagnostics.push(Diagnostic::error(format!("[{}] {label}: {first}", integration.name), rest));
             }
         }
@@ -408,8 +409,8 @@ impl LocalEngine {
             return;
         }
         let integration = client.integration();
-        Self::warn_about_hooks(client, place, outcome);
-        if insert(&self.remarked, &integration.name) && integration.values == Values::Full {
+        Self::emit_hook_warnings(client, place, outcome);
+        if insert_name(&self.remarked, &integration.name) && integration.values == Values::Full {
             let summary =
                 format!("[{}] receives sensitive values in plaintext (`values = \"full\"`)", integration.name);
             outcome.diagnostics.push(Diagnostic::warning(summary, ""));
@@ -417,7 +418,7 @@ impl LocalEngine {
     }
 
     /// Warns once about each subscription that has no effect.
-    fn warn_about_hooks(client: &Client, place: HookPosition, outcome: &mut Outcome) {
+    fn emit_hook_warnings(client: &Client, place: HookPosition, outcome: &mut Outcome) {
         if !place.is_end_of_stage() {
             let warning = |remark| Diagnostic::warning(format!("[{}] {remark}", client.integration().name), "");
             outcome.diagnostics.extend(client.take_remarks().into_iter().map(warning));
@@ -464,7 +465,7 @@ fn serialize_params(params: &impl Serialize) -> Arc<str> {
 }
 
 /// Returns whether `name` was newly inserted.
-fn insert(set: &Mutex<BTreeSet<Arc<str>>>, name: &Arc<str>) -> bool {
+fn insert_name(set: &Mutex<BTreeSet<Arc<str>>>, name: &Arc<str>) -> bool {
     set.lock().insert(Arc::clone(name))
 }
 
@@ -472,13 +473,13 @@ fn insert(set: &Mutex<BTreeSet<Arc<str>>>, name: &Arc<str>) -> bool {
 fn stage_end_diagnostic(
     question: &HookCall<'_>,
     integration: &Integration,
-    effect: Effect,
+    effect: ResponseEffect,
     lines: &[String],
 ) -> Diagnostic {
     let (first, rest) =
         lines.split_first().map_or(("check failed (no reason given)", &[][..]), |(first, rest)| (first, rest));
     let summary = format!("[{}] {}: {first}", integration.name, question.label);
-    let make = if effect == Effect::ApplyDenied { Diagnostic::error } else { Diagnostic::warning };
+    let make = if effect == ResponseEffect::ApplyDenied { Diagnostic::error } else { Diagnostic::warning };
     make(summary, rest.join("\n"))
 }
 

@@ -3,11 +3,11 @@
 
 mod apply_gate;
 mod deferred_log;
+mod effect;
 mod in_flight;
 mod label;
 mod local;
 mod metadata;
-mod outcome;
 #[cfg(test)]
 mod tests;
 
@@ -24,15 +24,15 @@ use crate::configuration::{Configuration, FailMode, Integration, ReportOptions, 
 use crate::process::{Launcher, Limits};
 use crate::protocol::{Action, Event, Host, HostKind, Run, ShutdownReason, StageEvent};
 use crate::redaction::{KnownSecrets, View};
-use crate::report::{Step, ValueLimits};
+use crate::report::{RequestKind, ValueLimits};
 use crate::run_state::{HostProcess, RunFolder, Verdict};
 use crate::supervisor::{Endpoint, RemoteEngine};
 use crate::{Hook, Moment, Subject};
 
+use effect::HookPosition;
 use in_flight::{CallGuard, InFlightCalls};
 pub(crate) use label::{Label, split_hint};
 use local::LocalEngine;
-use outcome::HookPosition;
 
 /// Options for an engine that starts its own integrations.
 pub struct EngineOptions {
@@ -124,7 +124,7 @@ impl HookCall<'_> {
     }
 
     /// Whether the configuration allows `integration` to receive this call.
-    pub(crate) fn may_receive(&self, integration: &Integration) -> bool {
+    pub(crate) fn is_allowed_for(&self, integration: &Integration) -> bool {
         self.is_in_scope(integration)
             && (!self.repeated || integration.replan_events)
             && integration.hooks.as_ref().is_none_or(|hooks| hooks.contains(&self.hook))
@@ -193,7 +193,7 @@ impl Engine {
         }
     }
 
-    pub(crate) fn run_folder(&self) -> &RunFolder {
+    pub(crate) fn run_dir(&self) -> &RunFolder {
         &self.run
     }
 
@@ -271,11 +271,11 @@ impl Engine {
             return None;
         }
         let needs_values = |one: &Integration| {
-            one.fail_mode == FailMode::Hard && one.values != Values::None && question.may_receive(one)
+            one.fail_mode == FailMode::Hard && one.values != Values::None && question.is_allowed_for(one)
         };
         let reason = "the run has too many secrets to redact, so events have no values\n\
                       hint: reduce the size of sensitive values, or set `values = \"none\"` for the integration";
-        let outcome = self.handle_unsendable_for(hook, needs_values, question.label.text(), reason);
+        let outcome = self.handle_unsendable_for(hook, needs_values, question.label.as_str(), reason);
         outcome.diagnostics.has_errors().then_some(outcome)
     }
 
@@ -293,9 +293,9 @@ impl Engine {
     }
 
     /// Under `denobridge run`, completes the run's plan stage before the first change. Denies the change if that fails.
-    pub(crate) async fn before_changes(&self, provider: &str) -> Outcome {
+    pub(crate) async fn await_plan_check(&self, provider: &str) -> Outcome {
         let Dispatcher::Remote(remote) = &self.asking else { return Outcome::default() };
-        match remote.before_changes().await {
+        match remote.await_plan_check().await {
             Ok(outcome) => outcome,
             Err(reason) => self.handle_unsendable(Hook::PlanStageComplete, provider, "apply", &reason),
         }
@@ -309,7 +309,7 @@ impl Engine {
         {
             return Outcome { diagnostics: halt_error(&halt, label).into(), denied: true };
         }
-        self.handle_unsendable_for(hook, |integration| question.may_receive(integration), label.text(), reason)
+        self.handle_unsendable_for(hook, |integration| question.is_allowed_for(integration), label.as_str(), reason)
     }
 
     /// Handles an event that cannot be sent. Hard integrations fail closed.
@@ -318,7 +318,8 @@ impl Engine {
             // The request's other hook is skipped too.
             let is_lost = |other: &Hook| {
                 *other == hook
-                    || (hook.subject() == Subject::Instance && Step::from_hook(*other) == Step::from_hook(hook))
+                    || (hook.subject() == Subject::Instance
+                        && RequestKind::from_hook(*other) == RequestKind::from_hook(hook))
             };
             integration.is_for(provider) && integration.hooks.as_ref().is_none_or(|hooks| hooks.iter().any(is_lost))
         };
@@ -369,7 +370,7 @@ impl Engine {
     pub(crate) fn stop(&self, host: HostKind) {
         match host {
             HostKind::Terraform => self.work.mark_interrupted(),
-            HostKind::Pulumi => self.work.stop(),
+            HostKind::Pulumi => self.work.interrupt_if_busy(),
         }
         self.interrupt_calls();
     }
@@ -384,7 +385,7 @@ impl Engine {
 
     /// Tracks a provider call until the returned guard is dropped.
     pub(crate) fn track_call(&self, call: &Call) -> CallGuard {
-        self.work.begin(call)
+        self.work.track(call)
     }
 
     /// Shuts down this process's integrations. An earlier interrupt overrides `reason`.

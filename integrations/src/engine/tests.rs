@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value as Json, json};
 
+use super::effect::{HookPosition, ResponseEffect, response_effect};
 use super::metadata::MetadataBudget;
-use super::outcome::{Effect, HookPosition, response_effect};
 use crate::Hook;
 use crate::configuration::{FailMode, Integration, Program};
 use crate::process::Failure;
@@ -22,7 +22,7 @@ fn hook_response(status: Status, action: Option<RequestedAction>) -> Result<Hook
 /// The table of `docs/reference/integration-protocol.md`: for each of pass, warn, fail, halt and a fault, what becomes of it.
 #[test]
 fn effects_match_documented_table() {
-    use Effect::{ApplyDenied, Denied, DeniedAndHalt, Error, Logged, Warning, WarningAndHalt};
+    use ResponseEffect::{ApplyDenied, Denied, DeniedAndHalt, Error, Logged, Warning, WarningAndHalt};
     let answers = [
         hook_response(Status::Pass, None),
         hook_response(Status::Warn, None),

@@ -28,9 +28,9 @@ impl Hooks {
         call: &Call,
         request: &InvokeActionRequest,
     ) -> Result<PendingInvoke, Diagnostics> {
-        let said = self.require_apply(call).await?;
+        let said = self.ensure_apply_stage(call).await?;
         let name = &request.type_name;
-        let Some(component) = self.component(SchemaKind::Action, name) else {
+        let Some(component) = self.component_schema(SchemaKind::Action, name) else {
             return self
                 .handle_unsendable(Hook::PreInvokeAction, name, "the provider returned no schema for this type")
                 .map(|_| PendingInvoke(None));

@@ -30,9 +30,9 @@ impl Hooks {
         request: &ApplyResourceChangeRequest,
     ) -> Result<PendingApply, Diagnostics> {
         self.require_checked_command()?;
-        let said = self.require_apply(call).await?;
+        let said = self.ensure_apply_stage(call).await?;
         let name = &request.type_name;
-        let Some(component) = self.component(SchemaKind::Resource, name) else {
+        let Some(component) = self.component_schema(SchemaKind::Resource, name) else {
             return self
                 .handle_unsendable(Hook::PreApply, name, "the provider returned no schema for this type")
                 .map(|_| PendingApply(None));

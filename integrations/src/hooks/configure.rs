@@ -32,7 +32,7 @@ impl Hooks {
     ) -> Result<Diagnostics, Diagnostics> {
         // An attached host reconfigures the same process for each walk.
         self.end_walk(Some(call)).await;
-        self.previews.begin(self.engine.run_folder(), &self.provider.address);
+        self.previews.begin_walk(self.engine.run_dir(), &self.provider.address);
         if !request.terraform_version.is_empty() && self.kind == HostKind::Terraform {
             let mut host = self.host.lock();
             host.version = Some(request.terraform_version.clone());
@@ -100,9 +100,9 @@ impl Hooks {
     }
 
     /// Starts the apply stage if needed. A change proves that this is an apply, whatever was inferred earlier.
-    pub(super) async fn require_apply(&self, call: &Call) -> Result<Diagnostics, Diagnostics> {
+    pub(super) async fn ensure_apply_stage(&self, call: &Call) -> Result<Diagnostics, Diagnostics> {
         let _turn = self.beginning.lock().await;
-        if self.stages.lock().open_stage() == Some(Stage::Apply) {
+        if self.stages.lock().active_stage() == Some(Stage::Apply) {
             return Ok(Diagnostics::new());
         }
         // The work so far is a plan that can be rejected. It is not a preview, which would cover all new resources.
@@ -113,26 +113,26 @@ impl Hooks {
 
     /// Fails if an integration rejected the plan.
     async fn ensure_plan_approved(&self) -> Result<(), Diagnostics> {
-        let Outcome { diagnostics, denied: is_denied } = self.engine.before_changes(&self.provider.address).await;
+        let Outcome { diagnostics, denied: is_denied } = self.engine.await_plan_check(&self.provider.address).await;
         if is_denied {
             return Err(diagnostics);
         }
         // The planning process may still be waiting. Wait only once, since some platforms cannot detect its exit.
         let is_first = !self.has_waited.swap(true, Ordering::Relaxed);
         let _ = tokio::time::timeout(VERDICT_TIMEOUT, async {
-            while is_first && self.engine.run_folder().awaits_verdict() {
+            while is_first && self.engine.run_dir().awaits_verdict() {
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
         })
         .await;
-        match self.engine.run_folder().apply_denied() {
+        match self.engine.run_dir().apply_denied() {
             Some(verdict) => Err(denial_error(&verdict).into()),
             None => Ok(()),
         }
     }
 
     async fn begin_stage(&self, call: &Call, stage: Stage) -> Result<Diagnostics, Diagnostics> {
-        let pass = if stage == Stage::Plan { self.engine.run_folder().next_pass(&self.provider.address) } else { 1 };
+        let pass = if stage == Stage::Plan { self.engine.run_dir().next_pass(&self.provider.address) } else { 1 };
         self.stages.lock().begin(stage, pass);
         let hook = if stage == Stage::Apply { Hook::ApplyStageStart } else { Hook::PlanStageStart };
         self.call_stage_hook(Some(call), hook, None).await
@@ -141,15 +141,15 @@ impl Hooks {
     /// Ends the current walk and its open stage, if any.
     async fn end_walk(&self, call: Option<&Call>) {
         // Do this first: Pulumi may not wait for integrations to respond.
-        if self.stages.lock().open_stage() == Some(Stage::Plan) {
-            self.previews.end(self.engine.run_folder(), &self.provider.address);
+        if self.stages.lock().active_stage() == Some(Stage::Plan) {
+            self.previews.end_walk(self.engine.run_dir(), &self.provider.address);
         }
         self.end_stage(call).await;
     }
 
     /// Ends the stage that is open, if any.
     async fn end_stage(&self, call: Option<&Call>) {
-        let Some(stage) = self.stages.lock().open_stage() else { return };
+        let Some(stage) = self.stages.lock().active_stage() else { return };
         let hook = if stage == Stage::Apply { Hook::ApplyStageComplete } else { Hook::PlanStageComplete };
         let message = self.completion_event(stage);
         // The host accepts no diagnostics here. They go to the log and the report.
@@ -180,7 +180,7 @@ impl Hooks {
     ) -> Result<Diagnostics, Diagnostics> {
         let event = event.unwrap_or_else(|| self.stage_event());
         let host = self.host();
-        let label = Label::stage(hook);
+        let label = Label::for_stage(hook);
         let question = HookCall {
             hook,
             run: &event.run,

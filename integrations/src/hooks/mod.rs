@@ -11,7 +11,7 @@ mod plan;
 mod previews;
 mod reads;
 mod refresh;
-mod repeats;
+mod repeated_plans;
 mod secrets;
 mod stages;
 mod subject;
@@ -33,14 +33,14 @@ use crate::protocol::{
 };
 use crate::redaction::{self, View};
 use crate::run_state::{HostProcess, RunLocation, infer_operation};
-use crate::state_file::Addresses;
+use crate::state_file::AddressIndex;
 
 pub(crate) use configure::denial_error;
 pub(crate) use plan::default_destroy_plan;
-use previews::Previews;
-use repeats::RepeatTracker;
+use previews::PreviewTracker;
+use repeated_plans::RepeatTracker;
 use secrets::StoredSecrets;
-use stages::Stages;
+use stages::StageTracker;
 pub(crate) use subject::parse_urn;
 use subject::{ComponentCache, RequestSubject};
 
@@ -69,20 +69,20 @@ pub struct Hooks {
     stack: OnceLock<Arc<str>>,
     /// The operation inferred from the host's command line.
     asked_for: Operation,
-    previews: Previews,
+    previews: PreviewTracker,
     /// Whether this process has already waited for a verdict.
     has_waited: AtomicBool,
     host: Mutex<Host>,
     schema: OnceLock<SchemaCatalog>,
     components: ComponentCache,
     sequence: AtomicU64,
-    stages: Mutex<Stages>,
+    stages: Mutex<StageTracker>,
     /// Held while a stage starts, so that its start event precedes all others.
     beginning: tokio::sync::Mutex<()>,
     repeats: RepeatTracker,
     /// Imported states that have not been refreshed yet.
     imported: Mutex<Vec<(Arc<str>, DynamicValue)>>,
-    addresses: OnceLock<Addresses>,
+    addresses: OnceLock<AddressIndex>,
     /// The location of Terraform's state.
     state_source: Option<StateSource>,
     stored_secrets: Mutex<Arc<StoredSecrets>>,
@@ -124,7 +124,7 @@ impl Hooks {
             place,
             stack: OnceLock::new(),
             asked_for: infer_operation(host.arguments()),
-            previews: Previews::default(),
+            previews: PreviewTracker::default(),
             has_waited: AtomicBool::new(false),
             host: Mutex::new(Host { name, version: None, kind }),
             schema: OnceLock::new(),
@@ -225,7 +225,7 @@ impl Hooks {
     }
 
     /// The Pulumi URN, which identifies a resource before it has an ID.
-    fn subject<'c>(&self, call: &'c Call) -> Option<&'c str> {
+    fn pulumi_urn<'c>(&self, call: &'c Call) -> Option<&'c str> {
         call.subject().filter(|_| self.kind == HostKind::Pulumi)
     }
 
@@ -247,7 +247,7 @@ impl Hooks {
     fn run_snapshot(&self) -> Run {
         let stages = self.stages.lock();
         Run {
-            id: Arc::clone(self.engine.run_folder().id()),
+            id: Arc::clone(self.engine.run_dir().id()),
             seq: self.sequence.fetch_add(1, Ordering::Relaxed) + 1,
             host: self.kind,
             operation: stages.operation(self.asked_for),

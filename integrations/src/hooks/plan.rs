@@ -7,7 +7,7 @@ use denobridge_core::provider::{PlanResourceChangeRequest, PlanResourceChangeRes
 use denobridge_core::schema::SchemaKind;
 use denobridge_core::{Call, CallError, Diagnostics};
 
-use super::repeats::RepeatKind;
+use super::repeated_plans::RepeatKind;
 use super::{Hooks, PendingRequest, RequestSubject, previews};
 use crate::Hook;
 use crate::protocol::{Action, HostKind, InstanceEvent, Phase};
@@ -34,10 +34,10 @@ impl Hooks {
         request: &PlanResourceChangeRequest,
     ) -> Result<PendingPlan, Diagnostics> {
         let name = &request.type_name;
-        let component = self.component(SchemaKind::Resource, name);
+        let component = self.component_schema(SchemaKind::Resource, name);
         let plan = component
             .as_ref()
-            .zip(self.subject(call))
+            .zip(self.pulumi_urn(call))
             .and_then(|(component, urn)| previews::hash_plan(urn, &component.ty, request));
         if self.is_duplicate_plan(call, request, plan.as_ref()) {
             return Ok(PendingPlan(None));
@@ -92,10 +92,10 @@ impl Hooks {
             _ => counts.failed += 1,
         });
         if action == Some(Action::Replace) {
-            self.repeats.expect(RepeatKind::Creation, &request.type_name, self.subject(call), &request.config);
+            self.repeats.expect(RepeatKind::Creation, &request.type_name, self.pulumi_urn(call), &request.config);
         }
         if pulumi_method(call) == Some(PulumiMethod::Diff) {
-            self.repeats.expect(RepeatKind::Preview, &request.type_name, self.subject(call), &request.config);
+            self.repeats.expect(RepeatKind::Preview, &request.type_name, self.pulumi_urn(call), &request.config);
         }
         let requires_replace: Vec<String> = decision
             .iter()
@@ -114,7 +114,7 @@ impl Hooks {
         };
         said.extend(self.call_hook(call, Hook::PostPlan, &about, action, event).await.diagnostics);
         if let Some(plan) = plan.filter(|_| !failed && !said.has_errors()) {
-            self.previews.add(plan);
+            self.previews.record(plan);
         }
         said
     }
@@ -127,7 +127,7 @@ impl Hooks {
         {
             return true;
         }
-        if is_creation && self.repeats.take(RepeatKind::Creation, name, self.subject(call), config) {
+        if is_creation && self.repeats.take(RepeatKind::Creation, name, self.pulumi_urn(call), config) {
             return true;
         }
         match pulumi_method(call) {
@@ -136,7 +136,7 @@ impl Hooks {
             Some(PulumiMethod::Create) if !call.preview() => self.previews.was_previewed(plan),
             Some(PulumiMethod::Update | PulumiMethod::Delete) if !call.preview() => true,
             Some(PulumiMethod::Create | PulumiMethod::Update) => {
-                self.repeats.take(RepeatKind::Preview, name, self.subject(call), config)
+                self.repeats.take(RepeatKind::Preview, name, self.pulumi_urn(call), config)
             }
             _ => false,
         }

@@ -12,7 +12,7 @@ use crate::run_state::RunFolder;
 
 /// One provider's previews, from this process and earlier ones.
 #[derive(Default)]
-pub(super) struct Previews(Mutex<PlanHashes>);
+pub(super) struct PreviewTracker(Mutex<PlanHashes>);
 
 #[derive(Default)]
 struct PlanHashes {
@@ -32,14 +32,14 @@ pub(super) fn hash_plan(urn: &str, ty: &Type, request: &PlanResourceChangeReques
     Some(format!("{:016x}", hasher.finish()))
 }
 
-impl Previews {
+impl PreviewTracker {
     /// Starts a walk and loads the plans of earlier walks.
-    pub(super) fn begin(&self, run: &RunFolder, provider: &str) {
+    pub(super) fn begin_walk(&self, run: &RunFolder, provider: &str) {
         *self.0.lock() = PlanHashes { before: run.previewed(provider), now: BTreeSet::new() };
     }
 
     /// Records an approved plan.
-    pub(super) fn add(&self, plan: String) {
+    pub(super) fn record(&self, plan: String) {
         self.0.lock().now.insert(plan);
     }
 
@@ -49,7 +49,7 @@ impl Previews {
     }
 
     /// Saves the plans of a finished plan or preview.
-    pub(super) fn end(&self, run: &RunFolder, provider: &str) {
+    pub(super) fn end_walk(&self, run: &RunFolder, provider: &str) {
         run.set_previewed(provider, &std::mem::take(&mut self.0.lock().now));
     }
 

@@ -109,7 +109,7 @@ impl Hooks {
         type_name: &Arc<str>,
         config: &DynamicValue,
     ) -> Result<PendingRead, Diagnostics> {
-        let Some(component) = self.component(kind, type_name) else {
+        let Some(component) = self.component_schema(kind, type_name) else {
             return self
                 .handle_unsendable(hook, type_name, "the provider returned no schema for this type")
                 .map(|_| PendingRead(None));

@@ -5,7 +5,7 @@ use denobridge_core::provider::{ImportResourceStateResponse, ReadResourceRequest
 use denobridge_core::schema::SchemaKind;
 use denobridge_core::{Call, CallError, Diagnostics, DynamicValue};
 
-use super::subject::Component;
+use super::subject::ComponentSchema;
 use super::{Hooks, PendingRequest, RequestSubject};
 use crate::Hook;
 use crate::protocol::InstanceEvent;
@@ -28,7 +28,7 @@ impl Hooks {
     }
 
     /// Whether a state came from an import.
-    fn is_import(&self, type_name: &str, component: &Component, state: &Value) -> bool {
+    fn is_import(&self, type_name: &str, component: &ComponentSchema, state: &Value) -> bool {
         let mut imported = self.imported.lock();
         let is_it = |found: &DynamicValue| found.decode(&component.ty).is_ok_and(|found| found == *state);
         let found = imported.iter().position(|(name, found)| **name == *type_name && is_it(found));
@@ -45,7 +45,7 @@ impl Hooks {
         request: &ReadResourceRequest,
     ) -> Result<PendingRefresh, Diagnostics> {
         let name = &request.type_name;
-        let Some(component) = self.component(SchemaKind::Resource, name) else {
+        let Some(component) = self.component_schema(SchemaKind::Resource, name) else {
             return self
                 .handle_unsendable(Hook::PreRefresh, name, "the provider returned no schema for this type")
                 .map(|_| PendingRefresh(None));

@@ -10,7 +10,7 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_core::mask::carry_marks;
 
 use super::Hooks;
-use super::subject::{Component, RequestSubject};
+use super::subject::{ComponentSchema, RequestSubject};
 use crate::engine::Label;
 use crate::redaction::{KnownSecrets, ShortSecrets};
 
@@ -23,14 +23,14 @@ pub(super) type StoredSecrets = tokio::sync::OnceCell<Result<ShortSecrets, Strin
 
 /// Everything that determines which parts of one request and its response are secret.
 pub(super) struct SecretScope {
-    pub(super) component: Arc<Component>,
+    pub(super) component: Arc<ComponentSchema>,
     pub(super) known: KnownSecrets,
     /// The request values whose marks apply to the response. Marks do not cross the provider protocol.
     inputs: Vec<Value>,
 }
 
 impl SecretScope {
-    fn mark(&self, value: Value) -> Value {
+    fn apply_marks(&self, value: Value) -> Value {
         self.inputs.iter().fold(value, |value, input| carry_marks(input, value))
     }
 }
@@ -39,7 +39,7 @@ impl Hooks {
     /// Decodes the values of a request. If there are several, the first is the prior state.
     pub(super) async fn decode_request<const N: usize>(
         &self,
-        component: Arc<Component>,
+        component: Arc<ComponentSchema>,
         encoded: [&DynamicValue; N],
     ) -> Result<(SecretScope, [Value; N]), String> {
         let known = self.engine.known_secrets().scoped();
@@ -60,7 +60,7 @@ impl Hooks {
             inputs.extend(values.first().cloned());
         }
         let scope = SecretScope { component, known, inputs };
-        let values = values.map(|value| scope.mark(value));
+        let values = values.map(|value| scope.apply_marks(value));
         Ok((scope, values))
     }
 
@@ -71,7 +71,7 @@ impl Hooks {
         encoded: Option<&DynamicValue>,
     ) -> Option<Value> {
         let encoded = encoded?;
-        let state = encoded.decode(about.ty()).ok().map(|state| about.scope.mark(state));
+        let state = encoded.decode(about.ty()).ok().map(|state| about.scope.apply_marks(state));
         // Diagnostics can quote the secrets of an invalid state.
         let readable = state.clone().unwrap_or_else(|| Value::object(encoded.decode_valid_attributes(about.ty())));
         about.known_secrets().learn(about.block(), &readable);
@@ -81,7 +81,7 @@ impl Hooks {
         let RequestSubject { resource, label, scope, .. } = about;
         if resource.id.take_if(|id| scope.known.would_redact(id)).is_some() {
             resource.identity = None;
-            *label = Label::address(resource.address.as_ref().unwrap_or(&resource.type_name));
+            *label = Label::from_address(resource.address.as_ref().unwrap_or(&resource.type_name));
         }
         state
     }

@@ -6,7 +6,7 @@ use crate::protocol::{Counts, Operation, Phase, Stage};
 
 /// A stage that has begun.
 #[derive(Clone, Debug)]
-struct OpenStage {
+struct ActiveStage {
     stage: Stage,
     began: Instant,
     counts: Counts,
@@ -14,26 +14,26 @@ struct OpenStage {
 
 /// The stages of one provider process.
 #[derive(Debug, Default)]
-pub(super) struct Stages {
-    open: Option<OpenStage>,
+pub(super) struct StageTracker {
+    open: Option<ActiveStage>,
     pass: Option<u32>,
     is_apply: bool,
 }
 
-impl Stages {
+impl StageTracker {
     pub(super) fn stage(&self) -> Stage {
         self.open.as_ref().map_or(Stage::Init, |open| open.stage)
     }
 
     /// The stage that has begun and not ended.
-    pub(super) fn open_stage(&self) -> Option<Stage> {
+    pub(super) fn active_stage(&self) -> Option<Stage> {
         self.open.as_ref().map(|open| open.stage)
     }
 
     pub(super) fn begin(&mut self, stage: Stage, pass: u32) {
         self.is_apply = stage == Stage::Apply;
         self.pass = Some(pass);
-        self.open = Some(OpenStage { stage, began: Instant::now(), counts: Counts::default() });
+        self.open = Some(ActiveStage { stage, began: Instant::now(), counts: Counts::default() });
     }
 
     pub(super) fn end(&mut self) {
@@ -55,7 +55,7 @@ impl Stages {
 
     /// The operation from the command line, falling back to the one that the open stage implies.
     pub(super) fn operation(&self, said: Operation) -> Operation {
-        match (said, self.open_stage()) {
+        match (said, self.active_stage()) {
             (Operation::Unknown, Some(Stage::Apply)) => Operation::Apply,
             (Operation::Unknown, Some(Stage::Plan)) => Operation::Plan,
             (said, _) => said,

@@ -14,7 +14,7 @@ use super::secrets::SecretScope;
 use crate::engine::Label;
 use crate::protocol::{AddressSource, HostKind, Resource, State};
 use crate::redaction::{self, KnownSecrets, View};
-use crate::state_file::{Address, Addresses};
+use crate::state_file::{AddressIndex, ResourceAddress};
 
 pub(super) struct RequestSubject {
     pub(super) resource: Resource,
@@ -41,7 +41,7 @@ impl RequestSubject {
 }
 
 /// A component with the type of its values.
-pub(super) struct Component {
+pub(super) struct ComponentSchema {
     pub(super) schema: Schema,
     pub(super) ty: Type,
 }
@@ -50,17 +50,17 @@ pub(super) struct Component {
 #[derive(Default)]
 pub(super) struct ComponentCache(Mutex<ComponentMap>);
 
-type ComponentMap = HashMap<(SchemaKind, Arc<str>), Arc<Component>>;
+type ComponentMap = HashMap<(SchemaKind, Arc<str>), Arc<ComponentSchema>>;
 
 impl Hooks {
     /// A component of the provider, if its schema is known.
-    pub(super) fn component(&self, kind: SchemaKind, name: &Arc<str>) -> Option<Arc<Component>> {
+    pub(super) fn component_schema(&self, kind: SchemaKind, name: &Arc<str>) -> Option<Arc<ComponentSchema>> {
         let mut components = self.components.0.lock();
         if let Some(component) = components.get(&(kind, Arc::clone(name))) {
             return Some(Arc::clone(component));
         }
         let schema = self.schema.get()?.get(kind, name).ok()??.clone();
-        let component = Arc::new(Component { ty: schema.implied_type(), schema });
+        let component = Arc::new(ComponentSchema { ty: schema.implied_type(), schema });
         components.insert((kind, Arc::clone(name)), Arc::clone(&component));
         Some(component)
     }
@@ -95,22 +95,22 @@ impl Hooks {
             resource.name = Some(name.into());
             resource.address = Some(format!("{token} {name}").into());
             resource.address_source = AddressSource::Urn;
-        } else if let Some(address) = resource.id.as_deref().and_then(|id| self.guess_address(type_name, id)) {
+        } else if let Some(address) = resource.id.as_deref().and_then(|id| self.infer_address(type_name, id)) {
             resource.name = Some(address.name);
             resource.address = Some(address.address);
             resource.module_path = address.module;
             resource.address_source = AddressSource::State;
         }
         let label = match &resource.address {
-            Some(address) => Label::address(address),
-            None => Label::instance(type_name, resource.id.as_deref(), values, known),
+            Some(address) => Label::from_address(address),
+            None => Label::for_instance(type_name, resource.id.as_deref(), values, known),
         };
         let number = crate::report::next_request_number();
         RequestSubject { resource, label, number, scope, repeated: false }
     }
 
-    fn guess_address(&self, type_name: &str, id: &str) -> Option<Address> {
-        let addresses = self.addresses.get_or_init(|| Addresses::read(self.state_file()));
+    fn infer_address(&self, type_name: &str, id: &str) -> Option<ResourceAddress> {
+        let addresses = self.addresses.get_or_init(|| AddressIndex::read(self.state_file()));
         addresses.find(type_name, id).cloned()
     }
 

@@ -9,7 +9,7 @@ use denobridge_process::rpc::Tail;
 use parking_lot::Mutex;
 
 use super::limits::Limits;
-use super::text::{redacted_line, to_single_line};
+use super::sanitize::{redacted_line, to_single_line};
 use crate::protocol::LogMessage;
 use crate::redaction::KnownSecrets;
 

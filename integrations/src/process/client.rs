@@ -19,7 +19,7 @@ use super::failure::{Exit, Failure};
 use super::incoming::{METHOD_NOT_FOUND, RpcError, excerpt};
 use super::launcher::Launcher;
 use super::limits::Limits;
-use super::session::{NoResponse, Session};
+use super::session::{Session, SessionError};
 use super::subscription::{self, HookSet, Subscription};
 use crate::Hook;
 use crate::configuration::{FailMode, Integration};
@@ -32,7 +32,7 @@ pub struct Client {
     /// The hooks that are both available and allowed by the configuration.
     possible: HookSet,
     in_flight: Semaphore,
-    lifecycle: Mutex<Lifecycle>,
+    lifecycle: Mutex<ClientLifecycle>,
 }
 
 /// The settings for starting a process.
@@ -44,8 +44,8 @@ struct LaunchSettings {
     log: Arc<ChildLog>,
 }
 
-struct Lifecycle {
-    state: State,
+struct ClientLifecycle {
+    state: ClientState,
     /// The subscriptions of the most recent process.
     agreement: Option<Arc<Subscription>>,
     /// Subscribed hooks that are not implemented.
@@ -57,7 +57,7 @@ struct Lifecycle {
     reported: BTreeSet<String>,
 }
 
-enum State {
+enum ClientState {
     /// Not started yet.
     Idle,
     Starting(StartupTask),
@@ -105,8 +105,8 @@ impl Client {
         log: Arc<dyn LogSink>,
         known: KnownSecrets,
     ) -> Arc<Self> {
-        let lifecycle = Lifecycle {
-            state: State::Idle,
+        let lifecycle = ClientLifecycle {
+            state: ClientState::Idle,
             agreement: None,
             dropped: HookSet::default(),
             restarts: 0,
@@ -151,14 +151,14 @@ impl Client {
         }
         if self.lifecycle.lock().agreement.is_none() {
             let step = self.lifecycle.lock().next_step(&self.setup);
-            if let Step::Wait(start) = step {
+            if let StartupStep::Wait(start) = step {
                 let started = start.outcome.clone().await.ok()?;
                 self.lifecycle.lock().record_startup(&self.setup, &start, Ok(started));
             }
         }
         let (cause, hint) = self.lifecycle.lock().agreement.as_ref()?.unusable_reason()?;
         let messages = vec![format!("the integration cannot be enforced: {cause}"), format!("hint: {hint}")];
-        Some(HookResult { status: Status::Fail, messages: Some(messages), ..empty_pass() })
+        Some(HookResult { status: Status::Fail, messages: Some(messages), ..default_hook_result() })
     }
 
     /// Adds a warning for each part of the filter that can match nothing, unless the whole integration is unusable.
@@ -219,16 +219,18 @@ impl Client {
             self.track_timeouts(&reply);
             match reply {
                 Ok(Ok(result)) => return parse_hook_result(method, result, self.setup.log.known_secrets()),
-                Ok(Err(error)) if error.code == METHOD_NOT_FOUND && self.drop_hook(hook) => return Ok(empty_pass()),
+                Ok(Err(error)) if error.code == METHOD_NOT_FOUND && self.drop_hook(hook) => {
+                    return Ok(default_hook_result());
+                }
                 Ok(Err(error)) => {
                     return Err(Failure::Error {
                         method,
                         error: error.describe(self.setup.log.known_secrets()).into(),
                     });
                 }
-                Err(NoResponse::TimedOut) => return Err(Failure::Timeout { method, limit }),
-                Err(NoResponse::ProtocolViolation(what)) => return Err(Failure::Protocol { what }),
-                Err(NoResponse::Exited(exit)) => session = self.replacement_session(method, exit, deadline).await?,
+                Err(SessionError::TimedOut) => return Err(Failure::Timeout { method, limit }),
+                Err(SessionError::ProtocolViolation(what)) => return Err(Failure::Protocol { what }),
+                Err(SessionError::Exited(exit)) => session = self.restart_session(method, exit, deadline).await?,
             }
         }
     }
@@ -242,25 +244,25 @@ impl Client {
     /// Whether the client has left its initial idle state.
     #[must_use]
     pub fn is_started(&self) -> bool {
-        !matches!(self.lifecycle.lock().state, State::Idle)
+        !matches!(self.lifecycle.lock().state, ClientState::Idle)
     }
 
     /// Stops the process and its descendants with `shutdown`, then SIGTERM, then SIGKILL. Pending calls can complete in
     /// the meantime. The integration cannot be restarted.
     pub async fn shutdown(&self, reason: ShutdownReason) {
-        let state = std::mem::replace(&mut self.lifecycle.lock().state, State::ShutDown);
+        let state = std::mem::replace(&mut self.lifecycle.lock().state, ClientState::ShutDown);
         match state {
-            State::Running(session) | State::Disabled { session: Some(session), .. } => {
+            ClientState::Running(session) | ClientState::Disabled { session: Some(session), .. } => {
                 session.shutdown(reason).await;
             }
             // Aborting the task drops and kills the process.
-            State::Starting(start) => start.task.abort(),
+            ClientState::Starting(start) => start.task.abort(),
             _ => {}
         }
     }
 
     /// Returns a replacement for a process that exited during a call.
-    async fn replacement_session(
+    async fn restart_session(
         &self,
         method: &'static str,
         exit: Arc<Exit>,
@@ -280,9 +282,9 @@ impl Client {
             let start = {
                 let mut lifecycle = self.lifecycle.lock();
                 match lifecycle.next_step(&self.setup) {
-                    Step::Ready(session) => return Ok(session),
-                    Step::Failed(failure) => return Err(failure),
-                    Step::Wait(start) => start,
+                    StartupStep::Ready(session) => return Ok(session),
+                    StartupStep::Failed(failure) => return Err(failure),
+                    StartupStep::Wait(start) => start,
                 }
             };
             let outcome = start.outcome.clone().await;
@@ -294,13 +296,13 @@ impl Client {
 
     /// Counts consecutive timeouts. A soft integration is eventually disabled, because it would delay every step for no
     /// result. A hard integration is never disabled this way, because the run cannot proceed without it.
-    fn track_timeouts(&self, reply: &Result<Result<Json, RpcError>, NoResponse>) {
+    fn track_timeouts(&self, reply: &Result<Result<Json, RpcError>, SessionError>) {
         let integration = &self.setup.integration;
         let mut lifecycle = self.lifecycle.lock();
         match reply {
-            Err(NoResponse::TimedOut) => lifecycle.timeouts += 1,
+            Err(SessionError::TimedOut) => lifecycle.timeouts += 1,
             // A crash does not affect the count.
-            Err(NoResponse::Exited(_)) => return,
+            Err(SessionError::Exited(_)) => return,
             _ => lifecycle.timeouts = 0,
         }
         let limit = integration.give_up_after;
@@ -322,13 +324,13 @@ impl Client {
 }
 
 /// The next step towards a running process.
-enum Step {
+enum StartupStep {
     Ready(Arc<Session>),
     Failed(Failure),
     Wait(StartupTask),
 }
 
-impl Lifecycle {
+impl ClientLifecycle {
     fn usable_hooks(&self) -> impl Iterator<Item = Hook> {
         self.agreement
             .iter()
@@ -337,26 +339,26 @@ impl Lifecycle {
     }
 
     /// Returns the next step, starting a process if necessary.
-    fn next_step(&mut self, setup: &Arc<LaunchSettings>) -> Step {
+    fn next_step(&mut self, setup: &Arc<LaunchSettings>) -> StartupStep {
         let start = match &self.state {
-            State::Running(session) if !session.has_exited() => return Step::Ready(Arc::clone(session)),
-            State::Running(session) if self.restarts < setup.limits.restarts => {
+            ClientState::Running(session) if !session.has_exited() => return StartupStep::Ready(Arc::clone(session)),
+            ClientState::Running(session) if self.restarts < setup.limits.restarts => {
                 let ended = Arc::clone(session);
                 self.restart(setup, Some(ended))
             }
-            State::Running(session) => {
-                let gone = Failure::Gone { exit: session.exit(), restarts: self.restarts };
-                return Step::Failed(self.disable(gone));
+            ClientState::Running(session) => {
+                let gone = Failure::Gone { exit: session.exit_details(), restarts: self.restarts };
+                return StartupStep::Failed(self.disable(gone));
             }
-            State::Starting(start) => return Step::Wait(start.clone()),
-            State::Disabled { because, .. } => {
-                return Step::Failed(Failure::Disabled { because: Arc::clone(because) });
+            ClientState::Starting(start) => return StartupStep::Wait(start.clone()),
+            ClientState::Disabled { because, .. } => {
+                return StartupStep::Failed(Failure::Disabled { because: Arc::clone(because) });
             }
-            State::ShutDown => return Step::Failed(Failure::ShutDown),
-            State::Idle => StartupTask::new(setup, None, Duration::ZERO),
+            ClientState::ShutDown => return StartupStep::Failed(Failure::ShutDown),
+            ClientState::Idle => StartupTask::new(setup, None, Duration::ZERO),
         };
-        self.state = State::Starting(start.clone());
-        Step::Wait(start)
+        self.state = ClientState::Starting(start.clone());
+        StartupStep::Wait(start)
     }
 
     /// Records the startup result. Only the first caller receives a permanent failure.
@@ -367,7 +369,7 @@ impl Lifecycle {
         outcome: Result<ReadyProcess, Failure>,
     ) -> Option<Failure> {
         match &self.state {
-            State::Starting(current) if current.outcome.ptr_eq(&start.outcome) => {}
+            ClientState::Starting(current) if current.outcome.ptr_eq(&start.outcome) => {}
             _ => return None,
         }
         match outcome {
@@ -376,13 +378,13 @@ impl Lifecycle {
                     .into_iter()
                     .for_each(|remark| self.add_warning(remark));
                 self.agreement = Some(started.agreement);
-                self.state = State::Running(started.session);
+                self.state = ClientState::Running(started.session);
                 None
             }
             Err(failure) => {
                 setup.log.log_lifecycle(LogLevel::Warn, &failure.to_string());
                 if (1..setup.limits.restarts).contains(&self.restarts) {
-                    self.state = State::Starting(self.restart(setup, None));
+                    self.state = ClientState::Starting(self.restart(setup, None));
                     return None;
                 }
                 Some(self.disable(failure))
@@ -396,15 +398,15 @@ impl Lifecycle {
     }
 
     fn disable(&mut self, failure: Failure) -> Failure {
-        self.state = State::Disabled { because: Arc::new(failure.clone()), session: None };
+        self.state = ClientState::Disabled { because: Arc::new(failure.clone()), session: None };
         failure
     }
 
     /// Disables the integration but leaves its process running.
     fn disable_without_stopping(&mut self, failure: Failure) {
-        if let State::Running(session) = &self.state {
+        if let ClientState::Running(session) = &self.state {
             let session = Some(Arc::clone(session));
-            self.state = State::Disabled { because: Arc::new(failure), session };
+            self.state = ClientState::Disabled { because: Arc::new(failure), session };
         }
     }
 
@@ -444,9 +446,9 @@ impl LaunchSettings {
         let limit = self.limits.start_of(&self.integration);
         let answer = session.call("initialize", params.into(), Instant::now() + limit).await;
         let answer = answer.map_err(|lost| match lost {
-            NoResponse::TimedOut => Failure::SilentStart { limit, last_lines: self.log.recent_stderr() },
-            NoResponse::Exited(exit) => Failure::Refused { reason: format!("the process {exit}").into() },
-            NoResponse::ProtocolViolation(what) => Failure::Protocol { what },
+            SessionError::TimedOut => Failure::SilentStart { limit, last_lines: self.log.recent_stderr() },
+            SessionError::Exited(exit) => Failure::Refused { reason: format!("the process {exit}").into() },
+            SessionError::ProtocolViolation(what) => Failure::Protocol { what },
         })?;
         let agreement = Subscription::from_response(
             answer,
@@ -465,6 +467,6 @@ fn parse_hook_result(method: &str, result: Json, known: &KnownSecrets) -> Result
 }
 
 /// The result for an unimplemented hook.
-fn empty_pass() -> HookResult {
+fn default_hook_result() -> HookResult {
     HookResult { status: Status::Pass, message: None, messages: None, metadata: None, action: None }
 }

@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use serde_json::Value as Json;
 
-use super::text::redacted_line;
+use super::sanitize::redacted_line;
 use crate::protocol::LogMessage;
 use crate::redaction::KnownSecrets;
 
@@ -15,7 +15,7 @@ const MAX_EXCERPT_CHARS: usize = 200;
 
 /// A line of an integration's stdout.
 #[derive(Debug, PartialEq)]
-pub(super) enum Incoming {
+pub(super) enum IncomingMessage {
     /// A response.
     Response { id: u64, answer: Result<Json, RpcError> },
     /// A `log` notification.
@@ -47,7 +47,7 @@ impl RpcError {
 
 /// The recognized fields. Others are ignored.
 #[derive(Deserialize)]
-struct Message {
+struct RawMessage {
     #[serde(default)]
     id: Json,
     #[serde(default)]
@@ -65,21 +65,21 @@ fn deserialize_present<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Res
     Json::deserialize(deserializer).map(Some)
 }
 
-pub(super) fn parse(line: &[u8], known: &KnownSecrets) -> Incoming {
+pub(super) fn parse(line: &[u8], known: &KnownSecrets) -> IncomingMessage {
     let line = line.trim_ascii();
     match line.first() {
-        None => return Incoming::Blank,
+        None => return IncomingMessage::Blank,
         Some(b'[') => {
-            return Incoming::Invalid(format!("JSON-RPC batches are not supported: {}", excerpt(line, known)));
+            return IncomingMessage::Invalid(format!("JSON-RPC batches are not supported: {}", excerpt(line, known)));
         }
         Some(b'{') => {}
         Some(_) => return unexpected_output(line, known),
     }
-    let message: Message = match serde_json::from_slice(line) {
+    let message: RawMessage = match serde_json::from_slice(line) {
         Ok(message) => message,
         Err(error) => {
             let error = excerpt(error.to_string().as_bytes(), known);
-            return Incoming::Invalid(format!("invalid JSON-RPC message ({error}): {}", excerpt(line, known)));
+            return IncomingMessage::Invalid(format!("invalid JSON-RPC message ({error}): {}", excerpt(line, known)));
         }
     };
     if let Some(method) = message.method {
@@ -89,33 +89,39 @@ pub(super) fn parse(line: &[u8], known: &KnownSecrets) -> Incoming {
         (None, Some(error)) => Err(error),
         (Some(result), None) => Ok(result),
         (Some(_), Some(_)) => {
-            return Incoming::Invalid(format!("response contains both `result` and `error`: {}", excerpt(line, known)));
+            return IncomingMessage::Invalid(format!(
+                "response contains both `result` and `error`: {}",
+                excerpt(line, known)
+            ));
         }
         (None, None) => {
-            return Incoming::Invalid(format!("expected a response or notification, found: {}", excerpt(line, known)));
+            return IncomingMessage::Invalid(format!(
+                "expected a response or notification, found: {}",
+                excerpt(line, known)
+            ));
         }
     };
     match (message.id.as_u64(), answer) {
-        (Some(id), answer) => Incoming::Response { id, answer },
+        (Some(id), answer) => IncomingMessage::Response { id, answer },
         // A null ID means that the integration could not parse the request.
         (None, Err(error)) if message.id.is_null() => {
-            Incoming::Invalid(format!("error response has no request ID: {}", error.describe(known)))
+            IncomingMessage::Invalid(format!("error response has no request ID: {}", error.describe(known)))
         }
-        (None, _) => Incoming::Invalid(format!("response has an invalid request ID: {}", excerpt(line, known))),
+        (None, _) => IncomingMessage::Invalid(format!("response has an invalid request ID: {}", excerpt(line, known))),
     }
 }
 
-fn unexpected_output(line: &[u8], known: &KnownSecrets) -> Incoming {
-    Incoming::Invalid(format!("unexpected output on stdout (use stderr for logging): {}", excerpt(line, known)))
+fn unexpected_output(line: &[u8], known: &KnownSecrets) -> IncomingMessage {
+    IncomingMessage::Invalid(format!("unexpected output on stdout (use stderr for logging): {}", excerpt(line, known)))
 }
 
-fn parse_call(method: String, params: Json, known: &KnownSecrets) -> Incoming {
+fn parse_call(method: String, params: Json, known: &KnownSecrets) -> IncomingMessage {
     if method == "log"
         && let Ok(message) = LogMessage::deserialize(params)
     {
-        return Incoming::Log(message);
+        return IncomingMessage::Log(message);
     }
-    Incoming::Unknown { method: redacted_line(&method, MAX_EXCERPT_CHARS, known) }
+    IncomingMessage::Unknown { method: redacted_line(&method, MAX_EXCERPT_CHARS, known) }
 }
 
 /// Redacts and truncates output for use in a message.
@@ -129,23 +135,23 @@ mod tests {
 
     use super::*;
 
-    fn parse(line: &[u8]) -> Incoming {
+    fn parse(line: &[u8]) -> IncomingMessage {
         super::parse(line, &KnownSecrets::default())
     }
 
     #[test]
     fn classifies_stdout_lines() {
-        let answer = |id, result| Incoming::Response { id, answer: Ok(result) };
-        assert_eq!(parse(b" \r"), Incoming::Blank);
+        let answer = |id, result| IncomingMessage::Response { id, answer: Ok(result) };
+        assert_eq!(parse(b" \r"), IncomingMessage::Blank);
         assert_eq!(parse(br#"{"jsonrpc":"2.0","id":3,"result":null,"more":1}"#), answer(3, Json::Null));
         assert_eq!(parse(b"{\"id\":4,\"result\":{\"status\":\"pass\"}}\r"), answer(4, json!({"status": "pass"})));
         let error = RpcError { code: METHOD_NOT_FOUND, message: "no such method".into() };
         let line = br#"{"id":5,"error":{"code":-32601,"message":"no such method","data":{}}}"#;
-        assert_eq!(parse(line), Incoming::Response { id: 5, answer: Err(error) });
+        assert_eq!(parse(line), IncomingMessage::Response { id: 5, answer: Err(error) });
         let line = br#"{"method":"log","params":{"level":"info","message":"x"}}"#;
-        assert_eq!(parse(line), Incoming::Log(LogMessage { level: "info".into(), message: "x".into() }));
-        assert_eq!(parse(br#"{"method":"log","params":[]}"#), Incoming::Unknown { method: "log".into() });
-        assert_eq!(parse(br#"{"id":1,"method":"ask"}"#), Incoming::Unknown { method: "ask".into() });
+        assert_eq!(parse(line), IncomingMessage::Log(LogMessage { level: "info".into(), message: "x".into() }));
+        assert_eq!(parse(br#"{"method":"log","params":[]}"#), IncomingMessage::Unknown { method: "log".into() });
+        assert_eq!(parse(br#"{"id":1,"method":"ask"}"#), IncomingMessage::Unknown { method: "ask".into() });
     }
 
     #[test]
@@ -167,7 +173,7 @@ mod tests {
             &format!("{{\"id\":1,\"result\":{deep}"),
         ]
         .map(|line| match parse(line.as_bytes()) {
-            Incoming::Invalid(what) => what,
+            IncomingMessage::Invalid(what) => what,
             other => panic!("{line}: {other:?}"),
         })
         .into();

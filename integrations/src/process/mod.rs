@@ -12,9 +12,9 @@ mod failure;
 mod incoming;
 mod launcher;
 mod limits;
+mod sanitize;
 mod session;
 mod subscription;
-mod text;
 
 pub use client::Client;
 pub(crate) use denobridge_process::rpc::{Framing, Piece};
@@ -22,5 +22,5 @@ pub use denobridge_process::rpc::{Launched, ProcessGroup};
 pub use failure::{Exit, Failure};
 pub use launcher::Launcher;
 pub use limits::Limits;
-pub use text::lines;
-pub(crate) use text::redacted_lines;
+pub use sanitize::lines;
+pub(crate) use sanitize::redacted_lines;

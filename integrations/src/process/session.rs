@@ -12,7 +12,7 @@ use tokio::time::{Instant, timeout_at};
 
 use super::child_log::{ChildLog, MAX_STDERR_LINE_BYTES};
 use super::failure::Exit;
-use super::incoming::{Incoming, RpcError, excerpt, parse};
+use super::incoming::{IncomingMessage, RpcError, excerpt, parse};
 use super::limits::Limits;
 use crate::protocol::{Shutdown, ShutdownReason};
 
@@ -23,22 +23,22 @@ struct SessionInner {
     session: rpc::Session<Self>,
     log: Arc<ChildLog>,
     limits: Limits,
-    violations: Mutex<Violations>,
+    violations: Mutex<ProtocolViolations>,
     kill_reason: OnceLock<Arc<str>>,
 }
 
 #[derive(Default)]
-struct Violations {
+struct ProtocolViolations {
     count: u32,
     /// A violation from before the first call, which that call reports.
     early: Option<Arc<str>>,
 }
 
-type Reply = Result<Result<Json, RpcError>, NoResponse>;
+type CallResult = Result<Result<Json, RpcError>, SessionError>;
 
 /// The reason that a call received no response.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum NoResponse {
+pub(super) enum SessionError {
     TimedOut,
     Exited(Arc<Exit>),
     /// The process violated the protocol.
@@ -50,7 +50,8 @@ impl Session {
         let (session, violations, kill_reason) = Default::default();
         let strict = Arc::new(SessionInner { session, log, limits: limits.clone(), violations, kill_reason });
         let (mut stdout, mut stderr) = (Framing::new(limits.line), Framing::new(MAX_STDERR_LINE_BYTES));
-        let messages = move |strict: &SessionInner, bytes: &[u8]| stdout.feed(bytes, |piece| strict.receive(&piece));
+        let messages =
+            move |strict: &SessionInner, bytes: &[u8]| stdout.feed(bytes, |piece| strict.handle_line(&piece));
         // The remainder of an overlong line could begin in the middle of a secret.
         let mut is_remainder = false;
         let log_lines = move |strict: &SessionInner, bytes: &[u8]| {
@@ -65,16 +66,16 @@ impl Session {
     }
 
     /// Sends a request and waits for the response. A timeout or a dropped future cancels the request.
-    pub(super) async fn call(&self, method: &str, params: Arc<str>, deadline: Instant) -> Reply {
+    pub(super) async fn call(&self, method: &str, params: Arc<str>, deadline: Instant) -> CallResult {
         let mut call = {
             // Holding the lock while sending also keeps IDs in order on the wire.
             let mut violations = self.0.violations.lock();
             if let Some(violation) = violations.early.take() {
-                return Err(NoResponse::ProtocolViolation(violation));
+                return Err(SessionError::ProtocolViolation(violation));
             }
             Call::send(&*self.0, (), |id| Line::request(id, method, params))?
         };
-        timeout_at(deadline, call.response()).await.unwrap_or(Err(NoResponse::TimedOut))
+        timeout_at(deadline, call.response()).await.unwrap_or(Err(SessionError::TimedOut))
     }
 
     /// Whether the process has exited or is being killed.
@@ -83,9 +84,9 @@ impl Session {
     }
 
     /// The exit details that are known so far.
-    pub(super) fn exit(&self) -> Arc<Exit> {
+    pub(super) fn exit_details(&self) -> Arc<Exit> {
         match self.0.session.calls().closed() {
-            Some(NoResponse::Exited(exit)) => Arc::clone(exit),
+            Some(SessionError::Exited(exit)) => Arc::clone(exit),
             _ => Arc::new(Exit { reason: self.0.kill_reason.get().cloned(), ..Exit::default() }),
         }
     }
@@ -128,7 +129,7 @@ impl Drop for Session {
 
 impl Protocol for SessionInner {
     type Response = Result<Json, RpcError>;
-    type Error = NoResponse;
+    type Error = SessionError;
     type Context = ();
 
     const FIRST_ID: u64 = 1;
@@ -154,7 +155,7 @@ impl Protocol for SessionInner {
     fn exited(&self, status: Option<ExitStatus>) {
         let exit = Exit { status, reason: self.kill_reason.get().cloned(), last_lines: self.log.recent_stderr() };
         self.log.log_lifecycle(LogLevel::Debug, &exit.to_string());
-        self.session.calls().close(NoResponse::Exited(Arc::new(exit)));
+        self.session.calls().close(SessionError::Exited(Arc::new(exit)));
     }
 }
 
@@ -165,7 +166,7 @@ impl SessionInner {
     }
 
     /// Handles a line of stdout.
-    fn receive(&self, piece: &Piece<'_>) {
+    fn handle_line(&self, piece: &Piece<'_>) {
         if self.session.kill.is_cancelled() {
             return;
         }
@@ -175,17 +176,17 @@ impl SessionInner {
             return self.record_violation(&format!("line exceeds the limit of {limit} bytes: {start}"));
         }
         match parse(piece.bytes(), self.log.known_secrets()) {
-            Incoming::Response { id, answer } => self.respond(id, answer),
-            Incoming::Log(message) => self.log.log_notification(&message),
-            Incoming::Unknown { method } => {
+            IncomingMessage::Response { id, answer } => self.handle_response(id, answer),
+            IncomingMessage::Log(message) => self.log.log_notification(&message),
+            IncomingMessage::Unknown { method } => {
                 self.log.write(LogLevel::Debug, &format!("ignoring call to unknown method `{method}`"));
             }
-            Incoming::Blank => {}
-            Incoming::Invalid(violation) => self.record_violation(&violation),
+            IncomingMessage::Blank => {}
+            IncomingMessage::Invalid(violation) => self.record_violation(&violation),
         }
     }
 
-    fn respond(&self, id: u64, response: Result<Json, RpcError>) {
+    fn handle_response(&self, id: u64, response: Result<Json, RpcError>) {
         if self.session.calls().complete(id, Ok(response)) {
             return;
         }
@@ -207,6 +208,6 @@ impl SessionInner {
         if violations.count > self.limits.faults {
             self.kill("sent too many invalid messages");
         }
-        calls.fail_all(&NoResponse::ProtocolViolation(message.into()));
+        calls.fail_all(&SessionError::ProtocolViolation(message.into()));
     }
 }

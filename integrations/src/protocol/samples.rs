@@ -10,15 +10,15 @@ use super::{
 };
 use crate::{Hook, Moment, Subject};
 
-const PROVIDER: &str = "registry.terraform.io/hashicorp/example";
+const SAMPLE_PROVIDER: &str = "registry.terraform.io/hashicorp/example";
 
 /// Returns one event per hook, in lifecycle order.
 #[must_use]
 pub fn samples() -> Vec<(Hook, Event)> {
-    (1..).zip(Hook::ALL).map(|(seq, hook)| (*hook, sample(*hook, seq))).collect()
+    (1..).zip(Hook::ALL).map(|(seq, hook)| (*hook, sample_event(*hook, seq))).collect()
 }
 
-fn sample(hook: Hook, seq: u64) -> Event {
+fn sample_event(hook: Hook, seq: u64) -> Event {
     let run = sample_run(hook, seq);
     match hook.subject() {
         Subject::Instance => {
@@ -61,7 +61,7 @@ fn sample_run(hook: Hook, seq: u64) -> Run {
         phase: if stage == Stage::Apply { Phase::Apply } else { Phase::Plan },
         workspace: Some("default".into()),
         project: Some("sample".into()),
-        provider: Some(Provider { address: PROVIDER.into(), alias_hint: None }),
+        provider: Some(Provider { address: SAMPLE_PROVIDER.into(), alias_hint: None }),
     }
 }
 
@@ -84,7 +84,7 @@ fn sample_resource(hook: Hook) -> Resource {
         urn: None,
         id,
         identity: None,
-        provider: PROVIDER.into(),
+        provider: SAMPLE_PROVIDER.into(),
     }
 }
 

@@ -54,12 +54,12 @@ pub fn schema() -> Json {
             "JSON-RPC 2.0 in UTF-8, with one object per line and at most {MAXIMUM_LINE} bytes per line. \
              Receivers must ignore unknown fields."
         ),
-        "anyOf": [reference("to_integration"), reference("to_host")],
+        "anyOf": [schema_ref("to_integration"), schema_ref("to_host")],
         "$defs": definitions,
     })
 }
 
-fn reference(name: &str) -> Json {
+fn schema_ref(name: &str) -> Json {
     json!({ "$ref": format!("#/$defs/{name}") })
 }
 
@@ -86,7 +86,7 @@ fn params_schema(hook: Hook, generator: &mut SchemaGenerator) -> Json {
                 members.push((name, described, *presence));
             }
             for name in ["redacted", "unknown"] {
-                members.push((name, paths_by_state(), Required));
+                members.push((name, state_paths_schema(), Required));
             }
             add_hook_fields(hook, generator, &mut members);
         }
@@ -150,7 +150,7 @@ fn milliseconds_schema() -> Json {
 }
 
 /// Lists of dotted paths, by the name of the state that they are in.
-fn paths_by_state() -> Json {
+fn state_paths_schema() -> Json {
     json!({ "type": "object", "additionalProperties": { "type": "array", "items": { "type": "string" } } })
 }
 
@@ -175,7 +175,7 @@ fn call_schema(method: &str, is_request: bool) -> Json {
     let mut members = vec![
         ("jsonrpc", json!({ "const": "2.0" }), Required),
         ("method", json!({ "const": method }), Required),
-        ("params", reference(&format!("{method}.params")), Required),
+        ("params", schema_ref(&format!("{method}.params")), Required),
     ];
     if is_request {
         members.push(("id", json!({ "type": "integer" }), Required));
@@ -187,7 +187,7 @@ fn call_schema(method: &str, is_request: bool) -> Json {
 fn incoming_schema() -> Json {
     let version = || ("jsonrpc", json!({ "const": "2.0" }), Required);
     let id = || ("id", json!({ "type": "integer" }), Required);
-    let results = ["initialize.result", "hook.result", "shutdown.result"].map(reference);
+    let results = ["initialize.result", "hook.result", "shutdown.result"].map(schema_ref);
     let error = object_schema(&[
         ("code", json!({ "type": "integer" }), Required),
         ("message", json!({ "type": "string" }), Required),

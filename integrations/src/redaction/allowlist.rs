@@ -18,12 +18,12 @@ impl<'a> Allowlist<'a> {
     }
 
     /// The visible parts of an attribute.
-    pub(super) fn attribute(&self, name: &str) -> Self {
+    pub(super) fn for_attribute(&self, name: &str) -> Self {
         self.descend(|path| strip_segment(path, name).into_iter().collect())
     }
 
     /// The visible parts of a map element. Paths may include or omit its key.
-    pub(super) fn key(&self, key: &str) -> Self {
+    pub(super) fn for_key(&self, key: &str) -> Self {
         self.descend(|path| strip_segment(path, key).into_iter().chain([path]).collect())
     }
 
@@ -58,15 +58,15 @@ mod tests {
     fn path_allows_nested_values() {
         let paths = ["tags".to_owned(), "rule.port".to_owned()];
         let root = Allowlist::new(Some(&paths));
-        assert!(root.attribute("tags").is_fully_visible());
-        assert!(root.attribute("tags").key("any").attribute("thing").is_fully_visible());
-        assert!(root.attribute("tag").is_hidden());
-        assert!(root.attribute("tagsx").is_hidden());
-        let rule = root.attribute("rule");
+        assert!(root.for_attribute("tags").is_fully_visible());
+        assert!(root.for_attribute("tags").for_key("any").for_attribute("thing").is_fully_visible());
+        assert!(root.for_attribute("tag").is_hidden());
+        assert!(root.for_attribute("tagsx").is_hidden());
+        let rule = root.for_attribute("rule");
         assert!(!rule.is_fully_visible() && !rule.is_hidden());
-        assert!(rule.attribute("port").is_fully_visible());
-        assert!(rule.attribute("protocol").is_hidden());
-        assert!(Allowlist::new(Some(&[])).attribute("tags").is_hidden());
+        assert!(rule.for_attribute("port").is_fully_visible());
+        assert!(rule.for_attribute("protocol").is_hidden());
+        assert!(Allowlist::new(Some(&[])).for_attribute("tags").is_hidden());
         assert!(Allowlist::new(None).is_fully_visible());
     }
 
@@ -74,10 +74,10 @@ mod tests {
     fn map_keys_are_optional_in_paths() {
         let paths = ["listeners.http.port".to_owned(), "listeners.host".to_owned(), "labels.a.b/c".to_owned()];
         let root = Allowlist::new(Some(&paths));
-        let http = root.attribute("listeners").key("http");
-        assert!(http.attribute("port").is_fully_visible() && http.attribute("host").is_fully_visible());
-        let https = root.attribute("listeners").key("https");
-        assert!(https.attribute("port").is_hidden() && https.attribute("host").is_fully_visible());
-        assert!(root.attribute("labels").key("a.b/c").is_fully_visible());
+        let http = root.for_attribute("listeners").for_key("http");
+        assert!(http.for_attribute("port").is_fully_visible() && http.for_attribute("host").is_fully_visible());
+        let https = root.for_attribute("listeners").for_key("https");
+        assert!(https.for_attribute("port").is_hidden() && https.for_attribute("host").is_fully_visible());
+        assert!(root.for_attribute("labels").for_key("a.b/c").is_fully_visible());
     }
 }

@@ -8,29 +8,29 @@ use denobridge_core::planning::same_value;
 use denobridge_core::schema::{Attribute, AttributeType, Block, NestedObject, Nesting};
 
 use super::known_secrets::KnownSecrets;
-use super::lookup::Lookup;
-use super::paths::{PathBuilder, Step};
-use super::secrets::attribute_reach;
+use super::lookup::SecretLookup;
+use super::paths::{PathBuilder, PathSegment};
+use super::secrets::attribute_secrecy;
 
 /// Returns the most specific paths that changed, without revealing secrets. Sensitive attributes and sets are reported as a
 /// whole. An object that was created or deleted is reported as the empty path.
 #[must_use]
 pub fn drift(block: &Block, prior: &Value, new: &Value, known: &KnownSecrets) -> Vec<String> {
     let known = known.lookup();
-    let mut comparison = Comparison { known: &known, trail: PathBuilder::default(), found: Vec::new() };
+    let mut comparison = DriftFinder { known: &known, trail: PathBuilder::default(), found: Vec::new() };
     comparison.compare_block(block, prior, new);
     comparison.found
 }
 
-struct Comparison<'k> {
-    known: &'k Lookup<'k>,
+struct DriftFinder<'k> {
+    known: &'k SecretLookup<'k>,
     trail: PathBuilder,
     found: Vec<String>,
 }
 
-type Visitor<'e> = dyn FnMut(&mut Comparison<'_>, &Value, &Value) + 'e;
+type CompareFn<'e> = dyn FnMut(&mut DriftFinder<'_>, &Value, &Value) + 'e;
 
-impl Comparison<'_> {
+impl DriftFinder<'_> {
     fn compare_block(&mut self, block: &Block, prior: &Value, new: &Value) {
         if !self.should_descend(prior, new) {
             return;
@@ -51,7 +51,7 @@ impl Comparison<'_> {
         }
         for attribute in attributes {
             self.compare_field(&attribute.name, prior, new, |comparison, prior, new| match &attribute.ty {
-                _ if attribute_reach(attribute).is_some() => comparison.record_path(),
+                _ if attribute_secrecy(attribute).is_some() => comparison.record_path(),
                 AttributeType::Plain(_) => comparison.compare_plain(prior, new),
                 AttributeType::Nested(NestedObject { nesting, attributes }) => {
                     comparison.compare_nested(*nesting, prior, new, &mut |comparison, prior, new| {
@@ -62,7 +62,7 @@ impl Comparison<'_> {
         }
     }
 
-    fn compare_nested(&mut self, nesting: Nesting, prior: &Value, new: &Value, each: &mut Visitor<'_>) {
+    fn compare_nested(&mut self, nesting: Nesting, prior: &Value, new: &Value, each: &mut CompareFn<'_>) {
         match nesting {
             Nesting::Single | Nesting::Group => each(self, prior, new),
             Nesting::List | Nesting::Set | Nesting::Map => self.compare_children(prior, new, each),
@@ -74,21 +74,21 @@ impl Comparison<'_> {
     }
 
     /// Compares the children of two unequal values. Primitives and sets differ as a whole.
-    fn compare_children(&mut self, prior: &Value, new: &Value, each: &mut Visitor<'_>) {
+    fn compare_children(&mut self, prior: &Value, new: &Value, each: &mut CompareFn<'_>) {
         if !self.should_descend(prior, new) {
             return;
         }
         match (prior.kind(), new.kind()) {
             (ValueKind::List(_, prior) | ValueKind::Tuple(prior), ValueKind::List(_, new) | ValueKind::Tuple(new)) => {
                 for at in 0..prior.len().max(new.len()) {
-                    self.compare_child(Step::from_index(at), prior.get(at), new.get(at), each);
+                    self.compare_child(PathSegment::from_index(at), prior.get(at), new.get(at), each);
                 }
             }
             (ValueKind::Map(_, prior), ValueKind::Map(_, new)) => {
-                self.compare_entries(prior, new, |name| Step::Key(name), each)
+                self.compare_entries(prior, new, |name| PathSegment::Key(name), each)
             }
             (ValueKind::Object(prior), ValueKind::Object(new)) => {
-                self.compare_entries(prior, new, |name| Step::Attribute(name), each)
+                self.compare_entries(prior, new, |name| PathSegment::Attribute(name), each)
             }
             _ => self.record_path(),
         }
@@ -98,13 +98,13 @@ impl Comparison<'_> {
         &mut self,
         prior: &BTreeMap<Arc<str>, Value>,
         new: &BTreeMap<Arc<str>, Value>,
-        step: fn(&str) -> Step<'_>,
-        each: &mut Visitor<'_>,
+        step: fn(&str) -> PathSegment<'_>,
+        each: &mut CompareFn<'_>,
     ) {
         let names: BTreeSet<&Arc<str>> = prior.keys().chain(new.keys()).collect();
         for name in names {
             let shown = match step(name) {
-                Step::Attribute(_) => self.known.scrub_name(name),
+                PathSegment::Attribute(_) => self.known.scrub_name(name),
                 _ => self.known.scrub_key(name),
             };
             self.compare_child(step(&shown), prior.get(name), new.get(name), each);
@@ -116,21 +116,27 @@ impl Comparison<'_> {
         name: &str,
         prior: &Value,
         new: &Value,
-        each: impl FnMut(&mut Comparison<'_>, &Value, &Value),
+        each: impl FnMut(&mut DriftFinder<'_>, &Value, &Value),
     ) {
         let mut each = each;
-        self.compare_child(Step::Attribute(name), prior.attribute(name), new.attribute(name), &mut each);
+        self.compare_child(PathSegment::Attribute(name), prior.attribute(name), new.attribute(name), &mut each);
     }
 
-    fn compare_child(&mut self, step: Step<'_>, prior: Option<&Value>, new: Option<&Value>, each: &mut Visitor<'_>) {
-        let length = self.trail.enter(step);
+    fn compare_child(
+        &mut self,
+        step: PathSegment<'_>,
+        prior: Option<&Value>,
+        new: Option<&Value>,
+        each: &mut CompareFn<'_>,
+    ) {
+        let length = self.trail.push(step);
         match (prior, new) {
             (Some(prior), Some(new)) if same_value(prior, new) => {}
             (Some(prior), Some(new)) => each(self, prior, new),
             (None, None) => {}
             _ => self.record_path(),
         }
-        self.trail.leave(length);
+        self.trail.pop(length);
     }
 
     /// Whether both values can be descended into. Otherwise, records the current path if they differ.

@@ -12,9 +12,9 @@ use parking_lot::{RwLock, RwLockReadGuard};
 use serde_json::Value as Json;
 use tokio::runtime::{Handle, RuntimeFlavor};
 
-use super::lookup::Lookup;
-use super::secrets::{Evidence, Reach, for_each_leaf, for_each_schemaless_secret, for_each_secret};
-use super::store::{Secret, Store};
+use super::lookup::SecretLookup;
+use super::secrets::{SecrecyLevel, SecretOrigin, for_each_leaf, for_each_schemaless_secret, for_each_secret};
+use super::store::{SecretEntry, SecretStore};
 
 /// The minimum length in bytes of a secret that applies to other resources. Shorter ones match too often by chance.
 pub const SHORTEST: usize = mask::SHORTEST;
@@ -28,8 +28,8 @@ const LARGE_SECRET_BYTES: usize = 64 << 10;
 /// values that are only named like secrets, are stored only by a [scoped](Self::scoped) set.
 #[derive(Clone, Default)]
 pub struct KnownSecrets {
-    shared: Arc<RwLock<Store>>,
-    scope: Option<Arc<RwLock<Store>>>,
+    shared: Arc<RwLock<SecretStore>>,
+    scope: Option<Arc<RwLock<SecretStore>>>,
     is_interrupted: Arc<AtomicBool>,
 }
 
@@ -53,7 +53,9 @@ impl KnownSecrets {
     /// Like [`learn`](Self::learn), for a value that is never sent, such as a provider's configuration. Its secrets
     /// are also hidden from `values = "full"`.
     pub fn learn_unseen(&self, block: &Block, value: &Value) {
-        for_each_secret(block, value, &mut |leaf, _, evidence| self.insert(leaf_text(leaf), Reach::Nobody, evidence));
+        for_each_secret(block, value, &mut |leaf, _, evidence| {
+            self.insert(leaf_text(leaf), SecrecyLevel::Nobody, evidence)
+        });
     }
 
     /// Stores every string and number of a value as a secret that is never sent.
@@ -76,7 +78,7 @@ impl KnownSecrets {
 
     /// Stores a secret that is never sent.
     pub fn learn_text(&self, text: &str) {
-        self.insert(text.into(), Reach::Nobody, Evidence::Declared);
+        self.insert(text.into(), SecrecyLevel::Nobody, SecretOrigin::Declared);
     }
 
     /// Whether a limit was exceeded, so that everything is redacted.
@@ -99,46 +101,46 @@ impl KnownSecrets {
 
     /// Whether a string value would be redacted.
     pub(crate) fn would_redact(&self, text: &str) -> bool {
-        self.lookup().has_secret(text, Reach::Full)
+        self.lookup().contains_secret(text, SecrecyLevel::Full)
     }
 
     /// Returns the shared secrets added since `cursor`, and advances it.
-    pub(crate) fn export_shared(&self, cursor: &mut usize) -> Vec<Secret> {
+    pub(crate) fn export_shared(&self, cursor: &mut usize) -> Vec<SecretEntry> {
         let secrets = read_lock(&self.shared).journal.get(*cursor..).unwrap_or_default().to_vec();
         *cursor += secrets.len();
         secrets
     }
 
     /// Adds the shared secrets of another process.
-    pub(crate) fn import_shared(&self, secrets: Vec<Secret>) {
+    pub(crate) fn import_shared(&self, secrets: Vec<SecretEntry>) {
         secrets.into_iter().for_each(|secret| self.add(&self.shared, secret));
     }
 
     /// The secrets that apply only to this request.
-    pub(crate) fn export_scope(&self) -> Vec<Secret> {
+    pub(crate) fn export_scope(&self) -> Vec<SecretEntry> {
         self.scope.as_ref().map(|scope| read_lock(scope).journal.clone()).unwrap_or_default()
     }
 
     /// A scoped set for a request of another process.
-    pub(crate) fn with_scope(&self, secrets: Vec<Secret>) -> Self {
+    pub(crate) fn with_scope(&self, secrets: Vec<SecretEntry>) -> Self {
         let scope = Arc::default();
         secrets.into_iter().for_each(|secret| self.add(&scope, secret));
         Self { scope: Some(scope), ..self.clone() }
     }
 
-    pub(super) fn lookup(&self) -> Lookup<'_> {
-        Lookup { shared: read_lock(&self.shared), scope: self.scope.as_deref().map(read_lock) }
+    pub(super) fn lookup(&self) -> SecretLookup<'_> {
+        SecretLookup { shared: read_lock(&self.shared), scope: self.scope.as_deref().map(read_lock) }
     }
 
-    pub(super) fn insert(&self, text: Arc<str>, reach: Reach, evidence: Evidence) {
+    pub(super) fn insert(&self, text: Arc<str>, reach: SecrecyLevel, evidence: SecretOrigin) {
         let store = match (evidence, mask::is_long(&text)) {
-            (Evidence::Declared, true) => Some(&self.shared),
-            (Evidence::Declared, false) | (Evidence::Guessed, true) => self.scope.as_ref(),
+            (SecretOrigin::Declared, true) => Some(&self.shared),
+            (SecretOrigin::Declared, false) | (SecretOrigin::Guessed, true) => self.scope.as_ref(),
             // `max_tokens = 1` says nothing about any other `1`.
-            (Evidence::Guessed, false) => None,
+            (SecretOrigin::Guessed, false) => None,
         };
         if let Some(store) = store.filter(|_| !text.is_empty()) {
-            self.add(store, Secret { text, reach });
+            self.add(store, SecretEntry { text, reach });
         }
     }
 
@@ -147,7 +149,7 @@ impl KnownSecrets {
         self.is_interrupted.store(true, Ordering::Relaxed);
     }
 
-    fn add(&self, store: &RwLock<Store>, secret: Secret) {
+    fn add(&self, store: &RwLock<SecretStore>, secret: SecretEntry) {
         let write = || store.write();
         if secret.text.len() < LARGE_SECRET_BYTES {
             store.try_write().unwrap_or_else(|| run_blocking(write)).insert(secret);
@@ -163,7 +165,7 @@ impl std::fmt::Debug for KnownSecrets {
     }
 }
 
-fn read_lock(store: &RwLock<Store>) -> RwLockReadGuard<'_, Store> {
+fn read_lock(store: &RwLock<SecretStore>) -> RwLockReadGuard<'_, SecretStore> {
     store.try_read().unwrap_or_else(|| run_blocking(|| store.read()))
 }
 

@@ -6,32 +6,32 @@ use denobridge_core::mask::MASK;
 use parking_lot::RwLockReadGuard;
 use serde_json::{Map, Value as Json};
 
-use super::secrets::Reach;
-use super::store::Store;
+use super::secrets::SecrecyLevel;
+use super::store::SecretStore;
 
 /// A read lock on a [`Known`](super::Known).
-pub(super) struct Lookup<'k> {
-    pub(super) shared: RwLockReadGuard<'k, Store>,
-    pub(super) scope: Option<RwLockReadGuard<'k, Store>>,
+pub(super) struct SecretLookup<'k> {
+    pub(super) shared: RwLockReadGuard<'k, SecretStore>,
+    pub(super) scope: Option<RwLockReadGuard<'k, SecretStore>>,
 }
 
-impl Lookup<'_> {
-    fn stores(&self) -> impl Iterator<Item = &Store> {
+impl SecretLookup<'_> {
+    fn stores(&self) -> impl Iterator<Item = &SecretStore> {
         std::iter::once(&*self.shared).chain(self.scope.as_deref())
     }
 
     /// Whether a limit was exceeded, so that any text may be a secret.
     pub(super) fn is_full(&self) -> bool {
-        self.stores().any(Store::is_full)
+        self.stores().any(SecretStore::is_full)
     }
 
     /// Whether `text` contains a secret that is at least as restricted as `reach`.
-    pub(super) fn has_secret(&self, text: &str, reach: Reach) -> bool {
-        self.is_full() || self.stores().any(|store| store.has_secret(text, reach))
+    pub(super) fn contains_secret(&self, text: &str, reach: SecrecyLevel) -> bool {
+        self.is_full() || self.stores().any(|store| store.contains_secret(text, reach))
     }
 
     /// Whether `text` equals such a secret.
-    pub(super) fn is_secret(&self, text: &str, reach: Reach) -> bool {
+    pub(super) fn is_secret(&self, text: &str, reach: SecrecyLevel) -> bool {
         self.is_full() || self.stores().any(|store| store.is_secret(text, reach))
     }
 
@@ -60,7 +60,7 @@ impl Lookup<'_> {
     pub(super) fn scrub_json(&self, json: Json) -> Json {
         match json {
             Json::String(text) => self.scrub(&text).into(),
-            Json::Number(number) if self.is_secret(&number.to_string(), Reach::Full) => MASK.into(),
+            Json::Number(number) if self.is_secret(&number.to_string(), SecrecyLevel::Full) => MASK.into(),
             Json::Array(items) => items.into_iter().map(|item| self.scrub_json(item)).collect(),
             Json::Object(fields) => {
                 let mut scrubbed = Map::new();

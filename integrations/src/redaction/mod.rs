@@ -32,7 +32,7 @@ pub use known_secrets::{KnownSecrets, SHORTEST};
 pub use paths::{path_text, scrubbed_path};
 pub use project::{id, identity, project};
 pub(crate) use state_secrets::ShortSecrets;
-pub(crate) use store::Secret;
+pub(crate) use store::SecretEntry;
 pub use store::{MAXIMUM_BYTES, MAXIMUM_SECRETS};
 
 // Released names.

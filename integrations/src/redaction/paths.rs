@@ -20,10 +20,10 @@ pub fn scrubbed_path(path: &Path, known: &KnownSecrets) -> String {
     let mut text = String::new();
     for step in path.steps() {
         match step {
-            PathStep::Attribute(name) => Step::Attribute(&known.scrub_name(name)).append_to(&mut text),
-            PathStep::Key(key) => Step::Key(&known.scrub_key(key)).append_to(&mut text),
-            PathStep::Index(index) => Step::Position(*index).append_to(&mut text),
-            PathStep::Element(_) => Step::Element.append_to(&mut text),
+            PathStep::Attribute(name) => PathSegment::Attribute(&known.scrub_name(name)).append_to(&mut text),
+            PathStep::Key(key) => PathSegment::Key(&known.scrub_key(key)).append_to(&mut text),
+            PathStep::Index(index) => PathSegment::Position(*index).append_to(&mut text),
+            PathStep::Element(_) => PathSegment::Element.append_to(&mut text),
         }
     }
     text
@@ -31,7 +31,7 @@ pub fn scrubbed_path(path: &Path, known: &KnownSecrets) -> String {
 
 /// A step on a path.
 #[derive(Clone, Copy)]
-pub(super) enum Step<'s> {
+pub(super) enum PathSegment<'s> {
     /// To an attribute.
     Attribute(&'s str),
     /// To an element of a map.
@@ -42,7 +42,7 @@ pub(super) enum Step<'s> {
     Element,
 }
 
-impl Step<'_> {
+impl PathSegment<'_> {
     /// The step for a slice index.
     pub(super) fn from_index(at: usize) -> Self {
         Self::Position(i64::try_from(at).unwrap_or(i64::MAX))
@@ -87,7 +87,7 @@ impl PathBuilder {
     }
 
     /// Appends a step. Pass the result to `leave` to undo it.
-    pub(super) fn enter(&mut self, step: Step<'_>) -> usize {
+    pub(super) fn push(&mut self, step: PathSegment<'_>) -> usize {
         let length = self.text.len();
         step.append_to(&mut self.text);
         self.depth += 1;
@@ -95,7 +95,7 @@ impl PathBuilder {
     }
 
     /// Removes the last step.
-    pub(super) fn leave(&mut self, length: usize) {
+    pub(super) fn pop(&mut self, length: usize) {
         self.text.truncate(length);
         self.depth -= 1;
     }

@@ -7,8 +7,8 @@ use serde_json::{Map, Value as Json};
 use super::View;
 use super::allowlist::Allowlist;
 use super::known_secrets::KnownSecrets;
-use super::projection::{Projected, Projection};
-use super::secrets::{Reach, attribute_reach};
+use super::projection::{ProjectedValue, Projection};
+use super::secrets::{SecrecyLevel, attribute_secrecy};
 use crate::configuration::{Dynamic, Values};
 use crate::protocol::State;
 
@@ -40,14 +40,14 @@ pub fn project(block: &Block, value: &Value, view: &View<'_>, known: &KnownSecre
 /// Returns a state's ID, unless it is secret.
 #[must_use]
 pub fn id(block: &Block, state: &Value, known: &KnownSecrets) -> Option<String> {
-    let declared = block.attribute("id").filter(|attribute| attribute_reach(attribute).is_none())?;
+    let declared = block.attribute("id").filter(|attribute| attribute_secrecy(attribute).is_none())?;
     let value = state.attribute(&declared.name).filter(|value| state.marks().union(value.marks()).is_empty())?;
     let text = match value.kind() {
         ValueKind::String(text) => text.to_string(),
         ValueKind::Number(number) => number.to_string(),
         _ => return None,
     };
-    (!known.lookup().has_secret(&text, Reach::Full)).then_some(text)
+    (!known.lookup().contains_secret(&text, SecrecyLevel::Full)).then_some(text)
 }
 
 /// Redacts known secrets from an identity. Identity schemas have no sensitive attributes.
@@ -56,7 +56,7 @@ pub fn identity(identity: &Value, known: &KnownSecrets) -> Option<Json> {
     let known = known.lookup();
     let view = View { values: Values::Redacted, attributes: None, dynamic: Dynamic::Walk };
     match Projection::new(view, &known).project_plain(&identity.ty(), identity, &Allowlist::All) {
-        Projected::Visible(identity) if !identity.is_null() && !known.is_full() => Some(identity),
+        ProjectedValue::Visible(identity) if !identity.is_null() && !known.is_full() => Some(identity),
         _ => None,
     }
 }
@@ -69,7 +69,7 @@ fn fully_redacted(block: &Block) -> State {
 }
 
 impl<'p> Projection<'p> {
-    fn project_block(&mut self, block: &Block, value: &Value, allowed: &Allowlist<'p>) -> Projected {
+    fn project_block(&mut self, block: &Block, value: &Value, allowed: &Allowlist<'p>) -> ProjectedValue {
         self.project_object(value, |projection, members| {
             projection.project_attributes(&block.attributes, value, allowed, members);
             for nested in &block.blocks {
@@ -98,8 +98,8 @@ impl<'p> Projection<'p> {
         }
     }
 
-    fn project_attribute(&mut self, attribute: &Attribute, value: &Value, allowed: &Allowlist<'p>) -> Projected {
-        if attribute_reach(attribute).is_some_and(|reach| self.hides(reach)) {
+    fn project_attribute(&mut self, attribute: &Attribute, value: &Value, allowed: &Allowlist<'p>) -> ProjectedValue {
+        if attribute_secrecy(attribute).is_some_and(|reach| self.hides(reach)) {
             return self.redact();
         }
         match &attribute.ty {
@@ -120,12 +120,12 @@ impl<'p> Projection<'p> {
         nesting: Nesting,
         value: &Value,
         allowed: &Allowlist<'p>,
-        each: &mut dyn FnMut(&mut Self, &Value, &Allowlist<'p>) -> Projected,
-    ) -> Projected {
+        each: &mut dyn FnMut(&mut Self, &Value, &Allowlist<'p>) -> ProjectedValue,
+    ) -> ProjectedValue {
         if matches!(nesting, Nesting::Single | Nesting::Group) {
             return each(self, value, allowed);
         }
-        if let Some(part) = self.try_shortcut(value) {
+        if let Some(part) = self.project_trivial(value) {
             return part;
         }
         match value.kind() {
@@ -138,11 +138,11 @@ impl<'p> Projection<'p> {
     }
 
     /// Redacts a value of a plain type. In dynamic values, field names determine which parts are secret.
-    fn project_plain(&mut self, ty: &Type, value: &Value, allowed: &Allowlist<'p>) -> Projected {
+    fn project_plain(&mut self, ty: &Type, value: &Value, allowed: &Allowlist<'p>) -> ProjectedValue {
         if *ty == Type::Dynamic && self.omits_dynamic() {
             return self.redact();
         }
-        if let Some(part) = self.try_shortcut(value) {
+        if let Some(part) = self.project_trivial(value) {
             return part;
         }
         let element = ty.element().unwrap_or(&Type::Dynamic);

@@ -10,23 +10,23 @@ use serde_json::{Map, Value as Json};
 
 use super::View;
 use super::allowlist::Allowlist;
-use super::lookup::{Lookup, unique_name};
-use super::paths::{PathBuilder, Step};
-use super::secrets::{Reach, is_pulumi_secret, marks_reach};
+use super::lookup::{SecretLookup, unique_name};
+use super::paths::{PathBuilder, PathSegment};
+use super::secrets::{SecrecyLevel, is_pulumi_secret, marks_secrecy};
 use crate::configuration::{Dynamic, Values};
 
 /// Doubles represent every integer up to this one exactly.
 const MAX_EXACT_INTEGER: i64 = 1 << 53;
 
 /// The result of redacting part of a value.
-pub(super) enum Projected {
+pub(super) enum ProjectedValue {
     /// The JSON to send.
     Visible(Json),
     /// Omitted, with its path recorded as redacted or unknown.
     Omitted,
 }
 
-impl Projected {
+impl ProjectedValue {
     pub(super) fn or_null(self) -> Json {
         match self {
             Self::Visible(json) => json,
@@ -36,25 +36,25 @@ impl Projected {
 }
 
 /// Redacts one element or field.
-pub(super) type Visitor<'e, 'p> = dyn FnMut(&mut Projection<'p>, &Value, &Allowlist<'p>) -> Projected + 'e;
+pub(super) type ProjectFn<'e, 'p> = dyn FnMut(&mut Projection<'p>, &Value, &Allowlist<'p>) -> ProjectedValue + 'e;
 
 /// The state of redacting one value for one view.
 pub(super) struct Projection<'p> {
     view: View<'p>,
-    known: &'p Lookup<'p>,
+    known: &'p SecretLookup<'p>,
     trail: PathBuilder,
     pub(super) redacted: Vec<String>,
     pub(super) unknown: Vec<String>,
 }
 
 impl<'p> Projection<'p> {
-    pub(super) fn new(view: View<'p>, known: &'p Lookup<'p>) -> Self {
+    pub(super) fn new(view: View<'p>, known: &'p SecretLookup<'p>) -> Self {
         Self { view, known, trail: PathBuilder::default(), redacted: Vec::new(), unknown: Vec::new() }
     }
 
     /// Whether secrets with this reach are hidden from the integration.
-    pub(super) fn hides(&self, reach: Reach) -> bool {
-        reach >= self.min_hidden_reach()
+    pub(super) fn hides(&self, reach: SecrecyLevel) -> bool {
+        reach >= self.min_hidden_level()
     }
 
     /// Whether dynamically typed values are hidden.
@@ -63,38 +63,38 @@ impl<'p> Projection<'p> {
     }
 
     /// Handles hidden, null and unknown values. Returns `None` if the result depends on the contents.
-    pub(super) fn try_shortcut(&mut self, value: &Value) -> Option<Projected> {
-        let is_hidden = marks_reach(value.marks()).is_some_and(|reach| self.hides(reach));
+    pub(super) fn project_trivial(&mut self, value: &Value) -> Option<ProjectedValue> {
+        let is_hidden = marks_secrecy(value.marks()).is_some_and(|reach| self.hides(reach));
         if is_hidden || is_pulumi_secret(value) || self.trail.depth() > MAX_DEPTH {
             return Some(self.redact());
         }
         match value.kind() {
-            ValueKind::Null(_) => Some(Projected::Visible(Json::Null)),
+            ValueKind::Null(_) => Some(ProjectedValue::Visible(Json::Null)),
             ValueKind::Unknown(..) => {
                 self.unknown.push(self.trail.text());
-                Some(Projected::Omitted)
+                Some(ProjectedValue::Omitted)
             }
             _ => None,
         }
     }
 
     /// Omits the current value and records its path.
-    pub(super) fn redact(&mut self) -> Projected {
+    pub(super) fn redact(&mut self) -> ProjectedValue {
         self.redacted.push(self.trail.text());
-        Projected::Omitted
+        ProjectedValue::Omitted
     }
 
     pub(super) fn project_object(
         &mut self,
         value: &Value,
         fill: impl FnOnce(&mut Self, &mut Map<String, Json>),
-    ) -> Projected {
-        if let Some(part) = self.try_shortcut(value) {
+    ) -> ProjectedValue {
+        if let Some(part) = self.project_trivial(value) {
             return part;
         }
         let mut members = Map::new();
         fill(self, &mut members);
-        Projected::Visible(Json::Object(members))
+        ProjectedValue::Visible(Json::Object(members))
     }
 
     /// Adds a field that a schema or type declares.
@@ -103,13 +103,13 @@ impl<'p> Projection<'p> {
         members: &mut Map<String, Json>,
         name: &str,
         allowed: &Allowlist<'p>,
-        part: impl FnOnce(&mut Self, &Allowlist<'p>) -> Projected,
+        part: impl FnOnce(&mut Self, &Allowlist<'p>) -> ProjectedValue,
     ) {
-        let allowed = allowed.attribute(name);
-        let sent = self.with_step(Step::Attribute(name), |projection| {
+        let allowed = allowed.for_attribute(name);
+        let sent = self.with_segment(PathSegment::Attribute(name), |projection| {
             if allowed.is_hidden() { projection.redact() } else { part(projection, &allowed) }
         });
-        if let Projected::Visible(json) = sent {
+        if let ProjectedValue::Visible(json) = sent {
             members.insert(name.to_owned(), json);
         }
     }
@@ -119,11 +119,12 @@ impl<'p> Projection<'p> {
         &mut self,
         items: &[Value],
         allowed: &Allowlist<'p>,
-        each: &mut Visitor<'_, 'p>,
-    ) -> Projected {
-        let place =
-            |(at, item)| self.with_step(Step::from_index(at), |projection| each(projection, item, allowed)).or_null();
-        Projected::Visible(items.iter().enumerate().map(place).collect())
+        each: &mut ProjectFn<'_, 'p>,
+    ) -> ProjectedValue {
+        let place = |(at, item)| {
+            self.with_segment(PathSegment::from_index(at), |projection| each(projection, item, allowed)).or_null()
+        };
+        ProjectedValue::Visible(items.iter().enumerate().map(place).collect())
     }
 
     /// Redacts a set, dropping omitted elements.
@@ -131,16 +132,17 @@ impl<'p> Projection<'p> {
         &mut self,
         items: &[Value],
         allowed: &Allowlist<'p>,
-        each: &mut Visitor<'_, 'p>,
-    ) -> Projected {
+        each: &mut ProjectFn<'_, 'p>,
+    ) -> ProjectedValue {
         let mut sent = Vec::with_capacity(items.len());
         for item in items {
             let noted = (self.redacted.len(), self.unknown.len());
-            let part = self.with_step(Step::from_index(sent.len()), |projection| each(projection, item, allowed));
+            let part =
+                self.with_segment(PathSegment::from_index(sent.len()), |projection| each(projection, item, allowed));
             match part {
-                Projected::Visible(json) => sent.push(json),
-                Projected::Omitted => {
-                    let nowhere = self.with_step(Step::Element, |projection| projection.trail.text());
+                ProjectedValue::Visible(json) => sent.push(json),
+                ProjectedValue::Omitted => {
+                    let nowhere = self.with_segment(PathSegment::Element, |projection| projection.trail.text());
                     for (paths, length) in [(&mut self.redacted, noted.0), (&mut self.unknown, noted.1)] {
                         if paths.len() > length {
                             paths.truncate(length);
@@ -150,7 +152,7 @@ impl<'p> Projection<'p> {
                 }
             }
         }
-        Projected::Visible(Json::Array(sent))
+        ProjectedValue::Visible(Json::Array(sent))
     }
 
     /// Redacts a map. If `is_open`, a key's name can mark its value as a secret.
@@ -159,17 +161,17 @@ impl<'p> Projection<'p> {
         entries: &BTreeMap<Arc<str>, Value>,
         allowed: &Allowlist<'p>,
         is_open: bool,
-        each: &mut Visitor<'_, 'p>,
-    ) -> Projected {
+        each: &mut ProjectFn<'_, 'p>,
+    ) -> ProjectedValue {
         let mut members = Map::new();
         let mut hides_any = false;
         for (key, value) in entries {
-            let allowed = allowed.key(key);
+            let allowed = allowed.for_key(key);
             if allowed.is_hidden() || (!allowed.is_fully_visible() && is_leaf(value)) {
                 hides_any = true;
                 continue;
             }
-            self.add_dynamic_field(&mut members, (key, |name| Step::Key(name)), is_open, |projection| {
+            self.add_dynamic_field(&mut members, (key, |name| PathSegment::Key(name)), is_open, |projection| {
                 each(projection, value, &allowed)
             });
         }
@@ -177,7 +179,7 @@ impl<'p> Projection<'p> {
             // Record the map's path, because the keys of hidden elements are hidden too.
             self.redacted.push(self.trail.text());
         }
-        Projected::Visible(Json::Object(members))
+        ProjectedValue::Visible(Json::Object(members))
     }
 
     /// The attributes of an object that no schema describes.
@@ -185,67 +187,67 @@ impl<'p> Projection<'p> {
         &mut self,
         attributes: &BTreeMap<Arc<str>, Value>,
         allowed: &Allowlist<'p>,
-        each: &mut Visitor<'_, 'p>,
-    ) -> Projected {
+        each: &mut ProjectFn<'_, 'p>,
+    ) -> ProjectedValue {
         let mut members = Map::new();
         for (name, value) in attributes {
-            let allowed = allowed.attribute(name);
-            self.add_dynamic_field(&mut members, (name, |name| Step::Attribute(name)), true, |projection| {
+            let allowed = allowed.for_attribute(name);
+            self.add_dynamic_field(&mut members, (name, |name| PathSegment::Attribute(name)), true, |projection| {
                 if allowed.is_hidden() { projection.redact() } else { each(projection, value, &allowed) }
             });
         }
-        Projected::Visible(Json::Object(members))
+        ProjectedValue::Visible(Json::Object(members))
     }
 
     /// Adds a field whose name is data, and may itself be a secret.
     fn add_dynamic_field(
         &mut self,
         members: &mut Map<String, Json>,
-        (name, step): (&str, fn(&str) -> Step<'_>),
+        (name, step): (&str, fn(&str) -> PathSegment<'_>),
         is_open: bool,
-        part: impl FnOnce(&mut Self) -> Projected,
+        part: impl FnOnce(&mut Self) -> ProjectedValue,
     ) {
         let scrubbed = if is_open { self.known.scrub_name(name) } else { self.known.scrub_key(name) };
-        let is_secret = scrubbed != name && self.known.has_secret(name, self.min_hidden_reach());
+        let is_secret = scrubbed != name && self.known.contains_secret(name, self.min_hidden_level());
         let shown = if is_secret { unique_name(members, MASK.to_owned()) } else { name.to_owned() };
-        let sent = self.with_step(step(&shown), |projection| {
+        let sent = self.with_segment(step(&shown), |projection| {
             let is_named_secret = is_open && projection.view.values != Values::Full && names_a_secret(name);
             if is_named_secret { projection.redact() } else { part(projection) }
         });
-        if let Projected::Visible(json) = sent {
+        if let ProjectedValue::Visible(json) = sent {
             members.insert(shown, json);
         }
     }
 
     /// Redacts a primitive.
-    pub(super) fn project_leaf(&mut self, value: &Value, allowed: &Allowlist<'p>) -> Projected {
+    pub(super) fn project_leaf(&mut self, value: &Value, allowed: &Allowlist<'p>) -> ProjectedValue {
         if !allowed.is_fully_visible() {
             return self.redact();
         }
         match value.kind() {
-            ValueKind::Bool(value) => Projected::Visible(Json::Bool(*value)),
-            ValueKind::Number(number) if self.known.is_secret(&number.to_string(), self.min_hidden_reach()) => {
+            ValueKind::Bool(value) => ProjectedValue::Visible(Json::Bool(*value)),
+            ValueKind::Number(number) if self.known.is_secret(&number.to_string(), self.min_hidden_level()) => {
                 self.redact()
             }
-            ValueKind::Number(number) => Projected::Visible(number_to_json(number)),
-            ValueKind::String(text) if self.known.has_secret(text, self.min_hidden_reach()) => {
+            ValueKind::Number(number) => ProjectedValue::Visible(number_to_json(number)),
+            ValueKind::String(text) if self.known.contains_secret(text, self.min_hidden_level()) => {
                 self.redacted.push(self.trail.text());
-                Projected::Visible(MASK.into())
+                ProjectedValue::Visible(MASK.into())
             }
-            ValueKind::String(text) => Projected::Visible((&**text).into()),
+            ValueKind::String(text) => ProjectedValue::Visible((&**text).into()),
             // Collections and unknown values are handled earlier.
             _ => self.redact(),
         }
     }
 
-    fn min_hidden_reach(&self) -> Reach {
-        if self.view.values == Values::Full { Reach::Nobody } else { Reach::Full }
+    fn min_hidden_level(&self) -> SecrecyLevel {
+        if self.view.values == Values::Full { SecrecyLevel::Nobody } else { SecrecyLevel::Full }
     }
 
-    fn with_step<T>(&mut self, step: Step<'_>, then: impl FnOnce(&mut Self) -> T) -> T {
-        let length = self.trail.enter(step);
+    fn with_segment<T>(&mut self, step: PathSegment<'_>, then: impl FnOnce(&mut Self) -> T) -> T {
+        let length = self.trail.push(step);
         let result = then(self);
-        self.trail.leave(length);
+        self.trail.pop(length);
         result
     }
 }

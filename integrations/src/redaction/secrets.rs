@@ -6,14 +6,14 @@ use denobridge_core::schema::{Attribute, AttributeType, Block, NestedObject, Nes
 use serde::{Deserialize, Serialize};
 
 /// The key that tags Pulumi's special objects. It can survive in values that passed through other tools.
-pub(super) const SIGNATURE: &str = "4dabf18193072939515e22adb298388d";
+pub(super) const PULUMI_SIGNATURE_KEY: &str = "4dabf18193072939515e22adb298388d";
 
 /// The tag of a Pulumi secret.
 pub(super) const SECRET_SIGNATURE: &str = "1b47061264138c4ac30d75fd1eb44270";
 
 /// The integrations that may receive a secret.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) enum Reach {
+pub(super) enum SecrecyLevel {
     /// Those with `values = "full"`.
     Full,
     /// None.
@@ -22,7 +22,7 @@ pub(super) enum Reach {
 
 /// Why a value is treated as a secret.
 #[derive(Clone, Copy)]
-pub(super) enum Evidence {
+pub(super) enum SecretOrigin {
     /// A schema or a mark declares it.
     Declared,
     /// Only its name suggests it, or it was stored together with a secret.
@@ -31,36 +31,43 @@ pub(super) enum Evidence {
 
 /// Whether a value is an encoded Pulumi secret.
 pub(super) fn is_pulumi_secret(value: &Value) -> bool {
-    let signature = value.as_entries().and_then(|entries| entries.get(SIGNATURE));
+    let signature = value.as_entries().and_then(|entries| entries.get(PULUMI_SIGNATURE_KEY));
     signature.and_then(Value::as_str) == Some(SECRET_SIGNATURE)
 }
 
 /// The reach of a marked value. Explicit Pulumi secrets are never sent. A sensitive mark is treated like a sensitive
 /// attribute.
-pub(super) fn marks_reach(marks: Marks) -> Option<Reach> {
+pub(super) fn marks_secrecy(marks: Marks) -> Option<SecrecyLevel> {
     match marks {
         Marks::NONE => None,
-        Marks::SENSITIVE => Some(Reach::Full),
-        _ => Some(Reach::Nobody),
+        Marks::SENSITIVE => Some(SecrecyLevel::Full),
+        _ => Some(SecrecyLevel::Nobody),
     }
 }
 
 /// The reach of a write-only or sensitive attribute.
-pub(super) fn attribute_reach(attribute: &Attribute) -> Option<Reach> {
+pub(super) fn attribute_secrecy(attribute: &Attribute) -> Option<SecrecyLevel> {
     match attribute {
-        Attribute { write_only: true, .. } => Some(Reach::Nobody),
-        Attribute { sensitive: true, .. } => Some(Reach::Full),
+        Attribute { write_only: true, .. } => Some(SecrecyLevel::Nobody),
+        Attribute { sensitive: true, .. } => Some(SecrecyLevel::Full),
         _ => None,
     }
 }
 
 /// Calls `found` with each secret string and number.
-pub(super) fn for_each_secret<'v>(block: &Block, value: &'v Value, found: &mut dyn FnMut(&'v Value, Reach, Evidence)) {
+pub(super) fn for_each_secret<'v>(
+    block: &Block,
+    value: &'v Value,
+    found: &mut dyn FnMut(&'v Value, SecrecyLevel, SecretOrigin),
+) {
     SecretFinder { found }.visit_block(block, value);
 }
 
 /// Like [`for_each_secret`], for a value without a schema.
-pub(super) fn for_each_schemaless_secret<'v>(value: &'v Value, found: &mut dyn FnMut(&'v Value, Reach, Evidence)) {
+pub(super) fn for_each_schemaless_secret<'v>(
+    value: &'v Value,
+    found: &mut dyn FnMut(&'v Value, SecrecyLevel, SecretOrigin),
+) {
     SecretFinder { found }.visit_dynamic(value);
 }
 
@@ -73,7 +80,7 @@ pub(super) fn for_each_leaf<'v>(value: &'v Value, found: &mut dyn FnMut(&'v Valu
 }
 
 struct SecretFinder<'f, 'v> {
-    found: &'f mut dyn FnMut(&'v Value, Reach, Evidence),
+    found: &'f mut dyn FnMut(&'v Value, SecrecyLevel, SecretOrigin),
 }
 
 impl<'v> SecretFinder<'_, 'v> {
@@ -94,7 +101,7 @@ impl<'v> SecretFinder<'_, 'v> {
         }
         for attribute in attributes {
             let Some(value) = object.attribute(&attribute.name) else { continue };
-            if let Some(reach) = attribute_reach(attribute) {
+            if let Some(reach) = attribute_secrecy(attribute) {
                 self.collect(value, reach);
             }
             // A sensitive attribute can contain a write-only one, which is more restricted.
@@ -127,7 +134,7 @@ impl<'v> SecretFinder<'_, 'v> {
             return;
         }
         for (_, field) in value.as_entries().into_iter().flatten().filter(|(name, _)| names_a_secret(name)) {
-            for_each_leaf(field, &mut |leaf| (self.found)(leaf, Reach::Full, Evidence::Guessed));
+            for_each_leaf(field, &mut |leaf| (self.found)(leaf, SecrecyLevel::Full, SecretOrigin::Guessed));
         }
         value.children().for_each(|child| self.visit_dynamic(child));
     }
@@ -145,11 +152,11 @@ impl<'v> SecretFinder<'_, 'v> {
             let is_leaf = matches!(value.kind(), ValueKind::String(_) | ValueKind::Number(_) | ValueKind::Set(..));
             // A JSON document mixes a secret with its neighbours.
             if is_leaf && !value.as_str().is_some_and(|text| text.starts_with(['{', '['])) {
-                for_each_leaf(value, &mut |leaf| (self.found)(leaf, Reach::Nobody, Evidence::Guessed));
+                for_each_leaf(value, &mut |leaf| (self.found)(leaf, SecrecyLevel::Nobody, SecretOrigin::Guessed));
             }
             return false;
         }
-        let reach = marks_reach(value.marks()).or_else(|| is_pulumi_secret(value).then_some(Reach::Nobody));
+        let reach = marks_secrecy(value.marks()).or_else(|| is_pulumi_secret(value).then_some(SecrecyLevel::Nobody));
         if let Some(reach) = reach {
             self.collect(value, reach);
         }
@@ -157,11 +164,11 @@ impl<'v> SecretFinder<'_, 'v> {
     }
 
     /// Collects the whole value. Nested marks can restrict the reach further.
-    fn collect(&mut self, value: &'v Value, reach: Reach) {
-        let reach = marks_reach(value.marks()).map_or(reach, |own| own.max(reach));
+    fn collect(&mut self, value: &'v Value, reach: SecrecyLevel) {
+        let reach = marks_secrecy(value.marks()).map_or(reach, |own| own.max(reach));
         match value.kind() {
-            ValueKind::String(text) if matches!(&**text, SIGNATURE | SECRET_SIGNATURE) => {}
-            ValueKind::String(_) | ValueKind::Number(_) => (self.found)(value, reach, Evidence::Declared),
+            ValueKind::String(text) if matches!(&**text, PULUMI_SIGNATURE_KEY | SECRET_SIGNATURE) => {}
+            ValueKind::String(_) | ValueKind::Number(_) => (self.found)(value, reach, SecretOrigin::Declared),
             _ => value.children().for_each(|child| self.collect(child, reach)),
         }
     }

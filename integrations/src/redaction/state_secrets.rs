@@ -13,35 +13,35 @@ use serde_json::Value as Json;
 
 use super::KnownSecrets;
 use super::known_secrets::leaf_text;
-use super::secrets::{Evidence, Reach, for_each_leaf};
+use super::secrets::{SecrecyLevel, SecretOrigin, for_each_leaf};
 
 #[derive(Deserialize)]
-struct State {
+struct RawState {
     /// Encrypted state lacks this field.
-    resources: Vec<Resource>,
+    resources: Vec<RawResource>,
 }
 
 #[derive(Deserialize)]
-struct Resource {
+struct RawResource {
     #[serde(default)]
-    instances: Vec<Instance>,
+    instances: Vec<RawInstance>,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Instance {
+struct RawInstance {
     attributes: Json,
-    sensitive_attributes: Vec<Vec<Step>>,
+    sensitive_attributes: Vec<Vec<RawPathStep>>,
 }
 
 /// An attribute name, or a key or index with its type.
 #[derive(Deserialize)]
-struct Step {
+struct RawPathStep {
     value: Json,
 }
 
-impl Step {
-    fn follow<'j>(&self, parent: &'j Json) -> Option<&'j Json> {
+impl RawPathStep {
+    fn resolve<'j>(&self, parent: &'j Json) -> Option<&'j Json> {
         match unwrap_dynamic(&self.value) {
             Json::String(name) => parent.get(name),
             index => parent.get(usize::try_from(index.as_u64()?).ok()?),
@@ -61,7 +61,7 @@ impl ShortSecrets {
             let Some(attribute) = prior.attribute(name) else { continue };
             for_each_leaf(attribute, &mut |leaf| {
                 if leaf_text(leaf) == *secret {
-                    known.insert(Arc::clone(secret), Reach::Full, Evidence::Declared);
+                    known.insert(Arc::clone(secret), SecrecyLevel::Full, SecretOrigin::Declared);
                 }
             });
         }
@@ -76,17 +76,17 @@ impl KnownSecrets {
         if state.trim_ascii().is_empty() {
             return Some(short);
         }
-        let state = serde_json::from_slice::<State>(state).ok()?;
+        let state = serde_json::from_slice::<RawState>(state).ok()?;
         for instance in state.resources.iter().flat_map(|resource| &resource.instances) {
             let id = instance.attributes["id"].as_str().unwrap_or_default();
             for path in &instance.sensitive_attributes {
                 let name = path.first().and_then(|step| step.value.as_str()).unwrap_or_default();
                 let value = path.iter().try_fold(&instance.attributes, |parent, step| {
-                    step.follow(unwrap_dynamic(parent)).or_else(|| step.follow(parent))
+                    step.resolve(unwrap_dynamic(parent)).or_else(|| step.resolve(parent))
                 });
-                for text in value.into_iter().flat_map(scalars) {
+                for text in value.into_iter().flat_map(collect_scalars) {
                     match is_long(&text) {
-                        true => self.insert(text, Reach::Full, Evidence::Declared),
+                        true => self.insert(text, SecrecyLevel::Full, SecretOrigin::Declared),
                         false => short.0.entry(id.to_owned()).or_default().push((name.to_owned(), text)),
                     }
                 }
@@ -97,12 +97,12 @@ impl KnownSecrets {
 }
 
 /// The strings and numbers in a stored value.
-fn scalars(value: &Json) -> Vec<Arc<str>> {
+fn collect_scalars(value: &Json) -> Vec<Arc<str>> {
     match unwrap_dynamic(value) {
         Json::String(text) => vec![text.as_str().into()],
         Json::Number(number) => vec![number.to_string().into()],
-        Json::Array(items) => items.iter().flat_map(scalars).collect(),
-        Json::Object(fields) => fields.values().flat_map(scalars).collect(),
+        Json::Array(items) => items.iter().flat_map(collect_scalars).collect(),
+        Json::Object(fields) => fields.values().flat_map(collect_scalars).collect(),
         Json::Null | Json::Bool(_) => Vec::new(),
     }
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use denobridge_core::mask::{Secrets, is_long};
 use serde::{Deserialize, Serialize};
 
-use super::secrets::Reach;
+use super::secrets::SecrecyLevel;
 
 /// The maximum number of secrets. Beyond it, events have no values and every message is `(sensitive)`.
 pub const MAXIMUM_SECRETS: usize = 50_000;
@@ -28,37 +28,37 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A secret, as the processes of a run exchange it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Secret {
+pub(crate) struct SecretEntry {
     pub(crate) text: Arc<str>,
-    pub(super) reach: Reach,
+    pub(super) reach: SecrecyLevel,
 }
 
-impl std::fmt::Debug for Secret {
+impl std::fmt::Debug for SecretEntry {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("Secret(…)")
     }
 }
 
 #[derive(Default)]
-pub(super) struct Store {
+pub(super) struct SecretStore {
     /// Every insertion in order, so that another process can catch up from an offset.
-    pub(super) journal: Vec<Secret>,
+    pub(super) journal: Vec<SecretEntry>,
     /// The secrets that are matched anywhere in a string.
     pub(super) substrings: Secrets,
     /// The remaining secrets. Messages lose them where they form a whole word.
     pub(super) words: Secrets,
     /// The `substrings` that are also hidden from `values = "full"`.
     never_sent: Secrets,
-    reaches: HashMap<Arc<str>, Reach>,
+    reaches: HashMap<Arc<str>, SecrecyLevel>,
     bytes: usize,
 }
 
-impl Store {
+impl SecretStore {
     pub(super) fn is_full(&self) -> bool {
         self.reaches.len() > MAXIMUM_SECRETS || self.bytes > MAXIMUM_BYTES
     }
 
-    pub(super) fn insert(&mut self, secret: Secret) {
+    pub(super) fn insert(&mut self, secret: SecretEntry) {
         if self.is_full() || self.is_secret(&secret.text, secret.reach) {
             return;
         }
@@ -73,7 +73,7 @@ impl Store {
     }
 
     /// Indexes a secret on another thread. An interrupt abandons that thread and leaves the store full.
-    pub(super) fn insert_large(&mut self, secret: Secret, is_interrupted: &AtomicBool) {
+    pub(super) fn insert_large(&mut self, secret: SecretEntry, is_interrupted: &AtomicBool) {
         if self.is_full() || self.is_secret(&secret.text, secret.reach) {
             return;
         }
@@ -95,7 +95,7 @@ impl Store {
         }
     }
 
-    fn index(&mut self, Secret { text, reach }: &Secret) {
+    fn index(&mut self, SecretEntry { text, reach }: &SecretEntry) {
         if text.trim().len() < MIN_SUBSTRING_LEN {
             self.words.add_text(text);
             return;
@@ -105,21 +105,21 @@ impl Store {
         // The short lines of a long secret would match in other resources.
         let parts = if is_long(text) { parts.long() } else { parts };
         self.substrings.extend(&parts);
-        if *reach == Reach::Nobody {
+        if *reach == SecrecyLevel::Nobody {
             self.never_sent.extend(&parts);
         }
     }
 
     /// Whether `text` equals a secret that is at least as restricted as `reach`.
-    pub(super) fn is_secret(&self, text: &str, reach: Reach) -> bool {
+    pub(super) fn is_secret(&self, text: &str, reach: SecrecyLevel) -> bool {
         self.reaches.get(text).is_some_and(|known| *known >= reach)
     }
 
     /// Whether `text` contains a secret that is at least as restricted as `reach`.
-    pub(super) fn has_secret(&self, text: &str, reach: Reach) -> bool {
+    pub(super) fn contains_secret(&self, text: &str, reach: SecrecyLevel) -> bool {
         let secrets = match reach {
-            Reach::Full => &self.substrings,
-            Reach::Nobody => &self.never_sent,
+            SecrecyLevel::Full => &self.substrings,
+            SecrecyLevel::Nobody => &self.never_sent,
         };
         self.is_secret(text, reach) || secrets.contains(text)
     }

@@ -10,9 +10,9 @@ use crate::protocol::State;
 
 mod properties;
 
-const REDACTED: View<'static> = View { values: Values::Redacted, attributes: None, dynamic: Dynamic::Walk };
+const REDACTED_VIEW: View<'static> = View { values: Values::Redacted, attributes: None, dynamic: Dynamic::Walk };
 
-fn plain(name: &str, ty: Type) -> Attribute {
+fn optional_attribute(name: &str, ty: Type) -> Attribute {
     Attribute { optional: true, ..Attribute::new(name, ty) }
 }
 
@@ -24,7 +24,7 @@ fn block_with(attributes: impl IntoIterator<Item = Attribute>) -> Block {
     Block { attributes: attributes.into_iter().collect(), ..Block::default() }
 }
 
-fn nested(name: &str, nesting: Nesting, block: Block) -> NestedBlock {
+fn nested_block(name: &str, nesting: Nesting, block: Block) -> NestedBlock {
     NestedBlock { name: name.into(), nesting, block, min_items: 0, max_items: 0 }
 }
 
@@ -36,8 +36,9 @@ fn learn_and_project(block: &Block, value: &Value, view: &View<'_>) -> State {
 }
 
 /// A user with a password, as an attribute or block of that name in every nesting.
-fn users() -> (Block, Value) {
-    let attributes = || [plain("name", Type::String), sensitive(plain("password", Type::String))];
+fn users_fixture() -> (Block, Value) {
+    let attributes =
+        || [optional_attribute("name", Type::String), sensitive(optional_attribute("password", Type::String))];
     let modes = [
         ("single", Nesting::Single),
         ("group", Nesting::Group),
@@ -53,7 +54,7 @@ fn users() -> (Block, Value) {
             .collect(),
         blocks: modes
             .iter()
-            .map(|(name, nesting)| nested(&format!("{name}_block"), *nesting, block_with(attributes())))
+            .map(|(name, nesting)| nested_block(&format!("{name}_block"), *nesting, block_with(attributes())))
             .collect(),
         ..Block::default()
     };
@@ -77,8 +78,8 @@ fn users() -> (Block, Value) {
 
 #[test]
 fn omits_sensitive_attributes_in_every_nesting() {
-    let (block, value) = users();
-    let state = learn_and_project(&block, &value, &REDACTED);
+    let (block, value) = users_fixture();
+    let state = learn_and_project(&block, &value, &REDACTED_VIEW);
     insta::assert_json_snapshot!(json!({"value": state.value, "redacted": state.redacted}));
     assert!(state.unknown.is_empty());
 }
@@ -86,12 +87,12 @@ fn omits_sensitive_attributes_in_every_nesting() {
 #[test]
 fn omits_whole_and_null_sensitive_attributes() {
     let block = block_with([
-        sensitive(plain("map", Type::map(Type::list(Type::String)))),
-        sensitive(plain("dynamic", Type::Dynamic)),
-        sensitive(Attribute::nested("nested", Nesting::List, vec![plain("inner", Type::String)])),
-        sensitive(plain("null", Type::String)),
-        sensitive(plain("unknown", Type::String)),
-        plain("clear", Type::String),
+        sensitive(optional_attribute("map", Type::map(Type::list(Type::String)))),
+        sensitive(optional_attribute("dynamic", Type::Dynamic)),
+        sensitive(Attribute::nested("nested", Nesting::List, vec![optional_attribute("inner", Type::String)])),
+        sensitive(optional_attribute("null", Type::String)),
+        sensitive(optional_attribute("unknown", Type::String)),
+        optional_attribute("clear", Type::String),
     ]);
     let inner = Value::object([("inner", Value::string("canary"))]);
     let value = Value::object([
@@ -102,7 +103,7 @@ fn omits_whole_and_null_sensitive_attributes() {
         ("unknown", Value::unknown(Type::String)),
         ("clear", Value::string("x")),
     ]);
-    let state = learn_and_project(&block, &value, &REDACTED);
+    let state = learn_and_project(&block, &value, &REDACTED_VIEW);
     assert_eq!(state.value, json!({"clear": "x"}));
     assert_eq!(state.redacted, ["map", "dynamic", "nested", "null", "unknown"]);
     assert!(state.unknown.is_empty(), "that it is not known is a part of the secret");
@@ -110,9 +111,9 @@ fn omits_whole_and_null_sensitive_attributes() {
 
 #[test]
 fn omits_write_only_attributes_in_every_view() {
-    let write_only = Attribute { write_only: true, ..plain("token", Type::String) };
-    let mut block = block_with([write_only.clone(), plain("copy", Type::String)]);
-    block.blocks.push(nested("auth", Nesting::Set, block_with([write_only])));
+    let write_only = Attribute { write_only: true, ..optional_attribute("token", Type::String) };
+    let mut block = block_with([write_only.clone(), optional_attribute("copy", Type::String)]);
+    block.blocks.push(nested_block("auth", Nesting::Set, block_with([write_only])));
     let auth = Value::object([("token", Value::string("canary-inner"))]);
     let value = Value::object([
         ("token", Value::string("canary")),
@@ -120,16 +121,21 @@ fn omits_write_only_attributes_in_every_view() {
         ("auth", Value::set(auth.ty(), [auth])),
     ]);
     for values in [Values::Redacted, Values::Full] {
-        let state = learn_and_project(&block, &value, &View { values, ..REDACTED });
+        let state = learn_and_project(&block, &value, &View { values, ..REDACTED_VIEW });
         assert_eq!(state.value, json!({"copy": "(sensitive)", "auth": [{}]}), "{values:?}");
         assert_eq!(state.redacted, ["token", "copy", "auth[0].token"], "{values:?}");
     }
 }
 
 #[test]
-fn redacts_copies_of_never_sent_secrets() {
-    let block = block_with([plain("url", Type::String), plain("private", Type::String), plain("pin", Type::Number)]);
-    let provider = block_with([sensitive(plain("key", Type::String)), plain("region", Type::String)]);
+fn redacts_copies_of_withheld_secrets() {
+    let block = block_with([
+        optional_attribute("url", Type::String),
+        optional_attribute("private", Type::String),
+        optional_attribute("pin", Type::Number),
+    ]);
+    let provider =
+        block_with([sensitive(optional_attribute("key", Type::String)), optional_attribute("region", Type::String)]);
     let config = Value::object([("key", Value::string("hunter2")), ("region", Value::string("somewhere"))]);
     let known = KnownSecrets::default();
     known.learn_unseen(&provider, &config);
@@ -141,7 +147,7 @@ fn redacts_copies_of_never_sent_secrets() {
         ("pin", Value::number(123_456_i64)),
     ]);
     for values in [Values::Redacted, Values::Full] {
-        let state = project(&block, &value, &View { values, ..REDACTED }, &known);
+        let state = project(&block, &value, &View { values, ..REDACTED_VIEW }, &known);
         assert_eq!(state.value, json!({"url": "(sensitive)", "private": "(sensitive)"}), "{values:?}");
         assert_eq!(state.redacted, ["url", "private", "pin"], "{values:?}");
     }
@@ -149,19 +155,23 @@ fn redacts_copies_of_never_sent_secrets() {
 
 #[test]
 fn omits_and_lists_unknown_values() {
-    let inner = || block_with([plain("a", Type::String), plain("b", Type::String)]);
+    let inner = || block_with([optional_attribute("a", Type::String), optional_attribute("b", Type::String)]);
     let pair = |a: Value| Value::object([("a", a), ("b", Value::string("b"))]);
     let (unknown, known) = (Value::unknown(Type::String), Value::string("a"));
     let ty = pair(known.clone()).ty();
     let mut block = block_with([
-        plain("text", Type::String),
-        plain("list", Type::list(Type::String)),
-        plain("set", Type::set(Type::String)),
-        plain("map", Type::map(Type::String)),
-        plain("open", Type::Dynamic),
-        Attribute::nested("nested", Nesting::Set, vec![plain("a", Type::String), plain("b", Type::String)]),
+        optional_attribute("text", Type::String),
+        optional_attribute("list", Type::list(Type::String)),
+        optional_attribute("set", Type::set(Type::String)),
+        optional_attribute("map", Type::map(Type::String)),
+        optional_attribute("open", Type::Dynamic),
+        Attribute::nested(
+            "nested",
+            Nesting::Set,
+            vec![optional_attribute("a", Type::String), optional_attribute("b", Type::String)],
+        ),
     ]);
-    block.blocks = vec![nested("block", Nesting::List, inner()), nested("gone", Nesting::Single, inner())];
+    block.blocks = vec![nested_block("block", Nesting::List, inner()), nested_block("gone", Nesting::Single, inner())];
     let value = Value::object([
         ("text", unknown.clone()),
         ("list", Value::list(Type::String, [known.clone(), unknown.clone()])),
@@ -172,16 +182,17 @@ fn omits_and_lists_unknown_values() {
         ("block", Value::list(ty.clone(), [pair(known), pair(unknown), Value::unknown(ty.clone())])),
         ("gone", Value::unknown(ty)),
     ]);
-    let state = learn_and_project(&block, &value, &REDACTED);
+    let state = learn_and_project(&block, &value, &REDACTED_VIEW);
     insta::assert_json_snapshot!(json!({"value": state.value, "unknown": state.unknown}));
     assert!(state.redacted.is_empty());
-    let whole = learn_and_project(&block, &Value::unknown(block.implied_type()), &REDACTED);
+    let whole = learn_and_project(&block, &Value::unknown(block.implied_type()), &REDACTED_VIEW);
     assert_eq!((whole.value, whole.unknown), (json!(null), vec![String::new()]));
 }
 
 #[test]
 fn redacts_dynamic_values_by_content_and_name() {
-    let block = block_with([plain("props", Type::Dynamic), sensitive(plain("key", Type::String))]);
+    let block =
+        block_with([optional_attribute("props", Type::Dynamic), sensitive(optional_attribute("key", Type::String))]);
     let props = Value::object([
         ("url", Value::string("https://x/?key=canary-1")),
         ("db_password", Value::string("not known")),
@@ -191,25 +202,28 @@ fn redacts_dynamic_values_by_content_and_name() {
         ("map", Value::map(Type::String, [("credentials", Value::string("not known")), ("x", Value::string("y"))])),
     ]);
     let value = Value::object([("props", props), ("key", Value::string("canary-1"))]);
-    let state = learn_and_project(&block, &value, &REDACTED);
+    let state = learn_and_project(&block, &value, &REDACTED_VIEW);
     insta::assert_json_snapshot!(json!({"value": state.value, "redacted": state.redacted}));
 
-    let omitted = learn_and_project(&block, &value, &View { dynamic: Dynamic::Omit, ..REDACTED });
+    let omitted = learn_and_project(&block, &value, &View { dynamic: Dynamic::Omit, ..REDACTED_VIEW });
     assert_eq!((omitted.value, omitted.redacted), (json!({}), vec!["props".to_owned(), "key".to_owned()]));
-    let full = learn_and_project(&block, &value, &View { values: Values::Full, ..REDACTED });
+    let full = learn_and_project(&block, &value, &View { values: Values::Full, ..REDACTED_VIEW });
     assert_eq!(full.value["props"]["db_password"], "not known");
     assert_eq!(full.value["key"], "canary-1");
 
     // A guessed secret is redacted throughout its own resource.
     let props = Value::object([("secret", Value::string("canary-2")), ("note", Value::string("it is canary-2"))]);
     let noted = Value::object([("props", props), ("key", Value::null(Type::String))]);
-    assert!(!learn_and_project(&block, &noted, &REDACTED).value.to_string().contains("canary-2"));
+    assert!(!learn_and_project(&block, &noted, &REDACTED_VIEW).value.to_string().contains("canary-2"));
 }
 
 #[test]
 fn omits_pulumi_secrets_in_every_view() {
-    let block =
-        block_with([plain("props", Type::Dynamic), plain("set", Type::set(Type::String)), plain("x", Type::String)]);
+    let block = block_with([
+        optional_attribute("props", Type::Dynamic),
+        optional_attribute("set", Type::set(Type::String)),
+        optional_attribute("x", Type::String),
+    ]);
     let secret = Value::object([
         ("4dabf18193072939515e22adb298388d", Value::string("1b47061264138c4ac30d75fd1eb44270")),
         ("value", Value::string("canary-1")),
@@ -221,7 +235,7 @@ fn omits_pulumi_secrets_in_every_view() {
         ("x", Value::string("canary-1, canary-2")),
     ]);
     for values in [Values::Redacted, Values::Full] {
-        let state = learn_and_project(&block, &value, &View { values, ..REDACTED });
+        let state = learn_and_project(&block, &value, &View { values, ..REDACTED_VIEW });
         assert_eq!(state.value, json!({"props": {"c": [null]}, "x": "(sensitive)"}), "{values:?}");
         assert_eq!(state.redacted, ["props.a", "props.b", "props.c[0]", "set", "x"], "{values:?}");
     }
@@ -249,7 +263,7 @@ fn scrubs_diagnostics_and_paths() {
 
 #[test]
 fn drift_lists_paths_without_values() {
-    let (block, prior) = users();
+    let (block, prior) = users_fixture();
     let bob = |password: &str| Value::object([("name", Value::string("bob")), ("password", Value::string(password))]);
     let elements = prior.attribute("list").and_then(Value::as_elements).unwrap();
     let changed = Value::list(bob("").ty(), [elements[0].clone(), bob("another"), bob("third")]);
@@ -279,30 +293,33 @@ fn drift_lists_paths_without_values() {
 
 #[test]
 fn views_hide_all_or_unlisted_attributes() {
-    let (block, value) = users();
-    let none = learn_and_project(&block, &value, &View { values: Values::None, ..REDACTED });
+    let (block, value) = users_fixture();
+    let none = learn_and_project(&block, &value, &View { values: Values::None, ..REDACTED_VIEW });
     assert_eq!(none.value, json!({}));
     assert!(none.redacted.contains(&"list".to_owned()) && none.redacted.contains(&"set_block".to_owned()));
     let absent =
-        learn_and_project(&block, &Value::null(block.implied_type()), &View { values: Values::None, ..REDACTED });
+        learn_and_project(&block, &Value::null(block.implied_type()), &View { values: Values::None, ..REDACTED_VIEW });
     assert_eq!(absent, State::default());
 
     let attributes = ["list.name", "list.password", "map.one.name", "set"].map(str::to_owned);
-    let some = learn_and_project(&block, &value, &View { attributes: Some(&attributes), ..REDACTED });
+    let some = learn_and_project(&block, &value, &View { attributes: Some(&attributes), ..REDACTED_VIEW });
     insta::assert_json_snapshot!(json!({"value": some.value, "redacted": some.redacted}));
-    let full =
-        learn_and_project(&block, &value, &View { attributes: Some(&attributes), values: Values::Full, ..REDACTED });
+    let full = learn_and_project(
+        &block,
+        &value,
+        &View { attributes: Some(&attributes), values: Values::Full, ..REDACTED_VIEW },
+    );
     assert_eq!(full.value["list"][1], json!({"name": "bob", "password": "canary of bob"}));
     assert_eq!(full.value["map"], json!({"one": {"name": "ann"}, "two": {}}));
 }
 
 #[test]
 fn restricted_view_omits_hidden_map_keys() {
-    let block = block_with([plain("tags", Type::map(Type::String))]);
+    let block = block_with([optional_attribute("tags", Type::map(Type::String))]);
     let value =
         Value::object([("tags", Value::map(Type::String, [("a", Value::string("1")), ("b", Value::string("2"))]))]);
     let attributes = ["tags.a".to_owned()];
-    let state = learn_and_project(&block, &value, &View { attributes: Some(&attributes), ..REDACTED });
+    let state = learn_and_project(&block, &value, &View { attributes: Some(&attributes), ..REDACTED_VIEW });
     assert_eq!((state.value, state.redacted), (json!({"tags": {"a": "1"}}), vec!["tags".to_owned()]));
 }
 
@@ -312,14 +329,17 @@ fn sends_ids_and_identities_unless_secret() {
     known.learn_text("secret-id");
     let block = |id: Attribute| block_with([id]);
     let state = |id: Value| Value::object([("id", id)]);
-    let plain_block = block(plain("id", Type::String));
+    let plain_block = block(optional_attribute("id", Type::String));
     assert_eq!(id(&plain_block, &state(Value::string("i-1")), &known).as_deref(), Some("i-1"));
     for hidden in
         [Value::string("x-secret-id"), Value::string("i").with_marks(Marks::SECRET), Value::unknown(Type::String)]
     {
         assert_eq!(id(&plain_block, &state(hidden), &known), None);
     }
-    assert_eq!(id(&block(sensitive(plain("id", Type::String))), &state(Value::string("i-1")), &known), None);
+    assert_eq!(
+        id(&block(sensitive(optional_attribute("id", Type::String))), &state(Value::string("i-1")), &known),
+        None
+    );
     let told = identity(&Value::object([("id", Value::string("i-1")), ("key", Value::string("secret-id"))]), &known);
     assert_eq!(told, Some(json!({"id": "i-1", "key": "(sensitive)"})));
     assert_eq!(identity(&Value::null(Type::Dynamic), &known), None);
@@ -341,17 +361,17 @@ fn encodes_numbers_without_precision_loss() {
         "123456789012345678901234567890.5",
     ];
     let numbers = texts.map(|text| Value::number(text.parse::<denobridge_core::cty::Number>().unwrap()));
-    let block = block_with([plain("n", Type::list(Type::Number))]);
-    let state = learn_and_project(&block, &Value::object([("n", Value::list(Type::Number, numbers))]), &REDACTED);
+    let block = block_with([optional_attribute("n", Type::list(Type::Number))]);
+    let state = learn_and_project(&block, &Value::object([("n", Value::list(Type::Number, numbers))]), &REDACTED_VIEW);
     insta::assert_snapshot!(state.value.to_string());
 }
 
 #[test]
 fn schema_mismatch_leaks_no_values() {
-    let (block, _) = users();
+    let (block, _) = users_fixture();
     let list = Value::list(Type::String, [Value::string("canary")]);
     let value = Value::object([("set", Value::string("canary")), ("map", list.clone()), ("single", list)]);
-    let state = project(&block, &value, &REDACTED, &KnownSecrets::default());
+    let state = project(&block, &value, &REDACTED_VIEW, &KnownSecrets::default());
     assert_eq!(state.value, json!({"single": {}, "map": [{}]}));
 }
 
@@ -379,13 +399,13 @@ fn matches_fragments_of_secrets() {
 #[test]
 fn full_store_redacts_everything() {
     let known = KnownSecrets::default();
-    let block = block_with([plain("a", Type::String)]);
+    let block = block_with([optional_attribute("a", Type::String)]);
     let value = Value::object([("a", Value::string("x"))]);
     for number in 0..=MAXIMUM_SECRETS {
         known.learn_text(&format!("secret {number}"));
     }
     assert!(known.is_full());
     assert_eq!(known.scrub("anything"), "(sensitive)");
-    assert_eq!(project(&block, &value, &View { values: Values::Full, ..REDACTED }, &known).value, json!({}));
+    assert_eq!(project(&block, &value, &View { values: Values::Full, ..REDACTED_VIEW }, &known).value, json!({}));
     assert_eq!(identity(&value, &known), None);
 }

@@ -5,7 +5,7 @@ use std::io::{self, BufRead};
 
 use serde_json::Value as Json;
 
-use super::request::{Request, Step};
+use super::request::{RequestEntry, RequestKind};
 use crate::{Hook, Moment};
 
 /// The contents of a report.
@@ -15,11 +15,11 @@ pub(super) struct RunHistory {
     pub(super) facts: Vec<(&'static str, String)>,
     /// When the first and the last line were written, in seconds since 1970.
     pub(super) times: Option<(f64, f64)>,
-    pub(super) stages: Vec<StageLine>,
+    pub(super) stages: Vec<StageEntry>,
     /// In order of first appearance.
-    pub(super) requests: Vec<Request>,
+    pub(super) requests: Vec<RequestEntry>,
     /// The position of the latest request with each [`request_key`].
-    positions: HashMap<(Step, String), usize>,
+    positions: HashMap<(RequestKind, String), usize>,
     pub(super) integrations: BTreeMap<String, ResponseStats>,
     /// The sequence numbers of the early events that belong to the check of a plan.
     advance: HashSet<u64>,
@@ -27,7 +27,7 @@ pub(super) struct RunHistory {
 
 /// A completed stage.
 #[derive(Debug)]
-pub(super) struct StageLine {
+pub(super) struct StageEntry {
     pub(super) stage: String,
     pub(super) provider: String,
     pub(super) summary: String,
@@ -36,7 +36,7 @@ pub(super) struct StageLine {
 
 /// An integration's response.
 #[derive(Debug)]
-pub(super) struct ResponseLine {
+pub(super) struct ResponseEntry {
     pub(super) hook: String,
     pub(super) integration: String,
     pub(super) effect: String,
@@ -88,7 +88,7 @@ impl RunHistory {
         }
         if let Some(stage) = hook.strip_suffix("_stage_complete") {
             if stage != "init" {
-                self.stages.push(StageLine {
+                self.stages.push(StageEntry {
                     stage: stage.to_owned(),
                     // A run-wide stage covers all providers.
                     provider: params["run"]["provider"]["address"].as_str().unwrap_or("all").to_owned(),
@@ -103,16 +103,16 @@ impl RunHistory {
             self.advance.extend(params["run"]["seq"].as_u64());
             return;
         }
-        let key = request_key(Step::from_hook(hook), line);
+        let key = request_key(RequestKind::from_hook(hook), line);
         let is_completed = self.positions.get(&key).is_some_and(|position| self.requests[*position].completed);
         if hook.moment() == Moment::Before || is_completed {
             self.positions.remove(&key);
         }
-        self.request_mut(Step::from_hook(hook), line).add_event(hook, line);
+        self.request_mut(RequestKind::from_hook(hook), line).add_event(hook, line);
     }
 
     fn add_response(&mut self, line: &Json) {
-        let answered = ResponseLine {
+        let answered = ResponseEntry {
             hook: string_or_empty(&line["hook"]),
             integration: string_or_empty(&line["integration"]),
             effect: string_or_empty(&line["effect"]),
@@ -129,14 +129,17 @@ impl RunHistory {
         if is_advance && answered.effect == "noted" {
             return;
         }
-        let step =
-            if is_advance { Step::Plan } else { Hook::parse(&answered.hook).map_or(Step::Stage, Step::from_hook) };
+        let step = if is_advance {
+            RequestKind::Plan
+        } else {
+            Hook::parse(&answered.hook).map_or(RequestKind::Stage, RequestKind::from_hook)
+        };
         self.request_mut(step, line).answers.push(answered);
     }
 
-    fn request_mut(&mut self, step: Step, line: &Json) -> &mut Request {
+    fn request_mut(&mut self, step: RequestKind, line: &Json) -> &mut RequestEntry {
         let position = *self.positions.entry(request_key(step, line)).or_insert_with(|| {
-            self.requests.push(Request::new(step, line));
+            self.requests.push(RequestEntry::new(step, line));
             self.requests.len() - 1
         });
         &mut self.requests[position]
@@ -144,11 +147,11 @@ impl RunHistory {
 }
 
 /// Identifies a line's request. Stages, and lines written by older releases, are identified by their subject.
-fn request_key(step: Step, line: &Json) -> (Step, String) {
-    (step, string_or_empty(line.get("request").filter(|_| step != Step::Stage).unwrap_or(&line["subject"])))
+fn request_key(step: RequestKind, line: &Json) -> (RequestKind, String) {
+    (step, string_or_empty(line.get("request").filter(|_| step != RequestKind::Stage).unwrap_or(&line["subject"])))
 }
 
-impl ResponseLine {
+impl ResponseEntry {
     pub(super) fn is_denial(&self) -> bool {
         self.effect.contains("denied") || self.effect.contains("halted") || self.effect == "failed"
     }

@@ -5,8 +5,8 @@
 
 mod fingerprint;
 mod history;
+mod html;
 mod limits;
-mod page;
 mod request;
 mod rows;
 #[cfg(test)]
@@ -34,7 +34,7 @@ use crate::run_state::RunFolder;
 
 pub(crate) use limits::ValueLimits;
 use request::request_id;
-pub(crate) use request::{Step, next_request_number};
+pub(crate) use request::{RequestKind, next_request_number};
 
 /// An integration's response and its effect.
 #[derive(Debug)]
@@ -55,7 +55,7 @@ pub(crate) struct ResponseRecord<'a> {
 }
 
 /// This process's writer for the run report.
-pub(crate) struct Report {
+pub(crate) struct ReportWriter {
     path: PathBuf,
     file: Mutex<Option<File>>,
     /// The first write error.
@@ -64,7 +64,7 @@ pub(crate) struct Report {
     log: Arc<dyn LogSink>,
 }
 
-impl Report {
+impl ReportWriter {
     /// Prepares the report of `run` in `folder`. The first write creates the file.
     pub(crate) fn new(folder: &Path, run: &RunFolder, log: Arc<dyn LogSink>) -> Self {
         let path = folder.join(format!("{}.jsonl", run.id()));
@@ -144,7 +144,7 @@ impl Report {
 
     /// Replaces the page atomically.
     fn write_page(&self) -> io::Result<()> {
-        let page = page::render(BufReader::new(File::open(&self.path)?))?;
+        let page = html::render(BufReader::new(File::open(&self.path)?))?;
         write_atomically(&self.path.with_extension("html"), page.as_bytes())
     }
 

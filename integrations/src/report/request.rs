@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use serde_json::Value as Json;
 
 use super::fingerprint::Fingerprint;
-use super::history::{ResponseLine, string_or_empty};
+use super::history::{ResponseEntry, string_or_empty};
 use crate::{Hook, Moment};
 
 /// A request number that is unique among all processes of a run: the process ID, then a 32-bit counter.
@@ -21,7 +21,7 @@ pub(super) fn request_id(number: u64) -> String {
 
 /// The provider operation that a pair of hooks surrounds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) enum Step {
+pub(crate) enum RequestKind {
     Refresh,
     Plan,
     Apply,
@@ -32,7 +32,7 @@ pub(crate) enum Step {
     Stage,
 }
 
-impl Step {
+impl RequestKind {
     pub(crate) fn from_hook(hook: Hook) -> Self {
         match hook {
             Hook::PreRefresh | Hook::PostRefresh => Self::Refresh,
@@ -48,7 +48,7 @@ impl Step {
 
 /// How a request ended, from the most to the least severe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Status {
+pub(super) enum RequestStatus {
     Denied,
     Failed,
     /// The request has no post event: the run was halted, or the process was killed.
@@ -58,8 +58,8 @@ pub(super) enum Status {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Request {
-    pub(super) step: Step,
+pub(super) struct RequestEntry {
+    pub(super) step: RequestKind,
     pub(super) subject: String,
     /// The provider process. Older reports do not record it.
     pub(super) process: Option<u32>,
@@ -77,27 +77,27 @@ pub(super) struct Request {
     pub(super) drift: Vec<String>,
     pub(super) diagnostics: Vec<String>,
     pub(super) milliseconds: Option<f64>,
-    pub(super) answers: Vec<ResponseLine>,
+    pub(super) answers: Vec<ResponseEntry>,
     /// Whether the command is a destroy, whose final plan supersedes a normal plan.
     pub(super) in_destroy: bool,
     pub(super) completed: bool,
     pub(super) failed: bool,
 }
 
-impl Request {
+impl RequestEntry {
     /// Starts a request from its first line.
-    pub(super) fn new(step: Step, line: &Json) -> Self {
+    pub(super) fn new(step: RequestKind, line: &Json) -> Self {
         let (project, resource) = (&line["params"]["run"]["project"], &line["params"]["resource"]);
-        let kind = if matches!(step, Step::Refresh | Step::Plan) { Step::Apply } else { step };
+        let kind = if matches!(step, RequestKind::Refresh | RequestKind::Plan) { RequestKind::Apply } else { step };
         Self {
             step,
             subject: string_or_empty(&line["subject"]),
             process: line["request"].as_str().and_then(|id| id.split_once('-')?.0.parse().ok()),
             qualified_type: format!("{project} {kind:?} {}", resource["type"]),
-            address: (step == Step::Stage).then(|| string_or_empty(&line["subject"])),
+            address: (step == RequestKind::Stage).then(|| string_or_empty(&line["subject"])),
             id: resource["id"].as_str().map(str::to_owned),
             in_destroy: line["params"]["run"]["operation"] == "destroy",
-            completed: step == Step::Stage,
+            completed: step == RequestKind::Stage,
             ..Self::default()
         }
     }
@@ -109,7 +109,7 @@ impl Request {
             self.subject = string_or_empty(&line["subject"]);
         }
         let state = |keys: &[&str]| keys.iter().map(|key| &params[key]).find(|state| !state.is_null());
-        let refreshed = state(&["new_state"]).filter(|_| self.step == Step::Refresh);
+        let refreshed = state(&["new_state"]).filter(|_| self.step == RequestKind::Refresh);
         self.current = refreshed.or_else(|| state(&["prior_state"])).map(Fingerprint::from_state);
         if let Some(desired) = state(&["planned_state", "proposed_state", "config"]) {
             self.desired = Fingerprint::from_state(desired);
@@ -123,30 +123,30 @@ impl Request {
         self.completed = hook.moment() == Moment::After;
     }
 
-    pub(super) fn status(&self) -> Status {
-        if self.answers.iter().any(ResponseLine::is_denial) {
-            Status::Denied
+    pub(super) fn status(&self) -> RequestStatus {
+        if self.answers.iter().any(ResponseEntry::is_denial) {
+            RequestStatus::Denied
         } else if self.failed {
-            Status::Failed
+            RequestStatus::Failed
         } else if !self.completed {
-            Status::Incomplete
+            RequestStatus::Incomplete
         } else if self.answers.iter().any(|answer| answer.effect != "noted") {
-            Status::Warned
+            RequestStatus::Warned
         } else {
-            Status::Succeeded
+            RequestStatus::Succeeded
         }
     }
 
     /// The operation's name on the page.
     pub(super) fn operation(&self) -> &str {
         match self.step {
-            Step::Apply => self.action.as_deref().unwrap_or("apply"),
-            Step::Refresh => "refresh",
-            Step::Plan => "plan",
-            Step::Read => "read",
-            Step::Open => "open",
-            Step::Invoke => "invoke",
-            Step::Stage => "stage",
+            RequestKind::Apply => self.action.as_deref().unwrap_or("apply"),
+            RequestKind::Refresh => "refresh",
+            RequestKind::Plan => "plan",
+            RequestKind::Read => "read",
+            RequestKind::Open => "open",
+            RequestKind::Invoke => "invoke",
+            RequestKind::Stage => "stage",
         }
     }
 }

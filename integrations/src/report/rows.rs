@@ -5,19 +5,19 @@
 
 use std::collections::HashMap;
 
-use super::request::{Request, Status, Step};
+use super::request::{RequestEntry, RequestKind, RequestStatus};
 
 /// The requests about one resource or stage, in order.
 #[derive(Debug, Default)]
 pub(super) struct Row<'r> {
     pub(super) name: &'r str,
-    pub(super) requests: Vec<&'r Request>,
+    pub(super) requests: Vec<&'r RequestEntry>,
     address: Option<&'r str>,
 }
 
 /// The rows of the page, with denials and failures first.
-pub(super) fn group(requests: &[Request]) -> Vec<Row<'_>> {
-    let mut table = Table::default();
+pub(super) fn group_requests(requests: &[RequestEntry]) -> Vec<Row<'_>> {
+    let mut table = RowTable::default();
     requests.iter().for_each(|request| table.add(request));
     table.rows.sort_by_cached_key(Row::status);
     table.rows
@@ -25,13 +25,13 @@ pub(super) fn group(requests: &[Request]) -> Vec<Row<'_>> {
 
 impl Row<'_> {
     /// The most severe outcome.
-    pub(super) fn status(&self) -> Status {
-        self.requests.iter().map(|request| request.status()).min().unwrap_or(Status::Succeeded)
+    pub(super) fn status(&self) -> RequestStatus {
+        self.requests.iter().map(|request| request.status()).min().unwrap_or(RequestStatus::Succeeded)
     }
 
     /// The planned action. Later plans of the two halves of a replacement do not override it.
     pub(super) fn planned_action(&self) -> Option<&str> {
-        let plans = self.requests.iter().filter(|request| request.step == Step::Plan);
+        let plans = self.requests.iter().filter(|request| request.step == RequestKind::Plan);
         plans.fold(None, |planned, plan| match planned {
             Some("replace") if !plan.in_destroy => planned,
             _ => plan.action.as_deref().or(planned),
@@ -39,18 +39,18 @@ impl Row<'_> {
     }
 
     /// Whether the request can be this resource's next step.
-    fn accepts(&self, request: &Request) -> bool {
-        let is_duplicate = |earlier: &&Request| {
+    fn accepts(&self, request: &RequestEntry) -> bool {
+        let is_duplicate = |earlier: &&RequestEntry| {
             earlier.step == request.step
                 && match request.step {
-                    Step::Apply | Step::Invoke => earlier.action == request.action,
+                    RequestKind::Apply | RequestKind::Invoke => earlier.action == request.action,
                     _ => earlier.process == request.process && earlier.current.is_some() == request.current.is_some(),
                 }
         };
         let follows_plan = || match (self.planned_action(), request.action.as_deref()) {
             (Some("replace"), Some("create" | "delete")) | (None, _) => true,
             (planned, action) => {
-                planned == action || request.in_destroy || request.step == Step::Plan && planned == Some("no-op")
+                planned == action || request.in_destroy || request.step == RequestKind::Plan && planned == Some("no-op")
             }
         };
         (self.address.is_none() || request.address.is_none())
@@ -58,7 +58,7 @@ impl Row<'_> {
             && (request.action.is_none() || follows_plan())
     }
 
-    fn is_compatible_with(&self, request: &Request) -> bool {
+    fn is_compatible_with(&self, request: &RequestEntry) -> bool {
         self.requests.iter().all(|earlier| {
             let current = earlier.current.as_ref().zip(request.current.as_ref());
             earlier.desired.is_compatible_with(&request.desired)
@@ -69,7 +69,7 @@ impl Row<'_> {
 
 /// A way to look up the rows of one resource type.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-enum Key<'r> {
+enum RowKey<'r> {
     Address(&'r str),
     /// Existing objects with this ID, or with no visible ID.
     Existing(Option<&'r str>),
@@ -78,55 +78,56 @@ enum Key<'r> {
 }
 
 #[derive(Default)]
-struct Table<'r> {
+struct RowTable<'r> {
     rows: Vec<Row<'r>>,
-    index: HashMap<(&'r str, Key<'r>), Vec<usize>>,
+    index: HashMap<(&'r str, RowKey<'r>), Vec<usize>>,
 }
 
-impl<'r> Table<'r> {
-    fn add(&mut self, request: &'r Request) {
+impl<'r> RowTable<'r> {
+    fn add(&mut self, request: &'r RequestEntry) {
         let found = self.find(request);
         let position = found.unwrap_or(self.rows.len());
         let mut register = |key| self.index.entry((&request.qualified_type, key)).or_default().push(position);
         if found.is_none() {
             self.rows.push(Row { name: &request.subject, ..Row::default() });
-            register(if request.current.is_some() { Key::Existing(request.id.as_deref()) } else { Key::New });
+            register(if request.current.is_some() { RowKey::Existing(request.id.as_deref()) } else { RowKey::New });
         }
         let row = &mut self.rows[position];
         if let (None, Some(address)) = (row.address, request.address.as_deref()) {
             (row.name, row.address) = (&request.subject, Some(address));
-            register(Key::Address(address));
+            register(RowKey::Address(address));
         }
         if request.action.as_deref() == Some("replace") && row.planned_action() != Some("replace") {
-            register(Key::Replaced);
+            register(RowKey::Replaced);
         }
         row.requests.push(request);
     }
 
-    fn find(&self, request: &'r Request) -> Option<usize> {
+    fn find(&self, request: &'r RequestEntry) -> Option<usize> {
         let lookup = |key| self.index.get(&(&*request.qualified_type, key)).into_iter().flatten().copied();
         let accepts = |position: &usize| self.rows[*position].accepts(request);
         let agrees = |position: &usize| self.rows[*position].is_compatible_with(request);
-        if let Some(position) = request.address.as_deref().and_then(|address| lookup(Key::Address(address)).next()) {
+        if let Some(position) = request.address.as_deref().and_then(|address| lookup(RowKey::Address(address)).next()) {
             return Some(position);
         }
         if request.current.is_some() {
-            let mut candidates = lookup(Key::Existing(request.id.as_deref())).filter(accepts);
+            let mut candidates = lookup(RowKey::Existing(request.id.as_deref())).filter(accepts);
             return candidates.clone().find(agrees).or_else(|| candidates.next().filter(|_| request.id.is_some()));
         }
         let is_named = |position: &usize| self.rows[*position].address.is_some();
-        if let Some(position) = lookup(Key::New).filter(|position| !is_named(position)).filter(accepts).find(agrees) {
+        if let Some(position) = lookup(RowKey::New).filter(|position| !is_named(position)).filter(accepts).find(agrees)
+        {
             return Some(position);
         }
         // Never attribute an outcome to a specific resource when it could belong to another one.
-        let replaced = lookup(Key::Replaced)
+        let replaced = lookup(RowKey::Replaced)
             .filter(|position| self.rows[*position].requests.iter().any(|earlier| is_later_walk(earlier, request)));
-        let mut candidates = lookup(Key::New).filter(is_named).chain(replaced).filter(agrees);
+        let mut candidates = lookup(RowKey::New).filter(is_named).chain(replaced).filter(agrees);
         candidates.next().filter(accepts).filter(|_| candidates.next().is_none())
     }
 }
 
 /// Whether `request` belongs to a later graph walk than `earlier`. Terraform starts a process for each walk.
-fn is_later_walk(earlier: &Request, request: &Request) -> bool {
-    request.step == Step::Apply || earlier.process != request.process
+fn is_later_walk(earlier: &RequestEntry, request: &RequestEntry) -> bool {
+    request.step == RequestKind::Apply || earlier.process != request.process
 }

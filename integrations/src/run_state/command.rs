@@ -17,7 +17,7 @@ pub(crate) fn infer_operation(arguments: &[String]) -> Operation {
 }
 
 /// Whether the command is `terraform test` or `tofu test`, which can plan and apply repeatedly.
-pub(crate) fn is_test(program: &str, arguments: &[String]) -> bool {
+pub(crate) fn is_test_command(program: &str, arguments: &[String]) -> bool {
     let command = arguments.iter().find(|argument| !argument.starts_with('-'));
     ["terraform", "tofu"].iter().any(|name| program.starts_with(name))
         && command.is_some_and(|command| command == "test")
@@ -52,7 +52,7 @@ mod tests {
         assert_eq!(of("pulumi destroy -y"), Operation::Destroy);
         assert_eq!(of("terraform import a b"), Operation::Unknown);
         let tests = |program, words: &[&str]| {
-            is_test(program, &words.iter().map(|word| (*word).to_owned()).collect::<Vec<_>>())
+            is_test_command(program, &words.iter().map(|word| (*word).to_owned()).collect::<Vec<_>>())
         };
         assert!(tests("terraform", &["-chdir=x", "test", "-verbose"]) && tests("tofu", &["test"]));
         assert!(!tests("terraform", &["plan", "test"]) && !tests("terraform", &[]) && !tests("cargo", &["test"]));

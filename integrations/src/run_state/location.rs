@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::backend::{Backend, data_directory};
+use crate::backend::{Backend, data_dir};
 use crate::protocol::HostKind;
 
 /// A run's location, as far as a provider can detect it.
@@ -29,7 +29,7 @@ impl RunLocation {
                 state_file: None,
             },
             HostKind::Terraform => {
-                let data = data_directory(directory, &variable);
+                let data = data_dir(directory, &variable);
                 let selected = std::fs::read_to_string(data.join("environment")).ok();
                 let workspace = variable("TF_WORKSPACE")
                     .or_else(|| selected.map(|name| name.trim().to_owned()))

@@ -4,7 +4,7 @@
 //! parent, so a directory named after its ID and start time stores the run's halts, apply denials and completed walks.
 
 mod command;
-mod command_folder;
+mod command_dir;
 mod host;
 mod location;
 
@@ -18,10 +18,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
-pub(crate) use command::{infer_operation, is_test};
-pub(crate) use command_folder::is_unchecked;
+pub(crate) use command::{infer_operation, is_test_command};
+pub(crate) use command_dir::is_unchecked;
 #[doc(hidden)]
-pub use command_folder::{COMMAND_VARIABLE, CommandFolder, UNCHECKED};
+pub use command_dir::{COMMAND_ENV_VAR, CommandDir, UNCHECKED};
 pub use host::HostProcess;
 pub use location::RunLocation;
 
@@ -84,7 +84,7 @@ impl RunFolder {
             return Ok(Self { host: host.name().map(Into::into), ..of_run });
         }
         let id = host.run_id();
-        Self::at(Self::runs_directory(host)?.join(&id), &id)
+        Self::at(Self::runs_dir(host)?.join(&id), &id)
     }
 
     /// Creates an empty directory for the run that `host` starts.
@@ -92,7 +92,7 @@ impl RunFolder {
     /// # Errors
     /// The directory cannot be created or belongs to another user.
     pub fn begin(host: &HostProcess) -> io::Result<Self> {
-        let all = Self::runs_directory(host)?;
+        let all = Self::runs_dir(host)?;
         let path = all.join(host.run_id());
         // Process IDs are reused, and some platforms do not report start times.
         if path.exists() {
@@ -102,7 +102,7 @@ impl RunFolder {
     }
 
     /// The parent of this user's run directories.
-    fn runs_directory(host: &HostProcess) -> io::Result<PathBuf> {
+    fn runs_dir(host: &HostProcess) -> io::Result<PathBuf> {
         let all = std::env::temp_dir().join(format!("denobridge-runs-{}", current_user()));
         ensure_private_dir(&all)?;
         remove_stale_runs(&all, host);
@@ -222,7 +222,7 @@ impl RunFolder {
 
     fn preview_marker_path(&self, provider: &str) -> PathBuf {
         let host = self.host.as_deref().map(|host| format!("{host}-")).unwrap_or_default();
-        self.path.join(format!("previewed-{host}{}", file_name(provider)))
+        self.path.join(format!("previewed-{host}{}", sanitize_file_name(provider)))
     }
 
     /// Writes a general denial that this process can later publish by renaming it, which needs no free space.
@@ -231,10 +231,13 @@ impl RunFolder {
     /// The directory cannot store a decision.
     pub(crate) fn reserve_denial(&self) -> io::Result<()> {
         let message = format!("A policy's decision could not be saved in {}.", self.path.display());
-        fs::write(self.reserved_path(), serde_json::to_vec(&Verdict { integration: "denobridge".into(), message })?)
+        fs::write(
+            self.reserved_denial_path(),
+            serde_json::to_vec(&Verdict { integration: "denobridge".into(), message })?,
+        )
     }
 
-    fn reserved_path(&self) -> PathBuf {
+    fn reserved_denial_path(&self) -> PathBuf {
         self.path.join(format!("reserved-{}", std::process::id()))
     }
 
@@ -249,15 +252,15 @@ impl RunFolder {
 
     fn save_verdict(&self, name: &str, verdict: &Verdict) -> io::Result<()> {
         // A cleaner of temporary files may have removed the directory.
-        let published = self.publish(name, verdict).or_else(|_| {
+        let published = self.publish_verdict(name, verdict).or_else(|_| {
             self.path.parent().filter(|all| !all.exists()).map_or(Ok(()), ensure_private_dir)?;
             ensure_private_dir(&self.path)?;
-            self.publish(name, verdict)
+            self.publish_verdict(name, verdict)
         });
-        published.or_else(|error| fs::rename(self.reserved_path(), self.path.join(name)).map_err(|_| error))
+        published.or_else(|error| fs::rename(self.reserved_denial_path(), self.path.join(name)).map_err(|_| error))
     }
 
-    fn publish(&self, name: &str, verdict: &Verdict) -> io::Result<()> {
+    fn publish_verdict(&self, name: &str, verdict: &Verdict) -> io::Result<()> {
         // A hard link publishes the file atomically without replacing an earlier verdict.
         let aside = self.path.join(format!("{name}.{}", std::process::id()));
         let mut file = File::create(&aside)?;
@@ -287,7 +290,7 @@ fn unreadable_verdict(path: &Path, reason: impl std::fmt::Display) -> Verdict {
 }
 
 /// An address as part of a file's name.
-fn file_name(provider: &str) -> String {
+fn sanitize_file_name(provider: &str) -> String {
     provider.chars().map(|character| if character.is_ascii_alphanumeric() { character } else { '-' }).collect()
 }
 
@@ -398,7 +401,7 @@ mod tests {
     }
 
     #[test]
-    fn denial_survives_a_failed_write() {
+    fn denial_survives_failed_write() {
         let folder = tempfile::tempdir().unwrap();
         let open = || RunFolder::at(folder.path().join("run"), "run").unwrap();
         let (run, verdict) = (open(), Verdict { integration: "policy".into(), message: "no".to_owned() });
@@ -413,7 +416,7 @@ mod tests {
     }
 
     #[test]
-    fn removed_directory_blocks_the_apply() {
+    fn removed_dir_blocks_apply() {
         let folder = tempfile::tempdir().unwrap();
         let run = RunFolder::at(folder.path().join("run"), "run").unwrap();
         run.remove();

@@ -31,7 +31,7 @@ pub(crate) enum PlanUsage {
 }
 
 /// The arguments that are needed to read a command's plan file.
-pub(super) struct Arguments {
+pub(super) struct PlanArgs {
     pub(super) usage: PlanUsage,
     pub(super) file: String,
     pub(super) chdir: Option<String>,
@@ -39,7 +39,7 @@ pub(super) struct Arguments {
     pub(super) variables: Vec<String>,
 }
 
-impl Arguments {
+impl PlanArgs {
     /// Returns `None` if the command neither writes nor applies a plan file. `variable` reads the command's environment.
     pub(super) fn parse(arguments: &[String], variable: impl Fn(&str) -> Option<String>) -> Option<Self> {
         let line = CommandLine::parse(arguments, variable)?;

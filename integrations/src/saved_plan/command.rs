@@ -9,12 +9,12 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::SavedPlan;
-use super::arguments::{Arguments, PlanUsage};
-use super::document::Document;
-use super::schemas::Schemas;
+use super::arguments::{PlanArgs, PlanUsage};
+use super::document::PlanJson;
+use super::schemas::ProviderSchemas;
 use crate::configuration::VARIABLE;
 use crate::protocol::HostKind;
-use crate::run_state::{COMMAND_VARIABLE, RUN_VARIABLE, RunLocation};
+use crate::run_state::{COMMAND_ENV_VAR, RUN_VARIABLE, RunLocation};
 
 /// Prefixes of environment variables that apply to the user's command only.
 const EXCLUDED_ENV_PREFIXES: [&str; 4] = ["TF_CLI_ARGS", "TF_LOG", "DENOBRIDGE_RECORD", RUN_VARIABLE];
@@ -26,7 +26,7 @@ pub(crate) struct PlanCommand {
     program: PathBuf,
     directory: PathBuf,
     environment: Environment,
-    arguments: Arguments,
+    arguments: PlanArgs,
 }
 
 /// A process that is about to start.
@@ -73,7 +73,7 @@ impl PlanCommand {
     }
 
     fn new(program: PathBuf, arguments: &[String], directory: PathBuf, environment: Environment) -> Option<Self> {
-        let arguments = Arguments::parse(arguments, |name| variable(&environment, name))?;
+        let arguments = PlanArgs::parse(arguments, |name| env_var(&environment, name))?;
         let command = Self { program, directory, environment, arguments };
         // `-out=/dev/null` saves nothing that could be read back.
         let is_discarded =
@@ -92,7 +92,7 @@ impl PlanCommand {
 
     /// The absolute path of the plan file.
     pub(crate) fn path(&self) -> PathBuf {
-        self.root_module().join(self.file())
+        self.root_module_dir().join(self.file())
     }
 
     pub(crate) fn program_name(&self) -> String {
@@ -100,21 +100,21 @@ impl PlanCommand {
     }
 
     pub(crate) fn location(&self) -> RunLocation {
-        let root = self.root_module();
+        let root = self.root_module_dir();
         RunLocation::of(HostKind::Terraform, &root.canonicalize().unwrap_or(root), |name| {
-            variable(&self.environment, name)
+            env_var(&self.environment, name)
         })
     }
 
-    fn root_module(&self) -> PathBuf {
+    fn root_module_dir(&self) -> PathBuf {
         self.directory.join(self.arguments.chdir.as_deref().unwrap_or_default())
     }
 
     /// Reads the plan file. The error explains why that failed.
     pub(crate) async fn read(&self) -> Result<SavedPlan, String> {
         let (document, schemas) = tokio::join!(
-            self.query::<Document>(&["show"], Some(self.file())),
-            self.query::<Schemas>(&["providers", "schema"], None),
+            self.query::<PlanJson>(&["show"], Some(self.file())),
+            self.query::<ProviderSchemas>(&["providers", "schema"], None),
         );
         let (document, needed_variables) = document?;
         // A plan can be applied without the configuration, but `providers schema` needs it.
@@ -125,11 +125,11 @@ impl PlanCommand {
 
     /// Returns the parsed output, and whether the command needed the variable flags.
     async fn query<T: DeserializeOwned>(&self, subcommand: &[&str], file: Option<&str>) -> Result<(T, bool), String> {
-        let mut output = self.output(subcommand, &[], file).await;
+        let mut output = self.run_query(subcommand, &[], file).await;
         // OpenTofu may need variables to decrypt a plan. Other versions reject these flags.
         let needs_variables = output.is_err() && !self.arguments.variables.is_empty();
         if needs_variables {
-            output = self.output(subcommand, &self.arguments.variables, file).await.or(output);
+            output = self.run_query(subcommand, &self.arguments.variables, file).await.or(output);
         }
         let name = format!("`{} {} -json`", self.program_name(), subcommand.join(" "));
         let output = output.map_err(|reason| format!("{name} failed: {reason}"))?;
@@ -141,10 +141,10 @@ impl PlanCommand {
             .map_err(|error| format!("{name} printed unexpected output at byte {}", error.column()))
     }
 
-    async fn output(&self, subcommand: &[&str], flags: &[String], file: Option<&str>) -> Result<Vec<u8>, String> {
+    async fn run_query(&self, subcommand: &[&str], flags: &[String], file: Option<&str>) -> Result<Vec<u8>, String> {
         let output = query_command(&self.program, &self.environment)
             // Participating providers record themselves in the command's folder.
-            .envs(self.environment.get_key_value(OsStr::new(COMMAND_VARIABLE)))
+            .envs(self.environment.get_key_value(OsStr::new(COMMAND_ENV_VAR)))
             .args(self.arguments.chdir.iter().map(|directory| format!("-chdir={directory}")))
             .args(subcommand)
             .args(["-json", "-no-color"])
@@ -172,6 +172,6 @@ pub(crate) fn query_command(program: &Path, environment: &Environment) -> tokio:
     command
 }
 
-fn variable(environment: &Environment, name: &str) -> Option<String> {
+fn env_var(environment: &Environment, name: &str) -> Option<String> {
     environment.get(OsStr::new(name)).map(|value| value.to_string_lossy().into_owned())
 }

@@ -9,14 +9,14 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::{Map, Value as Json};
 
-use super::schemas::{Schemas, dynamic_block};
+use super::schemas::{ProviderSchemas, dynamic_block};
 use super::values::{self, EncodedValue};
-use super::{Change, SavedPlan};
+use super::{InstanceChange, SavedPlan};
 use crate::protocol::{Action, AddressSource, Resource};
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub(super) struct Document {
+pub(super) struct PlanJson {
     format_version: String,
     terraform_version: Option<String>,
     /// Absent for a state file, which `show` also accepts.
@@ -39,7 +39,7 @@ struct ResourceChange {
     provider_name: Arc<str>,
     deposed: Option<Arc<str>>,
     action_reason: Option<String>,
-    change: Diff,
+    change: ChangeJson,
 }
 
 #[derive(Default, Deserialize)]
@@ -57,7 +57,7 @@ struct ActionInvocation {
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Diff {
+struct ChangeJson {
     actions: Vec<String>,
     before: Json,
     after: Json,
@@ -67,9 +67,9 @@ struct Diff {
     replace_paths: Vec<Vec<Json>>,
 }
 
-impl Document {
+impl PlanJson {
     /// Decodes the plan. An unsupported format or action is an error, because policies could miss a change.
-    pub(super) fn decode(&self, schemas: &Schemas) -> Result<SavedPlan, String> {
+    pub(super) fn decode(&self, schemas: &ProviderSchemas) -> Result<SavedPlan, String> {
         if self.planned_values.is_none() {
             return Err("the file is not a plan".to_owned());
         }
@@ -100,7 +100,7 @@ impl Document {
             providers: providers.chain(changes.iter().map(|change| Arc::clone(&change.resource.provider))).collect(),
             changes,
             invocations: self.action_invocations.iter().map(|it| it.decode(schemas)).collect::<Result<_, _>>()?,
-            other_values: self.other_values(),
+            other_values: self.variables_and_state(),
             types: schemas.type_names(),
             needs_variables: self.may_omit_variables(),
         })
@@ -118,7 +118,7 @@ impl Document {
         })
     }
 
-    fn other_values(&self) -> Vec<Value> {
+    fn variables_and_state(&self) -> Vec<Value> {
         let decode =
             |known, flags| EncodedValue { known, unknown: &Json::Null, sensitive: [flags; 2] }.decode(&Type::Dynamic);
         let declared = &self.configuration["root_module"]["variables"];
@@ -138,8 +138,8 @@ impl Document {
 }
 
 impl ActionInvocation {
-    fn decode(&self, schemas: &Schemas) -> Result<Change, String> {
-        let block = schemas.action(&self.provider_name, &self.type_name);
+    fn decode(&self, schemas: &ProviderSchemas) -> Result<InstanceChange, String> {
+        let block = schemas.action_block(&self.provider_name, &self.type_name);
         let block = block.unwrap_or_else(|| dynamic_block([&self.config_values, &self.config_unknown, &Json::Null]));
         let change = ResourceChange {
             address: Arc::clone(&self.address),
@@ -150,11 +150,11 @@ impl ActionInvocation {
             provider_name: Arc::clone(&self.provider_name),
             deposed: None,
             action_reason: None,
-            change: Diff {
+            change: ChangeJson {
                 after: self.config_values.clone(),
                 after_unknown: self.config_unknown.clone(),
                 after_sensitive: self.config_sensitive.clone(),
-                ..Diff::default()
+                ..ChangeJson::default()
             },
         };
         change.decode(Arc::new(block), None)
@@ -162,12 +162,12 @@ impl ActionInvocation {
 }
 
 impl ResourceChange {
-    fn decode(&self, block: Arc<Block>, expressions: Option<&Json>) -> Result<Change, String> {
+    fn decode(&self, block: Arc<Block>, expressions: Option<&Json>) -> Result<InstanceChange, String> {
         let (diff, ty) = (&self.change, block.implied_type());
         let sensitive = [&diff.before_sensitive, &diff.after_sensitive];
         let prior = EncodedValue { known: &diff.before, unknown: &Json::Null, sensitive }.decode(&ty);
         let planned = EncodedValue { known: &diff.after, unknown: &diff.after_unknown, sensitive }.decode(&ty);
-        Ok(Change {
+        Ok(InstanceChange {
             resource: Resource {
                 type_name: Arc::clone(&self.type_name),
                 name: Some(Arc::clone(&self.name)),
@@ -182,7 +182,7 @@ impl ResourceChange {
             },
             action: if self.mode == "managed" { Some(self.action()?) } else { None },
             reason: self.action_reason.clone(),
-            proposed: reconstruct_proposed(&block, &prior, &planned, expressions),
+            proposed: reconstruct_proposed_state(&block, &prior, &planned, expressions),
             requires_replace: diff.replace_paths.iter().map(|steps| values::decode_path(steps, &ty)).collect(),
             block,
             prior,
@@ -206,7 +206,7 @@ impl ResourceChange {
 
 /// Reconstructs the proposed state, which a plan file lacks: the planned state without the top-level attributes that the
 /// provider filled in.
-fn reconstruct_proposed(block: &Block, prior: &Value, planned: &Value, expressions: Option<&Json>) -> Value {
+fn reconstruct_proposed_state(block: &Block, prior: &Value, planned: &Value, expressions: Option<&Json>) -> Value {
     let Some(expressions) = expressions.filter(|_| !planned.is_null()) else { return planned.clone() };
     let omitted = block.attributes.iter().filter(|attribute| expressions.get(&*attribute.name).is_none());
     omitted.fold(planned.clone(), |proposed, attribute| {

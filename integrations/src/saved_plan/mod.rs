@@ -6,7 +6,7 @@
 mod arguments;
 mod command;
 mod document;
-mod overlay;
+mod matching;
 mod preview;
 mod schemas;
 mod summary;
@@ -35,9 +35,9 @@ pub(crate) struct SavedPlan {
     pub(crate) version: Option<String>,
     /// Source addresses of the providers that it uses.
     pub(crate) providers: BTreeSet<Arc<str>>,
-    pub(crate) changes: Vec<Arc<Change>>,
+    pub(crate) changes: Vec<Arc<InstanceChange>>,
     /// The actions that the apply invokes, each with its configuration as the planned state.
-    pub(crate) invocations: Vec<Change>,
+    pub(crate) invocations: Vec<InstanceChange>,
     /// Input variables and the prior state, with their sensitivity marks.
     pub(crate) other_values: Vec<Value>,
     /// All types of its providers, if they are known.
@@ -47,7 +47,7 @@ pub(crate) struct SavedPlan {
 }
 
 /// The planned change of one instance. Values carry Terraform's sensitivity marks.
-pub(crate) struct Change {
+pub(crate) struct InstanceChange {
     /// The instance, without its id, which not every integration may see.
     pub(crate) resource: Resource,
     /// `None` for a data source that is read during the apply.
@@ -61,7 +61,7 @@ pub(crate) struct Change {
     pub(crate) requires_replace: Vec<Path>,
 }
 
-impl Change {
+impl InstanceChange {
     /// Registers the change's secrets for redaction.
     pub(crate) fn register_secrets(&self, known: &KnownSecrets) {
         known.learn(&self.block, &self.prior);

@@ -8,7 +8,7 @@ use serde_json::Value as Json;
 
 use super::schemas::dynamic_block;
 use super::values::EncodedValue;
-use super::{Change, SavedPlan};
+use super::{InstanceChange, SavedPlan};
 use crate::hooks::parse_urn;
 use crate::protocol::{Action, AddressSource, Resource};
 
@@ -46,18 +46,18 @@ impl From<&Value> for PreviewState {
         let scalar =
             |value: &Value| json::to_json(&value.clone().without_marks_deep(), &value.ty()).unwrap_or_default();
         Self {
-            known: mirror_tree(value, &|part| (part.children().next().is_none()).then(|| scalar(part))),
-            unknown: mirror_tree(value, &|part| (!part.is_known()).then_some(true.into())),
-            sensitive: mirror_tree(value, &|part| (!part.marks().is_empty()).then_some(true.into())),
+            known: map_leaves(value, &|part| (part.children().next().is_none()).then(|| scalar(part))),
+            unknown: map_leaves(value, &|part| (!part.is_known()).then_some(true.into())),
+            sensitive: map_leaves(value, &|part| (!part.marks().is_empty()).then_some(true.into())),
         }
     }
 }
 
 /// Mirrors the structure of `value` down to the parts for which `leaf` has a result.
-fn mirror_tree(value: &Value, leaf: &dyn Fn(&Value) -> Option<Json>) -> Json {
+fn map_leaves(value: &Value, leaf: &dyn Fn(&Value) -> Option<Json>) -> Json {
     leaf(value).unwrap_or_else(|| match (value.as_elements(), value.as_entries()) {
-        (Some(items), _) => items.iter().map(|item| mirror_tree(item, leaf)).collect(),
-        (_, Some(entries)) => entries.iter().map(|(name, entry)| (&**name, mirror_tree(entry, leaf))).collect(),
+        (Some(items), _) => items.iter().map(|item| map_leaves(item, leaf)).collect(),
+        (_, Some(entries)) => entries.iter().map(|(name, entry)| (&**name, map_leaves(entry, leaf))).collect(),
         _ => Json::Null,
     })
 }
@@ -83,7 +83,7 @@ impl From<Vec<PreviewStep>> for SavedPlan {
     }
 }
 
-impl From<PreviewStep> for Change {
+impl From<PreviewStep> for InstanceChange {
     fn from(step: PreviewStep) -> Self {
         let (token, name) = parse_urn(&step.urn).unwrap_or((&step.type_name, &step.urn));
         Self {

@@ -11,7 +11,7 @@ use serde_json::Value as Json;
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub(super) struct Schemas {
+pub(super) struct ProviderSchemas {
     provider_schemas: HashMap<String, ProviderJson>,
 }
 
@@ -52,7 +52,7 @@ struct AttributeJson {
     write_only: bool,
 }
 
-impl Schemas {
+impl ProviderSchemas {
     pub(super) fn type_names(&self) -> Vec<Arc<str>> {
         let names = self.provider_schemas.values().flat_map(|provider| {
             let others = provider.ephemeral_resource_schemas.keys().chain(provider.action_schemas.keys());
@@ -61,7 +61,7 @@ impl Schemas {
         names.map(|name| name.as_str().into()).collect()
     }
 
-    pub(super) fn action(&self, provider: &str, type_name: &str) -> Option<Block> {
+    pub(super) fn action_block(&self, provider: &str, type_name: &str) -> Option<Block> {
         Some(self.provider_schemas.get(provider)?.action_schemas.get(type_name)?.block.decode())
     }
 

@@ -1,22 +1,22 @@
 use serde_json::{Value as Json, json};
 
 use super::SavedPlan;
-use super::arguments::{Arguments, PlanUsage};
-use super::document::Document;
+use super::arguments::{PlanArgs, PlanUsage};
+use super::document::PlanJson;
 use crate::protocol::Action;
 use crate::redaction::{KnownSecrets, path_text};
 
-fn plan_file(line: &str, environment: &[(&str, &str)]) -> Option<(PlanUsage, String)> {
+fn find_plan_file(line: &str, environment: &[(&str, &str)]) -> Option<(PlanUsage, String)> {
     let variable =
         |name: &str| environment.iter().find(|(other, _)| *other == name).map(|(_, value)| (*value).to_owned());
-    Arguments::parse(&shlex::split(line).unwrap(), variable).map(|arguments| (arguments.usage, arguments.file))
+    PlanArgs::parse(&shlex::split(line).unwrap(), variable).map(|arguments| (arguments.usage, arguments.file))
 }
 
 #[test]
 fn finds_plan_file_for_every_flag_spelling() {
     for line in ["plan -out p", "plan -out=p", "plan --out p", "-chdir=apply plan --out=p -json", "plan -out=q -out p"]
     {
-        assert_eq!(plan_file(line, &[]), Some((PlanUsage::Writes, "p".into())), "{line}");
+        assert_eq!(find_plan_file(line, &[]), Some((PlanUsage::Writes, "p".into())), "{line}");
     }
     for line in [
         "apply p",
@@ -27,23 +27,23 @@ fn finds_plan_file_for_every_flag_spelling() {
         "apply -- p",
         "apply -new 1 p",
     ] {
-        assert_eq!(plan_file(line, &[]), Some((PlanUsage::Applies, "p".into())), "{line}");
+        assert_eq!(find_plan_file(line, &[]), Some((PlanUsage::Applies, "p".into())), "{line}");
     }
     for line in ["", "plan", "plan -out=", "plan -var -out=p", "apply -replace a.b", "-help apply p", "show p"] {
-        assert_eq!(plan_file(line, &[]), None, "{line}");
+        assert_eq!(find_plan_file(line, &[]), None, "{line}");
     }
 }
 
 #[test]
 fn environment_arguments_follow_terraform_precedence() {
     let environment = [("TF_CLI_ARGS_plan", "-out 'a b'"), ("TF_CLI_ARGS_apply", "p"), ("TF_CLI_ARGS", "-out=all")];
-    assert_eq!(plan_file("plan", &environment[..2]).unwrap().1, "a b");
-    assert_eq!(plan_file("apply", &environment[..2]).unwrap().1, "p");
-    assert_eq!(plan_file("plan", &environment).unwrap().1, "all");
-    assert_eq!(plan_file("plan -out=own", &environment).unwrap().1, "own");
+    assert_eq!(find_plan_file("plan", &environment[..2]).unwrap().1, "a b");
+    assert_eq!(find_plan_file("apply", &environment[..2]).unwrap().1, "p");
+    assert_eq!(find_plan_file("plan", &environment).unwrap().1, "all");
+    assert_eq!(find_plan_file("plan -out=own", &environment).unwrap().1, "own");
 }
 
-fn document(change: &Json) -> Json {
+fn plan_json(change: &Json) -> Json {
     let module = json!({"resources": [{"address": "box.a", "expressions": {"tags": {}, "ports": {}}}]});
     json!({
         "format_version": "1.2",
@@ -62,11 +62,11 @@ fn decode(document: &Json) -> Result<SavedPlan, String> {
         "tags": {"type": ["map", "string"]},
         "ports": {"type": ["list", "number"]},
     }}}}}}});
-    serde_json::from_value::<Document>(document.clone()).unwrap().decode(&serde_json::from_value(schemas).unwrap())
+    serde_json::from_value::<PlanJson>(document.clone()).unwrap().decode(&serde_json::from_value(schemas).unwrap())
 }
 
-fn replacement() -> SavedPlan {
-    decode(&document(&json!({
+fn replacement_plan() -> SavedPlan {
+    decode(&plan_json(&json!({
         "actions": ["create", "delete"],
         "before": {"id": "old", "tags": {"pin": "1"}},
         "after": {"tags": {"pin": "1", "team": "web"}, "ports": [80, 7]},
@@ -79,7 +79,7 @@ fn replacement() -> SavedPlan {
 
 #[test]
 fn decoded_change_matches_provider_plan() {
-    let change = &replacement().changes[0];
+    let change = &replacement_plan().changes[0];
     assert_eq!(change.action, Some(Action::Replace));
     assert_eq!(change.requires_replace.iter().map(path_text).collect::<Vec<_>>(), [r#"tags["team"]"#, "ports[0]"]);
     assert!(!change.planned.attribute("id").unwrap().is_known());
@@ -89,7 +89,7 @@ fn decoded_change_matches_provider_plan() {
 
 #[test]
 fn marks_redact_later_events_by_position() {
-    let change = &replacement().changes[0];
+    let change = &replacement_plan().changes[0];
     let mut params = json!({
         "prior_state": {"id": "old", "tags": {"pin": "1"}},
         "new_state": {"id": "new", "tags": {"later": "2", "pin": "1", "team": "web"}, "ports": [80, 7]},
@@ -111,7 +111,7 @@ fn redacts_short_secrets_within_their_resource() {
         "diagnostics": [{"summary": "invalid pin 1"}],
         "redacted": {"new_state": []},
     });
-    replacement().changes[0].redact(&mut params, &KnownSecrets::default());
+    replacement_plan().changes[0].redact(&mut params, &KnownSecrets::default());
     assert_eq!(params["new_state"], json!({"result": ["(sensitive)", "10"]}));
     assert_eq!(params["diagnostics"][0]["summary"], "invalid pin (sensitive)");
     assert_eq!(params["redacted"]["new_state"], json!(["result[0]"]));
@@ -120,7 +120,7 @@ fn redacts_short_secrets_within_their_resource() {
 #[test]
 fn create_and_forget_is_replacement() {
     for actions in [["create", "forget"], ["forget", "create"]] {
-        let plan = decode(&document(&json!({"actions": actions}))).unwrap();
+        let plan = decode(&plan_json(&json!({"actions": actions}))).unwrap();
         assert_eq!(plan.changes[0].action, Some(Action::Replace));
     }
 }
@@ -130,7 +130,7 @@ fn rejects_unsupported_documents() {
     for (document, expected) in [
         (json!({"format_version": "1.0", "values": {}}), "not a plan"),
         (json!({"format_version": "2.0", "planned_values": {}}), "\"2.0\""),
-        (document(&json!({"actions": ["rebuild"]})), "rebuild"),
+        (plan_json(&json!({"actions": ["rebuild"]})), "rebuild"),
     ] {
         assert!(decode(&document).err().unwrap().contains(expected), "{expected}");
     }
@@ -138,13 +138,15 @@ fn rejects_unsupported_documents() {
 
 #[test]
 fn decodes_action_invocations() {
-    let mut document = document(&json!({"actions": ["no-op"]}));
+    let mut document = plan_json(&json!({"actions": ["no-op"]}));
     document["action_invocations"] = json!([{
         "address": "module.m.action.box_wipe.all", "type": "box_wipe", "name": "all", "provider_name": "acme",
         "config_values": {"key": "secret"}, "config_sensitive": {"key": true}, "config_unknown": {"host": true},
     }]);
-    let plan =
-        serde_json::from_value::<Document>(document).unwrap().decode(&super::schemas::Schemas::default()).unwrap();
+    let plan = serde_json::from_value::<PlanJson>(document)
+        .unwrap()
+        .decode(&super::schemas::ProviderSchemas::default())
+        .unwrap();
     let [invocation] = &plan.invocations[..] else { panic!("expected one invocation") };
     assert_eq!(invocation.resource.module_path.as_deref(), Some("module.m"));
     assert!(invocation.has_sensitive_values() && !invocation.planned.attribute("host").unwrap().is_known());

@@ -7,11 +7,11 @@ use std::io;
 use serde::{Deserialize, Serialize};
 use tokio::io::AsyncWriteExt as _;
 
-use super::endpoint::{Endpoint, Reader, Writer};
-use super::review::Reviews;
-use super::wire::{CommandHello, MAX_LINE_BYTES, ToSupervisor, encode_line};
+use super::endpoint::{BoxedReader, BoxedWriter, Endpoint};
+use super::review::PlanReviewer;
+use super::wire::{ClientMessage, CommandHello, MAX_LINE_BYTES, encode_line};
 use crate::process::{Framing, Piece};
-use crate::run_state::{CommandFolder, RunFolder};
+use crate::run_state::{CommandDir, RunFolder};
 use crate::saved_plan::{Invocation, PlanCommand, PreviewStep};
 
 /// A plan for the integrations to check.
@@ -30,7 +30,7 @@ pub enum Subject {
 
 /// The result of a check.
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub struct Decision {
+pub struct CheckResult {
     /// Whether the command may continue.
     pub is_accepted: bool,
     /// Whether the apply needs the `-var` and `-var-file` flags again.
@@ -39,8 +39,8 @@ pub struct Decision {
 
 /// A command that is registered with `denobridge run`. Its providers' plan events wait for [`Self::check`].
 pub struct CheckedCommand {
-    reader: Reader,
-    writer: Writer,
+    reader: BoxedReader,
+    writer: BoxedWriter,
     framing: Framing,
 }
 
@@ -49,12 +49,12 @@ impl CheckedCommand {
     ///
     /// # Errors
     /// `denobridge run` cannot be reached.
-    pub async fn begin(run: &RunFolder, folder: &CommandFolder) -> io::Result<Self> {
+    pub async fn begin(run: &RunFolder, folder: &CommandDir) -> io::Result<Self> {
         let endpoint = Endpoint::of(run)?.ok_or(io::ErrorKind::NotFound)?;
         let (reader, writer) = endpoint.connect().await?;
         let mut command = Self { reader, writer, framing: Framing::new(MAX_LINE_BYTES) };
         command
-            .send(&ToSupervisor::Command(CommandHello { token: endpoint.token, folder: folder.path().into() }))
+            .send(&ClientMessage::Command(CommandHello { token: endpoint.token, folder: folder.path().into() }))
             .await?;
         Ok(command)
     }
@@ -63,11 +63,11 @@ impl CheckedCommand {
     ///
     /// # Errors
     /// No decision arrived.
-    pub async fn check(&mut self, subject: &Subject) -> io::Result<Decision> {
+    pub async fn check(&mut self, subject: &Subject) -> io::Result<CheckResult> {
         self.send(subject).await
     }
 
-    async fn send(&mut self, message: &impl Serialize) -> io::Result<Decision> {
+    async fn send(&mut self, message: &impl Serialize) -> io::Result<CheckResult> {
         self.writer.write_all(&encode_line(message)).await?;
         match self.framing.next(&mut self.reader).await? {
             Piece::Line(text) => Ok(serde_json::from_slice(text)?),
@@ -78,26 +78,26 @@ impl CheckedCommand {
 
 /// Serves one command after its handshake.
 pub(super) async fn serve(
-    reviews: &Reviews,
-    folder: CommandFolder,
+    reviews: &PlanReviewer,
+    folder: CommandDir,
     mut framing: Framing,
-    mut reader: Reader,
-    mut writer: Writer,
+    mut reader: BoxedReader,
+    mut writer: BoxedWriter,
 ) {
     let host = folder.name();
-    reviews.begin(&host).await;
-    let mut decision = Decision::default();
+    reviews.begin_command(&host).await;
+    let mut decision = CheckResult::default();
     while writer.write_all(&encode_line(&decision)).await.is_ok()
         && let Ok(Piece::Line(text)) = framing.next(&mut reader).await
         && let Ok(subject) = serde_json::from_slice(text)
     {
         decision = match subject {
             Subject::PlanFile(invocation) => match PlanCommand::from_invocation(invocation) {
-                Some(command) => reviews.check_file(&host, &command, Some(&folder)).await,
-                None => Decision::default(),
+                Some(command) => reviews.check_plan_file(&host, &command, Some(&folder)).await,
+                None => CheckResult::default(),
             },
             Subject::Preview { destroys, steps } => reviews.check_preview(&folder, destroys, steps).await,
         };
     }
-    reviews.end(&host).await;
+    reviews.end_command(&host).await;
 }

@@ -20,9 +20,9 @@ const ENDPOINT_FILE: &str = "wrapper.json";
 const SOCKET_FILE: &str = "wrapper.sock";
 
 /// The read half of a connection.
-pub(super) type Reader = Box<dyn AsyncRead + Send + Unpin>;
+pub(super) type BoxedReader = Box<dyn AsyncRead + Send + Unpin>;
 /// The write half of a connection.
-pub(super) type Writer = Box<dyn AsyncWrite + Send + Unpin>;
+pub(super) type BoxedWriter = Box<dyn AsyncWrite + Send + Unpin>;
 
 /// The address and token for connecting to `denobridge run`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,7 +57,7 @@ impl Endpoint {
         }
     }
 
-    pub(super) async fn connect(&self) -> io::Result<(Reader, Writer)> {
+    pub(super) async fn connect(&self) -> io::Result<(BoxedReader, BoxedWriter)> {
         match &self.place {
             #[cfg(unix)]
             ListenAddress::Unix(path) => Ok(split_stream(UnixStream::connect(path).await?)),
@@ -109,7 +109,7 @@ impl Listener {
         Ok((Self::Tcp(listener), ListenAddress::Port(port)))
     }
 
-    pub(super) async fn accept(&self) -> io::Result<(Reader, Writer)> {
+    pub(super) async fn accept(&self) -> io::Result<(BoxedReader, BoxedWriter)> {
         match self {
             #[cfg(unix)]
             Self::Unix(listener) => Ok(split_stream(listener.accept().await?.0)),
@@ -122,7 +122,7 @@ impl Listener {
     }
 }
 
-fn split_stream(stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static) -> (Reader, Writer) {
+fn split_stream(stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static) -> (BoxedReader, BoxedWriter) {
     let (reader, writer) = tokio::io::split(stream);
     (Box::new(reader), Box::new(writer))
 }

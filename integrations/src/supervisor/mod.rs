@@ -10,24 +10,24 @@
 //! sides loaded the same configuration.
 
 mod command;
-mod delivery;
+mod dispatch;
 mod endpoint;
+mod json_output;
 mod remote;
 mod review;
 mod server;
 mod stages;
-mod stream;
 mod wire;
 
 #[doc(hidden)]
 pub use crate::saved_plan::{CommandLine, Flag, Invocation, PreviewState, PreviewStep, is_terraform};
 #[doc(hidden)]
-pub use command::{CheckedCommand, Decision, Subject};
+pub use command::{CheckResult, CheckedCommand, Subject};
 pub use endpoint::Endpoint;
+pub use json_output::{ReportedAddress, Stream};
 pub use remote::PATIENCE;
 pub(crate) use remote::RemoteEngine;
 pub use server::{Source, Tell, Wrapper, WrapperOptions};
-pub use stream::{ReportedAddress, Stream};
 
 // Released names.
 #[doc(hidden)]

@@ -16,17 +16,17 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::sync::OnceCell;
 use tokio::time::MissedTickBehavior;
 
-use super::endpoint::{Endpoint, Reader};
+use super::endpoint::{BoxedReader, Endpoint};
 use super::wire::{
-    HEARTBEAT_INTERVAL, Hello, HookRequest, HookResponse, MAX_LINE_BYTES, PROTOCOL_VERSION, PolicySettings,
-    StageRequest, ToProvider, ToSupervisor, encode_line, secret_batches,
+    ClientMessage, HEARTBEAT_INTERVAL, HookRequest, HookResponse, MAX_LINE_BYTES, PROTOCOL_VERSION, PolicySettings,
+    ProviderHello, ServerMessage, StageRequest, encode_line, secret_batches,
 };
 use crate::configuration::Configuration;
 use crate::engine::{HookCall, Outcome, Recipients};
 use crate::process::{Framing, Piece};
 use crate::protocol::{Counts, HostKind};
 use crate::redaction::{KnownSecrets, View};
-use crate::run_state::{CommandFolder, HostProcess, is_test};
+use crate::run_state::{CommandDir, HostProcess, is_test_command};
 
 /// The environment variable that sets the `denobridge run` connection and heartbeat timeout, in seconds.
 pub const PATIENCE: &str = "DENOBRIDGE_RUN_TIMEOUT";
@@ -68,7 +68,7 @@ impl RemoteEngine {
         host: &HostProcess,
         (kind, patience): (HostKind, Duration),
     ) -> Self {
-        let (process, is_test) = (host.name(), is_test(&host.program().unwrap_or_default(), host.arguments()));
+        let (process, is_test) = (host.name(), is_test_command(&host.program().unwrap_or_default(), host.arguments()));
         Self { endpoint, configuration, known, process, kind, is_test, patience, connection: OnceCell::new() }
     }
 
@@ -79,12 +79,12 @@ impl RemoteEngine {
         report_view: Option<View<'_>>,
         params: impl Fn(&View<'_>) -> P,
     ) -> Result<Outcome, String> {
-        let Payloads { messages, views, report } = self.build_payloads(question, report_view, params);
+        let EventPayloads { messages, views, report } = self.build_payloads(question, report_view, params);
         if views.is_empty() && report.is_none() {
             return Ok(Outcome::default());
         }
         let ask = |id| {
-            ToSupervisor::Ask(Box::new(HookRequest {
+            ClientMessage::Ask(Box::new(HookRequest {
                 id,
                 hook: question.hook,
                 run: question.run.clone(),
@@ -94,7 +94,7 @@ impl RemoteEngine {
                 type_name: question.type_name.map(Into::into),
                 resource_id: question.id.map(str::to_owned),
                 action: question.action,
-                label: question.label.text().to_owned(),
+                label: question.label.as_str().to_owned(),
                 secrets: question.secrets.map(KnownSecrets::export_scope).unwrap_or_default(),
                 repeated: question.repeated,
                 messages,
@@ -111,12 +111,13 @@ impl RemoteEngine {
         question: &HookCall<'_>,
         report_view: Option<View<'_>>,
         params: impl Fn(&View<'_>) -> P,
-    ) -> Payloads {
-        let concerned = self.configuration.integrations.iter().filter(|integration| question.may_receive(integration));
+    ) -> EventPayloads {
+        let concerned =
+            self.configuration.integrations.iter().filter(|integration| question.is_allowed_for(integration));
         let mut wanted: Vec<(Option<&Arc<str>>, View<'_>)> =
             concerned.map(|integration| (Some(&integration.name), View::from(&**integration))).collect();
         wanted.extend(report_view.map(|view| (None, view)));
-        let mut made = Payloads::default();
+        let mut made = EventPayloads::default();
         let mut seen: Vec<View<'_>> = Vec::new();
         for (name, view) in wanted {
             let place = seen.iter().position(|other| *other == view).unwrap_or_else(|| {
@@ -139,7 +140,7 @@ impl RemoteEngine {
         counts: Option<Counts>,
     ) -> Result<Outcome, String> {
         let stage = |id| {
-            ToSupervisor::Stage(Box::new(StageRequest {
+            ClientMessage::Stage(Box::new(StageRequest {
                 id,
                 hook: question.hook,
                 run: question.run.clone(),
@@ -157,12 +158,12 @@ impl RemoteEngine {
     /// A provider does this before it responds to the host, so a secret is registered before the host can pass it on.
     pub(crate) async fn sync_secrets(&self) {
         // A connection failure is permanent: no event can be sent after it, and the next hook reports it.
-        let _ = self.request(None, |id| ToSupervisor::SyncSecrets { id }).await;
+        let _ = self.request(None, |id| ClientMessage::SyncSecrets { id }).await;
     }
 
     /// Waits until integrations have checked the whole plan.
-    pub(crate) async fn before_changes(&self) -> Result<Outcome, String> {
-        self.request(None, |id| ToSupervisor::Changes { id }).await?.into_outcome()
+    pub(crate) async fn await_plan_check(&self) -> Result<Outcome, String> {
+        self.request(None, |id| ClientMessage::Changes { id }).await?.into_outcome()
     }
 
     /// Returns the warnings about filters that match none of `types`.
@@ -170,7 +171,7 @@ impl RemoteEngine {
         if !self.endpoint.checks_filters {
             return Diagnostics::new();
         }
-        let answer = self.request(None, |id| ToSupervisor::Types { id, types }).await;
+        let answer = self.request(None, |id| ClientMessage::Types { id, types }).await;
         // The next hook reports a connection failure.
         answer.and_then(HookResponse::into_outcome).unwrap_or_default().diagnostics
     }
@@ -180,7 +181,7 @@ impl RemoteEngine {
         if self.kind == HostKind::Terraform
             && let Some(Ok(connection)) = self.connection.get()
         {
-            connection.send(&ToSupervisor::Interrupt);
+            connection.send(&ClientMessage::Interrupt);
         }
     }
 
@@ -193,7 +194,7 @@ impl RemoteEngine {
     async fn request(
         &self,
         log: Option<&Arc<dyn LogSink>>,
-        message: impl FnOnce(u64) -> ToSupervisor,
+        message: impl FnOnce(u64) -> ClientMessage,
     ) -> Result<HookResponse, String> {
         let connected = self.connection.get_or_init(|| async {
             let connected = tokio::time::timeout(self.patience, self.connect()).await;
@@ -222,7 +223,7 @@ impl RemoteEngine {
         {
             let mut sent = connection.secrets_sent.lock();
             for secrets in secret_batches(&self.known, &mut sent) {
-                connection.send(&ToSupervisor::Secrets(secrets));
+                connection.send(&ClientMessage::Secrets(secrets));
             }
             connection.outbox.send(text);
         }
@@ -231,20 +232,20 @@ impl RemoteEngine {
 
     async fn connect(&self) -> Result<Arc<Connection>, String> {
         let (mut reader, mut writer) = self.endpoint.connect().await.map_err(|error| error.to_string())?;
-        let hello = Hello {
+        let hello = ProviderHello {
             form: PROTOCOL_VERSION,
             token: self.endpoint.token.clone(),
             process: self.process.clone(),
             terms: PolicySettings::from(&*self.configuration),
-            command: Some(CommandFolder::from_env().map(|folder| folder.name()).unwrap_or_default()),
+            command: Some(CommandDir::from_env().map(|folder| folder.name()).unwrap_or_default()),
         };
-        writer.write_all(&encode_line(&ToSupervisor::Hello(hello))).await.map_err(|error| error.to_string())?;
+        writer.write_all(&encode_line(&ClientMessage::Hello(hello))).await.map_err(|error| error.to_string())?;
         let mut framing = Framing::new(MAX_LINE_BYTES);
         loop {
             match framing.next(&mut reader).await {
                 Ok(Piece::Line(text)) => match serde_json::from_slice(text) {
-                    Ok(ToProvider::Welcome) => break,
-                    Ok(ToProvider::Refused(reason)) => return Err(reason),
+                    Ok(ServerMessage::Welcome) => break,
+                    Ok(ServerMessage::Refused(reason)) => return Err(reason),
                     Ok(_) => {}
                     Err(error) => return Err(error.to_string()),
                 },
@@ -275,7 +276,7 @@ fn provider_address(question: &HookCall<'_>) -> Arc<str> {
 
 /// An event's payloads, one per view.
 #[derive(Default)]
-struct Payloads {
+struct EventPayloads {
     messages: Vec<Json>,
     /// The payload index for each integration.
     views: Vec<(Arc<str>, usize)>,
@@ -292,13 +293,13 @@ struct CancelGuard<'c> {
 impl Drop for CancelGuard<'_> {
     fn drop(&mut self) {
         if self.connection.pending.lock().remove(self.id) {
-            self.connection.send(&ToSupervisor::Cancel { id: self.id });
+            self.connection.send(&ClientMessage::Cancel { id: self.id });
         }
     }
 }
 
 impl Connection {
-    fn send(&self, message: &ToSupervisor) {
+    fn send(&self, message: &ClientMessage) {
         // The reader reports a lost connection to pending requests.
         self.outbox.send(encode_line(message));
     }
@@ -307,24 +308,24 @@ impl Connection {
         self.pending.lock().close(format!("lost the connection to `denobridge run`: {reason}"));
     }
 
-    fn handle_message(&self, message: ToProvider) {
+    fn handle_message(&self, message: ServerMessage) {
         match message {
-            ToProvider::Answer(answer) => {
+            ServerMessage::Answer(answer) => {
                 self.pending.lock().complete(answer.id, Ok(answer));
             }
-            ToProvider::Log { id, level, module, message } => {
+            ServerMessage::Log { id, level, module, message } => {
                 let of_request = id.and_then(|id| self.pending.lock().get(id)?.clone());
                 if let Some(log) = of_request.as_ref().or_else(|| self.log.get()) {
                     log.log(level.into(), &module, &message, &[]);
                 }
             }
-            ToProvider::Secrets(secrets) => self.known.import_shared(secrets),
-            ToProvider::Welcome | ToProvider::Refused(_) | ToProvider::Beat => {}
+            ServerMessage::Secrets(secrets) => self.known.import_shared(secrets),
+            ServerMessage::Welcome | ServerMessage::Refused(_) | ServerMessage::Beat => {}
         }
     }
 }
 
-async fn read_loop(connection: Arc<Connection>, mut reader: Reader, mut framing: Framing, patience: Duration) {
+async fn read_loop(connection: Arc<Connection>, mut reader: BoxedReader, mut framing: Framing, patience: Duration) {
     let mut beats = tokio::time::interval(HEARTBEAT_INTERVAL);
     beats.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut missed = 0;

@@ -15,21 +15,21 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::{AbortHandle, JoinHandle, JoinSet};
 
 use super::command;
-use super::delivery::deliver;
-use super::endpoint::{Listener, Reader, Writer};
-use super::review::{DIRECT_HOST, Reviews};
-use super::stages::{Peer, RunStages};
-use super::stream::{ReportedAddress, Stream};
+use super::dispatch::dispatch_event;
+use super::endpoint::{BoxedReader, BoxedWriter, Listener};
+use super::json_output::{ReportedAddress, Stream};
+use super::review::{DEFAULT_COMMAND, PlanReviewer};
+use super::stages::{Peer, StageTracker};
 use super::wire::{
-    HANDSHAKE_TIMEOUT, HEARTBEAT_INTERVAL, Hello, HookRequest, HookResponse, MAX_LINE_BYTES, PROTOCOL_VERSION,
-    PolicySettings, StageRequest, ToProvider, ToSupervisor, encode_line, secret_batches,
+    ClientMessage, HANDSHAKE_TIMEOUT, HEARTBEAT_INTERVAL, HookRequest, HookResponse, MAX_LINE_BYTES, PROTOCOL_VERSION,
+    PolicySettings, ProviderHello, ServerMessage, StageRequest, encode_line, secret_batches,
 };
 use crate::configuration::ReportOptions;
 use crate::engine::{Engine, EngineOptions, Outcome};
 use crate::hooks::denial_error;
 use crate::process::{Framing, Piece};
 use crate::protocol::{Action, ShutdownReason};
-use crate::run_state::{CommandFolder, infer_operation};
+use crate::run_state::{CommandDir, infer_operation};
 use crate::saved_plan::{Invocation, PlanCommand, PlanUsage, is_terraform};
 use crate::{Hook, Moment};
 
@@ -58,7 +58,7 @@ pub struct WrapperOptions {
 
 /// The server that runs the integrations for a whole command.
 pub struct Wrapper {
-    shared: Arc<Shared>,
+    shared: Arc<ServerState>,
     tasks: Vec<JoinHandle<()>>,
     tell: Tell,
     /// The command that was passed to [`Self::admit_command`].
@@ -68,13 +68,13 @@ pub struct Wrapper {
 /// The other end of a connection.
 enum Client {
     Provider(Peer),
-    Command(CommandFolder),
+    Command(CommandDir),
 }
 
-struct Shared {
+struct ServerState {
     engine: Arc<Engine>,
-    operation: Arc<RunStages>,
-    reviews: Reviews,
+    operation: Arc<StageTracker>,
+    reviews: PlanReviewer,
     terms: PolicySettings,
     token: String,
     stream: Option<Source>,
@@ -110,10 +110,14 @@ impl Wrapper {
         let configuration = engine.configuration.clone();
         let engine = Engine::with_report(engine, report);
         let told = stream.as_ref().map(|(stream, _)| Arc::clone(stream));
-        let operation =
-            Arc::new(RunStages::new(Arc::clone(&engine), infer_operation(&arguments), Arc::clone(&tell), told.clone()));
-        let shared = Arc::new(Shared {
-            reviews: Reviews::new(Arc::clone(&engine), Arc::clone(&operation), Arc::clone(&tell)),
+        let operation = Arc::new(StageTracker::new(
+            Arc::clone(&engine),
+            infer_operation(&arguments),
+            Arc::clone(&tell),
+            told.clone(),
+        ));
+        let shared = Arc::new(ServerState {
+            reviews: PlanReviewer::new(Arc::clone(&engine), Arc::clone(&operation), Arc::clone(&tell)),
             operation,
             engine,
             terms: PolicySettings::from(&configuration),
@@ -126,7 +130,7 @@ impl Wrapper {
         });
         let log: Arc<dyn LogSink> = Arc::new(LatestProviderLog(Arc::downgrade(&shared)));
         shared.engine.set_log(&log);
-        let mut tasks = vec![tokio::spawn(accept(Arc::clone(&shared), listener))];
+        let mut tasks = vec![tokio::spawn(accept_loop(Arc::clone(&shared), listener))];
         if let Some(stream) = told {
             let shared = Arc::clone(&shared);
             tasks.push(tokio::spawn(async move {
@@ -148,16 +152,16 @@ impl Wrapper {
         let Some(command) = PlanCommand::from_invocation(invocation).filter(|_| is_terraform(program)) else {
             return true;
         };
-        let (reviews, host) = (&self.shared.reviews, DIRECT_HOST.into());
+        let (reviews, host) = (&self.shared.reviews, DEFAULT_COMMAND.into());
         let command = self.direct.get_or_init(|| command);
-        reviews.begin(&host).await;
-        command.usage() == PlanUsage::Writes || reviews.check_file(&host, command, None).await.is_accepted
+        reviews.begin_command(&host).await;
+        command.usage() == PlanUsage::Writes || reviews.check_plan_file(&host, command, None).await.is_accepted
     }
 
     /// Checks the saved plan that the command has written, if any. [`Self::finish`] reports a refusal.
     pub async fn command_succeeded(&self) {
         if let Some(command) = self.direct.get().filter(|command| command.usage() == PlanUsage::Writes) {
-            self.shared.reviews.check_file(&DIRECT_HOST.into(), command, None).await;
+            self.shared.reviews.check_plan_file(&DEFAULT_COMMAND.into(), command, None).await;
         }
     }
 
@@ -183,13 +187,13 @@ impl Wrapper {
     }
 }
 
-async fn accept(shared: Arc<Shared>, listener: Listener) {
+async fn accept_loop(shared: Arc<ServerState>, listener: Listener) {
     // Aborting this task closes every connection.
     let mut serving = JoinSet::new();
     loop {
         while serving.try_join_next().is_some() {}
         match listener.accept().await {
-            Ok((reader, writer)) => drop(serving.spawn(serve(Arc::clone(&shared), reader, writer))),
+            Ok((reader, writer)) => drop(serving.spawn(serve_connection(Arc::clone(&shared), reader, writer))),
             // Probably a transient shortage of file descriptors.
             Err(_) => tokio::time::sleep(HEARTBEAT_INTERVAL).await,
         }
@@ -197,7 +201,7 @@ async fn accept(shared: Arc<Shared>, listener: Listener) {
 }
 
 /// Serves one provider process until it disconnects.
-async fn serve(shared: Arc<Shared>, mut reader: Reader, mut writer: Writer) {
+async fn serve_connection(shared: Arc<ServerState>, mut reader: BoxedReader, mut writer: BoxedWriter) {
     let mut framing = Framing::new(MAX_LINE_BYTES);
     let welcomed = tokio::time::timeout(HANDSHAKE_TIMEOUT, shared.accept_handshake(&mut framing, &mut reader)).await;
     let peer = match welcomed {
@@ -206,14 +210,14 @@ async fn serve(shared: Arc<Shared>, mut reader: Reader, mut writer: Writer) {
             return command::serve(&shared.reviews, folder, framing, reader, writer).await;
         }
         Ok(Err(reason)) => {
-            let _ = writer.write_all(&encode_line(&ToProvider::Refused(reason))).await;
+            let _ = writer.write_all(&encode_line(&ServerMessage::Refused(reason))).await;
             let _ = writer.shutdown().await;
             return;
         }
         Err(_) => return,
     };
     let (lines, to_write) = mpsc::unbounded_channel();
-    let _ = lines.send(encode_line(&ToProvider::Welcome));
+    let _ = lines.send(encode_line(&ServerMessage::Welcome));
     shared.connections.lock().insert(peer.connection, lines.clone());
     shared.count.send_modify(|count| *count += 1);
     let mut writing = JoinSet::new();
@@ -224,25 +228,25 @@ async fn serve(shared: Arc<Shared>, mut reader: Reader, mut writer: Writer) {
     let mut lasting = JoinSet::new();
     let mut secrets_sent = 0;
     while let Ok(Piece::Line(text)) = framing.next(&mut reader).await {
-        let Ok(message) = serde_json::from_slice::<ToSupervisor>(text) else { break };
+        let Ok(message) = serde_json::from_slice::<ClientMessage>(text) else { break };
         while tasks.try_join_next().is_some() || lasting.try_join_next().is_some() {}
         let (shared, peer) = (Arc::clone(&shared), peer.clone());
         let log_of = |id| -> Arc<dyn LogSink> { Arc::new(RequestLog { lines: lines.clone(), id: Some(id) }) };
         let answers = lines.clone();
         let (id, task) = match message {
-            ToSupervisor::Hello(_) | ToSupervisor::Command(_) => break,
-            ToSupervisor::Secrets(secrets) => {
+            ClientMessage::Hello(_) | ClientMessage::Command(_) => break,
+            ClientMessage::Secrets(secrets) => {
                 shared.engine.known_secrets().import_shared(secrets);
                 continue;
             }
-            ToSupervisor::SyncSecrets { id } => {
+            ClientMessage::SyncSecrets { id } => {
                 for secrets in secret_batches(shared.engine.known_secrets(), &mut secrets_sent) {
-                    let _ = lines.send(encode_line(&ToProvider::Secrets(secrets)));
+                    let _ = lines.send(encode_line(&ServerMessage::Secrets(secrets)));
                 }
                 send_response(&lines, id, Ok(Outcome::default()));
                 continue;
             }
-            ToSupervisor::Types { id, types } => {
+            ClientMessage::Types { id, types } => {
                 send_response(
                     &lines,
                     id,
@@ -250,34 +254,34 @@ async fn serve(shared: Arc<Shared>, mut reader: Reader, mut writer: Writer) {
                 );
                 continue;
             }
-            ToSupervisor::Interrupt => {
+            ClientMessage::Interrupt => {
                 shared.engine.interrupt();
                 continue;
             }
-            ToSupervisor::Cancel { id } => {
+            ClientMessage::Cancel { id } => {
                 if let Some(task) = running.remove(&id) {
                     task.abort();
                 }
                 continue;
             }
-            ToSupervisor::Ask(ask) => {
+            ClientMessage::Ask(ask) => {
                 let (id, log) = (ask.id, log_of(ask.id));
                 let owed = ResponseGuard::new(answers, id);
                 (id, tasks.spawn(async move { owed.respond(shared.call_hook(&peer, *ask, &log).await) }))
             }
-            ToSupervisor::Stage(stage) => {
+            ClientMessage::Stage(stage) => {
                 let (id, log) = (stage.id, log_of(stage.id));
                 let owed = ResponseGuard::new(answers, id);
                 lasting.spawn(async move { owed.respond(Ok(shared.handle_stage(&peer, *stage, &log).await)) });
                 continue;
             }
-            ToSupervisor::Changes { id } => {
+            ClientMessage::Changes { id } => {
                 let owed = ResponseGuard::new(answers, id);
                 lasting.spawn(async move {
                     shared.drain_output().await;
-                    shared.operation.before_changes(&peer).await;
+                    shared.operation.on_before_changes(&peer).await;
                     // The provider reads the same denial from the run directory, unless it could not be saved.
-                    let denial = shared.engine.run_folder().apply_denied().map(|verdict| denial_error(&verdict));
+                    let denial = shared.engine.run_dir().apply_denied().map(|verdict| denial_error(&verdict));
                     owed.respond(Ok(Outcome { denied: denial.is_some(), diagnostics: denial.into_iter().collect() }));
                 });
                 continue;
@@ -333,12 +337,12 @@ fn send_response(lines: &LineSender, id: u64, outcome: Result<Outcome, String>) 
         |outcome| HookResponse::from_outcome(id, outcome),
     );
     // The client may have disconnected.
-    let _ = lines.send(encode_line(&ToProvider::Answer(answer)));
+    let _ = lines.send(encode_line(&ServerMessage::Answer(answer)));
 }
 
-async fn write_loop(mut writer: Writer, mut lines: mpsc::UnboundedReceiver<Vec<u8>>) {
+async fn write_loop(mut writer: BoxedWriter, mut lines: mpsc::UnboundedReceiver<Vec<u8>>) {
     let mut beats = tokio::time::interval(HEARTBEAT_INTERVAL);
-    let beat = encode_line(&ToProvider::Beat);
+    let beat = encode_line(&ServerMessage::Beat);
     loop {
         let written = tokio::select! {
             next = lines.recv() => match next {
@@ -354,14 +358,14 @@ async fn write_loop(mut writer: Writer, mut lines: mpsc::UnboundedReceiver<Vec<u
     let _ = writer.shutdown().await;
 }
 
-impl Shared {
+impl ServerState {
     /// Validates the handshake and identifies the client.
-    async fn accept_handshake(&self, framing: &mut Framing, reader: &mut Reader) -> Result<Client, String> {
+    async fn accept_handshake(&self, framing: &mut Framing, reader: &mut BoxedReader) -> Result<Client, String> {
         let Ok(Piece::Line(text)) = framing.next(reader).await else { return Err("no handshake received".to_owned()) };
-        let Hello { form, token, process, terms, command } = match serde_json::from_slice(text) {
-            Ok(ToSupervisor::Hello(hello)) => hello,
-            Ok(ToSupervisor::Command(hello)) if hello.token == self.token => {
-                return Ok(Client::Command(CommandFolder::new(hello.folder.into())));
+        let ProviderHello { form, token, process, terms, command } = match serde_json::from_slice(text) {
+            Ok(ClientMessage::Hello(hello)) => hello,
+            Ok(ClientMessage::Command(hello)) if hello.token == self.token => {
+                return Ok(Client::Command(CommandDir::new(hello.folder.into())));
             }
             _ => {
                 let hint = "hint: use the same denobridge version for the command and its providers";
@@ -398,13 +402,13 @@ impl Shared {
     async fn call_hook(&self, peer: &Peer, ask: HookRequest, log: &Arc<dyn LogSink>) -> Result<Outcome, String> {
         let Some(mut ask) = self.reviews.intercept(&peer.host, ask) else { return Ok(Outcome::default()) };
         let secrets = self.engine.known_secrets().with_scope(std::mem::take(&mut ask.secrets));
-        let planned = self.reviews.amend(peer, &mut ask, &secrets);
-        let located = self.locate(peer, &ask).await.or(planned);
-        deliver(&self.engine, &self.operation, ask, &secrets, located.as_ref(), Some(log)).await
+        let planned = self.reviews.apply_plan_marks(peer, &mut ask, &secrets);
+        let located = self.resolve_address(peer, &ask).await.or(planned);
+        dispatch_event(&self.engine, &self.operation, ask, &secrets, located.as_ref(), Some(log)).await
     }
 
     /// Looks up the resource's address in Terraform's JSON output.
-    async fn locate(&self, peer: &Peer, ask: &HookRequest) -> Option<ReportedAddress> {
+    async fn resolve_address(&self, peer: &Peer, ask: &HookRequest) -> Option<ReportedAddress> {
         let (stream, _) = self.stream.as_ref()?;
         let key = (peer.connection, Arc::clone(&ask.provider), ask.number);
         let is_over = ask.hook.moment() == Moment::After;
@@ -419,7 +423,7 @@ impl Shared {
             Hook::PreApply | Hook::PostApply => ask.action.map(Action::protocol_name),
             _ => None,
         };
-        let located = stream.locate(ask.type_name.as_deref()?, ask.resource_id.as_deref(), action)?;
+        let located = stream.find_address(ask.type_name.as_deref()?, ask.resource_id.as_deref(), action)?;
         if !is_over {
             self.taken.lock().insert(key, located.clone());
         }
@@ -449,12 +453,12 @@ impl LogSink for RequestLog {
     fn log(&self, level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)]) {
         let fields: String = fields.iter().map(|(name, value)| format!(" {name}={value}")).collect();
         let (level, module, message) = (level.into(), module.to_owned(), format!("{message}{fields}"));
-        let _ = self.lines.send(encode_line(&ToProvider::Log { id: self.id, level, module, message }));
+        let _ = self.lines.send(encode_line(&ServerMessage::Log { id: self.id, level, module, message }));
     }
 }
 
 /// Sends general log messages to the newest provider process, whose log the host displays.
-struct LatestProviderLog(std::sync::Weak<Shared>);
+struct LatestProviderLog(std::sync::Weak<ServerState>);
 
 impl LogSink for LatestProviderLog {
     fn enabled(&self, _: LogLevel) -> bool {

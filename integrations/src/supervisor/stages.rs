@@ -15,8 +15,8 @@ use denobridge_core::call::LogSink;
 use denobridge_core::{Diagnostic, Diagnostics};
 use tokio::sync::Mutex;
 
+use super::json_output::Stream;
 use super::server::Tell;
-use super::stream::Stream;
 use super::wire::StageRequest;
 use crate::Hook;
 use crate::configuration::FailMode;
@@ -45,12 +45,12 @@ impl Peer {
 }
 
 /// The stages of a run.
-pub(super) struct RunStages {
+pub(super) struct StageTracker {
     engine: Arc<Engine>,
     /// The operation inferred from the command line.
     asked_for: Operation,
     sequence: AtomicU64,
-    hosts: Mutex<Hosts>,
+    hosts: Mutex<RunProgress>,
     /// Prints diagnostics that the host cannot receive.
     tell: Tell,
     /// Terraform's JSON output, if available.
@@ -58,7 +58,7 @@ pub(super) struct RunStages {
 }
 
 #[derive(Default)]
-struct Hosts {
+struct RunProgress {
     by_process: BTreeMap<Arc<str>, HostProgress>,
     /// Whether a hard integration has refused at the end of a stage.
     refused: bool,
@@ -74,8 +74,8 @@ struct HostProgress {
     connections: BTreeSet<u64>,
     /// Integrations whose scope includes a provider that has connected.
     met: BTreeSet<Arc<str>>,
-    initialized: StartEvent,
-    ready: StartEvent,
+    initialized: StartEventState,
+    ready: StartEventState,
     plan: Option<StageProgress>,
     apply: Option<StageProgress>,
 }
@@ -87,8 +87,8 @@ impl HostProgress {
             host,
             connections: BTreeSet::new(),
             met: BTreeSet::new(),
-            initialized: StartEvent::default(),
-            ready: StartEvent::default(),
+            initialized: StartEventState::default(),
+            ready: StartEventState::default(),
             plan: None,
             apply: None,
         }
@@ -97,7 +97,7 @@ impl HostProgress {
 
 /// Tracks an event that each integration receives once, for the first provider in its scope.
 #[derive(Default)]
-struct StartEvent {
+struct StartEventState {
     /// Whether any provider has reached the event.
     has_begun: bool,
     told: BTreeSet<Arc<str>>,
@@ -108,7 +108,7 @@ struct StartEvent {
 struct StageProgress {
     began: Instant,
     pass: u32,
-    started: StartEvent,
+    started: StartEventState,
     counts: Counts,
     /// The providers that are in the stage.
     open: BTreeSet<(u64, Arc<str>)>,
@@ -124,7 +124,7 @@ impl StageProgress {
         Self {
             began: Instant::now(),
             pass,
-            started: StartEvent::default(),
+            started: StartEventState::default(),
             counts: Counts::default(),
             open: BTreeSet::new(),
             ended: BTreeSet::new(),
@@ -162,7 +162,7 @@ impl StageProgress {
     }
 }
 
-impl RunStages {
+impl StageTracker {
     /// Creates a run with no open stages.
     pub(super) fn new(engine: Arc<Engine>, asked_for: Operation, tell: Tell, stream: Option<Arc<Stream>>) -> Self {
         Self { engine, asked_for, sequence: AtomicU64::new(0), hosts: Mutex::default(), tell, stream }
@@ -170,7 +170,7 @@ impl RunStages {
 
     /// Assigns the run-wide ID, sequence number and operation to an event.
     pub(super) fn assign_run_fields(&self, run: &mut Run) {
-        run.id = Arc::clone(self.engine.run_folder().id());
+        run.id = Arc::clone(self.engine.run_dir().id());
         run.seq = self.sequence.fetch_add(1, Ordering::Relaxed) + 1;
         run.operation = self.requested_operation(run);
     }
@@ -179,7 +179,7 @@ impl RunStages {
     pub(super) async fn handle_stage(&self, peer: &Peer, stage: StageRequest, log: &Arc<dyn LogSink>) -> Outcome {
         let mut hosts = self.hosts.lock().await;
         self.finish_earlier_hosts(&mut hosts, peer).await;
-        let Hosts { by_process, refused, reviewed, .. } = &mut *hosts;
+        let RunProgress { by_process, refused, reviewed, .. } = &mut *hosts;
         let host = by_process
             .entry(Arc::clone(&peer.host))
             .or_insert_with(|| HostProgress::new(stage.run.clone(), stage.host.clone()));
@@ -193,13 +193,13 @@ impl RunStages {
         match stage.hook {
             Hook::InitStageStart => {
                 let mut started = std::mem::take(&mut host.initialized);
-                let outcome = self.start(&mut started, host, &stage, 1, log).await;
+                let outcome = self.send_start_event(&mut started, host, &stage, 1, log).await;
                 host.initialized = started;
                 outcome
             }
             Hook::InitStageComplete => {
                 let mut started = std::mem::take(&mut host.ready);
-                let outcome = self.start(&mut started, host, &stage, 1, log).await;
+                let outcome = self.send_start_event(&mut started, host, &stage, 1, log).await;
                 host.ready = started;
                 outcome
             }
@@ -225,7 +225,7 @@ impl RunStages {
                     Outcome::default()
                 } else {
                     walk.open.insert(key);
-                    self.start(&mut walk.started, host, &stage, walk.pass, log).await
+                    self.send_start_event(&mut walk.started, host, &stage, walk.pass, log).await
                 };
                 host.plan = Some(walk);
                 outcome
@@ -234,7 +234,7 @@ impl RunStages {
                 self.complete_plan(host, refused).await;
                 let mut walk = host.apply.take().unwrap_or_else(|| StageProgress::new(1));
                 walk.open.insert(key);
-                let outcome = self.start(&mut walk.started, host, &stage, 1, log).await;
+                let outcome = self.send_start_event(&mut walk.started, host, &stage, 1, log).await;
                 host.apply = Some(walk);
                 outcome
             }
@@ -257,9 +257,9 @@ impl RunStages {
     }
 
     /// Sends the event to this provider's integrations that have not received it yet.
-    async fn start(
+    async fn send_start_event(
         &self,
-        started: &mut StartEvent,
+        started: &mut StartEventState,
         host: &HostProgress,
         stage: &StageRequest,
         pass: u32,
@@ -288,9 +288,9 @@ impl RunStages {
     }
 
     /// Completes the plan stage before the first change.
-    pub(super) async fn before_changes(&self, peer: &Peer) {
+    pub(super) async fn on_before_changes(&self, peer: &Peer) {
         let mut hosts = self.hosts.lock().await;
-        let Hosts { by_process, refused, .. } = &mut *hosts;
+        let RunProgress { by_process, refused, .. } = &mut *hosts;
         if let Some(host) = by_process.get_mut(&peer.host) {
             self.complete_plan(host, refused).await;
         }
@@ -299,7 +299,7 @@ impl RunStages {
     /// Completes the plan stage after Terraform prints its summary.
     pub(super) async fn on_plan_summary(&self) {
         let mut hosts = self.hosts.lock().await;
-        let Hosts { by_process, refused, reviewed, .. } = &mut *hosts;
+        let RunProgress { by_process, refused, reviewed, .. } = &mut *hosts;
         // The stream covers a single command.
         if reviewed.is_empty()
             && let Some(host) =
@@ -312,7 +312,7 @@ impl RunStages {
     /// Completes a host's plan stage with the contents of its plan file. Returns whether the run is still free of refusals.
     pub(super) async fn complete_saved_plan(&self, host: &str, plan: Arc<SavedPlan>) -> bool {
         let mut hosts = self.hosts.lock().await;
-        let Hosts { by_process, refused, .. } = &mut *hosts;
+        let RunProgress { by_process, refused, .. } = &mut *hosts;
         if let Some(host) = by_process.get_mut(host)
             && let Some(walk) = &mut host.plan
         {
@@ -346,7 +346,7 @@ impl RunStages {
     /// Handles a provider's disconnection.
     pub(super) async fn on_disconnect(&self, peer: &Peer) {
         let mut hosts = self.hosts.lock().await;
-        let Hosts { by_process, refused, reviewed, .. } = &mut *hosts;
+        let RunProgress { by_process, refused, reviewed, .. } = &mut *hosts;
         let Some(host) = by_process.get_mut(&peer.host) else { return };
         host.connections.remove(&peer.connection);
         for walk in [&mut host.plan, &mut host.apply].into_iter().flatten() {
@@ -370,16 +370,16 @@ impl RunStages {
     /// Completes all stages after the command exits. Returns whether a hard integration rejected one.
     pub(super) async fn finish(&self) -> bool {
         let mut hosts = self.hosts.lock().await;
-        let Hosts { by_process, refused, .. } = &mut *hosts;
+        let RunProgress { by_process, refused, .. } = &mut *hosts;
         for host in by_process.values_mut() {
             self.complete_stages(host, refused).await;
         }
-        self.warn_about_unmatched(&hosts);
+        self.warn_unmatched_integrations(&hosts);
         hosts.refused
     }
 
     /// Warns about hard integrations that matched no provider, which is probably a misconfiguration.
-    fn warn_about_unmatched(&self, hosts: &Hosts) {
+    fn warn_unmatched_integrations(&self, hosts: &RunProgress) {
         // A plan that failed or is empty says nothing about a scope.
         let has_plan = hosts
             .by_process
@@ -402,8 +402,8 @@ impl RunStages {
     }
 
     /// Completes the open stages of the command's earlier hosts.
-    async fn finish_earlier_hosts(&self, hosts: &mut Hosts, peer: &Peer) {
-        let Hosts { by_process, refused, reviewed, .. } = hosts;
+    async fn finish_earlier_hosts(&self, hosts: &mut RunProgress, peer: &Peer) {
+        let RunProgress { by_process, refused, reviewed, .. } = hosts;
         if by_process.contains_key(&peer.host) {
             return;
         }
@@ -416,7 +416,7 @@ impl RunStages {
 
     async fn complete_plan(&self, host: &mut HostProgress, refused: &mut bool) {
         if let Some(walk) = host.plan.take() {
-            host.plan = Some(self.complete(host, walk, Hook::PlanStageComplete, refused).await);
+            host.plan = Some(self.complete_stage(host, walk, Hook::PlanStageComplete, refused).await);
         }
     }
 
@@ -424,11 +424,11 @@ impl RunStages {
     async fn complete_stages(&self, host: &mut HostProgress, refused: &mut bool) {
         self.complete_plan(host, refused).await;
         if let Some(walk) = host.apply.take() {
-            host.apply = Some(self.complete(host, walk, Hook::ApplyStageComplete, refused).await);
+            host.apply = Some(self.complete_stage(host, walk, Hook::ApplyStageComplete, refused).await);
         }
     }
 
-    async fn complete(
+    async fn complete_stage(
         &self,
         host: &HostProgress,
         mut walk: StageProgress,
@@ -445,7 +445,7 @@ impl RunStages {
             changes: self
                 .stream
                 .as_ref()
-                .and_then(|stream| stream.changes())
+                .and_then(|stream| stream.planned_changes())
                 .filter(|_| hook == Hook::PlanStageComplete),
             ..self.stage_event(host, hook, walk.pass)
         };
@@ -503,7 +503,7 @@ impl RunStages {
             type_name: None,
             id: None,
             action: None,
-            label: &Label::stage(hook),
+            label: &Label::for_stage(hook),
             secrets: None,
             repeated: false,
             log,

@@ -1,6 +1,6 @@
 //! The protocol between provider processes and `denobridge run`: one JSON object per line.
 //!
-//! The client sends [`Hello`] and receives [`ToProvider::Welcome`]. Responses carry the request's ID and may arrive in any
+//! The client sends [`ProviderHello`] and receives [`ServerMessage::Welcome`]. Responses carry the request's ID and may arrive in any
 //! order.
 
 use std::collections::BTreeSet;
@@ -16,7 +16,7 @@ use crate::Hook;
 use crate::configuration::{Configuration, Dynamic, FailMode, Integration, Values};
 use crate::engine::Outcome;
 use crate::protocol::{Action, Counts, Host, Run};
-use crate::redaction::{KnownSecrets, Secret};
+use crate::redaction::{KnownSecrets, SecretEntry};
 
 /// The protocol version, which must match on both sides.
 pub(super) const PROTOCOL_VERSION: u32 = 3;
@@ -33,12 +33,12 @@ pub(super) const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
 /// From a provider process.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum ToSupervisor {
-    Hello(Hello),
+pub(super) enum ClientMessage {
+    Hello(ProviderHello),
     /// The handshake of a process that runs a checked command. See [`super::command`].
     Command(CommandHello),
     /// New secrets to redact.
-    Secrets(Vec<Secret>),
+    Secrets(Vec<SecretEntry>),
     /// Requests the secrets of the other processes. They arrive before the response.
     SyncSecrets {
         id: u64,
@@ -65,19 +65,19 @@ pub(super) enum ToSupervisor {
 /// To a provider process.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum ToProvider {
+pub(super) enum ServerMessage {
     Welcome,
     /// The handshake was rejected for this reason.
     Refused(String),
     /// A line for the log of a request, or of the process.
     Log {
         id: Option<u64>,
-        level: Level,
+        level: WireLogLevel,
         module: String,
         message: String,
     },
     /// Secrets of the run that this process has not received yet.
-    Secrets(Vec<Secret>),
+    Secrets(Vec<SecretEntry>),
     Answer(HookResponse),
     /// A heartbeat.
     Beat,
@@ -85,7 +85,7 @@ pub(super) enum ToProvider {
 
 /// The client's handshake.
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) struct Hello {
+pub(super) struct ProviderHello {
     pub(super) form: u32,
     pub(super) token: String,
     /// The unique name of the host process, on platforms that expose parent processes.
@@ -120,7 +120,7 @@ pub(super) struct HookRequest {
     pub(super) action: Option<Action>,
     pub(super) label: String,
     /// The secrets that apply only to this request.
-    pub(super) secrets: Vec<Secret>,
+    pub(super) secrets: Vec<SecretEntry>,
     pub(super) repeated: bool,
     /// The payloads, one per view.
     pub(super) messages: Vec<Json>,
@@ -163,7 +163,7 @@ pub(super) struct WireDiagnostic {
 /// A log level.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Level {
+pub(super) enum WireLogLevel {
     Trace,
     Debug,
     Info,
@@ -247,7 +247,7 @@ impl HookResponse {
     }
 }
 
-impl From<LogLevel> for Level {
+impl From<LogLevel> for WireLogLevel {
     fn from(level: LogLevel) -> Self {
         match level {
             LogLevel::Trace => Self::Trace,
@@ -259,21 +259,21 @@ impl From<LogLevel> for Level {
     }
 }
 
-impl From<Level> for LogLevel {
-    fn from(level: Level) -> Self {
+impl From<WireLogLevel> for LogLevel {
+    fn from(level: WireLogLevel) -> Self {
         match level {
-            Level::Trace => Self::Trace,
-            Level::Debug => Self::Debug,
-            Level::Info => Self::Info,
-            Level::Warn => Self::Warn,
-            Level::Error => Self::Error,
+            WireLogLevel::Trace => Self::Trace,
+            WireLogLevel::Debug => Self::Debug,
+            WireLogLevel::Info => Self::Info,
+            WireLogLevel::Warn => Self::Warn,
+            WireLogLevel::Error => Self::Error,
         }
     }
 }
 
 /// The shared secrets added since `cursor`, in batches of one line each.
-pub(super) fn secret_batches(known: &KnownSecrets, cursor: &mut usize) -> Vec<Vec<Secret>> {
-    known.export_shared(cursor).chunks(MAX_SECRETS_PER_LINE).map(<[Secret]>::to_vec).collect()
+pub(super) fn secret_batches(known: &KnownSecrets, cursor: &mut usize) -> Vec<Vec<SecretEntry>> {
+    known.export_shared(cursor).chunks(MAX_SECRETS_PER_LINE).map(<[SecretEntry]>::to_vec).collect()
 }
 
 pub(super) fn encode_line(message: &impl Serialize) -> Vec<u8> {

@@ -2,13 +2,13 @@
 //!
 //! Pulumi's own generators do not escape every name and string, so they only serve the languages that have no printer.
 
+mod formatting;
 mod pcl;
 mod python;
-mod text;
 mod typescript;
 mod yaml;
 
-use denobridge_core::well_known::PROVIDER_PREFIX;
+use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
 use denobridge_sdk_gen::{PropertyPath, python_name};
 
 use crate::names::camel_case;
@@ -37,19 +37,19 @@ impl Language {
     }
 
     /// Joins words to an identifier in the language's style.
-    pub(crate) fn identifier(&self, words: &str) -> String {
+    pub(crate) fn to_identifier(&self, words: &str) -> String {
         if *self == Self::Python { python_name(&camel_case(words)) } else { camel_case(words) }
     }
 
     /// The names and contents of a new project's files. The program is first, and the project file is last.
-    pub(crate) fn files(&self, project: &str, program: &Program) -> Option<Vec<(&'static str, String)>> {
+    pub(crate) fn project_files(&self, project: &str, program: &Program) -> Option<Vec<(&'static str, String)>> {
         let (mut files, runtime) = match self {
             Self::Yaml => (vec![("Main.yaml", yaml::render_program(program))], " yaml"),
-            Self::Python => (python::files(program), python::RUNTIME),
-            Self::TypeScript => (typescript::files(project, program), " nodejs"),
+            Self::Python => (python::project_files(program), python::RUNTIME_CONFIG),
+            Self::TypeScript => (typescript::project_files(project, program), " nodejs"),
             Self::Other(_) => return None,
         };
-        files.push(("Pulumi.yaml", format!("name: {}\nruntime:{runtime}\n", yaml::scalar(project))));
+        files.push(("Pulumi.yaml", format!("name: {}\nruntime:{runtime}\n", yaml::render_scalar(project))));
         Some(files)
     }
 }
@@ -57,7 +57,7 @@ impl Language {
 #[derive(Default)]
 pub(crate) struct Program {
     pub imports: Vec<Import>,
-    pub inputs: Vec<Input>,
+    pub inputs: Vec<ConfigInput>,
     /// In dependency order.
     pub declarations: Vec<Declaration>,
 }
@@ -69,7 +69,7 @@ impl Program {
         let mut current = if self.declarations.iter().all(|it| it.section == ROOT_SECTION) { ROOT_SECTION } else { "" };
         self.declarations.iter().map(move |declaration| {
             let is_new = std::mem::replace(&mut current, &declaration.section) != declaration.section;
-            (is_new.then(|| declaration.section.replace(text::needs_escape, " ")), declaration)
+            (is_new.then(|| declaration.section.replace(formatting::needs_escape, " ")), declaration)
         })
     }
 
@@ -88,16 +88,16 @@ pub(crate) struct Import {
 pub(crate) const ROOT_SECTION: &str = "Root module";
 
 /// A value that the program reads from the stack's configuration.
-pub(crate) struct Input {
+pub(crate) struct ConfigInput {
     pub identifier: String,
     /// Never equal to an identifier.
     pub key: String,
-    pub kind: Kind,
+    pub kind: ConfigType,
     pub is_secret: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Kind {
+pub(crate) enum ConfigType {
     String,
     Number,
     Bool,
@@ -124,8 +124,8 @@ pub(crate) struct Declaration {
 
 impl Declaration {
     /// The path of the class in the package's SDK. `spell` converts the name of a module.
-    fn class(&self, spell: fn(&str) -> String) -> String {
-        if self.token.starts_with(PROVIDER_PREFIX) {
+    fn class_path(&self, spell: fn(&str) -> String) -> String {
+        if self.token.starts_with(PROVIDER_TOKEN_PREFIX) {
             return "Provider".to_owned();
         }
         let class = token_class(&self.token);
@@ -167,11 +167,11 @@ pub(crate) enum Expression {
     Map(Vec<(String, Expression)>),
     /// An input or a resource.
     Identifier(String),
-    Output(Output),
+    Output(OutputReference),
     /// The concatenation of strings.
     Template(Vec<Expression>),
     /// The text of an output that is an integer.
-    Digits(Output),
+    Digits(OutputReference),
     /// The JSON text of a value, as Terraform's `jsonencode` writes it.
     Json(Box<Expression>),
     /// The Base64 encoding of a string.
@@ -181,16 +181,16 @@ pub(crate) enum Expression {
 
 /// A part of a resource's outputs.
 #[derive(Clone, Debug)]
-pub(crate) struct Output {
+pub(crate) struct OutputReference {
     pub resource: String,
     /// Starts with a property.
-    pub path: Vec<Access>,
+    pub path: Vec<Accessor>,
     /// The SDK's types allow a step of the path to be absent.
     pub is_optional: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Access {
+pub(crate) enum Accessor {
     Property(String),
     Key(String),
     Index(usize),

@@ -4,13 +4,13 @@ use std::fmt::Write as _;
 
 use denobridge_sdk_gen::python_name;
 
-use super::text::{format_bracketed, format_multiline, is_multiline, number, string};
-use super::{Access, Expression, Import, Kind, Output, Program};
+use super::formatting::{format_bracketed, format_multiline, is_multiline, number_literal, string_literal};
+use super::{Accessor, ConfigType, Expression, Import, OutputReference, Program};
 
 /// Without a virtual environment, Pulumi would install packages into the Python on PATH.
-pub(super) const RUNTIME: &str = "\n  name: python\n  options:\n    toolchain: pip\n    virtualenv: venv";
+pub(super) const RUNTIME_CONFIG: &str = "\n  name: python\n  options:\n    toolchain: pip\n    virtualenv: venv";
 
-const JSONENCODE: &str = r#"
+const JSON_ENCODE_HELPER: &str = r#"
 
 def jsonencode(value: object) -> pulumi.Output[str]:
     """Encodes a value as Terraform does."""
@@ -20,14 +20,14 @@ def jsonencode(value: object) -> pulumi.Output[str]:
 
 "#;
 
-const BASE64ENCODE: &str = r"
+const BASE64_ENCODE_HELPER: &str = r"
 
 def base64encode(value: pulumi.Input[str]) -> pulumi.Output[str]:
     return pulumi.Output.from_input(value).apply(lambda text: b64encode(text.encode()).decode())
 
 ";
 
-pub(super) fn files(program: &Program) -> Vec<(&'static str, String)> {
+pub(super) fn project_files(program: &Program) -> Vec<(&'static str, String)> {
     vec![
         ("__main__.py", render_program(program)),
         // Pulumi appends each SDK after it has generated it.
@@ -43,22 +43,22 @@ fn render_program(program: &Program) -> String {
     }
     for input in &program.inputs {
         let kind = match input.kind {
-            Kind::String => "",
-            Kind::Number => "_float",
-            Kind::Bool => "_bool",
-            Kind::Json => "_object",
+            ConfigType::String => "",
+            ConfigType::Number => "_float",
+            ConfigType::Bool => "_bool",
+            ConfigType::Json => "_object",
         };
         let secret = if input.is_secret { "_secret" } else { "" };
-        let _ = writeln!(body, "{} = config.require{secret}{kind}({})", input.identifier, string(&input.key));
+        let _ = writeln!(body, "{} = config.require{secret}{kind}({})", input.identifier, string_literal(&input.key));
     }
     for (heading, declaration) in program.sections() {
         body.extend(heading.map(|heading| format!("\n# {heading}\n")));
-        let mut arguments = vec![string(&declaration.name)];
+        let mut arguments = vec![string_literal(&declaration.name)];
         arguments.extend(keyword_arguments(&declaration.properties));
         let options = keyword_arguments(&declaration.options());
         arguments.extend((!options.is_empty()).then(|| format_bracketed("opts=pulumi.ResourceOptions(", options, ")")));
         let (identifier, module) = (&declaration.identifier, &program.imports[declaration.package].identifier);
-        let call = format!("{identifier} = {module}.{}(", declaration.class(python_name));
+        let call = format!("{identifier} = {module}.{}(", declaration.class_path(python_name));
         let call = if arguments.len() > 1 {
             format_multiline(&call, &arguments, ")")
         } else {
@@ -67,11 +67,11 @@ fn render_program(program: &Program) -> String {
         let _ = writeln!(body, "\n{call}");
     }
     if body.contains("jsonencode(") {
-        body.insert_str(0, JSONENCODE);
+        body.insert_str(0, JSON_ENCODE_HELPER);
     }
     let mut imports = String::new();
     if body.contains("base64encode(") {
-        body.insert_str(0, BASE64ENCODE);
+        body.insert_str(0, BASE64_ENCODE_HELPER);
         imports.push_str("from base64 import b64encode\n\n");
     }
     imports.extend(body.contains("pulumi.").then_some("import pulumi\n"));
@@ -89,21 +89,23 @@ fn render_expression(value: &Expression) -> String {
     let dictionary = |entries: &[(String, Expression)], rename: fn(&str) -> String| {
         format_bracketed(
             "{",
-            entries.iter().map(|(key, entry)| format!("{}: {}", string(&rename(key)), render_expression(entry))),
+            entries
+                .iter()
+                .map(|(key, entry)| format!("{}: {}", string_literal(&rename(key)), render_expression(entry))),
             "}",
         )
     };
     match value {
         Expression::Null => "None".to_owned(),
         Expression::Bool(flag) => if *flag { "True" } else { "False" }.to_owned(),
-        Expression::Number(value) => number(*value),
+        Expression::Number(value) => number_literal(*value),
         Expression::String(text) if is_multiline(text) => {
             format!(
                 "({}\n)",
-                text.split_inclusive('\n').map(|line| format!("\n    {}", string(line))).collect::<String>()
+                text.split_inclusive('\n').map(|line| format!("\n    {}", string_literal(line))).collect::<String>()
             )
         }
-        Expression::String(text) => string(text),
+        Expression::String(text) => string_literal(text),
         Expression::List(items) => format_bracketed("[", items.iter().map(render_expression), "]"),
         Expression::Object(entries) => dictionary(entries, python_name),
         Expression::Map(entries) => dictionary(entries, str::to_owned),
@@ -119,18 +121,18 @@ fn render_expression(value: &Expression) -> String {
     }
 }
 
-fn render_output(Output { resource, path, .. }: &Output) -> String {
+fn render_output(OutputReference { resource, path, .. }: &OutputReference) -> String {
     /// An `Output` forwards only the attributes that it does not have itself.
-    const MEMBERS: &str = "all apply concat format from_input future get is_known is_secret json_dumps json_loads \
+    const OUTPUT_MEMBERS: &str = "all apply concat format from_input future get is_known is_secret json_dumps json_loads \
                            recover resources secret unsecret";
-    let step = |step: &Access| match step {
-        Access::Property(name) => format!(".{}", python_name(name)),
-        Access::Key(key) => format!("[{}]", string(key)),
-        Access::Index(index) => format!("[{index}]"),
+    let step = |step: &Accessor| match step {
+        Accessor::Property(name) => format!(".{}", python_name(name)),
+        Accessor::Key(key) => format!("[{}]", string_literal(key)),
+        Accessor::Index(index) => format!("[{index}]"),
     };
     let steps: Vec<_> = path.iter().map(step).collect();
     let Some((first, rest)) = steps.split_first() else { return resource.clone() };
-    match rest.iter().any(|step| MEMBERS.split(' ').any(|member| step[1..] == *member)) {
+    match rest.iter().any(|step| OUTPUT_MEMBERS.split(' ').any(|member| step[1..] == *member)) {
         true => format!("{resource}{first}.apply(lambda value: value{})", rest.concat()),
         false => format!("{resource}{}", steps.concat()),
     }

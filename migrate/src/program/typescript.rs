@@ -4,10 +4,12 @@ use std::fmt::Write as _;
 
 use serde_json::json;
 
-use super::text::{escape_string, format_bracketed, format_multiline, is_multiline, number, string};
-use super::{Access, Expression, Import, Kind, Output, Program};
+use super::formatting::{
+    escape_string, format_bracketed, format_multiline, is_multiline, number_literal, string_literal,
+};
+use super::{Accessor, ConfigType, Expression, Import, OutputReference, Program};
 
-const JSONENCODE: &str = r#"
+const JSON_ENCODE_HELPER: &str = r#"
 /** Encodes a value as Terraform does. */
 function jsonencode(value: unknown): pulumi.Output<string> {
     const escape = (character: string) => "\\u" + character.charCodeAt(0).toString(16).padStart(4, "0");
@@ -15,13 +17,13 @@ function jsonencode(value: unknown): pulumi.Output<string> {
 }
 "#;
 
-const BASE64ENCODE: &str = r#"
+const BASE64_ENCODE_HELPER: &str = r#"
 function base64encode(value: pulumi.Input<string>): pulumi.Output<string> {
     return pulumi.output(value).apply((text) => Buffer.from(text).toString("base64"));
 }
 "#;
 
-pub(super) fn files(project: &str, program: &Program) -> Vec<(&'static str, String)> {
+pub(super) fn project_files(project: &str, program: &Program) -> Vec<(&'static str, String)> {
     let manifest = json!({
         "name": project.to_lowercase(),
         "private": true,
@@ -53,13 +55,18 @@ fn render_program(program: &Program) -> String {
     }
     for input in &program.inputs {
         let kind = match input.kind {
-            Kind::String => "",
-            Kind::Number => "Number",
-            Kind::Bool => "Boolean",
-            Kind::Json => "Object<any>",
+            ConfigType::String => "",
+            ConfigType::Number => "Number",
+            ConfigType::Bool => "Boolean",
+            ConfigType::Json => "Object<any>",
         };
         let secret = if input.is_secret { "Secret" } else { "" };
-        let _ = writeln!(body, "const {} = config.require{secret}{kind}({});", input.identifier, string(&input.key));
+        let _ = writeln!(
+            body,
+            "const {} = config.require{secret}{kind}({});",
+            input.identifier,
+            string_literal(&input.key)
+        );
     }
     for (heading, declaration) in program.sections() {
         body.extend(heading.map(|heading| format!("\n// {heading}\n")));
@@ -70,14 +77,14 @@ fn render_program(program: &Program) -> String {
         let options = Some(declaration.options()).filter(|options| !options.is_empty());
         let options = options.map(|options| format!(", {}", render_object(&options))).unwrap_or_default();
         let (identifier, module) = (&declaration.identifier, &program.imports[declaration.package].identifier);
-        let (class, name) = (declaration.class(str::to_owned), string(&declaration.name));
+        let (class, name) = (declaration.class_path(str::to_owned), string_literal(&declaration.name));
         let _ = writeln!(body, "\nconst {identifier} = new {module}.{class}({name}, {properties}{options});");
     }
     if body.contains("jsonencode(") {
-        body.insert_str(0, JSONENCODE);
+        body.insert_str(0, JSON_ENCODE_HELPER);
     }
     if body.contains("base64encode(") {
-        body.insert_str(0, BASE64ENCODE);
+        body.insert_str(0, BASE64_ENCODE_HELPER);
     }
     let mut imports =
         String::from(if body.contains("pulumi.") { "import * as pulumi from \"@pulumi/pulumi\";\n" } else { "" });
@@ -95,9 +102,9 @@ fn is_identifier(text: &str) -> bool {
 fn render_entries(entries: &[(String, Expression)]) -> Vec<String> {
     let entry = |(key, value): &(String, Expression)| match key.as_str() {
         // Unless it is computed, this key sets the prototype.
-        "__proto__" => format!("[{}]: {}", string(key), render_expression(value)),
+        "__proto__" => format!("[{}]: {}", string_literal(key), render_expression(value)),
         _ if is_identifier(key) => format!("{key}: {}", render_expression(value)),
-        _ => format!("{}: {}", string(key), render_expression(value)),
+        _ => format!("{}: {}", string_literal(key), render_expression(value)),
     };
     entries.iter().map(entry).collect()
 }
@@ -111,11 +118,11 @@ fn render_expression(value: &Expression) -> String {
         // The SDK's types have no null elements.
         Expression::Null => "null as any".to_owned(),
         Expression::Bool(flag) => flag.to_string(),
-        Expression::Number(value) => number(*value),
+        Expression::Number(value) => number_literal(*value),
         Expression::String(text) if is_multiline(text) => {
-            format_multiline("[", &text.split('\n').map(string).collect::<Vec<_>>(), "].join(\"\\n\")")
+            format_multiline("[", &text.split('\n').map(string_literal).collect::<Vec<_>>(), "].join(\"\\n\")")
         }
-        Expression::String(text) => string(text),
+        Expression::String(text) => string_literal(text),
         Expression::List(items) => format_bracketed("[", items.iter().map(render_expression), "]"),
         Expression::Object(fields) | Expression::Map(fields) => render_object(fields),
         Expression::Identifier(name) => name.clone(),
@@ -139,11 +146,11 @@ fn render_expression(value: &Expression) -> String {
     }
 }
 
-fn render_output(Output { resource, path, is_optional }: &Output) -> String {
-    let step = |step: &Access| match step {
-        Access::Property(name) if is_identifier(name) => format!(".{name}"),
-        Access::Property(key) | Access::Key(key) => format!("[{}]", string(key)),
-        Access::Index(index) => format!("[{index}]"),
+fn render_output(OutputReference { resource, path, is_optional }: &OutputReference) -> String {
+    let step = |step: &Accessor| match step {
+        Accessor::Property(name) if is_identifier(name) => format!(".{name}"),
+        Accessor::Property(key) | Accessor::Key(key) => format!("[{}]", string_literal(key)),
+        Accessor::Index(index) => format!("[{index}]"),
     };
     let steps: Vec<_> = path.iter().map(step).collect();
     let present = if *is_optional { "!" } else { "" };

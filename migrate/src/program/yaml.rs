@@ -2,8 +2,8 @@
 
 use std::fmt::Write as _;
 
-use super::text::{escape_string, needs_escape, number};
-use super::{Access, Expression, Input, Kind, Output, Program};
+use super::formatting::{escape_string, needs_escape, number_literal};
+use super::{Accessor, ConfigInput, ConfigType, Expression, OutputReference, Program};
 
 /// The longest key that YAML allows before a colon.
 const MAX_KEY_LENGTH: usize = 1000;
@@ -11,9 +11,12 @@ const MAX_KEY_LENGTH: usize = 1000;
 pub(super) fn render_program(program: &Program) -> String {
     let mut text = String::new();
     // The runtime converts a string that looks like a number or like JSON, unless it is declared under another name.
-    let declared: Vec<_> =
-        program.inputs.iter().filter_map(|input| Some((input.identifier.clone(), config(input)?))).collect();
-    let structured = program.inputs.iter().filter(|input| input.kind == Kind::Json);
+    let declared: Vec<_> = program
+        .inputs
+        .iter()
+        .filter_map(|input| Some((input.identifier.clone(), config_declaration(input)?)))
+        .collect();
+    let structured = program.inputs.iter().filter(|input| input.kind == ConfigType::Json);
     let structured =
         structured.map(|input| (input.identifier.clone(), Expression::Identifier(input.key.clone()))).collect();
     for (section, entries) in [("config", declared), ("variables", structured)] {
@@ -31,25 +34,29 @@ pub(super) fn render_program(program: &Program) -> String {
         for (name, entries) in [("properties", declaration.properties.clone()), ("options", declaration.options())] {
             fields.extend((!entries.is_empty()).then_some((name, Expression::Map(entries))));
         }
-        let _ = writeln!(text, "\n  {}", indent_continuation(&render_entry(&declaration.identifier, &map(fields))));
+        let _ = writeln!(
+            text,
+            "\n  {}",
+            indent_continuation(&render_entry(&declaration.identifier, &map_expression(fields)))
+        );
     }
     text
 }
 
 /// A declaration cannot describe every list and object, but the runtime parses those correctly without one.
-fn config(input: &Input) -> Option<Expression> {
+fn config_declaration(input: &ConfigInput) -> Option<Expression> {
     let kind = match input.kind {
-        Kind::String => "string",
-        Kind::Number => "number",
-        Kind::Bool => "boolean",
-        Kind::Json => return None,
+        ConfigType::String => "string",
+        ConfigType::Number => "number",
+        ConfigType::Bool => "boolean",
+        ConfigType::Json => return None,
     };
     let mut fields = vec![("name", Expression::String(input.key.clone())), ("type", Expression::String(kind.into()))];
     fields.extend(input.is_secret.then_some(("secret", Expression::Bool(true))));
-    Some(map(fields))
+    Some(map_expression(fields))
 }
 
-fn map(fields: Vec<(&str, Expression)>) -> Expression {
+fn map_expression(fields: Vec<(&str, Expression)>) -> Expression {
     Expression::Map(fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
 }
 
@@ -62,7 +69,7 @@ fn indent_continuation(text: &str) -> String {
 }
 
 fn render_entry(key: &str, value: &Expression) -> String {
-    let key = scalar(&escape_literal(key));
+    let key = render_scalar(&escape_literal(key));
     let key = if key.len() > MAX_KEY_LENGTH { format!("? {key}\n") } else { key };
     match render_node(value) {
         Node::Scalar(text) => format!("{key}: {text}"),
@@ -80,7 +87,7 @@ fn render_node(value: &Expression) -> Node {
     Node::Scalar(match value {
         Expression::Null => "null".to_owned(),
         Expression::Bool(flag) => flag.to_string(),
-        Expression::Number(value) => number(*value),
+        Expression::Number(value) => number_literal(*value),
         Expression::List(items) if items.is_empty() => "[]".to_owned(),
         Expression::Object(entries) | Expression::Map(entries) if entries.is_empty() => "{}".to_owned(),
         Expression::List(items) => {
@@ -103,7 +110,7 @@ fn render_node(value: &Expression) -> Node {
         Expression::Secret(value) => return Node::Collection(render_entry("fn::secret", value)),
         text => {
             let text = render_interpolation(text);
-            block_scalar(&text).unwrap_or_else(|| scalar(&text))
+            block_scalar(&text).unwrap_or_else(|| render_scalar(&text))
         }
     })
 }
@@ -118,11 +125,12 @@ fn render_interpolation(value: &Expression) -> String {
     match value {
         Expression::String(text) => escape_literal(text),
         Expression::Identifier(name) => format!("${{{name}}}"),
-        Expression::Output(Output { resource, path, .. }) | Expression::Digits(Output { resource, path, .. }) => {
-            let step = |step: &Access| match step {
-                Access::Property(name) => format!(".{name}"),
-                Access::Key(key) => format!("[\"{}\"]", key.replace('"', "\\\"")),
-                Access::Index(index) => format!("[{index}]"),
+        Expression::Output(OutputReference { resource, path, .. })
+        | Expression::Digits(OutputReference { resource, path, .. }) => {
+            let step = |step: &Accessor| match step {
+                Accessor::Property(name) => format!(".{name}"),
+                Accessor::Key(key) => format!("[\"{}\"]", key.replace('"', "\\\"")),
+                Accessor::Index(index) => format!("[{index}]"),
             };
             format!("${{{resource}{}}}", path.iter().map(step).collect::<String>())
         }
@@ -147,7 +155,7 @@ fn block_scalar(text: &str) -> Option<String> {
 }
 
 /// A string on one line. It has quotes unless every version of YAML reads it as a string.
-pub(super) fn scalar(text: &str) -> String {
+pub(super) fn render_scalar(text: &str) -> String {
     const KEYWORDS: [&str; 9] = ["false", "n", "no", "null", "off", "on", "true", "y", "yes"];
     let is_plain = text.starts_with(|first: char| first.is_ascii_alphabetic() || "$/".contains(first))
         && text.chars().all(|it| it.is_ascii_alphanumeric() || " -_./:@$*=+{}[]()".contains(it))

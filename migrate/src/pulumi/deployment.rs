@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use denobridge_core::well_known::PROVIDER_PREFIX;
+use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
@@ -17,14 +17,14 @@ pub(crate) const MASKED_SECRET: &str = "[secret]";
 #[derive(Clone)]
 pub(crate) struct Deployment {
     document: Json,
-    pub resources: Vec<Entry>,
+    pub resources: Vec<ResourceEntry>,
     pub pending_operations: Vec<PendingOperation>,
 }
 
 /// A resource in a stack's state.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(crate) struct Entry {
+pub(crate) struct ResourceEntry {
     pub urn: String,
     pub custom: bool,
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -63,7 +63,7 @@ pub(crate) struct Entry {
 pub(crate) struct PendingOperation {
     #[serde(rename = "type")]
     pub action: String,
-    pub resource: Entry,
+    pub resource: ResourceEntry,
 }
 
 impl Deployment {
@@ -80,7 +80,7 @@ impl Deployment {
     }
 
     /// Whether both have the same resources and pending operations.
-    pub(crate) fn is_same(&self, other: &Self) -> bool {
+    pub(crate) fn has_same_state(&self, other: &Self) -> bool {
         let same = |field| self.document["deployment"][field] == other.document["deployment"][field];
         ["resources", "pending_operations"].into_iter().all(same)
     }
@@ -90,7 +90,7 @@ impl Deployment {
     }
 
     /// Appends entries to the document.
-    pub(crate) fn add(&mut self, entries: Vec<Entry>) -> Result<()> {
+    pub(crate) fn add_entries(&mut self, entries: Vec<ResourceEntry>) -> Result<()> {
         let resources = &mut self.document["deployment"]["resources"];
         let mut all = if let Json::Array(existing) = resources.take() { existing } else { Vec::new() };
         for entry in entries {
@@ -105,13 +105,13 @@ impl Deployment {
     }
 }
 
-impl Entry {
+impl ResourceEntry {
     pub(crate) fn name(&self) -> &str {
         urn_name(&self.urn)
     }
 
     /// The value of `provider` in the resources that this provider manages.
-    pub(crate) fn reference(&self) -> String {
+    pub(crate) fn provider_reference(&self) -> String {
         format!("{}::{}", self.urn, self.id)
     }
 
@@ -121,7 +121,7 @@ impl Entry {
 
     /// The package, if this is a provider.
     pub(crate) fn provided_package(&self) -> Option<&str> {
-        self.token.strip_prefix(PROVIDER_PREFIX)
+        self.token.strip_prefix(PROVIDER_TOKEN_PREFIX)
     }
 }
 

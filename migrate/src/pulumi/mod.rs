@@ -11,18 +11,18 @@ use denobridge_process::shell::Shell;
 use serde::Deserialize;
 use serde_json::Value as Json;
 
-use self::deployment::{Deployment, Entry, STACK_TYPE, urn_name};
+use self::deployment::{Deployment, ResourceEntry, STACK_TYPE, urn_name};
 use crate::command::Command;
-use crate::rehearsal::Change;
-use crate::work_folder::concurrent_change_error;
+use crate::rehearsal::PlannedChange;
+use crate::work_dir::concurrent_change_error;
 use crate::{Error, Options, Result};
 
 /// The stack to use if none is specified or selected.
 const DEFAULT_STACK: &str = "dev";
 
 pub(crate) fn command(folder: &Path, subcommand: &str) -> Command {
-    let command = Command::new("pulumi", folder, subcommand).arguments(["--non-interactive", "--color=never"]);
-    command.variable("PULUMI_ENABLE_STREAMING_JSON_PREVIEW", "false")
+    let command = Command::new("pulumi", folder, subcommand).args(["--non-interactive", "--color=never"]);
+    command.env("PULUMI_ENABLE_STREAMING_JSON_PREVIEW", "false")
 }
 
 /// A stack, which need not exist.
@@ -33,12 +33,12 @@ pub(crate) struct Stack<'a> {
 }
 
 /// A stack's configuration, by `NAMESPACE:KEY`.
-pub(crate) type Settings = BTreeMap<String, Setting>;
+pub(crate) type StackConfig = BTreeMap<String, ConfigValue>;
 
 /// A value in a stack's configuration.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Setting {
+pub(crate) struct ConfigValue {
     #[serde(default)]
     pub value: String,
     #[serde(default)]
@@ -50,21 +50,21 @@ pub(crate) struct Setting {
 /// A step of a preview.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Step {
+pub(crate) struct PreviewStep {
     pub op: String,
     pub urn: String,
     /// Secrets are replaced with `[secret]`.
-    pub new_state: Option<Entry>,
+    pub new_state: Option<ResourceEntry>,
     #[serde(default)]
     diff_reasons: Vec<String>,
 }
 
-impl Step {
-    pub(crate) fn change(&self) -> Option<Change> {
+impl PreviewStep {
+    pub(crate) fn to_change(&self) -> Option<PlannedChange> {
         let token = self.urn.split("::").nth(2).and_then(|types| types.rsplit('$').next()).unwrap_or_default();
         // A replacement also has the steps `create-replacement` and `delete-replaced`.
         let is_change = !matches!(self.op.as_str(), "same" | "read" | "refresh") && !self.op.contains("-replace");
-        (is_change && token != STACK_TYPE).then(|| Change {
+        (is_change && token != STACK_TYPE).then(|| PlannedChange {
             action: self.op.clone(),
             id: self.urn.clone(),
             title: format!("{token} {}", urn_name(&self.urn)),
@@ -80,18 +80,18 @@ impl<'a> Stack<'a> {
         let folder = options.pulumi_folder.as_path();
         let mut name = options.stack.clone();
         if name.is_none() && has_project {
-            let selected = command(folder, "stack").arguments(["--show-name"]).output().await?;
+            let selected = command(folder, "stack").args(["--show-name"]).output().await?;
             name = selected.succeeded.then(|| selected.stdout.trim().to_owned());
         }
         Ok(Self { folder, name: name.unwrap_or_else(|| DEFAULT_STACK.to_owned()) })
     }
 
     fn command(&self, subcommand: &str) -> Command {
-        command(self.folder, subcommand).arguments(["--stack", &self.name])
+        command(self.folder, subcommand).args(["--stack", &self.name])
     }
 
     /// A command for the user to run.
-    pub(crate) fn command_line<'w>(&self, words: impl IntoIterator<Item = &'w str>) -> String {
+    pub(crate) fn format_command<'w>(&self, words: impl IntoIterator<Item = &'w str>) -> String {
         let (shell, folder) = (Shell::current(), self.folder.to_string_lossy());
         format!("{} {}", shell.format_command(["pulumi", "-C", &folder, "-s", &self.name]), shell.format_command(words))
     }
@@ -103,11 +103,11 @@ impl<'a> Stack<'a> {
 
     /// The state with its secrets in plaintext, or `None` if the stack does not exist.
     pub(crate) async fn export(&self) -> Result<Option<Deployment>> {
-        let output = self.command("stack export").arguments(["--show-secrets"]).output().await?;
+        let output = self.command("stack export").args(["--show-secrets"]).output().await?;
         match output.succeeded {
             true => Deployment::parse(&output.stdout).map(Some),
             false if output.stderr.contains("no stack named") => Ok(None),
-            false => Err(output.failure("")),
+            false => Err(output.to_error("")),
         }
     }
 
@@ -118,14 +118,14 @@ impl<'a> Stack<'a> {
 
     /// Replaces the state. Pulumi checks its integrity and encrypts its secrets.
     pub(crate) async fn import(&self, deployment: &Deployment) -> Result<()> {
-        self.command("stack import").input(deployment.document().to_string()).run().await.map(drop)
+        self.command("stack import").stdin(deployment.document().to_string()).run().await.map(drop)
     }
 
     /// Returns a state that names its secrets provider, which an import needs to encrypt secrets. A new stack in Pulumi
     /// Cloud names none until its first operation, and refreshing a stack without resources calls no provider.
-    pub(crate) async fn with_secrets_provider(&self, mut deployment: Deployment) -> Result<Deployment> {
+    pub(crate) async fn ensure_secrets_provider(&self, mut deployment: Deployment) -> Result<Deployment> {
         if !deployment.has_secrets_provider() && deployment.resources.is_empty() {
-            self.command("refresh").arguments(["--yes", "--skip-preview"]).run().await?;
+            self.command("refresh").args(["--yes", "--skip-preview"]).run().await?;
             deployment =
                 self.export().await?.filter(|it| it.resources.is_empty()).ok_or_else(concurrent_change_error)?;
         }
@@ -139,39 +139,38 @@ impl<'a> Stack<'a> {
         self.command("stack init").run().await.map(drop)
     }
 
-    pub(crate) async fn configuration(&self) -> Result<Settings> {
-        let json = self.command("config").arguments(["--json", "--show-secrets"]).run().await?;
+    pub(crate) async fn read_config(&self) -> Result<StackConfig> {
+        let json = self.command("config").args(["--json", "--show-secrets"]).run().await?;
         serde_json::from_str(&json).map_err(|error| Error::invalid_json("the stack's configuration", &error))
     }
 
-    pub(crate) async fn configure(&self, key: &str, value: &str, is_secret: bool) -> Result<()> {
-        let set = self.command("config set").arguments([if is_secret { "--secret" } else { "--plaintext" }, key]);
+    pub(crate) async fn set_config(&self, key: &str, value: &str, is_secret: bool) -> Result<()> {
+        let set = self.command("config set").args([if is_secret { "--secret" } else { "--plaintext" }, key]);
         // Pulumi removes one trailing line break.
-        set.input(format!("{value}{}", if cfg!(windows) { "\r\n" } else { "\n" })).run().await.map(drop)
+        set.stdin(format!("{value}{}", if cfg!(windows) { "\r\n" } else { "\n" })).run().await.map(drop)
     }
 
     /// Runs a preview. The steps include unchanged resources.
-    pub(crate) async fn preview(&self, refreshes: bool) -> Result<Vec<Step>> {
+    pub(crate) async fn preview(&self, refreshes: bool) -> Result<Vec<PreviewStep>> {
         run_preview(self.command("preview"), refreshes).await
     }
 }
 
-async fn run_preview(preview: Command, refreshes: bool) -> Result<Vec<Step>> {
+async fn run_preview(preview: Command, refreshes: bool) -> Result<Vec<PreviewStep>> {
     #[derive(Default, Deserialize)]
     #[serde(default)]
-    struct Preview {
-        steps: Vec<Step>,
+    struct PreviewOutput {
+        steps: Vec<PreviewStep>,
         diagnostics: Vec<Json>,
     }
-    let output =
-        preview.arguments(["--json", "--show-sames"]).arguments(refreshes.then_some("--refresh")).output().await?;
-    match serde_json::from_str::<Preview>(&output.stdout) {
+    let output = preview.args(["--json", "--show-sames"]).args(refreshes.then_some("--refresh")).output().await?;
+    match serde_json::from_str::<PreviewOutput>(&output.stdout) {
         Ok(preview) if output.succeeded => Ok(preview.steps),
         Err(error) if output.succeeded => Err(Error::invalid_json("the output of `pulumi preview`", &error)),
         failed => {
             let diagnostics = failed.unwrap_or_default().diagnostics;
             let shown = diagnostics.iter().filter(|it| it["severity"] == "error" || it["severity"] == "info#err");
-            Err(output.failure(&shown.filter_map(|it| it["message"].as_str()).collect::<Vec<_>>().join("\n")))
+            Err(output.to_error(&shown.filter_map(|it| it["message"].as_str()).collect::<Vec<_>>().join("\n")))
         }
     }
 }

@@ -7,7 +7,7 @@ use denobridge_process::{pulumi_project, user_file};
 use serde::{Deserialize, Serialize};
 use serde_yaml_ng::Value as Yaml;
 
-use crate::package::PLUGINS;
+use crate::package::SUPPORTED_PLUGINS;
 use crate::{Error, Result};
 
 #[derive(Deserialize)]
@@ -21,7 +21,7 @@ pub(crate) struct Project {
 
 /// An entry of `packages` that denobridge or the Go bridge serves.
 #[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct AddedPackage {
+pub(crate) struct PackageEntry {
     pub source: String,
     pub version: Option<String>,
     pub parameters: Vec<String>,
@@ -30,7 +30,7 @@ pub(crate) struct AddedPackage {
 impl Project {
     /// Reads the project in `folder`, if there is one.
     pub(crate) fn read(folder: &Path) -> Result<Option<Self>> {
-        let Some(file) = pulumi_project::file_in(folder) else { return Ok(None) };
+        let Some(file) = pulumi_project::find_in_dir(folder) else { return Ok(None) };
         let text = user_file::read_text(&file).map_err(Error::io("read", &file))?;
         serde_yaml_ng::from_str(&text).map(Some).map_err(Error::io("parse", &file))
     }
@@ -52,8 +52,8 @@ impl Project {
         self.packages.contains_key(package)
     }
 
-    pub(crate) fn package(&self, name: &str) -> Option<AddedPackage> {
-        let added = AddedPackage::deserialize(self.packages.get(name)?).ok()?;
-        PLUGINS.contains(&added.source.as_str()).then_some(added)
+    pub(crate) fn package(&self, name: &str) -> Option<PackageEntry> {
+        let added = PackageEntry::deserialize(self.packages.get(name)?).ok()?;
+        SUPPORTED_PLUGINS.contains(&added.source.as_str()).then_some(added)
     }
 }

@@ -15,15 +15,15 @@ use serde_json::{Map, Value as Json, json};
 use tempfile::TempDir;
 
 use super::deployment::Deployment;
-use super::{Settings, Stack, Step, command, random_uuid, run_preview};
-use crate::work_folder::scratch_folder;
+use super::{PreviewStep, Stack, StackConfig, command, random_uuid, run_preview};
+use crate::work_dir::private_temp_dir;
 use crate::{Error, Result};
 
 /// The organization of every stack in a local backend.
 const ORGANIZATION: &str = "organization";
 
 /// Pulumi's number of iterations for deriving a key from a passphrase.
-const ITERATIONS: NonZeroU32 = NonZeroU32::new(1_000_000).unwrap();
+const PBKDF2_ITERATIONS: NonZeroU32 = NonZeroU32::new(1_000_000).unwrap();
 
 pub(crate) struct ScratchBackend {
     folder: TempDir,
@@ -35,14 +35,20 @@ pub(crate) struct ScratchBackend {
 impl ScratchBackend {
     pub(crate) fn new() -> Result<Self> {
         let (passphrase, salt, mut key) = (random_uuid(), rand::random::<[u8; 8]>(), [0; 32]);
-        ring::pbkdf2::derive(ring::pbkdf2::PBKDF2_HMAC_SHA256, ITERATIONS, &salt, passphrase.as_bytes(), &mut key);
+        ring::pbkdf2::derive(
+            ring::pbkdf2::PBKDF2_HMAC_SHA256,
+            PBKDF2_ITERATIONS,
+            &salt,
+            passphrase.as_bytes(),
+            &mut key,
+        );
         let key = LessSafeKey::new(UnboundKey::new(&AES_256_GCM, &key).map_err(Error::new)?);
-        let scratch = Self { folder: scratch_folder()?, passphrase, salt, key };
-        scratch.write(Path::new(".pulumi/meta.yaml"), &json!({"version": 1}))?;
+        let scratch = Self { folder: private_temp_dir()?, passphrase, salt, key };
+        scratch.write_json(Path::new(".pulumi/meta.yaml"), &json!({"version": 1}))?;
         Ok(scratch)
     }
 
-    fn write(&self, name: &Path, content: &Json) -> Result<PathBuf> {
+    fn write_json(&self, name: &Path, content: &Json) -> Result<PathBuf> {
         let path = self.folder.path().join(name);
         let created = std::fs::create_dir_all(path.parent().unwrap_or(&path));
         created.and_then(|()| std::fs::write(&path, content.to_string())).map_err(Error::io("write", &path))?;
@@ -57,7 +63,7 @@ impl ScratchBackend {
     }
 
     /// The salt, and a known text with which Pulumi checks the passphrase.
-    fn key_state(&self) -> Result<String> {
+    fn encryption_salt(&self) -> Result<String> {
         Ok(format!("v1:{}:{}", STANDARD.encode(self.salt), self.encrypt("pulumi")?))
     }
 
@@ -75,14 +81,14 @@ impl ScratchBackend {
     }
 
     /// Adds a stack, whose secrets are in plaintext.
-    pub(crate) fn add(&self, project: &str, stack: &str, deployment: &Deployment) -> Result<()> {
+    pub(crate) fn add_stack(&self, project: &str, stack: &str, deployment: &Deployment) -> Result<()> {
         let mut document = deployment.document().clone();
         let mut latest = document["deployment"].take();
         self.encrypt_secrets(&mut latest)?;
-        latest["secrets_providers"] = json!({"type": "passphrase", "state": {"salt": self.key_state()?}});
+        latest["secrets_providers"] = json!({"type": "passphrase", "state": {"salt": self.encryption_salt()?}});
         let checkpoint = json!({"stack": format!("{ORGANIZATION}/{project}/{stack}"), "latest": latest});
         let file = json!({"version": document["version"], "features": document["features"], "checkpoint": checkpoint});
-        self.write(&Path::new(".pulumi/stacks").join(project).join(format!("{stack}.json")), &file).map(drop)
+        self.write_json(&Path::new(".pulumi/stacks").join(project).join(format!("{stack}.json")), &file).map(drop)
     }
 
     /// Copies the stack that a `StackReference` in `project` names, unless it belongs to an organization in Pulumi Cloud.
@@ -94,11 +100,21 @@ impl ScratchBackend {
         };
         let referenced = Stack { name: name.to_owned(), ..*from };
         // The secrets of another stack may have another key. The preview then reports the missing stack.
-        referenced.export().await.ok().flatten().map_or(Ok(()), |deployment| self.add(project, stack, &deployment))
+        referenced
+            .export()
+            .await
+            .ok()
+            .flatten()
+            .map_or(Ok(()), |deployment| self.add_stack(project, stack, &deployment))
     }
 
     /// Previews the program of `stack` against the copy of that stack.
-    pub(crate) async fn preview(&self, stack: &Stack<'_>, settings: &Settings, refreshes: bool) -> Result<Vec<Step>> {
+    pub(crate) async fn preview(
+        &self,
+        stack: &Stack<'_>,
+        settings: &StackConfig,
+        refreshes: bool,
+    ) -> Result<Vec<PreviewStep>> {
         let mut config = Map::new();
         for (key, setting) in settings {
             let value = match &setting.object_value {
@@ -108,11 +124,13 @@ impl ScratchBackend {
             };
             config.insert(key.clone(), value);
         }
-        let file =
-            self.write(Path::new("stack.json"), &json!({"encryptionsalt": self.key_state()?, "config": config}))?;
+        let file = self.write_json(
+            Path::new("stack.json"),
+            &json!({"encryptionsalt": self.encryption_salt()?, "config": config}),
+        )?;
         let backend = format!("file://{}", self.folder.path().display()).replace('\\', "/");
-        let preview = command(stack.folder, "preview").arguments(["--stack", stack.short_name(), "--config-file"]);
-        let preview = preview.arguments([file]).variable("PULUMI_BACKEND_URL", backend);
-        run_preview(preview.variable("PULUMI_CONFIG_PASSPHRASE", &self.passphrase), refreshes).await
+        let preview = command(stack.folder, "preview").args(["--stack", stack.short_name(), "--config-file"]);
+        let preview = preview.args([file]).env("PULUMI_BACKEND_URL", backend);
+        run_preview(preview.env("PULUMI_CONFIG_PASSPHRASE", &self.passphrase), refreshes).await
     }
 }

@@ -7,11 +7,11 @@ use std::sync::OnceLock;
 use hcl_edit::expr::Expression;
 use serde_json::{Map, Value as Json, json};
 
-use super::state::{ProviderBlock, provider_type};
-use super::syntax::{argument_names, argument_source, blocks, dynamic_blocks, labeled_entries, parse_file};
-use super::{Flavor, data_folder};
+use super::state::{ProviderAddress, provider_type};
+use super::syntax::{argument_names, argument_source, dynamic_blocks, iter_blocks, labeled_entries, parse_file};
+use super::{Flavor, data_dir};
 use crate::Result;
-use crate::address::{Address, Key, Module};
+use crate::address::{Address, InstanceKey, ModulePath};
 
 /// Limits the modules that call each other through local paths.
 const MAX_MODULE_DEPTH: usize = 32;
@@ -20,13 +20,13 @@ const MAX_MODULE_DEPTH: usize = 32;
 #[derive(Default)]
 pub(crate) struct Configuration {
     /// By path without keys. The root module is first.
-    modules: Vec<(Module, ModuleFiles)>,
-    positions: HashMap<Module, usize>,
+    modules: Vec<(ModulePath, ModuleConfig)>,
+    positions: HashMap<ModulePath, usize>,
 }
 
 /// The blocks of one module.
 #[derive(Default)]
-struct ModuleFiles {
+struct ModuleConfig {
     /// By `TYPE.NAME`, `data.TYPE.NAME`, `module.NAME`, `var.NAME`, `output.NAME` or `local`.
     blocks: HashMap<String, Block>,
     /// By `LOCAL_NAME` or `LOCAL_NAME.ALIAS`.
@@ -44,11 +44,11 @@ pub(crate) struct Block {
 }
 
 impl Block {
-    pub(crate) fn names(&self) -> impl Iterator<Item = &String> {
+    pub(crate) fn argument_names(&self) -> impl Iterator<Item = &String> {
         argument_names(&self.body).into_iter()
     }
 
-    pub(crate) fn has(&self, name: &str) -> bool {
+    pub(crate) fn has_argument(&self, name: &str) -> bool {
         self.arguments.contains_key(name)
     }
 
@@ -65,17 +65,17 @@ impl Block {
 
     /// Whether its instances have keys.
     pub(crate) fn is_repeated(&self) -> bool {
-        self.has("count") || self.has("for_each")
+        self.has_argument("count") || self.has_argument("for_each")
     }
 
     fn merge(&mut self, body: &Json) {
         merge(&mut self.body, body);
-        self.arguments.extend(blocks(body).flat_map(argument_names).map(|name| (name.clone(), OnceLock::new())));
+        self.arguments.extend(iter_blocks(body).flat_map(argument_names).map(|name| (name.clone(), OnceLock::new())));
     }
 }
 
 /// The provider of a type that a configuration uses.
-pub(crate) struct Requirement {
+pub(crate) struct ProviderRequirement {
     pub local_name: String,
     pub source: String,
     pub is_in_root: bool,
@@ -86,12 +86,12 @@ impl Configuration {
     pub(crate) fn read(folder: &Path, flavor: Flavor) -> Result<Self> {
         let installed = installed_modules(folder);
         let mut configuration = Self::default();
-        let mut pending = vec![(Module::default(), folder.to_owned())];
+        let mut pending = vec![(ModulePath::default(), folder.to_owned())];
         while let Some((module, folder)) = pending.pop() {
-            let files = ModuleFiles::read(&folder, flavor)?;
+            let files = ModuleConfig::read(&folder, flavor)?;
             for (name, call) in files.labeled_blocks("module").filter(|_| module.0.len() < MAX_MODULE_DEPTH) {
                 let mut child = module.clone();
-                child.0.push(crate::address::Step::without_key(name));
+                child.0.push(crate::address::AddressStep::without_key(name));
                 let key = child.0.iter().map(|step| step.name.as_str()).collect::<Vec<_>>().join(".");
                 let local = call.body["source"].as_str().filter(|it| it.starts_with("./") || it.starts_with("../"));
                 let location = local.map(|path| folder.join(path)).or_else(|| installed.get(&key).cloned());
@@ -103,60 +103,60 @@ impl Configuration {
         Ok(configuration)
     }
 
-    fn module(&self, module: &Module) -> Option<&ModuleFiles> {
+    fn module(&self, module: &ModulePath) -> Option<&ModuleConfig> {
         Some(&self.modules.get(*self.positions.get(&module.without_keys())?)?.1)
     }
 
     /// The body of the `resource` block for an address.
-    pub(crate) fn resource(&self, address: &Address) -> Option<&Json> {
+    pub(crate) fn resource_body(&self, address: &Address) -> Option<&Json> {
         Some(&self.block(&address.module, &format!("{}.{}", address.type_name, address.resource.name))?.body)
     }
 
     /// The block `TYPE.NAME`, `data.TYPE.NAME`, `module.NAME`, `var.NAME` or `output.NAME`. All local values are the
     /// arguments of the block `local`.
-    pub(crate) fn block(&self, module: &Module, name: &str) -> Option<&Block> {
+    pub(crate) fn block(&self, module: &ModulePath, name: &str) -> Option<&Block> {
         self.module(module)?.blocks.get(name)
     }
 
     /// Whether the address has a block, and the kind of key that each `count` and `for_each` produces.
     pub(crate) fn declares(&self, address: &Address) -> bool {
-        let fits = |body: &Json, key: &Option<Key>| match key {
+        let fits = |body: &Json, key: &Option<InstanceKey>| match key {
             None => body.get("count").or(body.get("for_each")).is_none(),
-            Some(Key::Index(_)) => body.get("count").is_some(),
-            Some(Key::Name(_)) => body.get("for_each").is_some(),
+            Some(InstanceKey::Index(_)) => body.get("count").is_some(),
+            Some(InstanceKey::Name(_)) => body.get("for_each").is_some(),
         };
         let steps = &address.module.0;
         let calls_fit = steps.iter().enumerate().all(|(depth, step)| {
-            let call = self.block(&Module(steps[..depth].to_vec()), &format!("module.{}", step.name));
+            let call = self.block(&ModulePath(steps[..depth].to_vec()), &format!("module.{}", step.name));
             call.is_some_and(|call| fits(&call.body, &step.key))
         });
-        calls_fit && self.resource(address).is_some_and(|body| fits(body, &address.resource.key))
+        calls_fit && self.resource_body(address).is_some_and(|body| fits(body, &address.resource.key))
     }
 
     /// The body of a `provider` block.
-    pub(crate) fn provider(&self, block: &ProviderBlock) -> Option<&Json> {
+    pub(crate) fn provider_body(&self, block: &ProviderAddress) -> Option<&Json> {
         let files = self.module(&block.module)?;
         let wanted = provider_type(&block.source);
-        let name = files.requirement(wanted).map_or(wanted, |(name, _)| name);
+        let name = files.required_provider(wanted).map_or(wanted, |(name, _)| name);
         files.providers.get(&block.alias.as_ref().map_or_else(|| name.to_owned(), |alias| format!("{name}.{alias}")))
     }
 
     /// The provider of this type that the configuration requires, explicitly or by using it.
-    pub(crate) fn requirement(&self, wanted: &str) -> Option<Requirement> {
+    pub(crate) fn provider_requirement(&self, wanted: &str) -> Option<ProviderRequirement> {
         let explicit = self.modules.iter().find_map(|(module, files)| {
-            let (name, source) = files.requirement(wanted)?;
-            Some(Requirement { local_name: name.to_owned(), source, is_in_root: module.is_root() })
+            let (name, source) = files.required_provider(wanted)?;
+            Some(ProviderRequirement { local_name: name.to_owned(), source, is_in_root: module.is_root() })
         });
         explicit.or_else(|| {
             let mut resources = self.modules.iter().flat_map(|(_, files)| files.blocks.keys());
             let is_used = resources.any(|name| name.split_once(['_', '.']).is_some_and(|(start, _)| start == wanted));
             let source = format!("hashicorp/{wanted}");
-            is_used.then(|| Requirement { local_name: wanted.to_owned(), source, is_in_root: true })
+            is_used.then(|| ProviderRequirement { local_name: wanted.to_owned(), source, is_in_root: true })
         })
     }
 
     /// The names of the root module's variables.
-    pub(crate) fn variables(&self) -> HashSet<String> {
+    pub(crate) fn variable_names(&self) -> HashSet<String> {
         self.modules
             .iter()
             .take(1)
@@ -178,13 +178,13 @@ impl Configuration {
 
 /// The folders that `init` has installed modules into, by module key.
 fn installed_modules(root: &Path) -> HashMap<String, PathBuf> {
-    let manifest = std::fs::read(data_folder(root).join("modules/modules.json")).unwrap_or_default();
+    let manifest = std::fs::read(data_dir(root).join("modules/modules.json")).unwrap_or_default();
     let manifest: Json = serde_json::from_slice(&manifest).unwrap_or_default();
     let entry = |module: &Json| Some((module["Key"].as_str()?.to_owned(), root.join(module["Dir"].as_str()?)));
-    blocks(&manifest["Modules"]).filter_map(entry).collect()
+    iter_blocks(&manifest["Modules"]).filter_map(entry).collect()
 }
 
-impl ModuleFiles {
+impl ModuleConfig {
     fn read(folder: &Path, flavor: Flavor) -> Result<Self> {
         let mut module = Self::default();
         for path in configuration_files(folder, flavor) {
@@ -198,18 +198,19 @@ impl ModuleFiles {
             for (kind, prefix) in [("module", "module"), ("variable", "var"), ("output", "output")] {
                 labeled_entries(&file[kind]).for_each(|(name, body)| add(format!("{prefix}.{name}"), body));
             }
-            blocks(&file["locals"]).for_each(|body| add("local".to_owned(), body));
+            iter_blocks(&file["locals"]).for_each(|body| add("local".to_owned(), body));
             for (name, body) in
-                labeled_entries(&file["provider"]).flat_map(|(name, all)| blocks(all).map(move |it| (name, it)))
+                labeled_entries(&file["provider"]).flat_map(|(name, all)| iter_blocks(all).map(move |it| (name, it)))
             {
                 let key = body["alias"].as_str().map_or_else(|| name.clone(), |alias| format!("{name}.{alias}"));
                 merge(module.providers.entry(key).or_insert(Json::Null), body);
             }
-            for required in blocks(&file["terraform"]).filter_map(|settings| settings.get("required_providers")) {
+            for required in iter_blocks(&file["terraform"]).filter_map(|settings| settings.get("required_providers")) {
                 let entries = labeled_entries(required).map(|(name, entry)| (name.clone(), entry.clone()));
                 module.required_providers.get_or_insert_default().extend(entries);
             }
-            module.has_encryption |= blocks(&file["terraform"]).any(|settings| settings.get("encryption").is_some());
+            module.has_encryption |=
+                iter_blocks(&file["terraform"]).any(|settings| settings.get("encryption").is_some());
         }
         Ok(module)
     }
@@ -219,7 +220,7 @@ impl ModuleFiles {
     }
 
     /// The local name and the source address of the required provider of this type.
-    fn requirement(&self, wanted: &str) -> Option<(&str, String)> {
+    fn required_provider(&self, wanted: &str) -> Option<(&str, String)> {
         self.required_providers.iter().flatten().find_map(|(name, entry)| {
             let source = entry["source"].as_str().map_or_else(|| format!("hashicorp/{name}"), str::to_lowercase);
             (provider_type(&source) == wanted).then_some((name.as_str(), source))
@@ -232,7 +233,7 @@ fn merge(target: &mut Json, body: &Json) {
     let mut merged = if let Json::Object(earlier) = target.take() { earlier } else { Map::new() };
     let earlier = json!({"dynamic": merged.get("dynamic")});
     let mut generators: Vec<_> = dynamic_blocks(&earlier).collect();
-    for body in blocks(body) {
+    for body in iter_blocks(body) {
         // Blocks replace all earlier blocks of their type, whether static or dynamic.
         let replaced = argument_names(body);
         merged.retain(|name, _| name == "lifecycle" || !replaced.contains(&name));
@@ -308,9 +309,10 @@ mod tests {
         for files in
             [&[("a.tf", native)][..], &[("a.tf.json", json)], &[("a_override.tf", native), ("z.tf", overridden)]]
         {
-            let lifecycle =
-                Lifecycle::from_resource(read(files, Flavor::Terraform).unwrap().resource(&address("t.a")).unwrap());
-            let paths: Vec<_> = lifecycle.ignore_changes.iter().map(crate::code::traversal).collect();
+            let lifecycle = Lifecycle::from_resource(
+                read(files, Flavor::Terraform).unwrap().resource_body(&address("t.a")).unwrap(),
+            );
+            let paths: Vec<_> = lifecycle.ignore_changes.iter().map(crate::hcl_writer::format_traversal).collect();
             assert_eq!(paths, [r#"tags["a.b"]"#, "rule[0].x"]);
         }
     }
@@ -321,7 +323,10 @@ mod tests {
             ["all", "[a]"].map(|it| format!("resource t a {{\n lifecycle {{ ignore_changes = {it} }}\n}}"));
         for (base, changes) in [(&all, &list), (&list, &all)] {
             let configuration = read(&[("main.tf", base), ("override.tf", changes)], Flavor::Terraform).unwrap();
-            assert!(Lifecycle::from_resource(configuration.resource(&address("t.a")).unwrap()).ignores_all, "{base}");
+            assert!(
+                Lifecycle::from_resource(configuration.resource_body(&address("t.a")).unwrap()).ignores_all,
+                "{base}"
+            );
         }
     }
 
@@ -333,7 +338,7 @@ mod tests {
         let lifecycle = "lifecycle {\n destroy = false\n ignore_changes = []\n}\n";
         let changes = format!("resource t a {{\n{lifecycle}a {{}}\n{}}}", generator("c"));
         let configuration = read(&[("main.tf", &base), ("override.tf", &changes)], Flavor::Terraform).unwrap();
-        let body = configuration.resource(&address("t.a")).unwrap();
+        let body = configuration.resource_body(&address("t.a")).unwrap();
         let lifecycle = Lifecycle::from_resource(body);
         assert!(lifecycle.prevent_destroy && lifecycle.retains && lifecycle.ignore_changes.len() == 1);
         assert_eq!(dynamic_blocks(body).map(|(name, _)| name).collect::<Vec<_>>(), ["b", "c"]);

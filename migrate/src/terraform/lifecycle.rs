@@ -4,7 +4,7 @@ use denobridge_core::cty::Path;
 use serde_json::Value as Json;
 
 use super::syntax::{labeled_entries, strip_interpolation};
-use crate::address::parse_path;
+use crate::address::parse_traversal;
 
 #[derive(Default)]
 pub(crate) struct Lifecycle {
@@ -39,7 +39,7 @@ impl Lifecycle {
                 ("ignore_changes", Json::Array(paths)) => {
                     let paths = paths.iter().filter_map(Json::as_str).map(strip_interpolation);
                     lifecycle.ignores_all = paths.clone().any(|path| path == "*");
-                    lifecycle.ignore_changes.extend(paths.filter_map(parse_path));
+                    lifecycle.ignore_changes.extend(paths.filter_map(parse_traversal));
                 }
                 // Like `count`, this only decides whether the instance exists.
                 ("enabled", _) => {}

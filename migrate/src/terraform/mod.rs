@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 use denobridge_process::shell::Shell;
 
 use crate::command::Command;
-use crate::work_folder::scratch_folder;
+use crate::work_dir::private_temp_dir;
 use crate::{Error, Options, Overrides, Result};
 
 /// The tool that manages a Terraform state.
@@ -33,13 +33,13 @@ impl Flavor {
     }
 
     /// The hostname of provider addresses that specify none.
-    pub(crate) fn registry(self) -> &'static str {
+    pub(crate) fn default_registry(self) -> &'static str {
         if self == Self::OpenTofu { "registry.opentofu.org" } else { "registry.terraform.io" }
     }
 }
 
 /// The folder in which `init` installs providers and modules.
-fn data_folder(root: &Path) -> PathBuf {
+fn data_dir(root: &Path) -> PathBuf {
     root.join(std::env::var_os("TF_DATA_DIR").filter(|it| !it.is_empty()).unwrap_or_else(|| ".terraform".into()))
 }
 
@@ -65,7 +65,7 @@ impl<'a> Workspace<'a> {
     }
 
     fn command(&self, subcommand: &str) -> Command {
-        Command::new(self.flavor.program(), self.folder, subcommand).arguments(["-no-color"])
+        Command::new(self.flavor.program(), self.folder, subcommand).args(["-no-color"])
     }
 
     fn variable_flags(&self) -> impl Iterator<Item = String> {
@@ -88,50 +88,40 @@ impl<'a> Workspace<'a> {
         let flags: Vec<_> = self.early_variable_flags().collect();
         let start = [self.flavor.program(), &folder, "state", "rm"].into_iter().chain(flags.iter().map(String::as_str));
         let command = |address: &String| shell.format_command(start.clone().chain([address.as_str()]));
-        Ok(addresses.iter().map(|address| shell.with_variable("TF_WORKSPACE", &name, &command(address))).collect())
+        Ok(addresses.iter().map(|address| shell.format_with_env("TF_WORKSPACE", &name, &command(address))).collect())
     }
 
     /// The state as JSON, or an empty string if there is none.
-    pub(crate) async fn pull(&self) -> Result<String> {
+    pub(crate) async fn pull_state(&self) -> Result<String> {
         if !self.folder.is_dir() {
             return Ok(String::new());
         }
-        self.command("state pull").arguments(self.early_variable_flags()).run().await.map_err(|error| {
-            match self.flavor {
-                Flavor::Terraform if error.0.contains("Unsupported") => {
-                    error.hint("for OpenTofu, pass --tool opentofu")
-                }
-                _ => error,
-            }
+        self.command("state pull").args(self.early_variable_flags()).run().await.map_err(|error| match self.flavor {
+            Flavor::Terraform if error.0.contains("Unsupported") => error.hint("for OpenTofu, pass --tool opentofu"),
+            _ => error,
         })
     }
 
     /// Replaces the state. The tool takes the lock, and rejects the state unless its serial is the highest.
-    pub(crate) async fn push(&self, state: &str) -> Result<()> {
-        self.command("state push")
-            .arguments(self.early_variable_flags())
-            .arguments(["-"])
-            .input(state)
-            .run()
-            .await
-            .map(drop)
+    pub(crate) async fn push_state(&self, state: &str) -> Result<()> {
+        self.command("state push").args(self.early_variable_flags()).args(["-"]).stdin(state).run().await.map(drop)
     }
 
     pub(crate) async fn init(&self) -> Result<()> {
-        self.command("init").arguments(["-input=false"]).arguments(self.early_variable_flags()).run().await.map(drop)
+        self.command("init").args(["-input=false"]).args(self.early_variable_flags()).run().await.map(drop)
     }
 
-    pub(crate) async fn format(&self, code: String) -> Result<String> {
-        self.command("fmt").arguments(["-"]).input(code).run().await
+    pub(crate) async fn format_code(&self, code: String) -> Result<String> {
+        self.command("fmt").args(["-"]).stdin(code).run().await
     }
 
     /// Whether this version of the tool accepts `destroy = false` in a resource's `lifecycle`.
-    pub(crate) async fn can_retain(&self) -> Result<bool> {
-        let folder = scratch_folder()?;
+    pub(crate) async fn supports_retain(&self) -> Result<bool> {
+        let folder = private_temp_dir()?;
         let (file, code) =
             (folder.path().join("main.tf"), "resource terraform_data probe {\nlifecycle { destroy = false }\n}\n");
         std::fs::write(&file, code).map_err(Error::io("write", &file))?;
         let validate = Workspace { folder: folder.path(), ..*self }.command("validate");
-        Ok(validate.variable("TF_DATA_DIR", folder.path()).output().await?.succeeded)
+        Ok(validate.env("TF_DATA_DIR", folder.path()).output().await?.succeeded)
     }
 }

@@ -6,8 +6,8 @@ use serde_json::Value as Json;
 use super::Workspace;
 use crate::address::Address;
 use crate::command::Command;
-use crate::rehearsal::Change;
-use crate::work_folder::scratch_folder;
+use crate::rehearsal::PlannedChange;
+use crate::work_dir::private_temp_dir;
 use crate::{Error, Result};
 
 #[derive(Deserialize)]
@@ -19,12 +19,12 @@ struct SavedPlan {
 #[derive(Deserialize)]
 struct ResourceChange {
     address: String,
-    change: Values,
+    change: ChangeDetails,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Values {
+struct ChangeDetails {
     actions: Vec<String>,
     before: Json,
     after: Json,
@@ -33,12 +33,16 @@ struct Values {
 
 impl Workspace<'_> {
     /// Runs a plan with these flags. `prepare` adds to the environment of each command.
-    pub(crate) async fn plan(&self, flags: &[String], prepare: impl Fn(Command) -> Command) -> Result<Vec<Change>> {
+    pub(crate) async fn plan(
+        &self,
+        flags: &[String],
+        prepare: impl Fn(Command) -> Command,
+    ) -> Result<Vec<PlannedChange>> {
         // The plan holds secrets, so it is saved in a private folder.
-        let folder = scratch_folder()?;
+        let folder = private_temp_dir()?;
         let file = folder.path().join("plan");
-        let plan = self.command("plan").arguments(["-input=false", "-lock=false", "-json", "-out"]).arguments([&file]);
-        let output = prepare(plan.arguments(self.variable_flags()).arguments(flags)).output().await?;
+        let plan = self.command("plan").args(["-input=false", "-lock=false", "-json", "-out"]).args([&file]);
+        let output = prepare(plan.args(self.variable_flags()).args(flags)).output().await?;
         let events: Vec<Json> = output.stdout.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
         if !output.succeeded {
             let errors = events.iter().map(|event| &event["diagnostic"]).filter(|it| it["severity"] == "error");
@@ -46,22 +50,19 @@ impl Workspace<'_> {
                 let parts = ["address", "summary", "detail"].into_iter().filter_map(|field| error[field].as_str());
                 parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join(": ") + "\n"
             };
-            return Err(output.failure(&errors.map(line).collect::<String>()));
+            return Err(output.to_error(&errors.map(line).collect::<String>()));
         }
         if !events.iter().any(|event| event["type"] == "planned_change" && event["change"]["action"] != "read") {
             return Ok(Vec::new());
         }
-        let json = prepare(
-            self.command("show").arguments(["-json"]).arguments(self.early_variable_flags()).arguments([&file]),
-        )
-        .run()
-        .await?;
+        let json =
+            prepare(self.command("show").args(["-json"]).args(self.early_variable_flags()).args([&file])).run().await?;
         let saved: SavedPlan = serde_json::from_str(&json).map_err(|error| Error::invalid_json("the plan", &error))?;
-        Ok(saved.resource_changes.into_iter().filter_map(change).collect())
+        Ok(saved.resource_changes.into_iter().filter_map(convert_change).collect())
     }
 }
 
-fn change(ResourceChange { address, change }: ResourceChange) -> Option<Change> {
+fn convert_change(ResourceChange { address, change }: ResourceChange) -> Option<PlannedChange> {
     let action = match change.actions.as_slice() {
         [only] if only == "no-op" || only == "read" => return None,
         [only] => only.clone(),
@@ -76,7 +77,7 @@ fn change(ResourceChange { address, change }: ResourceChange) -> Option<Change> 
     let id = Address::parse(&address).map_or_else(|| address.clone(), |parsed| parsed.to_string());
     let unknown = change.after_unknown.as_object().into_iter().flatten().filter(|(_, marks)| **marks == true);
     let unknown = unknown.map(|(name, _)| name.clone()).collect();
-    Some(Change { action, id, title: address, properties, after: change.after, unknown })
+    Some(PlannedChange { action, id, title: address, properties, after: change.after, unknown })
 }
 
 fn has_unknown(marks: &Json) -> bool {

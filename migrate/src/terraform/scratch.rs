@@ -9,10 +9,10 @@ use std::path::{Path, PathBuf};
 use serde_json::{Value as Json, json};
 use tempfile::TempDir;
 
-use super::{Workspace, data_folder};
+use super::{Workspace, data_dir};
 use crate::command::Command;
-use crate::rehearsal::Change;
-use crate::work_folder::scratch_folder;
+use crate::rehearsal::PlannedChange;
+use crate::work_dir::private_temp_dir;
 use crate::{Error, Result};
 
 /// The name of a local state, and of the backend record in the data folder.
@@ -30,12 +30,12 @@ pub(crate) struct ScratchBackend<'a> {
 impl<'a> ScratchBackend<'a> {
     /// Stores `state`, which OpenTofu encrypts if the configuration `has_encryption`.
     pub(crate) async fn new(workspace: &'a Workspace<'a>, state: &str, has_encryption: bool) -> Result<Self> {
-        let (name, folder) = (workspace.name().await?, scratch_folder()?);
+        let (name, folder) = (workspace.name().await?, private_temp_dir()?);
         let root = folder.path().join("root");
         let inside = if name == "default" { root.clone() } else { root.join("terraform.tfstate.d").join(&name) };
         let failed = Error::io("prepare a rehearsal in", folder.path());
         std::fs::create_dir_all(&inside).map_err(&failed)?;
-        copy_data_folder(&data_folder(workspace.folder), &folder.path().join("data")).map_err(&failed)?;
+        copy_data_dir(&data_dir(workspace.folder), &folder.path().join("data")).map_err(&failed)?;
         if has_encryption {
             copy_files(workspace.folder, &root).map_err(&failed)?;
         } else {
@@ -45,29 +45,23 @@ impl<'a> ScratchBackend<'a> {
         let scratch = Self { workspace, name, state: inside.join(STATE_FILE), folder };
         if has_encryption {
             let push = Workspace { folder: &root, ..*workspace }.command("state push");
-            scratch
-                .prepare(push)
-                .arguments(workspace.early_variable_flags())
-                .arguments(["-"])
-                .input(state)
-                .run()
-                .await?;
+            scratch.apply_env(push).args(workspace.early_variable_flags()).args(["-"]).stdin(state).run().await?;
         }
         Ok(scratch)
     }
 
-    fn prepare(&self, command: Command) -> Command {
-        command.variable("TF_DATA_DIR", self.folder.path().join("data")).variable("TF_WORKSPACE", &self.name)
+    fn apply_env(&self, command: Command) -> Command {
+        command.env("TF_DATA_DIR", self.folder.path().join("data")).env("TF_WORKSPACE", &self.name)
     }
 
     /// Plans the real configuration against the scratch state.
-    pub(crate) async fn plan(&self, flags: &[String]) -> Result<Vec<Change>> {
+    pub(crate) async fn plan(&self, flags: &[String]) -> Result<Vec<PlannedChange>> {
         let flags = [flags, &[format!("-state={}", self.state.display())]].concat();
-        self.workspace.plan(&flags, |command| self.prepare(command)).await
+        self.workspace.plan(&flags, |command| self.apply_env(command)).await
     }
 }
 
-fn copy_data_folder(real: &Path, scratch: &Path) -> io::Result<()> {
+fn copy_data_dir(real: &Path, scratch: &Path) -> io::Result<()> {
     std::fs::create_dir_all(scratch.join("modules"))?;
     // The manifest has the paths of the installed modules.
     let manifest = Path::new("modules/modules.json");
@@ -75,7 +69,7 @@ fn copy_data_folder(real: &Path, scratch: &Path) -> io::Result<()> {
         std::fs::copy(real.join(manifest), scratch.join(manifest))?;
     }
     if real.join("providers").exists() {
-        link_folder(&real.join("providers"), &scratch.join("providers"))?;
+        link_dir(&real.join("providers"), &scratch.join("providers"))?;
     }
     let Ok(record) = std::fs::read(real.join(STATE_FILE)) else { return Ok(()) };
     let mut record: Json = serde_json::from_slice(&record)?;
@@ -95,25 +89,25 @@ fn copy_files(from: &Path, to: &Path) -> io::Result<()> {
         if path.is_file() {
             std::fs::copy(&path, to.join(name))?;
         } else if path.is_dir() && cfg!(unix) {
-            link_folder(&path, &to.join(name))?;
+            link_dir(&path, &to.join(name))?;
         }
     }
     Ok(())
 }
 
 #[cfg(unix)]
-fn link_folder(original: &Path, link: &Path) -> io::Result<()> {
+fn link_dir(original: &Path, link: &Path) -> io::Result<()> {
     std::os::unix::fs::symlink(original, link)
 }
 
 /// Symbolic links need a privilege on Windows.
 #[cfg(not(unix))]
-fn link_folder(original: &Path, link: &Path) -> io::Result<()> {
+fn link_dir(original: &Path, link: &Path) -> io::Result<()> {
     std::fs::create_dir(link)?;
     std::fs::read_dir(original)?.try_for_each(|entry| {
         let (from, to) = entry.map(|entry| (entry.path(), link.join(entry.file_name())))?;
         match from.is_dir() {
-            true => link_folder(&from, &to),
+            true => link_dir(&from, &to),
             false => std::fs::hard_link(&from, &to).or_else(|_| std::fs::copy(&from, &to).map(drop)),
         }
     })

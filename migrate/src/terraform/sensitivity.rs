@@ -11,7 +11,7 @@ use denobridge_pulumi::property_value::PropertyValue;
 use serde_json::{Map, Value as Json, json};
 
 use super::state::Instance;
-use crate::code::traversal;
+use crate::hcl_writer::format_traversal;
 
 /// A Pulumi input with the original `sensitive_attributes`, if the secret inputs imply others. Pulumi hides the input,
 /// and the next update drops it.
@@ -19,7 +19,8 @@ const SENSITIVE_PATHS_INPUT: &str = "__sensitive_attributes";
 
 /// The input that lets [`decode_sensitive_paths`] restore `original`, unless it equals `implied`.
 pub(crate) fn encode_sensitive_paths(original: &[Json], implied: &[Path]) -> Option<(String, PropertyValue)> {
-    let is_implied = original.len() == implied.len() && implied.iter().all(|path| original.contains(&to_json(path)));
+    let is_implied =
+        original.len() == implied.len() && implied.iter().all(|path| original.contains(&path_to_json(path)));
     (!is_implied).then(|| (SENSITIVE_PATHS_INPUT.to_owned(), PropertyValue::String(json!(original).to_string())))
 }
 
@@ -31,24 +32,24 @@ pub(crate) fn decode_sensitive_paths(inputs: &Map<String, Json>) -> Option<Vec<J
 /// The marked attributes of an instance whose provider is not loaded.
 pub(crate) fn mark_without_schema(instance: &Instance) -> Value {
     let value = instance.attributes.as_ref().and_then(|it| from_json(it, &implied_type(it)).ok());
-    mark(value.unwrap_or_else(|| Value::tuple([])), &instance.sensitive_attributes)
+    mark_paths(value.unwrap_or_else(|| Value::tuple([])), &instance.sensitive_attributes)
 }
 
 /// Marks each string that contains a secret. Terraform does not follow a secret through a provider.
-pub(crate) fn mark_copies(value: &Value, secrets: &Secrets) -> Value {
+pub(crate) fn mark_secret_copies(value: &Value, secrets: &Secrets) -> Value {
     let (mut copies, mut pending) = (Vec::new(), vec![(Path::root(), value)]);
     while let Some((path, part)) = pending.pop() {
         if part.as_str().is_some_and(|text| secrets.contains(text)) {
-            copies.push(to_json(&path));
+            copies.push(path_to_json(&path));
         }
-        let unmarked = elements(part).filter(|(_, inside)| inside.marks().is_empty());
+        let unmarked = child_values(part).filter(|(_, inside)| inside.marks().is_empty());
         pending.extend(unmarked.map(|(step, inside)| (path.clone().then(step), inside)));
     }
-    mark(value.clone(), &copies)
+    mark_paths(value.clone(), &copies)
 }
 
 /// Marks the value at each path.
-pub(crate) fn mark(value: Value, paths: &[Json]) -> Value {
+pub(crate) fn mark_paths(value: Value, paths: &[Json]) -> Value {
     paths.iter().fold(value, |value, path| mark_path(&value, path.as_array().map_or(&[], Vec::as_slice)))
 }
 
@@ -93,7 +94,7 @@ pub(crate) fn sensitive_paths(block: &Block, state: &Value, config: &Value) -> V
     for value in [&state.clone().without_marks_deep(), config] {
         collect_object_paths(&block.attributes, &block.blocks, value, &Path::root(), &mut found);
     }
-    found.sort_by_cached_key(traversal);
+    found.sort_by_cached_key(format_traversal);
     found.dedup();
     found
 }
@@ -142,7 +143,7 @@ fn collect_nested_paths(
         return collect_object_paths(attributes, blocks, value, path, found);
     }
     let mut inside = Vec::new();
-    for (step, element) in elements(value) {
+    for (step, element) in child_values(value) {
         collect_object_paths(attributes, blocks, &inherit_marks(element, value), &path.clone().then(step), &mut inside);
     }
     // The elements of a set have no paths.
@@ -153,7 +154,7 @@ fn collect_value_paths(value: &Value, path: Path, found: &mut Vec<Path>) {
     if is_sensitive(value) {
         return found.push(path);
     }
-    for (step, element) in elements(value) {
+    for (step, element) in child_values(value) {
         let step = match (value.kind(), step) {
             (ValueKind::Object(_), PathStep::Key(name)) => PathStep::Attribute(name),
             (_, step) => step,
@@ -167,13 +168,13 @@ pub(crate) fn is_sensitive(value: &Value) -> bool {
     !if matches!(value.kind(), ValueKind::Set(..)) { value.marks_deep() } else { value.marks() }.is_empty()
 }
 
-fn elements(value: &Value) -> impl Iterator<Item = (PathStep, &Value)> {
+fn child_values(value: &Value) -> impl Iterator<Item = (PathStep, &Value)> {
     let items = (0..).map(PathStep::Index).zip(value.as_elements().unwrap_or_default());
     items.chain(value.as_entries().into_iter().flatten().map(|(key, entry)| (PathStep::Key(Arc::clone(key)), entry)))
 }
 
 /// A path in the syntax of a state file.
-pub(crate) fn to_json(path: &Path) -> Json {
+pub(crate) fn path_to_json(path: &Path) -> Json {
     let step = |step: &PathStep| match step {
         PathStep::Attribute(name) => Some(json!({"type": "get_attr", "value": name})),
         PathStep::Key(key) => Some(json!({"type": "index", "value": {"value": key, "type": "string"}})),
@@ -200,7 +201,7 @@ mod tests {
         let path = |name| Path::root().attribute(name);
         let paths = [path("list").index(1), path("map").key("k"), path("set").index(0), path("removed")];
         let mut found = Vec::new();
-        collect_value_paths(&mark(value, &paths.each_ref().map(to_json)), Path::root(), &mut found);
+        collect_value_paths(&mark_paths(value, &paths.each_ref().map(path_to_json)), Path::root(), &mut found);
         assert_eq!(found, [path("list").index(1), path("map").key("k"), path("set")]);
     }
 }

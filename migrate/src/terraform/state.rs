@@ -9,10 +9,10 @@ use denobridge_pulumi::state::{StateMetadata, StoredIdentity};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
-use crate::address::{Address, Key, Module, Step};
+use crate::address::{Address, AddressStep, InstanceKey, ModulePath};
 use crate::{Error, Result};
 
-const VERSION: u64 = 4;
+const STATE_VERSION: u64 = 4;
 
 pub(crate) const TAINTED: &str = "tainted";
 
@@ -49,7 +49,7 @@ pub(crate) struct Resource {
 #[serde(default)]
 pub(crate) struct Instance {
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub index_key: Option<Key>,
+    pub index_key: Option<InstanceKey>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub status: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -77,13 +77,13 @@ impl State {
     /// Parses the output of `terraform state pull`. Without a state, this starts a new lineage.
     pub(crate) fn parse(text: &str) -> Result<Self> {
         let mut state = match text.trim() {
-            "" => Self { version: VERSION, ..Self::default() },
+            "" => Self { version: STATE_VERSION, ..Self::default() },
             text => serde_json::from_str(text).map_err(|error| Error::invalid_json("the Terraform state", &error))?,
         };
-        if state.version != VERSION {
+        if state.version != STATE_VERSION {
             let found = state.version;
             return Err(Error::new(format!(
-                "the Terraform state has version {found}, but only {VERSION} is supported"
+                "the Terraform state has version {found}, but only {STATE_VERSION} is supported"
             )));
         }
         if state.lineage.is_empty() {
@@ -118,7 +118,7 @@ impl State {
         for resource in self.resources.iter().filter(|resource| resource.is_managed()) {
             let address = resource.address()?;
             instances.extend(resource.instances.iter().map(|instance| {
-                let step = Step { key: instance.index_key.clone(), ..address.resource.clone() };
+                let step = AddressStep { key: instance.index_key.clone(), ..address.resource.clone() };
                 (Address { resource: step, ..address.clone() }, resource, instance)
             }));
         }
@@ -130,7 +130,7 @@ impl Resource {
     /// A managed resource without instances.
     pub(crate) fn new(address: &Address) -> Self {
         Self {
-            module: address.module.to_state_syntax(),
+            module: address.module.to_state_string(),
             mode: "managed".to_owned(),
             type_name: address.type_name.clone(),
             name: address.resource.name.clone(),
@@ -138,7 +138,7 @@ impl Resource {
         }
     }
 
-    pub(crate) fn add(&mut self, mut instance: Instance, provider: &ProviderBlock) {
+    pub(crate) fn add_instance(&mut self, mut instance: Instance, provider: &ProviderAddress) {
         if provider.key.is_some() || self.instances.iter().any(|other| other.provider.is_some()) {
             instance.provider = Some(provider.to_string());
         } else {
@@ -147,8 +147,8 @@ impl Resource {
         self.instances.push(instance);
     }
 
-    pub(crate) fn provider_of(&self, instance: &Instance) -> Option<ProviderBlock> {
-        ProviderBlock::parse(instance.provider.as_ref().or(self.provider.as_ref())?)
+    pub(crate) fn instance_provider(&self, instance: &Instance) -> Option<ProviderAddress> {
+        ProviderAddress::parse(instance.provider.as_ref().or(self.provider.as_ref())?)
     }
 
     pub(crate) fn is_managed(&self) -> bool {
@@ -157,10 +157,12 @@ impl Resource {
 
     pub(crate) fn address(&self) -> Result<Address> {
         let module = match &self.module {
-            Some(path) => Module::split(path).ok_or_else(|| Error::new(format!("invalid module address {path}")))?.0,
-            None => Module::default(),
+            Some(path) => {
+                ModulePath::parse_prefix(path).ok_or_else(|| Error::new(format!("invalid module address {path}")))?.0
+            }
+            None => ModulePath::default(),
         };
-        Ok(Address { module, type_name: self.type_name.clone(), resource: Step::without_key(&self.name) })
+        Ok(Address { module, type_name: self.type_name.clone(), resource: AddressStep::without_key(&self.name) })
     }
 }
 
@@ -192,23 +194,23 @@ impl Instance {
 
 /// The address of a provider configuration: `module.m.provider["HOST/NAMESPACE/TYPE"].ALIAS["KEY"]`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct ProviderBlock {
-    pub module: Module,
+pub(crate) struct ProviderAddress {
+    pub module: ModulePath,
     pub source: String,
     pub alias: Option<String>,
     /// The instance of a block with OpenTofu's `for_each`.
-    pub key: Option<Key>,
+    pub key: Option<InstanceKey>,
 }
 
-impl ProviderBlock {
+impl ProviderAddress {
     pub(crate) fn parse(text: &str) -> Option<Self> {
-        let (module, steps) = Module::split(text)?;
+        let (module, steps) = ModulePath::parse_prefix(text)?;
         let (provider, rest) = steps.split_first()?;
-        let Some(Key::Name(source)) = provider.key.clone() else { return None };
+        let Some(InstanceKey::Name(source)) = provider.key.clone() else { return None };
         (rest.len() <= 1).then(|| Self::new(module, source, rest.first()))
     }
 
-    pub(crate) fn new(module: Module, source: String, alias: Option<&Step>) -> Self {
+    pub(crate) fn new(module: ModulePath, source: String, alias: Option<&AddressStep>) -> Self {
         Self {
             module,
             source,
@@ -218,30 +220,30 @@ impl ProviderBlock {
     }
 
     /// The text that follows the provider's name in a reference, such as `.site["eu"]`.
-    pub(crate) fn suffix(&self) -> String {
-        self.alias.clone().map(|name| format!(".{}", Step { name, key: self.key.clone() })).unwrap_or_default()
+    pub(crate) fn alias_suffix(&self) -> String {
+        self.alias.clone().map(|name| format!(".{}", AddressStep { name, key: self.key.clone() })).unwrap_or_default()
     }
 
     /// The name of the explicit Pulumi provider that stands for this block, or `None` for the default provider.
     pub(crate) fn pulumi_name(&self) -> Option<String> {
-        (!self.module.is_root() || self.alias.is_some()).then(|| self.title())
+        (!self.module.is_root() || self.alias.is_some()).then(|| self.display_name())
     }
 
-    pub(crate) fn title(&self) -> String {
-        format!("{}{}{}", self.module, provider_type(&self.source), self.suffix())
+    pub(crate) fn display_name(&self) -> String {
+        format!("{}{}{}", self.module, provider_type(&self.source), self.alias_suffix())
     }
 
     /// The inverse of [`Self::pulumi_name`].
     pub(crate) fn from_pulumi_name(name: &str, source: &str) -> Option<Self> {
-        let (module, steps) = Module::split(name)?;
+        let (module, steps) = ModulePath::parse_prefix(name)?;
         let block = Self::new(module, source.to_owned(), steps.get(1));
         (block.pulumi_name()? == name).then_some(block)
     }
 }
 
-impl Display for ProviderBlock {
+impl Display for ProviderAddress {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(out, "{}provider[\"{}\"]{}", self.module, self.source, self.suffix())
+        write!(out, "{}provider[\"{}\"]{}", self.module, self.source, self.alias_suffix())
     }
 }
 
@@ -278,12 +280,12 @@ mod tests {
     }
 
     #[test]
-    fn provider_blocks_round_trip_through_names() {
+    fn provider_addresses_round_trip() {
         for text in
             [r#"provider["h/n/aws"].west"#, r#"module.m.provider["h/n/aws"]"#, r#"provider["h/n/aws"].by_region["eu"]"#]
         {
-            let block = ProviderBlock::parse(text).unwrap();
-            let back = ProviderBlock::from_pulumi_name(&block.pulumi_name().unwrap(), "h/n/aws").unwrap();
+            let block = ProviderAddress::parse(text).unwrap();
+            let back = ProviderAddress::from_pulumi_name(&block.pulumi_name().unwrap(), "h/n/aws").unwrap();
             assert_eq!(back.to_string(), text);
         }
     }

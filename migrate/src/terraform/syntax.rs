@@ -14,7 +14,7 @@ use hcl_edit::parser::{parse_expr, parse_template};
 use hcl_edit::template::{Element, StringTemplate};
 use serde_json::{Map, Value as Json, json};
 
-use crate::code::quoted;
+use crate::hcl_writer::quoted;
 use crate::{Error, Result};
 
 /// Reads a file in either syntax. Errors quote no text, which may hold a secret.
@@ -30,13 +30,13 @@ pub(crate) fn parse_file(path: &Path) -> Result<Json> {
 /// Parses native syntax. The error is a line number.
 fn parse(text: &str) -> std::result::Result<Json, usize> {
     let mut scanner = Scanner { rest: text };
-    let body = scanner.body().filter(|_| scanner.rest.is_empty());
+    let body = scanner.parse_body().filter(|_| scanner.rest.is_empty());
     body.ok_or_else(|| text[..text.len() - scanner.rest.len()].matches('\n').count() + 1)
 }
 
 /// The meaning of a line break in an expression.
 #[derive(Clone, Copy, PartialEq)]
-enum LineBreak {
+enum LineBreakMode {
     EndsAttribute,
     EndsEntry,
     Ignored,
@@ -58,20 +58,20 @@ impl<'t> Scanner<'t> {
         taken
     }
 
-    fn copy_character(&mut self, out: &mut String) -> Option<char> {
+    fn copy_char(&mut self, out: &mut String) -> Option<char> {
         let character = self.rest.chars().next()?;
         self.rest = &self.rest[character.len_utf8()..];
         out.push(character);
         Some(character)
     }
 
-    fn identifier(&mut self) -> Option<&'t str> {
+    fn scan_identifier(&mut self) -> Option<&'t str> {
         let name = self.take_while(|it| it.is_ascii_alphanumeric() || matches!(it, '_' | '-') || !it.is_ascii());
         (!name.is_empty()).then_some(name)
     }
 
     /// Skips one comment, but not the line break after it.
-    fn comment(&mut self) -> bool {
+    fn skip_comment(&mut self) -> bool {
         if self.eat("#") || self.eat("//") {
             self.take_while(|it| it != '\n');
             return true;
@@ -80,112 +80,115 @@ impl<'t> Scanner<'t> {
         block.map(|(_, rest)| self.rest = rest).is_some()
     }
 
-    fn skip_space(&mut self) {
-        while !self.take_while(char::is_whitespace).is_empty() || self.comment() {}
+    fn skip_trivia(&mut self) {
+        while !self.take_while(char::is_whitespace).is_empty() || self.skip_comment() {}
     }
 
     /// Reads up to a closing brace or the end of the file. The blocks of one type form an array.
-    fn body(&mut self) -> Option<Json> {
+    fn parse_body(&mut self) -> Option<Json> {
         let mut object = Map::new();
         loop {
-            self.skip_space();
+            self.skip_trivia();
             if self.rest.is_empty() || self.rest.starts_with('}') {
                 return Some(object.into());
             }
-            let name = self.identifier()?;
-            self.skip_space();
+            let name = self.scan_identifier()?;
+            self.skip_trivia();
             if self.eat("=") {
                 let mut source = String::new();
-                self.expression(&mut source, LineBreak::EndsAttribute)?;
+                self.copy_expression(&mut source, LineBreakMode::EndsAttribute)?;
                 let source = source.trim();
                 let parsed = parse_expr(source).map(|expression| to_json(&expression));
                 object.insert(name.to_owned(), parsed.unwrap_or_else(|_| format!("${{{source}}}").into()));
             } else {
-                let block = self.block()?;
+                let block = self.parse_block()?;
                 object.entry(name).or_insert_with(|| json!([])).as_array_mut()?.push(block);
             }
         }
     }
 
     /// Reads the labels and the body of a block.
-    fn block(&mut self) -> Option<Json> {
-        self.skip_space();
+    fn parse_block(&mut self) -> Option<Json> {
+        self.skip_trivia();
         if self.eat("{") {
-            return self.body().filter(|_| self.eat("}"));
+            return self.parse_body().filter(|_| self.eat("}"));
         }
         let label = if self.rest.starts_with('"') {
             let mut source = String::new();
-            self.string(&mut source)?;
+            self.copy_string(&mut source)?;
             parse_expr(&source).ok()?.as_str()?.to_owned()
         } else {
-            self.identifier()?.to_owned()
+            self.scan_identifier()?.to_owned()
         };
-        Some(json!({label: self.block()?}))
+        Some(json!({label: self.parse_block()?}))
     }
 
     /// Copies an expression up to a closing bracket, without comments and line breaks.
-    fn expression(&mut self, out: &mut String, line_break: LineBreak) -> Option<()> {
+    fn copy_expression(&mut self, out: &mut String, line_break: LineBreakMode) -> Option<()> {
         loop {
             match self.rest.chars().next() {
                 None | Some(')' | ']' | '}') => return Some(()),
-                Some('\n') if line_break == LineBreak::EndsAttribute => return Some(()),
+                Some('\n') if line_break == LineBreakMode::EndsAttribute => return Some(()),
                 Some('\n') => {
                     self.eat("\n");
-                    let ends_entry = line_break == LineBreak::EndsEntry && !out.trim_end().ends_with(['{', ',']);
+                    let ends_entry = line_break == LineBreakMode::EndsEntry && !out.trim_end().ends_with(['{', ',']);
                     out.push(if ends_entry { ',' } else { ' ' });
                 }
-                Some('"') => self.string(out)?,
-                Some('<') if self.rest.starts_with("<<") => self.heredoc(out)?,
+                Some('"') => self.copy_string(out)?,
+                Some('<') if self.rest.starts_with("<<") => self.copy_heredoc(out)?,
                 Some(open @ ('(' | '[' | '{')) => {
-                    self.copy_character(out);
-                    self.skip_space();
-                    let is_object = open == '{' && Self { rest: self.rest }.identifier() != Some("for");
-                    self.expression(out, if is_object { LineBreak::EndsEntry } else { LineBreak::Ignored })?;
-                    self.copy_character(out)?;
+                    self.copy_char(out);
+                    self.skip_trivia();
+                    let is_object = open == '{' && Self { rest: self.rest }.scan_identifier() != Some("for");
+                    self.copy_expression(
+                        out,
+                        if is_object { LineBreakMode::EndsEntry } else { LineBreakMode::Ignored },
+                    )?;
+                    self.copy_char(out)?;
                 }
-                Some(_) if self.eat("\r") || self.comment() => out.push(' '),
-                Some(_) => drop(self.copy_character(out)),
+                Some(_) if self.eat("\r") || self.skip_comment() => out.push(' '),
+                Some(_) => drop(self.copy_char(out)),
             }
         }
     }
 
-    fn string(&mut self, out: &mut String) -> Option<()> {
-        self.copy_character(out);
+    fn copy_string(&mut self, out: &mut String) -> Option<()> {
+        self.copy_char(out);
         while !self.rest.starts_with(['"', '\n']) {
             if self.rest.starts_with('\\') {
-                self.copy_character(out);
-                self.copy_character(out)?;
+                self.copy_char(out);
+                self.copy_char(out)?;
             } else {
-                self.template_part(out)?;
+                self.copy_template_part(out)?;
             }
         }
         self.eat("\"").then(|| out.push('"'))
     }
 
     /// Parentheses keep the final line break apart from the tokens that follow.
-    fn heredoc(&mut self, out: &mut String) -> Option<()> {
+    fn copy_heredoc(&mut self, out: &mut String) -> Option<()> {
         let opening = self.take_while(|it| it != '\n');
         let delimiter = opening.trim_start_matches(['<', '-']).trim_end();
         out.extend(["(", opening]);
         while self.rest.strip_prefix('\n').is_none_or(|rest| rest.lines().next().map(str::trim) != Some(delimiter)) {
-            self.template_part(out)?;
+            self.copy_template_part(out)?;
         }
-        self.copy_character(out);
+        self.copy_char(out);
         out.extend([self.take_while(|it| it != '\n').trim_end(), "\n)"]);
         Some(())
     }
 
     /// Copies one character, escape sequence, interpolation or directive.
-    fn template_part(&mut self, out: &mut String) -> Option<()> {
+    fn copy_template_part(&mut self, out: &mut String) -> Option<()> {
         if let Some(escape) = ["$${", "%%{"].into_iter().find(|escape| self.eat(escape)) {
             out.push_str(escape);
             return Some(());
         }
         if let Some(opening) = ["${", "%{"].into_iter().find(|opening| self.eat(opening)) {
             out.push_str(opening);
-            self.expression(out, LineBreak::Ignored)?;
+            self.copy_expression(out, LineBreakMode::Ignored)?;
         }
-        self.copy_character(out).map(drop)
+        self.copy_char(out).map(drop)
     }
 }
 
@@ -233,18 +236,19 @@ pub(crate) fn literal_string(template: &str) -> Option<String> {
 }
 
 /// The blocks of one type, which JSON syntax writes as an object or as an array.
-pub(crate) fn blocks(json: &Json) -> impl Iterator<Item = &Json> {
+pub(crate) fn iter_blocks(json: &Json) -> impl Iterator<Item = &Json> {
     json.as_array().map_or(std::slice::from_ref(json), Vec::as_slice).iter().filter(|block| !block.is_null())
 }
 
 /// The blocks of one type by their first label, or the arguments of a block. JSON syntax has comments under `//`.
 pub(crate) fn labeled_entries(json: &Json) -> impl Iterator<Item = (&String, &Json)> {
-    blocks(json).filter_map(Json::as_object).flatten().filter(|(name, _)| *name != "//")
+    iter_blocks(json).filter_map(Json::as_object).flatten().filter(|(name, _)| *name != "//")
 }
 
 /// The `dynamic` blocks in `body`, with the block types that they generate.
 pub(crate) fn dynamic_blocks(body: &Json) -> impl Iterator<Item = (&String, &Json)> {
-    let generators = labeled_entries(&body["dynamic"]).flat_map(|(name, all)| blocks(all).map(move |it| (name, it)));
+    let generators =
+        labeled_entries(&body["dynamic"]).flat_map(|(name, all)| iter_blocks(all).map(move |it| (name, it)));
     generators.filter(|(_, generator)| generator.get("for_each").is_some() && generator.get("content").is_some())
 }
 
@@ -263,13 +267,13 @@ pub(crate) fn argument_source(body: &Json, name: &str) -> String {
     let generated = dynamic_blocks(body).filter(|(label, _)| *label == name).map(|(_, generator)| {
         let iterator = generator["iterator"].as_str().map_or(name, strip_interpolation);
         let (collection, content) =
-            (to_native_syntax(&generator["for_each"]), blocks(&generator["content"]).map(to_native_syntax).next());
+            (to_native_syntax(&generator["for_each"]), iter_blocks(&generator["content"]).map(to_native_syntax).next());
         let pairs = format!("[for k, v in {collection} : {{key = k, value = v}}]");
         format!("[for {iterator} in {pairs} : {}]", content.as_deref().unwrap_or("{}"))
     });
     match generated.collect::<Vec<_>>().join(", ") {
         generated if generated.is_empty() => to_native_syntax(&body[name]),
-        generated => format!("concat({}, {generated})", to_native_syntax(&blocks(&body[name]).cloned().collect())),
+        generated => format!("concat({}, {generated})", to_native_syntax(&iter_blocks(&body[name]).cloned().collect())),
     }
 }
 
@@ -301,7 +305,7 @@ pub(crate) fn strip_interpolation(text: &str) -> &str {
 mod tests {
     use super::*;
 
-    fn argument(code: &str) -> String {
+    fn parse_argument(code: &str) -> String {
         let source = argument_source(&parse(code).unwrap(), "a");
         assert!(parse_expr(&source).is_ok(), "{source}");
         source.split_whitespace().collect::<Vec<_>>().join(" ")
@@ -314,7 +318,7 @@ mod tests {
             ("a = f({ // \"\r\n b = 1,\r\n\r\n c = (x\n + 1) /* ) */\n})", "f({b = 1, c = (x + 1) ,})"),
             ("a = \"${f(\"}\",\n x)} # $${y}\"", "\"${f(\"}\", x)} # $${y}\""),
         ] {
-            assert_eq!(argument(code), expected);
+            assert_eq!(parse_argument(code), expected);
         }
     }
 
@@ -328,15 +332,15 @@ mod tests {
 
     #[test]
     fn preserves_heredoc_references() {
-        assert_eq!(argument("a = <<-EOT\n  \"${t.n.id}\n  EOT\n"), r#""\"${t.n.id}\n""#);
-        assert!(argument("a = f({\n b = <<EOT\n${t.n.id}\nEOT\n c = 1\n})").contains("t.n.id"));
+        assert_eq!(parse_argument("a = <<-EOT\n  \"${t.n.id}\n  EOT\n"), r#""\"${t.n.id}\n""#);
+        assert!(parse_argument("a = f({\n b = <<EOT\n${t.n.id}\nEOT\n c = 1\n})").contains("t.n.id"));
     }
 
     #[test]
     fn dynamic_blocks_become_for_expressions() {
         let code = "a { b = 1 }\ndynamic \"a\" {\n for_each = x\n iterator = it\n content { b = it.value }\n}";
         let generated = "[for it in [for k, v in x : {key = k, value = v}] : {\"b\" = it.value}]";
-        assert_eq!(argument(code), format!("concat([{{\"b\" = 1}}], {generated})"));
+        assert_eq!(parse_argument(code), format!("concat([{{\"b\" = 1}}], {generated})"));
     }
 
     #[test]

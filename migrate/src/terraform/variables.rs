@@ -12,10 +12,10 @@ use super::syntax::{labeled_entries, parse_file};
 use crate::{Error, Result};
 
 /// Variable files are often in a folder such as `environments/prod`.
-const SEARCH_DEPTH: usize = 2;
+const MAX_SEARCH_DEPTH: usize = 2;
 
 #[derive(Default)]
-pub(crate) struct Variables {
+pub(crate) struct VariableSources {
     /// The variables that any file or the environment sets.
     pub assigned: HashSet<String>,
     /// Those of them that the migration's own commands get a value for.
@@ -24,8 +24,8 @@ pub(crate) struct Variables {
     pub undecided: BTreeMap<String, PathBuf>,
 }
 
-impl Variables {
-    pub(crate) fn find(workspace: &Workspace<'_>) -> Result<Self> {
+impl VariableSources {
+    pub(crate) fn discover(workspace: &Workspace<'_>) -> Result<Self> {
         let environment =
             std::env::vars_os().filter_map(|(name, _)| Some(name.to_str()?.strip_prefix("TF_VAR_")?.into()));
         let mut variables = Self { loaded: environment.collect(), ..Self::default() };
@@ -33,7 +33,7 @@ impl Variables {
         for file in workspace.variable_files {
             variables.loaded.extend(names(&parse_file(file)?));
         }
-        for file in variable_files(workspace.folder, SEARCH_DEPTH) {
+        for file in find_variable_files(workspace.folder, MAX_SEARCH_DEPTH) {
             let name = file.file_name().unwrap_or_default().to_string_lossy();
             let name = name.trim_end_matches(".json");
             let is_loaded = name == "terraform.tfvars" || name.ends_with(".auto.tfvars");
@@ -53,7 +53,7 @@ impl Variables {
 }
 
 /// The variable files in `folder`, and in the folders below it that are not modules.
-fn variable_files(folder: &Path, depth: usize) -> Vec<PathBuf> {
+fn find_variable_files(folder: &Path, depth: usize) -> Vec<PathBuf> {
     let entries = |folder: &Path| std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
     let mut files = Vec::new();
     for path in entries(folder) {
@@ -62,7 +62,7 @@ fn variable_files(folder: &Path, depth: usize) -> Vec<PathBuf> {
             files.push(path);
         } else if depth > 0 && !name.starts_with('.') && !entries(&path).any(|it| it.extension() == Some("tf".as_ref()))
         {
-            files.extend(variable_files(&path, depth - 1));
+            files.extend(find_variable_files(&path, depth - 1));
         }
     }
     files.sort();
@@ -85,8 +85,7 @@ impl Workspace<'_> {
         };
         let input = format!("[{}]\n", sources.iter().map(pair).collect::<Vec<_>>().join(", "));
         // Without the empty flag, OpenTofu's console reads `terraform.tfstate` in every local workspace.
-        let output =
-            self.command("console").arguments(["-state="]).arguments(self.variable_flags()).input(input).run().await?;
+        let output = self.command("console").args(["-state="]).args(self.variable_flags()).stdin(input).run().await?;
         let lines = output.lines().skip_while(|line| *line != "[").skip(1).take_while(|line| *line != "]");
         let lines: Vec<_> = lines.map(|line| line.trim().trim_end_matches(',')).collect();
         if lines.len() != 2 * sources.len() {

@@ -2,26 +2,27 @@
 
 use denobridge_sdk_gen::Field;
 
-use super::plan::Plan;
-use super::source::Source;
+use super::plan::MigrationPlan;
+use super::source::SourceWorkspace;
 use crate::console::Console;
 use crate::terraform::origins::Selector;
 use crate::terraform::syntax::literal_string;
 
 /// Only a configured provider can plan, so this skips each provider whose settings are incomplete. An input also stays if
 /// the provider fails, because the rehearsal reports that error.
-pub(super) async fn omit(plan: &mut Plan, source: &Source<'_>, console: &mut Console) {
-    let Plan { packages, providers, resources } = plan;
+pub(super) async fn omit_default_inputs(plan: &mut MigrationPlan, source: &SourceWorkspace<'_>, console: &mut Console) {
+    let MigrationPlan { packages, providers, resources } = plan;
     for (index, provider) in providers.iter().enumerate() {
         let mut work = Vec::new();
         for resource in resources.iter_mut().filter(|it| it.provider == index && !it.is_moved) {
-            let body = source.configuration.resource(&resource.address);
+            let body = source.configuration.resource_body(&resource.address);
             let is_candidate = |field: &&Field| {
                 // An author who spells out a value has chosen it.
                 let written = body.and_then(|body| body.get(&*field.terraform)?.as_str());
                 let has_no_origin = || {
-                    let origins =
-                        source.tracer().resource(&resource.address, &[Selector::Name(field.terraform.to_string())]);
+                    let origins = source
+                        .tracer()
+                        .trace_resource(&resource.address, &[Selector::Name(field.terraform.to_string())]);
                     origins.references.is_empty() && origins.parts.is_empty()
                 };
                 !field.required
@@ -37,7 +38,7 @@ pub(super) async fn omit(plan: &mut Plan, source: &Source<'_>, console: &mut Con
         if work.is_empty() || provider.settings.values.values().any(|value| value.contains_unknown()) {
             continue;
         }
-        console.step(&format!("Finding the defaults of the provider {}", provider.block.title()));
+        console.print_step(&format!("Finding the defaults of the provider {}", provider.block.display_name()));
         // Each configuration needs its own instance of the provider.
         let package = &packages.all[provider.package];
         let is_first = providers[..index].iter().all(|other| other.package != provider.package);

@@ -4,13 +4,13 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 
 use denobridge_core::cty::Value;
 
-use crate::address::{Address, Key};
+use crate::address::{Address, InstanceKey};
 
 /// Two blocks with more pairs of instances than this are not linked pairwise, because the state would grow quadratically.
 const MAX_PAIRS: usize = 10_000;
 
 /// A resource instance with the block addresses that it depends on.
-pub(super) struct Node<'a> {
+pub(super) struct InstanceNode<'a> {
     pub address: &'a Address,
     pub state: &'a Value,
     pub recorded: &'a [String],
@@ -18,22 +18,22 @@ pub(super) struct Node<'a> {
 
 /// The instances of a block.
 #[derive(Default)]
-struct Group<'a> {
+struct BlockInstances<'a> {
     all: Vec<usize>,
     by_id: HashMap<&'a str, Vec<usize>>,
-    by_key: HashMap<&'a Option<Key>, Vec<usize>>,
+    by_key: HashMap<&'a Option<InstanceKey>, Vec<usize>>,
 }
 
 /// Returns the indexes that each node depends on. Adds a warning for each dependency that is narrowed, or that is lost
 /// because its block has instances that are `staying`.
 pub(super) fn resolve(
-    nodes: &[Node<'_>],
+    nodes: &[InstanceNode<'_>],
     staying: &HashSet<String>,
     warnings: &mut BTreeSet<String>,
 ) -> Vec<Vec<usize>> {
     // Each instance is listed under its block, and under its resource in one module instance.
-    let mut groups = HashMap::<String, Group<'_>>::new();
-    for (index, Node { address, state, .. }) in nodes.iter().enumerate() {
+    let mut groups = HashMap::<String, BlockInstances<'_>>::new();
+    for (index, InstanceNode { address, state, .. }) in nodes.iter().enumerate() {
         for key in BTreeSet::from([address.block_address(), address.resource_address()]) {
             let group = groups.entry(key).or_default();
             group.all.push(index);
@@ -43,7 +43,7 @@ pub(super) fn resolve(
             }
         }
     }
-    let mut resolve_node = |node: &Node<'_>| {
+    let mut resolve_node = |node: &InstanceNode<'_>| {
         let (block, module) = (node.address.block_address(), &node.address.module);
         let mut found = BTreeSet::new();
         for recorded in node.recorded.iter().filter(|recorded| **recorded != block) {
@@ -68,9 +68,9 @@ pub(super) fn resolve(
     nodes.iter().map(&mut resolve_node).collect()
 }
 
-impl Group<'_> {
+impl BlockInstances<'_> {
     /// The instances whose ID the node contains, or else those with the same key.
-    fn related_to(&self, node: &Node<'_>) -> Vec<usize> {
+    fn related_to(&self, node: &InstanceNode<'_>) -> Vec<usize> {
         let (mut related, mut pending) = (Vec::new(), vec![node.state]);
         while let Some(value) = pending.pop() {
             // Some providers give all their resources the same ID.
@@ -101,7 +101,8 @@ mod tests {
             )
         });
         let (parts, mut warnings) = (parts.collect::<Vec<_>>(), BTreeSet::new());
-        let nodes: Vec<_> = parts.iter().map(|(address, state, recorded)| Node { address, state, recorded }).collect();
+        let nodes: Vec<_> =
+            parts.iter().map(|(address, state, recorded)| InstanceNode { address, state, recorded }).collect();
         (resolve(&nodes, &HashSet::from(["module.data.t.gone".to_owned()]), &mut warnings), warnings)
     }
 

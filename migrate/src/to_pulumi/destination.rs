@@ -7,7 +7,7 @@ use denobridge_pulumi::property_value::{PropertyMap, json};
 
 use super::plan::{EntriesByName, Resource, index_by_name};
 use crate::address::Address;
-use crate::pulumi::deployment::{Deployment, Entry};
+use crate::pulumi::deployment::{Deployment, ResourceEntry};
 use crate::{Error, Result};
 
 /// The resources that the stack has, or will have.
@@ -15,7 +15,7 @@ pub(super) struct Destination<'d> {
     existing: EntriesByName<'d>,
     names: HashSet<&'d str>,
     /// The managed objects by type, ID and outputs. Some providers give all their resources the same ID.
-    by_state: HashMap<(&'d str, &'d str, String), &'d Entry>,
+    by_state: HashMap<(&'d str, &'d str, String), &'d ResourceEntry>,
     claimed: HashMap<(Arc<str>, String), Address>,
 }
 
@@ -35,7 +35,7 @@ impl<'d> Destination<'d> {
         }
         Ok(Self {
             existing: index_by_name(entries()),
-            names: entries().map(Entry::name).collect(),
+            names: entries().map(ResourceEntry::name).collect(),
             by_state,
             claimed: HashMap::new(),
         })
@@ -46,15 +46,15 @@ impl<'d> Destination<'d> {
     }
 
     /// Rejects a resource that would overwrite another one, or that would be managed twice.
-    pub(super) fn admit(&mut self, mut resource: Resource) -> Result<Resource> {
+    pub(super) fn claim(&mut self, mut resource: Resource) -> Result<Resource> {
         let key = (Arc::clone(&resource.token), resource.destination.clone());
         if let Some(other) = self.claimed.insert(key, resource.address.clone()) {
             return Err(Error::new(format!("it has the same Pulumi name as {other}")).hint("change the name map"));
         }
-        let is_same = |entry: &Entry| {
+        let is_same = |entry: &ResourceEntry| {
             !entry.external && json::decode(&entry.outputs).is_ok_and(|it| it == resource.pulumi.outputs)
         };
-        match resource.find_in(&self.existing)? {
+        match resource.find_entry(&self.existing)? {
             // Pulumi may have updated a resource of an earlier stage.
             Some(entry) if !resource.is_selected && entry.id == resource.pulumi.id => {
                 resource.pulumi.outputs = json::decode(&entry.outputs).map_err(Error::new)?;

@@ -3,45 +3,45 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::Path;
 
-use denobridge_core::well_known::PROVIDER_PREFIX;
+use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
 use denobridge_pulumi::property_value::{Output, PropertyMap, PropertyValue, json, wire};
 use serde_json::{Map, Value as Json, json};
 
-use super::plan::{Plan, Provider, Resource, index_by_name};
-use super::variables::Variable;
-use crate::order;
+use super::plan::{MigrationPlan, Provider, Resource, index_by_name};
+use super::variables::ConfigVariable;
 use crate::package::Plugin;
-use crate::program::Kind;
-use crate::pulumi::deployment::{Deployment, Entry, MASKED_SECRET, STACK_TYPE, is_default_provider, urn_name};
-use crate::pulumi::{Settings, Step, random_uuid};
+use crate::program::ConfigType;
+use crate::pulumi::deployment::{Deployment, MASKED_SECRET, ResourceEntry, STACK_TYPE, is_default_provider, urn_name};
+use crate::pulumi::{PreviewStep, StackConfig, random_uuid};
+use crate::toposort;
 use crate::{Error, Result};
 
-pub(super) struct Placement<'a> {
-    pub plan: &'a Plan,
+pub(super) struct EntryBuilder<'a> {
+    pub plan: &'a MigrationPlan,
     pub plugins: &'a [Plugin],
     pub folder: &'a Path,
     pub project: &'a str,
     pub stack: &'a str,
-    pub settings: &'a Settings,
-    pub variables: &'a [Variable],
+    pub settings: &'a StackConfig,
+    pub variables: &'a [ConfigVariable],
     /// The resources that the program declares. Without a preview, all resources are children of the stack.
-    pub declared: Vec<Entry>,
+    pub declared: Vec<ResourceEntry>,
 }
 
 /// The entries to add, while they are collected.
-struct Additions<'a> {
-    existing: HashMap<&'a str, &'a Entry>,
-    declared: HashMap<&'a str, &'a Entry>,
-    variables: HashMap<&'a str, &'a Variable>,
-    entries: Vec<Entry>,
+struct PendingEntries<'a> {
+    existing: HashMap<&'a str, &'a ResourceEntry>,
+    declared: HashMap<&'a str, &'a ResourceEntry>,
+    variables: HashMap<&'a str, &'a ConfigVariable>,
+    entries: Vec<ResourceEntry>,
     positions: HashMap<String, usize>,
     warnings: BTreeSet<String>,
     unmatched: BTreeSet<String>,
 }
 
-pub(super) struct PlacedEntries {
+pub(super) struct NewEntries {
     /// In dependency order.
-    pub entries: Vec<Entry>,
+    pub entries: Vec<ResourceEntry>,
     /// The URN of each resource of the plan.
     pub urns: Vec<String>,
     pub warnings: BTreeSet<String>,
@@ -49,24 +49,25 @@ pub(super) struct PlacedEntries {
     pub unmatched: BTreeSet<String>,
 }
 
-impl Additions<'_> {
-    fn get(&self, urn: &str) -> Option<&Entry> {
+impl PendingEntries<'_> {
+    fn get(&self, urn: &str) -> Option<&ResourceEntry> {
         self.existing.get(urn).copied().or_else(|| self.entries.get(*self.positions.get(urn)?))
     }
 
-    fn add(&mut self, entry: Entry) {
+    fn add(&mut self, entry: ResourceEntry) {
         self.positions.insert(entry.urn.clone(), self.entries.len());
         self.entries.push(entry);
     }
 }
 
-impl Placement<'_> {
+impl EntryBuilder<'_> {
     /// Takes the places from a preview. Returns the resources that the program does not declare.
-    pub(super) fn apply_preview(&mut self, steps: &[Step]) -> Vec<String> {
-        let is_declared = |step: &&Step| matches!(step.op.as_str(), "create" | "same" | "update" | "replace");
+    pub(super) fn apply_preview(&mut self, steps: &[PreviewStep]) -> Vec<String> {
+        let is_declared = |step: &&PreviewStep| matches!(step.op.as_str(), "create" | "same" | "update" | "replace");
         self.declared = steps.iter().filter(is_declared).filter_map(|step| step.new_state.clone()).collect();
         let declared = index_by_name(&self.declared);
-        let undeclared = self.plan.new_resources().filter(|resource| matches!(resource.find_in(&declared), Ok(None)));
+        let undeclared =
+            self.plan.new_resources().filter(|resource| matches!(resource.find_entry(&declared), Ok(None)));
         undeclared.map(|it| format!("{} {} ({})", it.token, it.destination, it.address)).collect()
     }
 
@@ -75,9 +76,9 @@ impl Placement<'_> {
     }
 
     /// The entries to append to `deployment`.
-    pub(super) fn entries(&self, deployment: &Deployment) -> Result<PlacedEntries> {
+    pub(super) fn build(&self, deployment: &Deployment) -> Result<NewEntries> {
         let live = || deployment.resources.iter().filter(|entry| !entry.delete);
-        let mut additions = Additions {
+        let mut additions = PendingEntries {
             existing: live().map(|entry| (entry.urn.as_str(), entry)).collect(),
             declared: self.declared.iter().map(|entry| (entry.urn.as_str(), entry)).collect(),
             variables: self.variables.iter().map(|variable| (variable.key.as_str(), variable)).collect(),
@@ -88,38 +89,37 @@ impl Placement<'_> {
         };
         let root = self.urn(STACK_TYPE, &format!("{}-{}", self.project, self.stack));
         if additions.get(&root).is_none() {
-            additions.add(Entry { urn: root.clone(), token: STACK_TYPE.to_owned(), ..Entry::default() });
+            additions.add(ResourceEntry {
+                urn: root.clone(),
+                token: STACK_TYPE.to_owned(),
+                ..ResourceEntry::default()
+            });
         }
         let (existing, declared) = (index_by_name(live()), index_by_name(&self.declared));
         let mut urns: Vec<String> = Vec::new();
         for resource in &self.plan.resources {
             let failed = |error| Error::new(format!("cannot move {}: {error}", resource.address));
-            let place = resource.find_in(if resource.is_moved { &existing } else { &declared }).map_err(failed)?;
+            let place = resource.find_entry(if resource.is_moved { &existing } else { &declared }).map_err(failed)?;
             urns.push(place.map_or_else(|| self.urn(&resource.token, resource.name()), |entry| entry.urn.clone()));
             if !resource.is_moved {
-                let entry = self.resource(resource, place, &urns, &root, &mut additions).map_err(failed)?;
+                let entry = self.resource_entry(resource, place, &urns, &root, &mut additions).map_err(failed)?;
                 additions.add(entry);
             }
         }
         add_parents(&mut additions)?;
-        let Additions { entries, positions, existing, warnings, unmatched, .. } = additions;
-        Ok(PlacedEntries {
-            entries: sort_entries(entries, &positions, existing.into_keys()),
-            urns,
-            warnings,
-            unmatched,
-        })
+        let PendingEntries { entries, positions, existing, warnings, unmatched, .. } = additions;
+        Ok(NewEntries { entries: sort_entries(entries, &positions, existing.into_keys()), urns, warnings, unmatched })
     }
 
     /// The entry for a resource, whose URN is the last of `urns`.
-    fn resource(
+    fn resource_entry(
         &self,
         resource: &Resource,
-        place: Option<&Entry>,
+        place: Option<&ResourceEntry>,
         urns: &[String],
         root: &str,
-        additions: &mut Additions<'_>,
-    ) -> Result<Entry> {
+        additions: &mut PendingEntries<'_>,
+    ) -> Result<ResourceEntry> {
         let urn = urns.last().cloned().unwrap_or_default();
         if additions.get(&urn).is_some() {
             return Err(Error::new(format!("{urn} is already taken")).hint("change the name map"));
@@ -138,7 +138,7 @@ impl Placement<'_> {
             let lost = lost.into_iter().filter(|(is_lost, _)| *is_lost);
             additions.warnings.extend(lost.map(|(_, option)| format!("the program does not set `{option}` on {urn}")));
         }
-        let provider = self.provider(&self.plan.providers[resource.provider], place, root, additions)?;
+        let provider = self.ensure_provider(&self.plan.providers[resource.provider], place, root, additions)?;
         // Before it deletes a resource first, the engine only considers the dependents that have such an input.
         let referenced = |(name, all): (&String, &BTreeSet<usize>)| {
             (name.clone(), Some(all.iter().map(|index| urns[*index].clone()).collect()))
@@ -152,7 +152,7 @@ impl Placement<'_> {
         let declared = place.into_iter().flat_map(|entry| &entry.dependencies);
         let dependencies: BTreeSet<_> =
             recorded.chain(declared).chain(property_dependencies.values().flatten().flatten()).cloned().collect();
-        Ok(Entry {
+        Ok(ResourceEntry {
             custom: true,
             id: resource.pulumi.id.clone(),
             token: resource.token.to_string(),
@@ -166,20 +166,20 @@ impl Placement<'_> {
             retain_on_delete,
             ignore_changes: resource.ignore_changes.iter().map(ToString::to_string).collect(),
             urn,
-            ..Entry::default()
+            ..ResourceEntry::default()
         })
     }
 
     /// Adds a resource's provider unless the stack has it, and returns the reference to it.
-    fn provider(
+    fn ensure_provider(
         &self,
         provider: &Provider,
-        place: Option<&Entry>,
+        place: Option<&ResourceEntry>,
         root: &str,
-        additions: &mut Additions<'_>,
+        additions: &mut PendingEntries<'_>,
     ) -> Result<String> {
         let (package, plugin) = (&self.plan.packages.all[provider.package], &self.plugins[provider.package]);
-        let token = format!("{PROVIDER_PREFIX}{}", package.name());
+        let token = format!("{PROVIDER_TOKEN_PREFIX}{}", package.name());
         let default = || format!("default_{}", package.version().replace(['.', '+'], "_"));
         let urn = match place {
             Some(entry) => entry.provider_urn().to_owned(),
@@ -191,13 +191,13 @@ impl Placement<'_> {
             inputs = self.default_settings(package.name());
             let variables = self.variables.iter().filter(|variable| variable.package() == Some(package.name()));
             let is_unmatched =
-                |it: &&Variable| self.settings.get(&it.key).is_none_or(|set| it.conflicts_with(&set.value));
+                |it: &&ConfigVariable| self.settings.get(&it.key).is_none_or(|set| it.conflicts_with(&set.value));
             additions.unmatched.extend(variables.filter(is_unmatched).map(|variable| variable.key.clone()));
         }
         if let Some(known) = additions.get(&urn) {
-            return Ok(known.reference());
+            return Ok(known.provider_reference());
         }
-        let mut entry = Entry { urn, token, custom: true, id: random_uuid(), ..Entry::default() };
+        let mut entry = ResourceEntry { urn, token, custom: true, id: random_uuid(), ..ResourceEntry::default() };
         if !is_default {
             inputs = self.resolve_unknowns(&provider.settings.values, additions);
             inputs.values_mut().for_each(encode_secret_structure);
@@ -206,7 +206,7 @@ impl Placement<'_> {
         inputs.insert("version".to_owned(), package.version().into());
         entry.inputs = json::encode(&inputs);
         if let Some(parameter) = plugin.parameter.clone() {
-            let location = package.location_from(self.folder);
+            let location = package.relative_location(self.folder);
             let parameter = location.into_iter().fold(parameter, |parameter, path| parameter.with_location(&path));
             let internal =
                 json!({"name": plugin.name, "version": plugin.version, "parameterization": parameter.encode()});
@@ -222,7 +222,7 @@ impl Placement<'_> {
             .filter(|(name, _)| *name != "__internal")
             .map(|(k, v)| (k.clone(), v.clone()))
             .collect();
-        let reference = entry.reference();
+        let reference = entry.provider_reference();
         additions.add(entry);
         Ok(reference)
     }
@@ -239,14 +239,14 @@ impl Placement<'_> {
     }
 
     /// Replaces unknown values with those of their variables, and omits the properties that remain unknown.
-    fn resolve_unknowns(&self, properties: &PropertyMap, additions: &Additions<'_>) -> PropertyMap {
+    fn resolve_unknowns(&self, properties: &PropertyMap, additions: &PendingEntries<'_>) -> PropertyMap {
         properties
             .iter()
             .filter_map(|(name, value)| Some((name.clone(), self.resolve_value(value, additions)?)))
             .collect()
     }
 
-    fn resolve_value(&self, value: &PropertyValue, additions: &Additions<'_>) -> Option<PropertyValue> {
+    fn resolve_value(&self, value: &PropertyValue, additions: &PendingEntries<'_>) -> Option<PropertyValue> {
         Some(match value {
             PropertyValue::Secret(inner) => self.resolve_value(inner, additions)?.into_secret(),
             PropertyValue::Object(entries) => PropertyValue::Object(self.resolve_unknowns(entries, additions)),
@@ -257,7 +257,7 @@ impl Placement<'_> {
                 let variable = additions.variables.get(dependencies.first()?.as_str())?;
                 let setting = self.settings.get(&variable.qualified_key(self.project));
                 let text = setting.map(|setting| &setting.value).or(variable.value.as_ref())?;
-                let parsed = serde_json::from_str(text).ok().filter(|_| variable.kind != Kind::String);
+                let parsed = serde_json::from_str(text).ok().filter(|_| variable.kind != ConfigType::String);
                 let value = json::decode_value(parsed.unwrap_or_else(|| text.as_str().into())).ok()?;
                 if variable.is_secret || setting.is_some_and(|it| it.secret) { value.into_secret() } else { value }
             }
@@ -276,7 +276,11 @@ fn encode_secret_structure(value: &mut PropertyValue) {
 }
 
 /// The inputs that the program gives an explicit provider. A preview masks secrets, so those come from `known`.
-fn unmask_inputs(declared: &Entry, known: &PropertyMap, warnings: &mut BTreeSet<String>) -> Result<Map<String, Json>> {
+fn unmask_inputs(
+    declared: &ResourceEntry,
+    known: &PropertyMap,
+    warnings: &mut BTreeSet<String>,
+) -> Result<Map<String, Json>> {
     let (mut inputs, mut secrets) = (Map::new(), PropertyMap::new());
     for (name, value) in &declared.inputs {
         let (text, urn) = (value.to_string(), &declared.urn);
@@ -300,9 +304,9 @@ fn unmask_inputs(declared: &Entry, known: &PropertyMap, warnings: &mut BTreeSet<
 }
 
 /// Adds the components that contain the new entries.
-fn add_parents(additions: &mut Additions<'_>) -> Result<()> {
+fn add_parents(additions: &mut PendingEntries<'_>) -> Result<()> {
     let mut next = 0;
-    while let Some(Entry { urn, parent, .. }) = additions.entries.get(next) {
+    while let Some(ResourceEntry { urn, parent, .. }) = additions.entries.get(next) {
         next += 1;
         if parent.is_empty() || additions.get(parent).is_some() {
             continue;
@@ -311,8 +315,8 @@ fn add_parents(additions: &mut Additions<'_>) -> Result<()> {
             return Err(Error::new(format!("the parent of {urn} is a resource that does not exist yet: {parent}"))
                 .hint("create or move the parent first"));
         };
-        let Entry { urn, token, parent, .. } = Entry::clone(component);
-        additions.add(Entry { urn, token, parent, ..Entry::default() });
+        let ResourceEntry { urn, token, parent, .. } = ResourceEntry::clone(component);
+        additions.add(ResourceEntry { urn, token, parent, ..ResourceEntry::default() });
     }
     Ok(())
 }
@@ -320,18 +324,18 @@ fn add_parents(additions: &mut Additions<'_>) -> Result<()> {
 /// Puts each entry after its parent, its provider and its dependencies, as Pulumi requires. Removes the dependencies on
 /// resources that the stack will not have.
 fn sort_entries<'e>(
-    mut entries: Vec<Entry>,
+    mut entries: Vec<ResourceEntry>,
     positions: &HashMap<String, usize>,
     existing: impl Iterator<Item = &'e str>,
-) -> Vec<Entry> {
-    let edges = |entry: &Entry| -> Vec<usize> {
+) -> Vec<ResourceEntry> {
+    let edges = |entry: &ResourceEntry| -> Vec<usize> {
         let urns = [entry.parent.as_str(), entry.provider_urn()]
             .into_iter()
             .chain(entry.dependencies.iter().map(String::as_str));
         urns.filter_map(|urn| positions.get(urn).copied()).collect()
     };
     let edges: Vec<_> = entries.iter().map(edges).collect();
-    order::sort(&mut entries, &edges);
+    toposort::sort_by_dependencies(&mut entries, &edges);
     let mut earlier: HashSet<_> = existing.map(str::to_owned).collect();
     for entry in &mut entries {
         let lists = entry.property_dependencies.values_mut().flatten().chain([&mut entry.dependencies]);

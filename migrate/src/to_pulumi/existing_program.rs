@@ -8,9 +8,9 @@ use serde_yaml_ng::Value as Yaml;
 
 use crate::program::{token_class, token_module};
 
-const SEARCH_DEPTH: usize = 4;
-const EXTENSIONS: [&str; 9] = ["cs", "fs", "go", "java", "js", "py", "ts", "yaml", "yml"];
-const IGNORED_FOLDERS: [&str; 7] = ["bin", "node_modules", "obj", "sdks", "target", "vendor", "venv"];
+const MAX_SEARCH_DEPTH: usize = 4;
+const SOURCE_EXTENSIONS: [&str; 9] = ["cs", "fs", "go", "java", "js", "py", "ts", "yaml", "yml"];
+const IGNORED_DIRS: [&str; 7] = ["bin", "node_modules", "obj", "sdks", "target", "vendor", "venv"];
 
 #[derive(Default)]
 pub(super) struct ExistingProgram {
@@ -23,7 +23,7 @@ pub(super) struct ExistingProgram {
 impl ExistingProgram {
     pub(super) fn read(folder: &Path) -> Self {
         let mut program = Self::default();
-        program.add_folder(folder, SEARCH_DEPTH);
+        program.scan_dir(folder, MAX_SEARCH_DEPTH);
         program
     }
 
@@ -39,17 +39,17 @@ impl ExistingProgram {
         self.keys.contains(key)
     }
 
-    fn add_folder(&mut self, folder: &Path, depth: usize) {
+    fn scan_dir(&mut self, folder: &Path, depth: usize) {
         for path in std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()) {
             let name = path.file_name().unwrap_or_default().to_string_lossy();
             let extension = name.rsplit('.').next().unwrap_or_default();
             let is_yaml = matches!(&*name, "Main.yaml" | "Pulumi.yaml" | "Pulumi.yml");
-            if name.starts_with('.') || IGNORED_FOLDERS.contains(&&*name) || (name.starts_with("Pulumi.") && !is_yaml) {
+            if name.starts_with('.') || IGNORED_DIRS.contains(&&*name) || (name.starts_with("Pulumi.") && !is_yaml) {
                 continue;
             }
             if depth > 0 && path.is_dir() {
-                self.add_folder(&path, depth - 1);
-            } else if let Some(Ok(text)) = EXTENSIONS.contains(&extension).then(|| user_file::read_text(&path)) {
+                self.scan_dir(&path, depth - 1);
+            } else if let Some(Ok(text)) = SOURCE_EXTENSIONS.contains(&extension).then(|| user_file::read_text(&path)) {
                 let words = text.split(|it: char| !it.is_ascii_alphanumeric() && !matches!(it, '-' | '_'));
                 self.keys.extend(words.filter(|word| word.contains('-')).map(str::to_owned));
                 self.identifiers.extend(if is_yaml { scan_yaml(&text) } else { scan_code(&text) });

@@ -4,12 +4,12 @@ use std::collections::HashMap;
 
 use super::existing_program::ExistingProgram;
 use super::plan::Resource;
-use crate::address::{Address, Key, Step};
-use crate::names::{Identifiers, snake_case};
+use crate::address::{Address, AddressStep, InstanceKey};
+use crate::names::{IdentifierAllocator, snake_case};
 use crate::program::Language;
 
 /// Keywords and predefined names of the languages.
-const RESERVED: &str = "abstract and any arguments as assert async await b64encode base64encode bool boolean break \
+const RESERVED_WORDS: &str = "abstract and any arguments as assert async await b64encode base64encode bool boolean break \
                         case catch chan class config const continue ctx debugger def default defer del delete do elif \
                         else enum err eval except exec export exports extends false final finally for from func \
                         function global go goto if implements import in instanceof int interface is item jsonencode \
@@ -20,9 +20,9 @@ const RESERVED: &str = "abstract and any arguments as assert async await b64enco
 /// Keys can be long, such as URLs. The end tells them apart best.
 const MAX_KEY_LENGTH: usize = 24;
 
-pub(super) fn reserved_identifiers() -> Identifiers {
-    let mut identifiers = Identifiers::default();
-    RESERVED.split(' ').for_each(|word| identifiers.reserve(word));
+pub(super) fn reserved_identifiers() -> IdentifierAllocator {
+    let mut identifiers = IdentifierAllocator::default();
+    RESERVED_WORDS.split(' ').for_each(|word| identifiers.reserve(word));
     identifiers
 }
 
@@ -32,43 +32,43 @@ pub(super) fn resource_identifiers(
     resources: &[Resource],
     all: &[Address],
     (language, existing): (&Language, &ExistingProgram),
-    identifiers: &mut Identifiers,
+    identifiers: &mut IdentifierAllocator,
 ) -> Vec<String> {
     let (mut instances, mut uses) = (HashMap::<String, usize>::new(), HashMap::<String, usize>::new());
     for address in all {
         let count = instances.entry(address.resource_address()).or_default();
         *count += 1;
         if *count == 1 {
-            stems(address, language).into_iter().for_each(|stem| *uses.entry(stem).or_default() += 1);
+            candidate_names(address, language).into_iter().for_each(|stem| *uses.entry(stem).or_default() += 1);
         }
     }
     let choose = |resource: &Resource| {
         if let Some(known) = existing.identifier(&resource.token, resource.name()) {
             return known.clone();
         }
-        let (address, stems) = (&resource.address, stems(&resource.address, language));
-        let is_only =
-            address.resource.key == Some(Key::Index(0)) && instances.get(&address.resource_address()) == Some(&1);
-        let key = address.resource.key.as_ref().filter(|_| !is_only).map(key_words).unwrap_or_default();
-        let keyed = |stem: &String| language.identifier(&format!("{stem} {key}"));
+        let (address, stems) = (&resource.address, candidate_names(&resource.address, language));
+        let is_only = address.resource.key == Some(InstanceKey::Index(0))
+            && instances.get(&address.resource_address()) == Some(&1);
+        let key = address.resource.key.as_ref().filter(|_| !is_only).map(key_suffix).unwrap_or_default();
+        let keyed = |stem: &String| language.to_identifier(&format!("{stem} {key}"));
         let free =
             stems.iter().filter(|stem| uses.get(*stem) == Some(&1)).map(keyed).find(|it| !identifiers.is_taken(it));
-        identifiers.unique(&free.or(stems.last().map(keyed)).unwrap_or_default())
+        identifiers.allocate(&free.or(stems.last().map(keyed)).unwrap_or_default())
     };
     resources.iter().map(choose).collect()
 }
 
 /// The candidates for all instances of a resource, from short to long.
-fn stems(address: &Address, language: &Language) -> Vec<String> {
+fn candidate_names(address: &Address, language: &Language) -> Vec<String> {
     let name =
         Some(address.resource.name.as_str()).filter(|name| !matches!(*name, "this" | "main")).unwrap_or_default();
     let kind = address.type_name.split_once('_').map_or(address.type_name.as_str(), |(_, kind)| kind);
-    let call = |step: &Step| format!("{} {}", step.name, step.key.as_ref().map(key_words).unwrap_or_default());
+    let call = |step: &AddressStep| format!("{} {}", step.name, step.key.as_ref().map(key_suffix).unwrap_or_default());
     let calls: Vec<_> = address.module.0.iter().map(call).collect();
     let short = (calls.is_empty() && !name.is_empty()).then(|| name.to_owned());
     let qualified = (0..=calls.len()).rev().map(|first| format!("{} {name} {kind}", calls[first..].join(" ")));
     let mut stems: Vec<_> =
-        short.into_iter().chain(qualified).map(|it| language.identifier(&dedup_words(&it))).collect();
+        short.into_iter().chain(qualified).map(|it| language.to_identifier(&dedup_words(&it))).collect();
     stems.dedup();
     stems
 }
@@ -80,10 +80,10 @@ fn dedup_words(text: &str) -> String {
     words.join(" ")
 }
 
-fn key_words(key: &Key) -> String {
+fn key_suffix(key: &InstanceKey) -> String {
     match key {
-        Key::Index(index) => index.to_string(),
-        Key::Name(name) => {
+        InstanceKey::Index(index) => index.to_string(),
+        InstanceKey::Name(name) => {
             let (mut words, mut length) = (Vec::new(), 0);
             for word in name.rsplit(|it: char| !it.is_ascii_alphanumeric()).filter(|word| !word.is_empty()) {
                 length += word.len();

@@ -11,19 +11,19 @@ use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source as FieldSource};
 use serde_json::Value as Json;
 
 use super::settings::evaluate_json;
-use super::source::Source;
+use super::source::SourceWorkspace;
 use crate::address::Address;
-use crate::terraform::origins::{Origins, Selector, Tracer};
+use crate::terraform::origins::{Selector, Tracer, ValueOrigins};
 
 /// Reduces the `settable` values of a resource to those that its block may set.
 pub(super) fn configured_inputs(
-    source: &Source<'_>,
+    source: &SourceWorkspace<'_>,
     address: &Address,
     names: &ObjectNames,
     settable: &PropertyMap,
 ) -> PropertyMap {
-    Arguments { tracer: source.tracer(), secret_data: &source.secret_data, address, path: Vec::new() }
-        .object(names, settable)
+    InputFilter { tracer: source.tracer(), secret_data: &source.secret_data, address, path: Vec::new() }
+        .filter_object(names, settable)
 }
 
 /// The selector for an element of a value with this shape.
@@ -34,14 +34,14 @@ pub(super) fn element_selector(shape: &Shape, position: usize) -> Selector {
     }
 }
 
-struct Arguments<'a> {
+struct InputFilter<'a> {
     tracer: Tracer<'a>,
     secret_data: &'a HashSet<String>,
     address: &'a Address,
     path: Vec<Selector>,
 }
 
-impl Arguments<'_> {
+impl InputFilter<'_> {
     fn with_selector<T>(&mut self, selector: Selector, convert: impl FnOnce(&mut Self) -> T) -> T {
         self.path.push(selector);
         let converted = convert(self);
@@ -49,23 +49,23 @@ impl Arguments<'_> {
         converted
     }
 
-    fn object(&mut self, names: &ObjectNames, entries: &PropertyMap) -> PropertyMap {
+    fn filter_object(&mut self, names: &ObjectNames, entries: &PropertyMap) -> PropertyMap {
         let input = |field: &Field| {
             let value =
-                self.with_selector(Selector::Name(field.terraform.to_string()), |it| it.field(field, entries))?;
+                self.with_selector(Selector::Name(field.terraform.to_string()), |it| it.filter_field(field, entries))?;
             Some((field.pulumi.to_string(), value))
         };
         names.fields().filter(|field| field.is_input()).filter_map(input).collect()
     }
 
-    fn field(&mut self, field: &Field, entries: &PropertyMap) -> Option<PropertyValue> {
+    fn filter_field(&mut self, field: &Field, entries: &PropertyMap) -> Option<PropertyValue> {
         if field.write_only {
-            return self.write_only(field);
+            return self.write_only_value(field);
         }
         let Some(value) = entries.get(&*field.pulumi).filter(|value| !value.is_null()) else {
             return empty_value(field).filter(|_| field.required);
         };
-        let is_set = field.required || !is_unset(field, value, &self.tracer.resource(self.address, &self.path));
+        let is_set = field.required || !is_unset(field, value, &self.tracer.trace_resource(self.address, &self.path));
         let value = is_set.then(|| self.filter_children(value, &field.shape))?;
         Some(if self.reads_secret_data(&field.shape) { value.into_secret() } else { value })
     }
@@ -73,20 +73,22 @@ impl Arguments<'_> {
     /// The fields of objects are checked one by one.
     fn reads_secret_data(&mut self, shape: &Shape) -> bool {
         let is_text = matches!(shape.element().unwrap_or(shape), Shape::String | Shape::Dynamic);
-        let data = |it: &mut Self| it.tracer.resource(it.address, &it.path).data;
+        let data = |it: &mut Self| it.tracer.trace_resource(it.address, &it.path).data;
         is_text
             && !self.secret_data.is_empty()
             && self.with_selector(Selector::Everything, data).iter().any(|it| self.secret_data.contains(it))
     }
 
-    fn write_only(&self, field: &Field) -> Option<PropertyValue> {
-        let origins = self.tracer.resource(self.address, &self.path);
+    fn write_only_value(&self, field: &Field) -> Option<PropertyValue> {
+        let origins = self.tracer.trace_resource(self.address, &self.path);
         let written = match (origins.single_value(), self.path.as_slice()) {
             (Some(Json::Null), _) if !field.required => return None,
             // The text of a constant is not a template.
             (Some(Json::String(text)), _) if origins.variables.is_empty() => return Some(text.as_str().into()),
             (Some(constant), _) if origins.variables.is_empty() && !constant.is_array() => Some(constant),
-            (_, [_]) => self.tracer.configuration.resource(self.address).and_then(|body| body.get(&*field.terraform)),
+            (_, [_]) => {
+                self.tracer.configuration.resource_body(self.address).and_then(|body| body.get(&*field.terraform))
+            }
             _ => None,
         };
         Some(written.map_or(PropertyValue::Unknown, |it| {
@@ -98,7 +100,7 @@ impl Arguments<'_> {
         match (value, shape) {
             (PropertyValue::Secret(inner), _) => self.filter_children(inner, shape).into_secret(),
             (PropertyValue::Object(entries), Shape::Object(names)) => {
-                PropertyValue::Object(self.object(names, entries))
+                PropertyValue::Object(self.filter_object(names, entries))
             }
             (PropertyValue::Object(entries), Shape::Map(element)) => {
                 let entry = |(key, entry): (&String, _)| {
@@ -136,7 +138,7 @@ fn empty_value(field: &Field) -> Option<PropertyValue> {
 }
 
 /// Whether the argument was null, so that the provider chose the stored value.
-pub(super) fn is_unset(field: &Field, value: &PropertyValue, origins: &Origins) -> bool {
+pub(super) fn is_unset(field: &Field, value: &PropertyValue, origins: &ValueOrigins) -> bool {
     let is_block = matches!(field.source, FieldSource::Block(_));
     if !is_zero(value, &field.shape) {
         return origins.variables.is_empty()

@@ -8,6 +8,7 @@ mod existing_program;
 mod expressions;
 mod identifiers;
 mod inputs;
+mod null_arguments;
 mod packages;
 mod plan;
 mod program;
@@ -16,27 +17,26 @@ mod rehearsal;
 mod settings;
 mod setup;
 mod source;
-mod strings;
-mod unset;
+mod templates;
 mod variables;
 
 use std::collections::HashSet;
 
-use self::entries::Placement;
-use self::plan::Plan;
+use self::entries::EntryBuilder;
+use self::plan::MigrationPlan;
 use self::rehearsal::Rehearsal;
-use self::setup::Setup;
-use self::source::Source;
+use self::setup::ProjectSetup;
+use self::source::SourceWorkspace;
 use crate::console::Console;
 use crate::program::Language;
 use crate::pulumi::deployment::Deployment;
 use crate::pulumi::project::Project;
-use crate::pulumi::{Stack, Step};
-use crate::rehearsal::{Change, print_changes, rehearsal_error};
-use crate::report::Report;
+use crate::pulumi::{PreviewStep, Stack};
+use crate::rehearsal::{PlannedChange, print_changes, rehearsal_error};
+use crate::report::MigrationReport;
 use crate::terraform::Workspace;
 use crate::terraform::state::State;
-use crate::work_folder::{WorkFolder, concurrent_change_error};
+use crate::work_dir::{WorkDir, concurrent_change_error};
 use crate::{Error, Host, Options, Overrides, Result};
 
 /// Moves resources from Terraform to Pulumi. A new project is generated in `language`.
@@ -68,16 +68,17 @@ async fn migrate(
     if !workspace.folder.is_dir() {
         return Err(Error::new(format!("the folder {} does not exist", workspace.folder.display())));
     }
-    let state = State::parse(&workspace.pull().await?)?;
+    let state = State::parse(&workspace.pull_state().await?)?;
     let project = Project::read(&options.pulumi_folder)?;
     let language = &Language::from_name(project.as_ref().map_or(language, Project::runtime));
     let stack = &Stack::select(options, project.is_some()).await?;
     let existing = if project.is_some() { stack.export().await? } else { None };
 
-    let (source, mut report) = (Source::read(host, options, workspace, &state, project.as_ref())?, Report::default());
-    let mut plan = Plan::new(&source, existing.as_ref(), &mut report, console).await?;
+    let (source, mut report) =
+        (SourceWorkspace::read(host, options, workspace, &state, project.as_ref())?, MigrationReport::default());
+    let mut plan = MigrationPlan::new(&source, existing.as_ref(), &mut report, console).await?;
     if options.write && options.verify {
-        defaults::omit(&mut plan, &source, console).await;
+        defaults::omit_default_inputs(&mut plan, &source, console).await;
     }
     let generated = &program::generate(&mut plan, &source, language, &mut report, console);
     report.variables = generated.variables.iter().map(ToString::to_string).collect();
@@ -90,38 +91,38 @@ async fn migrate(
 
     let changes = if plan.new_resources().next().is_some() {
         host.require_plugin()?;
-        let (folder, plugins) = (&WorkFolder::create(&options.pulumi_folder)?, &plan.packages.plugins()?);
-        let setup = Setup { options, stack, folder, plan: &plan, plugins, generated, language };
-        write(&setup, existing, &workspace, overrides.accept_changes, console).await?
+        let (folder, plugins) = (&WorkDir::create(&options.pulumi_folder)?, &plan.packages.plugins()?);
+        let setup = ProjectSetup { options, stack, folder, plan: &plan, plugins, generated, language };
+        write_stack(&setup, existing, &workspace, overrides.accept_changes, console).await?
     } else if options.verify {
-        console.step("Running `pulumi preview`");
-        Some(Ok(stack.preview(false).await?.iter().filter_map(Step::change).collect()))
+        console.print_step("Running `pulumi preview`");
+        Some(Ok(stack.preview(false).await?.iter().filter_map(PreviewStep::to_change).collect()))
     } else {
         None
     };
     print_changes("pulumi preview", changes, console);
     let title = "Terraform still manages these resources. Once the preview is correct, delete their blocks and run:";
-    console.list(title, workspace.removal_commands(&moved_addresses(&source, &plan)).await?);
+    console.print_list(title, workspace.removal_commands(&moved_addresses(&source, &plan)).await?);
     Ok(())
 }
 
 /// Returns the result of the rehearsal, if there was one.
-async fn write(
-    setup: &Setup<'_>,
+async fn write_stack(
+    setup: &ProjectSetup<'_>,
     existing: Option<Deployment>,
     workspace: &Workspace<'_>,
     accepts_changes: bool,
     console: &mut Console,
-) -> Result<Option<Result<Vec<Change>>>> {
-    let Setup { options, stack, plan, plugins, .. } = setup;
+) -> Result<Option<Result<Vec<PlannedChange>>>> {
+    let ProjectSetup { options, stack, plan, plugins, .. } = setup;
     let (project, is_new) = setup.ensure_project(console).await?;
     let deployment = match existing {
         Some(deployment) => deployment,
         None => setup.create_empty_stack(console).await?,
     };
-    let mut deployment = stack.with_secrets_provider(deployment).await?;
+    let mut deployment = stack.ensure_secrets_provider(deployment).await?;
     let settings = &setup.apply_configuration(&project, &deployment, console).await?;
-    let mut placement = Placement {
+    let mut placement = EntryBuilder {
         plan,
         plugins,
         folder: &options.pulumi_folder,
@@ -133,7 +134,7 @@ async fn write(
     };
     let mut earlier = Vec::new();
     if options.verify && !is_new {
-        console.step("Running `pulumi preview` to find the resources in the program");
+        console.print_step("Running `pulumi preview` to find the resources in the program");
         let hint = "no state was written. Fix the program or its configuration, then run this command again";
         earlier = stack.preview(false).await.map_err(|error| error.hint(hint))?;
         let undeclared = placement.apply_preview(&earlier);
@@ -141,45 +142,45 @@ async fn write(
             return Err(setup.write_code_to_merge(&project, &undeclared).await?);
         }
     }
-    let (mut placed, mut changes) = (placement.entries(&deployment)?, None);
+    let (mut placed, mut changes) = (placement.build(&deployment)?, None);
     if !placed.unmatched.is_empty() && !accepts_changes {
         return Err(setup.settings_mismatch_error(&placed.unmatched));
     }
     if options.verify {
-        console.step("Rehearsing `pulumi preview` with a copy of the new state");
+        console.print_step("Rehearsing `pulumi preview` with a copy of the new state");
         let rehearsal = Rehearsal { plan, stack, project: &project.name, placed: &placed };
         let steps = rehearsal.preview(deployment.clone(), settings, &earlier).await;
         let found = steps.as_ref().map(|steps| rehearsal.changes(steps)).map_err(Error::clone);
         if !accepts_changes {
-            rehearsal.compare(found.as_ref().map_err(rehearsal_error)?, workspace, console).await?;
+            rehearsal.ensure_changes_expected(found.as_ref().map_err(rehearsal_error)?, workspace, console).await?;
         }
         // Only a preview can supply the inputs of an explicit provider, which depend on the language.
         if steps.is_ok_and(|steps| placement.apply_preview(&steps).is_empty()) {
-            placed = placement.entries(&deployment)?;
+            placed = placement.build(&deployment)?;
         }
         changes = Some(found);
     }
-    console.list("Warnings:", placed.warnings);
+    console.print_list("Warnings:", placed.warnings);
 
-    console.step("Writing the state");
+    console.print_step("Writing the state");
     let backup = stack.export_encrypted().await?;
-    if !stack.export().await?.is_some_and(|current| current.is_same(&deployment)) {
+    if !stack.export().await?.is_some_and(|current| current.has_same_state(&deployment)) {
         return Err(concurrent_change_error());
     }
-    let backup = setup.folder.back_up(&backup)?;
-    deployment.add(placed.entries)?;
+    let backup = setup.folder.write_backup(&backup)?;
+    deployment.add_entries(placed.entries)?;
     stack.import(&deployment).await?;
     console.print(&format!("\nWrote the stack {}. Its previous state is in {}.", stack.name, backup.display()));
     Ok(changes)
 }
 
 /// The address of each resource whose instances all moved, and of each other instance that moved.
-fn moved_addresses(source: &Source<'_>, plan: &Plan) -> Vec<String> {
-    let moved: HashSet<_> = plan.selected().map(|resource| &resource.address).collect();
+fn moved_addresses(source: &SourceWorkspace<'_>, plan: &MigrationPlan) -> Vec<String> {
+    let moved: HashSet<_> = plan.selected_resources().map(|resource| &resource.address).collect();
     let staying = source.addresses.iter().filter(|address| !moved.contains(address));
     let staying: HashSet<_> = staying.map(|address| address.resource_address()).collect();
     let mut seen = HashSet::new();
-    let addresses = plan.selected().map(|resource| match resource.address.resource_address() {
+    let addresses = plan.selected_resources().map(|resource| match resource.address.resource_address() {
         whole if staying.contains(&whole) => resource.address.to_string(),
         whole => whole,
     });

@@ -9,23 +9,23 @@ use denobridge_pulumi::Parameter;
 use denobridge_pulumi::conversion::Converter;
 use denobridge_sdk_gen::{ComponentKind, matches_filter};
 
-use super::source::Source;
+use super::source::SourceWorkspace;
 use crate::console::Console;
 use crate::package::{self, Plugin};
-use crate::pulumi::project::AddedPackage;
-use crate::report::Report;
+use crate::pulumi::project::PackageEntry;
+use crate::report::MigrationReport;
 use crate::terraform::state::provider_type;
 use crate::{Error, Flavor, Result};
 
 /// A provider with more resource types is added with only those in use, because its SDK would take minutes to generate.
-const LARGE_PROVIDER: usize = 100;
+const LARGE_PROVIDER_THRESHOLD: usize = 100;
 
 pub(super) struct Package {
     pub converter: Converter,
     /// The arguments for `pulumi package add`. The generic package has none.
     arguments: Vec<String>,
     /// The project's entry for the package.
-    added: Option<AddedPackage>,
+    added: Option<PackageEntry>,
     /// The absolute path of local scripts or of a local provider.
     pub location: Option<PathBuf>,
     /// The project's entry includes too few types, so the package must be added again.
@@ -42,20 +42,20 @@ impl Package {
     }
 
     /// Another instance of the package.
-    pub(super) async fn reload(&self, source: &Source<'_>) -> Result<Converter> {
+    pub(super) async fn reload(&self, source: &SourceWorkspace<'_>) -> Result<Converter> {
         let parameter =
             if self.arguments.is_empty() { Parameter::None } else { Parameter::Arguments(self.arguments.clone()) };
         package::load(source.host, parameter, &source.options.pulumi_folder).await
     }
 
     /// The location as seen from the project, so that it also works in other checkouts.
-    pub(super) fn location_from(&self, project: &Path) -> Option<String> {
+    pub(super) fn relative_location(&self, project: &Path) -> Option<String> {
         let location = self.location.as_ref()?;
         relative(location, project).filter(|_| location.iter().next() == project.iter().next())
     }
 
-    pub(super) fn arguments_from(&self, project: &Path) -> Vec<String> {
-        let portable = |argument: &String| match self.location_from(project) {
+    pub(super) fn portable_arguments(&self, project: &Path) -> Vec<String> {
+        let portable = |argument: &String| match self.relative_location(project) {
             Some(location) if Path::new(argument).is_absolute() => location,
             _ => argument.clone(),
         };
@@ -64,25 +64,25 @@ impl Package {
 }
 
 #[derive(Default)]
-pub(super) struct Packages {
+pub(super) struct PackageCache {
     pub all: Vec<Package>,
     by_source: HashMap<String, Result<usize>>,
 }
 
-impl Packages {
+impl PackageCache {
     /// The index of the package for a provider's source address. Each is loaded once.
     pub(super) async fn get_or_load(
         &mut self,
         source: &str,
-        context: &Source<'_>,
-        report: &mut Report,
+        context: &SourceWorkspace<'_>,
+        report: &mut MigrationReport,
         console: &mut Console,
     ) -> Result<usize> {
         if let Some(known) = self.by_source.get(source) {
             return known.clone();
         }
-        console.step(&format!("Loading the provider {source}"));
-        let index = load(source, context, report).await.and_then(|package| {
+        console.print_step(&format!("Loading the provider {source}"));
+        let index = load_package(source, context, report).await.and_then(|package| {
             if self.all.iter().any(|other| other.name() == package.name()) {
                 let hint = format!("rename one with --package '{source}={source} VERSION --provider-name NAME'");
                 return Err(Error::new(format!("two providers have the package name {}", package.name())).hint(hint));
@@ -98,7 +98,7 @@ impl Packages {
     pub(super) fn plugins(&self) -> Result<Vec<Plugin>> {
         let plugin = |package: &Package| {
             let own = Plugin::from_package(package.converter.package())?;
-            let Some(AddedPackage { source, version, .. }) = package.added.clone() else { return Ok(own) };
+            let Some(PackageEntry { source, version, .. }) = package.added.clone() else { return Ok(own) };
             Ok(Plugin { name: source, version: version.unwrap_or(own.version), ..own })
         };
         self.all.iter().map(plugin).collect()
@@ -116,8 +116,8 @@ fn extend_includes(arguments: &mut Vec<String>, types: &BTreeSet<&str>) -> bool 
     !missing.is_empty()
 }
 
-async fn load(source: &str, context: &Source<'_>, report: &mut Report) -> Result<Package> {
-    let (&Source { host, options, project, .. }, name) = (context, provider_type(source));
+async fn load_package(source: &str, context: &SourceWorkspace<'_>, report: &mut MigrationReport) -> Result<Package> {
+    let (&SourceWorkspace { host, options, project, .. }, name) = (context, provider_type(source));
     if source == "terraform.io/builtin/terraform" {
         return Err(Error::new("it is built into Terraform, so no Pulumi package can manage it")
             .hint("it has no infrastructure, so pass --partial to leave it behind"));
@@ -143,7 +143,7 @@ async fn load(source: &str, context: &Source<'_>, report: &mut Report) -> Result
     let is_extended = added.is_some() && extend_includes(&mut arguments, &types);
     let mut converter =
         package::load(host, Parameter::Arguments(arguments.clone()), folder).await.map_err(|mut error| {
-            if error.0.contains("`provider_installation`") && source.starts_with(Flavor::Terraform.registry()) {
+            if error.0.contains("`provider_installation`") && source.starts_with(Flavor::Terraform.default_registry()) {
                 error =
                     error.hint("include the hostname in its patterns; the Pulumi plugin assumes registry.opentofu.org");
             }
@@ -152,7 +152,7 @@ async fn load(source: &str, context: &Source<'_>, report: &mut Report) -> Result
             ))
         })?;
     let size = converter.package().package.names.tokens().filter(|(kind, _)| *kind == ComponentKind::Resource).count();
-    if size > LARGE_PROVIDER
+    if size > LARGE_PROVIDER_THRESHOLD
         && added.is_none()
         && !arguments.iter().any(|it| it.starts_with("--include") || it.starts_with("--exclude") || it == "--modules")
     {

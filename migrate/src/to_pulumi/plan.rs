@@ -10,26 +10,26 @@ use denobridge_pulumi::state::StateMetadata;
 use denobridge_pulumi::translate::inputs::{Origin, root};
 use denobridge_sdk_gen::{ComponentKind, PropertyPath};
 
-use super::dependencies::{self, Node};
+use super::dependencies::{self, InstanceNode};
 use super::destination::Destination;
 use super::inputs;
-use super::packages::Packages;
-use super::settings::{Evaluator, Settings};
-use super::source::Source;
+use super::packages::PackageCache;
+use super::settings::{ProviderSettings, SettingsEvaluator};
+use super::source::SourceWorkspace;
 use crate::address::Address;
 use crate::console::Console;
 use crate::portability::{describe_inexact_number, describe_unreachable_path};
-use crate::pulumi::deployment::{Deployment, Entry, urn_name};
-use crate::report::{Report, Row};
+use crate::pulumi::deployment::{Deployment, ResourceEntry, urn_name};
+use crate::report::{MigrationReport, ReportRow};
 use crate::terraform::lifecycle::Lifecycle;
 use crate::terraform::sensitivity;
-use crate::terraform::state::{self, Instance, ProviderBlock, TAINTED};
+use crate::terraform::state::{self, Instance, ProviderAddress, TAINTED};
 use crate::{Error, Result};
 
 /// The resources to move.
 #[derive(Default)]
-pub(super) struct Plan {
-    pub packages: Packages,
+pub(super) struct MigrationPlan {
+    pub packages: PackageCache,
     pub providers: Vec<Provider>,
     /// In dependency order.
     pub resources: Vec<Resource>,
@@ -37,8 +37,8 @@ pub(super) struct Plan {
 
 pub(super) struct Provider {
     pub package: usize,
-    pub block: ProviderBlock,
-    pub settings: Settings,
+    pub block: ProviderAddress,
+    pub settings: ProviderSettings,
 }
 
 pub(super) struct Resource {
@@ -69,7 +69,7 @@ impl Resource {
     }
 
     /// The resource options with a boolean value.
-    pub(super) fn flags(&self) -> Vec<(&'static str, bool)> {
+    pub(super) fn boolean_options(&self) -> Vec<(&'static str, bool)> {
         let Lifecycle { prevent_destroy, create_before_destroy, retains, .. } = self.lifecycle;
         // Pulumi cannot revert a delete-first replacement of an object that it retains.
         let flags = [
@@ -83,15 +83,15 @@ impl Resource {
     /// Derives the Pulumi state, in which copies of `secrets` are encrypted too.
     async fn convert(
         &mut self,
-        source: &Source<'_>,
+        source: &SourceWorkspace<'_>,
         instance: &Instance,
         secrets: &Secrets,
-        report: &mut Report,
+        report: &mut MigrationReport,
         console: &mut Console,
     ) -> Result<()> {
         let Self { address, converter, terraform, pulumi, lifecycle, unset, .. } = self;
-        let (names, body) = (converter.names(), source.configuration.resource(address));
-        terraform.value = sensitivity::mark_copies(&terraform.value, secrets);
+        let (names, body) = (converter.names(), source.configuration.resource_body(address));
+        terraform.value = sensitivity::mark_secret_copies(&terraform.value, secrets);
         let mut settable = converter.settable(&terraform.value);
         settable.retain(|name, _| !unset.contains(name));
         let configured = body.map(|_| inputs::configured_inputs(source, address, names, &settable));
@@ -140,7 +140,7 @@ impl Resource {
     }
 
     /// The one entry in `entries` that stands for this resource.
-    pub(super) fn find_in<'e>(&self, entries: &EntriesByName<'e>) -> Result<Option<&'e Entry>> {
+    pub(super) fn find_entry<'e>(&self, entries: &EntriesByName<'e>) -> Result<Option<&'e ResourceEntry>> {
         let candidates = entries.get(&(&*self.token, self.name())).into_iter().flatten();
         let mut found = candidates.filter(|entry| self.destination == self.name() || self.destination == entry.urn);
         match (found.next(), found.next()) {
@@ -152,37 +152,37 @@ impl Resource {
 }
 
 /// Entries by type and name. Resources with different parents can share both.
-pub(super) type EntriesByName<'e> = HashMap<(&'e str, &'e str), Vec<&'e Entry>>;
+pub(super) type EntriesByName<'e> = HashMap<(&'e str, &'e str), Vec<&'e ResourceEntry>>;
 
-pub(super) fn index_by_name<'e>(entries: impl IntoIterator<Item = &'e Entry>) -> EntriesByName<'e> {
+pub(super) fn index_by_name<'e>(entries: impl IntoIterator<Item = &'e ResourceEntry>) -> EntriesByName<'e> {
     let mut index = EntriesByName::new();
     entries.into_iter().for_each(|entry| index.entry((&entry.token, entry.name())).or_default().push(entry));
     index
 }
 
-impl Plan {
+impl MigrationPlan {
     pub(super) async fn new(
-        source: &Source<'_>,
+        source: &SourceWorkspace<'_>,
         existing: Option<&Deployment>,
-        report: &mut Report,
+        report: &mut MigrationReport,
         console: &mut Console,
     ) -> Result<Self> {
-        let selected = source.selected()?;
-        report.warnings.extend(source.names.unused(selected.iter().map(|(address, ..)| address)));
+        let selected = source.selected_instances()?;
+        report.warnings.extend(source.names.unused_entry_notes(selected.iter().map(|(address, ..)| address)));
         if !source.state.outputs.is_empty() {
             report.warn("the outputs of the root module are not moved");
         }
         let mut destination = Destination::new(existing)?;
         let (mut plan, mut decoded) = (Self::default(), Vec::new());
         for (address, resource, instance) in &selected {
-            match plan.decode(source, address, resource, instance, report, console).await {
+            match plan.decode_instance(source, address, resource, instance, report, console).await {
                 Ok(resource) => decoded.push((resource, *instance)),
-                Err(reason) => report.block(address, reason),
+                Err(reason) => report.add_blocked(address, reason),
             }
         }
         plan.evaluate_settings(source, report, console).await;
         if source.options.write {
-            super::unset::find(&mut decoded, source, report, console).await;
+            super::null_arguments::mark_unset(&mut decoded, source, report, console).await;
         }
         let recorded: HashSet<_> = selected.iter().flat_map(|(.., instance)| &instance.dependencies).collect();
         let selected: HashSet<_> = selected.iter().map(|(address, ..)| address).collect();
@@ -191,9 +191,11 @@ impl Plan {
             // Any resource can hold a copy of another's secret, so all secrets must be known before the conversion.
             console.secrets.add_marked(&sensitivity::mark_without_schema(instance));
             if recorded.contains(&address.block_address())
-                && destination.has_name(urn_name(&source.destination(address)))
+                && destination.has_name(urn_name(&source.destination_name(address)))
             {
-                let earlier = plan.decode(source, address, resource, instance, &mut Report::default(), console).await;
+                let earlier = plan
+                    .decode_instance(source, address, resource, instance, &mut MigrationReport::default(), console)
+                    .await;
                 decoded.extend(earlier.map(|resource| (Resource { is_selected: false, ..resource }, *instance)));
             }
         }
@@ -202,23 +204,23 @@ impl Plan {
         let (secrets, total, mut recorded) = (console.secrets.long(), decoded.len(), Vec::new());
         for (done, (mut resource, instance)) in decoded.into_iter().enumerate() {
             console.report_progress(done, total);
-            let (address, mut ignored) = (resource.address.clone(), Report::default());
+            let (address, mut ignored) = (resource.address.clone(), MigrationReport::default());
             let report = if resource.is_selected { &mut *report } else { &mut ignored };
             let converted = resource.convert(source, instance, &secrets, report, console).await;
-            match converted.and_then(|()| destination.admit(resource)) {
+            match converted.and_then(|()| destination.claim(resource)) {
                 Ok(resource) => {
                     plan.resources.push(resource);
                     recorded.push(instance.dependencies.as_slice());
                 }
-                Err(reason) => report.block(address, reason),
+                Err(reason) => report.add_blocked(address, reason),
             }
         }
-        plan.sort(source, &recorded, report);
-        report.rows = plan.selected().map(report_row).collect();
+        plan.sort_resources(source, &recorded, report);
+        report.rows = plan.selected_resources().map(report_row).collect();
         Ok(plan)
     }
 
-    pub(super) fn selected(&self) -> impl Iterator<Item = &Resource> {
+    pub(super) fn selected_resources(&self) -> impl Iterator<Item = &Resource> {
         self.resources.iter().filter(|resource| resource.is_selected)
     }
 
@@ -226,35 +228,40 @@ impl Plan {
         self.resources.iter().filter(|resource| !resource.is_moved)
     }
 
-    async fn evaluate_settings(&mut self, source: &Source<'_>, report: &mut Report, console: &mut Console) {
+    async fn evaluate_settings(
+        &mut self,
+        source: &SourceWorkspace<'_>,
+        report: &mut MigrationReport,
+        console: &mut Console,
+    ) {
         let names =
             |provider: &Provider| &*self.packages.all[provider.package].converter.package().package.names.provider;
         let blocks: Vec<_> = self.providers.iter().map(|provider| (&provider.block, names(provider))).collect();
         let evaluator =
-            Evaluator { workspace: &source.workspace, tracer: source.tracer(), variables: &source.variables };
-        let all = evaluator.settings(&blocks, report, console).await;
+            SettingsEvaluator { workspace: &source.workspace, tracer: source.tracer(), variables: &source.variables };
+        let all = evaluator.evaluate_settings(&blocks, report, console).await;
         for ((block, names), settings) in blocks.iter().zip(&all) {
             let config = root(&settings.values, names, Origin::Program).0;
             console.secrets.add_marked(&config);
             for (name, value) in config.as_entries().into_iter().flatten() {
                 let problem =
                     describe_unreachable_path(name, value, source.workspace.folder, &source.options.pulumi_folder);
-                report
-                    .warnings
-                    .extend(problem.map(|problem| format!("`{name}` of the provider {} {problem}", block.title())));
+                report.warnings.extend(
+                    problem.map(|problem| format!("`{name}` of the provider {} {problem}", block.display_name())),
+                );
             }
         }
         self.providers.iter_mut().zip(all).for_each(|(provider, settings)| provider.settings = settings);
     }
 
     /// Reads an instance. Its Pulumi state is still empty.
-    async fn decode(
+    async fn decode_instance(
         &mut self,
-        source: &Source<'_>,
+        source: &SourceWorkspace<'_>,
         address: &Address,
         resource: &state::Resource,
         instance: &Instance,
-        report: &mut Report,
+        report: &mut MigrationReport,
         console: &mut Console,
     ) -> Result<Resource> {
         if source.deposed.contains(address) {
@@ -263,8 +270,9 @@ impl Plan {
         let legacy =
             || Error::new("its state has the format of Terraform 0.11").hint("run `apply -refresh-only` first");
         let attributes = instance.attributes.as_ref().ok_or_else(legacy)?;
-        let block = resource.provider_of(instance).ok_or_else(|| Error::new("its provider has an invalid address"))?;
-        let provider = self.provider(source, block, report, console).await?;
+        let block =
+            resource.instance_provider(instance).ok_or_else(|| Error::new("its provider has an invalid address"))?;
+        let provider = self.provider_index(source, block, report, console).await?;
         let package = &self.packages.all[self.providers[provider].package];
         let missing = || {
             Error::new(format!("the package {} has no such resource type", package.name()))
@@ -272,16 +280,16 @@ impl Plan {
         };
         let tokens = &package.converter.package().package.names;
         let token = Arc::clone(tokens.token(ComponentKind::Resource, &address.type_name).ok_or_else(missing)?);
-        let destination = source.destination(address);
+        let destination = source.destination_name(address);
         let converter = package.converter.resource(&token, urn_name(&destination))?.ok_or_else(missing)?;
 
         let (value, schema_version) = converter.decode(instance.schema_version, attributes).await?;
-        let value = sensitivity::mark(value, &instance.sensitive_attributes);
+        let value = sensitivity::mark_paths(value, &instance.sensitive_attributes);
         console.secrets.add(converter.block()?, &value);
         let tainted = instance.status.as_deref() == Some(TAINTED);
         let terraform =
             TerraformObject { value, kept: StateMetadata { schema_version, ..instance.metadata()? }, tainted };
-        let (names, body) = (converter.names(), source.configuration.resource(address));
+        let (names, body) = (converter.names(), source.configuration.resource_body(address));
         let mut lifecycle = body.map(Lifecycle::from_resource).unwrap_or_default();
         lifecycle.create_before_destroy |= source.created_first.contains(&address.block_address());
         // OpenTofu records `destroy = false`, so that it also applies after the block is removed.
@@ -311,36 +319,37 @@ impl Plan {
     }
 
     /// The index of the resource's provider.
-    async fn provider(
+    async fn provider_index(
         &mut self,
-        source: &Source<'_>,
-        block: ProviderBlock,
-        report: &mut Report,
+        source: &SourceWorkspace<'_>,
+        block: ProviderAddress,
+        report: &mut MigrationReport,
         console: &mut Console,
     ) -> Result<usize> {
         if let Some(known) = self.providers.iter().position(|provider| provider.block == block) {
             return Ok(known);
         }
         let package = self.packages.get_or_load(&block.source, source, report, console).await?;
-        self.providers.push(Provider { package, block, settings: Settings::default() });
+        self.providers.push(Provider { package, block, settings: ProviderSettings::default() });
         Ok(self.providers.len() - 1)
     }
 
     /// Resolves the dependencies, and puts the resources in their order.
-    fn sort(&mut self, source: &Source<'_>, recorded: &[&[String]], report: &mut Report) {
+    fn sort_resources(&mut self, source: &SourceWorkspace<'_>, recorded: &[&[String]], report: &mut MigrationReport) {
         let nodes = self.resources.iter().zip(recorded);
-        let nodes: Vec<_> =
-            nodes.map(|(it, recorded)| Node { address: &it.address, state: &it.terraform.value, recorded }).collect();
+        let nodes: Vec<_> = nodes
+            .map(|(it, recorded)| InstanceNode { address: &it.address, state: &it.terraform.value, recorded })
+            .collect();
         let blocks = source.addresses.iter().map(Address::block_address).collect();
         let edges = dependencies::resolve(&nodes, &blocks, &mut report.warnings);
-        let edges = crate::order::sort_in_groups(&mut self.resources, &edges, |it| &it.address.module);
+        let edges = crate::toposort::sort_in_groups(&mut self.resources, &edges, |it| &it.address.module);
         for (index, dependencies) in edges.into_iter().enumerate() {
             self.resources[index].dependencies = dependencies;
         }
     }
 }
 
-fn report_row(resource: &Resource) -> Row {
+fn report_row(resource: &Resource) -> ReportRow {
     let options = [
         (resource.terraform.tainted, "tainted"),
         (resource.lifecycle.prevent_destroy, "protect"),
@@ -348,5 +357,5 @@ fn report_row(resource: &Resource) -> Row {
         (resource.lifecycle.retains, "retainOnDelete"),
         (resource.lifecycle.create_before_destroy || resource.lifecycle.retains, "deleteBeforeReplace: false"),
     ];
-    Row::new(resource.is_moved, &resource.address, format!("{} {}", resource.token, resource.name()), options)
+    ReportRow::new(resource.is_moved, &resource.address, format!("{} {}", resource.token, resource.name()), options)
 }

@@ -2,43 +2,43 @@
 
 use std::collections::{BTreeSet, HashSet};
 
-use denobridge_core::well_known::PROVIDER_PREFIX;
+use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
 use denobridge_pulumi::property_value::PropertyMap;
 
 use super::existing_program::ExistingProgram;
-use super::expressions::{Owner, Writer};
+use super::expressions::{DeclarationContext, ExpressionBuilder};
 use super::identifiers;
 use super::packages::Package;
-use super::plan::{Plan, Resource};
-use super::references::References;
-use super::source::Source;
-use super::variables::{Variable, field_shape};
-use crate::address::{Address, Module, Target};
+use super::plan::{MigrationPlan, Resource};
+use super::references::ReferenceResolver;
+use super::source::SourceWorkspace;
+use super::variables::{ConfigVariable, field_shape};
+use crate::address::{Address, ModulePath, Target};
 use crate::console::Console;
 use crate::program::{Declaration, Import, Language, Program, ROOT_SECTION};
-use crate::report::Report;
+use crate::report::MigrationReport;
 use crate::terraform::configuration::Configuration;
-use crate::terraform::syntax::{blocks, strip_interpolation};
+use crate::terraform::syntax::{iter_blocks, strip_interpolation};
 
 /// A program, and the configuration that it needs.
 pub(super) struct GeneratedProgram {
     pub program: Program,
-    pub variables: Vec<Variable>,
+    pub variables: Vec<ConfigVariable>,
 }
 
 /// Records the references of each resource in the plan. Each unknown input becomes an output that depends on the variable
 /// which supplies its value.
 pub(super) fn generate(
-    plan: &mut Plan,
-    source: &Source<'_>,
+    plan: &mut MigrationPlan,
+    source: &SourceWorkspace<'_>,
     language: &Language,
-    report: &mut Report,
+    report: &mut MigrationReport,
     console: &Console,
 ) -> GeneratedProgram {
     let (existing, mut identifiers) =
         (ExistingProgram::read(&source.options.pulumi_folder), identifiers::reserved_identifiers());
     let import = |package: &Package| {
-        let identifier = identifiers.unique(&language.identifier(package.name()));
+        let identifier = identifiers.allocate(&language.to_identifier(package.name()));
         Import { package: package.name().to_owned(), identifier }
     };
     let mut program = Program { imports: plan.packages.all.iter().map(import).collect(), ..Program::default() };
@@ -48,17 +48,17 @@ pub(super) fn generate(
     let mut inputs: Vec<PropertyMap> =
         plan.resources.iter_mut().map(|it| std::mem::take(&mut it.pulumi.inputs)).collect();
 
-    let Plan { packages, providers, resources } = &mut *plan;
-    let mut writer = Writer {
+    let MigrationPlan { packages, providers, resources } = &mut *plan;
+    let mut writer = ExpressionBuilder {
         language,
         secrets: console.secrets.long(),
         tracer: source.tracer(),
         resources,
         names: &names,
-        references: References::new(resources),
+        references: ReferenceResolver::new(resources),
         identifiers,
         configuration: Default::default(),
-        owner: Owner::default(),
+        owner: DeclarationContext::default(),
     };
     let mut provider_names = vec![None; providers.len()];
     for (index, provider) in providers.iter_mut().enumerate() {
@@ -73,19 +73,23 @@ pub(super) fn generate(
             {
                 let key = format!("{}:{}", package.name(), field.pulumi);
                 let mut variable =
-                    Variable::new(key, value, field_shape(field), "a setting of the default provider".to_owned());
+                    ConfigVariable::new(key, value, field_shape(field), "a setting of the default provider".to_owned());
                 variable.is_provider_setting = true;
                 variable.is_secret |= variable.value.as_ref().is_some_and(|text| writer.secrets.contains(text));
                 writer.configuration.variables.push(variable);
             }
             continue;
         };
-        let token = format!("{PROVIDER_PREFIX}{}", package.name());
+        let token = format!("{PROVIDER_TOKEN_PREFIX}{}", package.name());
         let known = existing.identifier(&token, &name).or(existing.identifier("Provider", &name)).cloned();
-        let identifier = known.clone().unwrap_or_else(|| writer.identifiers.unique(&language.identifier(&name)));
-        writer.owner =
-            Owner { identifier: identifier.clone(), title: format!("the provider {name}"), ..Owner::default() };
-        let properties = writer.properties(fields, &mut settings.values, |name| settings.computed.contains(name));
+        let identifier = known.clone().unwrap_or_else(|| writer.identifiers.allocate(&language.to_identifier(&name)));
+        writer.owner = DeclarationContext {
+            identifier: identifier.clone(),
+            title: format!("the provider {name}"),
+            ..DeclarationContext::default()
+        };
+        let properties =
+            writer.convert_properties(fields, &mut settings.values, |name| settings.computed.contains(name));
         provider_names[index] = Some(identifier.clone());
         let (section, package) = (ROOT_SECTION.to_owned(), provider.package);
         let declaration =
@@ -93,15 +97,20 @@ pub(super) fn generate(
         program.declarations.extend(known.is_none().then_some(declaration));
     }
 
-    let (mut ancestry, mut references) = (Ancestry::new(resources), Vec::new());
+    let (mut ancestry, mut references) = (DependencyReducer::new(resources), Vec::new());
     for (index, (resource, inputs)) in resources.iter().zip(&mut inputs).enumerate() {
         let (identifier, title) = (names[index].clone(), resource.address.to_string());
-        writer.owner = Owner { identifier: identifier.clone(), title, resource: Some(index), ..Owner::default() };
+        writer.owner = DeclarationContext {
+            identifier: identifier.clone(),
+            title,
+            resource: Some(index),
+            ..DeclarationContext::default()
+        };
         if resource.is_moved {
             ancestry.all.push(resource.dependencies.iter().copied().collect());
             continue;
         }
-        let properties = writer.properties(resource.converter.names(), inputs, |_| false);
+        let properties = writer.convert_properties(resource.converter.names(), inputs, |_| false);
         let listed =
             ancestry.add(index, &writer.owner, &declared_dependencies(&resource.address, &source.configuration));
         for field in writer.owner.frozen.iter().filter_map(|name| resource.converter.names().by_pulumi(name)) {
@@ -112,7 +121,7 @@ pub(super) fn generate(
             );
         }
         program.declarations.push(Declaration {
-            section: resource.address.module.to_state_syntax().unwrap_or_else(|| ROOT_SECTION.to_owned()),
+            section: resource.address.module.to_state_string().unwrap_or_else(|| ROOT_SECTION.to_owned()),
             identifier,
             name: resource.name().to_owned(),
             package: providers[resource.provider].package,
@@ -120,7 +129,7 @@ pub(super) fn generate(
             properties,
             provider: provider_names[resource.provider].clone(),
             depends_on: listed.into_iter().map(|index| names[index].clone()).collect(),
-            flags: resource.flags(),
+            flags: resource.boolean_options(),
             ignore_changes: resource.ignore_changes.clone(),
         });
         references.push((index, std::mem::take(&mut writer.owner.referenced)));
@@ -138,12 +147,12 @@ pub(super) fn generate(
 fn declared_dependencies(address: &Address, configuration: &Configuration) -> Vec<Target> {
     let steps = &address.module.0;
     let calls = steps.iter().enumerate().filter_map(|(depth, call)| {
-        let module = Module(steps[..depth].to_vec());
+        let module = ModulePath(steps[..depth].to_vec());
         Some((&configuration.block(&module, &format!("module.{}", call.name))?.body, module))
     });
-    let own = configuration.resource(address).map(|body| (body, address.module.clone()));
+    let own = configuration.resource_body(address).map(|body| (body, address.module.clone()));
     let targets = calls.chain(own).flat_map(|(body, module)| {
-        let entries = blocks(&body["depends_on"]).filter_map(|entry| entry.as_str());
+        let entries = iter_blocks(&body["depends_on"]).filter_map(|entry| entry.as_str());
         entries.filter_map(move |entry| Target::parse(&format!("{module}{}", strip_interpolation(entry))))
     });
     targets.collect()
@@ -153,7 +162,7 @@ fn declared_dependencies(address: &Address, configuration: &Configuration) -> Ve
 ///
 /// Terraform records a dependency on every instance of a block, including indirect ones. A reference to one instance stands
 /// for the block, unless the resource depends on the others in a way that the program does not show.
-struct Ancestry<'p> {
+struct DependencyReducer<'p> {
     resources: &'p [Resource],
     /// The first index of each resource's block.
     blocks: Vec<usize>,
@@ -161,7 +170,7 @@ struct Ancestry<'p> {
     all: Vec<HashSet<usize>>,
 }
 
-impl<'p> Ancestry<'p> {
+impl<'p> DependencyReducer<'p> {
     fn new(resources: &'p [Resource]) -> Self {
         let mut first = std::collections::HashMap::new();
         let block = |(index, it): (usize, &Resource)| *first.entry(it.address.block_address()).or_insert(index);
@@ -169,13 +178,13 @@ impl<'p> Ancestry<'p> {
     }
 
     /// Adds the next resource, and returns the dependencies that its references do not imply.
-    fn add(&mut self, index: usize, owner: &Owner, written: &[Target]) -> BTreeSet<usize> {
+    fn add(&mut self, index: usize, owner: &DeclarationContext, written: &[Target]) -> BTreeSet<usize> {
         let mut implied: HashSet<_> = owner.referenced.values().flatten().copied().collect();
         implied.extend(owner.referenced.values().flatten().flat_map(|it| &self.all[*it]));
         let mut covered: HashSet<_> = implied.iter().map(|it| self.blocks[*it]).collect();
         let mut listed = BTreeSet::new();
         for &other in self.resources[index].dependencies.iter().rev() {
-            let is_written = || written.iter().any(|target| target.selects(&self.resources[other].address));
+            let is_written = || written.iter().any(|target| target.matches(&self.resources[other].address));
             let is_needed = !covered.contains(&self.blocks[other]) || owner.hidden.contains(&other) || is_written();
             if is_needed && implied.insert(other) {
                 listed.insert(other);

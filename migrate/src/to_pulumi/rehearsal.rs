@@ -2,28 +2,28 @@
 
 use std::collections::HashMap;
 
-use super::entries::PlacedEntries;
-use super::plan::{Plan, Resource};
+use super::entries::NewEntries;
+use super::plan::{MigrationPlan, Resource};
 use crate::Result;
 use crate::console::Console;
 use crate::pulumi::deployment::Deployment;
 use crate::pulumi::scratch::ScratchBackend;
-use crate::pulumi::{Settings, Stack, Step};
-use crate::rehearsal::{Change, ensure_unchanged, values_may_match};
+use crate::pulumi::{PreviewStep, Stack, StackConfig};
+use crate::rehearsal::{PlannedChange, ensure_unchanged, values_may_match};
 use crate::terraform::Workspace;
 
 const STACK_REFERENCE: &str = "::pulumi:pulumi:StackReference::";
 
 pub(super) struct Rehearsal<'a> {
-    pub plan: &'a Plan,
+    pub plan: &'a MigrationPlan,
     pub stack: &'a Stack<'a>,
     pub project: &'a str,
-    pub placed: &'a PlacedEntries,
+    pub placed: &'a NewEntries,
 }
 
 impl Rehearsal<'_> {
     /// The user's commands may set a variable differently, so only reading the objects confirms a setting that uses one.
-    fn refreshes(&self) -> bool {
+    fn needs_refresh(&self) -> bool {
         self.plan.new_resources().any(|resource| self.plan.providers[resource.provider].settings.uses_variables)
     }
 
@@ -31,53 +31,54 @@ impl Rehearsal<'_> {
     pub(super) async fn preview(
         &self,
         mut deployment: Deployment,
-        settings: &Settings,
-        earlier: &[Step],
-    ) -> Result<Vec<Step>> {
+        settings: &StackConfig,
+        earlier: &[PreviewStep],
+    ) -> Result<Vec<PreviewStep>> {
         let scratch = ScratchBackend::new()?;
         let references = earlier.iter().filter(|step| step.urn.contains(STACK_REFERENCE));
         for name in references.filter_map(|step| step.new_state.as_ref()?.inputs.get("name")?.as_str()) {
             scratch.add_referenced_stack(self.stack, self.project, name).await?;
         }
-        deployment.add(self.placed.entries.clone())?;
-        scratch.add(self.project, self.stack.short_name(), &deployment)?;
-        scratch.preview(self.stack, settings, self.refreshes()).await
+        deployment.add_entries(self.placed.entries.clone())?;
+        scratch.add_stack(self.project, self.stack.short_name(), &deployment)?;
+        scratch.preview(self.stack, settings, self.needs_refresh()).await
     }
 
     /// The changes of a preview. The state of a new provider is taken from the program, so its update is not one.
-    pub(super) fn changes(&self, steps: &[Step]) -> Vec<Change> {
+    pub(super) fn changes(&self, steps: &[PreviewStep]) -> Vec<PlannedChange> {
         let providers: Vec<_> = self.placed.entries.iter().filter(|entry| entry.provided_package().is_some()).collect();
-        let is_adopted = |change: &Change| change.action == "update" && providers.iter().any(|it| it.urn == change.id);
-        steps.iter().filter_map(Step::change).filter(|change| !is_adopted(change)).collect()
+        let is_adopted =
+            |change: &PlannedChange| change.action == "update" && providers.iter().any(|it| it.urn == change.id);
+        steps.iter().filter_map(PreviewStep::to_change).filter(|change| !is_adopted(change)).collect()
     }
 
     /// Fails if a moving resource has a change that Terraform does not plan.
-    pub(super) async fn compare(
+    pub(super) async fn ensure_changes_expected(
         &self,
-        changes: &[Change],
+        changes: &[PlannedChange],
         workspace: &Workspace<'_>,
         console: &mut Console,
     ) -> Result<()> {
         let moving = self.placed.urns.iter().zip(&self.plan.resources).filter(|(_, resource)| !resource.is_moved);
         let moving: HashMap<_, _> = moving.collect();
-        let mut own: Vec<(&Change, &Resource)> =
+        let mut own: Vec<(&PlannedChange, &Resource)> =
             changes.iter().filter_map(|it| Some((it, *moving.get(&it.id)?))).collect();
         own.retain(|(change, resource)| !(resource.terraform.tainted && change.action == "replace"));
         if own.is_empty() {
             return Ok(());
         }
-        console.step(&format!("Running `{} plan` to compare the changes", workspace.flavor.program()));
-        let source = workspace.plan(&[format!("-refresh={}", self.refreshes())], |command| command).await;
+        console.print_step(&format!("Running `{} plan` to compare the changes", workspace.flavor.program()));
+        let source = workspace.plan(&[format!("-refresh={}", self.needs_refresh())], |command| command).await;
         let planned: HashMap<_, _> = source.iter().flatten().map(|change| (change.id.as_str(), change)).collect();
         // With the wrong variables, both tools would miss the object.
-        let is_expected = |(change, resource): &(&Change, &Resource)| {
+        let is_expected = |(change, resource): &(&PlannedChange, &Resource)| {
             let translate = |name: &str| Some(resource.converter.names().by_pulumi(name)?.terraform.to_string());
             let planned = planned.get(resource.address.to_string().as_str());
-            let agrees = |planned: &Change, name: &String| {
+            let agrees = |planned: &PlannedChange, name: &String| {
                 translate(name).is_none_or(|attribute| values_may_match(&change.after[name], planned, &attribute))
             };
-            let is_shown = |it: &&Change| {
-                change.is_part_of(it, translate) && change.properties.iter().all(|name| agrees(it, name))
+            let is_shown = |it: &&PlannedChange| {
+                change.is_covered_by(it, translate) && change.properties.iter().all(|name| agrees(it, name))
             };
             change.action != "create" && planned.is_some_and(is_shown)
         };

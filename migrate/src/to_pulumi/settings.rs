@@ -10,24 +10,24 @@ use denobridge_sdk_gen::{Field, ObjectNames, Shape};
 use hcl_edit::parser::parse_expr;
 use serde_json::Value as Json;
 
-use crate::address::{Key, Module};
-use crate::code::{is_credential, quoted};
+use crate::address::{InstanceKey, ModulePath};
 use crate::console::Console;
-use crate::report::Report;
+use crate::hcl_writer::{is_credential, quoted};
+use crate::report::MigrationReport;
 use crate::terraform::Workspace;
 use crate::terraform::origins::{Selector, Tracer};
-use crate::terraform::state::ProviderBlock;
+use crate::terraform::state::ProviderAddress;
 use crate::terraform::syntax::{
-    argument_source, blocks, dynamic_blocks, expression_source, literal_string, to_native_syntax,
+    argument_source, dynamic_blocks, expression_source, iter_blocks, literal_string, to_native_syntax,
 };
-use crate::terraform::variables::{EvaluatedValue, Variables};
+use crate::terraform::variables::{EvaluatedValue, VariableSources};
 
 /// The lines of a failure to show. A crash is followed by a long stack trace.
-const ERROR_LINES: usize = 4;
+const MAX_ERROR_LINES: usize = 4;
 
 /// The settings of one provider block.
 #[derive(Default)]
-pub(super) struct Settings {
+pub(super) struct ProviderSettings {
     /// Credentials are secret. The parts that could not be evaluated are unknown.
     pub values: PropertyMap,
     /// The settings that have expressions, and so may differ between workspaces.
@@ -37,12 +37,12 @@ pub(super) struct Settings {
 }
 
 /// Returns the value of an expression in native syntax.
-type Evaluate<'e> = dyn FnMut(&str) -> Option<EvaluatedValue> + 'e;
+type EvaluateFn<'e> = dyn FnMut(&str) -> Option<EvaluatedValue> + 'e;
 
-pub(super) struct Evaluator<'a> {
+pub(super) struct SettingsEvaluator<'a> {
     pub workspace: &'a Workspace<'a>,
     pub tracer: Tracer<'a>,
-    pub variables: &'a Variables,
+    pub variables: &'a VariableSources,
 }
 
 /// An expression of a provider block, as seen from the root module.
@@ -51,17 +51,17 @@ struct RootExpression {
     is_credential: bool,
 }
 
-impl Evaluator<'_> {
+impl SettingsEvaluator<'_> {
     /// Evaluates the settings of all providers with one command.
-    pub(super) async fn settings(
+    pub(super) async fn evaluate_settings(
         &self,
-        providers: &[(&ProviderBlock, &ObjectNames)],
-        report: &mut Report,
+        providers: &[(&ProviderAddress, &ObjectNames)],
+        report: &mut MigrationReport,
         console: &mut Console,
-    ) -> Vec<Settings> {
+    ) -> Vec<ProviderSettings> {
         let (mut all, mut expressions) = (Vec::new(), HashMap::new());
         for (index, (block, names)) in providers.iter().enumerate() {
-            let mut settings = Settings::default();
+            let mut settings = ProviderSettings::default();
             for field in names.fields() {
                 let mut collect = |source: &str| {
                     settings.computed.insert(field.pulumi.to_string());
@@ -70,14 +70,17 @@ impl Evaluator<'_> {
                     expressions.extend(rooted.map(|rooted| ((index, source.to_owned()), rooted)));
                     None
                 };
-                self.tracer.configuration.provider(block).and_then(|body| evaluate_argument(field, body, &mut collect));
+                self.tracer
+                    .configuration
+                    .provider_body(block)
+                    .and_then(|body| evaluate_argument(field, body, &mut collect));
             }
             all.push(settings);
         }
         let (keys, rooted): (Vec<_>, Vec<_>) = expressions.into_iter().unzip();
         let mut values = HashMap::new();
         if !rooted.is_empty() {
-            console.step("Evaluating the provider settings");
+            console.print_step("Evaluating the provider settings");
             let evaluated =
                 self.evaluate(&rooted.iter().map(|it| it.source.as_str()).collect::<Vec<_>>(), report, console).await;
             values.extend(keys.into_iter().zip(evaluated.into_iter().zip(&rooted)));
@@ -89,7 +92,7 @@ impl Evaluator<'_> {
                     .clone()
                     .map(|it| EvaluatedValue { is_sensitive: it.is_sensitive || rooted.is_credential, ..it })
             };
-            if let Some(body) = self.tracer.configuration.provider(block) {
+            if let Some(body) = self.tracer.configuration.provider_body(block) {
                 settings.values = outputs::root(&evaluate_object(names, body, &mut look_up), names);
             }
         }
@@ -97,7 +100,12 @@ impl Evaluator<'_> {
     }
 
     /// One expression can crash the console, so after a failure each is evaluated by itself.
-    async fn evaluate(&self, sources: &[&str], report: &mut Report, console: &Console) -> Vec<Option<EvaluatedValue>> {
+    async fn evaluate(
+        &self,
+        sources: &[&str],
+        report: &mut MigrationReport,
+        console: &Console,
+    ) -> Vec<Option<EvaluatedValue>> {
         if let Ok(all) = self.workspace.evaluate(sources).await {
             return all;
         }
@@ -109,7 +117,7 @@ impl Evaluator<'_> {
                         .redact_error(&error)
                         .to_string()
                         .lines()
-                        .take(ERROR_LINES)
+                        .take(MAX_ERROR_LINES)
                         .collect::<Vec<_>>()
                         .join("\n");
                     report.warn(format!("a provider setting was not evaluated. {reason}"));
@@ -124,15 +132,16 @@ impl Evaluator<'_> {
     /// Returns `None` if the console cannot evaluate the expression, or could use the wrong variable file.
     fn to_root_expression(
         &self,
-        block: &ProviderBlock,
+        block: &ProviderAddress,
         setting: &str,
         source: &str,
         uses_variables: &mut bool,
-        report: &mut Report,
+        report: &mut MigrationReport,
     ) -> Option<RootExpression> {
         let (mut module, mut source) = (block.module.clone(), source.to_owned());
-        if let Some(Key::Name(key)) = block.key.as_ref().filter(|_| source.contains("each")) {
-            let (all, key) = (argument_source(self.tracer.configuration.provider(block)?, "for_each"), quoted(key));
+        if let Some(InstanceKey::Name(key)) = block.key.as_ref().filter(|_| source.contains("each")) {
+            let (all, key) =
+                (argument_source(self.tracer.configuration.provider_body(block)?, "for_each"), quoted(key));
             let value = format!("{{ for key, value in {all} : key => value }}[{key}]");
             source = format!("[for each in [{{ key = {key}, value = {value} }}] : {source}][0]");
         }
@@ -140,12 +149,12 @@ impl Evaluator<'_> {
         while let Some(call) = module.0.pop() {
             let (name, configuration) = (source.strip_prefix("var.")?, self.tracer.configuration);
             let passed = configuration.block(&module, &format!("module.{}", call.name))?.argument(name);
-            let child = Module([module.0.clone(), vec![call]].concat());
+            let child = ModulePath([module.0.clone(), vec![call]].concat());
             source = expression_source(passed.or_else(|| configuration.block(&child, &source)?.argument("default"))?);
         }
         let expression = parse_expr(&source).ok().filter(|_| !source.contains('\n'))?;
-        let origins = self.tracer.expression(&module, &expression, &[Selector::Everything]);
-        let subject = format!("`{setting}` of the provider {}", block.title());
+        let origins = self.tracer.trace_expression(&module, &expression, &[Selector::Everything]);
+        let subject = format!("`{setting}` of the provider {}", block.display_name());
         if let Some((name, file)) =
             origins.variables.iter().find_map(|name| self.variables.undecided.get_key_value(name))
         {
@@ -162,7 +171,7 @@ impl Evaluator<'_> {
     }
 }
 
-fn evaluate_object(names: &ObjectNames, body: &Json, evaluate: &mut Evaluate<'_>) -> Value {
+fn evaluate_object(names: &ObjectNames, body: &Json, evaluate: &mut EvaluateFn<'_>) -> Value {
     Value::object(
         names
             .fields()
@@ -170,7 +179,7 @@ fn evaluate_object(names: &ObjectNames, body: &Json, evaluate: &mut Evaluate<'_>
     )
 }
 
-fn evaluate_argument(field: &Field, body: &Json, evaluate: &mut Evaluate<'_>) -> Option<Value> {
+fn evaluate_argument(field: &Field, body: &Json, evaluate: &mut EvaluateFn<'_>) -> Option<Value> {
     let name = &*field.terraform;
     let value = match dynamic_blocks(body).any(|(label, _)| label == name) {
         true => evaluate_expression(&argument_source(body, name), &field.shape, evaluate),
@@ -190,39 +199,41 @@ fn mark_credentials(name: &str, value: Value, shape: &Shape) -> Value {
     value.with_marks(if is_secret { Marks::SECRET } else { Marks::NONE })
 }
 
-fn evaluate_expression(source: &str, shape: &Shape, evaluate: &mut Evaluate<'_>) -> Value {
+fn evaluate_expression(source: &str, shape: &Shape, evaluate: &mut EvaluateFn<'_>) -> Value {
     let Some(EvaluatedValue { value, is_sensitive }) = evaluate(source) else { return Value::unknown(Type::Dynamic) };
     let marks = if is_sensitive && !value.is_null() { Marks::SECRET } else { Marks::NONE };
-    convert(&value, shape, None).with_marks(marks)
+    convert_json(&value, shape, None).with_marks(marks)
 }
 
 /// The value of an argument in JSON syntax. An expression that `evaluate` has no value for is unknown.
-pub(super) fn evaluate_json(written: &Json, shape: &Shape, evaluate: &mut Evaluate<'_>) -> Value {
-    convert(written, shape, Some(evaluate))
+pub(super) fn evaluate_json(written: &Json, shape: &Shape, evaluate: &mut EvaluateFn<'_>) -> Value {
+    convert_json(written, shape, Some(evaluate))
 }
 
 /// Without `evaluate`, strings are values instead of templates.
-fn convert(written: &Json, shape: &Shape, mut evaluate: Option<&mut Evaluate<'_>>) -> Value {
+fn convert_json(written: &Json, shape: &Shape, mut evaluate: Option<&mut EvaluateFn<'_>>) -> Value {
     let element = shape.element().unwrap_or(&Shape::Dynamic);
     match (written, shape, &mut evaluate) {
         (Json::String(template), _, Some(evaluate)) => match literal_string(template) {
-            Some(text) => convert(&text.into(), shape, None),
+            Some(text) => convert_json(&text.into(), shape, None),
             None => evaluate_expression(&to_native_syntax(written), shape, evaluate),
         },
-        (Json::Array(_) | Json::Object(_), Shape::Object(names), _) => match (blocks(written).next(), evaluate) {
+        (Json::Array(_) | Json::Object(_), Shape::Object(names), _) => match (iter_blocks(written).next(), evaluate) {
             (None, _) => Value::null(Type::Dynamic),
             (Some(body), Some(evaluate)) => evaluate_object(names, body, evaluate),
             (Some(body), None) => Value::object(names.fields().filter_map(|field| {
-                let value = convert(body.get(&*field.terraform)?, &field.shape, None);
+                let value = convert_json(body.get(&*field.terraform)?, &field.shape, None);
                 Some((Arc::clone(&field.terraform), mark_credentials(&field.terraform, value, &field.shape)))
             })),
         },
-        (Json::Object(_), Shape::List(_) | Shape::Set(_), _) => Value::tuple([convert(written, element, evaluate)]),
+        (Json::Object(_), Shape::List(_) | Shape::Set(_), _) => {
+            Value::tuple([convert_json(written, element, evaluate)])
+        }
         (Json::Array(items), ..) => {
-            Value::tuple(items.iter().map(|item| convert(item, element, evaluate.as_deref_mut())))
+            Value::tuple(items.iter().map(|item| convert_json(item, element, evaluate.as_deref_mut())))
         }
         (Json::Object(entries), ..) => Value::object(entries.iter().map(|(key, entry)| {
-            (key.as_str(), mark_credentials(key, convert(entry, element, evaluate.as_deref_mut()), element))
+            (key.as_str(), mark_credentials(key, convert_json(entry, element, evaluate.as_deref_mut()), element))
         })),
         // Terraform converts between primitive types, but Pulumi programs do not.
         (_, Shape::String | Shape::Number | Shape::Bool, _) => {

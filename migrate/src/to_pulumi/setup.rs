@@ -8,17 +8,17 @@ use denobridge_process::shell::Shell;
 
 use super::existing_program::ExistingProgram;
 use super::packages::Package;
-use super::plan::Plan;
+use super::plan::MigrationPlan;
 use super::program::GeneratedProgram;
-use super::variables::Variable;
+use super::variables::ConfigVariable;
 use crate::console::Console;
 use crate::names::snake_case;
 use crate::package::Plugin;
-use crate::program::{Kind, Language, pcl_source};
+use crate::program::{ConfigType, Language, pcl_source};
 use crate::pulumi::deployment::{Deployment, is_default_provider};
-use crate::pulumi::project::{AddedPackage, Project};
-use crate::pulumi::{Settings, Stack, command};
-use crate::work_folder::{WorkFolder, scratch_folder};
+use crate::pulumi::project::{PackageEntry, Project};
+use crate::pulumi::{Stack, StackConfig, command};
+use crate::work_dir::{WorkDir, private_temp_dir};
 use crate::{Error, Options, Result};
 
 /// This file exists from the generation of a project until its dependencies are installed.
@@ -27,39 +27,41 @@ const UNFINISHED_MARKER: &str = "unfinished";
 const PROJECT_FILE: &str = "Pulumi.yaml";
 
 /// The relative paths and contents of a project's files.
-type Files = Vec<(PathBuf, Vec<u8>)>;
+type ProjectFiles = Vec<(PathBuf, Vec<u8>)>;
 
-pub(super) struct Setup<'a> {
+pub(super) struct ProjectSetup<'a> {
     pub options: &'a Options,
     pub stack: &'a Stack<'a>,
-    pub folder: &'a WorkFolder,
-    pub plan: &'a Plan,
+    pub folder: &'a WorkDir,
+    pub plan: &'a MigrationPlan,
     pub plugins: &'a [Plugin],
     pub generated: &'a GeneratedProgram,
     pub language: &'a Language,
 }
 
-impl Setup<'_> {
+impl ProjectSetup<'_> {
     /// Generates the project if there is none, and adds the missing packages. Returns whether the project is new.
     pub(super) async fn ensure_project(&self, console: &mut Console) -> Result<(Project, bool)> {
         let (folder, marker) = (&self.options.pulumi_folder, self.folder.path(UNFINISHED_MARKER));
         let is_new = Project::read(folder)?.is_none();
         if is_new {
-            console.step("Generating the program");
+            console.print_step("Generating the program");
             std::fs::write(&marker, "").map_err(Error::io("create", &marker))?;
             let name = folder.file_name().unwrap_or_default().to_string_lossy();
-            let mut files = self.files(&snake_case(&name).replace('_', "-")).await?;
-            let project = files.iter_mut().filter(|(file, _)| self.lists_packages() && file == Path::new(PROJECT_FILE));
+            let mut files = self.generate_files(&snake_case(&name).replace('_', "-")).await?;
+            let project = files
+                .iter_mut()
+                .filter(|(file, _)| self.installs_packages_in_bulk() && file == Path::new(PROJECT_FILE));
             for (_, content) in project {
-                content.extend(self.package_list()?.into_bytes());
+                content.extend(self.render_packages()?.into_bytes());
             }
-            write_new(files, folder)?;
+            write_new_files(files, folder)?;
         }
         let project = Project::read(folder)?.ok_or_else(|| Error::new("`pulumi convert` generated no project"))?;
         self.add_packages(&project, console).await?;
-        if marker.exists() && (self.lists_packages() || matches!(self.language, Language::Other(_))) {
-            console.step("Installing the program's dependencies");
-            command(folder, "install").arguments(["--no-plugins"]).run().await?;
+        if marker.exists() && (self.installs_packages_in_bulk() || matches!(self.language, Language::Other(_))) {
+            console.print_step("Installing the program's dependencies");
+            command(folder, "install").args(["--no-plugins"]).run().await?;
         }
         let _ = std::fs::remove_file(marker);
         Ok((project, is_new))
@@ -67,15 +69,15 @@ impl Setup<'_> {
 
     /// Whether a new project lists its packages for one `pulumi install`. Each `pulumi package add` would build the earlier
     /// SDKs again.
-    fn lists_packages(&self) -> bool {
+    fn installs_packages_in_bulk(&self) -> bool {
         matches!(self.language, Language::Python | Language::TypeScript)
             && self.plugins.iter().all(|it| it.parameter.is_some())
     }
 
-    fn package_list(&self) -> Result<String> {
+    fn render_packages(&self) -> Result<String> {
         let entry = |(package, plugin): (&Package, &Plugin)| {
-            let parameters = package.arguments_from(&self.options.pulumi_folder);
-            let added = AddedPackage { source: plugin.name.clone(), version: Some(plugin.version.clone()), parameters };
+            let parameters = package.portable_arguments(&self.options.pulumi_folder);
+            let added = PackageEntry { source: plugin.name.clone(), version: Some(plugin.version.clone()), parameters };
             (package.name().to_owned(), added)
         };
         let packages: BTreeMap<_, _> = self.plan.packages.all.iter().zip(self.plugins).map(entry).collect();
@@ -92,7 +94,7 @@ impl Setup<'_> {
             if !needs_sdk || (is_listed && !package.is_extended) {
                 continue;
             }
-            let arguments = [vec![plugin.name.clone(), "--".to_owned()], package.arguments_from(folder)].concat();
+            let arguments = [vec![plugin.name.clone(), "--".to_owned()], package.portable_arguments(folder)].concat();
             if project.uses_global_python(folder) {
                 let add = ["pulumi", "package", "add"].into_iter().chain(arguments.iter().map(String::as_str));
                 let problem =
@@ -102,19 +104,20 @@ impl Setup<'_> {
                     Error::new(problem).hint(format!("set the runtime option `virtualenv`, or run `{add}` yourself"))
                 );
             }
-            console.step(&format!("Adding the package {}", package.name()));
-            command(folder, "package add").arguments(arguments).run().await?;
+            console.print_step(&format!("Adding the package {}", package.name()));
+            command(folder, "package add").args(arguments).run().await?;
             if plugin.parameter.is_none() && self.plugins.len() > 1 {
                 let rename = "under `packages`, rename the key `denobridge` to `denobridge-generic`";
-                console.list("Warnings:", [format!("{rename}, or `pulumi install` will skip the other packages")]);
+                console
+                    .print_list("Warnings:", [format!("{rename}, or `pulumi install` will skip the other packages")]);
             }
         }
         Ok(())
     }
 
-    async fn files(&self, project: &str) -> Result<Files> {
+    async fn generate_files(&self, project: &str) -> Result<ProjectFiles> {
         let Language::Other(language) = self.language else {
-            let files = self.language.files(project, &self.generated.program).into_iter().flatten();
+            let files = self.language.project_files(project, &self.generated.program).into_iter().flatten();
             return Ok(files.map(|(name, text)| (name.into(), text.into())).collect());
         };
         // The generator runs in another folder, so local packages need absolute paths.
@@ -124,12 +127,12 @@ impl Setup<'_> {
                 plugin.parameter = plugin.parameter.take().map(|it| it.with_location(&location.to_string_lossy()));
             }
         }
-        let scratch = scratch_folder()?;
+        let scratch = private_temp_dir()?;
         let source = scratch.path().join("main.pp");
         std::fs::write(&source, pcl_source(&self.generated.program, &plugins)).map_err(Error::io("write", &source))?;
         let flags = ["--from=pcl", "--generate-only", "--out=out", "--language", language, "--name", project];
-        command(scratch.path(), "convert").arguments(flags).run().await?;
-        converted_files(&scratch.path().join("out"), Path::new(""))
+        command(scratch.path(), "convert").args(flags).run().await?;
+        read_converted_files(&scratch.path().join("out"), Path::new(""))
     }
 
     /// Creates the stack. A new project may share its name with an existing one, whose resources were not compared.
@@ -137,7 +140,7 @@ impl Setup<'_> {
         let name = &self.stack.name;
         let mut deployment = self.stack.export().await?;
         if deployment.is_none() {
-            console.step(&format!("Creating the stack {name}"));
+            console.print_step(&format!("Creating the stack {name}"));
             self.stack.create().await?;
             deployment = self.stack.export().await?;
         }
@@ -154,38 +157,38 @@ impl Setup<'_> {
         project: &Project,
         deployment: &Deployment,
         console: &mut Console,
-    ) -> Result<Settings> {
+    ) -> Result<StackConfig> {
         let (mut settings, program) =
-            (self.stack.configuration().await?, ExistingProgram::read(&self.options.pulumi_folder));
+            (self.stack.read_config().await?, ExistingProgram::read(&self.options.pulumi_folder));
         let defaults = deployment.resources.iter().filter(|entry| is_default_provider(entry.name()));
         let in_use: Vec<_> = defaults.filter_map(|entry| entry.provided_package()).collect();
-        let is_needed = |variable: &&Variable| match variable.package() {
+        let is_needed = |variable: &&ConfigVariable| match variable.package() {
             // A new setting would also apply to the resources that the stack already has.
             Some(package) => !in_use.contains(&package),
             None => program.reads_key(&variable.key) || (variable.is_provider_setting && !self.options.verify),
         };
-        let is_outdated = |variable: &&Variable| {
+        let is_outdated = |variable: &&ConfigVariable| {
             let values = settings.get(&variable.qualified_key(&project.name)).zip(variable.value.as_ref());
             variable.package().is_none() && values.is_some_and(|(setting, value)| setting.value != *value)
         };
         let outdated = self.generated.variables.iter().filter(is_needed).filter(is_outdated);
         let title =
             "The stack has other values than the workspace for these keys. To copy them again, run this and repeat:";
-        console.list(title, outdated.map(|variable| self.stack.command_line(["config", "rm", &variable.key])));
+        console.print_list(title, outdated.map(|variable| self.stack.format_command(["config", "rm", &variable.key])));
         let unset = self.generated.variables.iter().filter(is_needed);
         let unset: Vec<_> = unset.filter(|it| !settings.contains_key(&it.qualified_key(&project.name))).collect();
         let mut missing = Vec::new();
         for variable in &unset {
             let Some(value) = &variable.value else {
-                missing.push(self.set_command(variable));
+                missing.push(self.config_set_command(variable));
                 continue;
             };
-            console.step(&format!("Setting {}", variable.key));
-            self.stack.configure(&variable.qualified_key(&project.name), value, variable.is_secret).await?;
+            console.print_step(&format!("Setting {}", variable.key));
+            self.stack.set_config(&variable.qualified_key(&project.name), value, variable.is_secret).await?;
         }
         if !unset.is_empty() && missing.is_empty() {
             // The rehearsal must see the values as Pulumi stored them.
-            settings = self.stack.configuration().await?;
+            settings = self.stack.read_config().await?;
         }
         settings.values().filter(|setting| setting.secret).for_each(|it| console.secrets.add_text(&it.value));
         if missing.is_empty() {
@@ -196,10 +199,13 @@ impl Setup<'_> {
     }
 
     /// The command that sets a variable, on a new line. It prompts for a secret.
-    fn set_command(&self, Variable { key, kind, is_secret, value, example, .. }: &Variable) -> String {
+    fn config_set_command(
+        &self,
+        ConfigVariable { key, kind, is_secret, value, example, .. }: &ConfigVariable,
+    ) -> String {
         let words = if *is_secret { ["--secret", key] } else { [key.as_str(), value.as_ref().unwrap_or(example)] };
-        let command = self.stack.command_line(["config", "set"].into_iter().chain(words));
-        let shows_example = *is_secret && *kind != Kind::String && value.is_none();
+        let command = self.stack.format_command(["config", "set"].into_iter().chain(words));
+        let shows_example = *is_secret && *kind != ConfigType::String && value.is_none();
         format!(
             "\n  {command}{}",
             if shows_example { format!("\n    Enter a value such as {example}") } else { String::new() }
@@ -209,7 +215,7 @@ impl Setup<'_> {
     /// The error for configuration keys that differ from the `provider` blocks.
     pub(super) fn settings_mismatch_error(&self, keys: &BTreeSet<String>) -> Error {
         let variables = self.generated.variables.iter().filter(|variable| keys.contains(&variable.key));
-        let commands: String = variables.map(|variable| self.set_command(variable)).collect();
+        let commands: String = variables.map(|variable| self.config_set_command(variable)).collect();
         let problem =
             "no state was written, because the stack's default provider lacks these settings of the `provider` block";
         Error::new(format!("{problem}:{commands}")).hint(
@@ -224,7 +230,7 @@ impl Setup<'_> {
         if folder.exists() {
             std::fs::remove_dir_all(&folder).map_err(Error::io("remove", &folder))?;
         }
-        write_new(self.files(&project.name).await?, &folder)?;
+        write_new_files(self.generate_files(&project.name).await?, &folder)?;
         let list = undeclared.join("\n  ");
         let problem =
             "no state was written, because `pulumi up` would delete resources that the program does not declare";
@@ -235,7 +241,7 @@ impl Setup<'_> {
 }
 
 /// Writes files without replacing any.
-fn write_new(mut files: Files, folder: &Path) -> Result<()> {
+fn write_new_files(mut files: ProjectFiles, folder: &Path) -> Result<()> {
     files.retain(|(file, _)| file != Path::new(".gitignore") || !folder.join(file).exists());
     // The project file comes last, so that an interrupted run is repeated.
     files.sort_by_key(|(file, _)| file == Path::new(PROJECT_FILE));
@@ -252,14 +258,14 @@ fn write_new(mut files: Files, folder: &Path) -> Result<()> {
 }
 
 /// The files below `root`, except the SDKs, which `pulumi package add` generates with portable paths.
-fn converted_files(root: &Path, inside: &Path) -> Result<Files> {
+fn read_converted_files(root: &Path, inside: &Path) -> Result<ProjectFiles> {
     let mut files = Vec::new();
     for entry in std::fs::read_dir(root.join(inside)).map_err(Error::io("read", root))? {
         let path = inside.join(entry.map_err(Error::io("read", root))?.file_name());
         if !root.join(&path).is_dir() {
             files.push((path.clone(), std::fs::read(root.join(&path)).map_err(Error::io("read", &path))?));
         } else if path != Path::new("sdks") {
-            files.extend(converted_files(root, &path)?);
+            files.extend(read_converted_files(root, &path)?);
         }
     }
     Ok(files)

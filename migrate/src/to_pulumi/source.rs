@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashSet};
 
-use crate::address::{Address, Step, Target};
+use crate::address::{Address, AddressStep, Target};
 use crate::names::NameMap;
 use crate::pulumi::project::Project;
 use crate::terraform::Workspace;
@@ -10,20 +10,20 @@ use crate::terraform::configuration::Configuration;
 use crate::terraform::lifecycle::Lifecycle;
 use crate::terraform::origins::Tracer;
 use crate::terraform::state::{Instance, Resource, State};
-use crate::terraform::variables::Variables;
+use crate::terraform::variables::VariableSources;
 use crate::{Error, Host, Options, Result};
 
 type StoredInstance<'a> = (Address, &'a Resource, &'a Instance);
 
 /// Everything that the conversion of an instance reads.
-pub(super) struct Source<'a> {
+pub(super) struct SourceWorkspace<'a> {
     pub host: &'a dyn Host,
     pub options: &'a Options,
     pub workspace: Workspace<'a>,
     pub project: Option<&'a Project>,
     pub state: &'a State,
     pub configuration: Configuration,
-    pub variables: Variables,
+    pub variables: VariableSources,
     pub names: NameMap,
     /// One object for each address.
     pub instances: Vec<StoredInstance<'a>>,
@@ -35,7 +35,7 @@ pub(super) struct Source<'a> {
     pub secret_data: HashSet<String>,
 }
 
-impl<'a> Source<'a> {
+impl<'a> SourceWorkspace<'a> {
     pub(super) fn read(
         host: &'a dyn Host,
         options: &'a Options,
@@ -51,24 +51,27 @@ impl<'a> Source<'a> {
         instances.retain(|(address, ..)| seen.insert(address.clone()));
         let mut created_first = HashSet::new();
         for (address, _, instance) in &instances {
-            let is_written =
-                || configuration.resource(address).is_some_and(|it| Lifecycle::from_resource(it).create_before_destroy);
+            let is_written = || {
+                configuration
+                    .resource_body(address)
+                    .is_some_and(|it| Lifecycle::from_resource(it).create_before_destroy)
+            };
             if instance.create_before_destroy || is_written() {
                 created_first.extend(instance.dependencies.iter().cloned().chain([address.block_address()]));
             }
         }
         let mut secret_data = HashSet::new();
         for resource in state.resources.iter().filter(|resource| !resource.is_managed()) {
-            let Address { module, type_name, resource: Step { name, .. } } = resource.address()?;
+            let Address { module, type_name, resource: AddressStep { name, .. } } = resource.address()?;
             let name = format!("data.{type_name}.{name}");
             let paths = resource.instances.iter().flat_map(|instance| &instance.sensitive_attributes);
             let mut attributes = paths.filter_map(|path| path[0]["value"].as_str());
-            if configuration.block(&module, &name).is_some_and(|block| attributes.any(|it| block.has(it))) {
+            if configuration.block(&module, &name).is_some_and(|block| attributes.any(|it| block.has_argument(it))) {
                 secret_data.insert(format!("{}{name}", module.without_keys()));
             }
         }
         Ok(Self {
-            variables: Variables::find(&workspace)?,
+            variables: VariableSources::discover(&workspace)?,
             names: NameMap::read(options.names.as_deref())?,
             addresses: instances.iter().map(|(address, ..)| address.clone()).collect(),
             host,
@@ -89,12 +92,12 @@ impl<'a> Source<'a> {
     }
 
     /// The Pulumi name of an instance, or a URN from the name map.
-    pub(super) fn destination(&self, address: &Address) -> String {
+    pub(super) fn destination_name(&self, address: &Address) -> String {
         self.names.pulumi_name(address).cloned().unwrap_or_else(|| address.pulumi_name())
     }
 
     /// The instances that the targets select.
-    pub(super) fn selected(&self) -> Result<Vec<&StoredInstance<'a>>> {
+    pub(super) fn selected_instances(&self) -> Result<Vec<&StoredInstance<'a>>> {
         if self.instances.is_empty() {
             return Err(Error::new(format!(
                 "the Terraform workspace in {} has no resources",
@@ -103,18 +106,18 @@ impl<'a> Source<'a> {
             .hint("specify the root module with --from, and check which workspace is selected"));
         }
         let target = |text: &String| {
-            let target = Target::parse(text).filter(|it| self.addresses.iter().any(|address| it.selects(address)));
+            let target = Target::parse(text).filter(|it| self.addresses.iter().any(|address| it.matches(address)));
             target.ok_or_else(|| Error::new(format!("--target {text} matches no managed resource")))
         };
         let targets = self.options.targets.iter().map(target).collect::<Result<Vec<_>>>()?;
-        let is_selected = |address| targets.is_empty() || targets.iter().any(|target| target.selects(address));
+        let is_selected = |address| targets.is_empty() || targets.iter().any(|target| target.matches(address));
         Ok(self.instances.iter().filter(|(address, ..)| is_selected(address)).collect())
     }
 
     /// The resource types of a provider in the whole workspace, which later stages need too.
     pub(super) fn resource_types(&self, provider: &str) -> BTreeSet<&str> {
         let uses = |(_, resource, instance): &&StoredInstance<'_>| {
-            resource.provider_of(instance).is_some_and(|it| it.source == provider)
+            resource.instance_provider(instance).is_some_and(|it| it.source == provider)
         };
         let firsts = self.instances.chunk_by(|(_, a, _), (_, b, _)| std::ptr::eq(*a, *b)).map(|all| &all[0]);
         firsts.filter(uses).map(|(address, ..)| address.type_name.as_str()).collect()

@@ -6,15 +6,15 @@ use denobridge_pulumi::property_value::{PropertyValue, json};
 use denobridge_sdk_gen::{Field, Shape};
 use serde_json::{Value as Json, json};
 
-use crate::program::Kind;
+use crate::program::ConfigType;
 
 /// The most optional fields in the example of an object.
-const EXAMPLE_FIELDS: usize = 8;
+const MAX_EXAMPLE_FIELDS: usize = 8;
 
-pub(super) struct Variable {
+pub(super) struct ConfigVariable {
     /// `PACKAGE:SETTING` for a default provider, or a name in the project's namespace.
     pub key: String,
-    pub kind: Kind,
+    pub kind: ConfigType,
     pub is_secret: bool,
     pub is_provider_setting: bool,
     /// A string as it is, and anything else as JSON. `None` if the user must set it.
@@ -24,14 +24,14 @@ pub(super) struct Variable {
     pub origin: String,
 }
 
-impl Variable {
+impl ConfigVariable {
     /// A variable for `value`, which may be partly unknown.
     pub(super) fn new(key: String, value: &PropertyValue, shape: &Shape, origin: String) -> Self {
         let kind = match (value.plain(), shape) {
-            (PropertyValue::String(_), _) | (PropertyValue::Unknown, Shape::String) => Kind::String,
-            (PropertyValue::Number(_), _) | (PropertyValue::Unknown, Shape::Number) => Kind::Number,
-            (PropertyValue::Bool(_), _) | (PropertyValue::Unknown, Shape::Bool) => Kind::Bool,
-            _ => Kind::Json,
+            (PropertyValue::String(_), _) | (PropertyValue::Unknown, Shape::String) => ConfigType::String,
+            (PropertyValue::Number(_), _) | (PropertyValue::Unknown, Shape::Number) => ConfigType::Number,
+            (PropertyValue::Bool(_), _) | (PropertyValue::Unknown, Shape::Bool) => ConfigType::Bool,
+            _ => ConfigType::Json,
         };
         let text = match value.without_secrets() {
             value if value.contains_unknown() => None,
@@ -40,10 +40,10 @@ impl Variable {
         };
         let example = match kind {
             _ if text.is_some() => String::new(),
-            Kind::String => "VALUE".to_owned(),
-            Kind::Number => "NUMBER".to_owned(),
-            Kind::Bool => "TRUE_OR_FALSE".to_owned(),
-            Kind::Json => example(value, shape).to_string(),
+            ConfigType::String => "VALUE".to_owned(),
+            ConfigType::Number => "NUMBER".to_owned(),
+            ConfigType::Bool => "TRUE_OR_FALSE".to_owned(),
+            ConfigType::Json => example_value(value, shape).to_string(),
         };
         Self { key, kind, is_secret: value.contains_secret(), is_provider_setting: false, value: text, example, origin }
     }
@@ -59,13 +59,13 @@ impl Variable {
 
     /// Whether the configuration's `text` has another value. Credentials may differ between the tools.
     pub(super) fn conflicts_with(&self, text: &str) -> bool {
-        let parse = |text: &str| serde_json::from_str::<Json>(text).ok().filter(|_| self.kind != Kind::String);
+        let parse = |text: &str| serde_json::from_str::<Json>(text).ok().filter(|_| self.kind != ConfigType::String);
         let differs = |own: &String| own != text && (parse(own).is_none() || parse(own) != parse(text));
         !self.is_secret && self.value.as_ref().is_some_and(differs)
     }
 }
 
-impl Display for Variable {
+impl Display for ConfigVariable {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         let value = if self.value.is_some() { "copied if unset" } else { "you must set it if unset" };
         write!(out, "{}: {} ({}{value})", self.key, self.origin, if self.is_secret { "secret; " } else { "" })
@@ -78,18 +78,19 @@ pub(super) fn field_shape(field: &Field) -> &Shape {
 }
 
 /// The value with placeholders for its unknown and secret parts.
-fn example(value: &PropertyValue, shape: &Shape) -> Json {
+fn example_value(value: &PropertyValue, shape: &Shape) -> Json {
     let element = shape.element().unwrap_or(&Shape::Dynamic);
-    let placeholder = |shape| example(&PropertyValue::Unknown, shape);
+    let placeholder = |shape| example_value(&PropertyValue::Unknown, shape);
     match (value, shape) {
-        (PropertyValue::Array(items), _) => items.iter().map(|item| example(item, element)).collect(),
+        (PropertyValue::Array(items), _) => items.iter().map(|item| example_value(item, element)).collect(),
         (PropertyValue::Object(entries), Shape::Object(names)) => {
-            let entry =
-                |(key, entry): (&String, _)| Some((key.clone(), example(entry, field_shape(names.by_pulumi(key)?))));
+            let entry = |(key, entry): (&String, _)| {
+                Some((key.clone(), example_value(entry, field_shape(names.by_pulumi(key)?))))
+            };
             entries.iter().filter_map(entry).collect()
         }
         (PropertyValue::Object(entries), _) => {
-            entries.iter().map(|(key, it)| (key.clone(), example(it, element))).collect()
+            entries.iter().map(|(key, it)| (key.clone(), example_value(it, element))).collect()
         }
         (PropertyValue::Unknown | PropertyValue::Secret(_), _) => match shape {
             Shape::String => json!("VALUE"),
@@ -100,7 +101,7 @@ fn example(value: &PropertyValue, shape: &Shape) -> Json {
             Shape::List(_) | Shape::Set(_) => json!([placeholder(element)]),
             Shape::Tuple(elements) => elements.iter().map(placeholder).collect(),
             Shape::Object(names) => {
-                let optional = names.fields().filter(|field| field.optional).take(EXAMPLE_FIELDS);
+                let optional = names.fields().filter(|field| field.optional).take(MAX_EXAMPLE_FIELDS);
                 let fields = names.fields().filter(|field| field.required).chain(optional);
                 fields.map(|field| (field.pulumi.to_string(), placeholder(field_shape(field)))).collect()
             }

@@ -6,10 +6,10 @@ use denobridge_core::planning::same_value;
 use denobridge_pulumi::conversion::{ResourceConverter, TerraformObject};
 use serde_json::Value as Json;
 
-use crate::address::{Address, Module, Step};
-use crate::code::is_identifier;
-use crate::names::{Identifiers, NameMap, snake_case};
-use crate::pulumi::deployment::{Deployment, Entry};
+use crate::address::{Address, AddressStep, ModulePath};
+use crate::hcl_writer::is_identifier;
+use crate::names::{IdentifierAllocator, NameMap, snake_case};
+use crate::pulumi::deployment::{Deployment, ResourceEntry};
 use crate::terraform::configuration::Configuration;
 use crate::terraform::state::{Instance, State};
 use crate::{Error, Result};
@@ -36,13 +36,13 @@ impl<'a> Destination<'a> {
         let identified = existing.iter().filter_map(|(address, instance)| {
             Some(((address.type_name.clone(), instance.attributes.as_ref()?.to_string()), address.clone()))
         });
-        let mut by_type = HashMap::<&str, Identifiers>::new();
+        let mut by_type = HashMap::<&str, IdentifierAllocator>::new();
         let mut entries: Vec<_> = deployment.resources.iter().filter(|entry| entry.custom && !entry.delete).collect();
         let is_valid = |name: &str| is_identifier(&name.replace('-', "_")) && !name.starts_with('-');
         entries.sort_by_key(|entry| (!is_valid(entry.name()), &entry.urn));
         let flat_names = entries.into_iter().map(|entry| {
             let name = if is_valid(entry.name()) { entry.name().to_owned() } else { snake_case(entry.name()) };
-            (entry.urn.as_str(), by_type.entry(&entry.token).or_default().unique(&name))
+            (entry.urn.as_str(), by_type.entry(&entry.token).or_default().allocate(&name))
         });
         Ok(Self {
             configuration,
@@ -55,13 +55,13 @@ impl<'a> Destination<'a> {
     }
 
     /// Uses the name map, or the address that the name stands for if the configuration declares it, or a generated name.
-    pub(super) fn address(&mut self, entry: &Entry, type_name: &str) -> Result<Address> {
+    pub(super) fn assign_address(&mut self, entry: &ResourceEntry, type_name: &str) -> Result<Address> {
         let (urn, name) =
             self.flat_names.get_key_value(entry.urn.as_str()).ok_or_else(|| Error::new("it has no name"))?;
         let flat = || Address {
-            module: Module::default(),
+            module: ModulePath::default(),
             type_name: type_name.to_owned(),
-            resource: Step::without_key(name),
+            resource: AddressStep::without_key(name),
         };
         let original =
             || Address::from_pulumi_name(entry.name(), type_name).filter(|it| self.configuration.declares(it));
@@ -71,7 +71,7 @@ impl<'a> Destination<'a> {
             .unwrap_or_else(flat);
         let can_generate = address.module.is_root()
             && address.resource.key.is_none()
-            && self.configuration.resource(&address).is_none();
+            && self.configuration.resource_body(&address).is_none();
         let hint = "choose its address with --names";
         if !can_generate && !self.configuration.declares(&address) {
             return Err(Error::new(format!("the configuration does not declare the instance {address}")).hint(hint));

@@ -9,13 +9,15 @@ use denobridge_core::schema::Nesting;
 use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source};
 use serde_json::Value as Json;
 
-use super::plan::{Plan, Resource};
-use super::references::{Exports, Sources};
-use crate::code::{Body, Expression, Part, explicit_dependencies, is_credential, is_identifier, traversal};
+use super::plan::{MigrationPlan, Resource};
+use super::references::{AttributeIndex, ReferenceResolver};
 use crate::console::Console;
-use crate::names::{Identifiers, path_suffix, snake_case};
+use crate::hcl_writer::{
+    Body, Expression, TemplatePart, explicit_dependencies, format_traversal, is_credential, is_identifier,
+};
+use crate::names::{IdentifierAllocator, path_suffix, snake_case};
 use crate::portability::{MAX_INLINE_JSON_LENGTH, parse_json_document};
-use crate::report::Report;
+use crate::report::MigrationReport;
 use crate::terraform::configuration::Configuration;
 use crate::terraform::sensitivity::{inherit_marks, is_sensitive};
 
@@ -36,17 +38,25 @@ impl Display for Variable {
     }
 }
 
-pub(super) struct Code {
+pub(super) struct GeneratedCode {
     pub main: String,
     /// Additions to an existing `required_providers` block, which only an override file can make.
     pub overrides: String,
     pub variables: Vec<Variable>,
 }
 
-impl Code {
-    pub(super) fn new(plan: &Plan<'_>, configuration: &Configuration, report: &mut Report, console: &Console) -> Self {
-        let mut writer =
-            Writer { secrets: console.secrets.long(), declared: configuration.variables(), ..Writer::default() };
+impl GeneratedCode {
+    pub(super) fn new(
+        plan: &MigrationPlan<'_>,
+        configuration: &Configuration,
+        report: &mut MigrationReport,
+        console: &Console,
+    ) -> Self {
+        let mut writer = BlockWriter {
+            secrets: console.secrets.long(),
+            declared: configuration.variable_names(),
+            ..BlockWriter::default()
+        };
         let (mut blocks, mut required) = (Body::default(), BTreeMap::new());
         let used: HashSet<_> = plan.resources.iter().filter(|it| !it.is_declared).map(|it| it.provider).collect();
         // Without its block, a provider would use its default server.
@@ -56,72 +66,72 @@ impl Code {
             let package = &plan.providers.packages[provider.package];
             let mut body = Body::default();
             if let Some(alias) = &provider.block.alias {
-                body.attribute("alias", &Expression::string(alias));
+                body.add_attribute("alias", &Expression::string(alias));
             }
-            let is_new = needed.contains(&index) && configuration.provider(&provider.block).is_none();
-            writer.begin(format!("provider {}", provider_reference(plan, index)), is_new, true);
-            writer.fill(&mut body, &package.converter.package().package.names.provider, &provider.settings, "");
+            let is_new = needed.contains(&index) && configuration.provider_body(&provider.block).is_none();
+            writer.begin_block(format!("provider {}", provider_reference(plan, index)), is_new, true);
+            writer.write_fields(&mut body, &package.converter.package().package.names.provider, &provider.settings, "");
             if is_new && !body.is_empty() {
-                blocks.block("provider", &[&package.local_name], &body);
+                blocks.add_block("provider", &[&package.local_name], &body);
             }
             required.extend(
                 package.requirement.iter().filter(|_| used.contains(&index)).map(|it| (&package.local_name, it)),
             );
         }
         for resource in &plan.resources {
-            let body = writer.resource(plan, resource);
+            let body = writer.resource_block(plan, resource);
             if !resource.is_declared {
-                for name in writer.sources.unreferenced(&writer.referenced) {
+                for name in writer.sources.unreferenced_arguments(&writer.referenced) {
                     let warning =
                         "these arguments are computed from other resources, but the code has their current values";
                     report.warn_for_resource(format!("{}.{name}", resource.address), warning.to_owned());
                 }
-                blocks.block("resource", &[&resource.address.type_name, &resource.address.resource.name], &body);
+                blocks.add_block("resource", &[&resource.address.type_name, &resource.address.resource.name], &body);
             }
         }
         let (mut main, mut overrides) = (Body::default(), Body::default());
         if !required.is_empty() {
             let file = if configuration.has_required_providers() { &mut overrides } else { &mut main };
-            file.block("terraform", &[], &requirements(&required));
+            file.add_block("terraform", &[], &required_providers_block(&required));
         }
         for variable in writer.variables.iter().filter(|it| it.is_new && !writer.declared.contains(&it.name)) {
-            main.block("variable", &[&variable.name], &declaration(variable));
+            main.add_block("variable", &[&variable.name], &variable_block(variable));
         }
         main.append(&blocks);
-        Self { main: main.into_text(), overrides: overrides.into_text(), variables: writer.variables }
+        Self { main: main.into_string(), overrides: overrides.into_string(), variables: writer.variables }
     }
 
     /// The content of a `.tfvars.json` file for the variables that the destination does not set itself.
-    pub(super) fn variable_file(&self, is_set: impl Fn(&str) -> bool) -> Json {
+    pub(super) fn to_tfvars(&self, is_set: impl Fn(&str) -> bool) -> Json {
         let unset = self.variables.iter().filter(|variable| !is_set(&variable.name));
         unset.map(|variable| (variable.name.clone(), variable.value.clone())).collect()
     }
 }
 
-fn provider_reference(plan: &Plan<'_>, index: usize) -> String {
+fn provider_reference(plan: &MigrationPlan<'_>, index: usize) -> String {
     let provider = &plan.providers.all[index];
     let name = &plan.providers.packages[provider.package].local_name;
-    format!("{name}{}", provider.block.suffix())
+    format!("{name}{}", provider.block.alias_suffix())
 }
 
-fn requirements(required: &BTreeMap<&String, &(String, Option<String>)>) -> Body {
+fn required_providers_block(required: &BTreeMap<&String, &(String, Option<String>)>) -> Body {
     let (mut providers, mut settings) = (Body::default(), Body::default());
     for (name, (source, version)) in required {
         let fields = [("source", Some(source)), ("version", version.as_ref())].into_iter();
         let fields = fields.filter_map(|(field, text)| Some((field.to_owned(), Expression::string(text?))));
-        providers.attribute(name, &Expression::Object(fields.collect()));
+        providers.add_attribute(name, &Expression::Object(fields.collect()));
     }
-    settings.block("required_providers", &[], &providers);
+    settings.add_block("required_providers", &[], &providers);
     settings
 }
 
-fn declaration(variable: &Variable) -> Body {
+fn variable_block(variable: &Variable) -> Body {
     let mut body = Body::default();
-    body.attribute("description", &Expression::string(&variable.origin));
-    body.attribute("type", &type_constraint(&variable.ty));
-    body.attribute("sensitive", &Expression::code(true));
+    body.add_attribute("description", &Expression::string(&variable.origin));
+    body.add_attribute("type", &type_constraint(&variable.ty));
+    body.add_attribute("sensitive", &Expression::code(true));
     if variable.is_ephemeral {
-        body.attribute("ephemeral", &Expression::code(true));
+        body.add_attribute("ephemeral", &Expression::code(true));
     }
     body
 }
@@ -146,42 +156,42 @@ fn type_constraint(ty: &Type) -> Expression {
 
 /// Converts configurations to blocks, in which references and variables replace all secrets.
 #[derive(Default)]
-struct Writer {
+struct BlockWriter {
     secrets: Secrets,
-    identifiers: Identifiers,
+    identifiers: IdentifierAllocator,
     /// The variables of the destination.
     declared: HashSet<String>,
     variables: Vec<Variable>,
-    exports: Vec<Exports>,
+    exports: Vec<AttributeIndex>,
     /// The address of the current resource or provider.
     owner: String,
     is_new: bool,
     is_provider: bool,
     is_write_only: bool,
-    sources: Sources,
+    sources: ReferenceResolver,
     /// The index of each resource by URN.
     positions: HashMap<String, usize>,
     /// The path of each reference, and the resource that it refers to.
     referenced: Vec<(String, usize)>,
 }
 
-impl Writer {
-    fn begin(&mut self, owner: String, is_new: bool, is_provider: bool) {
+impl BlockWriter {
+    fn begin_block(&mut self, owner: String, is_new: bool, is_provider: bool) {
         (self.owner, self.is_new, self.is_provider) = (owner, is_new, is_provider);
         self.referenced.clear();
     }
 
-    fn resource(&mut self, plan: &Plan<'_>, resource: &Resource<'_>) -> Body {
+    fn resource_block(&mut self, plan: &MigrationPlan<'_>, resource: &Resource<'_>) -> Body {
         let (address, names) = (&resource.address, resource.converter.names());
-        self.begin(address.to_string(), !resource.is_declared, false);
-        self.sources = Sources::from_resource(resource, &self.positions);
+        self.begin_block(address.to_string(), !resource.is_declared, false);
+        self.sources = ReferenceResolver::from_resource(resource, &self.positions);
         self.positions.insert(resource.entry.urn.clone(), self.positions.len());
         let mut body = Body::default();
         let provider = provider_reference(plan, resource.provider);
         if address.type_name.split('_').next() != Some(&provider) {
-            body.attribute("provider", &Expression::Code(provider));
+            body.add_attribute("provider", &Expression::Code(provider));
         }
-        self.fill(&mut body, names, &resource.config, "");
+        self.write_fields(&mut body, names, &resource.config, "");
 
         let referenced: Vec<_> = self.referenced.iter().map(|(_, index)| *index).collect();
         let listed = explicit_dependencies(&resource.dependencies, &referenced, |it| &plan.resources[it].dependencies);
@@ -189,33 +199,35 @@ impl Writer {
             other if other.module.is_root() => other.block_address(),
             other => other.module.0.iter().take(1).map(|call| format!("module.{}", call.name)).collect(),
         });
-        body.references("depends_on", listed.collect::<BTreeSet<_>>());
+        body.add_references("depends_on", listed.collect::<BTreeSet<_>>());
         let mut lifecycle = Body::default();
         if resource.prevents_destroy() {
-            lifecycle.attribute("prevent_destroy", &Expression::code(true));
+            lifecycle.add_attribute("prevent_destroy", &Expression::code(true));
         }
         if resource.retains {
-            lifecycle.attribute("destroy", &Expression::code(false));
+            lifecycle.add_attribute("destroy", &Expression::code(false));
         }
-        lifecycle.references("ignore_changes", resource.ignore_changes.iter().map(traversal));
+        lifecycle.add_references("ignore_changes", resource.ignore_changes.iter().map(format_traversal));
         if !lifecycle.is_empty() {
-            body.block("lifecycle", &[], &lifecycle);
+            body.add_block("lifecycle", &[], &lifecycle);
         }
 
-        self.exports.push(Exports::from_resource(resource));
+        self.exports.push(AttributeIndex::from_resource(resource));
         body
     }
 
     /// Writes the arguments of a block, and then its nested blocks.
-    fn fill(&mut self, body: &mut Body, names: &ObjectNames, object: &Value, path: &str) {
+    fn write_fields(&mut self, body: &mut Body, names: &ObjectNames, object: &Value, path: &str) {
         let mut fields: Vec<_> = names.fields().collect();
         fields.sort_by_key(|field| matches!(field.source, Source::Block(_)));
         for field in fields {
             let Some(value) = object.attribute(&field.terraform).filter(|value| !value.is_null()) else {
                 // A provider may store an empty collection as null.
                 match (&field.shape, field.required && field.source == Source::Attribute) {
-                    (Shape::List(_) | Shape::Set(_), true) => body.attribute(&field.terraform, &Expression::code("[]")),
-                    (Shape::Map(_), true) => body.attribute(&field.terraform, &Expression::code("{}")),
+                    (Shape::List(_) | Shape::Set(_), true) => {
+                        body.add_attribute(&field.terraform, &Expression::code("[]"))
+                    }
+                    (Shape::Map(_), true) => body.add_attribute(&field.terraform, &Expression::code("{}")),
                     _ => {}
                 }
                 continue;
@@ -223,7 +235,7 @@ impl Writer {
             let (name, value) = (&*field.terraform, inherit_marks(value, object));
             let path = format!("{path}{name}");
             let Source::Block(nesting) = field.source else {
-                body.attribute(name, &self.argument(field, &value, &path));
+                body.add_attribute(name, &self.convert_argument(field, &value, &path));
                 continue;
             };
             let Shape::Object(names) = field.shape.element().unwrap_or(&field.shape) else { continue };
@@ -234,36 +246,36 @@ impl Writer {
             };
             for (label, block) in blocks {
                 let mut content = Body::default();
-                self.fill(&mut content, names, &inherit_marks(block, &value), &format!("{path}."));
+                self.write_fields(&mut content, names, &inherit_marks(block, &value), &format!("{path}."));
                 if nesting != Nesting::Group || !content.is_empty() {
-                    body.block(name, label.as_slice(), &content);
+                    body.add_block(name, label.as_slice(), &content);
                 }
             }
         }
     }
 
-    fn argument(&mut self, field: &Field, value: &Value, path: &str) -> Expression {
+    fn convert_argument(&mut self, field: &Field, value: &Value, path: &str) -> Expression {
         let is_secret =
             field.sensitive || (self.is_provider && field.shape == Shape::String && is_credential(&field.terraform));
         let value = value.clone().with_marks(if is_secret && !value.is_null() { Marks::SECRET } else { Marks::NONE });
         self.is_write_only = field.write_only;
-        self.expression(&value, &field.shape, matches!(field.source, Source::NestedAttribute(_)), path)
+        self.convert_value(&value, &field.shape, matches!(field.source, Source::NestedAttribute(_)), path)
     }
 
     /// Only nested attributes can be omitted from an object.
-    fn expression(&mut self, value: &Value, shape: &Shape, omits_nulls: bool, path: &str) -> Expression {
-        if let Some((index, reference)) = self.sources.find(&self.exports, path, value) {
+    fn convert_value(&mut self, value: &Value, shape: &Shape, omits_nulls: bool, path: &str) -> Expression {
+        if let Some((index, reference)) = self.sources.find_exact(&self.exports, path, value) {
             self.referenced.push((path.to_owned(), index));
             return Expression::code(reference);
         }
         if is_sensitive(value) && !self.is_write_only {
-            return self.variable(value, path);
+            return self.add_variable(value, path);
         }
         let mut texts =
             value.as_str().into_iter().chain(value.as_entries().into_iter().flatten().map(|(key, _)| &**key));
         if is_sensitive(value) || texts.any(|text| self.secrets.contains(text)) {
             // The state does not mark write-only values or copies of secrets, so the plan must not mark them either.
-            return Expression::Call("nonsensitive", Box::new(self.variable(value, path)));
+            return Expression::Call("nonsensitive", Box::new(self.add_variable(value, path)));
         }
         let element = shape.element().unwrap_or(&Shape::Dynamic);
         let literal = match (value.kind(), shape) {
@@ -271,60 +283,63 @@ impl Writer {
             (ValueKind::Bool(flag), _) => return Expression::code(flag),
             (ValueKind::Number(number), _) => return Expression::code(number),
             (ValueKind::String(text), _) => {
-                let encoded = |document| Expression::Call("jsonencode", Box::new(self.document(&document, path)));
+                let encoded = |document| Expression::Call("jsonencode", Box::new(self.convert_json(&document, path)));
                 return parse_json_document(text)
                     .filter(|_| text.len() > MAX_INLINE_JSON_LENGTH)
                     .map(encoded)
-                    .unwrap_or_else(|| self.template(text, path));
+                    .unwrap_or_else(|| self.convert_template(text, path));
             }
             (ValueKind::Object(entries), Shape::Object(names)) => {
                 let entries = entries.iter().filter(|(_, entry)| !omits_nulls || !entry.is_null());
                 let entries = entries.filter_map(|(name, entry)| {
-                    Some((name.to_string(), self.argument(names.by_terraform(name)?, entry, &format!("{path}.{name}"))))
+                    Some((
+                        name.to_string(),
+                        self.convert_argument(names.by_terraform(name)?, entry, &format!("{path}.{name}")),
+                    ))
                 });
                 Expression::Object(entries.collect())
             }
             (ValueKind::Object(entries) | ValueKind::Map(_, entries), _) => {
                 let entry = |(key, entry): (&std::sync::Arc<str>, _)| {
-                    (key.to_string(), self.expression(entry, element, omits_nulls, &format!("{path}.{key}")))
+                    (key.to_string(), self.convert_value(entry, element, omits_nulls, &format!("{path}.{key}")))
                 };
                 Expression::Object(entries.iter().map(entry).collect())
             }
             _ => {
-                let item = |(index, item)| self.expression(item, element, omits_nulls, &format!("{path}[{index}]"));
+                let item = |(index, item)| self.convert_value(item, element, omits_nulls, &format!("{path}[{index}]"));
                 Expression::List(value.children().enumerate().map(item).collect())
             }
         };
         if *shape == Shape::Dynamic { cast_literal(literal, &value.ty()) } else { literal }
     }
 
-    fn document(&mut self, value: &Json, path: &str) -> Expression {
+    fn convert_json(&mut self, value: &Json, path: &str) -> Expression {
         match value {
-            Json::Array(items) => Expression::List(items.iter().map(|item| self.document(item, path)).collect()),
+            Json::Array(items) => Expression::List(items.iter().map(|item| self.convert_json(item, path)).collect()),
             Json::Object(entries) => Expression::Object(
-                entries.iter().map(|(key, entry)| (key.clone(), self.document(entry, path))).collect(),
+                entries.iter().map(|(key, entry)| (key.clone(), self.convert_json(entry, path))).collect(),
             ),
-            Json::String(text) => self.template(text, path),
+            Json::String(text) => self.convert_template(text, path),
             other => Expression::code(other),
         }
     }
 
     /// A string with references to the generated values inside it.
-    fn template(&mut self, mut text: &str, path: &str) -> Expression {
+    fn convert_template(&mut self, mut text: &str, path: &str) -> Expression {
         let mut parts = Vec::new();
         while let Some((range, index, reference)) = self.sources.find_embedded(&self.exports, path, text) {
-            parts.extend([Part::Text(&text[..range.start]), Part::Code(reference.to_owned())]);
+            parts.extend([TemplatePart::Text(&text[..range.start]), TemplatePart::Code(reference.to_owned())]);
             self.referenced.push((path.to_owned(), index));
             text = &text[range.end..];
         }
-        parts.push(Part::Text(text));
+        parts.push(TemplatePart::Text(text));
         Expression::template(parts)
     }
 
-    fn variable(&mut self, value: &Value, path: &str) -> Expression {
+    fn add_variable(&mut self, value: &Value, path: &str) -> Expression {
         // Code from an earlier release has the whole path in its names.
         let [whole, short] = [path, path_suffix(path)].map(|path| snake_case(&format!("{} {path}", self.owner)));
-        let name = self.identifiers.unique(if self.declared.contains(&whole) { &whole } else { &short });
+        let name = self.identifiers.allocate(if self.declared.contains(&whole) { &whole } else { &short });
         let ty = value.ty();
         self.variables.push(Variable {
             name: name.clone(),

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
-use super::plan::Plan;
+use super::plan::MigrationPlan;
 use crate::Result;
 use crate::names::snake_case;
 use crate::terraform::configuration::Configuration;
@@ -11,13 +11,13 @@ use crate::terraform::sensitivity;
 use crate::terraform::state::{Instance, Resource, State, TAINTED};
 
 /// Returns the next serial of `state`. Existing instances are unchanged.
-pub(super) fn add_to_state(mut state: State, plan: &Plan<'_>, configuration: &Configuration) -> Result<State> {
+pub(super) fn add_to_state(mut state: State, plan: &MigrationPlan<'_>, configuration: &Configuration) -> Result<State> {
     let dependencies = transitive_dependencies(plan);
     // Terraform extends `create_before_destroy` to the dependencies of a resource.
     let mut created_first = HashSet::new();
     for (resource, dependencies) in plan.resources.iter().zip(&dependencies) {
         if configuration
-            .resource(&resource.address)
+            .resource_body(&resource.address)
             .is_some_and(|body| Lifecycle::from_resource(body).create_before_destroy)
         {
             created_first.extend(dependencies.iter().cloned().chain([resource.address.block_address()]));
@@ -35,25 +35,26 @@ pub(super) fn add_to_state(mut state: State, plan: &Plan<'_>, configuration: &Co
         });
         // Generated code makes every secret input sensitive, but the original configuration may not.
         let variable = format!("var.{}_", snake_case(&address.to_string()));
-        let is_original = configuration.resource(address).is_some_and(|body| !body.to_string().contains(&variable));
+        let is_original =
+            configuration.resource_body(address).is_some_and(|body| !body.to_string().contains(&variable));
         let original = sensitivity::decode_sensitive_paths(&resource.entry.inputs).filter(|_| is_original);
         let instance = Instance {
             index_key: address.resource.key.clone(),
             status: object.tainted.then(|| TAINTED.to_owned()),
             sensitive_attributes: original
-                .unwrap_or_else(|| resource.sensitive.iter().map(sensitivity::to_json).collect()),
+                .unwrap_or_else(|| resource.sensitive.iter().map(sensitivity::path_to_json).collect()),
             dependencies: dependencies.into_iter().collect(),
             create_before_destroy: created_first.contains(&address.block_address()),
             ..Instance::new(resource.attributes.clone(), object.kept.clone())
         };
-        state.resources[position].add(instance, &plan.providers.all[resource.provider].block);
+        state.resources[position].add_instance(instance, &plan.providers.all[resource.provider].block);
     }
     state.serial += 1;
     Ok(state)
 }
 
 /// The blocks that each resource depends on. Terraform records indirect dependencies too.
-fn transitive_dependencies(plan: &Plan<'_>) -> Vec<BTreeSet<String>> {
+fn transitive_dependencies(plan: &MigrationPlan<'_>) -> Vec<BTreeSet<String>> {
     let mut all: Vec<BTreeSet<String>> = Vec::new();
     for resource in &plan.resources {
         let mut blocks = BTreeSet::new();

@@ -10,19 +10,19 @@ mod rehearsal;
 
 use std::path::{Path, PathBuf};
 
-use self::hcl::Code;
-use self::plan::Plan;
+use self::hcl::GeneratedCode;
+use self::plan::MigrationPlan;
 use crate::console::Console;
 use crate::pulumi::Stack;
 use crate::pulumi::project::Project;
 use crate::rehearsal::{print_changes, rehearsal_error};
-use crate::report::Report;
+use crate::report::MigrationReport;
 use crate::terraform::Workspace;
 use crate::terraform::configuration::Configuration;
 use crate::terraform::scratch::ScratchBackend;
 use crate::terraform::state::State;
-use crate::terraform::variables::Variables;
-use crate::work_folder::{WorkFolder, concurrent_change_error, scratch_folder};
+use crate::terraform::variables::VariableSources;
+use crate::work_dir::{WorkDir, concurrent_change_error, private_temp_dir};
 use crate::{Error, Host, Options, Overrides, Result};
 
 /// Moves resources from Pulumi to Terraform.
@@ -53,29 +53,29 @@ async fn migrate(host: &dyn Host, options: &Options, overrides: &Overrides, cons
     let deployment = stack.export().await?.ok_or_else(missing)?;
     let workspace = Workspace::new(options, overrides)?;
     let configuration = Configuration::read(workspace.folder, options.flavor)?;
-    let pulled = workspace.pull().await?;
+    let pulled = workspace.pull_state().await?;
     let state = State::parse(&pulled)?;
 
-    let mut report = Report::default();
-    let mut plan = Plan::new(host, options, &deployment, &configuration, &state, &mut report, console).await?;
-    let can_retain = plan.resources.iter().any(|it| it.entry.retain_on_delete) && workspace.can_retain().await?;
-    plan.review(can_retain, options, &configuration, &mut report);
-    let code = Code::new(&plan, &configuration, &mut report, console);
+    let mut report = MigrationReport::default();
+    let mut plan = MigrationPlan::new(host, options, &deployment, &configuration, &state, &mut report, console).await?;
+    let can_retain = plan.resources.iter().any(|it| it.entry.retain_on_delete) && workspace.supports_retain().await?;
+    plan.add_to_report(can_retain, options, &configuration, &mut report);
+    let code = GeneratedCode::new(&plan, &configuration, &mut report, console);
     report.variables = code.variables.iter().filter(|it| it.is_new).map(ToString::to_string).collect();
     if !report.print_summary(options, console)? {
         return Ok(());
     }
 
-    let folder = WorkFolder::create(workspace.folder)?;
+    let folder = WorkDir::create(workspace.folder)?;
     if plan.resources.iter().any(|resource| !resource.is_moved || !resource.is_declared) {
-        prepare(host, &workspace, &plan, &code, console).await?;
+        prepare_workspace(host, &workspace, &plan, &code, console).await?;
     }
     let (command, mut changes) = (format!("{} plan", options.flavor.program()), None);
     // The environment cannot hold every value, so the variables are passed in a private file.
-    let (private, own) = (scratch_folder()?, Variables::find(&workspace)?);
+    let (private, own) = (private_temp_dir()?, VariableSources::discover(&workspace)?);
     let file = private.path().join("migrated.tfvars.json");
     if options.verify {
-        let variables = code.variable_file(|name| own.loaded.contains(name));
+        let variables = code.to_tfvars(|name| own.loaded.contains(name));
         std::fs::write(&file, variables.to_string()).map_err(Error::io("write", &file))?;
     }
     let flags = [format!("-var-file={}", file.display())];
@@ -84,32 +84,39 @@ async fn migrate(host: &dyn Host, options: &Options, overrides: &Overrides, cons
             serde_json::to_string(&instances::add_to_state(state, &plan, &configuration)?).map_err(Error::new)?;
         let is_encrypted = configuration.has_encryption();
         if options.verify {
-            console.step(&format!("Rehearsing `{command}` with a copy of the new state"));
+            console.print_step(&format!("Rehearsing `{command}` with a copy of the new state"));
             let found = async { ScratchBackend::new(&workspace, &state, is_encrypted).await?.plan(&flags).await }.await;
             if !overrides.accept_changes {
-                rehearsal::compare(&command, found.as_ref().map_err(rehearsal_error)?, &plan, &stack, console).await?;
+                rehearsal::ensure_changes_expected(
+                    &command,
+                    found.as_ref().map_err(rehearsal_error)?,
+                    &plan,
+                    &stack,
+                    console,
+                )
+                .await?;
             }
             changes = Some(found);
         }
-        write(&workspace, &folder, (&pulled, &state), is_encrypted, console).await?;
+        write_state(&workspace, &folder, (&pulled, &state), is_encrypted, console).await?;
     } else if options.verify {
-        console.step(&format!("Running `{command}`"));
+        console.print_step(&format!("Running `{command}`"));
         changes = Some(Ok(workspace.plan(&flags, |command| command).await?));
     }
     print_changes(&command, changes, console);
     // An earlier run may have generated the code.
-    let declared = configuration.variables();
+    let declared = configuration.variable_names();
     let unset =
         code.variables.iter().filter(|it| (it.is_new || declared.contains(&it.name)) && !own.loaded.contains(&it.name));
     let title = "Every plan needs these variables. Copy their values from `pulumi stack export --show-secrets` now:";
-    console.list(title, unset.map(ToString::to_string));
+    console.print_list(title, unset.map(ToString::to_string));
     // Pulumi refuses to remove a resource before its dependents.
     let release = plan
         .resources
         .iter()
         .rev()
-        .map(|resource| stack.command_line(["state", "delete", "--force", "--yes", &resource.entry.urn]));
-    console.list(
+        .map(|resource| stack.format_command(["state", "delete", "--force", "--yes", &resource.entry.urn]));
+    console.print_list(
         "Pulumi still manages these resources. Once the plan is correct, delete them from the program and run:",
         release,
     );
@@ -117,15 +124,15 @@ async fn migrate(host: &dyn Host, options: &Options, overrides: &Overrides, cons
 }
 
 /// Backs up the `old` state and replaces it with the `new` one.
-async fn write(
+async fn write_state(
     workspace: &Workspace<'_>,
-    folder: &WorkFolder,
+    folder: &WorkDir,
     (old, new): (&str, &str),
     is_encrypted: bool,
     console: &mut Console,
 ) -> Result<()> {
-    console.step("Writing the state");
-    let current = workspace.pull().await?;
+    console.print_step("Writing the state");
+    let current = workspace.pull_state().await?;
     let revision = State::revision(&current)?;
     if revision != State::revision(old)? {
         return Err(concurrent_change_error());
@@ -135,38 +142,41 @@ async fn write(
         Some(_) if is_encrypted => {
             let scratch = ScratchBackend::new(workspace, &current, true).await?;
             let stored = std::fs::read_to_string(&scratch.state).map_err(Error::io("read", &scratch.state))?;
-            format!(" The previous one is in {}, with the same encryption.", folder.back_up(&stored)?.display())
+            format!(" The previous one is in {}, with the same encryption.", folder.write_backup(&stored)?.display())
         }
         Some(_) => {
-            format!(" The previous one is in {}, with its secrets in plaintext.", folder.back_up(&current)?.display())
+            format!(
+                " The previous one is in {}, with its secrets in plaintext.",
+                folder.write_backup(&current)?.display()
+            )
         }
     };
-    workspace.push(new).await?;
+    workspace.push_state(new).await?;
     console.print(&format!("\nWrote the Terraform state.{backup}"));
     Ok(())
 }
 
 /// Writes the generated code and installs the providers.
-async fn prepare(
+async fn prepare_workspace(
     host: &dyn Host,
     workspace: &Workspace<'_>,
-    plan: &Plan<'_>,
-    code: &Code,
+    plan: &MigrationPlan<'_>,
+    code: &GeneratedCode,
     console: &mut Console,
 ) -> Result<()> {
     for package in &plan.providers.packages {
         if let Some(scripts) = &package.scripts_to_install {
-            console.step(&format!("Installing the package {}", package.local_name));
+            console.print_step(&format!("Installing the package {}", package.local_name));
             host.install_scripts(scripts, workspace.folder).await?;
         }
     }
     for (suffix, text) in [("_override.tf", &code.overrides), (".tf", &code.main)] {
         if !text.is_empty() {
-            let path = write_new(workspace.folder, suffix, &workspace.format(text.clone()).await?)?;
-            console.step(&format!("Generated {}", path.display()));
+            let path = write_unique_file(workspace.folder, suffix, &workspace.format_code(text.clone()).await?)?;
+            console.print_step(&format!("Generated {}", path.display()));
         }
     }
-    console.step(&format!("Running `{} init`", workspace.flavor.program()));
+    console.print_step(&format!("Running `{} init`", workspace.flavor.program()));
     workspace
         .init()
         .await
@@ -174,7 +184,7 @@ async fn prepare(
 }
 
 /// Writes a file atomically, under the first free name.
-fn write_new(folder: &Path, suffix: &str, text: &str) -> Result<PathBuf> {
+fn write_unique_file(folder: &Path, suffix: &str, text: &str) -> Result<PathBuf> {
     let mut path = folder.join(format!("migrated{suffix}"));
     for number in 2.. {
         if !path.exists() {

@@ -11,13 +11,13 @@ use denobridge_sdk_gen::{ObjectNames, PropertyPath, Source};
 use serde_json::Value as Json;
 
 use super::destination::Destination;
-use super::providers::{Context, Providers};
+use super::providers::{ConversionContext, ProviderConverter};
 use crate::address::Address;
 use crate::console::Console;
 use crate::names::NameMap;
-use crate::portability::{contains, describe_unreachable_path};
-use crate::pulumi::deployment::{Deployment, Entry};
-use crate::report::{Report, Row};
+use crate::portability::{any_nested, describe_unreachable_path};
+use crate::pulumi::deployment::{Deployment, ResourceEntry};
+use crate::report::{MigrationReport, ReportRow};
 use crate::terraform::configuration::Configuration;
 use crate::terraform::lifecycle::Lifecycle;
 use crate::terraform::sensitivity::sensitive_paths;
@@ -29,14 +29,14 @@ const UNSUPPORTED_OPTIONS: [&str; 6] =
     ["replaceOnChanges", "replaceWith", "replacementTrigger", "deletedWith", "customTimeouts", "resourceHooks"];
 
 /// The resources to move.
-pub(super) struct Plan<'d> {
-    pub providers: Providers,
+pub(super) struct MigrationPlan<'d> {
+    pub providers: ProviderConverter,
     /// In the stack's order, in which dependencies come first.
     pub resources: Vec<Resource<'d>>,
 }
 
 pub(super) struct Resource<'d> {
-    pub entry: &'d Entry,
+    pub entry: &'d ResourceEntry,
     pub address: Address,
     pub converter: ResourceConverter,
     pub provider: usize,
@@ -61,75 +61,81 @@ impl Resource<'_> {
     }
 }
 
-impl<'d> Plan<'d> {
+impl<'d> MigrationPlan<'d> {
     pub(super) async fn new(
         host: &dyn Host,
         options: &Options,
         deployment: &'d Deployment,
         configuration: &Configuration,
         state: &State,
-        report: &mut Report,
+        report: &mut MigrationReport,
         console: &mut Console,
     ) -> Result<Self> {
         let is_selected = target_filter(deployment, &options.targets)?;
-        let providers: HashMap<_, _> = deployment.resources.iter().map(|entry| (entry.reference(), entry)).collect();
+        let providers: HashMap<_, _> =
+            deployment.resources.iter().map(|entry| (entry.provider_reference(), entry)).collect();
         let mut unfinished = unfinished_resources(deployment);
         let mut destination =
             Destination::new(state, deployment, configuration, NameMap::read(options.names.as_deref())?)?;
-        let mut plan = Self { providers: Providers::new(state), resources: Vec::new() };
+        let mut plan = Self { providers: ProviderConverter::new(state), resources: Vec::new() };
         let entries =
             deployment.resources.iter().filter(|it| it.custom && it.provided_package().is_none() && !it.delete);
         let entries: Vec<_> = entries.filter(|entry| is_selected(entry)).collect();
         for (done, entry) in entries.iter().enumerate() {
             console.report_progress(done, entries.len());
             if entry.external {
-                report.skipped.push(format!("{}: Pulumi only reads this resource", title(entry)));
+                report.skipped.push(format!("{}: Pulumi only reads this resource", display_name(entry)));
                 continue;
             }
             let converted = match (unfinished.remove(entry.urn.as_str()), providers.get(&entry.provider)) {
                 (Some((_, reason)), _) => Err(reason),
                 (None, None) => Err(Error::new("it is built into Pulumi, so no Terraform provider can manage it")),
                 (None, Some(provider)) => {
-                    plan.convert(entry, provider, (host, options, configuration), &mut destination, console).await
+                    plan.convert_resource(entry, provider, (host, options, configuration), &mut destination, console)
+                        .await
                 }
             };
             match converted {
                 Ok(Some(resource)) => plan.resources.push(resource),
-                Ok(None) => report.skipped.push(format!("{}: an action has no state under Terraform", title(entry))),
-                Err(reason) => report.block(title(entry), reason),
+                Ok(None) => {
+                    report.skipped.push(format!("{}: an action has no state under Terraform", display_name(entry)))
+                }
+                Err(reason) => report.add_blocked(display_name(entry), reason),
             }
         }
         let mut others: Vec<_> = unfinished.into_values().filter(|(entry, _)| is_selected(entry)).collect();
         others.sort_by_key(|(entry, _)| &entry.urn);
-        others.into_iter().for_each(|(entry, reason)| report.block(title(entry), reason));
+        others.into_iter().for_each(|(entry, reason)| report.add_blocked(display_name(entry), reason));
         if entries.is_empty() && report.blocked.is_empty() {
             return Err(Error::new("the stack has no resources").hint("check which stack is selected, or pass --stack"));
         }
-        plan.link(deployment, report);
-        report.warnings.extend(destination.names.unused(plan.resources.iter().map(|resource| &resource.address)));
+        plan.resolve_dependencies(deployment, report);
+        report
+            .warnings
+            .extend(destination.names.unused_entry_notes(plan.resources.iter().map(|resource| &resource.address)));
         Ok(plan)
     }
 
     /// Adds the rows of the report, and warnings about the behavior that changes.
-    pub(super) fn review(
+    pub(super) fn add_to_report(
         &mut self,
         can_retain: bool,
         options: &Options,
         configuration: &Configuration,
-        report: &mut Report,
+        report: &mut MigrationReport,
     ) {
         for resource in &mut self.resources {
             resource.retains = can_retain && resource.entry.retain_on_delete;
-            review(resource, options, configuration, report);
+            add_to_report(resource, options, configuration, report);
         }
     }
 
     /// Returns `None` for an action.
-    async fn convert(
+    async fn convert_resource(
         &mut self,
-        entry: &'d Entry,
-        provider: &Entry,
-        context: Context<'_>,
+        entry: &'d ResourceEntry,
+        provider: &ResourceEntry,
+        context: ConversionContext<'_>,
         destination: &mut Destination<'_>,
         console: &mut Console,
     ) -> Result<Option<Resource<'d>>> {
@@ -151,7 +157,7 @@ impl<'d> Plan<'d> {
         let block = converter.block()?;
         collect_secrets(&mut console.secrets, block, &object.value, &config);
 
-        let address = destination.address(entry, converter.type_name())?;
+        let address = destination.assign_address(entry, converter.type_name())?;
         let attributes = converter.encode(&object.value)?;
         let is_moved = destination.contains_object(&address, &attributes, &converter, &object).await?;
         Ok(Some(Resource {
@@ -172,7 +178,7 @@ impl<'d> Plan<'d> {
     }
 
     /// Resolves dependencies, including those through a parent, a provider or a component.
-    fn link(&mut self, deployment: &Deployment, report: &mut Report) {
+    fn resolve_dependencies(&mut self, deployment: &Deployment, report: &mut MigrationReport) {
         let positions: HashMap<_, _> =
             self.resources.iter().enumerate().map(|(at, it)| (it.entry.urn.as_str(), at)).collect();
         // The moving resources that a dependency on each entry stands for.
@@ -196,7 +202,11 @@ impl<'d> Plan<'d> {
             for urn in
                 urns().filter(|urn| is_managed && managed.contains(urn) && positions.contains_key(urn) != is_moving)
             {
-                report.warn(format!("{} depends on {}, but only one of them moves", title(entry), title(by_urn[urn])));
+                report.warn(format!(
+                    "{} depends on {}, but only one of them moves",
+                    display_name(entry),
+                    display_name(by_urn[urn])
+                ));
             }
             managed.extend(is_managed.then_some(entry.urn.as_str()));
             let Some(&index) = positions.get(entry.urn.as_str()) else {
@@ -219,17 +229,20 @@ fn collect_secrets(all: &mut Secrets, block: &Block, state: &Value, config: &Val
     let mut own = Secrets::of(block, config);
     own.add(block, &state.clone().without_marks_deep());
     let is_known = |part: &Value| part.as_str().is_some_and(|text| own.contains(text));
-    state.children().filter(|output| !contains(output, &is_known)).for_each(|output| all.add_marked(output));
+    state.children().filter(|output| !any_nested(output, &is_known)).for_each(|output| all.add_marked(output));
     all.extend(&own);
 }
 
-fn title(entry: &Entry) -> String {
+fn display_name(entry: &ResourceEntry) -> String {
     format!("{} {}", entry.token, entry.name())
 }
 
 /// A target is a URN or a name. It selects that resource and its descendants.
-fn target_filter<'d>(deployment: &'d Deployment, targets: &'d [String]) -> Result<impl Fn(&Entry) -> bool + 'd> {
-    let matches = |entry: &Entry, target: &String| *target == entry.urn || target == entry.name();
+fn target_filter<'d>(
+    deployment: &'d Deployment,
+    targets: &'d [String],
+) -> Result<impl Fn(&ResourceEntry) -> bool + 'd> {
+    let matches = |entry: &ResourceEntry, target: &String| *target == entry.urn || target == entry.name();
     if let Some(target) = targets.iter().find(|it| !deployment.resources.iter().any(|entry| matches(entry, it))) {
         return Err(Error::new(format!("--target {target} matches no resource")).hint("specify a name or a URN"));
     }
@@ -239,11 +252,11 @@ fn target_filter<'d>(deployment: &'d Deployment, targets: &'d [String]) -> Resul
             selected.insert(entry.urn.as_str());
         }
     }
-    Ok(move |entry: &Entry| targets.is_empty() || selected.contains(entry.urn.as_str()))
+    Ok(move |entry: &ResourceEntry| targets.is_empty() || selected.contains(entry.urn.as_str()))
 }
 
 /// The resources whose last operation did not finish, with the reasons why they cannot move.
-fn unfinished_resources(deployment: &Deployment) -> HashMap<&str, (&Entry, Error)> {
+fn unfinished_resources(deployment: &Deployment) -> HashMap<&str, (&ResourceEntry, Error)> {
     let replacing = deployment.resources.iter().filter(|entry| entry.delete || entry.pending_replacement);
     let replacing =
         replacing.map(|entry| (entry, Error::new("its replacement is unfinished").hint("run `pulumi up` first")));
@@ -281,21 +294,26 @@ fn crosses_set(mut ty: &Type, path: &Path) -> bool {
     })
 }
 
-fn review(resource: &Resource<'_>, options: &Options, configuration: &Configuration, report: &mut Report) {
+fn add_to_report(
+    resource: &Resource<'_>,
+    options: &Options,
+    configuration: &Configuration,
+    report: &mut MigrationReport,
+) {
     let Resource { entry, address, object, converter, .. } = resource;
-    let (title, ignores) = (title(entry), !resource.ignore_changes.is_empty());
+    let (title, ignores) = (display_name(entry), !resource.ignore_changes.is_empty());
     let lifecycle = [
         (resource.prevents_destroy(), "prevent_destroy"),
         (ignores, "ignore_changes"),
         (resource.retains, "destroy = false"),
     ];
-    report.rows.push(Row::new(
+    report.rows.push(ReportRow::new(
         resource.is_moved,
         &title,
         address,
         [(object.tainted, "tainted"), lifecycle[0], lifecycle[1], lifecycle[2]],
     ));
-    if let Some(declared) = configuration.resource(address).map(Lifecycle::from_resource) {
+    if let Some(declared) = configuration.resource_body(address).map(Lifecycle::from_resource) {
         let is_set =
             [declared.prevent_destroy, declared.ignores_all || !declared.ignore_changes.is_empty(), declared.retains];
         for ((_, setting), _) in

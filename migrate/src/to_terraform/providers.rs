@@ -4,24 +4,24 @@ use std::collections::HashMap;
 use std::path::PathBuf;
 
 use denobridge_core::cty::Value;
-use denobridge_core::well_known::{LOCAL_HOST, LOCAL_NAMESPACE, NO_VERSION, PLUGIN_NAME};
+use denobridge_core::well_known::{DEFAULT_VERSION, LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST, PLUGIN_NAME};
 use denobridge_process::files::without_dots;
 use denobridge_pulumi::Parameter;
 use denobridge_pulumi::conversion::Converter;
 use denobridge_pulumi::property_value::json;
 
-use crate::address::Module;
+use crate::address::ModulePath;
 use crate::console::Console;
-use crate::names::{Identifiers, snake_case};
-use crate::package::{self, PLUGINS, StoredParameter};
-use crate::pulumi::deployment::{Entry, is_default_provider};
+use crate::names::{IdentifierAllocator, snake_case};
+use crate::package::{self, SUPPORTED_PLUGINS, StoredParameter};
+use crate::pulumi::deployment::{ResourceEntry, is_default_provider};
 use crate::terraform::Flavor;
 use crate::terraform::configuration::Configuration;
-use crate::terraform::state::{ProviderBlock, State, provider_type};
+use crate::terraform::state::{ProviderAddress, State, provider_type};
 use crate::{Error, Host, Options, Result};
 
 /// The alias for a default provider whose settings the destination's default provider lacks.
-const SEPARATE_ALIAS: &str = "migrated";
+const FALLBACK_ALIAS: &str = "migrated";
 
 /// A Pulumi package, and the Terraform provider that replaces it.
 pub(super) struct Package {
@@ -37,84 +37,95 @@ pub(super) struct Package {
 
 pub(super) struct Provider {
     pub package: usize,
-    pub block: ProviderBlock,
+    pub block: ProviderAddress,
     pub settings: Value,
 }
 
 #[derive(Default)]
-pub(super) struct Providers {
+pub(super) struct ProviderConverter {
     pub packages: Vec<Package>,
     pub all: Vec<Provider>,
     /// By the package's name, version and parameter.
     loaded: HashMap<String, Result<usize>>,
     by_reference: HashMap<String, Result<usize>>,
-    aliases: Identifiers,
+    aliases: IdentifierAllocator,
     /// The provider blocks of the destination's resources.
-    in_use: Vec<ProviderBlock>,
+    in_use: Vec<ProviderAddress>,
 }
 
 /// Everything that the conversion of a provider reads.
-pub(super) type Context<'a> = (&'a dyn Host, &'a Options, &'a Configuration);
+pub(super) type ConversionContext<'a> = (&'a dyn Host, &'a Options, &'a Configuration);
 
-impl Providers {
+impl ProviderConverter {
     pub(super) fn new(destination: &State) -> Self {
-        let blocks = destination.resources.iter().filter_map(|it| it.provider_of(it.instances.first()?));
+        let blocks = destination.resources.iter().filter_map(|it| it.instance_provider(it.instances.first()?));
         Self { in_use: blocks.collect(), ..Self::default() }
     }
 
     /// The index of the provider for a provider resource. Each is converted once.
     pub(super) async fn get_or_convert(
         &mut self,
-        entry: &Entry,
-        context: Context<'_>,
+        entry: &ResourceEntry,
+        context: ConversionContext<'_>,
         console: &mut Console,
     ) -> Result<usize> {
-        if let Some(known) = self.by_reference.get(&entry.reference()) {
+        if let Some(known) = self.by_reference.get(&entry.provider_reference()) {
             return known.clone();
         }
         let index = self.convert(entry, context, console).await;
-        self.by_reference.insert(entry.reference(), index.clone());
+        self.by_reference.insert(entry.provider_reference(), index.clone());
         index
     }
 
-    async fn convert(&mut self, entry: &Entry, context: Context<'_>, console: &mut Console) -> Result<usize> {
-        let package = self.package(entry, context, console).await?;
+    async fn convert(
+        &mut self,
+        entry: &ResourceEntry,
+        context: ConversionContext<'_>,
+        console: &mut Console,
+    ) -> Result<usize> {
+        let package = self.package_index(entry, context, console).await?;
         let Package { converter, source, .. } = &self.packages[package];
         let settings = converter.settings(&json::decode(&entry.inputs).map_err(Error::new)?).await?;
         console.secrets.add_marked(&settings);
 
         let (name, configuration) = (entry.name(), context.2);
-        let in_root = |alias| ProviderBlock { module: Module::default(), source: source.clone(), alias, key: None };
-        let original = ProviderBlock::from_pulumi_name(name, source);
-        let original = original.filter(|block| match configuration.provider(block) {
+        let in_root =
+            |alias| ProviderAddress { module: ModulePath::default(), source: source.clone(), alias, key: None };
+        let original = ProviderAddress::from_pulumi_name(name, source);
+        let original = original.filter(|block| match configuration.provider_body(block) {
             Some(body) => body.get("for_each").is_some() == block.key.is_some(),
             None => block.module.is_root() && block.key.is_none(),
         });
         let wanted = if is_default_provider(name) {
             // A new default block would also configure the destination's own resources.
-            let (default, separate) = (in_root(None), in_root(Some(SEPARATE_ALIAS.to_owned())));
+            let (default, separate) = (in_root(None), in_root(Some(FALLBACK_ALIAS.to_owned())));
             let has_settings = settings.children().any(|value| !value.is_null() && !is_empty_block(value));
             let is_shared =
-                has_settings && self.in_use.contains(&default) && configuration.provider(&default).is_none();
+                has_settings && self.in_use.contains(&default) && configuration.provider_body(&default).is_none();
             if is_shared { separate } else { default }
         } else {
             original.unwrap_or_else(|| in_root(Some(snake_case(name))))
         };
         let mut block = wanted;
         while self.all.iter().any(|other| other.block == block) {
-            block = in_root(Some(self.aliases.unique(&snake_case(name))));
+            block = in_root(Some(self.aliases.allocate(&snake_case(name))));
         }
         self.all.push(Provider { package, block, settings });
         Ok(self.all.len() - 1)
     }
 
-    async fn package(&mut self, entry: &Entry, context: Context<'_>, console: &mut Console) -> Result<usize> {
+    async fn package_index(
+        &mut self,
+        entry: &ResourceEntry,
+        context: ConversionContext<'_>,
+        console: &mut Console,
+    ) -> Result<usize> {
         let field = |name| entry.inputs.get(name).map(ToString::to_string).unwrap_or_default();
         let key = [entry.token.clone(), field("version"), field("__internal")].join(" ");
         if let Some(known) = self.loaded.get(&key) {
             return known.clone();
         }
-        let index = load(entry, context, console).await.and_then(|package| {
+        let index = load_package(entry, context, console).await.and_then(|package| {
             let version = |package: &Package| package.converter.package().version.clone();
             if self.packages.iter().any(|it| it.source == package.source && version(it) != version(&package)) {
                 let error = Error::new(format!("the stack uses several versions of {}", package.source));
@@ -132,32 +143,38 @@ fn is_empty_block(value: &Value) -> bool {
     (value.as_elements().is_some() || value.as_entries().is_some()) && value.children().all(Value::is_null)
 }
 
-async fn load(entry: &Entry, (host, options, configuration): Context<'_>, console: &mut Console) -> Result<Package> {
+async fn load_package(
+    entry: &ResourceEntry,
+    (host, options, configuration): ConversionContext<'_>,
+    console: &mut Console,
+) -> Result<Package> {
     let name = entry.provided_package().unwrap_or_default();
     let internal = entry.inputs.get("__internal").cloned().unwrap_or_default();
-    let is_ours = internal["name"].as_str().is_some_and(|plugin| PLUGINS.contains(&plugin));
+    let is_ours = internal["name"].as_str().is_some_and(|plugin| SUPPORTED_PLUGINS.contains(&plugin));
     let stored = internal["parameterization"].as_str().filter(|_| is_ours).and_then(StoredParameter::decode);
     let parameter = match (options.packages.get(name), &stored) {
         (Some(arguments), _) => Parameter::Arguments(arguments.clone()),
         (None, Some(stored)) => {
             let version = entry.inputs.get("version").and_then(|it| it.as_str()).unwrap_or_default().to_owned();
-            Parameter::Value { name: name.to_owned(), version, value: stored.bytes().into() }
+            Parameter::Value { name: name.to_owned(), version, value: stored.to_bytes().into() }
         }
         (None, None) if name == PLUGIN_NAME => Parameter::None,
         (None, None) => {
             return Err(Error::new(format!("{name} is a native Pulumi provider, whose state Terraform cannot read")));
         }
     };
-    console.step(&format!("Loading the package {name}"));
+    console.print_step(&format!("Loading the package {name}"));
     let is_overridden = matches!(parameter, Parameter::Arguments(_));
     let converter = package::load(host, parameter, &options.pulumi_folder).await?;
     let stored = if is_overridden { package::Plugin::from_package(converter.package())?.parameter } else { stored };
 
     let remote = stored.as_ref().and_then(StoredParameter::provider_address);
-    let scripts = stored.as_ref().and_then(StoredParameter::scripts);
+    let scripts = stored.as_ref().and_then(StoredParameter::script_location);
     let wanted = remote.map_or(name, provider_type);
-    let required = configuration.requirement(wanted);
-    let local = || (scripts.is_some() || name == PLUGIN_NAME).then(|| format!("{LOCAL_HOST}/{LOCAL_NAMESPACE}/{name}"));
+    let required = configuration.provider_requirement(wanted);
+    let local = || {
+        (scripts.is_some() || name == PLUGIN_NAME).then(|| format!("{LOCAL_REGISTRY_HOST}/{LOCAL_NAMESPACE}/{name}"))
+    };
     let source = required
         .as_ref()
         .map(|it| it.source.clone())
@@ -167,14 +184,15 @@ async fn load(entry: &Entry, (host, options, configuration): Context<'_>, consol
         Error::new(format!("the package {name} runs a local executable, which has no source address"))
             .hint(format!("add {name} to `required_providers` in the destination"))
     })?;
-    let version = Some(converter.package().version.clone()).filter(|version| remote.is_some() && version != NO_VERSION);
+    let version =
+        Some(converter.package().version.clone()).filter(|version| remote.is_some() && version != DEFAULT_VERSION);
     let scripts = scripts.map(|path| without_dots(&options.pulumi_folder.join(path)));
     Ok(Package {
         local_name: required.as_ref().map_or(wanted, |it| &it.local_name).to_owned(),
         scripts_to_install: scripts.filter(|path| required.is_none() && path.exists()),
         requirement: (!required.is_some_and(|it| it.is_in_root)).then(|| (source.clone(), version)),
         source: if source.matches('/').count() < 2 {
-            format!("{}/{source}", options.flavor.registry())
+            format!("{}/{source}", options.flavor.default_registry())
         } else {
             source
         },
@@ -185,5 +203,8 @@ async fn load(entry: &Entry, (host, options, configuration): Context<'_>, consol
 /// The Pulumi plugin assumes OpenTofu's registry, so any other host was chosen explicitly.
 fn strip_default_host(address: &str, flavor: Flavor) -> String {
     let mut public = [flavor, Flavor::OpenTofu].into_iter();
-    public.find_map(|tool| address.strip_prefix(tool.registry())?.strip_prefix('/')).unwrap_or(address).to_owned()
+    public
+        .find_map(|tool| address.strip_prefix(tool.default_registry())?.strip_prefix('/'))
+        .unwrap_or(address)
+        .to_owned()
 }

@@ -11,14 +11,14 @@ use denobridge_core::cty::Value;
 use denobridge_sdk_gen::Shape;
 
 use super::plan::Resource;
-use crate::code::DISTINCTIVE_LENGTH;
+use crate::hcl_writer::MIN_DISTINCTIVE_LENGTH;
 use crate::terraform::sensitivity::is_sensitive;
 
 /// A shorter string is too likely to equal an output by chance.
 const MIN_MATCH_LENGTH: usize = 5;
 
 /// An attribute that code can refer to.
-struct Export {
+struct ExportedAttribute {
     code: String,
     name: String,
     is_secret: bool,
@@ -32,9 +32,9 @@ struct Export {
 
 /// The string attributes of a resource, by value.
 #[derive(Default)]
-pub(super) struct Exports(HashMap<String, Vec<Export>>);
+pub(super) struct AttributeIndex(HashMap<String, Vec<ExportedAttribute>>);
 
-impl Exports {
+impl AttributeIndex {
     pub(super) fn from_resource(resource: &Resource<'_>) -> Self {
         let kinds: Vec<_> = resource.address.type_name.split('_').skip(1).map(str::to_owned).collect();
         let (mut exports, block) = (Self::default(), resource.converter.block().ok());
@@ -51,7 +51,7 @@ impl Exports {
             let is_secret = resource.sensitive.iter().any(|path| path.first_attribute() == Some(name));
             let mut add = |code: String, name: &str, value: &Value, is_generated| {
                 if let Some(text) = value.as_str().filter(|text| !text.is_empty()) {
-                    let export = Export {
+                    let export = ExportedAttribute {
                         code,
                         name: name.to_owned(),
                         is_secret,
@@ -84,14 +84,14 @@ impl Exports {
 
 /// The resources that the arguments of one resource can refer to.
 #[derive(Default)]
-pub(super) struct Sources {
+pub(super) struct ReferenceResolver {
     /// For each argument: its dependencies, and how often it has each string.
     arguments: HashMap<String, (Vec<usize>, HashMap<String, usize>)>,
     /// The dependencies, if the state does not record them for each input.
     unassigned: Vec<usize>,
 }
 
-impl Sources {
+impl ReferenceResolver {
     pub(super) fn from_resource(resource: &Resource<'_>, positions: &HashMap<String, usize>) -> Self {
         let recorded = &resource.entry.property_dependencies;
         let argument = |(name, urns): (&String, &Option<Vec<String>>)| {
@@ -109,7 +109,10 @@ impl Sources {
     }
 
     /// The arguments that use a resource which is not among their `references`.
-    pub(super) fn unreferenced<'s>(&'s self, references: &'s [(String, usize)]) -> impl Iterator<Item = &'s String> {
+    pub(super) fn unreferenced_arguments<'s>(
+        &'s self,
+        references: &'s [(String, usize)],
+    ) -> impl Iterator<Item = &'s String> {
         let refers =
             |name: &str, index: usize| references.iter().any(|(path, it)| *it == index && root_argument(path) == name);
         self.arguments
@@ -121,14 +124,14 @@ impl Sources {
     /// The first generated value inside `text`, with its position, its resource and the code that refers to it.
     pub(super) fn find_embedded<'e>(
         &self,
-        exports: &'e [Exports],
+        exports: &'e [AttributeIndex],
         path: &str,
         text: &str,
     ) -> Option<(Range<usize>, usize, &'e str)> {
         let (dependencies, _) = self.arguments.get(root_argument(path))?;
         let values = dependencies.iter().flat_map(|index| exports[*index].0.iter().map(move |value| (*index, value)));
         let found =
-            values.filter(|(_, (part, _))| part.len() >= DISTINCTIVE_LENGTH).filter_map(|(index, (part, all))| {
+            values.filter(|(_, (part, _))| part.len() >= MIN_DISTINCTIVE_LENGTH).filter_map(|(index, (part, all))| {
                 let export = all.iter().filter(|it| it.is_generated && !it.is_secret).min_by_key(|it| it.name.len())?;
                 text.find(part).map(|start| (start..start + part.len(), index, export.code.as_str()))
             });
@@ -136,13 +139,18 @@ impl Sources {
     }
 
     /// The index of the resource that the value at `path` comes from, and the code that refers to it.
-    pub(super) fn find<'e>(&self, exports: &'e [Exports], path: &str, value: &Value) -> Option<(usize, &'e str)> {
+    pub(super) fn find_exact<'e>(
+        &self,
+        exports: &'e [AttributeIndex],
+        path: &str,
+        value: &Value,
+    ) -> Option<(usize, &'e str)> {
         let text = value.as_str()?;
         let (dependencies, is_certain) = match self.arguments.get(root_argument(path)) {
             Some((dependencies, counts)) => (dependencies, counts.get(text) == Some(&1)),
             None => (&self.unassigned, false),
         };
-        let is_possible = |export: &Export| {
+        let is_possible = |export: &ExportedAttribute| {
             let is_named =
                 self.unassigned.is_empty() && export.kinds.iter().any(|kind| path.rsplit('.').next() == Some(kind));
             export.is_secret == is_sensitive(value)
@@ -152,8 +160,9 @@ impl Sources {
             exports[*index].0.get(text).into_iter().flatten().filter(|it| is_possible(it)).map(|it| (*index, it))
         });
         // An unknown ID would replace the dependent along with its parent. Otherwise `vpc_id` refers to an `id`.
-        let rank =
-            |(_, it): &(usize, &Export)| (!it.is_configured, !path.ends_with(&it.name), it.name != "id", it.name.len());
+        let rank = |(_, it): &(usize, &ExportedAttribute)| {
+            (!it.is_configured, !path.ends_with(&it.name), it.name != "id", it.name.len())
+        };
         candidates.min_by_key(rank).map(|(index, export)| (index, export.code.as_str()))
     }
 }

@@ -1,8 +1,8 @@
 //! Child processes that cannot outlive denobridge: scripts, integrations, bridged providers and their descendants.
 
 mod spawn;
-mod watch;
+mod watcher;
 
 #[doc(hidden)]
-pub use spawn::{Group, SpawnedProcess, spawn, spawn_without_terminal};
-pub use watch::{MARK, Watcher, WatcherProgram, run_if_asked};
+pub use spawn::{ChildGroup, SpawnedProcess, spawn, spawn_without_terminal};
+pub use watcher::{MARK, Watcher, WatcherProgram, run_if_asked};

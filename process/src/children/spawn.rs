@@ -5,7 +5,7 @@
 //! from one permanent thread instead of tokio's. On Windows, each process is in a job object that terminates when its
 //! handle closes.
 
-use super::watch::{self, Watcher};
+use super::watcher::{self, Watcher};
 use parking_lot::Mutex;
 use std::io;
 use std::process::Command;
@@ -18,7 +18,7 @@ pub struct SpawnedProcess {
     /// The process.
     pub child: Child,
     /// Its process group.
-    pub group: Group,
+    pub group: ChildGroup,
     /// The error if registering with the watcher failed. Callers should warn and continue.
     pub unwatched: Option<io::Error>,
 }
@@ -26,7 +26,7 @@ pub struct SpawnedProcess {
 type Task = Box<dyn FnOnce() + Send>;
 
 /// Returns the channel to the spawner thread, starting the thread on first use.
-fn spawner() -> io::Result<mpsc::Sender<Task>> {
+fn spawner_channel() -> io::Result<mpsc::Sender<Task>> {
     static SPAWNER: OnceLock<Mutex<Option<mpsc::Sender<Task>>>> = OnceLock::new();
     let mut spawner = SPAWNER.get_or_init(Mutex::default).lock();
     if let Some(sender) = spawner.as_ref() {
@@ -45,14 +45,14 @@ fn spawner() -> io::Result<mpsc::Sender<Task>> {
 
 /// Spawns the command. Dropping the future kills the process.
 pub async fn spawn(command: Command, watcher: Arc<Watcher>) -> io::Result<SpawnedProcess> {
-    start(command, watcher, Isolation::Group).await
+    spawn_isolated(command, watcher, Isolation::Group).await
 }
 
 /// Like [`spawn`], but on Unix the process cannot open `/dev/tty`, so a password prompt fails at once.
 ///
 /// A background process group that reads from the terminal would be stopped by `SIGTTIN` and never resume.
 pub async fn spawn_without_terminal(command: Command, watcher: Arc<Watcher>) -> io::Result<SpawnedProcess> {
-    start(command, watcher, Isolation::Session).await
+    spawn_isolated(command, watcher, Isolation::Session).await
 }
 
 /// What a new process leads on Unix. A session leader also leads a process group.
@@ -62,24 +62,28 @@ enum Isolation {
     Session,
 }
 
-async fn start(mut command: Command, watcher: Arc<Watcher>, isolation: Isolation) -> io::Result<SpawnedProcess> {
+async fn spawn_isolated(
+    mut command: Command,
+    watcher: Arc<Watcher>,
+    isolation: Isolation,
+) -> io::Result<SpawnedProcess> {
     let runtime = tokio::runtime::Handle::current();
     let (reply, result) = oneshot::channel();
-    command.env(watch::MARK, watch::marker_value());
+    command.env(watcher::MARK, watcher::marker_value());
     let task: Task = Box::new(move || {
         let _inside = runtime.enter();
-        prepare(&mut command, isolation);
+        configure_command(&mut command, isolation);
         let mut command = tokio::process::Command::from(command);
         command.kill_on_drop(true);
         let spawned = command.spawn().and_then(|child| {
-            let (group, unwatched) = Group::for_child(&child, watcher)?;
+            let (group, unwatched) = ChildGroup::for_child(&child, watcher)?;
             Ok(SpawnedProcess { child, group, unwatched })
         });
         // If the caller is gone, dropping the result kills the group.
         let _ = reply.send(spawned);
     });
     let gone = || io::Error::other("the process spawner thread exited unexpectedly");
-    spawner()?.send(task).map_err(|_| gone())?;
+    spawner_channel()?.send(task).map_err(|_| gone())?;
     result.await.map_err(|_| gone())?
 }
 
@@ -87,7 +91,7 @@ async fn start(mut command: Command, watcher: Arc<Watcher>, isolation: Isolation
 // are system calls without memory or locks.
 #[cfg(unix)]
 #[allow(unsafe_code)]
-fn prepare(command: &mut Command, isolation: Isolation) {
+fn configure_command(command: &mut Command, isolation: Isolation) {
     use std::os::unix::process::CommandExt;
     match isolation {
         Isolation::Group => command.process_group(0),
@@ -112,7 +116,7 @@ fn prepare(command: &mut Command, isolation: Isolation) {
 
 /// Separates the child from the user's console. Ctrl-C and Ctrl-Break would otherwise end it in the middle of a change.
 #[cfg(windows)]
-fn prepare(command: &mut Command, _: Isolation) {
+fn configure_command(command: &mut Command, _: Isolation) {
     use std::os::windows::process::CommandExt as _;
     const CREATE_NEW_PROCESS_GROUP: u32 = 0x0000_0200;
     // A new group ignores Ctrl-C, but the keyboard sends Ctrl-Break to every process on the same console.
@@ -122,13 +126,13 @@ fn prepare(command: &mut Command, _: Isolation) {
 
 /// A process group. Dropping it kills all members.
 #[cfg(unix)]
-pub struct Group {
+pub struct ChildGroup {
     id: rustix::process::Pid,
     watcher: Arc<Watcher>,
 }
 
 #[cfg(unix)]
-impl Group {
+impl ChildGroup {
     fn for_child(child: &Child, watcher: Arc<Watcher>) -> io::Result<(Self, Option<io::Error>)> {
         let id = child.id().and_then(|id| i32::try_from(id).ok()).and_then(rustix::process::Pid::from_raw);
         let id = id.ok_or_else(|| io::Error::other("failed to get the child process ID"))?;
@@ -151,7 +155,7 @@ impl Group {
 /// Drop the group no later than right after reaping its leader. The PID cannot be reused while the group has members.
 /// Otherwise, PIDs would have to wrap around within microseconds for the signal to reach an unrelated process.
 #[cfg(unix)]
-impl Drop for Group {
+impl Drop for ChildGroup {
     fn drop(&mut self) {
         self.kill();
         self.watcher.remove(self.id);
@@ -160,12 +164,12 @@ impl Drop for Group {
 
 /// A job object. Its processes terminate when the last handle closes, even if denobridge is killed.
 #[cfg(windows)]
-pub struct Group {
+pub struct ChildGroup {
     job: Mutex<Option<win32job::Job>>,
 }
 
 #[cfg(windows)]
-impl Group {
+impl ChildGroup {
     fn for_child(child: &Child, _: Arc<Watcher>) -> io::Result<(Self, Option<io::Error>)> {
         let job = win32job::Job::create_with_limit_info(win32job::ExtendedLimitInfo::new().limit_kill_on_job_close())
             .map_err(io::Error::other)?;

@@ -44,32 +44,32 @@ impl Framing {
 
     /// Reads the next piece from `reader`. Cancel safe.
     pub async fn next(&mut self, reader: &mut (impl AsyncRead + Unpin)) -> io::Result<Piece<'_>> {
-        while !self.scan() {
+        while !self.scan_line() {
             self.compact();
             if reader.read_buf(&mut self.buffer).await? == 0 {
                 break;
             }
         }
-        Ok(self.take())
+        Ok(self.take_piece())
     }
 
     /// Appends `bytes` and passes each completed piece to `each`. An empty slice means EOF and flushes the remainder.
     pub fn feed(&mut self, bytes: &[u8], mut each: impl FnMut(Piece<'_>)) {
         self.buffer.extend_from_slice(bytes);
-        while self.scan() || (bytes.is_empty() && self.start < self.buffer.len()) {
-            each(self.take());
+        while self.scan_line() || (bytes.is_empty() && self.start < self.buffer.len()) {
+            each(self.take_piece());
         }
         self.compact();
     }
 
     /// Advances to the next newline and returns whether a piece is complete.
-    fn scan(&mut self) -> bool {
+    fn scan_line(&mut self) -> bool {
         let rest = &self.buffer[self.searched..];
         self.searched += rest.iter().position(|byte| *byte == b'\n').unwrap_or(rest.len());
         self.searched < self.buffer.len() || self.searched - self.start > self.longest
     }
 
-    fn take(&mut self) -> Piece<'_> {
+    fn take_piece(&mut self) -> Piece<'_> {
         let (start, end) = (self.start, self.searched);
         if end - start > self.longest {
             self.start += self.longest;

@@ -26,6 +26,7 @@ pub use tasks::{Launched, ProcessGroup, attach};
 
 /// The protocol-specific part of a session.
 pub trait Protocol: Send + Sync + Sized + 'static {
+    /// The response to a call.
     type Response: Send;
     /// The reason that a call failed.
     type Error: Clone + Send;

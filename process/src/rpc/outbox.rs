@@ -67,7 +67,7 @@ struct Queue {
 impl Outbox {
     /// Enables direct writes. If the handle cannot be cloned, the writer task writes everything.
     #[cfg(unix)]
-    pub(super) fn write_directly_to(&self, pipe: &impl std::os::fd::AsFd) {
+    pub(super) fn enable_direct_writes(&self, pipe: &impl std::os::fd::AsFd) {
         self.queue.lock().pipe = pipe.as_fd().try_clone_to_owned().ok().map(File::from);
     }
 
@@ -181,7 +181,7 @@ mod tests {
         use tokio::io::AsyncReadExt;
         let (sender, mut receiver) = tokio::net::unix::pipe::pipe().unwrap();
         let outbox = Outbox::default();
-        outbox.write_directly_to(&sender);
+        outbox.enable_direct_writes(&sender);
         // More than a pipe holds: the first lines are written directly, one partially, and the rest are queued.
         let line = |id| Line::request(id, "a", "x".repeat(30_000).into());
         assert!((0..40).all(|id| outbox.send(line(id))));

@@ -4,8 +4,8 @@ use std::collections::VecDeque;
 
 use tokio::sync::watch;
 
-const TAIL_LINES: usize = 64;
-const TAIL_BYTES: usize = 16 << 10;
+const MAX_LINES: usize = 64;
+const MAX_BYTES: usize = 16 << 10;
 
 /// The last 64 lines, up to 16 KiB in total. The newest line is always stored.
 #[derive(Default)]
@@ -26,7 +26,7 @@ impl Tail {
             *bytes += line.len();
             lines.push_back((*total, line));
             *total += 1;
-            while lines.len() > TAIL_LINES || (*bytes > TAIL_BYTES && lines.len() > 1) {
+            while lines.len() > MAX_LINES || (*bytes > MAX_BYTES && lines.len() > 1) {
                 *bytes -= lines.pop_front().map_or(0, |(_, line)| line.len());
             }
         });
@@ -44,15 +44,15 @@ impl Tail {
 
     /// All stored lines.
     pub fn all(&self) -> Vec<String> {
-        self.since(0)
+        self.lines_since(0)
     }
 
     /// The newest `count` lines.
     pub fn last(&self, count: u64) -> Vec<String> {
-        self.since(self.mark().saturating_sub(count))
+        self.lines_since(self.mark().saturating_sub(count))
     }
 
-    fn since(&self, mark: u64) -> Vec<String> {
+    fn lines_since(&self, mark: u64) -> Vec<String> {
         self.0.borrow().lines.iter().filter(|(number, _)| *number >= mark).map(|(_, line)| line.clone()).collect()
     }
 
@@ -60,7 +60,7 @@ impl Tail {
     pub async fn find_since<T>(&self, mark: u64, parse: impl Fn(&str) -> Option<T>) -> T {
         let mut changes = self.0.subscribe();
         loop {
-            if let Some(found) = self.since(mark).iter().find_map(|line| parse(line)) {
+            if let Some(found) = self.lines_since(mark).iter().find_map(|line| parse(line)) {
                 return found;
             }
             // Cannot fail, because `self` is the sender.
@@ -80,10 +80,10 @@ mod tests {
             tail.push(number.to_string());
         }
         let mark = tail.mark();
-        assert_eq!(tail.all().len(), TAIL_LINES);
-        assert!(tail.since(mark).is_empty());
+        assert_eq!(tail.all().len(), MAX_LINES);
+        assert!(tail.lines_since(mark).is_empty());
         tail.push("new".into());
-        assert_eq!(tail.since(mark), ["new"]);
+        assert_eq!(tail.lines_since(mark), ["new"]);
         for _ in 0..10 {
             tail.push("y".repeat(5000));
         }

@@ -9,12 +9,12 @@ use tokio::process::{Child, ChildStderr, ChildStdout};
 use tokio::time::{sleep, timeout};
 
 use super::Protocol;
-use crate::children::Group;
+use crate::children::ChildGroup;
 
 /// The capacity of a pipe on Linux.
 const PIPE_CAPACITY: usize = 64 << 10;
 /// The number of consecutive stderr reads after which stdout gets a turn.
-const STDERR_BURST: u32 = 16;
+const MAX_STDERR_READS: u32 = 16;
 
 /// A running process.
 pub struct Launched {
@@ -30,7 +30,7 @@ pub trait ProcessGroup: Send + Sync {
     fn ask_to_end(&self);
 }
 
-impl ProcessGroup for Group {
+impl ProcessGroup for ChildGroup {
     fn ask_to_end(&self) {
         self.terminate();
     }
@@ -45,7 +45,7 @@ pub fn attach<P: Protocol>(
 ) {
     if let Some(stdin) = process.child.stdin.take() {
         #[cfg(unix)]
-        protocol.session().outbox.write_directly_to(&stdin);
+        protocol.session().outbox.enable_direct_writes(&stdin);
         let protocol = Arc::clone(&protocol);
         tokio::spawn(async move {
             if protocol.session().outbox.write(stdin).await.is_err() && P::REQUIRES_STDIN {
@@ -54,7 +54,7 @@ pub fn attach<P: Protocol>(
         });
     }
     let streams = (process.child.stdout.take(), process.child.stderr.take());
-    let mut reader = tokio::spawn(read(Arc::clone(&protocol), streams, decode_stdout, decode_stderr));
+    let mut reader = tokio::spawn(read_output(Arc::clone(&protocol), streams, decode_stdout, decode_stderr));
     tokio::spawn(async move {
         let status = supervise(&*protocol, process).await;
         let _ = timeout(P::DRAIN_TIMEOUT, &mut reader).await;
@@ -68,7 +68,7 @@ pub fn attach<P: Protocol>(
 }
 
 /// Reads both streams to EOF. Stderr has priority, so lines printed before a response are logged under the right call.
-async fn read<P: Protocol>(
+async fn read_output<P: Protocol>(
     protocol: Arc<P>,
     (mut stdout, mut stderr): (Option<ChildStdout>, Option<ChildStderr>),
     mut decode_stdout: impl FnMut(&P, &[u8]),
@@ -81,7 +81,7 @@ async fn read<P: Protocol>(
         }
         tokio::select! {
             biased;
-            Some(count) = read_chunk(&mut stderr, &mut err), if burst < STDERR_BURST => {
+            Some(count) = read_chunk(&mut stderr, &mut err), if burst < MAX_STDERR_READS => {
                 burst += 1;
                 decode_stderr(&protocol, &err[..count]);
             }

@@ -5,7 +5,7 @@ use serde_json::Value as Json;
 
 /// The parsed command line. The default value stands for an unknown command.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Command {
+pub(crate) struct EngineCommand {
     /// The command is `up`, `preview` or `watch`.
     pub(crate) is_update: bool,
     /// `--refresh` is set.
@@ -18,7 +18,7 @@ pub(crate) struct Command {
     exclude_dependents: bool,
 }
 
-impl Command {
+impl EngineCommand {
     /// Reads the parent's arguments, and the `PULUMI_OPTION_*` variables that Pulumi treats as flags.
     pub(super) fn from_parent_process() -> Self {
         let variables = std::env::vars_os().filter_map(|(name, value)| {
@@ -69,8 +69,8 @@ impl Command {
         let is_exact = |pattern: &&String| !pattern.replace("**", "").contains('*');
         let is_targeted = self.targets.is_empty()
             || self.target_dependents
-            || self.targets.iter().filter(is_exact).any(|pattern| may_match(pattern, urn));
-        !is_targeted || self.excludes.iter().any(|pattern| self.exclude_dependents || may_match(pattern, urn))
+            || self.targets.iter().filter(is_exact).any(|pattern| matches_urn_pattern(pattern, urn));
+        !is_targeted || self.excludes.iter().any(|pattern| self.exclude_dependents || matches_urn_pattern(pattern, urn))
     }
 
     /// Whether the update follows a saved plan that does not replace the resource.
@@ -84,7 +84,7 @@ impl Command {
 
     /// Whether `--replace` names the resource.
     pub(crate) fn replaces(&self, urn: &str) -> bool {
-        self.replacements.iter().any(|pattern| may_match(pattern, urn))
+        self.replacements.iter().any(|pattern| matches_urn_pattern(pattern, urn))
     }
 }
 
@@ -97,7 +97,7 @@ fn split_flag(argument: &str) -> (&str, Option<&str>) {
 }
 
 /// Matches a URN pattern. `*` matches any string, although the engine stops a single `*` at a colon.
-fn may_match(pattern: &str, urn: &str) -> bool {
+fn matches_urn_pattern(pattern: &str, urn: &str) -> bool {
     let Some((first, rest)) = pattern.split_once('*') else { return pattern == urn };
     let (middle, last) = rest.rsplit_once('*').unwrap_or(("", rest));
     let between = urn.strip_prefix(first).and_then(|urn| urn.strip_suffix(last));
@@ -110,8 +110,8 @@ mod tests {
 
     const URN: &str = "urn:pulumi:dev::app::vault:index/mount:Mount::store";
 
-    fn parse(line: &str) -> Command {
-        Command::parse(&line.replace("URN", URN).split(' ').collect::<Vec<_>>())
+    fn parse(line: &str) -> EngineCommand {
+        EngineCommand::parse(&line.replace("URN", URN).split(' ').collect::<Vec<_>>())
     }
 
     #[test]

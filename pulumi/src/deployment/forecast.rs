@@ -18,10 +18,10 @@ use crate::property_value::{PropertyValue, ResourceReference, ResourceReferenceI
 
 /// The old outputs of the resources that one replacement deletes.
 #[derive(Debug, Deserialize, Serialize)]
-pub(crate) struct Forecast {
+pub(crate) struct ReplacementForecast {
     /// The URN of the resource that causes the replacement.
     pub(crate) root: String,
-    pub(crate) risk: Risk,
+    pub(crate) risk: DependentRisk,
     /// The replacement creates first by default, so probes mean that the program sets `deleteBeforeReplace`.
     pub(crate) order_is_explicit: bool,
     salt: u64,
@@ -32,7 +32,7 @@ pub(crate) struct Forecast {
 
 /// The effect that a replacement can have on the dependents that are kept.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]
-pub(crate) enum Risk {
+pub(crate) enum DependentRisk {
     /// The replaced resources exist only in the state.
     None,
     /// The replaced object is already gone, and its dependents may be too.
@@ -43,7 +43,7 @@ pub(crate) enum Risk {
 
 /// The values of one replaced resource.
 #[derive(Default)]
-pub(crate) struct Outputs {
+pub(crate) struct ReplacedOutputs {
     /// Old outputs that the new object does not have, or that are unknown in its plan.
     pub(crate) changing: Vec<String>,
     /// Every known value in the plan of the new object.
@@ -52,36 +52,36 @@ pub(crate) struct Outputs {
     pub(crate) generated_id: Option<String>,
 }
 
-impl Forecast {
-    pub(crate) fn new(root: String, risk: Risk, order_is_explicit: bool) -> Self {
+impl ReplacementForecast {
+    pub(crate) fn new(root: String, risk: DependentRisk, order_is_explicit: bool) -> Self {
         let (changing, staying, generated_ids) = Default::default();
         Self { root, risk, order_is_explicit, salt: RandomState::new().hash_one(()), changing, staying, generated_ids }
     }
 
-    pub(crate) fn add(&mut self, outputs: Outputs) {
+    pub(crate) fn add(&mut self, outputs: ReplacedOutputs) {
         let salt = self.salt;
-        self.changing.extend(outputs.changing.iter().map(|output| hash(salt, output)));
-        self.staying.extend(outputs.staying.iter().map(|output| hash(salt, output)));
+        self.changing.extend(outputs.changing.iter().map(|output| salted_hash(salt, output)));
+        self.staying.extend(outputs.staying.iter().map(|output| salted_hash(salt, output)));
         self.generated_ids.extend(outputs.generated_id);
     }
 
     /// Takes an input that depends on one of the resources, and makes the parts unknown that certainly change.
     pub(crate) fn predict(&self, input: &PropertyValue) -> PropertyValue {
-        match interpolated_text(input.plain()).map(|string| hash(self.salt, &string)) {
+        match interpolated_text(input.plain()).map(|string| salted_hash(self.salt, &string)) {
             Some(hash) if self.changing.contains(&hash) && !self.staying.contains(&hash) => PropertyValue::Unknown,
-            _ => self.without_generated_ids(input),
+            _ => self.mask_generated_ids(input),
         }
     }
 
-    fn without_generated_ids(&self, value: &PropertyValue) -> PropertyValue {
+    fn mask_generated_ids(&self, value: &PropertyValue) -> PropertyValue {
         let has_id = |string: String| self.generated_ids.iter().any(|id| find_word(&string, id).is_some());
         match value {
-            PropertyValue::Secret(inner) => self.without_generated_ids(inner).into_secret(),
+            PropertyValue::Secret(inner) => self.mask_generated_ids(inner).into_secret(),
             PropertyValue::Array(items) => {
-                PropertyValue::Array(items.iter().map(|item| self.without_generated_ids(item)).collect())
+                PropertyValue::Array(items.iter().map(|item| self.mask_generated_ids(item)).collect())
             }
             PropertyValue::Object(entries) => PropertyValue::Object(
-                entries.iter().map(|(key, value)| (key.clone(), self.without_generated_ids(value))).collect(),
+                entries.iter().map(|(key, value)| (key.clone(), self.mask_generated_ids(value))).collect(),
             ),
             leaf if interpolated_text(leaf).is_some_and(has_id) => PropertyValue::Unknown,
             leaf => leaf.clone(),
@@ -89,7 +89,7 @@ impl Forecast {
     }
 }
 
-fn hash(salt: u64, output: &str) -> Digest {
+fn salted_hash(salt: u64, output: &str) -> Digest {
     Digest::from_parts([&salt.to_le_bytes(), output.as_bytes()])
 }
 
@@ -115,9 +115,9 @@ pub(crate) fn find_word(string: &str, word: &str) -> Option<usize> {
 mod tests {
     use super::*;
 
-    fn forecast() -> Forecast {
-        let mut forecast = Forecast::new(String::new(), Risk::Pending, false);
-        forecast.add(Outputs {
+    fn forecast() -> ReplacementForecast {
+        let mut forecast = ReplacementForecast::new(String::new(), DependentRisk::Pending, false);
+        forecast.add(ReplacedOutputs {
             changing: vec!["orders".into(), "app".into(), "vpc-0a1b2c3d".into()],
             staying: vec!["app".into()],
             generated_id: Some("vpc-0a1b2c3d".into()),
@@ -149,6 +149,9 @@ mod tests {
     fn serialized_forecast_hides_outputs() {
         let json = serde_json::to_string(&forecast()).unwrap();
         assert!(!json.contains("orders"), "{json}");
-        assert_eq!(serde_json::from_str::<Forecast>(&json).unwrap().predict(&"orders".into()), PropertyValue::Unknown);
+        assert_eq!(
+            serde_json::from_str::<ReplacementForecast>(&json).unwrap().predict(&"orders".into()),
+            PropertyValue::Unknown
+        );
     }
 }

@@ -14,8 +14,8 @@
 pub(crate) mod command;
 pub(crate) mod digest;
 pub(crate) mod forecast;
-mod journal;
-pub(crate) mod objects;
+mod forecast_store;
+pub(crate) mod live_objects;
 pub(crate) mod peers;
 mod temp_files;
 pub(crate) mod unverified;
@@ -26,27 +26,27 @@ use std::sync::Arc;
 
 use parking_lot::{Mutex, MutexGuard};
 
-use self::command::Command;
+use self::command::EngineCommand;
 use self::digest::Digest;
-use self::journal::Journal;
-use self::objects::Objects;
-use self::peers::Peers;
+use self::forecast_store::ForecastStore;
+use self::live_objects::ObjectRegistry;
+use self::peers::PeerGroup;
 use self::unverified::UnverifiedResources;
 use crate::property_value::PropertyMap;
 
 /// The engine's command and home folder. The default value isolates an instance from both, for replays and tests.
 #[derive(Clone, Default)]
-pub(crate) struct Host {
-    command: Command,
+pub(crate) struct EngineEnvironment {
+    command: EngineCommand,
     home: Option<PathBuf>,
 }
 
-impl Host {
+impl EngineEnvironment {
     /// The host of a plugin process. If the engine `attached` to the plugin, the parent process is not the engine.
     pub(crate) fn from_process(attached: bool) -> Self {
         let home = std::env::var_os("PULUMI_HOME").filter(|home| !home.is_empty()).map(PathBuf::from);
         Self {
-            command: if attached { Command::default() } else { Command::from_parent_process() },
+            command: if attached { EngineCommand::default() } else { EngineCommand::from_parent_process() },
             home: home.or_else(|| Some(std::env::home_dir()?.join(".pulumi"))),
         }
     }
@@ -55,12 +55,12 @@ impl Host {
 /// The state that the requests of one deployment share.
 #[derive(Default)]
 pub(crate) struct Deployment {
-    resources: Mutex<HashMap<String, Progress>>,
+    resources: Mutex<HashMap<String, ResourceProgress>>,
     provider: Mutex<ProviderProgress>,
-    pub(crate) command: Command,
-    pub(crate) journal: Journal,
-    pub(crate) objects: Arc<Objects>,
-    pub(crate) peers: Peers,
+    pub(crate) command: EngineCommand,
+    pub(crate) journal: ForecastStore,
+    pub(crate) objects: Arc<ObjectRegistry>,
+    pub(crate) peers: PeerGroup,
     pub(crate) unverified: UnverifiedResources,
 }
 
@@ -83,7 +83,7 @@ pub(crate) struct ProviderProgress {
 
 /// The requests received so far for one resource.
 #[derive(Clone, Default)]
-pub(crate) struct Progress {
+pub(crate) struct ResourceProgress {
     /// Check was called, so the program has registered the resource.
     pub(crate) checked: bool,
     /// The inputs that were unknown in Check.
@@ -92,11 +92,11 @@ pub(crate) struct Progress {
     pub(crate) auto_named: bool,
     /// The stored outputs of the registered resource, until the engine decides to replace it.
     pub(crate) stored: Option<Arc<PropertyMap>>,
-    pub(crate) refresh: Refresh,
+    pub(crate) refresh: RefreshStatus,
     /// Whether the Diff of the registered resource reported changes. `None` before that Diff.
     pub(crate) has_changes: Option<bool>,
     /// Why Diff asked for a replacement to delete first. `None` if it did not.
-    pub(crate) deletes_first: Option<DeleteFirst>,
+    pub(crate) deletes_first: Option<DeleteFirstReason>,
     /// Identifies the stored outputs that are being replaced.
     pub(crate) replaces: Option<Digest>,
     /// Delete was called.
@@ -105,7 +105,7 @@ pub(crate) struct Progress {
 
 /// The progress of the engine's refresh of a resource.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum Refresh {
+pub(crate) enum RefreshStatus {
     /// The engine has not refreshed the resource with this provider instance.
     #[default]
     NotRead,
@@ -119,7 +119,7 @@ pub(crate) enum Refresh {
 
 /// The reason for deleting the old object of a replacement first.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum DeleteFirst {
+pub(crate) enum DeleteFirstReason {
     /// The package uses Terraform's order.
     PackageOrder,
     /// The two objects cannot exist at once, because they have this in common.
@@ -129,16 +129,16 @@ pub(crate) enum DeleteFirst {
 }
 
 impl Deployment {
-    pub(crate) fn new(host: Host) -> Self {
+    pub(crate) fn new(host: EngineEnvironment) -> Self {
         Self { command: host.command, unverified: UnverifiedResources::new(host.home), ..Self::default() }
     }
 
     /// Reads or updates the progress of a resource.
-    pub(crate) fn track<T>(&self, urn: &str, access: impl FnOnce(&mut Progress) -> T) -> T {
+    pub(crate) fn with_progress<T>(&self, urn: &str, access: impl FnOnce(&mut ResourceProgress) -> T) -> T {
         access(self.resources.lock().entry(urn.to_owned()).or_default())
     }
 
-    pub(crate) fn provider(&self) -> MutexGuard<'_, ProviderProgress> {
+    pub(crate) fn provider_progress(&self) -> MutexGuard<'_, ProviderProgress> {
         self.provider.lock()
     }
 

@@ -9,7 +9,7 @@
 //!
 //! | Client | Server |
 //! |---|---|
-//! | the token and the [`Deletion`] | the [`Report`], or an error |
+//! | the token and the [`PendingDeletion`] | the [`DeletionReport`], or an error |
 //! | `null` after the deletion, or the object if it was kept | the result of restoring the objects |
 
 use std::net::Ipv4Addr;
@@ -24,11 +24,11 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, Buf
 use tokio::net::{TcpListener, TcpStream};
 use tokio_util::task::AbortOnDropHandle;
 
-use super::objects::{Deletion, Objects, Report, Restore, Watch};
+use super::live_objects::{DeletionReport, DeletionWatch, ObjectRegistry, PendingDeletion, RestoreFn};
 use super::temp_files;
 
 /// The maximum length of a message, in bytes.
-const MESSAGE_LIMIT: u64 = 64 << 20;
+const MAX_PEER_MESSAGE_BYTES: u64 = 64 << 20;
 
 /// The content of an instance's file.
 #[derive(Deserialize, Serialize)]
@@ -53,22 +53,22 @@ impl Drop for Listener {
 
 /// The instances of one provider in one deployment. `group` is a string that only they have in common.
 #[derive(Default)]
-pub(crate) struct Peers {
+pub(crate) struct PeerGroup {
     own: Mutex<Option<Listener>>,
 }
 
-impl Peers {
+impl PeerGroup {
     /// Makes `objects` available to the other instances, unless they already are.
-    pub(crate) fn publish(&self, group: &str, objects: &Arc<Objects>) -> io::Result<()> {
+    pub(crate) fn publish(&self, group: &str, objects: &Arc<ObjectRegistry>) -> io::Result<()> {
         let mut own = self.own.lock();
         if own.is_none() {
             let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
             listener.set_nonblocking(true)?;
             let endpoint =
                 Endpoint { port: listener.local_addr()?.port(), token: hex::encode(rand::random::<[u8; 16]>()) };
-            let task = accept(TcpListener::from_std(listener)?, endpoint.token.clone(), Arc::clone(objects));
-            let file = folder(group).join(endpoint.port.to_string());
-            fs::create_dir_all(folder(group))?;
+            let task = accept_loop(TcpListener::from_std(listener)?, endpoint.token.clone(), Arc::clone(objects));
+            let file = group_dir(group).join(endpoint.port.to_string());
+            fs::create_dir_all(group_dir(group))?;
             temp_files::write(&file, &endpoint)?;
             *own = Some(Listener { file, _task: AbortOnDropHandle::new(tokio::spawn(task)) });
         }
@@ -76,21 +76,24 @@ impl Peers {
     }
 
     /// Starts a watch in this instance and in every other. All deletions use the same order, so they cannot deadlock.
-    pub(crate) async fn watch(
+    pub(crate) async fn watch_deletion(
         &self,
         group: Option<&str>,
-        objects: &Objects,
-        deletion: &Deletion,
-    ) -> Result<Vec<Watch>, String> {
+        objects: &ObjectRegistry,
+        deletion: &PendingDeletion,
+    ) -> Result<Vec<DeletionWatch>, String> {
         let own = self.own.lock().as_ref().map(|listener| listener.file.clone()).unwrap_or_default();
-        let entries = group.and_then(|group| fs::read_dir(folder(group)).ok()).into_iter().flatten().flatten();
+        let entries = group.and_then(|group| fs::read_dir(group_dir(group)).ok()).into_iter().flatten().flatten();
         let mut files: Vec<_> = entries.map(|entry| entry.path()).chain([own.clone()]).collect();
         files.sort();
         files.dedup();
         let mut watches = Vec::new();
         for file in files {
-            let watch =
-                if file == own { Some(objects.watch(deletion).await) } else { watch_peer(&file, deletion).await };
+            let watch = if file == own {
+                Some(objects.watch_deletion(deletion).await)
+            } else {
+                watch_peer(&file, deletion).await
+            };
             watches.extend(watch.transpose()?);
         }
         Ok(watches)
@@ -101,37 +104,37 @@ impl Peers {
     }
 }
 
-fn folder(group: &str) -> PathBuf {
+fn group_dir(group: &str) -> PathBuf {
     temp_files::path("providers", group)
 }
 
 /// Returns `None` if the instance has exited.
-async fn watch_peer(file: &Path, deletion: &Deletion) -> Option<Result<Watch, String>> {
+async fn watch_peer(file: &Path, deletion: &PendingDeletion) -> Option<Result<DeletionWatch, String>> {
     let Endpoint { port, token } = temp_files::read(file)?;
     let mut connection = Connection::new(TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await.ok()?);
     let lost = |error: io::Error| format!("failed to check the resources of another provider instance: {error}");
-    let report: Result<Report, String> = connection.request(&(token, deletion)).await.map_err(lost).flatten();
+    let report: Result<DeletionReport, String> = connection.request(&(token, deletion)).await.map_err(lost).flatten();
     if report.is_err() && !file.exists() {
         return None;
     }
-    let restore: Restore =
+    let restore: RestoreFn =
         Box::new(move |kept| Box::pin(async move { connection.request(&kept).await.map_err(lost)? }));
-    Some(report.map(|report| Watch { report, restore }))
+    Some(report.map(|report| DeletionWatch { report, restore }))
 }
 
-async fn accept(listener: TcpListener, token: String, objects: Arc<Objects>) {
+async fn accept_loop(listener: TcpListener, token: String, objects: Arc<ObjectRegistry>) {
     while let Ok((stream, _)) = listener.accept().await {
         // The client reports any error.
-        tokio::spawn(serve(Connection::new(stream), token.clone(), Arc::clone(&objects)));
+        tokio::spawn(serve_connection(Connection::new(stream), token.clone(), Arc::clone(&objects)));
     }
 }
 
-async fn serve(mut connection: Connection, token: String, objects: Arc<Objects>) -> io::Result<()> {
-    let (given, deletion): (String, Deletion) = connection.receive().await?;
+async fn serve_connection(mut connection: Connection, token: String, objects: Arc<ObjectRegistry>) -> io::Result<()> {
+    let (given, deletion): (String, PendingDeletion) = connection.receive().await?;
     if given != token {
         return Ok(());
     }
-    let watch = objects.watch(&deletion).await;
+    let watch = objects.watch_deletion(&deletion).await;
     connection.send(&watch.as_ref().map(|watch| &watch.report)).await?;
     let Ok(watch) = watch else { return Ok(()) };
     // If the object is already gone, the client closes the connection instead.
@@ -159,7 +162,7 @@ impl Connection {
 
     async fn receive<T: DeserializeOwned>(&mut self) -> io::Result<T> {
         let mut line = Vec::new();
-        (&mut self.0).take(MESSAGE_LIMIT).read_until(b'\n', &mut line).await?;
+        (&mut self.0).take(MAX_PEER_MESSAGE_BYTES).read_until(b'\n', &mut line).await?;
         Ok(serde_json::from_slice(&line)?)
     }
 }

@@ -16,11 +16,11 @@ use parking_lot::Mutex;
 use super::digest::Digest;
 
 /// How long a cause is stored after its last use.
-const RETENTION: Duration = Duration::from_secs(365 * 24 * 60 * 60);
+const RETENTION_PERIOD: Duration = Duration::from_secs(365 * 24 * 60 * 60);
 
 /// A reason to read resources before trusting their state.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
-pub(crate) enum Cause {
+pub(crate) enum StaleReason {
     /// The object with this type and ID may have been removed or modified.
     Object(Digest),
     /// An object with this name or ID was deleted. Applies to the resources that mention it.
@@ -29,8 +29,8 @@ pub(crate) enum Cause {
     Provider(String),
 }
 
-impl Cause {
-    fn folder(&self, stack: &Path) -> PathBuf {
+impl StaleReason {
+    fn dir(&self, stack: &Path) -> PathBuf {
         let digest = match self {
             Self::Object(digest) => *digest,
             Self::Deleted(name) => Digest::from_parts(["deleted", name]),
@@ -45,7 +45,7 @@ impl Cause {
 pub(crate) struct UnverifiedResources {
     root: Option<PathBuf>,
     /// The causes that could not be written, with the URNs verified since.
-    unsaved: Mutex<HashMap<Cause, HashSet<String>>>,
+    unsaved: Mutex<HashMap<StaleReason, HashSet<String>>>,
 }
 
 impl UnverifiedResources {
@@ -54,10 +54,10 @@ impl UnverifiedResources {
     }
 
     /// Records a cause, and forgets which resources were verified. After an error, only this process knows the cause.
-    pub(crate) fn add(&self, urn: &str, cause: Cause) -> io::Result<()> {
-        let saved = self.stack_folder(urn).map(|stack| {
+    pub(crate) fn add(&self, urn: &str, cause: StaleReason) -> io::Result<()> {
+        let saved = self.stack_dir(urn).map(|stack| {
             remove_expired(&stack);
-            create_empty(&cause.folder(&stack))
+            ensure_empty_dir(&cause.dir(&stack))
         });
         if !matches!(saved, Some(Ok(()))) {
             self.unsaved.lock().insert(cause, HashSet::new());
@@ -67,29 +67,29 @@ impl UnverifiedResources {
 
     /// Whether the stack has no recorded causes, which is the usual case.
     pub(crate) fn is_empty(&self, urn: &str) -> bool {
-        self.unsaved.lock().is_empty() && !self.stack_folder(urn).is_some_and(|stack| stack.exists())
+        self.unsaved.lock().is_empty() && !self.stack_dir(urn).is_some_and(|stack| stack.exists())
     }
 
     /// Whether the cause was recorded and the resource has not been verified since.
-    pub(crate) fn applies(&self, urn: &str, cause: &Cause) -> bool {
+    pub(crate) fn is_unverified(&self, urn: &str, cause: &StaleReason) -> bool {
         if let Some(verified) = self.unsaved.lock().get(cause) {
             return !verified.contains(urn);
         }
-        let folder = self.stack_folder(urn).map(|stack| cause.folder(&stack));
+        let folder = self.stack_dir(urn).map(|stack| cause.dir(&stack));
         folder.is_some_and(|folder| folder.exists() && !resource_file(&folder, urn).exists())
     }
 
     /// Records that the resource matches its state. A failure to write only causes another read later.
-    pub(crate) fn verify(&self, urn: &str, cause: &Cause) {
+    pub(crate) fn mark_verified(&self, urn: &str, cause: &StaleReason) {
         if let Some(verified) = self.unsaved.lock().get_mut(cause) {
             verified.insert(urn.to_owned());
-        } else if let Some(stack) = self.stack_folder(urn) {
-            let _ = fs::write(resource_file(&cause.folder(&stack), urn), []);
+        } else if let Some(stack) = self.stack_dir(urn) {
+            let _ = fs::write(resource_file(&cause.dir(&stack), urn), []);
         }
     }
 
     /// A URN starts with the names of the stack and the project.
-    fn stack_folder(&self, urn: &str) -> Option<PathBuf> {
+    fn stack_dir(&self, urn: &str) -> Option<PathBuf> {
         Some(self.root.as_ref()?.join(Digest::from_parts(urn.split("::").take(2)).to_string()))
     }
 }
@@ -99,7 +99,7 @@ fn resource_file(cause: &Path, urn: &str) -> PathBuf {
 }
 
 /// Creates or empties a folder. It never disappears in between, so that an interruption cannot lose the cause.
-fn create_empty(folder: &Path) -> io::Result<()> {
+fn ensure_empty_dir(folder: &Path) -> io::Result<()> {
     fs::create_dir_all(folder)?;
     fs::read_dir(folder)?.try_for_each(|file| match fs::remove_file(file?.path()) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
@@ -110,9 +110,9 @@ fn create_empty(folder: &Path) -> io::Result<()> {
 /// Scans the folder at most once a day, because adding a cause updates its modification time.
 fn remove_expired(stack: &Path) {
     let age = |path: &Path| fs::metadata(path).and_then(|file| file.modified()).ok()?.elapsed().ok();
-    if age(stack) > Some(RETENTION / 365) {
+    if age(stack) > Some(RETENTION_PERIOD / 365) {
         let causes = fs::read_dir(stack).into_iter().flatten().flatten().map(|entry| entry.path());
-        causes.filter(|cause| age(cause) > Some(RETENTION)).for_each(|cause| drop(fs::remove_dir_all(cause)));
+        causes.filter(|cause| age(cause) > Some(RETENTION_PERIOD)).for_each(|cause| drop(fs::remove_dir_all(cause)));
     }
 }
 
@@ -120,34 +120,34 @@ fn remove_expired(stack: &Path) {
 mod tests {
     use super::*;
 
-    const FIRST: &str = "urn:pulumi:dev::app::a:index:Role::first";
-    const SECOND: &str = "urn:pulumi:dev::app::a:index:Role::second";
+    const FIRST_URN: &str = "urn:pulumi:dev::app::a:index:Role::first";
+    const SECOND_URN: &str = "urn:pulumi:dev::app::a:index:Role::second";
 
-    fn cause() -> Cause {
-        Cause::Deleted("apps".to_owned())
+    fn stale_reason() -> StaleReason {
+        StaleReason::Deleted("apps".to_owned())
     }
 
     #[test]
     fn verifies_resources_separately_across_processes() {
         let home = tempfile::tempdir().unwrap();
         let open = || UnverifiedResources::new(Some(home.path().to_owned()));
-        assert!(open().is_empty(FIRST));
-        open().add(FIRST, cause()).unwrap();
-        open().verify(FIRST, &cause());
-        assert!(!open().applies(FIRST, &cause()) && open().applies(SECOND, &cause()));
+        assert!(open().is_empty(FIRST_URN));
+        open().add(FIRST_URN, stale_reason()).unwrap();
+        open().mark_verified(FIRST_URN, &stale_reason());
+        assert!(!open().is_unverified(FIRST_URN, &stale_reason()) && open().is_unverified(SECOND_URN, &stale_reason()));
         assert!(open().is_empty("urn:pulumi:prod::app::a:index:Role::first"));
 
-        open().add(SECOND, cause()).unwrap();
-        assert!(open().applies(FIRST, &cause()));
+        open().add(SECOND_URN, stale_reason()).unwrap();
+        assert!(open().is_unverified(FIRST_URN, &stale_reason()));
     }
 
     #[test]
     fn unwritable_home_falls_back_to_memory() {
         let file = tempfile::NamedTempFile::new().unwrap();
         let unverified = UnverifiedResources::new(Some(file.path().to_owned()));
-        assert!(unverified.add(FIRST, cause()).is_err());
-        assert!(!unverified.is_empty(FIRST) && unverified.applies(FIRST, &cause()));
-        unverified.verify(FIRST, &cause());
-        assert!(!unverified.applies(FIRST, &cause()));
+        assert!(unverified.add(FIRST_URN, stale_reason()).is_err());
+        assert!(!unverified.is_empty(FIRST_URN) && unverified.is_unverified(FIRST_URN, &stale_reason()));
+        unverified.mark_verified(FIRST_URN, &stale_reason());
+        assert!(!unverified.is_unverified(FIRST_URN, &stale_reason()));
     }
 }

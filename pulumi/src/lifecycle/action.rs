@@ -14,13 +14,13 @@ use denobridge_sdk_gen::{ComponentKind, Field, PropertyPath, PropertyStep};
 use futures::StreamExt as _;
 
 use super::check::take_pulumi_inputs;
-use super::detailed_diff::{Change, DetailedDiff};
+use super::detailed_diff::{ChangeKind, DetailedDiff};
 use super::plan::AppliedResource;
-use super::prior::PriorState;
+use super::prior_state::PriorState;
 use super::read::ReadResult;
 use super::{CAPABILITIES, EngineRequest};
 use crate::assets;
-use crate::errors::Failure;
+use crate::errors::RequestError;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::DiffResponse;
 use crate::proto::pulumirpc::diff_response::DiffChanges;
@@ -33,7 +33,7 @@ impl EngineRequest {
     }
 
     /// Runs the action, unless this is a preview.
-    pub(crate) async fn create_action(&self, inputs: PropertyMap) -> Result<AppliedResource, Failure> {
+    pub(crate) async fn create_action(&self, inputs: PropertyMap) -> Result<AppliedResource, RequestError> {
         let wanted = self.action_inputs(inputs).await?;
         self.run_action(&wanted.config).await?;
         self.action_state(wanted)
@@ -44,7 +44,7 @@ impl EngineRequest {
         &self,
         state: &PropertyMap,
         inputs: PropertyMap,
-    ) -> Result<AppliedResource, Failure> {
+    ) -> Result<AppliedResource, RequestError> {
         let wanted = self.action_inputs(inputs).await?;
         let triggered = |field: &Field| {
             normalized_property(state, &field.pulumi) != normalized_property(&wanted.own, &field.pulumi)
@@ -62,7 +62,7 @@ impl EngineRequest {
         old_inputs: &PropertyMap,
         inputs: PropertyMap,
         ignored: &[PropertyPath],
-    ) -> Result<DiffResponse, Failure> {
+    ) -> Result<DiffResponse, RequestError> {
         let own = self.action_inputs(inputs.clone()).await?.own;
         let own_names = self.pulumi_only_names();
         let mut detailed = DetailedDiff::default();
@@ -70,7 +70,7 @@ impl EngineRequest {
             let path: PropertyPath = [PropertyStep::Name(Arc::clone(&field.pulumi))].into_iter().collect();
             let change = match (normalized_property(before, &field.pulumi), normalized_property(after, &field.pulumi)) {
                 (before, after) if before == after => return,
-                (before, after) => Change::between(before.is_some(), after.is_some()),
+                (before, after) => ChangeKind::between(before.is_some(), after.is_some()),
             };
             if !ignored.iter().any(|ignored| ignored.contains(&path)) {
                 detailed.add(path, change, false, true);
@@ -79,10 +79,10 @@ impl EngineRequest {
         // The state holds the last triggers. Write-only properties exist only in the inputs.
         own_names.fields().for_each(|field| compare(field, state, &own));
         self.fields().properties().for_each(|field| compare(field, old_inputs, &inputs));
-        let unchanged = detailed.is_empty() && !self.has_old_names(state);
+        let unchanged = detailed.is_empty() && !self.has_legacy_names(state);
         let changes = if unchanged { DiffChanges::DiffNone } else { DiffChanges::DiffSome };
         Ok(DiffResponse {
-            diffs: detailed.properties(),
+            diffs: detailed.changed_properties(),
             changes: changes.into(),
             detailed_diff: detailed.into_wire(),
             has_detailed_diff: true,
@@ -91,33 +91,38 @@ impl EngineRequest {
     }
 
     /// Returns the stored state, because an action has nothing to refresh.
-    pub(crate) fn read_action(&self, id: &str, state: PropertyMap, inputs: PropertyMap) -> Result<ReadResult, Failure> {
+    pub(crate) fn read_action(
+        &self,
+        id: &str,
+        state: PropertyMap,
+        inputs: PropertyMap,
+    ) -> Result<ReadResult, RequestError> {
         if !state::is_ours(&state) {
-            return Err(self.provider_failure(&["actions cannot be imported or looked up".to_owned()]));
+            return Err(self.provider_error(&["actions cannot be imported or looked up".to_owned()]));
         }
         Ok(ReadResult { applied: AppliedResource { id: id.to_owned(), outputs: state, left_out: Vec::new() }, inputs })
     }
 
     /// Converts the inputs for the provider.
-    async fn action_inputs(&self, mut inputs: PropertyMap) -> Result<ActionInputs, Failure> {
+    async fn action_inputs(&self, mut inputs: PropertyMap) -> Result<ActionInputs, RequestError> {
         self.register_secrets(&[&inputs]);
         assets::load(&mut inputs).await?;
         let own_names = self.pulumi_only_names();
         let own = take_pulumi_inputs(&mut inputs, &own_names);
-        self.take_unknown(&mut inputs);
+        self.take_unknown_properties(&mut inputs);
         let (own, mut errors) = inputs::root(&own, &own_names, inputs::Origin::Program);
-        let (config, further) = self.config(&inputs);
+        let (config, further) = self.inputs_to_config(&inputs);
         errors.extend(further);
         if !errors.is_empty() {
             let reasons: Vec<_> = errors.iter().map(|error| format!("property `{}`: {error}", error.path())).collect();
-            return Err(self.provider_failure(&reasons));
+            return Err(self.provider_error(&reasons));
         }
         // The round trip through Terraform values drops assets and dependencies, which state cannot hold.
         Ok(ActionInputs { config, own: outputs::for_programs(outputs::root(&own, &own_names)) })
     }
 
     /// Plans the action, then invokes it unless this is a preview.
-    async fn run_action(&self, config: &Value) -> Result<(), Failure> {
+    async fn run_action(&self, config: &Value) -> Result<(), RequestError> {
         let (type_name, config) = (Arc::clone(&self.type_name), DynamicValue::from(config.clone()));
         if self.is_preview() && self.is_unconfigured() {
             return Ok(());
@@ -152,18 +157,18 @@ impl EngineRequest {
         self.ensure_completed(&said.await?)
     }
 
-    fn ensure_completed(&self, said: &Diagnostics) -> Result<(), Failure> {
-        self.warn(said);
+    fn ensure_completed(&self, said: &Diagnostics) -> Result<(), RequestError> {
+        self.log_warnings(said);
         let mut reasons = self.format_errors(said);
         if reasons.is_empty() {
             return Ok(());
         }
         reasons.push("The action was not recorded as complete. The next `pulumi up` will run it again.".to_owned());
-        Err(self.provider_failure(&reasons))
+        Err(self.provider_error(&reasons))
     }
 
     /// Builds the state from the inputs of the last run.
-    fn action_state(&self, wanted: ActionInputs) -> Result<AppliedResource, Failure> {
+    fn action_state(&self, wanted: ActionInputs) -> Result<AppliedResource, RequestError> {
         let ActionInputs { config, own } = wanted;
         let mut applied = if self.is_preview() {
             let outputs = outputs::for_programs(outputs::root(&config, self.fields()));

@@ -7,17 +7,21 @@ use denobridge_core::planning::{self, Action, rules};
 use denobridge_core::provider::{ApplyResourceChangeRequest, ApplyResourceChangeResponse};
 use denobridge_core::schema::{Block, Schema};
 
-use super::plan::{AppliedResource, Plan};
-use super::prior::PriorState;
-use super::{Edit, EngineRequest, timeouts};
-use crate::deployment::objects::Stage;
-use crate::errors::{Failure, Incomplete};
+use super::plan::{AppliedResource, ResourcePlan};
+use super::prior_state::PriorState;
+use super::{EngineRequest, ResourceEdit, timeouts};
+use crate::deployment::live_objects::ApplyStatus;
+use crate::errors::{PartialState, RequestError};
 use crate::property_value::PropertyMap;
-use crate::state::{AttemptedChanges, Status};
+use crate::state::{AttemptedChanges, ResourceStatus};
 
 impl EngineRequest {
     /// Applies a plan. If the object exists after a failure, the error carries the state to store.
-    pub(crate) async fn apply(&self, plan: Plan, inputs: &PropertyMap) -> Result<AppliedResource, Failure> {
+    pub(crate) async fn apply(
+        &self,
+        plan: ResourcePlan,
+        inputs: &PropertyMap,
+    ) -> Result<AppliedResource, RequestError> {
         let request = ApplyResourceChangeRequest {
             planned_identity: plan.identity.clone().map(Into::into),
             ..self.apply_request(&plan.prior, plan.planned.clone(), plan.config.clone(), plan.private.clone())
@@ -30,7 +34,7 @@ impl EngineRequest {
                 let Some((state, status)) = self.state_after_failed_update(&plan, None).await else {
                     return Err(failure);
                 };
-                return Err(self.incomplete_error(
+                return Err(self.partial_state_error(
                     self.encode_state(&state)?,
                     &status,
                     inputs,
@@ -41,26 +45,26 @@ impl EngineRequest {
         };
         let provider_failed = response.diagnostics.has_errors();
         let mut reasons = self.format_errors(&response.diagnostics);
-        let returned = self.returned_state(self.schema()?, &plan, &response, &mut reasons);
-        self.warn(&response.diagnostics);
+        let returned = self.decode_new_state(self.schema()?, &plan, &response, &mut reasons);
+        self.log_warnings(&response.diagnostics);
         let outcome = match returned {
-            Some(state) if reasons.is_empty() => Some((state, Status::Ready)),
+            Some(state) if reasons.is_empty() => Some((state, ResourceStatus::Ready)),
             returned if is_bridged_update && (provider_failed || returned.is_none()) => {
                 self.state_after_failed_update(&plan, returned).await
             }
             None => None,
             Some(state) if state.is_same_state(&plan.prior) => None,
-            Some(state) if !self.is_bridged() && state.is_repairable() => Some((state, Status::Ready)),
-            Some(state) if provider_failed => Some((state, Status::Tainted)),
-            Some(state) => Some((state, Status::Unconfirmed(AttemptedChanges::new()))),
+            Some(state) if !self.is_bridged() && state.is_repairable() => Some((state, ResourceStatus::Ready)),
+            Some(state) if provider_failed => Some((state, ResourceStatus::Tainted)),
+            Some(state) => Some((state, ResourceStatus::Unconfirmed(AttemptedChanges::new()))),
         };
-        let Some((state, status)) = outcome else { return Err(self.provider_failure(&reasons)) };
+        let Some((state, status)) = outcome else { return Err(self.provider_error(&reasons)) };
         let applied = self.encode_state(&state)?;
         reasons.extend(applied.left_out.iter().cloned());
         if reasons.is_empty() {
             return Ok(applied);
         }
-        Err(self.incomplete_error(
+        Err(self.partial_state_error(
             applied,
             &status,
             inputs,
@@ -69,35 +73,39 @@ impl EngineRequest {
     }
 
     /// Records an object that was created or updated.
-    pub(super) fn finish_apply(&self, result: &Edit<'_>) {
-        self.track(|progress| progress.stored = None);
+    pub(super) fn finish_apply(&self, result: &ResourceEdit<'_>) {
+        self.with_progress(|progress| progress.stored = None);
         self.mark_verified(result);
-        self.guard(result, Stage::Applied);
+        self.guard_object(result, ApplyStatus::Applied);
     }
 
     /// An error that makes the engine store `applied` with the given mark.
-    pub(super) fn incomplete_error(
+    pub(super) fn partial_state_error(
         &self,
         applied: AppliedResource,
-        status: &Status,
+        status: &ResourceStatus,
         inputs: &PropertyMap,
         reasons: Vec<String>,
-    ) -> Failure {
+    ) -> RequestError {
         let AppliedResource { id, outputs: mut properties, .. } = applied;
         let (inputs, refresh_before_update) = (inputs.clone(), self.package.options.refresh_before_update);
-        match status.mark(&mut properties) {
-            Ok(()) => {
-                Failure::Incomplete(Box::new(Incomplete { id, properties, inputs, reasons, refresh_before_update }))
-            }
+        match status.write_to(&mut properties) {
+            Ok(()) => RequestError::Incomplete(Box::new(PartialState {
+                id,
+                properties,
+                inputs,
+                reasons,
+                refresh_before_update,
+            })),
             Err(error) => error.into(),
         }
     }
 
     /// The state in a response, or `None` if it has no object. Adds each violation to `reasons`.
-    fn returned_state(
+    fn decode_new_state(
         &self,
         schema: &Schema,
-        plan: &Plan,
+        plan: &ResourcePlan,
         response: &ApplyResourceChangeResponse,
         reasons: &mut Vec<String>,
     ) -> Option<PriorState> {

@@ -11,7 +11,7 @@ use denobridge_sdk_gen::{ComponentKind, ObjectNames, PropertyPath, Shape};
 
 use super::{AutonamingOptions, CAPABILITIES, EngineRequest, unknowns};
 use crate::assets;
-use crate::errors::{Failure, format_diagnostic};
+use crate::errors::{RequestError, format_diagnostic};
 use crate::property_value::{Output, PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::CheckFailure;
 use crate::translate::inputs;
@@ -31,9 +31,9 @@ impl EngineRequest {
         &self,
         inputs: PropertyMap,
         naming: &AutonamingOptions,
-    ) -> Result<(PropertyMap, Vec<CheckFailure>), Failure> {
+    ) -> Result<(PropertyMap, Vec<CheckFailure>), RequestError> {
         self.register_secrets(&[&inputs]);
-        self.end_probes();
+        self.clear_forecast();
         let given = inputs.clone();
         let mut inputs = inputs;
         let (mut named, refused) = match self.autoname(&mut inputs, naming) {
@@ -52,7 +52,7 @@ impl EngineRequest {
         }
         let unknown = inputs.iter().filter(|(_, value)| matches!(value.plain(), PropertyValue::Unknown));
         let stored = Some(&naming.old_outputs).filter(|outputs| !outputs.is_empty());
-        let previous = self.track(|progress| {
+        let previous = self.with_progress(|progress| {
             progress.checked = true;
             progress.unknown_inputs = unknown.map(|(name, _)| name.clone()).collect();
             progress.auto_named = !named.is_empty() && naming.is_enabled();
@@ -69,24 +69,24 @@ impl EngineRequest {
     pub(crate) async fn check_inputs(
         &self,
         inputs: &PropertyMap,
-    ) -> Result<Result<CheckedInputs, Vec<CheckFailure>>, Failure> {
+    ) -> Result<Result<CheckedInputs, Vec<CheckFailure>>, RequestError> {
         let mut loaded = inputs.clone();
         assets::load(&mut loaded).await?;
         let own_names = self.pulumi_only_names();
         let own = take_pulumi_inputs(&mut loaded, &own_names);
-        self.warn_unknown_properties(&self.take_unknown(&mut loaded));
+        self.warn_unknown_properties(&self.take_unknown_properties(&mut loaded));
         let (own, mut errors) = inputs::root(&own, &own_names, inputs::Origin::Program);
-        let (config, further) = self.config(&loaded);
+        let (config, further) = self.inputs_to_config(&loaded);
         errors.extend(further);
         if !errors.is_empty() {
-            return Ok(Err(errors.iter().map(|error| failure(&error.path(), &error.to_string())).collect()));
+            return Ok(Err(errors.iter().map(|error| check_failure(&error.path(), &error.to_string())).collect()));
         }
         if let Err(problems) = planning::conform_config(&self.schema()?.block, &config) {
             let failures = problems.iter().map(|problem| {
                 // The original message contains the Terraform attribute name.
                 let missing = problem.summary == "Missing required argument";
                 let reason = if missing { "missing required property" } else { &problem.message };
-                self.failure(&problem.path, reason)
+                self.check_failure(&problem.path, reason)
             });
             return Ok(Err(failures.collect()));
         }
@@ -101,7 +101,7 @@ impl EngineRequest {
     }
 
     /// Calls the provider's validation RPC.
-    pub(crate) async fn validate(&self, checked: &CheckedInputs) -> Result<Diagnostics, Failure> {
+    pub(crate) async fn validate(&self, checked: &CheckedInputs) -> Result<Diagnostics, RequestError> {
         let type_name = Arc::clone(&self.type_name);
         let config = DynamicValue::from(checked.config.clone());
         macro_rules! call_provider {
@@ -148,12 +148,12 @@ impl EngineRequest {
 
     /// Converts error diagnostics to check failures, and logs warnings.
     pub(crate) fn report_diagnostics(&self, diagnostics: &Diagnostics) -> Vec<CheckFailure> {
-        self.warn(diagnostics);
+        self.log_warnings(diagnostics);
         let mut failures: Vec<CheckFailure> = Vec::new();
         let mut seen = HashSet::new();
         for error in diagnostics.errors() {
             let text = self.translate_message(&format_diagnostic(error, &ObjectNames::default()));
-            let failure = self.failure(&error.attribute, &text);
+            let failure = self.check_failure(&error.attribute, &text);
             // Some providers repeat an error for each list element.
             if seen.insert((failure.property.clone(), failure.reason.clone())) {
                 failures.push(failure);
@@ -162,8 +162,8 @@ impl EngineRequest {
         failures
     }
 
-    fn failure(&self, path: &Path, reason: &str) -> CheckFailure {
-        failure(&self.fields().to_pulumi(path), reason)
+    fn check_failure(&self, path: &Path, reason: &str) -> CheckFailure {
+        check_failure(&self.fields().to_pulumi(path), reason)
     }
 }
 
@@ -174,7 +174,7 @@ pub(crate) fn take_pulumi_inputs(inputs: &mut PropertyMap, own: &ObjectNames) ->
 
 /// Builds a check failure. The engine only displays values of top-level properties, so a nested path goes in the
 /// reason.
-pub(crate) fn failure(path: &PropertyPath, reason: &str) -> CheckFailure {
+pub(crate) fn check_failure(path: &PropertyPath, reason: &str) -> CheckFailure {
     let property = path.first_property().unwrap_or_default().to_owned();
     let reason = if path.steps().len() > 1 { format!("{reason} (at `{path}`)") } else { reason.to_owned() };
     CheckFailure { property, reason }

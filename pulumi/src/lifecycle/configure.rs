@@ -8,36 +8,40 @@ use denobridge_core::planning;
 use denobridge_core::provider::ConfigureProviderRequest;
 use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
-use super::check::{CheckedInputs, failure, mark_secret_inputs};
-use super::detailed_diff::{Change, DetailedDiff};
+use super::check::{CheckedInputs, check_failure, mark_secret_inputs};
+use super::detailed_diff::{ChangeKind, DetailedDiff};
 use super::{CAPABILITIES, EngineRequest, SecretInputs, python_names};
 use crate::assets;
-use crate::errors::{Failure, MissingSetting};
+use crate::errors::{MissingSetting, RequestError};
 use crate::property_value::{PropertyMap, PropertyValue, json};
 use crate::proto::pulumirpc::diff_response::DiffChanges;
 use crate::proto::pulumirpc::{CheckFailure, DiffResponse};
 use crate::translate::{TranslateError, TranslateProblem};
 
 /// Configuration keys that belong to the engine.
-const ENGINE_SETTINGS: [&str; 4] = ["version", "pluginDownloadURL", "pluginChecksums", "parameterization"];
+const ENGINE_KEYS: [&str; 4] = ["version", "pluginDownloadURL", "pluginChecksums", "parameterization"];
 
 /// The Terraform version reported to providers: the first that supports every feature of the `Provider` trait.
 const TERRAFORM_VERSION: &str = "1.14.0";
 
 impl EngineRequest {
     /// Validates the configuration and returns it in its original encoding.
-    pub(crate) async fn check_config(&self, given: PropertyMap) -> Result<(PropertyMap, Vec<CheckFailure>), Failure> {
+    pub(crate) async fn check_config(
+        &self,
+        given: PropertyMap,
+    ) -> Result<(PropertyMap, Vec<CheckFailure>), RequestError> {
         self.register_secrets(&[&given]);
-        self.deployment.provider().checked = true;
+        self.deployment.provider_progress().checked = true;
         let (config, errors) = self.provider_config(&given).await?;
-        let mut failures: Vec<_> = errors.iter().map(|error| failure(&error.path(), &error.to_string())).collect();
+        let mut failures: Vec<_> =
+            errors.iter().map(|error| check_failure(&error.path(), &error.to_string())).collect();
         let unreadable: BTreeSet<_> = failures.iter().map(|failure| failure.property.clone()).collect();
         let missing = self.missing_settings(&config);
         let missing = missing.iter().filter(|field| !unreadable.contains(&*field.pulumi));
         failures.extend(missing.map(|field| {
             let name = &field.pulumi;
             let reason = if self.subject.is_default_provider() {
-                format!("missing required configuration value; set it with `{}`", self.set_command(field))
+                format!("missing required configuration value; set it with `{}`", self.config_set_command(field))
             } else {
                 "missing required configuration value; pass it to the provider's constructor".to_owned()
             };
@@ -60,7 +64,7 @@ impl EngineRequest {
     }
 
     /// The command that sets a configuration key of the default provider.
-    fn set_command(&self, field: &Field) -> String {
+    fn config_set_command(&self, field: &Field) -> String {
         let flag = if self.is_sensitive_setting(field) { " --secret" } else { "" };
         format!("pulumi config set{flag} {}:{} VALUE", self.package.served.name, field.pulumi)
     }
@@ -81,14 +85,14 @@ impl EngineRequest {
 
     /// Configures the provider. Refresh and destroy take the configuration from state without calling CheckConfig
     /// first.
-    pub(crate) async fn configure(&self, given: PropertyMap) -> Result<(), Failure> {
+    pub(crate) async fn configure(&self, given: PropertyMap) -> Result<(), RequestError> {
         self.register_secrets(&[&given]);
         self.track_settings(&given);
         let (config, errors) = self.provider_config(&given).await?;
         if !errors.is_empty() {
             let reasons: Vec<_> =
                 errors.iter().map(|error| format!("configuration key `{}`: {error}", error.path())).collect();
-            return Err(self.provider_failure(&reasons));
+            return Err(self.provider_error(&reasons));
         }
         let missing = self.missing_settings(&config);
         if !missing.is_empty() {
@@ -98,15 +102,17 @@ impl EngineRequest {
                 let mut description = attribute.map(|attribute| attribute.description.text.clone()).unwrap_or_default();
                 if self.is_sensitive_setting(field) {
                     // The engine's own hint would store the value in plaintext.
-                    description =
-                        format!("{description} This value is sensitive; set it with `{}`", self.set_command(field));
+                    description = format!(
+                        "{description} This value is sensitive; set it with `{}`",
+                        self.config_set_command(field)
+                    );
                 }
                 MissingSetting { name: format!("{}:{}", self.package.served.name, field.pulumi), description }
             };
-            return Err(Failure::MissingKeys(missing.iter().map(setting).collect()));
+            return Err(RequestError::MissingKeys(missing.iter().map(setting).collect()));
         }
         *self.package.secret_settings.write() = SecretInputs::from_provider_config(&config);
-        let unknown = !config.is_wholly_known() && !self.conventions().configures_with_unknown_settings();
+        let unknown = !config.is_wholly_known() && !self.conventions().allows_unknown_settings();
         self.package.settings_unknown.store(unknown, Ordering::Relaxed);
         if unknown {
             return Ok(());
@@ -120,7 +126,10 @@ impl EngineRequest {
         self.check_diagnostics(&answer.diagnostics).or_else(|failure| self.defer_stored_settings_error(failure))
     }
 
-    pub(super) async fn provider_config(&self, given: &PropertyMap) -> Result<(Value, Vec<TranslateError>), Failure> {
+    pub(super) async fn provider_config(
+        &self,
+        given: &PropertyMap,
+    ) -> Result<(Value, Vec<TranslateError>), RequestError> {
         let mut settings = PropertyMap::new();
         let mut errors = Vec::new();
         for (name, value) in given {
@@ -139,7 +148,7 @@ impl EngineRequest {
         // Secrets inside JSON strings are only visible after decoding.
         self.register_secrets(&[&settings]);
         assets::load(&mut settings).await?;
-        let (config, untranslated) = self.config(&settings);
+        let (config, untranslated) = self.inputs_to_config(&settings);
         errors.extend(untranslated);
         let block = &self.package.schema.provider().block;
         Ok((planning::unset_computed_blocks(block, &config), errors))
@@ -152,7 +161,7 @@ impl EngineRequest {
             matches!(value.plain(), PropertyValue::String(text) if *text == self.package.served.version)
                 || value.is_null()
         };
-        ENGINE_SETTINGS.contains(&name)
+        ENGINE_KEYS.contains(&name)
             && (name != "version" || self.fields().by_pulumi(name).is_none() || package_version())
     }
 
@@ -168,7 +177,7 @@ impl EngineRequest {
 
 /// Whether a configuration key is the engine's bookkeeping.
 pub(super) fn is_engine_key(name: &str) -> bool {
-    ENGINE_SETTINGS.contains(&name) || name.starts_with("__")
+    ENGINE_KEYS.contains(&name) || name.starts_with("__")
 }
 
 /// Compares configurations. Never replaces the provider, because that would replace all its resources.
@@ -180,9 +189,9 @@ pub(crate) fn diff_config(old: &PropertyMap, new: &PropertyMap) -> DiffResponse 
             continue;
         }
         let change = match (normalized_setting(old, name), normalized_setting(new, name)) {
-            (None, Some(_)) => Change::Add,
-            (Some(_), None) => Change::Delete,
-            (Some(before), Some(after)) if !is_same_setting(&before, &after) => Change::Update,
+            (None, Some(_)) => ChangeKind::Add,
+            (Some(_), None) => ChangeKind::Delete,
+            (Some(before), Some(after)) if !is_same_setting(&before, &after) => ChangeKind::Update,
             _ => continue,
         };
         let path: PropertyPath = [PropertyStep::Name(name.as_str().into())].into_iter().collect();
@@ -192,14 +201,13 @@ pub(crate) fn diff_config(old: &PropertyMap, new: &PropertyMap) -> DiffResponse 
         // Left to itself, the engine reports an update whenever the settings are not identical. That is right for a new
         // version and for a value that must now be encrypted, but not for the Go bridge's encoding of the same value.
         let is_secret = |value: &PropertyValue| value.contains_secret() || decoded_setting(value).contains_secret();
-        let must_store =
-            ENGINE_SETTINGS.iter().any(|name| normalized_setting(old, name) != normalized_setting(new, name))
-                || new.iter().any(|(name, value)| value.contains_secret() && !old.get(name).is_some_and(is_secret));
+        let must_store = ENGINE_KEYS.iter().any(|name| normalized_setting(old, name) != normalized_setting(new, name))
+            || new.iter().any(|(name, value)| value.contains_secret() && !old.get(name).is_some_and(is_secret));
         let changes = if must_store || old == new { DiffChanges::DiffUnknown } else { DiffChanges::DiffNone };
         return DiffResponse { changes: changes.into(), ..DiffResponse::default() };
     }
     DiffResponse {
-        diffs: detailed.properties(),
+        diffs: detailed.changed_properties(),
         changes: DiffChanges::DiffSome.into(),
         detailed_diff: detailed.into_wire(),
         has_detailed_diff: true,
@@ -224,7 +232,7 @@ fn is_same_setting(before: &PropertyValue, after: &PropertyValue) -> bool {
 /// The value that a setting encodes if it is a JSON string, or else the setting itself.
 fn decoded_setting(value: &PropertyValue) -> PropertyValue {
     match value {
-        PropertyValue::String(text) => from_json_text(text).unwrap_or_else(|_| value.clone()),
+        PropertyValue::String(text) => parse_json_setting(text).unwrap_or_else(|_| value.clone()),
         other => other.clone(),
     }
 }
@@ -254,9 +262,9 @@ fn decode_typed_setting(value: &PropertyValue, shape: &Shape) -> Result<Property
             _ if text.is_empty() => Ok(PropertyValue::Null),
             // Leave numbers as strings to preserve precision. Translation parses them.
             Shape::Number | Shape::Bool => Ok(value.clone()),
-            Shape::Dynamic => Ok(from_json_text(text).unwrap_or_else(|_| value.clone())),
+            Shape::Dynamic => Ok(parse_json_setting(text).unwrap_or_else(|_| value.clone())),
             _ => {
-                let mut decoded = from_json_text(text)?;
+                let mut decoded = parse_json_setting(text)?;
                 python_names::translate(&mut decoded, shape);
                 Ok(decoded)
             }
@@ -265,7 +273,7 @@ fn decode_typed_setting(value: &PropertyValue, shape: &Shape) -> Result<Property
     }
 }
 
-fn from_json_text(text: &str) -> Result<PropertyValue, &'static str> {
+fn parse_json_setting(text: &str) -> Result<PropertyValue, &'static str> {
     let value = denobridge_core::cty::json::parse(text.as_bytes()).map_err(|_| "expected valid JSON")?;
     json::decode_value(value).map_err(|_| "the JSON contains an invalid Pulumi property value")
 }

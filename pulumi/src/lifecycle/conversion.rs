@@ -19,13 +19,13 @@ use super::apply::has_write_only;
 use super::check::mark_secret_inputs;
 use super::derived_inputs::derived_inputs;
 use super::import_inputs::RejectedInput;
-use super::prior::PriorState;
+use super::prior_state::PriorState;
 use super::{EngineRequest, OperationContext, Subject, Timeouts};
 use crate::engine::EngineLog;
-use crate::errors::Failure;
+use crate::errors::RequestError;
 use crate::package::{LoadedPackage, ServedPackage};
 use crate::property_value::{AssetContent, PropertyMap, PropertyValue};
-use crate::state::{self, StateMetadata, Status};
+use crate::state::{self, ResourceStatus, StateMetadata};
 use crate::translate::align;
 
 /// The reason why a resource cannot be converted. The message contains no secret.
@@ -33,8 +33,8 @@ use crate::translate::align;
 #[error("{0}")]
 pub struct ConversionError(String);
 
-impl From<Failure> for ConversionError {
-    fn from(failure: Failure) -> Self {
+impl From<RequestError> for ConversionError {
+    fn from(failure: RequestError) -> Self {
         Self(failure.to_string())
     }
 }
@@ -73,7 +73,7 @@ impl Converter {
     /// # Errors
     /// The provider returns no schema.
     pub async fn new(call: &Call, served: ServedPackage) -> Result<Self, ConversionError> {
-        let package = LoadedPackage::load(call, served, false).await.map_err(Failure::from)?;
+        let package = LoadedPackage::load(call, served, false).await.map_err(RequestError::from)?;
         let surroundings = OperationContext {
             engine: EngineLog::new(None),
             deployment: Arc::default(),
@@ -95,7 +95,7 @@ impl Converter {
     /// # Errors
     /// The package has no such type.
     pub fn resource(&self, token: &str, name: &str) -> Result<Option<ResourceConverter>, ConversionError> {
-        if self.package.component(token).map_err(Failure::from)?.is_none() {
+        if self.package.component(token).map_err(RequestError::from)?.is_none() {
             return Err(ConversionError(format!("the package {} has no type {token}", self.package().name)));
         }
         let subject = Subject::new(String::new(), name.to_owned(), token.to_owned());
@@ -173,7 +173,7 @@ impl ResourceConverter {
     /// Encodes the attributes for Terraform state.
     pub fn encode(&self, value: &Value) -> Result<Json, ConversionError> {
         let encoded = json::to_json(value, &self.0.state_type(self.0.schema()?));
-        Ok(encoded.map_err(|error| Failure::State(error.into()))?)
+        Ok(encoded.map_err(|error| RequestError::State(error.into()))?)
     }
 
     /// Every value of a state that a program could set.
@@ -182,7 +182,7 @@ impl ResourceConverter {
         derived_inputs(state, self.names())
     }
 
-    /// Converts a Terraform instance. `configured` has the [settable](Self::settable) values that its configuration sets,
+    /// Converts a Terraform instance. `configured` has the [settable](Self::configurable_parts) values that its configuration sets,
     /// if the configuration is available. Values that the provider rejects are omitted from the inputs.
     pub async fn to_pulumi(
         &self,
@@ -203,11 +203,11 @@ impl ResourceConverter {
         let is_configured = configured.is_some();
         let mut inputs = configured.unwrap_or_else(|| self.settable(&object.value));
         if request.is_bridged() {
-            (inputs, rejected) = request.valid_inputs(&inputs, is_configured).await?;
+            (inputs, rejected) = request.find_valid_inputs(&inputs, is_configured).await?;
         }
         let inputs = mark_secret_inputs(inputs, self.names());
-        let (config, _) = request.config(&inputs);
-        let value = request.with_copies_marked(object.value.clone(), &config);
+        let (config, _) = request.inputs_to_config(&inputs);
+        let value = request.mark_secret_copies(object.value.clone(), &config);
         let kept = StateMetadata { private_is_secret: has_write_only(self.block()?, &config), ..object.kept.clone() };
         let state::EncodedState { mut outputs, left_out } =
             state::write(request.conventions(), &value, self.names(), &kept);
@@ -215,7 +215,7 @@ impl ResourceConverter {
             return Err(ConversionError(format!("`{name}` is nested too deeply for Pulumi")));
         }
         if object.tainted {
-            Status::Tainted.mark(&mut outputs).map_err(Failure::from)?;
+            ResourceStatus::Tainted.write_to(&mut outputs).map_err(RequestError::from)?;
         }
         let id = request.id_attribute(&value).filter(|id| !request.reveals_secret(id, &value));
         Ok((PulumiObject { id: id.unwrap_or_else(|| request.subject.name.clone()), inputs, outputs }, rejected))
@@ -250,7 +250,7 @@ impl ResourceConverter {
         ignored: &[PropertyPath],
     ) -> Result<(TerraformObject, Value), ConversionError> {
         let (request, schema) = (&self.0, self.0.schema()?);
-        let stored = state::read(request.conventions(), &object.outputs, self.names()).map_err(Failure::from)?;
+        let stored = state::read(request.conventions(), &object.outputs, self.names()).map_err(RequestError::from)?;
         let is_current = stored.kept.schema_version == schema.version
             && stored.problems.is_empty()
             && request.former_type(&object.outputs).is_none();
@@ -268,8 +268,9 @@ impl ResourceConverter {
         };
         let mut inputs = object.inputs.clone();
         inputs.values_mut().for_each(clear_asset_paths);
-        let config = request.config_with_prior(inputs, &value, &request.current_paths(ignored))?;
-        let tainted = Status::from_outputs(&object.outputs).map_err(Failure::from)? == Status::Tainted;
+        let config = request.config_with_prior(inputs, &value, &request.migrate_paths(ignored))?;
+        let tainted =
+            ResourceStatus::from_outputs(&object.outputs).map_err(RequestError::from)? == ResourceStatus::Tainted;
         Ok((TerraformObject { value, kept, tainted }, config))
     }
 }

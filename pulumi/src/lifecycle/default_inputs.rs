@@ -5,8 +5,8 @@ use denobridge_sdk_gen::Field;
 
 use super::EngineRequest;
 use super::changes::is_zero;
-use super::prior::PriorState;
-use crate::errors::Failure;
+use super::prior_state::PriorState;
+use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
 
 impl EngineRequest {
@@ -16,18 +16,18 @@ impl EngineRequest {
         stored: &PriorState,
         inputs: &PropertyMap,
         mut candidates: Vec<&'f Field>,
-    ) -> Result<Vec<&'f Field>, Failure> {
+    ) -> Result<Vec<&'f Field>, RequestError> {
         let without = |omitted: &[&Field]| {
             let mut rest = inputs.clone();
             rest.retain(|name, _| !omitted.iter().any(|field| *field.pulumi == **name));
             rest
         };
         let is_blank = |field: &&Field| inputs.get(&*field.pulumi).is_some_and(|value| is_zero(value, &field.shape));
-        let mut created = self.trial_plan(&self.null_state()?, without(&candidates), &[]).await;
+        let mut created = self.speculative_plan(&self.null_state()?, without(&candidates), &[]).await;
         if created.is_err() {
             // The provider needs one of the values.
             candidates.retain(is_blank);
-            created = self.trial_plan(&self.null_state()?, without(&candidates), &[]).await;
+            created = self.speculative_plan(&self.null_state()?, without(&candidates), &[]).await;
         }
         let created = created?.planned;
         candidates.retain(|field| {
@@ -39,7 +39,7 @@ impl EngineRequest {
         if candidates.is_empty() || self.speculative().check_inputs(&without(&candidates)).await?.is_err() {
             return Ok(Vec::new());
         }
-        let is_unchanged = self.trial_plan(stored, without(&candidates), &[]).await?.action == Action::NoOp;
+        let is_unchanged = self.speculative_plan(stored, without(&candidates), &[]).await?.action == Action::NoOp;
         Ok(if is_unchanged { candidates } else { Vec::new() })
     }
 }

@@ -4,15 +4,15 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning::{self, Action, rules};
 use denobridge_core::provider::ApplyResourceChangeRequest;
 
-use super::prior::PriorState;
+use super::prior_state::PriorState;
 use super::recovery::CurrentState;
-use super::{Edit, EngineRequest};
-use crate::errors::Failure;
+use super::{EngineRequest, ResourceEdit};
+use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
-use crate::state::Status;
+use crate::state::ResourceStatus;
 
 /// The hint for a failed deletion at the start of a replacement.
-const BLOCKED_HINT: &str = "if another resource prevents the deletion and may be deleted too, add this resource to its \
+const DELETE_BLOCKED_HINT: &str = "if another resource prevents the deletion and may be deleted too, add this resource to its \
     `replaceWith` option, and run `pulumi up` once before the change that replaces this one";
 
 impl EngineRequest {
@@ -23,22 +23,22 @@ impl EngineRequest {
         outputs: &PropertyMap,
         old_inputs: &PropertyMap,
         in_deployment: bool,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), RequestError> {
         if self.is_action() {
             // An action cannot be undone.
             return Ok(());
         }
         self.register_resource_secrets(outputs, old_inputs);
         self.require_configured()?;
-        self.end_own_probes();
-        let edit = Edit::unchanged(outputs, old_inputs);
+        self.clear_own_forecast();
+        let edit = ResourceEdit::unchanged(outputs, old_inputs);
         if !in_deployment {
             let Some(prior) = self.state_to_delete(&edit).await? else { return Ok(()) };
             return self.destroy(prior).await;
         }
         let watches = self.watch_related(&edit).await?;
         let replacement = watches.iter().find_map(|watch| watch.report.replacement);
-        let is_registered = self.track(|progress| {
+        let is_registered = self.with_progress(|progress| {
             progress.deleted = true;
             progress.checked
         });
@@ -61,13 +61,13 @@ impl EngineRequest {
                 self.subject.name
             ));
         }
-        let result = self.destroy_watched(prior, watches).await;
+        let result = self.destroy_and_restore(prior, watches).await;
         mark_dependents();
-        result.map_err(|failure| if is_first { failure.with_hint(BLOCKED_HINT) } else { failure })
+        result.map_err(|failure| if is_first { failure.with_hint(DELETE_BLOCKED_HINT) } else { failure })
     }
 
     /// The object's current state, or `None` if a read finds that it no longer exists.
-    async fn state_to_delete(&self, edit: &Edit<'_>) -> Result<Option<PriorState>, Failure> {
+    async fn state_to_delete(&self, edit: &ResourceEdit<'_>) -> Result<Option<PriorState>, RequestError> {
         let stored = self.prior_state(edit.outputs, edit.old_inputs).await?;
         match self.current_state(&stored, edit, false).await {
             Ok(CurrentState::Stored(prior) | CurrentState::Refreshed(prior) | CurrentState::Verified(prior)) => {
@@ -75,7 +75,9 @@ impl EngineRequest {
             }
             Ok(CurrentState::Gone) => Ok(None),
             // A half-created object may be unreadable. That must not make it impossible to delete.
-            Err(Failure::Provider(_)) if self.status(edit.outputs)? == Status::Tainted => Ok(Some(stored)),
+            Err(RequestError::Provider(_)) if self.stored_status(edit.outputs)? == ResourceStatus::Tainted => {
+                Ok(Some(stored))
+            }
             Err(failure) => Err(failure),
         }
     }
@@ -84,7 +86,7 @@ impl EngineRequest {
     ///
     /// Terraform deletes an object before it updates the object's dependencies. The engine does so afterwards, when the
     /// state may refer to a dependency by a name that it no longer has.
-    pub(super) async fn destroy(&self, prior: PriorState) -> Result<(), Failure> {
+    pub(super) async fn destroy(&self, prior: PriorState) -> Result<(), RequestError> {
         let result = self.destroy_once(prior.clone()).await;
         if result.is_err()
             && self.is_bridged()
@@ -97,12 +99,12 @@ impl EngineRequest {
         result
     }
 
-    async fn destroy_once(&self, prior: PriorState) -> Result<(), Failure> {
+    async fn destroy_once(&self, prior: PriorState) -> Result<(), RequestError> {
         let schema = self.schema()?;
         let ty = self.state_type(schema);
         // This request has no configuration, so providers read the timeout from the state.
         let prior = match self.with_timeout(&schema.block, &prior.value) {
-            Some(value) => PriorState { value, private: self.private_with_timeout(&prior.private), ..prior },
+            Some(value) => PriorState { value, private: self.private_data_with_timeout(&prior.private), ..prior },
             None => prior,
         };
         let nothing = Value::null(ty.clone());

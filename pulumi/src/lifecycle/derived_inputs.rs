@@ -8,19 +8,19 @@ use denobridge_core::schema::Nesting;
 use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source};
 
 use super::EngineRequest;
-use super::prior::PriorState;
-use crate::errors::Failure;
+use super::prior_state::PriorState;
+use crate::errors::RequestError;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::translate::{align, inputs, outputs};
 
 impl EngineRequest {
     /// Returns inputs that would create this resource and that a later Check and plan leave unchanged.
-    pub(super) async fn imported_inputs(&self, found: &PriorState) -> Result<PropertyMap, Failure> {
+    pub(super) async fn imported_inputs(&self, found: &PriorState) -> Result<PropertyMap, RequestError> {
         let all = derived_inputs(&found.value, self.fields());
         if !self.conventions().minimizes_import_inputs() {
             return Ok(all);
         }
-        self.minimal_inputs(found, &all).await
+        self.minimize_inputs(found, &all).await
     }
 }
 
@@ -64,7 +64,7 @@ fn merge_input(input: &PropertyValue, found: PropertyValue, shape: &Shape) -> Pr
                 .into_iter()
                 .filter_map(|(name, found)| {
                     let field = names.by_pulumi(&name)?;
-                    let input = inputs::lookup(given, names, field)?;
+                    let input = inputs::find_property(given, names, field)?;
                     Some((name, merge_input(input, found, &field.shape)))
                 })
                 .collect(),

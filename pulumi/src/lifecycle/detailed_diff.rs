@@ -9,13 +9,13 @@ use crate::proto::pulumirpc::property_diff::Kind;
 
 /// The kind of change at a property path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Change {
+pub(crate) enum ChangeKind {
     Add,
     Delete,
     Update,
 }
 
-impl Change {
+impl ChangeKind {
     /// The change between two different values, given whether each is present.
     pub(crate) fn between(before: bool, after: bool) -> Self {
         match (before, after) {
@@ -32,18 +32,18 @@ pub(crate) struct DetailedDiff(BTreeMap<String, (PropertyPath, PropertyDiff)>);
 
 impl DetailedDiff {
     /// Adds a difference unless the path already has one.
-    pub(crate) fn add(&mut self, path: PropertyPath, change: Change, replace: bool, input_diff: bool) {
+    pub(crate) fn add(&mut self, path: PropertyPath, change: ChangeKind, replace: bool, input_diff: bool) {
         let text = path.to_string();
         if text.is_empty() {
             return;
         }
         let kind = match (change, replace) {
-            (Change::Add, false) => Kind::Add,
-            (Change::Add, true) => Kind::AddReplace,
-            (Change::Delete, false) => Kind::Delete,
-            (Change::Delete, true) => Kind::DeleteReplace,
-            (Change::Update, false) => Kind::Update,
-            (Change::Update, true) => Kind::UpdateReplace,
+            (ChangeKind::Add, false) => Kind::Add,
+            (ChangeKind::Add, true) => Kind::AddReplace,
+            (ChangeKind::Delete, false) => Kind::Delete,
+            (ChangeKind::Delete, true) => Kind::DeleteReplace,
+            (ChangeKind::Update, false) => Kind::Update,
+            (ChangeKind::Update, true) => Kind::UpdateReplace,
         };
         self.0.entry(text).or_insert((path, PropertyDiff { kind: kind.into(), input_diff }));
     }
@@ -53,16 +53,18 @@ impl DetailedDiff {
     }
 
     /// The top-level properties in which something differs.
-    pub(crate) fn properties(&self) -> Vec<String> {
-        self.top_level(|_| true)
+    pub(crate) fn changed_properties(&self) -> Vec<String> {
+        self.top_level_properties(|_| true)
     }
 
     /// The top-level properties whose change replaces the resource.
     pub(crate) fn replaced_properties(&self) -> Vec<String> {
-        self.top_level(|diff| matches!(diff.kind(), Kind::AddReplace | Kind::DeleteReplace | Kind::UpdateReplace))
+        self.top_level_properties(|diff| {
+            matches!(diff.kind(), Kind::AddReplace | Kind::DeleteReplace | Kind::UpdateReplace)
+        })
     }
 
-    fn top_level(&self, wanted: impl Fn(&PropertyDiff) -> bool) -> Vec<String> {
+    fn top_level_properties(&self, wanted: impl Fn(&PropertyDiff) -> bool) -> Vec<String> {
         let properties = self.0.values().filter(|(_, diff)| wanted(diff));
         let names = properties.filter_map(|(path, _)| path.first_property().map(str::to_owned));
         names.collect::<BTreeSet<_>>().into_iter().collect()

@@ -12,9 +12,9 @@ use denobridge_core::planning::{rules, same_value};
 use denobridge_core::provider::{MoveResourceStateRequest, RawState};
 
 use super::EngineRequest;
-use super::prior::PriorState;
+use super::prior_state::PriorState;
 use crate::conventions::Conventions;
-use crate::errors::Failure;
+use crate::errors::RequestError;
 use crate::package::FormerType;
 use crate::property_value::PropertyMap;
 use crate::state;
@@ -39,7 +39,7 @@ impl EngineRequest {
                 (is_older || !stored.problems.is_empty()) && !same_value(&stored.value, upgraded)
             })
         };
-        self.former_type(outputs).is_some() || self.has_old_names(outputs) || (!self.is_bridged() && was_migrated())
+        self.former_type(outputs).is_some() || self.has_legacy_names(outputs) || (!self.is_bridged() && was_migrated())
     }
 
     /// Calls the provider to convert the state that `former` stored.
@@ -47,7 +47,7 @@ impl EngineRequest {
         &self,
         former: &FormerType,
         outputs: &PropertyMap,
-    ) -> Result<PriorState, Failure> {
+    ) -> Result<PriorState, RequestError> {
         let stored = state::read(Conventions::Own, outputs, &former.names.fields)?;
         let identity = stored.kept.identity.unwrap_or_default();
         let raw_identity = match &identity.raw {
@@ -69,15 +69,15 @@ impl EngineRequest {
         let schema = self.schema()?;
         let value = self.decode(&answer.target_state, &schema.implied_type())?;
         self.ensure_no_violations(&rules::moved_state(&schema.block, &value))?;
-        let identity = self.required_identity(answer.target_identity.as_ref(), false)?;
+        let identity = self.decode_valid_identity(answer.target_identity.as_ref(), false)?;
         let private_is_secret = stored.kept.private_is_secret;
         Ok(PriorState { value, private: answer.target_private, private_is_secret, identity })
     }
 
     /// Writes the state of a no-op plan without calling the provider.
-    pub(super) fn rewrite_outputs(&self, prior: &PriorState, config: &Value) -> Result<PropertyMap, Failure> {
+    pub(super) fn rewrite_outputs(&self, prior: &PriorState, config: &Value) -> Result<PropertyMap, RequestError> {
         let value = self.copy_secret_marks(&prior.value, config, &prior.value);
         let applied = self.encode_state(&PriorState { value, ..prior.clone() })?;
-        if applied.left_out.is_empty() { Ok(applied.outputs) } else { Err(self.provider_failure(&applied.left_out)) }
+        if applied.left_out.is_empty() { Ok(applied.outputs) } else { Err(self.provider_error(&applied.left_out)) }
     }
 }

@@ -15,7 +15,7 @@ use denobridge_core::schema::IdentitySchema;
 use serde_json::{Map, Value as Json};
 
 use super::EngineRequest;
-use crate::errors::Failure;
+use crate::errors::RequestError;
 use crate::state::StoredIdentity;
 use crate::translate::similar;
 
@@ -44,11 +44,11 @@ impl EngineRequest {
     }
 
     /// Like [`Self::decode_identity`], but fails on an invalid identity.
-    pub(super) fn required_identity(
+    pub(super) fn decode_valid_identity(
         &self,
         answer: Option<&DynamicValue>,
         may_be_unknown: bool,
-    ) -> Result<Option<Value>, Failure> {
+    ) -> Result<Option<Value>, RequestError> {
         let (identity, violations) = self.decode_identity(answer, may_be_unknown);
         self.ensure_no_violations(&violations)?;
         Ok(identity)
@@ -61,12 +61,12 @@ impl EngineRequest {
     }
 
     /// Reads the stored identity and upgrades it to the current schema.
-    pub(super) async fn stored_identity(&self, kept: Option<StoredIdentity>) -> Result<Option<Value>, Failure> {
+    pub(super) async fn load_identity(&self, kept: Option<StoredIdentity>) -> Result<Option<Value>, RequestError> {
         let (Some(schema), Some(kept)) = (self.identity_schema(), kept) else { return Ok(None) };
         if kept.schema_version == schema.version {
             let identity = json::from_json(&kept.raw, &schema.implied_type());
             return identity.map(Some).map_err(|error| {
-                self.provider_failure(&[format!(
+                self.provider_error(&[format!(
                     "failed to decode the resource identity in the stored state: {error}\n\
                      hint: check the state for manual edits"
                 )])
@@ -80,18 +80,18 @@ impl EngineRequest {
         };
         let answer = self.call_provider(|provider, call| provider.upgrade_resource_identity(call, request)).await?;
         self.check_diagnostics(&answer.diagnostics)?;
-        self.required_identity(Some(&answer.upgraded_identity), false)
+        self.decode_valid_identity(Some(&answer.upgraded_identity), false)
     }
 
     /// Parses an import ID as an identity. Returns `None` for an ordinary ID.
-    pub(super) fn parse_import_identity(&self, id: &str) -> Result<Option<DynamicValue>, Failure> {
+    pub(super) fn parse_import_identity(&self, id: &str) -> Result<Option<DynamicValue>, RequestError> {
         let Some(schema) = self.identity_schema() else { return Ok(None) };
         if !self.package.served.conventions.parses_identity_import_ids() {
             return Ok(None);
         }
         let Ok(Json::Object(given)) = json::parse(id.as_bytes()) else { return Ok(None) };
         let value = identity_from_json(schema, given).map_err(|problem| {
-            self.provider_failure(&[format!("failed to parse the JSON import ID as a resource identity: {problem}")])
+            self.provider_error(&[format!("failed to parse the JSON import ID as a resource identity: {problem}")])
         })?;
         Ok(Some(value.into()))
     }

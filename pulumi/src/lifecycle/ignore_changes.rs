@@ -14,7 +14,7 @@ use crate::property_value::{Output, PropertyMap, PropertyValue};
 use crate::translate::{inputs, outputs};
 
 /// The remaining steps of a path. An empty slice selects the whole value.
-type Steps<'p> = &'p [PropertyStep];
+type PathSteps<'p> = &'p [PropertyStep];
 
 /// Resets ignored properties to their stored values, so that neither program changes nor drift cause an update.
 ///
@@ -32,16 +32,16 @@ pub(crate) fn reset_ignored(
     }
     let stored: PropertyMap =
         state.iter().map(|(name, value)| (name.clone(), with_secret_leaves(value, false))).collect();
-    reset_entries(inputs, &stored, &paths, &Entries::Fields(names));
+    reset_entries(inputs, &stored, &paths, &EntrySchema::Fields(names));
 }
 
 /// The schema of an object's entries.
-enum Entries<'n> {
+enum EntrySchema<'n> {
     Fields(&'n ObjectNames),
     All(&'n Shape),
 }
 
-impl<'n> Entries<'n> {
+impl<'n> EntrySchema<'n> {
     /// The shape of an entry that is both configurable and stored in state.
     fn shape(&self, name: &str) -> Option<&'n Shape> {
         match self {
@@ -63,7 +63,7 @@ fn is_stored_input(field: &Field) -> bool {
     field.is_input() && !field.write_only
 }
 
-fn reset_entries(entries: &mut PropertyMap, stored: &PropertyMap, paths: &[Steps<'_>], known: &Entries<'_>) {
+fn reset_entries(entries: &mut PropertyMap, stored: &PropertyMap, paths: &[PathSteps<'_>], known: &EntrySchema<'_>) {
     let names: BTreeSet<String> = entries.keys().chain(stored.keys()).cloned().collect();
     for name in names {
         let Some(shape) = known.shape(&name) else { continue };
@@ -92,7 +92,7 @@ fn reset_entries(entries: &mut PropertyMap, stored: &PropertyMap, paths: &[Steps
     }
 }
 
-fn reset_value(value: &mut PropertyValue, stored: &PropertyValue, paths: &[Steps<'_>], shape: &Shape) {
+fn reset_value(value: &mut PropertyValue, stored: &PropertyValue, paths: &[PathSteps<'_>], shape: &Shape) {
     if paths.is_empty() {
         return;
     }
@@ -132,10 +132,10 @@ fn reset_value(value: &mut PropertyValue, stored: &PropertyValue, paths: &[Steps
     }
 }
 
-fn entry_schema(shape: &Shape) -> Entries<'_> {
+fn entry_schema(shape: &Shape) -> EntrySchema<'_> {
     match shape {
-        Shape::Object(names) => Entries::Fields(names),
-        shape => Entries::All(shape.element().unwrap_or(&Shape::Dynamic)),
+        Shape::Object(names) => EntrySchema::Fields(names),
+        shape => EntrySchema::All(shape.element().unwrap_or(&Shape::Dynamic)),
     }
 }
 
@@ -143,7 +143,7 @@ fn entry_schema(shape: &Shape) -> Entries<'_> {
 fn pair_set_elements<'s>(
     items: &[PropertyValue],
     stored: &'s [PropertyValue],
-    paths: &[Steps<'_>],
+    paths: &[PathSteps<'_>],
     element: &Shape,
 ) -> Vec<Option<&'s PropertyValue>> {
     let mut unused: BTreeSet<_> = (0..stored.len()).collect();
@@ -170,7 +170,7 @@ fn pair_set_elements<'s>(
 }
 
 /// Whether every non-ignored part that the program sets matches the stored value. Unknown values never match.
-fn matches_stored(value: &PropertyValue, stored: &PropertyValue, paths: &[Steps<'_>], shape: &Shape) -> bool {
+fn matches_stored(value: &PropertyValue, stored: &PropertyValue, paths: &[PathSteps<'_>], shape: &Shape) -> bool {
     #[cfg(test)]
     super::changes::tests::count_comparison();
     if selects_all(paths) || value.is_null() {
@@ -192,12 +192,18 @@ fn matches_stored(value: &PropertyValue, stored: &PropertyValue, paths: &[Steps<
             })
         }
         (value, stored, _) => {
-            value == stored || primitive_text(value).is_some_and(|value| primitive_text(stored) == Some(value))
+            value == stored
+                || primitive_to_string(value).is_some_and(|value| primitive_to_string(stored) == Some(value))
         }
     }
 }
 
-fn entries_match(entries: &PropertyMap, stored: &PropertyMap, paths: &[Steps<'_>], known: &Entries<'_>) -> bool {
+fn entries_match(
+    entries: &PropertyMap,
+    stored: &PropertyMap,
+    paths: &[PathSteps<'_>],
+    known: &EntrySchema<'_>,
+) -> bool {
     let names: BTreeSet<&String> = entries.keys().chain(stored.keys()).collect();
     names.into_iter().all(|name| {
         let inside = paths_under_key(paths, name);
@@ -207,18 +213,18 @@ fn entries_match(entries: &PropertyMap, stored: &PropertyMap, paths: &[Steps<'_>
             // The state may omit empty values.
             (Some(_), Some(value), None) => selects_all(&inside) || is_empty(value),
             // A provider can compute unset object fields, but cannot add map keys.
-            (Some(_), None, _) => matches!(known, Entries::Fields(_)) || selects_all(&inside),
+            (Some(_), None, _) => matches!(known, EntrySchema::Fields(_)) || selects_all(&inside),
             (None, ..) => true,
         }
     })
 }
 
 fn is_empty(value: &PropertyValue) -> bool {
-    value.children().next().is_none() && primitive_text(value).is_none()
+    value.children().next().is_none() && primitive_to_string(value).is_none()
 }
 
 /// Formats a primitive. Programs can pass numbers and booleans as strings.
-fn primitive_text(value: &PropertyValue) -> Option<String> {
+fn primitive_to_string(value: &PropertyValue) -> Option<String> {
     match value.plain() {
         PropertyValue::String(text) => Some(text.clone()),
         PropertyValue::Bool(value) => Some(value.to_string()),
@@ -242,7 +248,7 @@ fn with_secret_leaves(value: &PropertyValue, inside_secret: bool) -> PropertyVal
     }
 }
 
-fn selects_all(paths: &[Steps<'_>]) -> bool {
+fn selects_all(paths: &[PathSteps<'_>]) -> bool {
     paths.iter().any(|path| path.is_empty())
 }
 
@@ -250,16 +256,16 @@ fn is_wildcard(step: &PropertyStep) -> bool {
     matches!(step, PropertyStep::Name(name) if &**name == "*")
 }
 
-fn paths_under_key<'p>(paths: &[Steps<'p>], name: &str) -> Vec<Steps<'p>> {
+fn paths_under_key<'p>(paths: &[PathSteps<'p>], name: &str) -> Vec<PathSteps<'p>> {
     paths_under_step(paths, |step| matches!(step, PropertyStep::Name(step) if **step == *name))
 }
 
-fn paths_under_index<'p>(paths: &[Steps<'p>], index: usize) -> Vec<Steps<'p>> {
+fn paths_under_index<'p>(paths: &[PathSteps<'p>], index: usize) -> Vec<PathSteps<'p>> {
     paths_under_step(paths, |step| *step == PropertyStep::Index(index))
 }
 
 /// Returns the remainder of each path that starts with this step or a wildcard.
-fn paths_under_step<'p>(paths: &[Steps<'p>], fits: impl Fn(&PropertyStep) -> bool) -> Vec<Steps<'p>> {
+fn paths_under_step<'p>(paths: &[PathSteps<'p>], fits: impl Fn(&PropertyStep) -> bool) -> Vec<PathSteps<'p>> {
     let split = paths.iter().filter_map(|path| path.split_first());
     split.filter(|(step, _)| is_wildcard(step) || fits(step)).map(|(_, rest)| rest).collect()
 }
@@ -293,7 +299,7 @@ mod tests {
     use proptest::test_runner::RngSeed;
 
     use super::*;
-    use crate::lifecycle::changes::tests::{assert_linear, elements, shape};
+    use crate::lifecycle::changes::tests::{arb_elements, assert_linear, sample_shape};
 
     fn object(entries: &[(&str, PropertyValue)]) -> PropertyMap {
         entries.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect()
@@ -314,11 +320,11 @@ mod tests {
 
         #[test]
         fn features_include_all_matching_elements(
-            inputs in elements(),
-            stored in elements(),
+            inputs in arb_elements(),
+            stored in arb_elements(),
             path in r"name|tags\.a|rules\[0\]\.zone",
         ) {
-            let (shape, path) = (shape(), path.parse::<PropertyPath>().unwrap());
+            let (shape, path) = (sample_shape(), path.parse::<PropertyPath>().unwrap());
             let candidates = Candidates::new(
                 inputs.iter().map(|input| features::input_features(input, &[path.steps()], &shape)),
                 stored.iter().map(|stored| features::stored_features(stored, &shape)),

@@ -14,8 +14,8 @@ use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
 use super::EngineRequest;
 use super::changes::{is_zero, object_names};
-use super::prior::PriorState;
-use crate::errors::Failure;
+use super::prior_state::PriorState;
+use crate::errors::RequestError;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::CheckFailure;
 use crate::translate::outputs::{self, element_shape};
@@ -24,7 +24,7 @@ use crate::translate::outputs::{self, element_shape};
 const MAX_TRIALS: usize = 500;
 
 /// An optional attribute, at any depth, that the inputs may include or omit.
-struct Choice {
+struct OptionalInput {
     path: PropertyPath,
     computed: bool,
     is_zero: bool,
@@ -36,20 +36,20 @@ struct Choice {
 pub(super) type RejectedInput = (PropertyPath, String);
 
 /// The result of a search.
-struct Outcome {
+struct SearchResult {
     inputs: PropertyMap,
-    trial: Trial,
+    trial: TrialResult,
     rejected: Vec<RejectedInput>,
 }
 
 /// The result of validating and planning a candidate.
-struct Trial {
+struct TrialResult {
     errors: Vec<CheckFailure>,
     /// For each value that the plan changes, its top-level property. `None` if there is no plan.
     changes: Option<Vec<String>>,
 }
 
-impl Trial {
+impl TrialResult {
     /// Lower is better, and validity comes first.
     fn cost(&self) -> (usize, usize) {
         (self.errors.len(), self.changes.as_ref().map_or(usize::MAX, Vec::len))
@@ -64,43 +64,47 @@ impl Trial {
 
 impl EngineRequest {
     /// Reduces `all` configurable values of an object to inputs that are valid and plan no change.
-    pub(super) async fn minimal_inputs(&self, found: &PriorState, all: &PropertyMap) -> Result<PropertyMap, Failure> {
-        let outcome = self.search(Some(found), all, self.initial_choices(all)?).await?;
+    pub(super) async fn minimize_inputs(
+        &self,
+        found: &PriorState,
+        all: &PropertyMap,
+    ) -> Result<PropertyMap, RequestError> {
+        let outcome = self.search_inputs(Some(found), all, self.initial_choices(all)?).await?;
         self.warn_unreadable_inputs(&outcome);
         Ok(outcome.inputs)
     }
 
     /// Reduces `all` to valid inputs without planning, so the provider need not be configured. If the values are known to
     /// be `configured`, only those that cause an error are removed.
-    pub(super) async fn valid_inputs(
+    pub(super) async fn find_valid_inputs(
         &self,
         all: &PropertyMap,
         configured: bool,
-    ) -> Result<(PropertyMap, Vec<RejectedInput>), Failure> {
+    ) -> Result<(PropertyMap, Vec<RejectedInput>), RequestError> {
         let mut choices = self.initial_choices(all)?;
         if configured {
             // Zero values often stand for an expression that returned null, so they are removed first.
             choices.sort_by_key(|choice| choice.included);
             choices.iter_mut().for_each(|choice| choice.included = true);
         }
-        let Outcome { inputs, rejected, .. } = self.search(None, all, choices).await?;
+        let SearchResult { inputs, rejected, .. } = self.search_inputs(None, all, choices).await?;
         Ok((inputs, rejected))
     }
 
-    async fn search(
+    async fn search_inputs(
         &self,
         found: Option<&PriorState>,
         all: &PropertyMap,
-        mut choices: Vec<Choice>,
-    ) -> Result<Outcome, Failure> {
+        mut choices: Vec<OptionalInput>,
+    ) -> Result<SearchResult, RequestError> {
         let mut best = self.try_inputs(found, self.apply_choices(all, &choices), usize::MAX).await?;
         let (mut trials, mut rejected) = (0..MAX_TRIALS, Vec::new());
         let toggle =
-            |choices: &mut [Choice], group: &[usize]| group.iter().for_each(|at| choices[*at].included ^= true);
+            |choices: &mut [OptionalInput], group: &[usize]| group.iter().for_each(|at| choices[*at].included ^= true);
         while best.cost() != (0, 0) {
             let ((errors, changes), before) = (best.cost(), best.errors.clone());
             let mut improvement = None;
-            for (group, _) in candidate_moves(&choices, &best).into_iter().zip(&mut trials) {
+            for (group, _) in candidate_toggles(&choices, &best).into_iter().zip(&mut trials) {
                 toggle(&mut choices, &group);
                 let trial = self.try_inputs(found, self.apply_choices(all, &choices), errors).await?;
                 toggle(&mut choices, &group);
@@ -119,15 +123,15 @@ impl EngineRequest {
             let choice = &choices[group[0]];
             if choice.included && !choice.is_zero {
                 let mut resolved = before.into_iter().filter(|error| !best.errors.contains(error));
-                let lost = resolved.find(|error| !(choice.computed && is_conflict(&error.reason)));
+                let lost = resolved.find(|error| !(choice.computed && is_conflict_error(&error.reason)));
                 rejected.extend(lost.map(|error| (choice.path.clone(), error.reason)));
             }
             toggle(&mut choices, &group);
         }
-        Ok(Outcome { inputs: self.apply_choices(all, &choices), trial: best, rejected })
+        Ok(SearchResult { inputs: self.apply_choices(all, &choices), trial: best, rejected })
     }
 
-    fn initial_choices(&self, all: &PropertyMap) -> Result<Vec<Choice>, Failure> {
+    fn initial_choices(&self, all: &PropertyMap) -> Result<Vec<OptionalInput>, RequestError> {
         let block = &self.schema()?.block;
         // These repeat other attributes or other resources, and would override them.
         let is_redundant = |field: &Field| {
@@ -141,7 +145,7 @@ impl EngineRequest {
                 let is_zero = is_zero(value, &field.shape);
                 let omitted = is_zero || (path.steps().len() == 1 && is_redundant(field));
                 let is_empty_string = *value.plain() == "".into();
-                choices.push(Choice {
+                choices.push(OptionalInput {
                     path: path.clone(),
                     computed: field.computed,
                     is_zero,
@@ -156,7 +160,7 @@ impl EngineRequest {
         Ok(choices)
     }
 
-    fn apply_choices(&self, all: &PropertyMap, choices: &[Choice]) -> PropertyMap {
+    fn apply_choices(&self, all: &PropertyMap, choices: &[OptionalInput]) -> PropertyMap {
         let omitted: HashSet<_> = choices.iter().filter(|choice| !choice.included).map(|choice| &choice.path).collect();
         filter_fields(all, self.fields(), &mut PropertyPath::root(), &mut |path, _, _| !omitted.contains(path))
     }
@@ -167,22 +171,22 @@ impl EngineRequest {
         found: Option<&PriorState>,
         mut inputs: PropertyMap,
         max_errors: usize,
-    ) -> Result<Trial, Failure> {
+    ) -> Result<TrialResult, RequestError> {
         // Placeholders let the provider assess the rest. They are not part of the result.
         inputs.extend(self.missing_inputs(&inputs).into_iter().map(|name| (name, PropertyValue::Unknown)));
         let errors = match self.speculative().check_inputs(&inputs).await {
             Ok(checked) => checked.err().unwrap_or_default(),
             // The object has been read, so a provider that cannot validate does not fail the import.
-            Err(Failure::Provider(_)) => Vec::new(),
+            Err(RequestError::Provider(_)) => Vec::new(),
             Err(failure) => return Err(failure),
         };
-        let Some(found) = found else { return Ok(Trial { errors, changes: Some(Vec::new()) }) };
-        let plan = if errors.len() <= max_errors { self.trial_plan(found, inputs, &[]).await.ok() } else { None };
+        let Some(found) = found else { return Ok(TrialResult { errors, changes: Some(Vec::new()) }) };
+        let plan = if errors.len() <= max_errors { self.speculative_plan(found, inputs, &[]).await.ok() } else { None };
         let changes = plan.map(|plan| {
             let (mut changes, mut recomputed) = (Vec::new(), Vec::new());
             for field in self.fields().fields().filter(|field| field.is_input() && plan.action != Action::NoOp) {
                 let [before, after] = [&found.value, &plan.planned].map(|state| outputs::field_property(field, state));
-                let count = distance(before.as_ref(), after.as_ref(), &field.shape);
+                let count = count_changes(before.as_ref(), after.as_ref(), &field.shape);
                 changes.extend(std::iter::repeat_n(field.pulumi.to_string(), count));
                 if before != after {
                     recomputed.push(field.pulumi.to_string());
@@ -191,7 +195,7 @@ impl EngineRequest {
             // Recomputed values usually follow from another change. Without one, they are the change.
             if changes.is_empty() { recomputed } else { changes }
         });
-        Ok(Trial { errors, changes })
+        Ok(TrialResult { errors, changes })
     }
 
     fn missing_inputs(&self, inputs: &PropertyMap) -> Vec<String> {
@@ -199,7 +203,7 @@ impl EngineRequest {
         required.filter(|name| !inputs.contains_key(name)).collect()
     }
 
-    fn warn_unreadable_inputs(&self, Outcome { inputs, trial, rejected }: &Outcome) {
+    fn warn_unreadable_inputs(&self, SearchResult { inputs, trial, rejected }: &SearchResult) {
         let mut names: BTreeSet<_> = self.missing_inputs(inputs).into_iter().collect();
         names.extend(rejected.iter().map(|(path, _)| path.to_string()));
         names.extend(trial.errors.iter().map(|error| error.property.clone()).filter(|name| !name.is_empty()));
@@ -221,7 +225,7 @@ impl EngineRequest {
 }
 
 /// The groups of choices to try changing, in order. Zero values go before any value that has information.
-fn candidate_moves(choices: &[Choice], best: &Trial) -> Vec<Vec<usize>> {
+fn candidate_toggles(choices: &[OptionalInput], best: &TrialResult) -> Vec<Vec<usize>> {
     let names = best.failing_properties();
     let (blamed, others): (Vec<_>, Vec<_>) =
         (0..choices.len()).partition(|at| choices[*at].path.first_property().is_some_and(|name| names.contains(name)));
@@ -231,7 +235,7 @@ fn candidate_moves(choices: &[Choice], best: &Trial) -> Vec<Vec<usize>> {
     }
     let is_removable = |index: &usize| choices[*index].is_zero && choices[*index].included;
     // The schema does not tell which fields of an object type are required, such as a rule's port 0.
-    let is_missing = |Choice { path, is_zero, is_empty_string, included, .. }: &Choice| {
+    let is_missing = |OptionalInput { path, is_zero, is_empty_string, included, .. }: &OptionalInput| {
         *is_zero && !is_empty_string && !included && path.steps().len() > 1
     };
     let missing: Vec<_> = blamed.iter().copied().filter(|index| is_missing(&choices[*index])).collect();
@@ -250,13 +254,13 @@ fn candidate_moves(choices: &[Choice], best: &Trial) -> Vec<Vec<usize>> {
 }
 
 /// Whether an error is about two attributes that exclude each other. The provider then derives one from the other.
-fn is_conflict(reason: &str) -> bool {
+fn is_conflict_error(reason: &str) -> bool {
     let reason = reason.to_lowercase();
     reason.contains("conflict") || reason.contains("combination")
 }
 
 /// The number of primitive values, objects and empty collections that a plan changes. A value that is computed again is no change.
-fn distance(before: Option<&PropertyValue>, after: Option<&PropertyValue>, shape: &Shape) -> usize {
+fn count_changes(before: Option<&PropertyValue>, after: Option<&PropertyValue>, shape: &Shape) -> usize {
     let mut balance = HashMap::new();
     let mut recomputed = Vec::new();
     for (value, weight) in [(before, 1_isize), (after, -1)] {

@@ -10,24 +10,24 @@ use crate::property_value::{Output, PropertyMap, PropertyValue};
 
 impl EngineRequest {
     /// Returns the inputs with every old property name replaced by the current one.
-    pub(crate) fn with_current_names(&self, mut inputs: PropertyMap) -> PropertyMap {
-        rename(&mut inputs, self.fields());
+    pub(crate) fn migrate_input_names(&self, mut inputs: PropertyMap) -> PropertyMap {
+        rename_properties(&mut inputs, self.fields());
         inputs
     }
 
     /// Returns the paths with every old property name replaced by the current one.
-    pub(crate) fn current_paths(&self, paths: &[PropertyPath]) -> Vec<PropertyPath> {
+    pub(crate) fn migrate_paths(&self, paths: &[PropertyPath]) -> Vec<PropertyPath> {
         paths.iter().map(|path| self.fields().current_path(path)).collect()
     }
 
     /// Whether the outputs use an old name. Programs cannot read such outputs until the state is rewritten.
-    pub(crate) fn has_old_names(&self, outputs: &PropertyMap) -> bool {
-        rename(&mut outputs.clone(), self.fields())
+    pub(crate) fn has_legacy_names(&self, outputs: &PropertyMap) -> bool {
+        rename_properties(&mut outputs.clone(), self.fields())
     }
 }
 
 /// Returns whether anything was renamed.
-fn rename(properties: &mut PropertyMap, names: &ObjectNames) -> bool {
+fn rename_properties(properties: &mut PropertyMap, names: &ObjectNames) -> bool {
     let mut renamed = false;
     for field in names.fields() {
         if let Some(value) = names.old_name(field).and_then(|old| properties.remove(old)) {
@@ -50,7 +50,7 @@ fn rename_nested(value: &mut PropertyValue, shape: &Shape) -> bool {
         (PropertyValue::Secret(inner) | PropertyValue::Output(Output { value: Some(inner), .. }), shape) => {
             rename_nested(inner, shape)
         }
-        (PropertyValue::Object(entries), Shape::Object(names)) => rename(entries, names),
+        (PropertyValue::Object(entries), Shape::Object(names)) => rename_properties(entries, names),
         (PropertyValue::Object(entries), Shape::Map(element)) => {
             entries.values_mut().fold(false, |renamed, value| rename_nested(value, element) | renamed)
         }

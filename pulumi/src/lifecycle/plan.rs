@@ -8,16 +8,16 @@ use denobridge_core::planning::{self, Action, rules};
 use denobridge_core::provider::{ApplyResourceChangeRequest, PlanResourceChangeRequest};
 use denobridge_sdk_gen::{PropertyPath, ResourceId};
 
-use super::prior::PriorState;
+use super::prior_state::PriorState;
 use super::{CAPABILITIES, EngineRequest, timeouts, unknowns};
-use crate::errors::Failure;
+use crate::errors::RequestError;
 use crate::property_value::{PropertyMap, wire};
 use crate::state::{self, StateMetadata};
 use crate::translate::{align, outputs};
 
 /// A plan that passed the checks.
 #[derive(Clone, Debug)]
-pub(crate) struct Plan {
+pub(crate) struct ResourcePlan {
     pub(crate) prior: PriorState,
     pub(crate) config: Value,
     pub(crate) planned: Value,
@@ -34,9 +34,9 @@ pub(crate) struct Plan {
 
 impl EngineRequest {
     /// Plans the change from `prior` to `config`.
-    pub(crate) async fn plan(&self, prior: PriorState, config: Value) -> Result<Plan, Failure> {
+    pub(crate) async fn plan(&self, prior: PriorState, config: Value) -> Result<ResourcePlan, RequestError> {
         let result = self.plan_once(prior.clone(), config.clone()).await;
-        if matches!(result, Err(Failure::Provider(_))) && self.is_bridged() {
+        if matches!(result, Err(RequestError::Provider(_))) && self.is_bridged() {
             for alternative in unknowns::fallback_configs(&self.schema()?.block, &config) {
                 if let Ok(plan) = self.plan_once(prior.clone(), alternative).await {
                     return Ok(plan);
@@ -46,7 +46,7 @@ impl EngineRequest {
         result
     }
 
-    async fn plan_once(&self, prior: PriorState, config: Value) -> Result<Plan, Failure> {
+    async fn plan_once(&self, prior: PriorState, config: Value) -> Result<ResourcePlan, RequestError> {
         let schema = self.schema()?;
         let block = &schema.block;
         let config = planning::unset_computed_blocks(block, &config);
@@ -85,7 +85,7 @@ impl EngineRequest {
         violations.extend(wrong);
         self.ensure_no_violations(&violations)?;
         let planned = self.copy_secret_marks(&planned, &config, &prior.value);
-        Ok(Plan {
+        Ok(ResourcePlan {
             prior,
             config,
             planned,
@@ -99,12 +99,12 @@ impl EngineRequest {
     }
 
     /// Plans inputs only to learn the provider's opinion. The plan is never applied or displayed.
-    pub(super) async fn trial_plan(
+    pub(super) async fn speculative_plan(
         &self,
         prior: &PriorState,
         inputs: PropertyMap,
         ignored: &[PropertyPath],
-    ) -> Result<Plan, Failure> {
+    ) -> Result<ResourcePlan, RequestError> {
         let config = self.config_with_prior(inputs, &prior.value, ignored)?;
         self.speculative().plan(prior.clone(), config).await
     }
@@ -139,7 +139,7 @@ impl EngineRequest {
         }
     }
 
-    pub(crate) fn encode_state(&self, state: &PriorState) -> Result<AppliedResource, Failure> {
+    pub(crate) fn encode_state(&self, state: &PriorState) -> Result<AppliedResource, RequestError> {
         let kept = StateMetadata {
             schema_version: self.schema()?.version,
             private: state.private.clone(),
@@ -161,7 +161,7 @@ impl EngineRequest {
     }
 
     /// The planned outputs, including unknown values.
-    pub(crate) fn preview_outputs(&self, plan: &Plan) -> PropertyMap {
+    pub(crate) fn preview_outputs(&self, plan: &ResourcePlan) -> PropertyMap {
         let planned = timeouts::restore_timeouts(plan.planned.clone(), plan.timeouts.as_ref());
         outputs::for_programs(outputs::root(&planned, self.fields()))
     }
@@ -185,7 +185,7 @@ impl EngineRequest {
                 _ => value,
             }
         });
-        self.with_copies_marked(marked, config)
+        self.mark_secret_copies(marked, config)
     }
 
     /// Returns the resource's ID, falling back to its logical name, which is unique within its type.

@@ -9,14 +9,14 @@ use denobridge_core::provider::{ImportResourceStateRequest, ReadResourceRequest}
 
 use super::derived_inputs::refreshed_inputs;
 use super::plan::AppliedResource;
-use super::prior::PriorState;
+use super::prior_state::PriorState;
 use super::recovery::CurrentState;
-use super::{CAPABILITIES, Edit, EngineRequest, timeouts};
+use super::{CAPABILITIES, EngineRequest, ResourceEdit, timeouts};
 use crate::conventions::Conventions;
-use crate::deployment::Refresh;
-use crate::errors::Failure;
+use crate::deployment::RefreshStatus;
+use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
-use crate::state::{self, Status};
+use crate::state::{self, ResourceStatus};
 use crate::translate::inputs;
 
 /// The Go bridge's placeholder when `id` is missing or is not a string.
@@ -37,7 +37,7 @@ impl EngineRequest {
         id: &str,
         properties: &PropertyMap,
         old_inputs: &PropertyMap,
-    ) -> Result<Option<ReadResult>, Failure> {
+    ) -> Result<Option<ReadResult>, RequestError> {
         if self.is_action() {
             return self.read_action(id, properties.clone(), old_inputs.clone()).map(Some);
         }
@@ -46,8 +46,8 @@ impl EngineRequest {
         if self.is_stored_state(properties, old_inputs) {
             return match self.refresh(id, properties, old_inputs).await {
                 // The stored settings may be outdated. Diff reads the object again with the program's settings.
-                Err(Failure::Provider(_)) if self.is_automatic_refresh() => {
-                    self.track(|progress| progress.refresh = Refresh::Skipped);
+                Err(RequestError::Provider(_)) if self.is_automatic_refresh() => {
+                    self.with_progress(|progress| progress.refresh = RefreshStatus::Skipped);
                     let applied =
                         AppliedResource { id: id.to_owned(), outputs: properties.clone(), left_out: Vec::new() };
                     Ok(Some(ReadResult { applied, inputs: old_inputs.clone() }))
@@ -84,29 +84,29 @@ impl EngineRequest {
         id: &str,
         properties: &PropertyMap,
         old_inputs: &PropertyMap,
-    ) -> Result<Option<ReadResult>, Failure> {
+    ) -> Result<Option<ReadResult>, RequestError> {
         let prior = self.prior_state(properties, old_inputs).await?;
-        let found = match self.current_state(&prior, &Edit::unchanged(properties, old_inputs), true).await? {
+        let found = match self.current_state(&prior, &ResourceEdit::unchanged(properties, old_inputs), true).await? {
             CurrentState::Stored(found) | CurrentState::Refreshed(found) | CurrentState::Verified(found) => found,
             CurrentState::Gone => {
-                self.mark_lost(&Edit::unchanged(properties, old_inputs));
+                self.propagate_deletion(&ResourceEdit::unchanged(properties, old_inputs));
                 return Ok(None);
             }
         };
         let (configured, _) = inputs::root(old_inputs, self.fields(), inputs::Origin::State);
-        let found = PriorState { value: self.with_copies_marked(found.value, &configured), ..found };
-        self.track(|progress| progress.refresh = Refresh::Read);
+        let found = PriorState { value: self.mark_secret_copies(found.value, &configured), ..found };
+        self.with_progress(|progress| progress.refresh = RefreshStatus::Read);
         let inputs = refreshed_inputs(old_inputs, &prior.value, &found.value, self.fields());
         let mut applied = self.encode_state_with_id(id, &found)?;
         state::keep_order(self.conventions(), &mut applied.outputs, properties, self.fields());
-        if self.status(properties)? == Status::Tainted {
-            Status::Tainted.mark(&mut applied.outputs)?;
+        if self.stored_status(properties)? == ResourceStatus::Tainted {
+            ResourceStatus::Tainted.write_to(&mut applied.outputs)?;
         }
         Ok(Some(ReadResult { applied, inputs }))
     }
 
     /// Refreshes a state, preserving secret marks.
-    pub(super) async fn read_state(&self, prior: &PriorState) -> Result<Option<PriorState>, Failure> {
+    pub(super) async fn read_state(&self, prior: &PriorState) -> Result<Option<PriorState>, RequestError> {
         let schema = self.schema()?;
         // This request has no configuration, so providers read the timeout from the state.
         let limited = self.with_timeout(&schema.block, &prior.value);
@@ -128,14 +128,14 @@ impl EngineRequest {
             return Ok(None);
         }
         self.ensure_no_violations(&rules::read_result(&schema.block, &value))?;
-        let identity = self.required_identity(answer.new_identity.as_ref(), false)?;
+        let identity = self.decode_valid_identity(answer.new_identity.as_ref(), false)?;
         let value = timeouts::restore_timeouts(value, said.as_ref());
         let value = self.copy_secret_marks(&value, &Value::null(value.ty()), &prior.value);
         Ok(Some(PriorState { value, private: answer.private, private_is_secret: prior.private_is_secret, identity }))
     }
 
     /// Returns the initial state of an import, or `None` if the resource does not exist.
-    async fn import(&self, id: &str) -> Result<Option<PriorState>, Failure> {
+    async fn import(&self, id: &str) -> Result<Option<PriorState>, RequestError> {
         let schema = self.schema()?;
         let identity = self.parse_import_identity(id)?;
         let by_identity = identity.is_some();
@@ -162,15 +162,15 @@ impl EngineRequest {
         }
         self.ensure_no_violations(&rules::imported(&schema.block, &found, &value, true, by_identity))?;
         let Some(found) = found.into_iter().next() else { return Ok(None) };
-        let identity = self.required_identity(found.identity.as_ref(), false)?;
+        let identity = self.decode_valid_identity(found.identity.as_ref(), false)?;
         Ok(Some(PriorState { identity, ..PriorState::new(value, found.private) }))
     }
 
     /// Converts `get` arguments to an initial state for the read.
-    fn state_from_arguments(&self, id: &str, properties: &PropertyMap) -> Result<PriorState, Failure> {
+    fn state_from_arguments(&self, id: &str, properties: &PropertyMap) -> Result<PriorState, RequestError> {
         let (value, errors) = inputs::root(properties, self.fields(), inputs::Origin::State);
         if let Some(error) = errors.first() {
-            return Err(self.provider_failure(&[format!("property `{}`: {error}", error.path())]));
+            return Err(self.provider_error(&[format!("property `{}`: {error}", error.path())]));
         }
         let value = match self.fields().by_terraform("id") {
             Some(field) if field.is_id => value.with_attribute("id", Value::string(id)),
@@ -185,10 +185,10 @@ impl EngineRequest {
 
     /// Encodes the state for storage. The existing ID is kept if the resource has none of its own or has the Go
     /// bridge's placeholder. An ID that is itself a secret, as after some imports, is replaced by the resource name.
-    fn encode_state_with_id(&self, id: &str, found: &PriorState) -> Result<AppliedResource, Failure> {
+    fn encode_state_with_id(&self, id: &str, found: &PriorState) -> Result<AppliedResource, RequestError> {
         let applied = self.encode_state(found)?;
         if !applied.left_out.is_empty() {
-            return Err(self.provider_failure(&applied.left_out));
+            return Err(self.provider_error(&applied.left_out));
         }
         let changes = id.is_empty()
             || self.reveals_secret(id, &found.value)

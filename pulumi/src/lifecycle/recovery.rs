@@ -14,17 +14,17 @@ use denobridge_core::planning::{Action, same_value, unknowns_as_null};
 use denobridge_sdk_gen::Field;
 
 use super::EngineRequest;
-use super::changes::satisfies;
-use super::diff::Edit;
-use super::plan::Plan;
-use super::prior::PriorState;
-use crate::errors::Failure;
+use super::changes::state_matches_input;
+use super::diff::ResourceEdit;
+use super::plan::ResourcePlan;
+use super::prior_state::PriorState;
+use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
-use crate::state::{self, AttemptedChanges, Status};
+use crate::state::{self, AttemptedChanges, ResourceStatus};
 use crate::translate::outputs;
 
 /// Lists the resources whose taint is cleared, by name or URN, separated by commas.
-pub(super) const UNTAINT: &str = "DENOBRIDGE_UNTAINT";
+pub(super) const UNTAINT_ENV_VAR: &str = "DENOBRIDGE_UNTAINT";
 
 /// The state that an operation starts from.
 pub(super) enum CurrentState {
@@ -32,21 +32,21 @@ pub(super) enum CurrentState {
     Stored(PriorState),
     /// The result of a refresh after a failure, or of one that was requested.
     Refreshed(PriorState),
-    /// The result of a routine check; see [`EngineRequest::verify`].
+    /// The result of a routine check; see [`EngineRequest::refresh_if_stale`].
     Verified(PriorState),
     /// A refresh found that the object no longer exists.
     Gone,
 }
 
 impl EngineRequest {
-    /// The mark on stored outputs, taking [`UNTAINT`] into account.
-    pub(super) fn status(&self, outputs: &PropertyMap) -> Result<Status, Failure> {
+    /// The mark on stored outputs, taking [`UNTAINT_ENV_VAR`] into account.
+    pub(super) fn stored_status(&self, outputs: &PropertyMap) -> Result<ResourceStatus, RequestError> {
         let is_listed = |list: String| {
             list.split(',').map(str::trim).any(|entry| entry == self.subject.name || entry == self.subject.urn)
         };
-        Ok(match Status::from_outputs(outputs)? {
-            Status::Tainted if std::env::var(UNTAINT).is_ok_and(is_listed) => {
-                Status::Unconfirmed(AttemptedChanges::new())
+        Ok(match ResourceStatus::from_outputs(outputs)? {
+            ResourceStatus::Tainted if std::env::var(UNTAINT_ENV_VAR).is_ok_and(is_listed) => {
+                ResourceStatus::Unconfirmed(AttemptedChanges::new())
             }
             status => status,
         })
@@ -56,19 +56,21 @@ impl EngineRequest {
     pub(super) async fn current_state(
         &self,
         stored: &PriorState,
-        edit: &Edit<'_>,
+        edit: &ResourceEdit<'_>,
         force: bool,
-    ) -> Result<CurrentState, Failure> {
+    ) -> Result<CurrentState, RequestError> {
         if self.is_unconfigured() {
             return Ok(CurrentState::Stored(stored.clone()));
         }
-        let found = match self.status(edit.outputs)? {
-            Status::Unconfirmed(attempted) => self.locate(stored, &attempted).await?,
-            Status::Tainted => self.read_state(stored).await?,
-            Status::Ready => match self.state_before_unmarked_failure(stored, edit, force).await {
-                Some(before) => self.locate(&before, &self.attempted_changes(&before.value, &stored.value)).await?,
+        let found = match self.stored_status(edit.outputs)? {
+            ResourceStatus::Unconfirmed(attempted) => self.find_object(stored, &attempted).await?,
+            ResourceStatus::Tainted => self.read_state(stored).await?,
+            ResourceStatus::Ready => match self.state_before_unmarked_failure(stored, edit, force).await {
+                Some(before) => {
+                    self.find_object(&before, &self.attempted_changes(&before.value, &stored.value)).await?
+                }
                 None if force => self.read_state(stored).await?,
-                None => return self.verify(stored, edit).await,
+                None => return self.refresh_if_stale(stored, edit).await,
             },
         };
         Ok(found.map_or(CurrentState::Gone, CurrentState::Refreshed))
@@ -78,35 +80,35 @@ impl EngineRequest {
     pub(super) fn outdated_inputs(&self, stored: &PriorState, found: &PriorState) -> impl Iterator<Item = &Field> {
         self.fields().fields().filter(move |field| {
             let [stored, found] = [stored, found].map(|state| outputs::field_property(field, &state.value));
-            field.is_input() && !satisfies(found.as_ref(), stored.as_ref(), &field.shape)
+            field.is_input() && !state_matches_input(found.as_ref(), stored.as_ref(), &field.shape)
         })
     }
 
     /// The state and mark to store after a failed update. Returns `None` if the stored state is still accurate.
     pub(super) async fn state_after_failed_update(
         &self,
-        plan: &Plan,
+        plan: &ResourcePlan,
         returned: Option<PriorState>,
-    ) -> Option<(PriorState, Status)> {
+    ) -> Option<(PriorState, ResourceStatus)> {
         let prior = &plan.prior;
         let returned = returned.unwrap_or_else(|| prior.clone());
         let untouched = returned.is_same_state(prior);
         let confirmed = self.without_planned_values(plan, returned);
         // If the provider returned a new ID, this includes the old one: the server may have rolled the rename back.
         let attempted = self.attempted_changes(&confirmed.value, &plan.planned);
-        match self.locate(&confirmed, &attempted).await {
+        match self.find_object(&confirmed, &attempted).await {
             Ok(Some(found)) if untouched && same_value(&found.value, &prior.value) => None,
             Ok(Some(found)) => {
                 let value = self.copy_secret_marks(&found.value, &plan.config, &prior.value);
                 // The mark stays after a successful read, because the server may still be working on the change.
-                Some((PriorState { value, ..found }, Status::Unconfirmed(AttemptedChanges::new())))
+                Some((PriorState { value, ..found }, ResourceStatus::Unconfirmed(AttemptedChanges::new())))
             }
-            Ok(None) | Err(_) => Some((confirmed, Status::Unconfirmed(attempted))),
+            Ok(None) | Err(_) => Some((confirmed, ResourceStatus::Unconfirmed(attempted))),
         }
     }
 
     /// The prior state, plus the values that the provider computed during the update, such as a new ID.
-    fn without_planned_values(&self, plan: &Plan, returned: PriorState) -> PriorState {
+    fn without_planned_values(&self, plan: &ResourcePlan, returned: PriorState) -> PriorState {
         let mut value = plan.prior.value.clone();
         for field in self.fields().fields().filter(|field| field.computed) {
             let name = &field.terraform;
@@ -132,7 +134,11 @@ impl EngineRequest {
     }
 
     /// Reads the object. If it is missing, tries each attempted value and then all of them, in case it was renamed.
-    async fn locate(&self, state: &PriorState, attempted: &AttemptedChanges) -> Result<Option<PriorState>, Failure> {
+    async fn find_object(
+        &self,
+        state: &PriorState,
+        attempted: &AttemptedChanges,
+    ) -> Result<Option<PriorState>, RequestError> {
         let all: Vec<_> = attempted.iter().filter(|(name, _)| state.value.attribute(name).is_some()).collect();
         let mut candidates = vec![&all[..0]];
         candidates.extend(all.chunks(1).chain((all.len() > 1).then_some(&all[..])));
@@ -155,7 +161,7 @@ impl EngineRequest {
     async fn state_before_unmarked_failure(
         &self,
         stored: &PriorState,
-        edit: &Edit<'_>,
+        edit: &ResourceEdit<'_>,
         is_retry: bool,
     ) -> Option<PriorState> {
         if !self.is_bridged() || edit.old_inputs.is_empty() {
@@ -163,11 +169,11 @@ impl EngineRequest {
         }
         let outputs = outputs::root(&stored.value, self.fields());
         let holds = |field: &Field, inputs: &PropertyMap| {
-            satisfies(outputs.get(&*field.pulumi), inputs.get(&*field.pulumi), &field.shape)
+            state_matches_input(outputs.get(&*field.pulumi), inputs.get(&*field.pulumi), &field.shape)
         };
         let is_premature = |field: &Field| {
             let new = edit.inputs.get(&*field.pulumi);
-            let is_new = !satisfies(edit.old_inputs.get(&*field.pulumi), new, &field.shape);
+            let is_new = !state_matches_input(edit.old_inputs.get(&*field.pulumi), new, &field.shape);
             is_new && holds(field, edit.inputs)
         };
         let inputs = self.fields().fields().filter(|field| field.is_input() && !field.write_only);
@@ -176,7 +182,7 @@ impl EngineRequest {
             return None;
         }
         // Only the provider can tell a contradiction from a value that it normalised.
-        let plan = self.trial_plan(stored, edit.old_inputs.clone(), edit.ignored).await;
+        let plan = self.speculative_plan(stored, edit.old_inputs.clone(), edit.ignored).await;
         let Ok(plan) = plan else { return Some(stored.clone()) };
         if plan.action == Action::NoOp && !(is_retry && suspects.iter().any(|field| is_premature(field))) {
             return None;
@@ -196,9 +202,9 @@ impl EngineRequest {
     }
 
     /// Whether the stored inputs and outputs were written for the provider's current schema.
-    fn has_current_schema(&self, edit: &Edit<'_>) -> bool {
+    fn has_current_schema(&self, edit: &ResourceEdit<'_>) -> bool {
         let stored = state::read(self.conventions(), edit.outputs, self.fields());
         stored.ok().zip(self.schema().ok()).is_some_and(|(stored, schema)| stored.kept.schema_version == schema.version)
-            && self.take_unknown(&mut edit.old_inputs.clone()).is_empty()
+            && self.take_unknown_properties(&mut edit.old_inputs.clone()).is_empty()
     }
 }

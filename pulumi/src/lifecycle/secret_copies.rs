@@ -35,14 +35,14 @@ impl SecretInputs {
 
     fn collect(&mut self, name: &str, value: &Value, inside_secret: bool) {
         let is_secret = inside_secret || !value.marks().is_empty();
-        if is_secret && let Some(text) = scalar_text(value) {
+        if is_secret && let Some(text) = scalar_to_string(value) {
             self.whole.extend(value.as_str().map(str::to_owned));
             self.named.insert((name.to_owned(), text));
         }
-        children(name, value).for_each(|(name, child)| self.collect(name, child, is_secret));
+        named_children(name, value).for_each(|(name, child)| self.collect(name, child, is_secret));
     }
 
-    fn occur_in(&self, name: &str, value: &Value) -> bool {
+    fn has_copy_in(&self, name: &str, value: &Value) -> bool {
         let contains = |text: &str| self.long.contains(text);
         let is_copy = |text: String| {
             self.whole.contains(&text) || contains(&text) || self.named.contains(&(name.to_owned(), text))
@@ -51,14 +51,14 @@ impl SecretInputs {
         // A marked value is encrypted already.
         !self.named.is_empty()
             && value.marks().is_empty()
-            && (scalar_text(value).is_some_and(is_copy)
+            && (scalar_to_string(value).is_some_and(is_copy)
                 || in_keys()
-                || children(name, value).any(|(name, child)| self.occur_in(name, child)))
+                || named_children(name, value).any(|(name, child)| self.has_copy_in(name, child)))
     }
 
     /// Marks the copies in a value, but not their neighbours.
     pub(super) fn mark_copies(&self, name: &str, value: &Value) -> Value {
-        if !self.occur_in(name, value) {
+        if !self.has_copy_in(name, value) {
             return value.clone();
         }
         if value.children().next().is_none() {
@@ -67,8 +67,10 @@ impl SecretInputs {
                 value.as_str().is_some_and(|text| text.starts_with(['{', '[']) && !self.whole.contains(text));
             return value.clone().with_marks(if is_container { Marks::WITHHELD } else { Marks::SECRET });
         }
-        let marked =
-            with_elements(value, children(name, value).map(|(name, child)| self.mark_copies(name, child)).collect());
+        let marked = with_elements(
+            value,
+            named_children(name, value).map(|(name, child)| self.mark_copies(name, child)).collect(),
+        );
         // A key cannot have a mark.
         let in_keys =
             matches!(value.kind(), ValueKind::Map(_, entries) if entries.keys().any(|key| self.long.contains(key)));
@@ -76,7 +78,7 @@ impl SecretInputs {
     }
 }
 
-pub(super) fn scalar_text(value: &Value) -> Option<String> {
+pub(super) fn scalar_to_string(value: &Value) -> Option<String> {
     match value.kind() {
         ValueKind::String(text) if !text.is_empty() => Some(text.to_string()),
         ValueKind::Number(number) => Some(number.to_string()),
@@ -86,7 +88,7 @@ pub(super) fn scalar_text(value: &Value) -> Option<String> {
 }
 
 /// The children of a value, with their field names. An element has the name of its list.
-pub(super) fn children<'v>(name: &'v str, value: &'v Value) -> impl Iterator<Item = (&'v str, &'v Value)> {
+pub(super) fn named_children<'v>(name: &'v str, value: &'v Value) -> impl Iterator<Item = (&'v str, &'v Value)> {
     let fields = value.as_entries().into_iter().flatten().map(|(name, field)| (&**name, field));
     fields.chain(value.as_elements().into_iter().flatten().map(move |element| (name, element)))
 }
@@ -95,13 +97,13 @@ impl EngineRequest {
     /// Marks each copy of a secret from `config` or from the provider's settings.
     ///
     /// The ID stays as it is: Pulumi cannot encrypt it. So does an attribute that equals its input, which has its own marks.
-    pub(super) fn with_copies_marked(&self, value: Value, config: &Value) -> Value {
+    pub(super) fn mark_secret_copies(&self, value: Value, config: &Value) -> Value {
         let own = SecretInputs::from_resource_config(config);
         let settings = self.package.secret_settings.read();
         self.fields().fields().filter(|field| !field.is_id).fold(value, |value, field| {
             let name = &field.terraform;
             let copy = value.attribute(name).filter(|found| {
-                (own.occur_in(name, found) || settings.occur_in(name, found))
+                (own.has_copy_in(name, found) || settings.has_copy_in(name, found))
                     && !config.attribute(name).is_some_and(|input| same_value(input, found))
             });
             match copy.map(|copy| settings.mark_copies(name, &own.mark_copies(name, copy))) {
@@ -114,7 +116,7 @@ impl EngineRequest {
     /// Whether an ID would reveal a sensitive or secret attribute of the state.
     pub(super) fn reveals_secret(&self, id: &str, state: &Value) -> bool {
         let marked = self.schema().map(|schema| mark_sensitive(&schema.block, state));
-        marked.is_ok_and(|marked| SecretInputs::from_resource_config(&marked).occur_in("id", &Value::string(id)))
+        marked.is_ok_and(|marked| SecretInputs::from_resource_config(&marked).has_copy_in("id", &Value::string(id)))
     }
 }
 
@@ -143,7 +145,7 @@ mod tests {
             ("arn", Value::string("not-a-secret"), (false, false)),
         ] {
             assert_eq!(
-                (resource.occur_in(name, &value), provider.occur_in(name, &value)),
+                (resource.has_copy_in(name, &value), provider.has_copy_in(name, &value)),
                 expected,
                 "{name}: {value:?}"
             );

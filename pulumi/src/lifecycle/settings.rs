@@ -6,9 +6,9 @@ use super::configure::is_engine_key;
 use super::{EngineRequest, Subject};
 use crate::deployment::Deployment;
 use crate::deployment::digest::Digest;
-use crate::deployment::unverified::Cause;
+use crate::deployment::unverified::StaleReason;
 use crate::engine::EngineLog;
-use crate::errors::Failure;
+use crate::errors::RequestError;
 use crate::property_value::{PropertyMap, PropertyValue};
 
 impl EngineRequest {
@@ -23,7 +23,7 @@ impl EngineRequest {
         };
         let secrets = self.fields().fields().filter(is_secret).map(|field| field.pulumi.to_string());
         {
-            let mut provider = self.deployment.provider();
+            let mut provider = self.deployment.provider_progress();
             provider.error = None;
             provider.settings =
                 Some(Digest::from_parts([Digest::from_properties(own), Digest::from_parts(environment)]));
@@ -37,8 +37,8 @@ impl EngineRequest {
     ///
     /// The engine does that to probe dependents and to refresh, before the program has registered the provider. Neither
     /// needs a response from the provider. Any request that does need one fails with this error.
-    pub(super) fn defer_stored_settings_error(&self, failure: Failure) -> Result<(), Failure> {
-        let mut provider = self.deployment.provider();
+    pub(super) fn defer_stored_settings_error(&self, failure: RequestError) -> Result<(), RequestError> {
+        let mut provider = self.deployment.provider_progress();
         if provider.checked || !self.deployment.command.is_update {
             return Err(failure);
         }
@@ -54,7 +54,7 @@ impl EngineRequest {
 /// waits for that request.
 pub(crate) fn mark_changed_settings(deployment: &Deployment, log: &EngineLog, provider: &Subject, changed: &[String]) {
     let affects_objects = {
-        let progress = &mut *deployment.provider();
+        let progress = &mut *deployment.provider_progress();
         progress.changed_settings.extend_from_slice(changed);
         let Some(secrets) = &progress.secret_settings else { return };
         // An instance that is compared without a CheckConfig is a dependent in a probe. Its server may be deleted.
@@ -63,7 +63,7 @@ pub(crate) fn mark_changed_settings(deployment: &Deployment, log: &EngineLog, pr
     if !affects_objects {
         return;
     }
-    if let Err(error) = deployment.unverified.add(&provider.urn, Cause::Provider(instance_name(provider))) {
+    if let Err(error) = deployment.unverified.add(&provider.urn, StaleReason::Provider(instance_name(provider))) {
         log.warn_once(
             &provider.urn,
             format!(

@@ -7,7 +7,7 @@ use crate::property_value::{Asset, PropertyMap, PropertyValue};
 /// Resolves hash-only assets to stored strings with the same hash.
 pub(crate) fn restore(inputs: &mut PropertyMap, state: &PropertyMap) {
     for (name, value) in inputs {
-        restore_text(value, state.get(name));
+        restore_value(value, state.get(name));
     }
 }
 
@@ -16,10 +16,10 @@ pub(crate) fn lacks_content(value: &PropertyValue) -> bool {
     matches!(value, PropertyValue::Asset(Asset { content: None, .. })) || value.children().any(lacks_content)
 }
 
-fn restore_text(value: &mut PropertyValue, state: Option<&PropertyValue>) {
+fn restore_value(value: &mut PropertyValue, state: Option<&PropertyValue>) {
     let state = state.map(PropertyValue::plain);
     match (value, state) {
-        (PropertyValue::Secret(inner), state) => restore_text(inner, state),
+        (PropertyValue::Secret(inner), state) => restore_value(inner, state),
         (value @ PropertyValue::Asset(Asset { content: None, hash: Some(_) }), Some(PropertyValue::String(text))) => {
             if matches!(value, PropertyValue::Asset(Asset { hash: Some(hash), .. }) if *hash == sha256(text)) {
                 *value = PropertyValue::String(text.clone());
@@ -28,7 +28,7 @@ fn restore_text(value: &mut PropertyValue, state: Option<&PropertyValue>) {
         (PropertyValue::Object(entries), Some(PropertyValue::Object(stored))) => restore(entries, stored),
         (PropertyValue::Array(items), Some(PropertyValue::Array(stored))) => {
             for (item, stored) in items.iter_mut().zip(stored) {
-                restore_text(item, Some(stored));
+                restore_value(item, Some(stored));
             }
         }
         _ => {}

@@ -11,20 +11,20 @@ use denobridge_core::mask::carry_marks;
 use denobridge_core::planning::{mark_sensitive, with_elements};
 
 use super::EngineRequest;
-use super::secret_copies::{SecretInputs, children, scalar_text};
+use super::secret_copies::{SecretInputs, named_children, scalar_to_string};
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::translate::inputs;
 
 /// The parts of a configuration that are stored in plaintext.
 #[derive(Default)]
-struct PlainInputs {
+struct PlaintextInputs {
     keys: HashSet<Arc<str>>,
     strings: HashSet<String>,
     /// Numbers and booleans are often equal by chance, so they are paired with the name of their field.
     named: HashSet<(String, String)>,
 }
 
-impl PlainInputs {
+impl PlaintextInputs {
     fn from_config(config: &Value) -> Self {
         let mut plain = Self::default();
         plain.collect("", config);
@@ -35,26 +35,26 @@ impl PlainInputs {
         if !value.marks().is_empty() {
             return;
         }
-        match scalar_text(value) {
+        match scalar_to_string(value) {
             Some(text) if value.as_str().is_some() => self.strings.extend([text]),
             text => self.named.extend(text.map(|text| (name.to_owned(), text))),
         }
         self.keys.extend(value.as_entries().into_iter().flat_map(|entries| entries.keys().cloned()));
-        children(name, value).for_each(|(name, child)| self.collect(name, child));
+        named_children(name, value).for_each(|(name, child)| self.collect(name, child));
     }
 
     /// Adds `marks` to the unmarked scalars that are not plaintext inputs, and withholds maps that have other keys.
-    fn mark_others(&self, name: &str, value: &Value, marks: Marks) -> Value {
+    fn mark_non_inputs(&self, name: &str, value: &Value, marks: Marks) -> Value {
         if value.marks().contains(Marks::SECRET) {
             return value.clone();
         }
-        if let Some(text) = scalar_text(value) {
+        if let Some(text) = scalar_to_string(value) {
             let is_plain = self.strings.contains(&text) || self.named.contains(&(name.to_owned(), text));
             return if is_plain { value.clone() } else { value.clone().with_marks(marks) };
         }
         let marked = with_elements(
             value,
-            children(name, value).map(|(name, child)| self.mark_others(name, child, marks)).collect(),
+            named_children(name, value).map(|(name, child)| self.mark_non_inputs(name, child, marks)).collect(),
         );
         let has_other_keys =
             value.as_entries().is_some_and(|entries| entries.keys().any(|key| !self.keys.contains(key)));
@@ -62,12 +62,12 @@ impl PlainInputs {
     }
 
     /// Replaces the strings that are plaintext inputs with null.
-    fn remove_from(&self, property: &mut PropertyValue) {
+    fn strip_inputs(&self, property: &mut PropertyValue) {
         match property {
             PropertyValue::String(text) if self.strings.contains(text) => *property = PropertyValue::Null,
-            PropertyValue::Secret(inner) => self.remove_from(inner),
-            PropertyValue::Array(items) => items.iter_mut().for_each(|item| self.remove_from(item)),
-            PropertyValue::Object(entries) => entries.values_mut().for_each(|entry| self.remove_from(entry)),
+            PropertyValue::Secret(inner) => self.strip_inputs(inner),
+            PropertyValue::Array(items) => items.iter_mut().for_each(|item| self.strip_inputs(item)),
+            PropertyValue::Object(entries) => entries.values_mut().for_each(|entry| self.strip_inputs(entry)),
             _ => {}
         }
     }
@@ -75,10 +75,10 @@ impl PlainInputs {
     /// Marks an output whose known secrets are marked already. `is_explained` is true if it contains any.
     fn mark_output(&self, name: &str, output: &Value, is_explained: bool) -> Value {
         if is_explained {
-            self.mark_others(name, output, Marks::WITHHELD)
+            self.mark_non_inputs(name, output, Marks::WITHHELD)
         } else {
             // The program may have marked the output with `additionalSecretOutputs`, which providers do not see.
-            self.mark_others(name, output, Marks::SECRET).with_marks(Marks::WITHHELD)
+            self.mark_non_inputs(name, output, Marks::SECRET).with_marks(Marks::WITHHELD)
         }
     }
 }
@@ -94,9 +94,12 @@ impl EngineRequest {
             return self.register_secrets(&[outputs, old_inputs]);
         }
         let (config, _) = inputs::root(old_inputs, self.fields(), inputs::Origin::State);
-        let plain = PlainInputs::from_config(&config);
+        let plain = PlaintextInputs::from_config(&config);
         let mut outputs = outputs.clone();
-        outputs.values_mut().filter(|output| is_secret_collection(output)).for_each(|output| plain.remove_from(output));
+        outputs
+            .values_mut()
+            .filter(|output| is_secret_collection(output))
+            .for_each(|output| plain.strip_inputs(output));
         self.register_secrets(&[&outputs, old_inputs]);
         // The schema can declare a plaintext input sensitive.
         self.register_value_secrets(&config);
@@ -111,7 +114,7 @@ impl EngineRequest {
         };
         let Some(schema) = self.schema().ok().filter(|_| state.children().any(is_candidate)) else { return state };
         let (config, _) = inputs::root(old_inputs, self.fields(), inputs::Origin::State);
-        let (plain, own) = (PlainInputs::from_config(&config), SecretInputs::from_resource_config(&config));
+        let (plain, own) = (PlaintextInputs::from_config(&config), SecretInputs::from_resource_config(&config));
         let settings = self.package.secret_settings.read();
         let declared = mark_sensitive(&schema.block, &state.clone().without_marks_deep());
         self.fields().fields().filter(|field| !field.sensitive).fold(state, |state, field| {
@@ -138,7 +141,7 @@ mod tests {
         let config = Value::object([("tags", Value::object(tags))]);
         let output = Value::object(output.iter().map(|(key, text)| (*key, Value::string(*text))));
         let output = SecretInputs::from_resource_config(&config).mark_copies("all", &output);
-        let marked = PlainInputs::from_config(&config).mark_output("all", &output, !output.marks_deep().is_empty());
+        let marked = PlaintextInputs::from_config(&config).mark_output("all", &output, !output.marks_deep().is_empty());
         (marked.marks(), marked.children().map(Value::marks).collect())
     }
 
@@ -155,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn document_with_secret_is_only_withheld() {
+    fn withholds_document_containing_secret() {
         let marks = output_marks(&[("key", r#"{"key":"canary","subnet":"public"}"#)]);
         assert_eq!(marks, (Marks::NONE, vec![Marks::WITHHELD]));
     }

@@ -16,18 +16,18 @@ use super::EngineRequest;
 const TIMEOUTS: &str = "timeouts";
 
 /// The fallback field for operations without their own timeout.
-const DEFAULT: &str = "default";
+const DEFAULT_FIELD: &str = "default";
 
 /// The key under which SDKv2 stores timeouts in private data.
-const SDK_TIMEOUTS: &str = "e2bfb730-ecaa-11e6-8f88-34363bc7c4c0";
+const SDK_TIMEOUTS_KEY: &str = "e2bfb730-ecaa-11e6-8f88-34363bc7c4c0";
 
 impl EngineRequest {
     /// Private data with this operation's timeout. SDKv2 reads the timeout of a deletion from there, not from the state.
-    pub(super) fn private_with_timeout(&self, private: &Bytes) -> Bytes {
+    pub(super) fn private_data_with_timeout(&self, private: &Bytes) -> Bytes {
         let updated = || {
             let mut json: serde_json::Value = serde_json::from_slice(private).ok()?;
             let nanoseconds = i64::try_from(self.timeout()?.as_nanos()).ok()?;
-            json.get_mut(SDK_TIMEOUTS)?.as_object_mut()?.insert(self.verb().to_owned(), nanoseconds.into());
+            json.get_mut(SDK_TIMEOUTS_KEY)?.as_object_mut()?.insert(self.verb().to_owned(), nanoseconds.into());
             Some(json.to_string().into())
         };
         updated().unwrap_or_else(|| private.clone())
@@ -37,8 +37,9 @@ impl EngineRequest {
     pub(super) fn with_timeout(&self, block: &Block, value: &Value) -> Option<Value> {
         let limit = self.timeout().filter(|_| !value.is_null())?;
         let Type::Object(members) = timeouts_type(block)? else { return None };
-        let name =
-            [self.verb(), DEFAULT].into_iter().find(|name| members.attributes.get(*name) == Some(&Type::String))?;
+        let name = [self.verb(), DEFAULT_FIELD]
+            .into_iter()
+            .find(|name| members.attributes.get(*name) == Some(&Type::String))?;
         let given = value.attribute(TIMEOUTS).filter(|given| !given.is_null());
         let given = match given {
             Some(given) if !given.is_known() => return None,

@@ -10,9 +10,9 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning::{Action, computed_unknown, decide_action, proposed_new_state, write_only_nulled};
 
 use super::EngineRequest;
-use super::plan::Plan;
-use super::prior::PriorState;
-use crate::errors::Failure;
+use super::plan::ResourcePlan;
+use super::prior_state::PriorState;
+use crate::errors::RequestError;
 
 impl EngineRequest {
     /// Whether unknown configuration values prevent provider calls.
@@ -21,16 +21,16 @@ impl EngineRequest {
     }
 
     /// Fails if unknown configuration values prevent provider calls.
-    pub(super) fn require_configured(&self) -> Result<(), Failure> {
+    pub(super) fn require_configured(&self) -> Result<(), RequestError> {
         if self.is_unconfigured() {
             let reason = "the provider configuration contains unknown values";
-            return Err(self.provider_failure(&[reason.to_owned()]));
+            return Err(self.provider_error(&[reason.to_owned()]));
         }
         Ok(())
     }
 
     /// Plans without the provider: inputs keep their values, and computed attributes are unknown.
-    pub(super) fn plan_unconfigured(&self, prior: PriorState, config: Value) -> Result<Plan, Failure> {
+    pub(super) fn plan_unconfigured(&self, prior: PriorState, config: Value) -> Result<ResourcePlan, RequestError> {
         if !self.is_preview() {
             self.require_configured()?;
         }
@@ -43,7 +43,7 @@ impl EngineRequest {
             action => action,
         };
         let planned = self.copy_secret_marks(&planned, &config, &prior.value);
-        Ok(Plan {
+        Ok(ResourcePlan {
             prior,
             config,
             planned,

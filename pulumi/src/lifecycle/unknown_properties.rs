@@ -10,7 +10,7 @@ use crate::translate::similar;
 
 impl EngineRequest {
     /// Removes unknown properties if the conventions allow them, and returns their paths.
-    pub(crate) fn take_unknown(&self, inputs: &mut PropertyMap) -> Vec<UnknownProperty> {
+    pub(crate) fn take_unknown_properties(&self, inputs: &mut PropertyMap) -> Vec<UnknownProperty> {
         let mut found = Vec::new();
         // Function arguments and provider settings are always validated by name.
         let checked = matches!(self.kind(), None | Some(ComponentKind::Function));

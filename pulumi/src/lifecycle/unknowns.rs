@@ -10,7 +10,7 @@ use denobridge_core::cty::{Type, Value, ValueKind};
 use denobridge_core::schema::{Block, NestedBlock, Nesting};
 
 /// Replaces each unknown block with a known block whose arguments are unknown, as a `dynamic` block produces.
-pub(super) fn expand_blocks(block: &Block, value: &Value) -> Value {
+pub(super) fn expand_unknown_blocks(block: &Block, value: &Value) -> Value {
     if value.is_wholly_known() {
         return value.clone();
     }
@@ -21,20 +21,20 @@ pub(super) fn expand_blocks(block: &Block, value: &Value) -> Value {
         });
         let blocks =
             block.blocks.iter().map(|nested| (Arc::clone(&nested.name), Value::unknown(nested.implied_type())));
-        return expand_blocks(block, &Value::object(attributes.chain(blocks)).with_marks(value.marks()));
+        return expand_unknown_blocks(block, &Value::object(attributes.chain(blocks)).with_marks(value.marks()));
     }
     block.blocks.iter().fold(value.clone(), |object, nested| match value.attribute(&nested.name) {
-        Some(blocks) => object.with_attribute(Arc::clone(&nested.name), expand_nested(nested, blocks)),
+        Some(blocks) => object.with_attribute(Arc::clone(&nested.name), expand_nested_block(nested, blocks)),
         None => object,
     })
 }
 
-fn expand_nested(nested: &NestedBlock, value: &Value) -> Value {
+fn expand_nested_block(nested: &NestedBlock, value: &Value) -> Value {
     match nested.nesting {
         // SDKv2 accepts an unknown `timeouts` block, but not unknown durations inside it.
         Nesting::Single if &*nested.name == "timeouts" => value.clone(),
-        Nesting::Single | Nesting::Group => expand_blocks(&nested.block, value),
-        _ => map_children(value, |element| expand_blocks(&nested.block, element)),
+        Nesting::Single | Nesting::Group => expand_unknown_blocks(&nested.block, value),
+        _ => map_children(value, |element| expand_unknown_blocks(&nested.block, element)),
     }
 }
 
@@ -45,7 +45,7 @@ pub(super) fn refers_to_unknown_blocks(block: &Block, config: &Value, diagnostic
 }
 
 /// The top-level blocks whose number is unknown.
-pub(super) fn unknown_count_blocks<'b>(block: &'b Block, config: &Value) -> impl Iterator<Item = &'b NestedBlock> {
+pub(super) fn blocks_with_unknown_count<'b>(block: &'b Block, config: &Value) -> impl Iterator<Item = &'b NestedBlock> {
     let repeated = block.blocks.iter().filter(|nested| nested.nesting != Nesting::Single);
     repeated.filter(|nested| config.attribute(&nested.name).is_some_and(|blocks| !blocks.is_known()))
 }
@@ -68,16 +68,16 @@ fn has_unknown_blocks(nested: &NestedBlock, parent: &Value) -> bool {
 /// The first assumes that the unknown has the type of its siblings. The second makes the enclosing value unknown.
 pub(super) fn fallback_configs(block: &Block, config: &Value) -> Vec<Value> {
     let ty = block.implied_type();
-    let forms = [infer_types_from_siblings, widen_unknowns].map(|rewrite| rewrite_dynamic(config, &ty, rewrite));
+    let forms = [infer_types_from_siblings, widen_unknowns].map(|rewrite| rewrite_dynamic_values(config, &ty, rewrite));
     forms.into_iter().filter(|form| form != config).collect()
 }
 
-fn rewrite_dynamic(value: &Value, ty: &Type, rewrite: fn(&Value) -> Value) -> Value {
+fn rewrite_dynamic_values(value: &Value, ty: &Type, rewrite: fn(&Value) -> Value) -> Value {
     match ty {
         Type::Dynamic => rewrite(value),
         Type::Object(object) => {
             object.attributes.iter().fold(value.clone(), |result, (name, ty)| match value.attribute(name) {
-                Some(part) => result.with_attribute(Arc::clone(name), rewrite_dynamic(part, ty, rewrite)),
+                Some(part) => result.with_attribute(Arc::clone(name), rewrite_dynamic_values(part, ty, rewrite)),
                 None => result,
             })
         }

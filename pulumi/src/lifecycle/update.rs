@@ -3,16 +3,16 @@
 use denobridge_core::planning::Action;
 
 use super::EngineRequest;
-use super::diff::Edit;
-use super::plan::Plan;
+use super::diff::ResourceEdit;
+use super::plan::ResourcePlan;
 use super::recovery::CurrentState;
 use crate::assets;
-use crate::errors::Failure;
+use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
-use crate::state::Status;
+use crate::state::ResourceStatus;
 
 impl EngineRequest {
-    pub(crate) async fn update(&self, edit: &Edit<'_>) -> Result<PropertyMap, Failure> {
+    pub(crate) async fn update(&self, edit: &ResourceEdit<'_>) -> Result<PropertyMap, RequestError> {
         if self.is_action() {
             return self.update_action(edit.outputs, edit.inputs.clone()).await.map(|applied| applied.outputs);
         }
@@ -25,27 +25,28 @@ impl EngineRequest {
             CurrentState::Stored(prior) => (prior, false),
             CurrentState::Refreshed(prior) | CurrentState::Verified(prior) => (prior, true),
             CurrentState::Gone => {
-                return Err(self
-                    .provider_failure(&["the object no longer exists.\nhint: run `pulumi up --refresh`".to_owned()]));
+                return Err(
+                    self.provider_error(&["the object no longer exists.\nhint: run `pulumi up --refresh`".to_owned()])
+                );
             }
         };
         let mut loaded = edit.inputs.clone();
         assets::load(&mut loaded).await?;
         let config = self.config_with_prior(loaded, &prior.value, edit.ignored)?;
         let plan = self.plan(prior, config).await?;
-        if self.status(edit.outputs)? == Status::Tainted {
+        if self.stored_status(edit.outputs)? == ResourceStatus::Tainted {
             // An error hook retries a failed create as an update. A plain error would drop the object from the state.
             let reason = self
                 .format_reason("cannot update a resource whose creation failed.\nhint: run `pulumi up` to replace it");
-            return Err(self.incomplete_error(
+            return Err(self.partial_state_error(
                 self.encode_state(&stored)?,
-                &Status::Tainted,
+                &ResourceStatus::Tainted,
                 edit.inputs,
                 vec![reason],
             ));
         }
         if plan.action == Action::Replace {
-            return Err(self.unplanned_replacement(&plan));
+            return Err(self.unplanned_replacement_error(&plan));
         }
         if self.is_preview() {
             return Ok(self.preview_outputs(&plan));
@@ -59,14 +60,14 @@ impl EngineRequest {
             // A script finishes a failed create in an update without changes.
             self.apply(plan, edit.inputs).await?.outputs
         };
-        self.finish_apply(&Edit { outputs: &outputs, ..*edit });
+        self.finish_apply(&ResourceEdit { outputs: &outputs, ..*edit });
         Ok(outputs)
     }
 
-    fn unplanned_replacement(&self, plan: &Plan) -> Failure {
+    fn unplanned_replacement_error(&self, plan: &ResourcePlan) -> RequestError {
         let paths: Vec<_> =
             plan.requires_replace.iter().map(|path| format!("`{}`", self.fields().to_pulumi(path))).collect();
-        self.provider_failure(&[format!(
+        self.provider_error(&[format!(
             "an update was planned, but the provider now requires a replacement because of {}.\n\
              hint: run `pulumi up --refresh`",
             paths.join(", ")

@@ -250,7 +250,7 @@ impl ErrorPath {
     }
 
     /// The path from the root value.
-    pub(crate) fn path(&self) -> PropertyPath {
+    pub(crate) fn to_path(&self) -> PropertyPath {
         self.0.iter().rev().cloned().collect()
     }
 }

@@ -45,7 +45,7 @@ pub(super) mod signature {
 pub const UNKNOWN: &str = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
 
 /// Sentinels for typed unknown values. They are accepted but never sent.
-const TYPED_UNKNOWNS: [&str; 6] = [
+const TYPED_UNKNOWN_SENTINELS: [&str; 6] = [
     "1c4a061d-8072-4f0a-a4cb-0ff528b18fe7",
     "3eeb2bf0-c639-47a8-9e75-3b44932eb421",
     "6a19a0b0-7e62-4c92-b797-7f8e31da9cc2",
@@ -57,11 +57,11 @@ const TYPED_UNKNOWNS: [&str; 6] = [
 /// Whether a string is a sentinel for an unknown value.
 #[must_use]
 pub fn is_unknown(text: &str) -> bool {
-    text == UNKNOWN || TYPED_UNKNOWNS.contains(&text)
+    text == UNKNOWN || TYPED_UNKNOWN_SENTINELS.contains(&text)
 }
 
 /// Whether a protobuf JSON object is a secret or a secret output.
-pub(crate) fn is_secret_signature(members: &serde_json::Map<String, serde_json::Value>) -> bool {
+pub(crate) fn has_secret_signature(members: &serde_json::Map<String, serde_json::Value>) -> bool {
     match members.get(SIGNATURE_KEY).and_then(serde_json::Value::as_str) {
         Some(signature::SECRET) => true,
         Some(signature::OUTPUT) => members.get("secret") == Some(&serde_json::Value::Bool(true)),
@@ -71,7 +71,7 @@ pub(crate) fn is_secret_signature(members: &serde_json::Map<String, serde_json::
 
 /// An error decoding a property value.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-#[error("failed to decode a property value from the Pulumi engine{}: {problem}", path_suffix(&.trail.path()))]
+#[error("failed to decode a property value from the Pulumi engine{}: {problem}", path_suffix(&.trail.to_path()))]
 pub struct WireError {
     trail: ErrorPath,
     /// The cause. It never includes a value.
@@ -146,7 +146,7 @@ fn encode_fields(properties: &PropertyMap) -> Fields {
 
 type Fields = BTreeMap<String, Value>;
 
-fn fail<T>(problem: WireProblem) -> Result<T, WireError> {
+fn wire_error<T>(problem: WireProblem) -> Result<T, WireError> {
     Err(WireError { trail: ErrorPath::default(), problem })
 }
 
@@ -165,7 +165,7 @@ fn decode_fields(fields: Fields, levels: usize) -> Result<PropertyMap, WireError
 fn decode_value(value: Value, levels: usize) -> Result<PropertyValue, WireError> {
     let inner = |levels: usize| match levels.checked_sub(1) {
         Some(inner) => Ok(inner),
-        None => fail(WireProblem::TooDeep),
+        None => wire_error(WireProblem::TooDeep),
     };
     Ok(match value.kind {
         None | Some(Kind::NullValue(_)) => PropertyValue::Null,
@@ -185,13 +185,13 @@ fn decode_value(value: Value, levels: usize) -> Result<PropertyValue, WireError>
 }
 
 fn decode_object(mut fields: Fields, levels: usize) -> Result<PropertyValue, WireError> {
-    let Some(kind) = fields.get(SIGNATURE_KEY).and_then(as_text).map(str::to_owned) else {
+    let Some(kind) = fields.get(SIGNATURE_KEY).and_then(as_str).map(str::to_owned) else {
         return decode_fields(fields, levels).map(PropertyValue::Object);
     };
     match kind.as_str() {
         signature::SECRET => match fields.remove("value") {
             Some(inner) => Ok(decode_value(inner, levels)?.into_secret()),
-            None => fail(WireProblem::Member { kind: "secret", member: "value" }),
+            None => wire_error(WireProblem::Member { kind: "secret", member: "value" }),
         },
         signature::OUTPUT => decode_output(fields, levels),
         signature::RESOURCE => decode_resource(&fields),
@@ -209,9 +209,9 @@ fn decode_object(mut fields: Fields, levels: usize) -> Result<PropertyValue, Wir
                 Ok(text) => PropertyValue::String(text),
                 Err(error) => PropertyValue::Bytes(error.into_bytes()),
             }),
-            None => fail(WireProblem::Member { kind: "byte string", member: "value" }),
+            None => wire_error(WireProblem::Member { kind: "byte string", member: "value" }),
         },
-        other => fail(WireProblem::Signature(other.to_owned())),
+        other => wire_error(WireProblem::Signature(other.to_owned())),
     }
 }
 
@@ -222,7 +222,7 @@ fn decode_output(mut fields: Fields, levels: usize) -> Result<PropertyValue, Wir
     };
     let secret = matches!(fields.get("secret").and_then(|value| value.kind.as_ref()), Some(Kind::BoolValue(true)));
     let dependencies = match fields.get("dependencies").and_then(|value| value.kind.as_ref()) {
-        Some(Kind::ListValue(list)) => list.values.iter().filter_map(as_text).map(str::to_owned).collect(),
+        Some(Kind::ListValue(list)) => list.values.iter().filter_map(as_str).map(str::to_owned).collect(),
         _ => Vec::new(),
     };
     Ok(PropertyValue::Output(Output { value, secret, dependencies }))
@@ -230,7 +230,7 @@ fn decode_output(mut fields: Fields, levels: usize) -> Result<PropertyValue, Wir
 
 fn decode_resource(fields: &Fields) -> Result<PropertyValue, WireError> {
     let Some(urn) = string_field(fields, "urn") else {
-        return fail(WireProblem::Member { kind: "resource reference", member: "urn" });
+        return wire_error(WireProblem::Member { kind: "resource reference", member: "urn" });
     };
     let id = string_field(fields, "id").map(|id| {
         if id.is_empty() || is_unknown(&id) { ResourceReferenceId::Unknown } else { ResourceReferenceId::Known(id) }
@@ -250,7 +250,7 @@ fn decode_archive(mut fields: Fields, levels: usize) -> Result<PropertyValue, Wi
     Ok(PropertyValue::Archive(Archive { hash, content }))
 }
 
-fn as_text(value: &Value) -> Option<&str> {
+fn as_str(value: &Value) -> Option<&str> {
     match &value.kind {
         Some(Kind::StringValue(text)) => Some(text),
         _ => None,
@@ -258,7 +258,7 @@ fn as_text(value: &Value) -> Option<&str> {
 }
 
 fn string_field(fields: &Fields, member: &str) -> Option<String> {
-    fields.get(member).and_then(as_text).map(str::to_owned)
+    fields.get(member).and_then(as_str).map(str::to_owned)
 }
 
 /// Returns a non-empty field. SDKs write empty strings for unused fields.
@@ -274,11 +274,13 @@ pub(super) fn encode_value(value: &PropertyValue) -> Value {
         PropertyValue::String(text) => Kind::StringValue(text.clone()),
         PropertyValue::Unknown => Kind::StringValue(UNKNOWN.to_owned()),
         PropertyValue::Array(items) => Kind::ListValue(ListValue { values: items.iter().map(encode_value).collect() }),
-        PropertyValue::Object(entries) => struct_kind(encode_fields(entries)),
+        PropertyValue::Object(entries) => struct_value(encode_fields(entries)),
         PropertyValue::Bytes(bytes) => {
-            signature_object(signature::BYTES, [("value", Some(text_value(STANDARD.encode(bytes))))])
+            encode_special_object(signature::BYTES, [("value", Some(string_value(STANDARD.encode(bytes))))])
         }
-        PropertyValue::Secret(inner) => signature_object(signature::SECRET, [("value", Some(encode_value(inner)))]),
+        PropertyValue::Secret(inner) => {
+            encode_special_object(signature::SECRET, [("value", Some(encode_value(inner)))])
+        }
         PropertyValue::Output(output) => encode_output(output),
         PropertyValue::Asset(asset) => encode_asset(asset),
         PropertyValue::Archive(archive) => encode_archive(archive),
@@ -288,8 +290,8 @@ pub(super) fn encode_value(value: &PropertyValue) -> Value {
 }
 
 fn encode_output(output: &Output) -> Kind {
-    let dependencies = ListValue { values: output.dependencies.iter().map(|urn| text_value(urn.as_str())).collect() };
-    signature_object(
+    let dependencies = ListValue { values: output.dependencies.iter().map(|urn| string_value(urn.as_str())).collect() };
+    encode_special_object(
         signature::OUTPUT,
         [
             ("value", output.value.as_deref().map(encode_value)),
@@ -304,49 +306,49 @@ fn encode_output(output: &Output) -> Kind {
 
 fn encode_asset(asset: &Asset) -> Kind {
     let content = match &asset.content {
-        Some(AssetContent::Text(text)) => ("text", Some(text_value(text.as_str()))),
-        Some(AssetContent::Path(path)) => ("path", Some(text_value(path.as_str()))),
-        Some(AssetContent::Uri(uri)) => ("uri", Some(text_value(uri.as_str()))),
+        Some(AssetContent::Text(text)) => ("text", Some(string_value(text.as_str()))),
+        Some(AssetContent::Path(path)) => ("path", Some(string_value(path.as_str()))),
+        Some(AssetContent::Uri(uri)) => ("uri", Some(string_value(uri.as_str()))),
         None => ("text", None),
     };
-    signature_object(signature::ASSET, [("hash", asset.hash.as_deref().map(text_value)), content])
+    encode_special_object(signature::ASSET, [("hash", asset.hash.as_deref().map(string_value)), content])
 }
 
 fn encode_archive(archive: &Archive) -> Kind {
     let content = match &archive.content {
         Some(ArchiveContent::Assets(assets)) => {
-            ("assets", Some(Value { kind: Some(struct_kind(encode_fields(assets))) }))
+            ("assets", Some(Value { kind: Some(struct_value(encode_fields(assets))) }))
         }
-        Some(ArchiveContent::Path(path)) => ("path", Some(text_value(path.as_str()))),
-        Some(ArchiveContent::Uri(uri)) => ("uri", Some(text_value(uri.as_str()))),
+        Some(ArchiveContent::Path(path)) => ("path", Some(string_value(path.as_str()))),
+        Some(ArchiveContent::Uri(uri)) => ("uri", Some(string_value(uri.as_str()))),
         None => ("path", None),
     };
-    signature_object(signature::ARCHIVE, [("hash", archive.hash.as_deref().map(text_value)), content])
+    encode_special_object(signature::ARCHIVE, [("hash", archive.hash.as_deref().map(string_value)), content])
 }
 
 fn encode_resource(reference: &ResourceReference) -> Kind {
     let id = reference.id.as_ref().map(|id| match id {
-        ResourceReferenceId::Unknown => text_value(UNKNOWN),
-        ResourceReferenceId::Known(id) => text_value(id.as_str()),
+        ResourceReferenceId::Unknown => string_value(UNKNOWN),
+        ResourceReferenceId::Known(id) => string_value(id.as_str()),
     });
-    let version = (!reference.package_version.is_empty()).then(|| text_value(reference.package_version.as_str()));
-    signature_object(
+    let version = (!reference.package_version.is_empty()).then(|| string_value(reference.package_version.as_str()));
+    encode_special_object(
         signature::RESOURCE,
-        [("urn", Some(text_value(reference.urn.as_str()))), ("id", id), ("packageVersion", version)],
+        [("urn", Some(string_value(reference.urn.as_str()))), ("id", id), ("packageVersion", version)],
     )
 }
 
-fn text_value(text: impl Into<String>) -> Value {
+fn string_value(text: impl Into<String>) -> Value {
     Value { kind: Some(Kind::StringValue(text.into())) }
 }
 
-fn signature_object<const N: usize>(signature: &str, members: [(&str, Option<Value>); N]) -> Kind {
-    let mut fields = Fields::from([(SIGNATURE_KEY.to_owned(), text_value(signature))]);
+fn encode_special_object<const N: usize>(signature: &str, members: [(&str, Option<Value>); N]) -> Kind {
+    let mut fields = Fields::from([(SIGNATURE_KEY.to_owned(), string_value(signature))]);
     fields.extend(members.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))));
-    struct_kind(fields)
+    struct_value(fields)
 }
 
-fn struct_kind(fields: Fields) -> Kind {
+fn struct_value(fields: Fields) -> Kind {
     Kind::StructValue(prost_types::Struct { fields })
 }
 
@@ -411,27 +413,27 @@ mod tests {
 
     fn object(members: &[(&str, Value)]) -> Struct {
         let fields = members.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect();
-        Struct { fields: BTreeMap::from([("p".to_owned(), Value { kind: Some(struct_kind(fields)) })]) }
+        Struct { fields: BTreeMap::from([("p".to_owned(), Value { kind: Some(struct_value(fields)) })]) }
     }
 
     #[test]
     fn decodes_nested_unknown_sentinels() {
-        for sentinel in TYPED_UNKNOWNS.iter().chain([&UNKNOWN]) {
-            let decoded = decode(Some(object(&[("q", text_value(*sentinel))]))).expect("decodes");
+        for sentinel in TYPED_UNKNOWN_SENTINELS.iter().chain([&UNKNOWN]) {
+            let decoded = decode(Some(object(&[("q", string_value(*sentinel))]))).expect("decodes");
             assert_eq!(decoded["p"], PropertyValue::Object(BTreeMap::from([("q".to_owned(), PropertyValue::Unknown)])));
         }
         let encoded = encode(&BTreeMap::from([("p".to_owned(), PropertyValue::Unknown)]));
-        assert_eq!(as_text(&encoded.fields["p"]), Some(UNKNOWN));
+        assert_eq!(as_str(&encoded.fields["p"]), Some(UNKNOWN));
     }
 
     #[test]
     fn rejects_malformed_special_objects() {
-        let unknown = decode(Some(object(&[(SIGNATURE_KEY, text_value("beef"))]))).expect_err("unknown signature");
+        let unknown = decode(Some(object(&[(SIGNATURE_KEY, string_value("beef"))]))).expect_err("unknown signature");
         assert_eq!(
             unknown.to_string(),
             "failed to decode a property value from the Pulumi engine at `p`: unknown signature `beef`"
         );
-        let bare = decode(Some(object(&[(SIGNATURE_KEY, text_value(signature::SECRET))]))).expect_err("no value");
+        let bare = decode(Some(object(&[(SIGNATURE_KEY, string_value(signature::SECRET))]))).expect_err("no value");
         assert_eq!(bare.problem, WireProblem::Member { kind: "secret", member: "value" });
     }
 
@@ -456,7 +458,10 @@ mod tests {
             assert_eq!(decoded(most), Ok(nested(most)));
             for deeper in [most + 1, 600] {
                 let error = decoded(deeper).expect_err("too deep");
-                assert_eq!((&error.problem, error.trail.path().to_string()), (&WireProblem::TooDeep, name.to_owned()));
+                assert_eq!(
+                    (&error.problem, error.trail.to_path().to_string()),
+                    (&WireProblem::TooDeep, name.to_owned())
+                );
             }
         }
     }

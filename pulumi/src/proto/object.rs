@@ -174,7 +174,7 @@ mod tests {
         Value { kind: Some(kind) }
     }
 
-    fn nested(levels: usize) -> Value {
+    fn nested_value(levels: usize) -> Value {
         (0..levels).fold(value(Kind::BoolValue(true)), |inner, level| {
             value(match level % 2 {
                 0 => Kind::ListValue(ListValue { values: vec![inner] }),
@@ -228,7 +228,7 @@ mod tests {
 
     #[test]
     fn truncates_excessive_nesting() {
-        let object = |levels| Struct { fields: [("p".to_owned(), nested(levels))].into() };
+        let object = |levels| Struct { fields: [("p".to_owned(), nested_value(levels))].into() };
         for deep in [40, MAX_VALUE_DEPTH - 1] {
             assert_eq!(round_trip(&object(deep)), object(deep), "{deep}");
         }

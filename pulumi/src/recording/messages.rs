@@ -9,7 +9,7 @@ use tonic::Status;
 
 use crate::proto::google::rpc;
 
-static POOL: LazyLock<Result<DescriptorPool, String>> = LazyLock::new(|| {
+static DESCRIPTOR_POOL: LazyLock<Result<DescriptorPool, String>> = LazyLock::new(|| {
     let descriptors: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));
     DescriptorPool::decode(descriptors).map_err(|error| error.to_string())
 });
@@ -32,18 +32,18 @@ impl CallTarget {
     }
 }
 
-fn method(procedure: &str) -> Result<MethodDescriptor, String> {
-    let service = POOL.as_ref().map_err(Clone::clone)?.get_service_by_name("pulumirpc.ResourceProvider");
+fn method_descriptor(procedure: &str) -> Result<MethodDescriptor, String> {
+    let service = DESCRIPTOR_POOL.as_ref().map_err(Clone::clone)?.get_service_by_name("pulumirpc.ResourceProvider");
     let method = service.and_then(|service| service.methods().find(|method| method.name() == procedure));
     method.ok_or_else(|| format!("unknown Pulumi RPC {procedure}"))
 }
 
 pub(super) fn request_to_json(procedure: &str, bytes: &[u8]) -> Result<Json, String> {
-    to_json(method(procedure)?.input(), bytes)
+    to_json(method_descriptor(procedure)?.input(), bytes)
 }
 
 pub(super) fn response_to_json(procedure: &str, bytes: &[u8]) -> Result<Json, String> {
-    to_json(method(procedure)?.output(), bytes)
+    to_json(method_descriptor(procedure)?.output(), bytes)
 }
 
 fn to_json(descriptor: MessageDescriptor, bytes: &[u8]) -> Result<Json, String> {
@@ -54,7 +54,7 @@ fn to_json(descriptor: MessageDescriptor, bytes: &[u8]) -> Result<Json, String> 
 
 /// The bytes of a recorded request.
 pub(super) fn request_from_json(procedure: &str, request: &Json) -> Result<Vec<u8>, String> {
-    let message = DynamicMessage::deserialize(method(procedure)?.input(), request.clone());
+    let message = DynamicMessage::deserialize(method_descriptor(procedure)?.input(), request.clone());
     message
         .map(|message| message.encode_to_vec())
         .map_err(|error| format!("failed to decode the recorded request: {error}"))
@@ -65,7 +65,7 @@ pub(super) fn status_to_json(status: &Status) -> Json {
     let details = rpc::Status::decode(status.details()).map(|status| status.details).unwrap_or_default();
     let details = details.iter().map(|detail| {
         let name = detail.type_url.rsplit('/').next().unwrap_or_default();
-        let descriptor = POOL.as_ref().ok().and_then(|pool| pool.get_message_by_name(name));
+        let descriptor = DESCRIPTOR_POOL.as_ref().ok().and_then(|pool| pool.get_message_by_name(name));
         let message = descriptor.and_then(|descriptor| to_json(descriptor, &detail.value).ok());
         json!({"type": name, "value": message})
     });

@@ -13,7 +13,7 @@ use base64::engine::general_purpose::STANDARD;
 use denobridge_core::recording::Placeholders;
 use serde_json::{Map, Value as Json};
 
-use crate::property_value::wire::{SIGNATURE_KEY, is_secret_signature};
+use crate::property_value::wire::{SIGNATURE_KEY, has_secret_signature};
 
 /// Replaces the secrets in records.
 pub(super) struct MetadataRedactor<'a> {
@@ -28,7 +28,7 @@ impl MetadataRedactor<'_> {
     pub(super) fn redact(&self, record: &mut Json) -> bool {
         match record {
             Json::String(text) => self.redact_plaintext(text),
-            Json::Object(members) if is_secret_signature(members) => match members.get_mut("value") {
+            Json::Object(members) if has_secret_signature(members) => match members.get_mut("value") {
                 Some(Json::String(text)) => return self.redact_secret(text),
                 Some(other) => self.redact_all(other),
                 None => {}
@@ -40,7 +40,7 @@ impl MetadataRedactor<'_> {
 
     fn redact_plaintext(&self, text: &mut String) {
         let Some(mut record) = parse_object(text) else { return };
-        if self.redact_private(&mut record) {
+        if self.redact_private_data(&mut record) {
             *text = Json::Object(record).to_string();
         }
     }
@@ -50,18 +50,20 @@ impl MetadataRedactor<'_> {
             *text = self.placeholders.text(text);
             return true;
         };
-        self.redact_private(&mut record);
+        self.redact_private_data(&mut record);
         self.redact_numbers(&mut record);
-        let others = record.iter_mut().filter(|(name, _)| *name != "types" && *name != "numbers" && !is_private(name));
+        let others = record
+            .iter_mut()
+            .filter(|(name, _)| *name != "types" && *name != "numbers" && !is_private_data_field(name));
         others.for_each(|(_, member)| self.redact_leaves(member));
         *text = Json::Object(record).to_string();
         text != "{}"
     }
 
     /// Redacts private data and registers the decoded bytes, which the provider receives.
-    fn redact_private(&self, record: &mut Map<String, Json>) -> bool {
+    fn redact_private_data(&self, record: &mut Map<String, Json>) -> bool {
         let mut found = false;
-        for (_, private) in record.iter_mut().filter(|(name, _)| is_private(name)) {
+        for (_, private) in record.iter_mut().filter(|(name, _)| is_private_data_field(name)) {
             match private.as_str().map(|text| STANDARD.decode(text)) {
                 Some(Ok(bytes)) => *private = STANDARD.encode(self.placeholders.bytes(&bytes)).into(),
                 _ => self.placeholders.replace(private),
@@ -79,7 +81,7 @@ impl MetadataRedactor<'_> {
                 self.redact_leaves(digits);
                 return true;
             };
-            self.replace(&mut number);
+            self.redact_value(&mut number);
             *digits = number;
             !digits.is_number()
         });
@@ -97,12 +99,12 @@ impl MetadataRedactor<'_> {
                 members.for_each(|(_, member)| self.redact_all(member));
             }
             Json::String(_) => self.redact_leaves(json),
-            other => self.replace(other),
+            other => self.redact_value(other),
         }
     }
 
     /// Redacts a secret value, or part of a secret in a response.
-    pub(super) fn replace(&self, json: &mut Json) {
+    pub(super) fn redact_value(&self, json: &mut Json) {
         match self.is_answer {
             true => self.placeholders.hide_part(json),
             false => self.placeholders.replace(json),
@@ -128,7 +130,7 @@ impl MetadataRedactor<'_> {
 }
 
 /// Whether the field holds private data, in either the native or the Go bridge format.
-fn is_private(name: &str) -> bool {
+fn is_private_data_field(name: &str) -> bool {
     matches!(name, "private" | "private_state")
 }
 
@@ -142,10 +144,10 @@ mod tests {
 
     use super::*;
 
-    const SECRET: &str = "1b47061264138c4ac30d75fd1eb44270";
+    const SECRET_SIGNATURE: &str = "1b47061264138c4ac30d75fd1eb44270";
 
     fn redact_record(placeholders: &Placeholders, is_answer: bool, record: &Json) -> Option<Json> {
-        let mut json = json!({SIGNATURE_KEY: SECRET, "value": record.to_string()});
+        let mut json = json!({SIGNATURE_KEY: SECRET_SIGNATURE, "value": record.to_string()});
         let is_left = MetadataRedactor { placeholders, is_answer }.redact(&mut json);
         is_left.then(|| serde_json::from_str(json["value"].as_str().unwrap()).unwrap())
     }

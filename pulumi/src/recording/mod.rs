@@ -32,14 +32,15 @@ pub(crate) struct RecordedCall {
 impl RecordedCall {
     /// Starts recording a call and registers its secrets, which are also redacted from nested calls. The schemas of the
     /// candidate `packages` identify secret properties.
-    pub(crate) fn begin(
+    pub(crate) fn start(
         recorder: &Arc<Recorder>,
         procedure: &'static str,
         packages: &[Arc<LoadedPackage>],
         request: &impl prost::Message,
     ) -> Self {
         let (recorder, begun) = (Arc::clone(recorder), recorder.begin());
-        let request = messages::request_to_json(procedure, &request.encode_to_vec()).unwrap_or_else(decode_error_json);
+        let request =
+            messages::request_to_json(procedure, &request.encode_to_vec()).unwrap_or_else(decode_error_to_json);
         let about = messages::CallTarget::from_request(&request);
         let mut concealed = request.clone();
         MessageRedactor::new(recorder.placeholders(), packages, &about, procedure).redact_message(&mut concealed);
@@ -48,11 +49,11 @@ impl RecordedCall {
     }
 
     /// Writes the finished call, using the currently loaded packages.
-    pub(crate) fn end(self, packages: &[Arc<LoadedPackage>], answer: Result<&impl prost::Message, &Status>) {
+    pub(crate) fn finish(self, packages: &[Arc<LoadedPackage>], answer: Result<&impl prost::Message, &Status>) {
         let Self { recorder, begun, procedure, mut request, about } = self;
         let answer = match answer {
             Ok(answer) => {
-                Ok(messages::response_to_json(procedure, &answer.encode_to_vec()).unwrap_or_else(decode_error_json))
+                Ok(messages::response_to_json(procedure, &answer.encode_to_vec()).unwrap_or_else(decode_error_to_json))
             }
             Err(status) => Err(messages::status_to_json(status)),
         };
@@ -76,6 +77,6 @@ impl RecordedCall {
     }
 }
 
-fn decode_error_json(error: String) -> Json {
+fn decode_error_to_json(error: String) -> Json {
     json!({"$unreadable": error})
 }

@@ -7,15 +7,15 @@ use serde_json::Value as Json;
 use tonic::{Request, Response, Status};
 
 use super::messages;
-use crate::deployment::Host;
-use crate::instances::Instance;
+use crate::deployment::EngineEnvironment;
+use crate::instances::InstanceHandle;
 use crate::package::PackageSource;
 use crate::proto::pulumirpc::resource_provider_server::ResourceProvider as _;
 use crate::server::Options;
 use crate::service::{InstanceState, Service};
 
 /// A provider instance that receives recorded requests.
-pub struct Player(Instance);
+pub struct Player(InstanceHandle);
 
 impl Player {
     /// Creates an instance for a package source. Logs are discarded.
@@ -23,7 +23,7 @@ impl Player {
     pub fn new(options: Options, source: Arc<dyn PackageSource>) -> Self {
         // There is no engine to send logs to.
         let options = Options { engine_address: Some(String::new()), ..options };
-        Self(Instance(Arc::new(InstanceState::new(Host::default(), options, source))))
+        Self(InstanceHandle(Arc::new(InstanceState::new(EngineEnvironment::default(), options, source))))
     }
 
     /// Replays a request and returns the response or error in recording format. Returns `None` for RPCs that only
@@ -85,10 +85,10 @@ mod tests {
     use super::*;
     use crate::{PackageError, Parameter, ServedPackage};
 
-    struct NoPackages;
+    struct EmptySource;
 
     #[async_trait]
-    impl PackageSource for NoPackages {
+    impl PackageSource for EmptySource {
         async fn resolve(&self, _: &Call, _: Parameter) -> Result<ServedPackage, PackageError> {
             Err(PackageError::Unavailable("no packages".to_owned()))
         }
@@ -96,7 +96,7 @@ mod tests {
 
     #[tokio::test]
     async fn skips_only_connection_rpcs() {
-        let player = Player::new(Options::new("test", "1.0.0", None), Arc::new(NoPackages));
+        let player = Player::new(Options::new("test", "1.0.0", None), Arc::new(EmptySource));
         assert_eq!(player.play("Cancel", &json!({})).await, Ok(None));
         for procedure in ["List", "Construct"] {
             let error = player.play(procedure, &json!({})).await.unwrap_err();

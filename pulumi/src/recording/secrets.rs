@@ -10,7 +10,7 @@ use serde_json::Value as Json;
 use super::messages::CallTarget;
 use super::metadata::MetadataRedactor;
 use crate::package::LoadedPackage;
-use crate::property_value::wire::{SIGNATURE_KEY, is_secret_signature, is_unknown};
+use crate::property_value::wire::{SIGNATURE_KEY, has_secret_signature, is_unknown};
 
 /// The response field that maps property paths to kinds of change.
 const DETAILED_DIFF: &str = "detailedDiff";
@@ -64,7 +64,7 @@ impl<'a> MessageRedactor<'a> {
     fn redact_value(&self, json: &mut Json) {
         match json {
             Json::Array(items) => items.iter_mut().for_each(|item| self.redact_value(item)),
-            Json::Object(members) if is_secret_signature(members) => {
+            Json::Object(members) if has_secret_signature(members) => {
                 if let Some(secret) = members.get_mut("value") {
                     self.redact_secret(secret);
                 }
@@ -102,7 +102,7 @@ impl<'a> MessageRedactor<'a> {
                 }
             }
             Json::Object(members) => members.values_mut().for_each(|member| self.redact_secret(member)),
-            other => self.metadata_redactor().replace(other),
+            other => self.metadata_redactor().redact_value(other),
         }
     }
 }
@@ -120,23 +120,24 @@ pub(crate) struct SecretNames {
 impl SecretNames {
     pub(crate) fn from_schema(schema: &Json) -> Self {
         let mut found = Self::default();
-        collect(&schema["provider"], &mut found.configuration);
-        collect(&schema["config"], &mut found.configuration);
+        collect_secret_names(&schema["provider"], &mut found.configuration);
+        collect_secret_names(&schema["config"], &mut found.configuration);
         for (token, described) in ["resources", "functions"].into_iter().flat_map(|kind| object_entries(&schema[kind]))
         {
             let mut names = BTreeSet::new();
-            collect(described, &mut names);
+            collect_secret_names(described, &mut names);
             if !names.is_empty() {
                 found.by_token.entry(token.clone()).or_default().append(&mut names);
             }
         }
-        object_entries(&schema["types"]).for_each(|(_, described)| collect(described, &mut found.of_types));
+        object_entries(&schema["types"])
+            .for_each(|(_, described)| collect_secret_names(described, &mut found.of_types));
         found
     }
 }
 
 /// Collects the names of secret properties in part of a schema.
-fn collect(described: &Json, names: &mut BTreeSet<String>) {
+fn collect_secret_names(described: &Json, names: &mut BTreeSet<String>) {
     let lists = [
         &described["properties"],
         &described["inputProperties"],
@@ -161,7 +162,7 @@ mod tests {
 
     use super::*;
 
-    const SECRET: &str = "1b47061264138c4ac30d75fd1eb44270";
+    const SECRET_SIGNATURE: &str = "1b47061264138c4ac30d75fd1eb44270";
 
     #[test]
     fn finds_secrets_by_wrapper_and_name() {
@@ -171,10 +172,10 @@ mod tests {
         let unknown = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
         let mut message = json!({
             "news": {
-                "a": {SIGNATURE_KEY: SECRET, "value": ["hunter2", 12.0, {"b": unknown, "c": true}]},
+                "a": {SIGNATURE_KEY: SECRET_SIGNATURE, "value": ["hunter2", 12.0, {"b": unknown, "c": true}]},
                 "token": "canary",
                 "name": "visible",
-                "__sensitive_meta": {SIGNATURE_KEY: SECRET, "value": "{\"private\":\"hidden\",\"version\":1}"},
+                "__sensitive_meta": {SIGNATURE_KEY: SECRET_SIGNATURE, "value": "{\"private\":\"hidden\",\"version\":1}"},
             },
             "variables": {"p:config:token": "canary"},
         });
@@ -182,12 +183,12 @@ mod tests {
         let expected = json!({
             "news": {
                 "a": {
-                    SIGNATURE_KEY: SECRET,
+                    SIGNATURE_KEY: SECRET_SIGNATURE,
                     "value": ["denobridge-secret-1", 900_000_001, {"b": unknown, "c": false}],
                 },
                 "token": "denobridge-secret-2",
                 "name": "visible",
-                "__sensitive_meta": {SIGNATURE_KEY: SECRET, "value": "{\"private\":\"denobridge-secret-3\",\"version\":1}"},
+                "__sensitive_meta": {SIGNATURE_KEY: SECRET_SIGNATURE, "value": "{\"private\":\"denobridge-secret-3\",\"version\":1}"},
             },
             "variables": {"p:config:token": "denobridge-secret-2"},
         });
@@ -240,21 +241,21 @@ mod tests {
         let concealing = MessageRedactor { placeholders: &placeholders, names: BTreeSet::new(), is_answer: true };
         let record = "{\"hidden\":\"hunter2\",\"mode\":\"visible\",\"version\":1}";
         let mut answer = json!({"properties": {
-            "props": {SIGNATURE_KEY: SECRET, "value": {
+            "props": {SIGNATURE_KEY: SECRET_SIGNATURE, "value": {
                 "new": "never seen", "mode": "visible", "note": "for hunter2", "on": true, "none": null, "empty": "",
                 "password": "hunter2", "pin": 12.0, "size": 1.5,
             }},
-            "__meta": {SIGNATURE_KEY: SECRET, "value": record},
+            "__meta": {SIGNATURE_KEY: SECRET_SIGNATURE, "value": record},
         }});
         concealing.redact_message(&mut answer);
         let hidden = json!({"$hidden": true});
         let expected = json!({"properties": {
-            "props": {SIGNATURE_KEY: SECRET, "value": {
+            "props": {SIGNATURE_KEY: SECRET_SIGNATURE, "value": {
                 "new": "denobridge-secret-2", "mode": hidden, "note": hidden, "on": hidden, "none": null, "empty": "",
                 "password": "denobridge-secret-1", "pin": 900_000_001, "size": hidden,
             }},
             "__meta": {
-                SIGNATURE_KEY: SECRET,
+                SIGNATURE_KEY: SECRET_SIGNATURE,
                 "value": "{\"hidden\":\"denobridge-secret-1\",\"mode\":{\"$hidden\":true},\"version\":1}",
             },
         }});

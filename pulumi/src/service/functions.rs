@@ -6,7 +6,7 @@ use denobridge_sdk_gen::ComponentKind;
 use tokio_util::sync::CancellationToken;
 
 use super::InstanceState;
-use crate::errors::Failure;
+use crate::errors::RequestError;
 use crate::lifecycle::{EngineRequest, InvokeOutcome};
 use crate::property_value::wire;
 use crate::proto::pulumirpc::{InvokeRequest, InvokeResponse};
@@ -15,11 +15,11 @@ pub(super) async fn invoke(
     shared: Arc<InstanceState>,
     token: CancellationToken,
     request: InvokeRequest,
-) -> Result<InvokeResponse, Failure> {
+) -> Result<InvokeResponse, RequestError> {
     let package = request.tok.split(':').next().unwrap_or_default();
-    let package = shared.packages.get(&shared.general_call(token.clone()), Some(package)).await?;
+    let package = shared.packages.get(&shared.provider_call(token.clone()), Some(package)).await?;
     let operation = EngineRequest::for_function(package, request.tok, shared.operation_context(token, 0.0))?;
-    let operation = operation.preview(request.preview);
+    let operation = operation.with_preview(request.preview);
     // A provider's functions work without its settings.
     if operation.kind() != Some(ComponentKind::Function) {
         shared.require_configured()?;

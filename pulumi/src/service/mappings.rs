@@ -6,41 +6,41 @@ use denobridge_sdk_gen::{catalog_mapped_provider, catalog_mapping};
 
 use super::InstanceState;
 use crate::conventions::Conventions;
-use crate::errors::Failure;
+use crate::errors::RequestError;
 use crate::package::LoadedPackage;
 use crate::proto::pulumirpc::{GetMappingRequest, GetMappingResponse, GetMappingsRequest, GetMappingsResponse};
 
 /// The mapping keys that Terraform converters use.
-const KEYS: [&str; 2] = ["terraform", "tf"];
+const MAPPING_KEYS: [&str; 2] = ["terraform", "tf"];
 
-pub(super) fn list(shared: &InstanceState, request: &GetMappingsRequest) -> Result<GetMappingsResponse, Failure> {
+pub(super) fn list(shared: &InstanceState, request: &GetMappingsRequest) -> Result<GetMappingsResponse, RequestError> {
     let package = bridged_package(shared, "GetMappings")?;
-    let known = KEYS.contains(&request.key.as_str()).then(|| provider_name(&package));
+    let known = MAPPING_KEYS.contains(&request.key.as_str()).then(|| provider_name(&package));
     Ok(GetMappingsResponse { providers: known.into_iter().collect() })
 }
 
-pub(super) fn get(shared: &InstanceState, request: &GetMappingRequest) -> Result<GetMappingResponse, Failure> {
+pub(super) fn get(shared: &InstanceState, request: &GetMappingRequest) -> Result<GetMappingResponse, RequestError> {
     let package = bridged_package(shared, "GetMapping")?;
-    if !KEYS.contains(&request.key.as_str()) {
+    if !MAPPING_KEYS.contains(&request.key.as_str()) {
         return Ok(GetMappingResponse::default());
     }
     let provider = provider_name(&package);
     if !request.provider.is_empty() && request.provider != provider {
         let wanted = &request.provider;
-        return Err(Failure::InvalidRequest(format!(
+        return Err(RequestError::InvalidRequest(format!(
             "no mapping for provider {wanted:?}: this package bridges {provider:?}"
         )));
     }
     let mapping = catalog_mapping(&package.schema, &package.served.package.names, &package.served.version);
-    let mapping = mapping.map_err(|error| package.served.action_error("generate the mapping", error))?;
+    let mapping = mapping.map_err(|error| package.served.unavailable_error("generate the mapping", error))?;
     Ok(GetMappingResponse { provider, data: mapping.to_string().into_bytes() })
 }
 
 /// Returns the package if it is bridged. Script packages are not conversion targets.
-fn bridged_package(shared: &InstanceState, procedure: &'static str) -> Result<Arc<LoadedPackage>, Failure> {
-    match shared.packages.parameterized() {
+fn bridged_package(shared: &InstanceState, procedure: &'static str) -> Result<Arc<LoadedPackage>, RequestError> {
+    match shared.packages.latest_parameterized() {
         Some(package) if package.served.conventions == Conventions::GoBridge => Ok(package),
-        _ => Err(Failure::Unimplemented(procedure)),
+        _ => Err(RequestError::Unimplemented(procedure)),
     }
 }
 

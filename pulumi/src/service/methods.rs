@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use denobridge_core::well_known::PROVIDER_PREFIX;
+use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
 use tokio_util::sync::CancellationToken;
 
 use super::InstanceState;
 use crate::conventions::Conventions;
-use crate::errors::Failure;
+use crate::errors::RequestError;
 use crate::package::LoadedPackage;
 use crate::property_value::{PropertyMap, PropertyValue, wire};
 use crate::proto::pulumirpc::{CallRequest, CallResponse};
@@ -18,31 +18,31 @@ pub(super) async fn call(
     shared: Arc<InstanceState>,
     token: CancellationToken,
     request: CallRequest,
-) -> Result<CallResponse, Failure> {
-    let owner = request.tok.strip_prefix(PROVIDER_PREFIX).and_then(|rest| rest.strip_suffix("/terraformConfig"));
-    let Some(package) = owner else { return Err(Failure::Unimplemented("Call")) };
-    let package = shared.packages.get(&shared.general_call(token), Some(package)).await?;
+) -> Result<CallResponse, RequestError> {
+    let owner = request.tok.strip_prefix(PROVIDER_TOKEN_PREFIX).and_then(|rest| rest.strip_suffix("/terraformConfig"));
+    let Some(package) = owner else { return Err(RequestError::Unimplemented("Call")) };
+    let package = shared.packages.get(&shared.provider_call(token), Some(package)).await?;
     if package.served.conventions != Conventions::GoBridge {
-        return Err(Failure::Unimplemented("Call"));
+        return Err(RequestError::Unimplemented("Call"));
     }
     let result = terraform_config(&package)?;
     Ok(CallResponse { r#return: Some(wire::encode(&result)), ..CallResponse::default() })
 }
 
 /// Returns all settings by Terraform name. All are secret, because the user's secret marks are not available here.
-fn terraform_config(package: &LoadedPackage) -> Result<PropertyMap, Failure> {
+fn terraform_config(package: &LoadedPackage) -> Result<PropertyMap, RequestError> {
     let name = &package.served.name;
     if package.settings_unknown.load(Ordering::Relaxed) {
-        return Err(Failure::InvalidRequest(format!(
+        return Err(RequestError::InvalidRequest(format!(
             "cannot call terraformConfig on provider {name}: some configuration values are unknown until `pulumi up`"
         )));
     }
     let Some(config) = package.last_configuration.get() else {
-        return Err(Failure::InvalidRequest(format!("provider {name} is not configured")));
+        return Err(RequestError::InvalidRequest(format!("provider {name} is not configured")));
     };
-    let config = config
-        .decode(&package.schema.provider().implied_type())
-        .map_err(|error| Failure::Bridge(format!("failed to decode the configuration of provider {name}: {error}")))?;
+    let config = config.decode(&package.schema.provider().implied_type()).map_err(|error| {
+        RequestError::Bridge(format!("failed to decode the configuration of provider {name}: {error}"))
+    })?;
     let settings = match outputs::as_it_is(&config) {
         PropertyValue::Object(settings) => settings,
         _ => PropertyMap::new(),

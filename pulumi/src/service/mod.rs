@@ -3,12 +3,12 @@
 //! Each request runs in its own task. A panic therefore fails only that request, and a disconnect cancels the work
 //! cooperatively instead of dropping it between two steps.
 
+mod config;
 mod functions;
 mod mappings;
 mod methods;
 mod packages;
 mod resources;
-mod settings;
 mod subjects;
 
 use std::future::Future;
@@ -25,11 +25,11 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tonic::{Request, Response, Status};
 
-use crate::deployment::{Deployment, Host};
+use crate::deployment::{Deployment, EngineEnvironment};
 use crate::engine::EngineLog;
-use crate::errors::{Failure, format_seconds};
-use crate::instances::Instance;
-use crate::lease::Leases;
+use crate::errors::{RequestError, format_seconds};
+use crate::instances::InstanceHandle;
+use crate::lease::LeaseManager;
 use crate::lifecycle::{OperationContext, Timeouts};
 use crate::package::{PackageSource, Parameter};
 use crate::proto::pulumirpc::parameterize_request::Parameters;
@@ -38,7 +38,7 @@ use crate::proto::pulumirpc::*;
 use crate::recording::RecordedCall;
 use crate::server::Options;
 
-use packages::Packages;
+use packages::PackageRegistry;
 
 /// How long Cancel waits for logs to flush. The engine allows five seconds for Cancel.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
@@ -46,9 +46,9 @@ const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
 /// State shared by all requests to one provider instance.
 pub(crate) struct InstanceState {
     options: Options,
-    packages: Packages,
+    packages: PackageRegistry,
     engine: EngineLog,
-    leases: Leases,
+    leases: LeaseManager,
     deployment: Arc<Deployment>,
     /// Cancels all running requests. Cancel replaces the token, because it can arrive before any other request.
     running: Mutex<CancellationToken>,
@@ -58,10 +58,10 @@ pub(crate) struct InstanceState {
 }
 
 impl InstanceState {
-    pub(crate) fn new(host: Host, options: Options, source: Arc<dyn PackageSource>) -> Self {
+    pub(crate) fn new(host: EngineEnvironment, options: Options, source: Arc<dyn PackageSource>) -> Self {
         let engine = EngineLog::new(options.engine_address.clone());
-        let packages = Packages::new(source, options.recorder.is_some());
-        let (leases, running) = (Leases::default(), Mutex::default());
+        let packages = PackageRegistry::new(source, options.recorder.is_some());
+        let (leases, running) = (LeaseManager::default(), Mutex::default());
         let (tasks, is_configured) = (TaskTracker::new(), AtomicBool::new(false));
         Self {
             options,
@@ -76,9 +76,9 @@ impl InstanceState {
     }
 
     /// Cancels requests and stops providers. Closes ephemeral resources once no request can need them. If that outlasts
-    /// the engine's timeout, [`InstanceState::shut_down`] or [`InstanceState::end`] closes them.
+    /// the engine's timeout, [`InstanceState::shutdown`] or [`InstanceState::close`] closes them.
     pub(crate) async fn cancel(&self) {
-        self.stop().await;
+        self.stop_providers().await;
         let limit = self.options.shutdown_limit.saturating_sub(FLUSH_TIMEOUT);
         if self.wait_until_idle(limit).await {
             self.close_leases().await;
@@ -87,14 +87,14 @@ impl InstanceState {
 
     /// Cancels requests and closes ephemeral resources immediately, because the engine is gone. Calls that ignore
     /// cancellation end with the process.
-    pub(crate) async fn abandon(&self) {
-        self.stop().await;
+    pub(crate) async fn abort(&self) {
+        self.stop_providers().await;
         self.close_leases().await;
     }
 
-    async fn stop(&self) {
+    async fn stop_providers(&self) {
         self.cancel_calls();
-        for package in self.packages.loaded() {
+        for package in self.packages.loaded_packages() {
             // The engine cannot act on a failure to stop.
             let _ = package.served.provider.stop_provider(&Call::new(), StopProviderRequest {}).await;
         }
@@ -115,7 +115,7 @@ impl InstanceState {
 
     async fn close_leases(&self) {
         let limit = self.options.shutdown_limit.saturating_sub(FLUSH_TIMEOUT);
-        for name in self.leases.close(limit).await {
+        for name in self.leases.close_all(limit).await {
             let limit = format_seconds(limit);
             let line = format!("{name}: timed out after {limit} while closing the ephemeral resource; it remains open");
             self.engine.line(LogSeverity::Warning, "", line);
@@ -123,9 +123,9 @@ impl InstanceState {
     }
 
     /// Cancels running calls and waits for their results.
-    pub(crate) async fn shut_down(&self) {
+    pub(crate) async fn shutdown(&self) {
         let ended = async {
-            self.stop().await;
+            self.stop_providers().await;
             // Reserve half of the time for closing ephemeral resources.
             self.wait_until_idle(self.options.shutdown_limit / 2).await;
             self.close_leases().await;
@@ -137,7 +137,7 @@ impl InstanceState {
 
     /// Ends this instance while the process continues. The provider is not stopped, because other instances may share
     /// it.
-    pub(crate) async fn end(&self) {
+    pub(crate) async fn close(&self) {
         self.cancel_calls();
         self.drain().await;
     }
@@ -153,10 +153,10 @@ impl InstanceState {
 
     /// The engine always configures a provider first. However, it can reconnect to a manually started plugin after a
     /// long idle period, and the new connection has an unconfigured instance.
-    fn require_configured(&self) -> Result<(), Failure> {
+    fn require_configured(&self) -> Result<(), RequestError> {
         let attached = self.options.engine_address.is_none();
         if attached && !self.is_configured.load(Ordering::Relaxed) {
-            return Err(Failure::InvalidRequest(format!(
+            return Err(RequestError::InvalidRequest(format!(
                 "plugin {} lost its provider configuration because the engine reconnected after a connection failure \
                  or 30 minutes of inactivity\n\
                  hint: run the command again",
@@ -190,7 +190,7 @@ pub(crate) struct Service;
 
 impl Service {
     /// Runs a request in its own task.
-    async fn run<Q, T, F>(
+    async fn spawn_request<Q, T, F>(
         &self,
         procedure: &'static str,
         request: Request<Q>,
@@ -199,12 +199,13 @@ impl Service {
     where
         Q: prost::Message,
         T: prost::Message + 'static,
-        F: Future<Output = Result<T, Failure>> + Send + 'static,
+        F: Future<Output = Result<T, RequestError>> + Send + 'static,
     {
-        let shared = instance(&request)?;
+        let shared = instance_state(&request)?;
         let recorder = shared.options.recorder.as_ref();
-        let recorded = recorder
-            .map(|recorder| RecordedCall::begin(recorder, procedure, &shared.packages.loaded(), request.get_ref()));
+        let recorded = recorder.map(|recorder| {
+            RecordedCall::start(recorder, procedure, &shared.packages.loaded_packages(), request.get_ref())
+        });
         let token = shared.child_token();
         // Cancels the request if the engine disconnects.
         let hung_up = token.clone().drop_guard();
@@ -213,19 +214,19 @@ impl Service {
         let answer: Result<T, Status> = match answer {
             Ok(answer) => answer.map_err(Status::from),
             // The panic message may contain secrets, so it only appears in the plugin's own log.
-            Err(_) => Err(Failure::Bridge(format!("{procedure} panicked")).into()),
+            Err(_) => Err(RequestError::Bridge(format!("{procedure} panicked")).into()),
         };
         if let Some(recorded) = recorded {
-            recorded.end(&shared.packages.loaded(), answer.as_ref());
+            recorded.finish(&shared.packages.loaded_packages(), answer.as_ref());
         }
         answer.map(Response::new)
     }
 }
 
 /// The instance that a request is for.
-fn instance<Q>(request: &Request<Q>) -> Result<Arc<InstanceState>, Status> {
-    let instance = request.extensions().get::<Instance>().map(|instance| Arc::clone(&instance.0));
-    instance.ok_or_else(|| Failure::Bridge("the request is not associated with a connection".to_owned()).into())
+fn instance_state<Q>(request: &Request<Q>) -> Result<Arc<InstanceState>, Status> {
+    let instance = request.extensions().get::<InstanceHandle>().map(|instance| Arc::clone(&instance.0));
+    instance.ok_or_else(|| RequestError::Bridge("the request is not associated with a connection".to_owned()).into())
 }
 
 /// Returns an immediate response, and records it if recording is enabled.
@@ -234,14 +235,14 @@ fn respond_and_record<T: prost::Message>(
     request: &Request<impl prost::Message>,
     answer: T,
 ) -> Result<Response<T>, Status> {
-    if let Some(recorder) = &instance(request)?.options.recorder {
-        RecordedCall::begin(recorder, procedure, &[], request.get_ref()).end(&[], Ok(&answer));
+    if let Some(recorder) = &instance_state(request)?.options.recorder {
+        RecordedCall::start(recorder, procedure, &[], request.get_ref()).finish(&[], Ok(&answer));
     }
     Ok(Response::new(answer))
 }
 
 fn unimplemented<T>(procedure: &'static str) -> Result<Response<T>, Status> {
-    Err(Failure::Unimplemented(procedure).into())
+    Err(RequestError::Unimplemented(procedure).into())
 }
 
 #[tonic::async_trait]
@@ -250,7 +251,7 @@ impl ResourceProvider for Service {
         &self,
         request: Request<ProviderHandshakeRequest>,
     ) -> Result<Response<ProviderHandshakeResponse>, Status> {
-        instance(&request)?.engine.set_address(&request.get_ref().engine_address);
+        instance_state(&request)?.engine.set_address(&request.get_ref().engine_address);
         let response = ProviderHandshakeResponse {
             accept_secrets: true,
             accept_resources: true,
@@ -261,14 +262,14 @@ impl ResourceProvider for Service {
     }
 
     async fn attach(&self, request: Request<PluginAttach>) -> Result<Response<()>, Status> {
-        instance(&request)?.engine.set_address(&request.get_ref().address);
+        instance_state(&request)?.engine.set_address(&request.get_ref().address);
         respond_and_record("Attach", &request, ())
     }
 
     async fn get_plugin_info(&self, request: Request<()>) -> Result<Response<PluginInfo>, Status> {
-        let instance = instance(&request)?;
+        let instance = instance_state(&request)?;
         // Like the Go bridge, a parameterized plugin reports the package's version.
-        let package = instance.packages.parameterized();
+        let package = instance.packages.latest_parameterized();
         let version =
             package.map_or_else(|| instance.options.plugin_version.clone(), |package| package.served.version.clone());
         respond_and_record("GetPluginInfo", &request, PluginInfo { version })
@@ -278,15 +279,17 @@ impl ResourceProvider for Service {
         &self,
         request: Request<ParameterizeRequest>,
     ) -> Result<Response<ParameterizeResponse>, Status> {
-        self.run("Parameterize", request, |shared, token, request| async move {
+        self.spawn_request("Parameterize", request, |shared, token, request| async move {
             let parameter = match request.parameters {
-                None => return Err(Failure::InvalidRequest("Parameterize was called without a parameter".to_owned())),
+                None => {
+                    return Err(RequestError::InvalidRequest("Parameterize was called without a parameter".to_owned()));
+                }
                 Some(Parameters::Args(arguments)) => Parameter::Arguments(arguments.args),
                 Some(Parameters::Value(value)) => {
                     Parameter::Value { name: value.name, version: value.version, value: value.value.into() }
                 }
             };
-            let call = shared.general_call(token);
+            let call = shared.provider_call(token);
             let package = shared.packages.parameterize(&call, parameter).await?;
             Ok(ParameterizeResponse { name: package.served.name.clone(), version: package.served.version.clone() })
         })
@@ -294,58 +297,58 @@ impl ResourceProvider for Service {
     }
 
     async fn get_schema(&self, request: Request<GetSchemaRequest>) -> Result<Response<GetSchemaResponse>, Status> {
-        self.run("GetSchema", request, |shared, token, request| async move {
+        self.spawn_request("GetSchema", request, |shared, token, request| async move {
             let name = request.subpackage_name;
-            let call = shared.general_call(token);
+            let call = shared.provider_call(token);
             let package = shared.packages.get(&call, Some(name.as_str()).filter(|name| !name.is_empty())).await?;
-            Ok(GetSchemaResponse { schema: package.served.schema_text()? })
+            Ok(GetSchemaResponse { schema: package.served.generate_schema()? })
         })
         .await
     }
 
     async fn check_config(&self, request: Request<CheckRequest>) -> Result<Response<CheckResponse>, Status> {
-        self.run("CheckConfig", request, settings::check).await
+        self.spawn_request("CheckConfig", request, config::check).await
     }
 
     async fn diff_config(&self, request: Request<DiffRequest>) -> Result<Response<DiffResponse>, Status> {
-        self.run("DiffConfig", request, settings::diff).await
+        self.spawn_request("DiffConfig", request, config::diff).await
     }
 
     async fn configure(&self, request: Request<ConfigureRequest>) -> Result<Response<ConfigureResponse>, Status> {
-        self.run("Configure", request, settings::configure).await
+        self.spawn_request("Configure", request, config::configure).await
     }
 
     async fn check(&self, request: Request<CheckRequest>) -> Result<Response<CheckResponse>, Status> {
-        self.run("Check", request, resources::check).await
+        self.spawn_request("Check", request, resources::check).await
     }
 
     async fn diff(&self, request: Request<DiffRequest>) -> Result<Response<DiffResponse>, Status> {
-        self.run("Diff", request, resources::diff).await
+        self.spawn_request("Diff", request, resources::diff).await
     }
 
     async fn create(&self, request: Request<CreateRequest>) -> Result<Response<CreateResponse>, Status> {
-        self.run("Create", request, resources::create).await
+        self.spawn_request("Create", request, resources::create).await
     }
 
     async fn read(&self, request: Request<ReadRequest>) -> Result<Response<ReadResponse>, Status> {
-        self.run("Read", request, resources::read).await
+        self.spawn_request("Read", request, resources::read).await
     }
 
     async fn update(&self, request: Request<UpdateRequest>) -> Result<Response<UpdateResponse>, Status> {
-        self.run("Update", request, resources::update).await
+        self.spawn_request("Update", request, resources::update).await
     }
 
     async fn delete(&self, request: Request<DeleteRequest>) -> Result<Response<()>, Status> {
-        self.run("Delete", request, resources::delete).await
+        self.spawn_request("Delete", request, resources::delete).await
     }
 
     async fn invoke(&self, request: Request<InvokeRequest>) -> Result<Response<InvokeResponse>, Status> {
-        self.run("Invoke", request, functions::invoke).await
+        self.spawn_request("Invoke", request, functions::invoke).await
     }
 
     /// Can arrive twice, before any other request, or concurrently with requests.
     async fn cancel(&self, request: Request<()>) -> Result<Response<()>, Status> {
-        let shared = instance(&request)?;
+        let shared = instance_state(&request)?;
         shared.cancel().await;
         shared.engine.forget_warnings();
         shared.engine.flush(FLUSH_TIMEOUT).await;
@@ -353,7 +356,7 @@ impl ResourceProvider for Service {
     }
 
     async fn call(&self, request: Request<CallRequest>) -> Result<Response<CallResponse>, Status> {
-        self.run("Call", request, methods::call).await
+        self.spawn_request("Call", request, methods::call).await
     }
 
     async fn construct(&self, _: Request<ConstructRequest>) -> Result<Response<ConstructResponse>, Status> {
@@ -361,14 +364,20 @@ impl ResourceProvider for Service {
     }
 
     async fn get_mapping(&self, request: Request<GetMappingRequest>) -> Result<Response<GetMappingResponse>, Status> {
-        self.run("GetMapping", request, |shared, _, request| async move { mappings::get(&shared, &request) }).await
+        self.spawn_request("GetMapping", request, |shared, _, request| async move { mappings::get(&shared, &request) })
+            .await
     }
 
     async fn get_mappings(
         &self,
         request: Request<GetMappingsRequest>,
     ) -> Result<Response<GetMappingsResponse>, Status> {
-        self.run("GetMappings", request, |shared, _, request| async move { mappings::list(&shared, &request) }).await
+        self.spawn_request(
+            "GetMappings",
+            request,
+            |shared, _, request| async move { mappings::list(&shared, &request) },
+        )
+        .await
     }
 
     type ListStream = Pin<Box<dyn Stream<Item = Result<ListResponse, Status>> + Send>>;
@@ -380,7 +389,7 @@ impl ResourceProvider for Service {
 
 impl InstanceState {
     /// A call context that is not tied to a resource.
-    fn general_call(&self, cancellation: CancellationToken) -> Call {
+    fn provider_call(&self, cancellation: CancellationToken) -> Call {
         let log = self.engine.about("");
         Call::new().with_cancellation(cancellation).with_progress(Arc::clone(&log) as _).with_log(log)
     }

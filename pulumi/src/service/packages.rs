@@ -9,30 +9,34 @@ use denobridge_core::Call;
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
-use crate::errors::Failure;
+use crate::errors::RequestError;
 use crate::package::{LoadedPackage, PackageSource, Parameter};
 
-pub(crate) struct Packages {
+pub(crate) struct PackageRegistry {
     source: Arc<dyn PackageSource>,
     is_recorded: bool,
-    parameterized: Mutex<Parameterized>,
+    parameterized: Mutex<ParameterizedPackages>,
     /// The base package, which needs no parameter.
     own: OnceCell<Arc<LoadedPackage>>,
 }
 
 #[derive(Default)]
-struct Parameterized {
+struct ParameterizedPackages {
     by_name: BTreeMap<String, (Parameter, Arc<LoadedPackage>)>,
     latest: Option<String>,
 }
 
-impl Packages {
+impl PackageRegistry {
     pub(crate) fn new(source: Arc<dyn PackageSource>, is_recorded: bool) -> Self {
         Self { source, is_recorded, parameterized: Mutex::default(), own: OnceCell::new() }
     }
 
     /// Loads and registers the package for a parameter.
-    pub(crate) async fn parameterize(&self, call: &Call, parameter: Parameter) -> Result<Arc<LoadedPackage>, Failure> {
+    pub(crate) async fn parameterize(
+        &self,
+        call: &Call,
+        parameter: Parameter,
+    ) -> Result<Arc<LoadedPackage>, RequestError> {
         // A repeated parameter reuses the provider and its running processes.
         let known = {
             let parameterized = self.lock();
@@ -51,7 +55,7 @@ impl Packages {
     }
 
     /// Returns the named package, or the base package if no name is given.
-    pub(crate) async fn get(&self, call: &Call, name: Option<&str>) -> Result<Arc<LoadedPackage>, Failure> {
+    pub(crate) async fn get(&self, call: &Call, name: Option<&str>) -> Result<Arc<LoadedPackage>, RequestError> {
         if let Some(name) = name
             && let Some((_, package)) = self.lock().by_name.get(name)
         {
@@ -59,7 +63,7 @@ impl Packages {
         }
         let own = self.base_package(call).await?;
         match name {
-            Some(name) if name != own.served.name => Err(Failure::InvalidRequest(format!(
+            Some(name) if name != own.served.name => Err(RequestError::InvalidRequest(format!(
                 "package {name} is not loaded in this plugin process (available: {})",
                 self.format_names(&own.served.name)
             ))),
@@ -68,32 +72,32 @@ impl Packages {
     }
 
     /// The most recently parameterized package.
-    pub(crate) fn parameterized(&self) -> Option<Arc<LoadedPackage>> {
+    pub(crate) fn latest_parameterized(&self) -> Option<Arc<LoadedPackage>> {
         let parameterized = self.lock();
         let latest = parameterized.latest.as_ref().and_then(|name| parameterized.by_name.get(name));
         latest.map(|(_, package)| Arc::clone(package))
     }
 
     /// The most recently parameterized package, or the base package.
-    pub(crate) async fn latest(&self, call: &Call) -> Result<Arc<LoadedPackage>, Failure> {
-        match self.parameterized() {
+    pub(crate) async fn latest(&self, call: &Call) -> Result<Arc<LoadedPackage>, RequestError> {
+        match self.latest_parameterized() {
             Some(package) => Ok(package),
             None => self.base_package(call).await,
         }
     }
 
     /// All loaded packages.
-    pub(crate) fn loaded(&self) -> Vec<Arc<LoadedPackage>> {
+    pub(crate) fn loaded_packages(&self) -> Vec<Arc<LoadedPackage>> {
         let parameterized = self.lock();
         let packages = parameterized.by_name.values().map(|(_, package)| package);
         packages.chain(self.own.get()).cloned().collect()
     }
 
-    async fn base_package(&self, call: &Call) -> Result<Arc<LoadedPackage>, Failure> {
+    async fn base_package(&self, call: &Call) -> Result<Arc<LoadedPackage>, RequestError> {
         self.own.get_or_try_init(|| self.load(call, Parameter::None)).await.cloned()
     }
 
-    async fn load(&self, call: &Call, parameter: Parameter) -> Result<Arc<LoadedPackage>, Failure> {
+    async fn load(&self, call: &Call, parameter: Parameter) -> Result<Arc<LoadedPackage>, RequestError> {
         let served = self.source.resolve(call, parameter.clone()).await?;
         let mut package = LoadedPackage::load(call, served, self.is_recorded).await?;
         package.options = self.source.lifecycle_options(&parameter);
@@ -106,7 +110,7 @@ impl Packages {
         names.chain([own]).collect::<Vec<_>>().join(", ")
     }
 
-    fn lock(&self) -> parking_lot::MutexGuard<'_, Parameterized> {
+    fn lock(&self) -> parking_lot::MutexGuard<'_, ParameterizedPackages> {
         self.parameterized.lock()
     }
 }

@@ -7,16 +7,17 @@ use denobridge_sdk_gen::PropertyPath;
 use tokio_util::sync::CancellationToken;
 
 use super::InstanceState;
-use crate::errors::Failure;
-use crate::lifecycle::{AutonamingOptions, Edit};
+use crate::errors::RequestError;
+use crate::lifecycle::{AutonamingOptions, ResourceEdit};
 use crate::property_value::wire;
 use crate::proto::pulumirpc::{
     CheckRequest, CheckResponse, CreateRequest, CreateResponse, DeleteRequest, DiffRequest, DiffResponse, ReadRequest,
     ReadResponse, UpdateRequest, UpdateResponse,
 };
 
-fn parse_paths(texts: &[String]) -> Result<Vec<PropertyPath>, Failure> {
-    let path = |text: &String| text.parse().map_err(|error| Failure::InvalidRequest(format!("ignoreChanges: {error}")));
+fn parse_paths(texts: &[String]) -> Result<Vec<PropertyPath>, RequestError> {
+    let path =
+        |text: &String| text.parse().map_err(|error| RequestError::InvalidRequest(format!("ignoreChanges: {error}")));
     texts.iter().map(path).collect()
 }
 
@@ -24,8 +25,8 @@ pub(super) async fn check(
     shared: Arc<InstanceState>,
     token: CancellationToken,
     request: CheckRequest,
-) -> Result<CheckResponse, Failure> {
-    let operation = shared.operation(PulumiMethod::Check, token, &request, 0.0).await?;
+) -> Result<CheckResponse, RequestError> {
+    let operation = shared.engine_request(PulumiMethod::Check, token, &request, 0.0).await?;
     let naming = AutonamingOptions::new(
         &request,
         wire::decode(request.olds.clone())?,
@@ -39,22 +40,26 @@ pub(super) async fn diff(
     shared: Arc<InstanceState>,
     token: CancellationToken,
     request: DiffRequest,
-) -> Result<DiffResponse, Failure> {
-    let operation = shared.operation(PulumiMethod::Diff, token, &request, 0.0).await?.preview(true);
-    let ignored = operation.current_paths(&parse_paths(&request.ignore_changes)?);
+) -> Result<DiffResponse, RequestError> {
+    let operation = shared.engine_request(PulumiMethod::Diff, token, &request, 0.0).await?.with_preview(true);
+    let ignored = operation.migrate_paths(&parse_paths(&request.ignore_changes)?);
     let outputs = wire::decode(request.olds)?;
-    let old_inputs = operation.with_current_names(wire::decode(request.old_inputs)?);
-    let inputs = operation.with_current_names(wire::decode(request.news)?);
-    operation.diff(&Edit { outputs: &outputs, old_inputs: &old_inputs, inputs: &inputs, ignored: &ignored }).await
+    let old_inputs = operation.migrate_input_names(wire::decode(request.old_inputs)?);
+    let inputs = operation.migrate_input_names(wire::decode(request.news)?);
+    operation
+        .diff(&ResourceEdit { outputs: &outputs, old_inputs: &old_inputs, inputs: &inputs, ignored: &ignored })
+        .await
 }
 
 pub(super) async fn create(
     shared: Arc<InstanceState>,
     token: CancellationToken,
     request: CreateRequest,
-) -> Result<CreateResponse, Failure> {
-    let operation =
-        shared.operation(PulumiMethod::Create, token, &request, request.timeout).await?.preview(request.preview);
+) -> Result<CreateResponse, RequestError> {
+    let operation = shared
+        .engine_request(PulumiMethod::Create, token, &request, request.timeout)
+        .await?
+        .with_preview(request.preview);
     let created = operation.create(wire::decode(request.properties)?).await?;
     Ok(CreateResponse {
         id: created.id,
@@ -67,14 +72,16 @@ pub(super) async fn update(
     shared: Arc<InstanceState>,
     token: CancellationToken,
     request: UpdateRequest,
-) -> Result<UpdateResponse, Failure> {
-    let operation =
-        shared.operation(PulumiMethod::Update, token, &request, request.timeout).await?.preview(request.preview);
-    let ignored = operation.current_paths(&parse_paths(&request.ignore_changes)?);
+) -> Result<UpdateResponse, RequestError> {
+    let operation = shared
+        .engine_request(PulumiMethod::Update, token, &request, request.timeout)
+        .await?
+        .with_preview(request.preview);
+    let ignored = operation.migrate_paths(&parse_paths(&request.ignore_changes)?);
     let outputs = wire::decode(request.olds)?;
-    let old_inputs = operation.with_current_names(wire::decode(request.old_inputs)?);
-    let inputs = operation.with_current_names(wire::decode(request.news)?);
-    let edit = Edit { outputs: &outputs, old_inputs: &old_inputs, inputs: &inputs, ignored: &ignored };
+    let old_inputs = operation.migrate_input_names(wire::decode(request.old_inputs)?);
+    let inputs = operation.migrate_input_names(wire::decode(request.news)?);
+    let edit = ResourceEdit { outputs: &outputs, old_inputs: &old_inputs, inputs: &inputs, ignored: &ignored };
     let outputs = operation.update(&edit).await?;
     let refresh_before_update = operation.package.options.refresh_before_update;
     Ok(UpdateResponse { properties: Some(wire::encode(&outputs)), refresh_before_update })
@@ -84,8 +91,8 @@ pub(super) async fn read(
     shared: Arc<InstanceState>,
     token: CancellationToken,
     request: ReadRequest,
-) -> Result<ReadResponse, Failure> {
-    let operation = shared.operation(PulumiMethod::Read, token, &request, request.timeout).await?;
+) -> Result<ReadResponse, RequestError> {
+    let operation = shared.engine_request(PulumiMethod::Read, token, &request, request.timeout).await?;
     let (properties, inputs) = (wire::decode(request.properties)?, wire::decode(request.inputs)?);
     Ok(match operation.read(&request.id, &properties, &inputs).await? {
         // An empty response means that the resource does not exist.
@@ -103,8 +110,8 @@ pub(super) async fn delete(
     shared: Arc<InstanceState>,
     token: CancellationToken,
     request: DeleteRequest,
-) -> Result<(), Failure> {
-    let operation = shared.operation(PulumiMethod::Delete, token, &request, request.timeout).await?;
+) -> Result<(), RequestError> {
+    let operation = shared.engine_request(PulumiMethod::Delete, token, &request, request.timeout).await?;
     // The engine issues a status token for each step of a deployment.
     let in_deployment = !request.resource_status_token.is_empty();
     operation.delete(&wire::decode(request.properties)?, &wire::decode(request.old_inputs)?, in_deployment).await

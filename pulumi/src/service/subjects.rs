@@ -4,7 +4,7 @@ use denobridge_core::call::PulumiMethod;
 use tokio_util::sync::CancellationToken;
 
 use super::InstanceState;
-use crate::errors::Failure;
+use crate::errors::RequestError;
 use crate::lifecycle::{EngineRequest, Subject};
 use crate::proto::pulumirpc::*;
 
@@ -36,15 +36,15 @@ impl HasSubject for ConfigureRequest {
 
 impl InstanceState {
     /// Builds the request context. `timeout` is in seconds, and 0 means no timeout.
-    pub(super) async fn operation(
+    pub(super) async fn engine_request(
         &self,
         method: PulumiMethod,
         token: CancellationToken,
         request: &impl HasSubject,
         timeout: f64,
-    ) -> Result<EngineRequest, Failure> {
+    ) -> Result<EngineRequest, RequestError> {
         let subject = request.subject();
-        let call = self.general_call(token.clone());
+        let call = self.provider_call(token.clone());
         // Older engines do not identify the provider in Configure.
         let package = match subject.package() {
             "" => self.packages.latest(&call).await?,

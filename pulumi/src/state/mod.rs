@@ -20,7 +20,7 @@ use denobridge_sdk_gen::ObjectNames;
 use serde_json::{Map, Value as Json};
 use thiserror::Error;
 
-pub(crate) use self::status::{AttemptedChanges, Status};
+pub(crate) use self::status::{AttemptedChanges, ResourceStatus};
 use crate::Conventions;
 use crate::property_value::{PropertyMap, PropertyValue, wire};
 use crate::translate::{TranslateError, outputs};
@@ -121,8 +121,8 @@ pub fn write(conventions: Conventions, value: &Value, names: &ObjectNames, kept:
         fits
     });
     let records = match conventions {
-        Conventions::Own => own::build_records(value, &outputs, names, kept),
-        Conventions::GoBridge => go_bridge::build_records(value, &outputs, names, kept),
+        Conventions::Own => own::encode_metadata(value, &outputs, names, kept),
+        Conventions::GoBridge => go_bridge::encode_metadata(value, &outputs, names, kept),
     };
     outputs.extend(records);
     EncodedState { outputs, left_out }
@@ -132,7 +132,7 @@ pub fn write(conventions: Conventions, value: &Value, names: &ObjectNames, kept:
 pub fn keep_order(conventions: Conventions, outputs: &mut PropertyMap, stored: &PropertyMap, names: &ObjectNames) {
     // The native format always uses canonical order, and its records depend on that.
     if conventions == Conventions::GoBridge {
-        go_bridge::order::preserve_set_order(outputs, stored, names);
+        go_bridge::set_order::preserve_set_order(outputs, stored, names);
     }
 }
 
@@ -158,7 +158,7 @@ pub fn is_ours(properties: &PropertyMap) -> bool {
 }
 
 /// Parses a record's JSON string. Returns `None` if the record is absent.
-fn parse_record(properties: &PropertyMap, name: &str) -> Result<Option<Map<String, Json>>, StateError> {
+fn parse_metadata(properties: &PropertyMap, name: &str) -> Result<Option<Map<String, Json>>, StateError> {
     match properties.get(name).map(PropertyValue::plain) {
         None | Some(PropertyValue::Null) => Ok(None),
         Some(PropertyValue::String(text)) => match denobridge_core::cty::json::parse(text.as_bytes()) {

@@ -2,7 +2,7 @@
 
 /// Infers a Terraform name: `fooBar` → `foo_bar`. The rule must not change, because the Go bridge only stores the names
 /// that deviate from it.
-pub(super) fn nearest_terraform_name(pulumi: &str) -> String {
+pub(super) fn infer_terraform_name(pulumi: &str) -> String {
     let mut name = String::with_capacity(pulumi.len() + 4);
     for (index, character) in pulumi.char_indices() {
         if character.is_ascii_uppercase() && index > 0 {
@@ -22,7 +22,7 @@ mod tests {
         let cases =
             [("fooBar", "foo_bar"), ("FooB", "foo_b"), ("sha256", "sha256"), ("_fooÜBar", "_fooÜ_bar"), ("", "")];
         for (pulumi, expected) in cases {
-            assert_eq!(nearest_terraform_name(pulumi), expected);
+            assert_eq!(infer_terraform_name(pulumi), expected);
         }
     }
 }

@@ -4,7 +4,7 @@ use denobridge_core::cty::{Value, json};
 use denobridge_sdk_gen::{ObjectNames, Shape};
 use serde_json::{Map, Value as Json};
 
-use super::names::nearest_terraform_name;
+use super::names::infer_terraform_name;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::translate::{TranslateError, inputs};
 
@@ -33,12 +33,12 @@ pub(super) fn from_outputs(
         let place = problem.path();
         let Some(field) = place.first_property().and_then(|name| names.by_pulumi(name)) else { continue };
         if let Some(property) = outputs.get(&*field.pulumi) {
-            raw.insert(field.terraform.to_string(), untyped_json(property));
+            raw.insert(field.terraform.to_string(), to_untyped_json(property));
         }
     }
     for (name, property) in outputs {
         if !name.starts_with("__") && names.by_pulumi(name).is_none() {
-            raw.entry(nearest_terraform_name(name)).or_insert_with(|| untyped_json(property));
+            raw.entry(infer_terraform_name(name)).or_insert_with(|| to_untyped_json(property));
         }
     }
     Ok(raw)
@@ -49,7 +49,7 @@ pub(super) fn add_removed_fields(raw: &mut Map<String, Json>, outputs: &Property
     for (name, property) in outputs.iter().filter(|(name, _)| !name.starts_with("__")) {
         match names.by_pulumi(name) {
             Some(field) => add_nested_removed_fields(raw.get_mut(&*field.terraform), property, &field.shape),
-            None => _ = raw.entry(nearest_terraform_name(name)).or_insert_with(|| untyped_json(property)),
+            None => _ = raw.entry(infer_terraform_name(name)).or_insert_with(|| to_untyped_json(property)),
         }
     }
 }
@@ -70,21 +70,21 @@ fn add_nested_removed_fields(raw: Option<&mut Json>, property: &PropertyValue, s
 }
 
 /// Converts a property to JSON without a schema.
-pub(super) fn untyped_json(property: &PropertyValue) -> Json {
+pub(super) fn to_untyped_json(property: &PropertyValue) -> Json {
     match property.plain() {
         PropertyValue::Bool(value) => Json::Bool(*value),
-        PropertyValue::Number(double) => number(*double),
+        PropertyValue::Number(double) => number_to_json(*double),
         PropertyValue::String(text) => Json::String(text.clone()),
-        PropertyValue::Array(items) => Json::Array(items.iter().map(untyped_json).collect()),
+        PropertyValue::Array(items) => Json::Array(items.iter().map(to_untyped_json).collect()),
         PropertyValue::Object(entries) => {
-            Json::Object(entries.iter().map(|(name, value)| (name.clone(), untyped_json(value))).collect())
+            Json::Object(entries.iter().map(|(name, value)| (name.clone(), to_untyped_json(value))).collect())
         }
         _ => Json::Null,
     }
 }
 
 /// Converts a double using its shortest decimal representation, without an exponent.
-pub(super) fn number(double: f64) -> Json {
+pub(super) fn number_to_json(double: f64) -> Json {
     inputs::exact(double).map_or(Json::Null, |number| json::number(&number))
 }
 

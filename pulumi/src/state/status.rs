@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value as Json, json};
 
-use super::{META, StateError, parse_record};
+use super::{META, StateError, parse_metadata};
 use crate::property_value::{PropertyMap, PropertyValue};
 
 const TAINTED: &str = "tainted";
@@ -19,7 +19,7 @@ pub(crate) type AttemptedChanges = BTreeMap<String, String>;
 
 /// How far stored outputs can be trusted.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Status {
+pub(crate) enum ResourceStatus {
     /// The outputs carry no mark.
     Ready,
     /// The provider failed to finish creating the object, which must be replaced.
@@ -28,9 +28,9 @@ pub(crate) enum Status {
     Unconfirmed(AttemptedChanges),
 }
 
-impl Status {
+impl ResourceStatus {
     pub(crate) fn from_outputs(outputs: &PropertyMap) -> Result<Self, StateError> {
-        let mut meta = parse_record(outputs, META)?.unwrap_or_default();
+        let mut meta = parse_metadata(outputs, META)?.unwrap_or_default();
         if meta.get(TAINTED) == Some(&Json::Bool(true)) {
             return Ok(Self::Tainted);
         }
@@ -42,13 +42,13 @@ impl Status {
     }
 
     /// Adds the mark to newly written outputs.
-    pub(crate) fn mark(&self, outputs: &mut PropertyMap) -> Result<(), StateError> {
+    pub(crate) fn write_to(&self, outputs: &mut PropertyMap) -> Result<(), StateError> {
         let (field, value) = match self {
             Self::Ready => return Ok(()),
             Self::Tainted => (TAINTED, json!(true)),
             Self::Unconfirmed(attempted) => (UNCONFIRMED, json!(attempted)),
         };
-        let mut meta = parse_record(outputs, META)?.unwrap_or_default();
+        let mut meta = parse_metadata(outputs, META)?.unwrap_or_default();
         meta.insert(field.to_owned(), value);
         outputs.insert(META.to_owned(), PropertyValue::String(Json::Object(meta).to_string()));
         Ok(())

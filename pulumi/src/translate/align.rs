@@ -26,14 +26,14 @@ pub fn with_prior(value: &Value, prior: &Value) -> Value {
         {
             Value::number(exact.clone())
         }
-        (ValueKind::Tuple(items), _) => align_items(items, prior),
-        (ValueKind::Object(entries), _) => align_entries(entries, prior),
+        (ValueKind::Tuple(items), _) => align_tuple(items, prior),
+        (ValueKind::Object(entries), _) => align_object(entries, prior),
         (ValueKind::List(ty, items), ValueKind::List(..) | ValueKind::Tuple(_)) => {
-            let aligned: Vec<Value> = align_each(items, prior);
+            let aligned: Vec<Value> = align_elements(items, prior);
             if aligned.iter().all(|item| item.ty() == *ty) { Value::list(ty.clone(), aligned) } else { value.clone() }
         }
         (ValueKind::Map(ty, entries), ValueKind::Map(_, priors)) => {
-            let aligned = align_named(entries, priors);
+            let aligned = align_fields(entries, priors);
             if aligned.values().all(|item| item.ty() == *ty) { Value::map(ty.clone(), aligned) } else { value.clone() }
         }
         _ => return value.clone(),
@@ -46,7 +46,7 @@ fn is_rounded(number: &denobridge_core::cty::Number, exact: &denobridge_core::ct
     number != exact && super::inputs::exact(exact.to_f64()).as_ref() == Some(number)
 }
 
-fn align_each(items: &[Value], prior: &Value) -> Vec<Value> {
+fn align_elements(items: &[Value], prior: &Value) -> Vec<Value> {
     let priors = prior.as_elements().unwrap_or_default();
     items
         .iter()
@@ -56,7 +56,7 @@ fn align_each(items: &[Value], prior: &Value) -> Vec<Value> {
 }
 
 /// Pulumi omits null entries, so an absent entry stands for a stored null.
-fn align_named(entries: &Entries, priors: &Entries) -> Entries {
+fn align_fields(entries: &Entries, priors: &Entries) -> Entries {
     let nulls = priors.iter().filter(|(_, prior)| prior.is_null()).map(|(key, null)| (Arc::clone(key), null.clone()));
     let given = entries.iter().map(|(key, value)| {
         let aligned = priors.get(key).map_or_else(|| value.clone(), |prior| with_prior(value, prior));
@@ -68,21 +68,21 @@ fn align_named(entries: &Entries, priors: &Entries) -> Entries {
 type Entries = BTreeMap<Arc<str>, Value>;
 
 /// Aligns a tuple's elements, then converts it to the prior collection type if possible.
-fn align_items(items: &[Value], prior: &Value) -> Value {
+fn align_tuple(items: &[Value], prior: &Value) -> Value {
     if let ValueKind::Set(..) = prior.kind() {
         return retyped(&Value::tuple(items.iter().cloned()), &prior.ty())
             .unwrap_or_else(|| Value::tuple(items.to_vec()));
     }
-    let aligned = Value::tuple(align_each(items, prior));
+    let aligned = Value::tuple(align_elements(items, prior));
     match prior.kind() {
         ValueKind::List(..) => retyped(&aligned, &prior.ty()).unwrap_or(aligned),
         _ => aligned,
     }
 }
 
-fn align_entries(entries: &Entries, prior: &Value) -> Value {
+fn align_object(entries: &Entries, prior: &Value) -> Value {
     let Some(priors) = prior.as_entries() else { return Value::object(entries.clone()) };
-    let aligned = Value::object(align_named(entries, priors));
+    let aligned = Value::object(align_fields(entries, priors));
     match prior.kind() {
         ValueKind::Map(..) => retyped(&aligned, &prior.ty()).unwrap_or(aligned),
         _ => aligned,
@@ -97,10 +97,10 @@ pub fn retyped(value: &Value, ty: &Type) -> Option<Value> {
         (ValueKind::Null(Type::Dynamic), ty) => Value::null(ty.clone()),
         (ValueKind::Unknown(Type::Dynamic, _), ty) => Value::unknown(ty.clone()),
         (ValueKind::Tuple(items) | ValueKind::List(_, items), Type::List(element)) => {
-            Value::list((**element).clone(), retype_each(items, element)?)
+            Value::list((**element).clone(), retype_elements(items, element)?)
         }
         (ValueKind::Tuple(items) | ValueKind::List(_, items) | ValueKind::Set(_, items), Type::Set(element)) => {
-            Value::set((**element).clone(), retype_each(items, element)?)
+            Value::set((**element).clone(), retype_elements(items, element)?)
         }
         (ValueKind::Tuple(items), Type::Tuple(types)) if items.len() == types.len() => {
             let items = items.iter().zip(types.iter()).map(|(item, ty)| retyped(item, ty));
@@ -122,7 +122,7 @@ pub fn retyped(value: &Value, ty: &Type) -> Option<Value> {
     Some(retyped.with_marks(value.marks()))
 }
 
-fn retype_each(items: &[Value], element: &Type) -> Option<Vec<Value>> {
+fn retype_elements(items: &[Value], element: &Type) -> Option<Vec<Value>> {
     items.iter().map(|item| retyped(item, element)).collect()
 }
 

@@ -28,7 +28,7 @@ pub fn root(properties: &PropertyMap, names: &ObjectNames, origin: Origin) -> (V
             let property = match origin {
                 Origin::Program if field.is_id => None,
                 Origin::State if field.write_only => None,
-                _ => lookup(properties, names, field),
+                _ => find_property(properties, names, field),
             };
             let value = field_value(field, property, origin).unwrap_or_else(|error| {
                 errors.push(error.prepend_key(&field.pulumi));
@@ -44,7 +44,11 @@ pub fn root(properties: &PropertyMap, names: &ObjectNames, origin: Origin) -> (V
 }
 
 /// Finds a field's property under its current name or, if that is unset, its [old name](ObjectNames::old_name).
-pub(crate) fn lookup<'p>(properties: &'p PropertyMap, names: &ObjectNames, field: &Field) -> Option<&'p PropertyValue> {
+pub(crate) fn find_property<'p>(
+    properties: &'p PropertyMap,
+    names: &ObjectNames,
+    field: &Field,
+) -> Option<&'p PropertyValue> {
     let current = properties.get(&*field.pulumi);
     current.filter(|value| !value.is_null()).or_else(|| properties.get(names.old_name(field)?)).or(current)
 }
@@ -314,10 +318,11 @@ fn convert_object(value: &PropertyValue, names: &ObjectNames, origin: Origin) ->
     {
         return Err(error);
     }
-    let attributes = names.fields().map(|field| match field_value(field, lookup(entries, names, field), origin) {
-        Ok(value) => Ok((Arc::clone(&field.terraform), value)),
-        Err(error) => Err(error.prepend_key(&field.pulumi)),
-    });
+    let attributes =
+        names.fields().map(|field| match field_value(field, find_property(entries, names, field), origin) {
+            Ok(value) => Ok((Arc::clone(&field.terraform), value)),
+            Err(error) => Err(error.prepend_key(&field.pulumi)),
+        });
     Ok(Value::object(attributes.collect::<Result<Vec<_>, _>>()?))
 }
 

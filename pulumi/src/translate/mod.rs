@@ -62,7 +62,7 @@ pub enum TranslateProblem {
         found: usize,
     },
     /// There is no such property.
-    #[error("unknown property{}", suggestion(.name, .known))]
+    #[error("unknown property{}", format_suggestion(.name, .known))]
     UnknownProperty {
         /// The name.
         name: String,
@@ -83,7 +83,7 @@ pub enum TranslateProblem {
     Unsupported(&'static str, &'static str),
 }
 
-fn suggestion(name: &str, known: &[String]) -> String {
+fn format_suggestion(name: &str, known: &[String]) -> String {
     if known.is_empty() {
         return String::new();
     }
@@ -115,6 +115,6 @@ impl TranslateError {
     /// The path of the invalid value.
     #[must_use]
     pub fn path(&self) -> PropertyPath {
-        self.trail.path()
+        self.trail.to_path()
     }
 }

@@ -31,16 +31,16 @@ pub fn field_property(field: &Field, object: &Value) -> Option<PropertyValue> {
         return None;
     }
     let value = object.attribute(&field.terraform)?;
-    let is_nothing = matches!(field.source, Source::Block(_)) && value.is_known() && is_empty(value, field);
+    let is_nothing = matches!(field.source, Source::Block(_)) && value.is_known() && is_empty_collection(value, field);
     if value.is_null() || (is_nothing && !field.kept_empty) {
         return None;
     }
     let property = if field.flattened && value.is_known() {
         let element = field.shape.element().unwrap_or(&Shape::Dynamic);
         let only = value.as_elements().and_then(<[Value]>::first)?;
-        convert_with_secrecy(only, element).into_secret_if(!value.marks().is_empty())
+        convert_value(only, element).into_secret_if(!value.marks().is_empty())
     } else {
-        convert_with_secrecy(value, &field.shape)
+        convert_value(value, &field.shape)
     };
     Some(property.into_secret_if(field.sensitive))
 }
@@ -48,25 +48,25 @@ pub fn field_property(field: &Field, object: &Value) -> Option<PropertyValue> {
 /// Converts a standalone value to the field's property, even if it is null.
 #[must_use]
 pub fn only(field: &Field, value: &Value) -> (String, PropertyValue) {
-    (field.pulumi.to_string(), convert_with_secrecy(value, &field.shape))
+    (field.pulumi.to_string(), convert_value(value, &field.shape))
 }
 
 /// Converts a value without translating its Terraform names.
 #[must_use]
 pub fn as_it_is(value: &Value) -> PropertyValue {
-    convert_with_secrecy(value, &Shape::Dynamic)
+    convert_value(value, &Shape::Dynamic)
 }
 
-fn is_empty(value: &Value, field: &Field) -> bool {
+fn is_empty_collection(value: &Value, field: &Field) -> bool {
     !matches!(field.shape, Shape::Object(_)) && value.children().next().is_none()
 }
 
 /// Converts a value, wrapping it as a secret if it is marked.
-fn convert_with_secrecy(value: &Value, shape: &Shape) -> PropertyValue {
-    convert_plain(value, shape).into_secret_if(!value.marks().is_empty())
+fn convert_value(value: &Value, shape: &Shape) -> PropertyValue {
+    convert_unmarked(value, shape).into_secret_if(!value.marks().is_empty())
 }
 
-fn convert_plain(value: &Value, shape: &Shape) -> PropertyValue {
+fn convert_unmarked(value: &Value, shape: &Shape) -> PropertyValue {
     match value.kind() {
         ValueKind::Null(_) => PropertyValue::Null,
         ValueKind::Unknown(..) => PropertyValue::Unknown,
@@ -74,16 +74,12 @@ fn convert_plain(value: &Value, shape: &Shape) -> PropertyValue {
         ValueKind::Number(number) => convert_number(number),
         ValueKind::String(text) => PropertyValue::String(text.to_string()),
         ValueKind::List(_, items) | ValueKind::Set(_, items) | ValueKind::Tuple(items) => PropertyValue::Array(
-            items
-                .iter()
-                .enumerate()
-                .map(|(index, item)| convert_with_secrecy(item, element_shape(shape, index)))
-                .collect(),
+            items.iter().enumerate().map(|(index, item)| convert_value(item, element_shape(shape, index))).collect(),
         ),
         ValueKind::Map(_, entries) => PropertyValue::Object(
             entries
                 .iter()
-                .map(|(key, value)| (key.to_string(), convert_with_secrecy(value, element_shape(shape, 0))))
+                .map(|(key, value)| (key.to_string(), convert_value(value, element_shape(shape, 0))))
                 .collect(),
         ),
         ValueKind::Object(attributes) => match shape {
@@ -92,7 +88,7 @@ fn convert_plain(value: &Value, shape: &Shape) -> PropertyValue {
             shape => PropertyValue::Object(
                 attributes
                     .iter()
-                    .map(|(key, value)| (key.to_string(), convert_with_secrecy(value, element_shape(shape, 0))))
+                    .map(|(key, value)| (key.to_string(), convert_value(value, element_shape(shape, 0))))
                     .collect(),
             ),
         },

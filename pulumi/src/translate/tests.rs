@@ -17,7 +17,7 @@ pub(crate) fn attribute(name: &str, ty: Type) -> Attribute {
 }
 
 /// The name table of a block.
-pub(crate) fn names(block: Block) -> Arc<ObjectNames> {
+pub(crate) fn object_names(block: Block) -> Arc<ObjectNames> {
     let schema = ProviderSchema {
         resources: BTreeMap::from([("p_r".into(), Schema { version: 0, block })]),
         ..ProviderSchema::default()
@@ -27,13 +27,13 @@ pub(crate) fn names(block: Block) -> Arc<ObjectNames> {
     Arc::clone(&package.names.resource("p:index:R").expect("the resource").fields)
 }
 
-pub(crate) fn nested(name: &str, nesting: Nesting, attributes: Vec<Attribute>) -> NestedBlock {
+pub(crate) fn nested_block(name: &str, nesting: Nesting, attributes: Vec<Attribute>) -> NestedBlock {
     let block = Block { attributes, ..Block::default() };
     NestedBlock { name: name.into(), nesting, block, min_items: 0, max_items: 0 }
 }
 
 /// One of everything.
-fn full_block() -> Block {
+fn sample_block() -> Block {
     let object = Type::object([("inner_name", Type::String), ("count", Type::Number)]);
     Block {
         attributes: vec![
@@ -49,12 +49,12 @@ fn full_block() -> Block {
             Attribute { sensitive: true, ..attribute("hidden", Type::Dynamic) },
         ],
         blocks: vec![
-            nested("one_block", Nesting::Single, vec![attribute("in_one", Type::Bool)]),
-            nested("group_block", Nesting::Group, vec![attribute("in_group", Type::Bool)]),
-            nested("list_block", Nesting::List, vec![attribute("in_list", Type::Number)]),
-            nested("set_block", Nesting::Set, vec![attribute("in_set", Type::String)]),
-            nested("map_block", Nesting::Map, vec![attribute("in_map", Type::String)]),
-            nested("open_block", Nesting::List, vec![attribute("in_open", Type::Dynamic)]),
+            nested_block("one_block", Nesting::Single, vec![attribute("in_one", Type::Bool)]),
+            nested_block("group_block", Nesting::Group, vec![attribute("in_group", Type::Bool)]),
+            nested_block("list_block", Nesting::List, vec![attribute("in_list", Type::Number)]),
+            nested_block("set_block", Nesting::Set, vec![attribute("in_set", Type::String)]),
+            nested_block("map_block", Nesting::Map, vec![attribute("in_map", Type::String)]),
+            nested_block("open_block", Nesting::List, vec![attribute("in_open", Type::Dynamic)]),
         ],
         ..Block::default()
     }
@@ -144,8 +144,8 @@ fn any_dynamic() -> BoxedStrategy<Value> {
         .boxed()
 }
 
-fn any_full_state() -> impl Strategy<Value = Value> {
-    let block = full_block();
+fn any_sample_state() -> impl Strategy<Value = Value> {
+    let block = sample_block();
     let attributes = block
         .attributes
         .iter()
@@ -190,7 +190,7 @@ fn erase_null_types(value: &Value) -> Value {
     if hidden { value.with_attribute("hidden", Value::null(Type::Dynamic)) } else { value }
 }
 
-fn mark_hidden_secret(value: &Value) -> Value {
+fn mark_sensitive_attribute(value: &Value) -> Value {
     match value.attribute("hidden") {
         Some(hidden) if !hidden.is_null() => {
             let hidden = hidden.clone().with_marks(Marks::SECRET);
@@ -202,8 +202,8 @@ fn mark_hidden_secret(value: &Value) -> Value {
 
 proptest! {
     #[test]
-    fn stored_state_round_trips(value in any_full_state()) {
-        let names = names(full_block());
+    fn stored_state_round_trips(value in any_sample_state()) {
+        let names = object_names(sample_block());
         let secret = names.fields().any(|field| {
             value.attribute(&field.terraform).is_some_and(|part| {
                 !part.is_null() && (field.sensitive || !part.marks_deep().is_empty())
@@ -221,13 +221,13 @@ proptest! {
         prop_assert_eq!(read.problems, vec![]);
         prop_assert_eq!(read.kept, kept);
         // A null of the whole attribute has no type worth keeping; a sensitive attribute is always a secret.
-        let expected = mark_hidden_secret(&erase_null_types(&value));
+        let expected = mark_sensitive_attribute(&erase_null_types(&value));
         prop_assert!(read.value == expected, "{:?} is not {:?}", read.value.without_marks_deep(), expected.without_marks_deep());
     }
 
     #[test]
-    fn aligned_inputs_match_original_state(value in any_full_state()) {
-        let names = names(full_block());
+    fn aligned_inputs_match_original_state(value in any_sample_state()) {
+        let names = object_names(sample_block());
         let value = value.without_marks_deep();
         let properties: PropertyMap = outputs::root(&value, &names)
             .into_iter()
@@ -255,7 +255,7 @@ proptest! {
 }
 
 fn translate_property(name: &str, property: PropertyValue) -> Result<Value, String> {
-    let names = names(full_block());
+    let names = object_names(sample_block());
     let (value, errors) = inputs::root(&BTreeMap::from([(name.to_owned(), property)]), &names, inputs::Origin::Program);
     match errors.first() {
         Some(error) => Err(format!("{}: {error}", error.path())),
@@ -295,7 +295,7 @@ fn preserves_nested_secrets_and_unknowns() {
 
 #[test]
 fn converts_absent_and_unknown_blocks() {
-    let (value, _) = inputs::root(&PropertyMap::new(), &names(full_block()), inputs::Origin::Program);
+    let (value, _) = inputs::root(&PropertyMap::new(), &object_names(sample_block()), inputs::Origin::Program);
     assert!(value.attribute("one_block").is_some_and(Value::is_null));
     assert_eq!(value.attribute("group_block"), Some(&Value::object([("in_group", Value::null(Type::Bool))])));
     assert!(

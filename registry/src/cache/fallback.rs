@@ -4,21 +4,21 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::Record;
+use super::InstallRecord;
 use crate::hashes::Sum;
 
 /// An optional second folder for records. Its records only save hashing; they never define the expected checksums.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Fallback(pub(crate) Option<PathBuf>);
+pub(crate) struct FallbackStore(pub(crate) Option<PathBuf>);
 
-impl Fallback {
+impl FallbackStore {
     /// The record stored in place of `primary`, or an empty record.
-    pub(super) fn read(&self, primary: &Path) -> Record {
-        self.path(primary).and_then(|path| Record::read(&path)).unwrap_or_default()
+    pub(super) fn read(&self, primary: &Path) -> InstallRecord {
+        self.path(primary).and_then(|path| InstallRecord::read(&path)).unwrap_or_default()
     }
 
     /// Writes a record to `primary`, or to this folder if that fails.
-    pub(super) fn write(&self, primary: &Path, record: &Record) {
+    pub(super) fn write(&self, primary: &Path, record: &InstallRecord) {
         if write(primary, record).is_err()
             && let Some(path) = self.path(primary)
             && self.read(primary) != *record
@@ -29,16 +29,16 @@ impl Fallback {
     }
 
     fn path(&self, primary: &Path) -> Option<PathBuf> {
-        Some(self.0.as_ref()?.join(record_name(primary)))
+        Some(self.0.as_ref()?.join(record_file_name(primary)))
     }
 }
 
 /// The file name of a record that is keyed by `path`.
-pub(super) fn record_name(path: &Path) -> String {
+pub(super) fn record_file_name(path: &Path) -> String {
     format!("{}.json", Sum::of(path.as_os_str().as_encoded_bytes()))
 }
 
-fn write(path: &Path, record: &Record) -> io::Result<()> {
+fn write(path: &Path, record: &InstallRecord) -> io::Result<()> {
     path.parent().map_or(Ok(()), fs::create_dir_all)?;
     record.write(path)
 }

@@ -17,21 +17,21 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Released on drop or when the process exits.
 #[derive(Debug)]
-pub(crate) struct Lock {
+pub(crate) struct InstallLock {
     _heartbeat: Heartbeat,
     _theirs: File,
     _ours: File,
 }
 
-impl Lock {
+impl InstallLock {
     pub(super) async fn acquire(ours: &Path, theirs: &Path, limit: Duration) -> Result<Self, InstallError> {
         let both = async {
-            let file = wait_for(ours, |file| match file.try_lock() {
+            let file = wait_for_lock(ours, |file| match file.try_lock() {
                 Ok(()) => Ok(true),
                 Err(TryLockError::WouldBlock) => Ok(false),
                 Err(TryLockError::Error(error)) => Err(error),
             });
-            let (_ours, _theirs) = (file.await?, wait_for(theirs, try_go_lock).await?);
+            let (_ours, _theirs) = (file.await?, wait_for_lock(theirs, try_go_lock).await?);
             Ok(Self { _heartbeat: Heartbeat::start(ours.to_owned()), _theirs, _ours })
         };
         let late = || Err(InstallError::Locked { path: ours.to_owned(), limit });
@@ -39,7 +39,7 @@ impl Lock {
     }
 }
 
-async fn wait_for(path: &Path, try_lock: impl Fn(&File) -> io::Result<bool>) -> Result<File, InstallError> {
+async fn wait_for_lock(path: &Path, try_lock: impl Fn(&File) -> io::Result<bool>) -> Result<File, InstallError> {
     let file = OpenOptions::new().create(true).truncate(false).read(true).write(true).open(path);
     let file = file.map_err(InstallError::io(path))?;
     while !try_lock(&file).map_err(InstallError::io(path))? {

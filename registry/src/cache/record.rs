@@ -7,8 +7,8 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-use super::file_name::FileName;
-use super::unpack::{Contents, hash_file};
+use super::entry_path::EntryPath;
+use super::unpack::{ArchiveHashes, hash_file};
 use crate::error::InstallError;
 use crate::hashes::{PackageHash, Sum};
 use crate::stamp::FileStamp;
@@ -18,7 +18,7 @@ const FORMAT_VERSION: u32 = 1;
 
 /// A provider's files.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Record {
+pub(crate) struct InstallRecord {
     form: u32,
     /// The hash of the source archive, if any.
     pub(crate) archive: Option<PackageHash>,
@@ -30,7 +30,7 @@ pub(crate) struct Record {
     /// The `h1:` hash of the source archive's entries, if any.
     #[serde(default)]
     hash_of_entries: Option<PackageHash>,
-    files: BTreeMap<FileName, FileRecord>,
+    files: BTreeMap<EntryPath, FileRecord>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,16 +40,16 @@ struct FileRecord {
 }
 
 /// How files compare to their record.
-pub(super) enum State {
+pub(super) enum Freshness {
     Unchanged,
     /// Only metadata changed. Contains the updated record.
-    MetadataChanged(Record),
+    MetadataChanged(InstallRecord),
     Changed(String),
 }
 
-impl Record {
+impl InstallRecord {
     /// Creates a record from known checksums.
-    pub(super) fn from_contents(contents: Contents, folder: &Path) -> Result<Self, InstallError> {
+    pub(super) fn from_contents(contents: ArchiveHashes, folder: &Path) -> Result<Self, InstallError> {
         let mut files = BTreeMap::new();
         for (name, sum) in contents.files {
             let path = name.to_path(folder);
@@ -87,37 +87,37 @@ impl Record {
     }
 
     /// The hashes of this installation only.
-    pub(crate) fn own_hashes(&self) -> Vec<PackageHash> {
+    pub(crate) fn package_hashes(&self) -> Vec<PackageHash> {
         self.archive.into_iter().chain([self.content_hash()]).collect()
     }
 
     /// Every hash that identifies this installation.
-    pub(crate) fn matching_hashes(&self) -> Vec<PackageHash> {
-        let mut hashes = self.own_hashes();
+    pub(crate) fn accepted_hashes(&self) -> Vec<PackageHash> {
+        let mut hashes = self.package_hashes();
         hashes.extend(self.hash_of_entries);
         hashes.dedup();
         hashes
     }
 
     /// Compares a folder with the record, reading only files whose metadata changed.
-    pub(super) fn compare(&self, folder: &Path, fallback: &Self) -> Result<State, InstallError> {
+    pub(super) fn compare(&self, folder: &Path, fallback: &Self) -> Result<Freshness, InstallError> {
         let (now, is_new) = self.refresh(folder, fallback)?;
         if !is_new {
-            return Ok(State::Unchanged);
+            return Ok(Freshness::Unchanged);
         }
         for (name, file) in &self.files {
             match now.files.get(name) {
-                None => return Ok(State::Changed(format!("{name} is missing"))),
+                None => return Ok(Freshness::Changed(format!("{name} is missing"))),
                 Some(found) if found.sum != file.sum => {
                     let change = format!("{name} has SHA-256 {}, expected {}", found.sum, file.sum);
-                    return Ok(State::Changed(change));
+                    return Ok(Freshness::Changed(change));
                 }
                 Some(_) => {}
             }
         }
         match now.files.keys().find(|name| !self.files.contains_key(*name)) {
-            Some(name) => Ok(State::Changed(format!("{name} was added"))),
-            None => Ok(State::MetadataChanged(now)),
+            Some(name) => Ok(Freshness::Changed(format!("{name} was added"))),
+            None => Ok(Freshness::MetadataChanged(now)),
         }
     }
 
@@ -126,7 +126,7 @@ impl Record {
     pub(super) fn refresh(&self, folder: &Path, fallback: &Self) -> Result<(Self, bool), InstallError> {
         let mut now = Self { form: FORMAT_VERSION, files: BTreeMap::new(), ..self.clone() };
         let mut names = Vec::new();
-        list_files(folder, &FileName::default(), &mut names)?;
+        list_files(folder, &EntryPath::default(), &mut names)?;
         for name in names {
             let path = name.to_path(folder);
             // Follow symbolic links, as execution does.
@@ -150,7 +150,7 @@ impl Record {
 }
 
 /// The paths of all files below a folder.
-fn list_files(folder: &Path, prefix: &FileName, names: &mut Vec<FileName>) -> Result<(), InstallError> {
+fn list_files(folder: &Path, prefix: &EntryPath, names: &mut Vec<EntryPath>) -> Result<(), InstallError> {
     let io = |error| InstallError::io(folder)(error);
     for entry in fs::read_dir(folder).map_err(io)? {
         let entry = entry.map_err(io)?;

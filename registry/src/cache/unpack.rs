@@ -14,7 +14,7 @@ use zip::read::Config;
 use zip::unstable::read::ZipIterable;
 use zip::{System, ZipArchive};
 
-use super::file_name::FileName;
+use super::entry_path::EntryPath;
 use crate::error::InstallError;
 use crate::executable;
 use crate::hashes::{PackageHash, Sum};
@@ -30,14 +30,14 @@ pub(crate) struct Unpacker<'a> {
 }
 
 /// The checksums of an archive's content.
-pub(crate) struct Contents {
-    pub(super) files: BTreeMap<FileName, Sum>,
+pub(crate) struct ArchiveHashes {
+    pub(super) files: BTreeMap<EntryPath, Sum>,
     /// The `h1:` hash that Terraform computes without unpacking, and that mirrors publish. It covers every entry under its
     /// literal name, so it differs from the hash of the unpacked files if there are directory entries or `./` prefixes.
     pub(super) hash_of_entries: PackageHash,
 }
 
-impl Contents {
+impl ArchiveHashes {
     /// The `h1:` hashes of the package, unpacked and packed.
     pub(crate) fn hashes(&self) -> [PackageHash; 2] {
         [PackageHash::from_entries(self.files.iter().map(|(name, sum)| (name.as_bytes(), *sum))), self.hash_of_entries]
@@ -46,10 +46,10 @@ impl Contents {
 
 impl Unpacker<'_> {
     /// Hashes the archive's entries, and writes them to `folder` if one is given.
-    pub(crate) fn read(&self, archive: &mut File, folder: Option<&Path>) -> Result<Contents, InstallError> {
-        let mut zip = ZipArchive::new(&mut *archive).map_err(|error| self.invalid(error))?;
+    pub(crate) fn unpack(&self, archive: &mut File, folder: Option<&Path>) -> Result<ArchiveHashes, InstallError> {
+        let mut zip = ZipArchive::new(&mut *archive).map_err(|error| self.invalid_archive(error))?;
         if zip.len() > MAX_PACKAGE_FILES {
-            return Err(self.invalid(format!("the archive contains more than {MAX_PACKAGE_FILES} files")));
+            return Err(self.invalid_archive(format!("the archive contains more than {MAX_PACKAGE_FILES} files")));
         }
         if let Some(folder) = folder {
             fs::create_dir(folder).map_err(InstallError::io(folder))?;
@@ -57,21 +57,23 @@ impl Unpacker<'_> {
         let (mut files, mut entries) = (BTreeMap::new(), BTreeMap::new());
         let mut left = self.max_bytes;
         for index in 0..zip.len() {
-            let mut entry = zip.by_index(index).map_err(|error| self.invalid(error))?;
+            let mut entry = zip.by_index(index).map_err(|error| self.invalid_archive(error))?;
             let given = entry.name_raw().to_vec();
             let is_directory = given.ends_with(b"/") || is_directory(entry.system(), entry.external_attributes());
-            let name = FileName::from_entry_name(&given, cfg!(windows));
+            let name = EntryPath::from_entry_name(&given, cfg!(windows));
             let Some(name) = name.filter(|name| is_directory || !name.as_bytes().is_empty()) else {
-                return Err(self.invalid(format!("invalid file name {:?}", String::from_utf8_lossy(&given))));
+                return Err(self.invalid_archive(format!("invalid file name {:?}", String::from_utf8_lossy(&given))));
             };
             let path = folder.map(|folder| name.to_path(folder));
             let sum = match &path {
                 Some(path) if !is_directory => {
-                    let mode =
-                        mode(entry.unix_mode(), executable::is_provider_file(&name.to_string(), self.provider_type));
-                    self.write(&mut entry, path, mode, &mut left)?
+                    let mode = normalize_mode(
+                        entry.unix_mode(),
+                        executable::is_provider_file(&name.to_string(), self.provider_type),
+                    );
+                    self.extract_file(&mut entry, path, mode, &mut left)?
                 }
-                _ => self.copy(&mut entry, &mut io::sink(), Path::new(self.place), &mut left)?,
+                _ => self.copy_and_hash(&mut entry, &mut io::sink(), Path::new(self.place), &mut left)?,
             };
             if !is_directory {
                 files.insert(name, sum);
@@ -81,30 +83,31 @@ impl Unpacker<'_> {
             entries.insert(given, sum);
         }
         let hash_of_entries = self.hash_entries(archive, &entries)?;
-        Ok(Contents { files, hash_of_entries })
+        Ok(ArchiveHashes { files, hash_of_entries })
     }
 
     /// Terraform hashes a repeated name once per occurrence. `ZipArchive` hides repetitions, so this lists the names again.
     fn hash_entries(&self, archive: &mut File, sums: &BTreeMap<Vec<u8>, Sum>) -> Result<PackageHash, InstallError> {
-        let mut directory = ZipIterable::try_new(archive, Config::default()).map_err(|error| self.invalid(error))?;
+        let mut directory =
+            ZipIterable::try_new(archive, Config::default()).map_err(|error| self.invalid_archive(error))?;
         let mut entries = Vec::new();
-        for entry in directory.files().map_err(|error| self.invalid(error))? {
-            let entry = entry.map_err(|error| self.invalid(error))?;
+        for entry in directory.files().map_err(|error| self.invalid_archive(error))? {
+            let entry = entry.map_err(|error| self.invalid_archive(error))?;
             let (name, sum) = sums
                 .get_key_value(entry.name_raw())
-                .ok_or_else(|| self.invalid("the archive has conflicting lists of files"))?;
+                .ok_or_else(|| self.invalid_archive("the archive has conflicting lists of files"))?;
             entries.push((name.as_slice(), *sum));
         }
         Ok(PackageHash::from_entries(entries))
     }
 
-    fn write(&self, entry: &mut impl Read, path: &Path, mode: u32, left: &mut u64) -> Result<Sum, InstallError> {
+    fn extract_file(&self, entry: &mut impl Read, path: &Path, mode: u32, left: &mut u64) -> Result<Sum, InstallError> {
         let io = |error| InstallError::io(path)(error);
         if let Some(parent) = path.parent() {
             fs::create_dir_all(parent).map_err(InstallError::io(parent))?;
         }
         let mut file = File::create(path).map_err(io)?;
-        let sum = self.copy(entry, &mut file, path, left)?;
+        let sum = self.copy_and_hash(entry, &mut file, path, left)?;
         set_mode(&file, mode).map_err(io)?;
         // Sync before the rename, so that a crash cannot leave a partial installation.
         file.sync_all().map_err(io)?;
@@ -112,7 +115,7 @@ impl Unpacker<'_> {
     }
 
     /// Copies and hashes an entry, and subtracts its size from `left`. Write errors name `path`.
-    fn copy(
+    fn copy_and_hash(
         &self,
         from: &mut impl Read,
         to: &mut impl Write,
@@ -127,7 +130,7 @@ impl Unpacker<'_> {
                 Ok(0) => return Ok(Sum(sum.finalize().into())),
                 Ok(length) => &buffer[..length],
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
-                Err(error) => return Err(self.invalid(error)),
+                Err(error) => return Err(self.invalid_archive(error)),
             };
             *left = left.checked_sub(chunk.len() as u64).ok_or_else(too_large)?;
             sum.update(chunk);
@@ -135,7 +138,7 @@ impl Unpacker<'_> {
         }
     }
 
-    fn invalid(&self, reason: impl Display) -> InstallError {
+    fn invalid_archive(&self, reason: impl Display) -> InstallError {
         InstallError::Archive { place: self.place.to_owned(), reason: reason.to_string() }
     }
 }
@@ -150,7 +153,7 @@ fn is_directory(system: System, attributes: u32) -> bool {
 }
 
 /// The archived mode plus owner read and write. Archives created on Windows have no executable bits.
-fn mode(archived: Option<u32>, is_executable: bool) -> u32 {
+fn normalize_mode(archived: Option<u32>, is_executable: bool) -> u32 {
     let mode = archived.unwrap_or(0o644) & 0o755 | 0o600;
     if is_executable { mode | 0o755 } else { mode }
 }
@@ -179,10 +182,10 @@ mod tests {
 
     #[test]
     fn normalizes_file_modes() {
-        assert_eq!(mode(Some(0o100_755), false), 0o755);
-        assert_eq!(mode(Some(0o100_444), false), 0o644);
-        assert_eq!(mode(Some(0o106_777), false), 0o755);
-        assert_eq!(mode(None, false), 0o644);
-        assert_eq!(mode(None, true), 0o755);
+        assert_eq!(normalize_mode(Some(0o100_755), false), 0o755);
+        assert_eq!(normalize_mode(Some(0o100_444), false), 0o644);
+        assert_eq!(normalize_mode(Some(0o106_777), false), 0o755);
+        assert_eq!(normalize_mode(None, false), 0o644);
+        assert_eq!(normalize_mode(None, true), 0o755);
     }
 }

@@ -4,19 +4,19 @@ use std::collections::BTreeMap;
 
 pub(crate) use denobridge_download::Token;
 
-use super::document::Body;
+use super::ast::Body;
 use crate::address::normalize_hostname;
 use crate::environment::Environment;
 
-const PREFIX: &str = "TF_TOKEN_";
+const TOKEN_ENV_PREFIX: &str = "TF_TOKEN_";
 
 /// Tokens by hostname.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Tokens {
+pub(crate) struct TokenStore {
     by_host: BTreeMap<String, Token>,
 }
 
-impl Tokens {
+impl TokenStore {
     /// Returns the token for a normalized hostname.
     pub(crate) fn for_host(&self, host: &str) -> Option<&Token> {
         self.by_host.get(host)
@@ -34,46 +34,46 @@ impl Tokens {
     }
 
     /// Adds tokens from variables, which take precedence over files. Invalid hostnames are ignored.
-    pub(super) fn add_variables(&mut self, environment: &Environment) {
-        for (name, token) in environment.with_prefix(PREFIX) {
-            if let Ok(host) = normalize_hostname(&decode(name))
+    pub(super) fn add_from_env(&mut self, environment: &Environment) {
+        for (name, token) in environment.variables_with_prefix(TOKEN_ENV_PREFIX) {
+            if let Ok(host) = normalize_hostname(&decode_hostname(name))
                 && !token.is_empty()
             {
-                self.by_host.insert(host, Token::new(token, format!("the variable {PREFIX}{name}")));
+                self.by_host.insert(host, Token::new(token, format!("the variable {TOKEN_ENV_PREFIX}{name}")));
             }
         }
     }
 }
 
 /// In variable names, two underscores encode a dash and one encodes a dot.
-fn decode(name: &str) -> String {
+fn decode_hostname(name: &str) -> String {
     name.replace("__", "-").replace('_', ".")
 }
 
 /// The token variable for a host. A host with a port has none, because names cannot contain a colon.
-pub(crate) fn token_variable(host: &str) -> Option<String> {
+pub(crate) fn token_env_var(host: &str) -> Option<String> {
     let ascii = idna::domain_to_ascii(host).unwrap_or_else(|_| host.to_owned());
-    (!ascii.contains(':')).then(|| format!("{PREFIX}{}", ascii.replace('-', "__").replace('.', "_")))
+    (!ascii.contains(':')).then(|| format!("{TOKEN_ENV_PREFIX}{}", ascii.replace('-', "__").replace('.', "_")))
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::document;
+    use super::super::ast;
     use super::*;
     use std::path::Path;
 
-    fn tokens(variables: &[(&str, &str)], files: &[(&str, &str)]) -> Tokens {
-        let mut tokens = Tokens::default();
+    fn tokens(variables: &[(&str, &str)], files: &[(&str, &str)]) -> TokenStore {
+        let mut tokens = TokenStore::default();
         for (name, text) in files {
-            let body = document::read(Path::new(name), text).unwrap();
+            let body = ast::read(Path::new(name), text).unwrap();
             tokens.add_file(&body, name).unwrap();
         }
         let owned = variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-        tokens.add_variables(&Environment::new(owned, "."));
+        tokens.add_from_env(&Environment::new(owned, "."));
         tokens
     }
 
-    fn secret(tokens: &Tokens, host: &str) -> Option<String> {
+    fn token_for_host(tokens: &TokenStore, host: &str) -> Option<String> {
         tokens.for_host(host).map(|token| token.secret().to_owned())
     }
 
@@ -82,11 +82,11 @@ mod tests {
         for name in
             ["TF_TOKEN_xn____caf__dma_fr", "TF_TOKEN_xn--caf-dma_fr", "TF_TOKEN_xn--caf-dma.fr", "TF_TOKEN_café_fr"]
         {
-            assert_eq!(secret(&tokens(&[(name, "t")], &[]), "café.fr").as_deref(), Some("t"), "{name}");
+            assert_eq!(token_for_host(&tokens(&[(name, "t")], &[]), "café.fr").as_deref(), Some("t"), "{name}");
         }
-        assert_eq!(token_variable("café.fr").as_deref(), Some("TF_TOKEN_xn____caf__dma_fr"));
-        assert_eq!(token_variable("my-host.example").as_deref(), Some("TF_TOKEN_my__host_example"));
-        assert_eq!(token_variable("my-host.example:8443"), None);
+        assert_eq!(token_env_var("café.fr").as_deref(), Some("TF_TOKEN_xn____caf__dma_fr"));
+        assert_eq!(token_env_var("my-host.example").as_deref(), Some("TF_TOKEN_my__host_example"));
+        assert_eq!(token_env_var("my-host.example:8443"), None);
         let none = tokens(&[("TF_TOKEN_", "t"), ("TF_TOKEN_a___b", "t"), ("TF_TOKEN_empty", "")], &[]);
         assert!(none.for_host("empty").is_none());
     }
@@ -104,9 +104,9 @@ mod tests {
             ),
         ];
         let tokens = tokens(&[("TF_TOKEN_c_example", "five")], &files);
-        assert_eq!(secret(&tokens, "a.example").as_deref(), Some("one"));
-        assert_eq!(secret(&tokens, "b.example").as_deref(), Some("three"));
-        assert_eq!(secret(&tokens, "c.example").as_deref(), Some("five"));
+        assert_eq!(token_for_host(&tokens, "a.example").as_deref(), Some("one"));
+        assert_eq!(token_for_host(&tokens, "b.example").as_deref(), Some("three"));
+        assert_eq!(token_for_host(&tokens, "c.example").as_deref(), Some("five"));
         let shown = format!("{tokens:?}");
         assert!(
             shown.contains("the credentials block in credentials.tfrc.json") && !shown.contains("three"),

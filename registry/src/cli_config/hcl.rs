@@ -8,7 +8,7 @@
 //! value = string | heredoc | number | true | false | "[" { value [ "," ] } "]" | "{" body "}"
 //! ```
 
-use super::document::{Body, Item, Value};
+use super::ast::{Body, Item, Value};
 
 /// The nesting limit, which prevents a stack overflow.
 const MAX_DEPTH: usize = 64;
@@ -31,17 +31,17 @@ impl<'t> Parser<'t> {
         Err(format!("line {}: {what}", self.line))
     }
 
-    fn take(&mut self, bytes: usize) -> &'t str {
+    fn advance(&mut self, bytes: usize) -> &'t str {
         let (taken, rest) = self.rest.split_at(bytes);
         self.line += taken.matches('\n').count();
         self.rest = rest;
         taken
     }
 
-    fn accept(&mut self, sign: &str) -> bool {
+    fn eat(&mut self, sign: &str) -> bool {
         let is_next = self.rest.starts_with(sign);
         if is_next {
-            self.take(sign.len());
+            self.advance(sign.len());
         }
         is_next
     }
@@ -51,12 +51,12 @@ impl<'t> Parser<'t> {
         loop {
             let blank =
                 self.rest.len() - self.rest.trim_start_matches(|c: char| c.is_whitespace() || c == '\u{feff}').len();
-            self.take(blank);
+            self.advance(blank);
             if self.rest.starts_with('#') || self.rest.starts_with("//") {
-                self.take(self.rest.find('\n').unwrap_or(self.rest.len()));
+                self.advance(self.rest.find('\n').unwrap_or(self.rest.len()));
             } else if self.rest.starts_with("/*") {
                 match self.rest.find("*/") {
-                    Some(end) => self.take(end + 2),
+                    Some(end) => self.advance(end + 2),
                     None => return self.error("unterminated comment"),
                 };
             } else {
@@ -65,7 +65,7 @@ impl<'t> Parser<'t> {
         }
     }
 
-    fn nested<T>(&mut self, read: impl FnOnce(&mut Self) -> Result<T, String>) -> Result<T, String> {
+    fn with_depth_limit<T>(&mut self, read: impl FnOnce(&mut Self) -> Result<T, String>) -> Result<T, String> {
         if self.depth == MAX_DEPTH {
             return self.error("the configuration is nested too deeply");
         }
@@ -81,13 +81,13 @@ impl<'t> Parser<'t> {
         loop {
             self.skip_trivia()?;
             match end {
-                Some(end) if self.accept(end) => return Ok(Body { items }),
+                Some(end) if self.eat(end) => return Ok(Body { items }),
                 None if self.rest.is_empty() => return Ok(Body { items }),
                 Some(_) if self.rest.is_empty() => return self.error("unclosed block"),
                 _ => items.push(self.item()?),
             }
             self.skip_trivia()?;
-            self.accept(",");
+            self.eat(",");
         }
     }
 
@@ -96,7 +96,7 @@ impl<'t> Parser<'t> {
         let mut keys = Vec::new();
         loop {
             self.skip_trivia()?;
-            if self.accept("=") {
+            if self.eat("=") {
                 self.skip_trivia()?;
                 break;
             }
@@ -121,7 +121,7 @@ impl<'t> Parser<'t> {
 
     fn word(&mut self) -> &'t str {
         let is_part = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '.' | '+');
-        self.take(self.rest.find(|c| !is_part(c)).unwrap_or(self.rest.len()))
+        self.advance(self.rest.find(|c| !is_part(c)).unwrap_or(self.rest.len()))
     }
 
     fn unexpected<T>(&self, wanted: &str) -> Result<T, String> {
@@ -132,11 +132,11 @@ impl<'t> Parser<'t> {
     }
 
     fn value(&mut self) -> Result<Value, String> {
-        if self.accept("{") {
-            return self.nested(|parser| parser.body(Some("}"))).map(Value::Body);
+        if self.eat("{") {
+            return self.with_depth_limit(|parser| parser.body(Some("}"))).map(Value::Body);
         }
-        if self.accept("[") {
-            return self.nested(Self::list).map(Value::List);
+        if self.eat("[") {
+            return self.with_depth_limit(Self::list).map(Value::List);
         }
         if self.rest.starts_with('"') {
             return self.string().map(Value::String);
@@ -159,31 +159,31 @@ impl<'t> Parser<'t> {
         let mut values = Vec::new();
         loop {
             self.skip_trivia()?;
-            if self.accept("]") {
+            if self.eat("]") {
                 return Ok(values);
             }
             values.push(self.value()?);
             self.skip_trivia()?;
-            if !self.accept(",") && !self.rest.starts_with(']') {
+            if !self.eat(",") && !self.rest.starts_with(']') {
                 return self.unexpected("\",\" or \"]\"");
             }
         }
     }
 
     fn string(&mut self) -> Result<String, String> {
-        self.take(1);
+        self.advance(1);
         let mut text = String::new();
         loop {
             let plain = self.rest.find(['"', '\\', '\n', '$']).unwrap_or(self.rest.len());
-            text.push_str(self.take(plain));
+            text.push_str(self.advance(plain));
             if self.rest.starts_with('$') {
-                text.push_str(self.take(interpolation_length(self.rest).unwrap_or(1)));
+                text.push_str(self.advance(interpolation_length(self.rest).unwrap_or(1)));
                 continue;
             }
-            if self.accept("\"") {
+            if self.eat("\"") {
                 return Ok(text);
             }
-            if !self.accept("\\") {
+            if !self.eat("\\") {
                 return self.error("unterminated string");
             }
             text.push(self.escape_sequence()?);
@@ -192,7 +192,7 @@ impl<'t> Parser<'t> {
 
     fn escape_sequence(&mut self) -> Result<char, String> {
         let Some(sign) = self.rest.chars().next() else { return self.error("unterminated string") };
-        self.take(sign.len_utf8());
+        self.advance(sign.len_utf8());
         let digits = match sign {
             'n' => return Ok('\n'),
             't' => return Ok('\t'),
@@ -206,7 +206,7 @@ impl<'t> Parser<'t> {
         let code = self.rest.get(..digits).and_then(|digits| u32::from_str_radix(digits, 16).ok());
         match code.and_then(char::from_u32) {
             Some(letter) => {
-                self.take(digits);
+                self.advance(digits);
                 Ok(letter)
             }
             None => self.error(&format!("\\{sign} requires {digits} hexadecimal digits")),
@@ -215,16 +215,16 @@ impl<'t> Parser<'t> {
 
     /// Parses a heredoc. `<<-` removes the common indentation.
     fn heredoc(&mut self) -> Result<String, String> {
-        self.take(2);
-        let is_indented = self.accept("-");
+        self.advance(2);
+        let is_indented = self.eat("-");
         let Some(end_of_line) = self.rest.find('\n') else { return self.error("unterminated heredoc") };
-        let mark = self.take(end_of_line + 1).trim();
+        let mark = self.advance(end_of_line + 1).trim();
         let mut lines = Vec::new();
         loop {
             if self.rest.is_empty() {
                 return self.error(&format!("unterminated heredoc: expected {mark:?}"));
             }
-            let line = self.take(self.rest.find('\n').map_or(self.rest.len(), |at| at + 1));
+            let line = self.advance(self.rest.find('\n').map_or(self.rest.len(), |at| at + 1));
             if line.trim() == mark {
                 break;
             }

@@ -6,26 +6,26 @@ use std::path::PathBuf;
 use denobridge_core::url::redact_url;
 use reqwest::Url;
 
-use super::document::{Body, Item, Value};
+use super::ast::{Body, Item, Value};
 use super::oci::RepositoryTemplate;
 use crate::address::{DEFAULT_HOST, ProviderAddress, normalize_hostname, normalize_part};
 use crate::environment::Environment;
 
 /// A parsed `provider_installation` block.
 #[derive(Clone, Debug)]
-pub(crate) struct Installation {
+pub(crate) struct InstallationConfig {
     /// In file order. The first method that has the version is used.
-    pub(crate) methods: Vec<Method>,
+    pub(crate) methods: Vec<InstallationMethod>,
     /// The file, for messages.
     pub(crate) file: String,
 }
 
 /// An installation method and the providers that it applies to.
 #[derive(Clone, Debug)]
-pub(crate) struct Method {
+pub(crate) struct InstallationMethod {
     pub(crate) place: MethodKind,
-    include: Vec<Pattern>,
-    exclude: Vec<Pattern>,
+    include: Vec<ProviderPattern>,
+    exclude: Vec<ProviderPattern>,
 }
 
 /// A source of providers.
@@ -41,24 +41,24 @@ pub(crate) enum MethodKind {
     OciMirror { template: RepositoryTemplate },
 }
 
-impl Method {
+impl InstallationMethod {
     /// Whether the method applies to a provider. `exclude` takes precedence over `include`.
     pub(crate) fn applies_to(&self, address: &ProviderAddress) -> bool {
-        let any_fits = |patterns: &[Pattern]| patterns.iter().any(|pattern| pattern.matches(address));
+        let any_fits = |patterns: &[ProviderPattern]| patterns.iter().any(|pattern| pattern.matches(address));
         !any_fits(&self.exclude) && (self.include.is_empty() || any_fits(&self.include))
     }
 }
 
 /// A provider pattern: `[HOSTNAME/]NAMESPACE/TYPE`, where `*` matches any part.
 #[derive(Clone, Debug)]
-struct Pattern {
+struct ProviderPattern {
     /// `None` matches any value.
     hostname: Option<String>,
     namespace: Option<String>,
     provider_type: Option<String>,
 }
 
-impl Pattern {
+impl ProviderPattern {
     fn parse(text: &str) -> Result<Self, String> {
         let fault = |reason: String| format!("invalid provider pattern {text:?}: {reason}");
         let parts: Vec<&str> = text.split('/').collect();
@@ -94,17 +94,21 @@ impl Pattern {
 pub(crate) type DevOverrides = BTreeMap<ProviderAddress, PathBuf>;
 
 /// Reads the block.
-pub(super) fn read(body: &Body, file: &str, environment: &Environment) -> Result<(Installation, DevOverrides), String> {
-    let mut installation = Installation { methods: Vec::new(), file: file.to_owned() };
+pub(super) fn parse(
+    body: &Body,
+    file: &str,
+    environment: &Environment,
+) -> Result<(InstallationConfig, DevOverrides), String> {
+    let mut installation = InstallationConfig { methods: Vec::new(), file: file.to_owned() };
     let mut overrides = DevOverrides::new();
     for item in &body.items {
         let place = if item.line == 0 { String::new() } else { format!("line {}: ", item.line) };
         let fault = |reason: String| format!("{place}invalid `provider_installation` block: {reason}");
-        for (kind, block) in methods(item).map_err(fault)? {
+        for (kind, block) in method_blocks(item).map_err(fault)? {
             if kind != "dev_overrides" {
-                installation.methods.push(method(kind, block, environment).map_err(fault)?);
+                installation.methods.push(parse_method(kind, block, environment).map_err(fault)?);
             } else if installation.methods.is_empty() {
-                overrides.extend(dev_overrides(block, environment).map_err(fault)?);
+                overrides.extend(parse_dev_overrides(block, environment).map_err(fault)?);
             } else {
                 return Err(fault("dev_overrides must come before all other methods".to_owned()));
             }
@@ -113,7 +117,7 @@ pub(super) fn read(body: &Body, file: &str, environment: &Environment) -> Result
     Ok((installation, overrides))
 }
 
-fn methods(item: &Item) -> Result<Vec<(&str, &Body)>, String> {
+fn method_blocks(item: &Item) -> Result<Vec<(&str, &Body)>, String> {
     let [kind] = item.keys.as_slice() else {
         return Err(format!("the {:?} block must not have labels", item.keys.join(" ")));
     };
@@ -123,13 +127,14 @@ fn methods(item: &Item) -> Result<Vec<(&str, &Body)>, String> {
     Ok(item.value.bodies().into_iter().map(|body| (kind.as_str(), body)).collect())
 }
 
-fn method(kind: &str, block: &Body, environment: &Environment) -> Result<Method, String> {
-    let patterns = |name| block.strings(name)?.into_iter().map(Pattern::parse).collect::<Result<Vec<_>, String>>();
+fn parse_method(kind: &str, block: &Body, environment: &Environment) -> Result<InstallationMethod, String> {
+    let patterns =
+        |name| block.strings(name)?.into_iter().map(ProviderPattern::parse).collect::<Result<Vec<_>, String>>();
     let required = |name| block.string(name)?.ok_or_else(|| format!("{kind} requires {name:?}"));
     let place = match kind {
         "direct" => MethodKind::Direct { download_retries: block.number("download_retry_count")? },
         "network_mirror" => MethodKind::NetworkMirror {
-            url: mirror_url(required("url")?)?,
+            url: parse_mirror_url(required("url")?)?,
             download_retries: block.number("download_retry_count")?,
             trusts_all_hashes: block.boolean("trust_all_hashes")?,
         },
@@ -137,18 +142,19 @@ fn method(kind: &str, block: &Body, environment: &Environment) -> Result<Method,
         "oci_mirror" => {
             let text = block.string("repository_template")?.unwrap_or_default().to_owned();
             MethodKind::OciMirror {
-                template: RepositoryTemplate { text, is_fixed: fixed_parts(&patterns("include")?) },
+                template: RepositoryTemplate { text, is_fixed: fixed_address_parts(&patterns("include")?) },
             }
         }
         _ => return Err(format!("unknown installation method {kind:?}")),
     };
-    Ok(Method { place, include: patterns("include")?, exclude: patterns("exclude")? })
+    Ok(InstallationMethod { place, include: patterns("include")?, exclude: patterns("exclude")? })
 }
 
 /// Whether the patterns name exactly one hostname, namespace and type, respectively. As in OpenTofu, `*` does not count.
-fn fixed_parts(patterns: &[Pattern]) -> [bool; 3] {
-    let is_fixed =
-        |part: fn(&Pattern) -> Option<&String>| patterns.iter().filter_map(part).collect::<BTreeSet<_>>().len() == 1;
+fn fixed_address_parts(patterns: &[ProviderPattern]) -> [bool; 3] {
+    let is_fixed = |part: fn(&ProviderPattern) -> Option<&String>| {
+        patterns.iter().filter_map(part).collect::<BTreeSet<_>>().len() == 1
+    };
     [
         is_fixed(|it| it.hostname.as_ref()),
         is_fixed(|it| it.namespace.as_ref()),
@@ -157,7 +163,7 @@ fn fixed_parts(patterns: &[Pattern]) -> [bool; 3] {
 }
 
 /// Requires TLS, because a mirror may receive tokens, and adds the trailing slash that relative URLs need.
-fn mirror_url(text: &str) -> Result<Url, String> {
+fn parse_mirror_url(text: &str) -> Result<Url, String> {
     let invalid = |reason: &str| format!("the network_mirror URL {:?} {reason}", redact_url(text));
     let mut url = match Url::parse(text) {
         Ok(url) if url.scheme() == "https" => url,
@@ -171,7 +177,7 @@ fn mirror_url(text: &str) -> Result<Url, String> {
     Ok(url)
 }
 
-fn dev_overrides(block: &Body, environment: &Environment) -> Result<DevOverrides, String> {
+fn parse_dev_overrides(block: &Body, environment: &Environment) -> Result<DevOverrides, String> {
     let entry = |item: &Item| match (item.keys.as_slice(), &item.value) {
         ([address], Value::String(folder)) => {
             let address = ProviderAddress::parse(address).map_err(|error| error.to_string())?;
@@ -184,17 +190,17 @@ fn dev_overrides(block: &Body, environment: &Environment) -> Result<DevOverrides
 
 #[cfg(test)]
 mod tests {
-    use super::super::document;
+    use super::super::ast;
     use super::*;
     use std::path::Path;
 
-    fn installation(text: &str) -> Result<(Installation, DevOverrides), String> {
-        let body = document::read(Path::new("x"), text).unwrap();
-        read(body.blocks("provider_installation")[0], "x", &Environment::new([], "/work"))
+    fn parse_installation(text: &str) -> Result<(InstallationConfig, DevOverrides), String> {
+        let body = ast::read(Path::new("x"), text).unwrap();
+        parse(body.blocks("provider_installation")[0], "x", &Environment::new([], "/work"))
     }
 
     fn method_applies(method: &str, address: &str) -> bool {
-        let (read, _) = installation(&format!("provider_installation {{ direct {{ {method} }} }}")).unwrap();
+        let (read, _) = parse_installation(&format!("provider_installation {{ direct {{ {method} }} }}")).unwrap();
         read.methods[0].applies_to(&ProviderAddress::parse(address).unwrap())
     }
 
@@ -216,8 +222,8 @@ mod tests {
     }
 
     #[test]
-    fn preserves_method_order_and_override_folders() {
-        let (read, overrides) = installation(
+    fn parses_methods_and_dev_overrides() {
+        let (read, overrides) = parse_installation(
             r#"provider_installation {
                  dev_overrides { "a/b" = "../bin" }
                  filesystem_mirror { path = "mirror" }
@@ -243,7 +249,7 @@ mod tests {
     fn parses_json_syntax() {
         let json = r#"{"provider_installation": {"dev_overrides": {"a/b": "/bin"},
             "filesystem_mirror": [{"path": "/one"}, {"path": "/two", "include": ["a/*"]}]}}"#;
-        let (read, overrides) = installation(json).unwrap();
+        let (read, overrides) = parse_installation(json).unwrap();
         assert_eq!(read.methods.len(), 2);
         assert_eq!(overrides.len(), 1);
     }
@@ -269,7 +275,7 @@ mod tests {
             ("direct = 1", "\"direct\" must be a block"),
             ("dev_overrides { \"a/b\" = 1 }", "the override \"a/b\" must map a provider address to a directory"),
         ] {
-            let error = installation(&format!("provider_installation {{\n{methods}\n}}")).unwrap_err();
+            let error = parse_installation(&format!("provider_installation {{\n{methods}\n}}")).unwrap_err();
             let line = 1 + 1 + methods.matches('\n').count();
             assert_eq!(error, format!("line {line}: invalid `provider_installation` block: {told}"));
         }

@@ -7,7 +7,7 @@ use crate::platform::Platform;
 
 /// Files to read.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Locations {
+pub(super) struct ConfigPaths {
     /// The explicitly specified file, which replaces all others and is expected to exist.
     pub(super) named: Option<PathBuf>,
     /// The user's file.
@@ -16,24 +16,25 @@ pub(super) struct Locations {
     pub(super) folder: Option<PathBuf>,
 }
 
-pub(super) fn locations(environment: &Environment) -> Locations {
-    let named = environment.folder("TF_CLI_CONFIG_FILE").or_else(|| environment.folder("TERRAFORM_CONFIG"));
+pub(super) fn config_paths(environment: &Environment) -> ConfigPaths {
+    let named =
+        environment.path_variable("TF_CLI_CONFIG_FILE").or_else(|| environment.path_variable("TERRAFORM_CONFIG"));
     if named.is_some() {
-        return Locations { named, ..Locations::default() };
+        return ConfigPaths { named, ..ConfigPaths::default() };
     }
-    let (file, folder) = if cfg!(windows) { windows_locations(environment) } else { unix_locations(environment) };
-    Locations { named: None, file, folder }
+    let (file, folder) = if cfg!(windows) { windows_config_paths(environment) } else { unix_config_paths(environment) };
+    ConfigPaths { named: None, file, folder }
 }
 
-fn windows_locations(environment: &Environment) -> (Option<PathBuf>, Option<PathBuf>) {
-    let Some(folder) = environment.folder("APPDATA") else { return (None, None) };
+fn windows_config_paths(environment: &Environment) -> (Option<PathBuf>, Option<PathBuf>) {
+    let Some(folder) = environment.path_variable("APPDATA") else { return (None, None) };
     let file = [folder.join("tofu.rc"), folder.join("terraform.rc")].into_iter().find(|file| file.exists());
     (file, Some(folder.join("terraform.d")))
 }
 
-fn unix_locations(environment: &Environment) -> (Option<PathBuf>, Option<PathBuf>) {
+fn unix_config_paths(environment: &Environment) -> (Option<PathBuf>, Option<PathBuf>) {
     let Some(home) = environment.home() else { return (None, None) };
-    let xdg = environment.folder("XDG_CONFIG_HOME").map(|folder| folder.join("opentofu"));
+    let xdg = environment.path_variable("XDG_CONFIG_HOME").map(|folder| folder.join("opentofu"));
     let files =
         [Some(home.join(".tofurc")), Some(home.join(".terraformrc")), xdg.as_ref().map(|xdg| xdg.join("tofurc"))];
     let file = files.into_iter().flatten().find(|file| file.exists());
@@ -47,14 +48,14 @@ pub(crate) fn implied_mirrors(environment: &Environment) -> Vec<PathBuf> {
     let mut folders = vec![environment.resolve("terraform.d/plugins")];
     let home = environment.home();
     if cfg!(windows) {
-        if let Some(data) = environment.folder("APPDATA") {
+        if let Some(data) = environment.path_variable("APPDATA") {
             folders.push(data.join("terraform.d/plugins"));
             folders.push(data.join("HashiCorp/Terraform/plugins"));
         }
         return folders;
     }
     folders.extend(home.as_ref().map(|home| home.join(".terraform.d/plugins")));
-    let data = environment.folder("XDG_DATA_HOME");
+    let data = environment.path_variable("XDG_DATA_HOME");
     folders.extend(data.as_ref().map(|data| data.join("opentofu/plugins")));
     if cfg!(target_os = "macos") {
         let library = "Library/Application Support/io.terraform/plugins";
@@ -69,11 +70,11 @@ pub(crate) fn implied_mirrors(environment: &Environment) -> Vec<PathBuf> {
 }
 
 /// The plugin folders that Terraform searches for credentials helpers.
-pub(super) fn helper_folders(environment: &Environment) -> Vec<PathBuf> {
+pub(super) fn plugin_dirs(environment: &Environment) -> Vec<PathBuf> {
     let roots = if cfg!(windows) {
-        vec![environment.folder("APPDATA").map(|data| data.join("terraform.d"))]
+        vec![environment.path_variable("APPDATA").map(|data| data.join("terraform.d"))]
     } else {
-        let xdg = environment.folder("XDG_DATA_HOME").map(|data| data.join("opentofu"));
+        let xdg = environment.path_variable("XDG_DATA_HOME").map(|data| data.join("opentofu"));
         vec![environment.home().map(|home| home.join(".terraform.d")), xdg]
     };
     let platform = Platform::current().to_string();
@@ -98,15 +99,15 @@ mod tests {
             Environment::new([home, xdg].into_iter().chain(more), home_folder)
         };
         std::fs::create_dir_all(path("xdg/opentofu")).unwrap();
-        assert_eq!(locations(&variables(&[])).file, None);
-        assert_eq!(locations(&variables(&[])).folder, Some(path("xdg/opentofu")));
+        assert_eq!(config_paths(&variables(&[])).file, None);
+        assert_eq!(config_paths(&variables(&[])).folder, Some(path("xdg/opentofu")));
         for name in ["xdg/opentofu/tofurc", ".terraformrc", ".tofurc"] {
             std::fs::write(path(name), "").unwrap();
-            assert_eq!(locations(&variables(&[])).file, Some(path(name)));
+            assert_eq!(config_paths(&variables(&[])).file, Some(path(name)));
         }
         std::fs::create_dir(path(".terraform.d")).unwrap();
-        assert_eq!(locations(&variables(&[])).folder, Some(path(".terraform.d")));
-        let named = locations(&variables(&[("TF_CLI_CONFIG_FILE", "my.tfrc")]));
-        assert_eq!(named, Locations { named: Some(path("my.tfrc")), ..Locations::default() });
+        assert_eq!(config_paths(&variables(&[])).folder, Some(path(".terraform.d")));
+        let named = config_paths(&variables(&[("TF_CLI_CONFIG_FILE", "my.tfrc")]));
+        assert_eq!(named, ConfigPaths { named: Some(path("my.tfrc")), ..ConfigPaths::default() });
     }
 }

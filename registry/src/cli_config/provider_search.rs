@@ -5,14 +5,14 @@ use std::path::{Path, PathBuf};
 use denobridge_process::files::without_dots;
 use denobridge_process::user_file;
 
-use super::{CliConfiguration, ConfigurationError, MethodKind, files_in, locate};
+use super::{CliConfig, ConfigurationError, MethodKind, list_config_files, locate};
 use crate::address::{DEFAULT_HOST, ProviderAddress};
 use crate::environment::Environment;
 
 /// The places in which Terraform or OpenTofu looks for providers.
 #[derive(Debug)]
 pub struct ProviderSearch {
-    configuration: CliConfiguration,
+    configuration: CliConfig,
     /// The registry of addresses without a hostname.
     default_host: &'static str,
 }
@@ -23,7 +23,7 @@ impl ProviderSearch {
     /// # Errors
     /// Fails if a configuration file is unreadable or invalid.
     pub fn of_opentofu(environment: &Environment) -> Result<Self, ConfigurationError> {
-        Ok(Self { configuration: CliConfiguration::load(environment)?, default_host: DEFAULT_HOST })
+        Ok(Self { configuration: CliConfig::load(environment)?, default_host: DEFAULT_HOST })
     }
 
     /// Reads the configuration that Terraform uses, which excludes OpenTofu's files.
@@ -31,11 +31,11 @@ impl ProviderSearch {
     /// # Errors
     /// Fails if a configuration file is unreadable or invalid.
     pub fn of_terraform(environment: &Environment) -> Result<Self, ConfigurationError> {
-        let mut configuration = CliConfiguration::default();
-        for file in terraform_files(environment) {
-            configuration.add_file(&file, environment)?;
+        let mut configuration = CliConfig::default();
+        for file in terraform_config_files(environment) {
+            configuration.merge_file(&file, environment)?;
         }
-        configuration.plugin_cache = environment.folder("TF_PLUGIN_CACHE_DIR").or(configuration.plugin_cache);
+        configuration.plugin_cache = environment.path_variable("TF_PLUGIN_CACHE_DIR").or(configuration.plugin_cache);
         Ok(Self { configuration, default_host: "registry.terraform.io" })
     }
 
@@ -78,13 +78,13 @@ impl ProviderSearch {
     }
 }
 
-fn terraform_files(environment: &Environment) -> Vec<PathBuf> {
-    if let Some(named) = locate::locations(environment).named {
+fn terraform_config_files(environment: &Environment) -> Vec<PathBuf> {
+    if let Some(named) = locate::config_paths(environment).named {
         return vec![named];
     }
     let (base, file, folder) = match cfg!(windows) {
-        true => (environment.folder("APPDATA"), "terraform.rc", "terraform.d"),
+        true => (environment.path_variable("APPDATA"), "terraform.rc", "terraform.d"),
         false => (environment.home(), ".terraformrc", ".terraform.d"),
     };
-    base.into_iter().flat_map(|base| [vec![base.join(file)], files_in(&base.join(folder))]).flatten().collect()
+    base.into_iter().flat_map(|base| [vec![base.join(file)], list_config_files(&base.join(folder))]).flatten().collect()
 }

@@ -17,23 +17,24 @@ const TERRAFORM_VERSION: &str = "1.11.4";
 
 /// The HTTP client for registries and network mirrors.
 #[derive(Clone, Debug)]
-pub(crate) struct Http {
+pub(crate) struct HttpClient {
     downloader: Downloader,
     limits: Limits,
     netrc: Option<PathBuf>,
 }
 
-impl Http {
+impl HttpClient {
     /// A client with the proxies and certificate authorities of the environment.
     pub(crate) fn new(environment: &Environment, limits: Limits) -> Result<Self, InstallError> {
         let variable = |name: &str| environment.variable(name).map(str::to_owned);
-        let client = Client::new(variable, &environment.resolve(""), headers(environment), limits.request_timeout)
-            .map_err(|reason| ConfigurationError::new("the TLS and proxy settings", reason))?;
+        let client =
+            Client::new(variable, &environment.resolve(""), default_headers(environment), limits.request_timeout)
+                .map_err(|reason| ConfigurationError::new("the TLS and proxy settings", reason))?;
         Ok(Self { downloader: Downloader::new(client), limits, netrc: netrc::path(environment) })
     }
 
     /// Reads a JSON or text document.
-    pub(crate) async fn document(&self, url: &Url, access: &Access) -> Result<Document, FetchError> {
+    pub(crate) async fn get(&self, url: &Url, access: &Access) -> Result<Document, FetchError> {
         let limits = download::Limits {
             max_bytes: Some(MAX_DOCUMENT_BYTES),
             size_setting: None,
@@ -47,8 +48,8 @@ impl Http {
     }
 
     /// Reads a document and, like OpenTofu, requires the JSON content type. This detects captive portals.
-    pub(crate) async fn json(&self, url: &Url, access: &Access) -> Result<Document, FetchError> {
-        let document = self.document(url, access).await?;
+    pub(crate) async fn get_json(&self, url: &Url, access: &Access) -> Result<Document, FetchError> {
+        let document = self.get(url, access).await?;
         let content_type =
             document.headers.get("content-type").and_then(|value| value.to_str().ok()).unwrap_or_default();
         if content_type.split(';').next().map(str::trim) != Some("application/json") {
@@ -74,7 +75,7 @@ impl Http {
             retry_timeouts: false,
             first_delay: self.limits.first_pause,
         };
-        self.save(url, access, limits, path).await.map_err(|error| match error.failure {
+        self.download_with_auth(url, access, limits, path).await.map_err(|error| match error.failure {
             Failure::Write(error) => InstallError::io(path)(error),
             _ => error.into(),
         })
@@ -84,9 +85,15 @@ impl Http {
     ///
     /// Terraform sends only the login, and OpenTofu never does. If the server rejects the first choice, the other one is
     /// tried, so that servers set up for either tool work.
-    async fn save(&self, url: &Url, access: &Access, limits: download::Limits, path: &Path) -> Result<(), FetchError> {
+    async fn download_with_auth(
+        &self,
+        url: &Url,
+        access: &Access,
+        limits: download::Limits,
+        path: &Path,
+    ) -> Result<(), FetchError> {
         let save = |access| self.downloader.save(url, access, limits, path);
-        let Some(login) = self.netrc.as_deref().and_then(|netrc| netrc::access(netrc, url)) else {
+        let Some(login) = self.netrc.as_deref().and_then(|netrc| netrc::find_credentials(netrc, url)) else {
             return save(access).await;
         };
         let (first, second) = if access.token(url).is_some() { (access, &login) } else { (&login, access) };
@@ -100,7 +107,7 @@ impl Http {
     }
 }
 
-fn headers(environment: &Environment) -> HeaderMap {
+fn default_headers(environment: &Environment) -> HeaderMap {
     let agent = environment.variable("OPENTOFU_USER_AGENT").unwrap_or(download::USER_AGENT).to_owned();
     let agent = match environment.variable("TF_APPEND_USER_AGENT") {
         Some(more) => format!("{agent} {}", more.trim()),

@@ -39,7 +39,7 @@ fn credentials_hint(error: &FetchError) -> String {
     match &*error.credentials {
         Credentials::Sent(from) => format!("check that the token from {from} is valid and can read this provider"),
         Credentials::None => {
-            let variable = crate::cli_config::token_variable(host);
+            let variable = crate::cli_config::token_env_var(host);
             let set = variable.map(|variable| format!("set {variable} or ")).unwrap_or_default();
             format!(
                 "no token is configured for {host}; {set}add a `credentials \"{host}\"` block to the Terraform CLI \

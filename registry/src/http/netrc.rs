@@ -12,16 +12,16 @@ use crate::environment::Environment;
 /// The location of the user's `.netrc`, which need not exist.
 pub(super) fn path(environment: &Environment) -> Option<PathBuf> {
     let name = if cfg!(windows) { "_netrc" } else { ".netrc" };
-    environment.folder("NETRC").or_else(|| Some(environment.home()?.join(name)))
+    environment.path_variable("NETRC").or_else(|| Some(environment.home()?.join(name)))
 }
 
 /// Returns the login for the origin of `url`, unless the URL has its own.
 ///
 /// OpenTofu never reads the file, so an unreadable file or unknown syntax is not an error.
-pub(super) fn access(path: &Path, url: &Url) -> Option<Access> {
+pub(super) fn find_credentials(path: &Path, url: &Url) -> Option<Access> {
     let bytes = fs::read(path).ok()?;
     let text = user_file::decode(bytes.clone()).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned());
-    let entry = find(&text, url)?;
+    let entry = find_entry(&text, url)?;
     Some(Access::trusting(url, Token::basic(entry.login, entry.password, path.display().to_string())))
 }
 
@@ -33,7 +33,7 @@ struct Entry<'t> {
     password: &'t str,
 }
 
-fn find<'t>(text: &'t str, url: &Url) -> Option<Entry<'t>> {
+fn find_entry<'t>(text: &'t str, url: &Url) -> Option<Entry<'t>> {
     let host = url.host_str().filter(|_| url.username().is_empty())?;
     let with_port = format!("{host}:{}", url.port_or_known_default()?);
     // As in Terraform, a name without a port matches only the scheme's default port.
@@ -91,7 +91,7 @@ mod tests {
             ("http://b.example/", None),
             ("https://own:login@a.example/", None),
         ] {
-            let entry = find(text, &Url::parse(url).unwrap());
+            let entry = find_entry(text, &Url::parse(url).unwrap());
             assert_eq!(entry.map(|entry| (entry.login, entry.password)), expected, "{url}");
         }
     }

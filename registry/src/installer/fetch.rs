@@ -6,26 +6,26 @@ use std::path::{Path, PathBuf};
 
 use semver::Version;
 
-use super::{CacheLookup, InstalledProvider, Installer, Requirement, matches_recorded, run_blocking};
+use super::{CacheLookup, InstalledProvider, Installer, Requirement, matches_recorded_hashes, run_blocking};
 use crate::address::ProviderAddress;
-use crate::cache::{Entry, Lock, Record, Unpacker, hash_file, unpacked_path};
+use crate::cache::{CacheEntry, InstallLock, InstallRecord, Unpacker, hash_file, unpacked_path};
 use crate::error::InstallError;
 use crate::executable;
 use crate::hashes::PackageHash;
 use crate::limits::Limits;
-use crate::source::{Content, Package};
+use crate::source::{Package, PackageLocation};
 use crate::verification::VerificationError;
 
 /// The provider in an entry of the cache.
-pub(super) fn from_entry(
+pub(super) fn provider_from_entry(
     address: &ProviderAddress,
     version: &Version,
-    entry: &Entry,
-    record: &Record,
+    entry: &CacheEntry,
+    record: &InstallRecord,
 ) -> Result<InstalledProvider, InstallError> {
-    let folder = entry.folder();
+    let folder = entry.dir();
     let path = executable::find_required(&folder, &address.provider_type, &folder.display().to_string())?;
-    let hashes: BTreeSet<_> = record.hashes.iter().copied().chain(record.own_hashes()).collect();
+    let hashes: BTreeSet<_> = record.hashes.iter().copied().chain(record.package_hashes()).collect();
     Ok(InstalledProvider { path, version: version.clone(), hashes: hashes.into_iter().collect(), warnings: Vec::new() })
 }
 
@@ -36,8 +36,8 @@ impl Installer {
         requirement: &Requirement,
         package: Package,
     ) -> Result<InstalledProvider, InstallError> {
-        if let Content::Folder(folder) = package.content {
-            return self.use_external_folder(requirement, &package.version, folder, package.warnings).await;
+        if let PackageLocation::Folder(folder) = package.content {
+            return self.use_external_dir(requirement, &package.version, folder, package.warnings).await;
         }
         let entry = self.cache.entry(&requirement.address, &package.version);
         let lock = entry.lock(&self.configuration.limits).await?;
@@ -45,8 +45,8 @@ impl Installer {
         if let CacheLookup::Hit(installed) = self.lookup_cached(requirement, &package.version).await? {
             return Ok(InstalledProvider { warnings: package.warnings, ..installed });
         }
-        let staging = entry.staging(&lock)?;
-        let archive = self.local_archive(&package.content, staging.path()).await?;
+        let staging = entry.create_staging_dir(&lock)?;
+        let archive = self.fetch_archive(&package.content, staging.path()).await?;
         let work = PendingArchive {
             requirement: requirement.clone(),
             package,
@@ -55,29 +55,33 @@ impl Installer {
             limits: self.configuration.limits.clone(),
         };
         // The task owns the folder and the lock, because it continues if the caller is cancelled.
-        run_blocking(move || work.run(staging.path(), &lock)).await
+        run_blocking(move || work.install(staging.path(), &lock)).await
     }
 
     /// Returns the path of an archive, after downloading it to `folder` if it is remote.
-    pub(super) async fn local_archive(&self, content: &Content, folder: &Path) -> Result<PathBuf, InstallError> {
+    pub(super) async fn fetch_archive(
+        &self,
+        content: &PackageLocation,
+        folder: &Path,
+    ) -> Result<PathBuf, InstallError> {
         match content {
-            Content::Download { url, access, retries } => {
+            PackageLocation::Download { url, access, retries } => {
                 let path = folder.join("archive.zip");
-                self.http()?.download(url, access, *retries, &path).await?;
+                self.http_client()?.download(url, access, *retries, &path).await?;
                 Ok(path)
             }
-            Content::Archive(path) | Content::Folder(path) => Ok(path.clone()),
+            PackageLocation::Archive(path) | PackageLocation::Folder(path) => Ok(path.clone()),
         }
     }
 
     /// Computes the `h1:` hash of an external folder.
-    pub(super) async fn hash_folder(&self, folder: PathBuf) -> Result<PackageHash, InstallError> {
+    pub(super) async fn hash_dir(&self, folder: PathBuf) -> Result<PackageHash, InstallError> {
         let cache = self.cache.clone();
-        run_blocking(move || cache.hash_external_folder(&folder)).await
+        run_blocking(move || cache.hash_external_dir(&folder)).await
     }
 
     /// Uses an external folder in place, because its owner may change it.
-    pub(super) async fn use_external_folder(
+    pub(super) async fn use_external_dir(
         &self,
         requirement: &Requirement,
         version: &Version,
@@ -90,8 +94,8 @@ impl Installer {
             return Ok(InstalledProvider { path, version: version.clone(), hashes: Vec::new(), warnings });
         }
         let place = folder.display().to_string();
-        let hashes = vec![self.hash_folder(folder).await?];
-        check_recorded(requirement, version, &place, &hashes)?;
+        let hashes = vec![self.hash_dir(folder).await?];
+        check_recorded_hashes(requirement, version, &place, &hashes)?;
         Ok(InstalledProvider { path, version: version.clone(), hashes, warnings })
     }
 }
@@ -100,16 +104,16 @@ impl Installer {
 struct PendingArchive {
     requirement: Requirement,
     package: Package,
-    entry: Entry,
+    entry: CacheEntry,
     archive: PathBuf,
     limits: Limits,
 }
 
 impl PendingArchive {
-    fn run(self, staging: &Path, lock: &Lock) -> Result<InstalledProvider, InstallError> {
+    fn install(self, staging: &Path, lock: &InstallLock) -> Result<InstalledProvider, InstallError> {
         let Requirement { address, .. } = &self.requirement;
         let Package { version, warnings, .. } = &self.package;
-        let place = self.package.content.location();
+        let place = self.package.content.describe();
         // Open the archive once, so that the verified file is the one unpacked.
         let mut archive = File::open(&self.archive).map_err(InstallError::io(&self.archive))?;
         let sum = PackageHash::Archive(hash_file(&mut archive).map_err(InstallError::io(&self.archive))?);
@@ -123,7 +127,7 @@ impl PendingArchive {
         self.check_content(&record, &place)?;
         executable::find_required(&unpacked_path(staging), &address.provider_type, &place)?;
         self.entry.commit(staging, &record, lock)?;
-        let installed = from_entry(address, version, &self.entry, &record)?;
+        let installed = provider_from_entry(address, version, &self.entry, &record)?;
         Ok(InstalledProvider { warnings: warnings.clone(), ..installed })
     }
 
@@ -136,18 +140,18 @@ impl PendingArchive {
             return Err(self.mismatch_error(sum, place));
         }
         if are_all_archives(&self.requirement.recorded) {
-            check_recorded(&self.requirement, &self.package.version, place, &[sum])?;
+            check_recorded_hashes(&self.requirement, &self.package.version, place, &[sum])?;
         }
         Ok(())
     }
 
-    fn check_content(&self, record: &Record, place: &str) -> Result<(), InstallError> {
-        let own = record.matching_hashes();
+    fn check_content(&self, record: &InstallRecord, place: &str) -> Result<(), InstallError> {
+        let own = record.accepted_hashes();
         let required = &self.package.required;
         if !required.is_empty() && !required.iter().any(|hash| own.contains(hash)) {
             return Err(self.mismatch_error(record.content_hash(), place));
         }
-        check_recorded(&self.requirement, &self.package.version, place, &own)
+        check_recorded_hashes(&self.requirement, &self.package.version, place, &own)
     }
 
     fn mismatch_error(&self, found: PackageHash, place: &str) -> InstallError {
@@ -161,13 +165,13 @@ impl PendingArchive {
     }
 }
 
-fn check_recorded(
+fn check_recorded_hashes(
     requirement: &Requirement,
     version: &Version,
     place: &str,
     found: &[PackageHash],
 ) -> Result<(), InstallError> {
-    if matches_recorded(requirement, found) {
+    if matches_recorded_hashes(requirement, found) {
         return Ok(());
     }
     Err(InstallError::NotAsRecorded {

@@ -13,14 +13,14 @@ use std::path::{Path, PathBuf};
 
 use semver::Version;
 
-use super::{InstalledProvider, Installer, Requirement, matches_recorded, run_blocking};
+use super::{InstalledProvider, Installer, Requirement, matches_recorded_hashes, run_blocking};
 use crate::address::ProviderAddress;
 use crate::cache::{Unpacker, hash_file, unpacked_path};
 use crate::error::InstallError;
 use crate::executable;
 use crate::hashes::PackageHash;
 use crate::platform::Platform;
-use crate::source::{Content, Package, Source};
+use crate::source::{Package, PackageLocation, Source};
 
 /// The platforms that Pulumi is released for, most common first.
 const PLATFORMS: [&str; 6] =
@@ -44,7 +44,7 @@ impl Installer {
     pub async fn checksums(&self, requirement: &Requirement, installed: &InstalledProvider) -> Checksums {
         let (address, version) = (&requirement.address, &installed.version);
         let entry = self.cache.entry(address, version);
-        if installed.hashes.is_empty() || (installed.path.starts_with(entry.folder()) && entry.covers_all_platforms()) {
+        if installed.hashes.is_empty() || (installed.path.starts_with(entry.dir()) && entry.covers_all_platforms()) {
             return Checksums { hashes: installed.hashes.clone(), ..Checksums::default() };
         }
         let mut hashes: BTreeSet<_> = installed.hashes.iter().copied().collect();
@@ -52,8 +52,8 @@ impl Installer {
         let mut failures = Vec::new();
         let mut is_complete = false;
         let sources = self.sources(address).map_err(|error| failures.push(error)).unwrap_or_default();
-        for source in sources.iter().filter(|source| requirement.may_use(source)) {
-            match self.collect(source, address, version, &mut hashes, &mut platforms).await {
+        for source in sources.iter().filter(|source| requirement.allows_source(source)) {
+            match self.collect_hashes(source, address, version, &mut hashes, &mut platforms).await {
                 Ok(complete) => is_complete = complete,
                 Err(error) => failures.push(error),
             }
@@ -62,7 +62,7 @@ impl Installer {
             }
         }
         // The installation may already have hashes from a source that is unavailable now.
-        if is_complete || (!failures.is_empty() && archive_count(&installed.hashes) > 1) {
+        if is_complete || (!failures.is_empty() && count_archive_hashes(&installed.hashes) > 1) {
             return Checksums { hashes: hashes.into_iter().collect(), ..Checksums::default() };
         }
         let name = address.for_display();
@@ -75,7 +75,7 @@ impl Installer {
     }
 
     /// Adds a source's hashes for the platforms that are not covered yet. Returns whether all platforms are covered now.
-    async fn collect(
+    async fn collect_hashes(
         &self,
         source: &Source,
         address: &ProviderAddress,
@@ -88,11 +88,11 @@ impl Installer {
             if platforms.contains(&platform) && !matches!(source, Source::Registry(_)) {
                 continue;
             }
-            let Some(package) = source.package(address, version, &platform).await? else { continue };
+            let Some(package) = source.find_package(address, version, &platform).await? else { continue };
             let found = match package.content {
-                Content::Download { .. } => package.hashes,
-                Content::Archive(path) => self.hash_archive(address, path, None).await?,
-                Content::Folder(folder) => vec![self.hash_folder(folder).await?],
+                PackageLocation::Download { .. } => package.hashes,
+                PackageLocation::Archive(path) => self.hash_archive(address, path, None).await?,
+                PackageLocation::Folder(folder) => vec![self.hash_dir(folder).await?],
             };
             if !found.is_empty() {
                 hashes.extend(found);
@@ -118,10 +118,10 @@ impl Installer {
         if requirement.recorded.is_empty() || platforms.contains(&self.platform) {
             return self.resolve(requirement).await;
         }
-        if platforms.is_empty() && !self.cache.is_for_other_platform(requirement) {
+        if platforms.is_empty() && !self.cache.has_platform_marker(requirement) {
             match self.resolve(requirement).await {
                 Err(error) if !self.is_other_platform_mismatch(requirement, &error).await => return Err(error),
-                Err(_) => self.cache.mark_for_other_platform(requirement),
+                Err(_) => self.cache.write_platform_marker(requirement),
                 installed => return installed,
             }
         }
@@ -139,16 +139,16 @@ impl Installer {
     async fn is_other_platform_mismatch(&self, requirement: &Requirement, error: &InstallError) -> bool {
         let InstallError::NotAsRecorded { address, version, recorded, .. } = error else { return false };
         // One package has at most one hash in each scheme.
-        let archives = archive_count(recorded);
+        let archives = count_archive_hashes(recorded);
         if archives > 1 || recorded.len() - archives > 1 {
             return false;
         }
         let mut sources = Vec::from_iter(self.plugin_cache().map(Source::FilesystemMirror));
         sources.extend(self.sources(address).unwrap_or_default());
         sources.extend(self.implied_registry(address, &sources));
-        for source in sources.iter().filter(|source| requirement.may_use(source)) {
+        for source in sources.iter().filter(|source| requirement.allows_source(source)) {
             for platform in self.other_platforms() {
-                match source.package(address, version, &platform).await {
+                match source.find_package(address, version, &platform).await {
                     Ok(Some(package)) if self.matches_other_platform(requirement, &package).await.unwrap_or(false) => {
                         return true;
                     }
@@ -164,22 +164,23 @@ impl Installer {
     /// from replacing this platform's package and listing the original under another platform.
     async fn matches_other_platform(&self, requirement: &Requirement, package: &Package) -> Result<bool, InstallError> {
         let address = &requirement.address;
-        let is_comparable = archive_count(&requirement.recorded) > 0 && archive_count(&package.required) > 0;
-        if is_comparable && !matches_recorded(requirement, &package.required) {
+        let is_comparable =
+            count_archive_hashes(&requirement.recorded) > 0 && count_archive_hashes(&package.required) > 0;
+        if is_comparable && !matches_recorded_hashes(requirement, &package.required) {
             return Ok(false);
         }
         let scratch = tempfile::tempdir().map_err(InstallError::io(std::env::temp_dir()))?;
         let files = unpacked_path(scratch.path());
         let (hashes, folder) = match &package.content {
-            Content::Folder(folder) => (vec![self.hash_folder(folder.clone()).await?], folder),
+            PackageLocation::Folder(folder) => (vec![self.hash_dir(folder.clone()).await?], folder),
             content => {
-                let archive = self.local_archive(content, scratch.path()).await?;
+                let archive = self.fetch_archive(content, scratch.path()).await?;
                 (self.hash_archive(address, archive, Some(&files)).await?, &files)
             }
         };
-        let program = executable::find_required(folder, &address.provider_type, &package.content.location())?;
+        let program = executable::find_required(folder, &address.provider_type, &package.content.describe())?;
         let is_native = self.platform.matches_executable(&program).map_err(InstallError::io(&program))?;
-        Ok(matches_recorded(requirement, &hashes) && !is_native)
+        Ok(matches_recorded_hashes(requirement, &hashes) && !is_native)
     }
 
     /// Computes all hashes of an archive, and unpacks it if `folder` is given.
@@ -195,7 +196,7 @@ impl Installer {
             let mut archive = File::open(&path).map_err(InstallError::io(&path))?;
             let mut hashes = vec![PackageHash::Archive(hash_file(&mut archive).map_err(InstallError::io(&path))?)];
             let unpacker = Unpacker { place: &path.display().to_string(), provider_type: &provider_type, max_bytes };
-            hashes.extend(unpacker.read(&mut archive, folder.as_deref())?.hashes());
+            hashes.extend(unpacker.unpack(&mut archive, folder.as_deref())?.hashes());
             Ok(hashes)
         })
         .await
@@ -206,6 +207,6 @@ impl Installer {
     }
 }
 
-fn archive_count(hashes: &[PackageHash]) -> usize {
+fn count_archive_hashes(hashes: &[PackageHash]) -> usize {
     hashes.iter().filter(|hash| matches!(hash, PackageHash::Archive(_))).count()
 }

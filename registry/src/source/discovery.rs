@@ -8,17 +8,17 @@ use denobridge_core::url::redact_url;
 use reqwest::Url;
 use serde_json::Value;
 
-use super::{parse, response_error};
-use crate::cli_config::{CliConfiguration, Token};
+use super::{parse_json, response_error};
+use crate::cli_config::{CliConfig, Token};
 use crate::error::InstallError;
-use crate::http::{Access, Http};
+use crate::http::{Access, HttpClient};
 
 /// The service ID of provider registries.
 pub(crate) const PROVIDERS_SERVICE: &str = "providers.v1";
 
 /// A host's registry.
 #[derive(Clone, Debug)]
-pub(super) struct Service {
+pub(super) struct RegistryEndpoint {
     /// Ends with a slash.
     pub(super) url: Url,
     /// Grants the host's token to the host and to the registry URL that the host itself declares.
@@ -27,10 +27,10 @@ pub(super) struct Service {
 
 /// Discovers the registry URL, unless a `host` block configures it.
 pub(super) async fn discover(
-    http: &Http,
-    configuration: &CliConfiguration,
+    http: &HttpClient,
+    configuration: &CliConfig,
     host: &str,
-) -> Result<Service, InstallError> {
+) -> Result<RegistryEndpoint, InstallError> {
     let base = Url::parse(&format!("https://{host}/.well-known/terraform.json"));
     let asked = base.map_err(|error| InstallError::Answer { place: host.to_owned(), reason: error.to_string() })?;
     let mut access = Access::default();
@@ -41,26 +41,26 @@ pub(super) async fn discover(
         let configured = configured.as_ref().ok_or(InstallError::NoRegistry { host: host.to_owned(), place })?;
         let url = service_url(&asked, configured)?;
         access.grant(&url, token.as_ref());
-        return Ok(Service { url, access });
+        return Ok(RegistryEndpoint { url, access });
     }
     let no_registry =
         |place: &Url| InstallError::NoRegistry { host: host.to_owned(), place: crate::http::display_url(place) };
-    let document = match http.json(&asked, &access).await {
+    let document = match http.get_json(&asked, &access).await {
         Err(error) if error.status() == Some(404) => return Err(no_registry(&asked)),
         document => document?,
     };
-    let services: BTreeMap<String, Value> = parse(&document)?;
+    let services: BTreeMap<String, Value> = parse_json(&document)?;
     let Some(Value::String(service)) = services.get(PROVIDERS_SERVICE) else { return Err(no_registry(&document.url)) };
     let url = service_url(&document.url, service)?;
     // A redirect target must not decide who receives the host's token.
     let says_it_itself = document.url.origin() == asked.origin();
     let token = if says_it_itself { token } else { token_for_url(&url, configuration).await? };
     access.grant(&url, token.as_ref());
-    Ok(Service { url, access })
+    Ok(RegistryEndpoint { url, access })
 }
 
 /// The configured token for a URL's host.
-pub(super) async fn token_for_url(url: &Url, configuration: &CliConfiguration) -> Result<Option<Token>, InstallError> {
+pub(super) async fn token_for_url(url: &Url, configuration: &CliConfig) -> Result<Option<Token>, InstallError> {
     let host = url.host_str().unwrap_or_default();
     let host = url.port().map_or_else(|| host.to_owned(), |port| format!("{host}:{port}"));
     match crate::address::normalize_hostname(&host) {

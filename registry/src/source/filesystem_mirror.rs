@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 
 use semver::Version;
 
-use super::{Content, ListedVersion, Package, Versions};
+use super::{ListedVersion, Package, PackageLocation, VersionListing};
 use crate::address::ProviderAddress;
 use crate::error::InstallError;
 use crate::platform::Platform;
@@ -24,7 +24,7 @@ pub(crate) struct FilesystemMirror {
 }
 
 /// The folder that contains a provider's versions.
-pub(crate) fn provider_folder(folder: &Path, address: &ProviderAddress) -> PathBuf {
+pub(crate) fn provider_dir(folder: &Path, address: &ProviderAddress) -> PathBuf {
     // Terraform includes the port in the folder name on every platform, although Windows reserves the colon.
     folder.join(&address.hostname).join(&address.namespace).join(&address.provider_type)
 }
@@ -33,7 +33,7 @@ pub(crate) fn provider_folder(folder: &Path, address: &ProviderAddress) -> PathB
 struct MirrorPackage {
     version: Version,
     platform: Platform,
-    content: Content,
+    content: PackageLocation,
 }
 
 impl FilesystemMirror {
@@ -47,7 +47,7 @@ impl FilesystemMirror {
         Self { folder, must_exist: false }
     }
 
-    pub(crate) fn folder(&self) -> &Path {
+    pub(crate) fn root(&self) -> &Path {
         &self.folder
     }
 
@@ -56,7 +56,7 @@ impl FilesystemMirror {
         self.list_packages(address).is_ok_and(|found| !found.is_empty())
     }
 
-    pub(super) fn versions(&self, address: &ProviderAddress) -> Result<Option<Versions>, InstallError> {
+    pub(super) fn versions(&self, address: &ProviderAddress) -> Result<Option<VersionListing>, InstallError> {
         let mut listed: Vec<ListedVersion> = Vec::new();
         for found in self.list_packages(address)? {
             let platform = found.platform.to_string();
@@ -72,16 +72,16 @@ impl FilesystemMirror {
                 }
             }
         }
-        Ok((!listed.is_empty()).then(|| Versions { listed, warnings: Vec::new() }))
+        Ok((!listed.is_empty()).then(|| VersionListing { listed, warnings: Vec::new() }))
     }
 
     /// Lists a provider's versions for a platform, ignoring read errors.
-    pub(crate) fn versions_for(&self, address: &ProviderAddress, platform: &Platform) -> Option<Vec<Version>> {
+    pub(crate) fn versions_for_platform(&self, address: &ProviderAddress, platform: &Platform) -> Option<Vec<Version>> {
         let found = self.list_packages(address).ok()?.into_iter().filter(|found| found.platform == *platform);
         Some(found.map(|found| found.version).collect())
     }
 
-    pub(crate) fn package(
+    pub(crate) fn find_package(
         &self,
         address: &ProviderAddress,
         version: &Version,
@@ -107,11 +107,11 @@ impl FilesystemMirror {
         }
         let mut archives = Vec::new();
         let mut folders = Vec::new();
-        for path in entries(&provider_folder(&self.folder, address))? {
+        for path in read_dir_sorted(&provider_dir(&self.folder, address))? {
             if path.is_dir() {
                 folders.extend(unpacked_packages(&path)?);
             } else {
-                archives.extend(packed_package(&path, &address.provider_type));
+                archives.extend(parse_archive_path(&path, &address.provider_type));
             }
         }
         archives.extend(folders);
@@ -120,7 +120,7 @@ impl FilesystemMirror {
 }
 
 /// Lists a folder in name order. A missing folder is empty.
-fn entries(folder: &Path) -> Result<Vec<PathBuf>, InstallError> {
+fn read_dir_sorted(folder: &Path) -> Result<Vec<PathBuf>, InstallError> {
     let entries = match fs::read_dir(folder) {
         Ok(entries) => entries,
         Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => {
@@ -134,27 +134,33 @@ fn entries(folder: &Path) -> Result<Vec<PathBuf>, InstallError> {
     Ok(paths)
 }
 
-fn name(path: &Path) -> Option<&str> {
+fn file_name(path: &Path) -> Option<&str> {
     path.file_name()?.to_str()
 }
 
 fn unpacked_packages(version_folder: &Path) -> Result<Vec<MirrorPackage>, InstallError> {
-    let Some(version) = name(version_folder).and_then(|name| parse_version(name).ok()) else { return Ok(Vec::new()) };
-    let found = |path: PathBuf| {
-        let platform = Platform::parse(name(&path)?)?;
-        path.is_dir().then(|| MirrorPackage { version: version.clone(), platform, content: Content::Folder(path) })
+    let Some(version) = file_name(version_folder).and_then(|name| parse_version(name).ok()) else {
+        return Ok(Vec::new());
     };
-    Ok(entries(version_folder)?.into_iter().filter_map(found).collect())
+    let found = |path: PathBuf| {
+        let platform = Platform::parse(file_name(&path)?)?;
+        path.is_dir().then(|| MirrorPackage {
+            version: version.clone(),
+            platform,
+            content: PackageLocation::Folder(path),
+        })
+    };
+    Ok(read_dir_sorted(version_folder)?.into_iter().filter_map(found).collect())
 }
 
-fn packed_package(path: &Path, provider_type: &str) -> Option<MirrorPackage> {
-    let name = name(path)?.to_lowercase();
+fn parse_archive_path(path: &Path, provider_type: &str) -> Option<MirrorPackage> {
+    let name = file_name(path)?.to_lowercase();
     let inner = name.strip_prefix(&format!("terraform-provider-{provider_type}_"))?.strip_suffix(".zip")?;
     let (version, platform) = inner.split_once('_')?;
     Some(MirrorPackage {
         version: parse_version(version).ok()?,
         platform: Platform::parse(platform)?,
-        content: Content::Archive(path.to_owned()),
+        content: PackageLocation::Archive(path.to_owned()),
     })
 }
 
@@ -184,14 +190,14 @@ mod tests {
         listed.sort();
         assert_eq!(listed, ["1.0.0 linux_amd64 darwin_arm64", "2.0.0 linux_amd64"]);
         let platform = Platform::parse("linux_amd64").unwrap();
-        let package = mirror.package(&address, &Version::new(1, 0, 0), &platform).unwrap().unwrap();
-        assert!(matches!(package.content, Content::Archive(_)), "an archive is preferred");
-        assert!(mirror.package(&address, &Version::new(9, 0, 0), &platform).unwrap().is_none());
+        let package = mirror.find_package(&address, &Version::new(1, 0, 0), &platform).unwrap().unwrap();
+        assert!(matches!(package.content, PackageLocation::Archive(_)), "an archive is preferred");
+        assert!(mirror.find_package(&address, &Version::new(9, 0, 0), &platform).unwrap().is_none());
         assert!(mirror.versions(&ProviderAddress::parse("a/c").unwrap()).unwrap().is_none());
     }
 
     #[test]
-    fn configured_folder_must_exist() {
+    fn configured_dir_must_exist() {
         let address = ProviderAddress::parse("a/b").unwrap();
         assert!(FilesystemMirror::implied("/none".into()).versions(&address).unwrap().is_none());
         let error = FilesystemMirror::configured("/none".into()).versions(&address).unwrap_err();

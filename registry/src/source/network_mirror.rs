@@ -12,36 +12,36 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 
 use super::discovery::token_for_url;
-use super::{Content, ListedVersion, Package, Versions, parse, response_error};
+use super::{ListedVersion, Package, PackageLocation, VersionListing, parse_json, response_error};
 use crate::address::ProviderAddress;
-use crate::cli_config::CliConfiguration;
+use crate::cli_config::CliConfig;
 use crate::error::InstallError;
-use crate::hashes::parse_known;
-use crate::http::{Access, Document, Http};
+use crate::hashes::parse_known_hashes;
+use crate::http::{Access, Document, HttpClient};
 use crate::platform::Platform;
 use crate::version::parse_version;
 
 /// A network mirror. It is trusted, and authenticated only by TLS.
 pub(crate) struct NetworkMirror {
     url: Url,
-    http: Http,
-    configuration: Arc<CliConfiguration>,
+    http: HttpClient,
+    configuration: Arc<CliConfig>,
     retries: Option<u32>,
     trusts_all_hashes: bool,
 }
 
 #[derive(Deserialize)]
-struct Index {
+struct VersionIndex {
     versions: BTreeMap<String, IgnoredAny>,
 }
 
 #[derive(Deserialize)]
-struct Archives {
-    archives: BTreeMap<String, Archive>,
+struct ArchiveIndex {
+    archives: BTreeMap<String, ArchiveEntry>,
 }
 
 #[derive(Deserialize)]
-struct Archive {
+struct ArchiveEntry {
     url: String,
     hashes: Option<Vec<String>>,
 }
@@ -49,8 +49,8 @@ struct Archive {
 impl NetworkMirror {
     pub(crate) fn new(
         url: Url,
-        http: Http,
-        configuration: &Arc<CliConfiguration>,
+        http: HttpClient,
+        configuration: &Arc<CliConfig>,
         retries: Option<u32>,
         trusts_all_hashes: bool,
     ) -> Self {
@@ -61,7 +61,7 @@ impl NetworkMirror {
         &self.url
     }
 
-    async fn access(&self) -> Result<Access, InstallError> {
+    async fn credentials(&self) -> Result<Access, InstallError> {
         let mut access = Access::default();
         access.grant(&self.url, token_for_url(&self.url, &self.configuration).await?.as_ref());
         Ok(access)
@@ -70,42 +70,42 @@ impl NetworkMirror {
     async fn fetch_document(&self, address: &ProviderAddress, name: &str) -> Result<Option<Document>, InstallError> {
         let path = format!("./{address}/{name}");
         let url = self.url.join(&path).map_err(|error| response_error(&self.url, error.to_string()))?;
-        match self.http.json(&url, &self.access().await?).await {
+        match self.http.get_json(&url, &self.credentials().await?).await {
             Err(error) if error.status() == Some(404) => Ok(None),
             document => Ok(Some(document?)),
         }
     }
 
-    pub(super) async fn versions(&self, address: &ProviderAddress) -> Result<Option<Versions>, InstallError> {
+    pub(super) async fn versions(&self, address: &ProviderAddress) -> Result<Option<VersionListing>, InstallError> {
         let Some(document) = self.fetch_document(address, "index.json").await? else { return Ok(None) };
-        let index: Index = parse(&document)?;
+        let index: VersionIndex = parse_json(&document)?;
         let versions = index.versions.keys().filter_map(|version| parse_version(version).ok());
         let listed = versions.map(|version| ListedVersion { version, protocols: Vec::new(), platforms: Vec::new() });
-        Ok(Some(Versions { listed: listed.collect(), warnings: Vec::new() }))
+        Ok(Some(VersionListing { listed: listed.collect(), warnings: Vec::new() }))
     }
 
-    pub(super) async fn package(
+    pub(super) async fn find_package(
         &self,
         address: &ProviderAddress,
         version: &Version,
         platform: &Platform,
     ) -> Result<Option<Package>, InstallError> {
         let Some(document) = self.fetch_document(address, &format!("{version}.json")).await? else { return Ok(None) };
-        let archives: Archives = parse(&document)?;
+        let archives: ArchiveIndex = parse_json(&document)?;
         let Some(archive) = archives.archives.get(&platform.to_string()) else { return Ok(None) };
         let url = document.url.join(&archive.url).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
         let url = url.ok_or_else(|| {
             response_error(&document.url, format!("invalid archive URL {:?}", redact_url(&archive.url)))
         })?;
-        let required = parse_known(archive.hashes.iter().flatten());
+        let required = parse_known_hashes(archive.hashes.iter().flatten());
         if required.is_empty() && archive.hashes.as_ref().is_some_and(|hashes| !hashes.is_empty()) {
             return Err(response_error(&document.url, "the package has no supported hash; expected zh: or h1:"));
         }
         let hashes = match self.trusts_all_hashes {
-            true => parse_known(archives.archives.values().flat_map(|archive| archive.hashes.iter().flatten())),
+            true => parse_known_hashes(archives.archives.values().flat_map(|archive| archive.hashes.iter().flatten())),
             false => required.clone(),
         };
-        let content = Content::Download { url, access: self.access().await?, retries: self.retries };
+        let content = PackageLocation::Download { url, access: self.credentials().await?, retries: self.retries };
         Ok(Some(Package {
             version: version.clone(),
             content,

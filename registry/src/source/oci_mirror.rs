@@ -12,12 +12,12 @@ use std::sync::Arc;
 use semver::Version;
 use serde::Deserialize;
 
-use super::{Content, ListedVersion, Package, Versions, parse, response_error};
-use crate::cli_config::{CliConfiguration, Repository};
+use super::{ListedVersion, Package, PackageLocation, VersionListing, parse_json, response_error};
+use crate::cli_config::{CliConfig, Repository};
 use crate::environment::Environment;
 use crate::error::InstallError;
 use crate::hashes::PackageHash;
-use crate::http::{Document, Http};
+use crate::http::{Document, HttpClient};
 use crate::platform::Platform;
 use crate::version::parse_version;
 use client::Client;
@@ -32,15 +32,15 @@ pub(crate) struct OciMirror {
 }
 
 #[derive(Deserialize)]
-struct Tags {
+struct TagList {
     tags: Option<Vec<String>>,
 }
 
 impl OciMirror {
     pub(crate) fn new(
         repository: Repository,
-        http: Http,
-        configuration: &Arc<CliConfiguration>,
+        http: HttpClient,
+        configuration: &Arc<CliConfig>,
         environment: &Environment,
     ) -> Self {
         Self { client: Client::new(repository, http, Arc::clone(configuration), environment.clone()) }
@@ -50,21 +50,21 @@ impl OciMirror {
         &self.client.repository
     }
 
-    pub(super) async fn versions(&self) -> Result<Option<Versions>, InstallError> {
+    pub(super) async fn versions(&self) -> Result<Option<VersionListing>, InstallError> {
         let mut url = self.client.url("tags/list")?;
         let mut listed = Vec::new();
         for _ in 0..MAX_PAGES {
             let Some(page) = self.client.get(&url, None).await? else { return Ok(None) };
             // A tag cannot contain `+`, so `_` precedes the build metadata.
-            let tags = parse::<Tags>(&page)?.tags.into_iter().flatten();
+            let tags = parse_json::<TagList>(&page)?.tags.into_iter().flatten();
             let versions = tags.filter_map(|tag| parse_version(&tag.replace('_', "+")).ok());
             listed.extend(versions.map(|version| ListedVersion {
                 version,
                 protocols: Vec::new(),
                 platforms: Vec::new(),
             }));
-            let Some(next) = header_value(&page, "link").and_then(header::next_page) else {
-                return Ok(Some(Versions { listed, warnings: Vec::new() }));
+            let Some(next) = header_value(&page, "link").and_then(header::parse_next_link) else {
+                return Ok(Some(VersionListing { listed, warnings: Vec::new() }));
             };
             url = page
                 .url
@@ -74,7 +74,7 @@ impl OciMirror {
         Err(response_error(&url, format!("the tag list has more than {MAX_PAGES} pages")))
     }
 
-    pub(super) async fn package(
+    pub(super) async fn find_package(
         &self,
         version: &Version,
         platform: &Platform,
@@ -84,7 +84,8 @@ impl OciMirror {
         if let Some(digest) = header_value(&index, "docker-content-digest") {
             check_digest(digest, &index.body).map_err(|reason| response_error(&url, reason))?;
         }
-        let digest = parse::<Manifest>(&index)?.digest_for(platform).map_err(|reason| response_error(&url, reason))?;
+        let digest =
+            parse_json::<Manifest>(&index)?.platform_digest(platform).map_err(|reason| response_error(&url, reason))?;
         let Some(digest) = digest else { return Ok(None) };
 
         let url = self.client.url(&format!("manifests/{digest}"))?;
@@ -92,12 +93,13 @@ impl OciMirror {
             || response_error(&url, format!("the manifest for {platform} is listed in the index but does not exist"));
         let manifest = self.client.get(&url, Some(manifest::ACCEPT)).await?.ok_or_else(missing)?;
         check_digest(&digest, &manifest.body).map_err(|reason| response_error(&url, reason))?;
-        let sum = parse::<Manifest>(&manifest)?.archive().map_err(|reason| response_error(&url, reason))?;
+        let sum =
+            parse_json::<Manifest>(&manifest)?.archive_checksum().map_err(|reason| response_error(&url, reason))?;
 
         let url = self.client.url(&format!("blobs/sha256:{sum}"))?;
         Ok(Some(Package {
             version: version.clone(),
-            content: Content::Download { url, access: self.client.access().await, retries: None },
+            content: PackageLocation::Download { url, access: self.client.credentials().await, retries: None },
             required: vec![PackageHash::Archive(sum)],
             hashes: vec![PackageHash::Archive(sum)],
             covers_all_platforms: false,

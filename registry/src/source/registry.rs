@@ -11,25 +11,25 @@ use semver::Version;
 use serde::Deserialize;
 use tokio::sync::OnceCell;
 
-use super::discovery::{Service, discover};
-use super::{Content, ListedVersion, Package, Versions, parse, response_error};
+use super::discovery::{RegistryEndpoint, discover};
+use super::{ListedVersion, Package, PackageLocation, VersionListing, parse_json, response_error};
 use crate::address::ProviderAddress;
-use crate::cli_config::CliConfiguration;
+use crate::cli_config::CliConfig;
 use crate::error::InstallError;
-use crate::hashes::{PackageHash, Sum, parse_known};
-use crate::http::{Document, Http};
+use crate::hashes::{PackageHash, Sum, parse_known_hashes};
+use crate::http::{Document, HttpClient};
 use crate::platform::Platform;
-use crate::verification::{ArchiveMetadata, Policy, verify};
+use crate::verification::{ArchiveMetadata, SignaturePolicy, verify};
 use crate::version::parse_version;
 
 /// The registry of a host.
 pub(crate) struct Registry {
     host: String,
-    http: Http,
-    configuration: Arc<CliConfiguration>,
-    policy: Policy,
+    http: HttpClient,
+    configuration: Arc<CliConfig>,
+    policy: SignaturePolicy,
     retries: Option<u32>,
-    service: OnceCell<Service>,
+    service: OnceCell<RegistryEndpoint>,
 }
 
 #[derive(Deserialize)]
@@ -52,7 +52,7 @@ struct PlatformEntry {
 }
 
 #[derive(Deserialize)]
-struct Metadata {
+struct PackageMetadata {
     protocols: Option<Vec<String>>,
     os: String,
     arch: String,
@@ -86,9 +86,9 @@ struct PackageEntry {
 impl Registry {
     pub(crate) fn new(
         host: &str,
-        http: Http,
-        configuration: Arc<CliConfiguration>,
-        policy: Policy,
+        http: HttpClient,
+        configuration: Arc<CliConfig>,
+        policy: SignaturePolicy,
         retries: Option<u32>,
     ) -> Self {
         Self { host: host.to_owned(), http, configuration, policy, retries, service: OnceCell::new() }
@@ -98,24 +98,24 @@ impl Registry {
         &self.host
     }
 
-    async fn service(&self) -> Result<&Service, InstallError> {
+    async fn endpoint(&self) -> Result<&RegistryEndpoint, InstallError> {
         self.service.get_or_try_init(|| discover(&self.http, &self.configuration, &self.host)).await
     }
 
     /// Fetches a path relative to the registry URL. Returns `None` for 404.
     async fn fetch_document(&self, path: &str) -> Result<Option<Document>, InstallError> {
-        let service = self.service().await?;
+        let service = self.endpoint().await?;
         let url = service.url.join(path).map_err(|error| response_error(&service.url, error.to_string()))?;
-        match self.http.document(&url, &service.access).await {
+        match self.http.get(&url, &service.access).await {
             Err(error) if error.status() == Some(404) => Ok(None),
             document => Ok(Some(document?)),
         }
     }
 
-    pub(super) async fn versions(&self, address: &ProviderAddress) -> Result<Option<Versions>, InstallError> {
+    pub(super) async fn versions(&self, address: &ProviderAddress) -> Result<Option<VersionListing>, InstallError> {
         let path = format!("{}/{}/versions", address.namespace, address.provider_type);
         let Some(document) = self.fetch_document(&path).await? else { return Ok(None) };
-        let list: VersionList = parse(&document)?;
+        let list: VersionList = parse_json(&document)?;
         let listed = |entry: VersionEntry| {
             let platforms = entry.platforms.unwrap_or_default().into_iter();
             Some(ListedVersion {
@@ -126,10 +126,10 @@ impl Registry {
             })
         };
         let listed = list.versions.unwrap_or_default().into_iter().filter_map(listed).collect();
-        Ok(Some(Versions { listed, warnings: list.warnings.unwrap_or_default() }))
+        Ok(Some(VersionListing { listed, warnings: list.warnings.unwrap_or_default() }))
     }
 
-    pub(super) async fn package(
+    pub(super) async fn find_package(
         &self,
         address: &ProviderAddress,
         version: &Version,
@@ -139,7 +139,7 @@ impl Registry {
         let Platform { system, architecture } = platform;
         let path = format!("{namespace}/{provider_type}/{version}/download/{system}/{architecture}");
         let Some(document) = self.fetch_document(&path).await? else { return Ok(None) };
-        let metadata: Metadata = parse(&document)?;
+        let metadata: PackageMetadata = parse_json(&document)?;
         if metadata.os != *system || metadata.arch != *architecture {
             let reason = format!("expected platform {platform}, found {}_{}", metadata.os, metadata.arch);
             return Err(response_error(&document.url, reason));
@@ -153,14 +153,15 @@ impl Registry {
         &self,
         address: &ProviderAddress,
         version: &Version,
-        metadata: &Metadata,
+        metadata: &PackageMetadata,
     ) -> Result<(), InstallError> {
         let protocols = metadata.protocols.clone().unwrap_or_default();
-        if protocols.is_empty() || protocols.iter().any(|protocol| is_supported(protocol)) {
+        if protocols.is_empty() || protocols.iter().any(|protocol| is_supported_protocol(protocol)) {
             return Ok(());
         }
         let listed = self.versions(address).await?.unwrap_or_default().listed;
-        let fits = listed.iter().filter(|listed| listed.protocols.iter().any(|protocol| is_supported(protocol)));
+        let fits =
+            listed.iter().filter(|listed| listed.protocols.iter().any(|protocol| is_supported_protocol(protocol)));
         let closest = fits.map(|listed| listed.version.clone()).max();
         Err(InstallError::Protocol { address: address.clone(), version: version.clone(), protocols, closest })
     }
@@ -171,10 +172,10 @@ impl Registry {
         address: &ProviderAddress,
         version: &Version,
         platform: &Platform,
-        metadata: &Metadata,
+        metadata: &PackageMetadata,
         asked: &Url,
     ) -> Result<Package, InstallError> {
-        let access = &self.service().await?.access;
+        let access = &self.endpoint().await?.access;
         let url = |given: &str, name| {
             let url = asked.join(given).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
             url.filter(|_| !given.is_empty())
@@ -187,12 +188,12 @@ impl Registry {
         })?;
         let keys = metadata.signing_keys.gpg_public_keys.iter().flatten();
         let keys: Vec<String> = keys.map(|key| key.ascii_armor.clone()).collect();
-        let list = self.http.document(&url(&metadata.shasums_url, "shasums_url")?, access).await?.body;
+        let list = self.http.get(&url(&metadata.shasums_url, "shasums_url")?, access).await?.body;
         let signature = match keys.is_empty() {
             true => Vec::new(),
             false => {
                 let url = url(&metadata.shasums_signature_url, "shasums_signature_url")?;
-                self.http.document(&url, access).await?.body
+                self.http.get(&url, access).await?.body
             }
         };
         let (filename, list, signature) = (metadata.filename.as_str(), list.as_slice(), signature.as_slice());
@@ -206,7 +207,7 @@ impl Registry {
         let mut required = vec![PackageHash::Archive(checksum)];
         let mut hashes = verified.hashes;
         for (name, package) in metadata.packages.iter().flatten() {
-            let announced = parse_known(package.hashes.iter().flatten());
+            let announced = parse_known_hashes(package.hashes.iter().flatten());
             if *name == platform.to_string() && !announced.is_empty() && !announced.contains(&required[0]) {
                 return Err(response_error(
                     asked,
@@ -218,7 +219,7 @@ impl Registry {
             hashes.extend(announced);
         }
         required.truncate(1);
-        let content = Content::Download { url: archive, access: access.clone(), retries: self.retries };
+        let content = PackageLocation::Download { url: archive, access: access.clone(), retries: self.retries };
         Ok(Package {
             version: version.clone(),
             content,
@@ -231,6 +232,6 @@ impl Registry {
 }
 
 /// Whether a plugin protocol version is supported.
-fn is_supported(protocol: &str) -> bool {
+fn is_supported_protocol(protocol: &str) -> bool {
     matches!(protocol.split('.').next(), Some("5" | "6"))
 }

@@ -4,13 +4,14 @@ use std::fs;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 
 use denobridge_registry::PackageHash;
-use denobridge_registry_testing::{Fault, Package, Registry, Reply, SigningKey, platform};
+use denobridge_registry_testing::{Fault, Package, Registry, Response, SigningKey, current_platform};
 
-use super::machine::{Machine, setup_registry};
+use super::context::{TestContext, setup_registry};
 
-async fn setup_installed() -> (Registry, Machine, String, std::path::PathBuf) {
+async fn setup_installed() -> (Registry, TestContext, String, std::path::PathBuf) {
     let (_authority, registry, machine) = setup_registry().await;
-    registry.publish(&Package::new("acme/random", "1.0.0").file("docs/README.md", b"hello"), &[&SigningKey::new()]);
+    registry
+        .publish(&Package::new("acme/random", "1.0.0").with_file("docs/README.md", b"hello"), &[&SigningKey::new()]);
     let address = format!("{}/acme/random", registry.host());
     let path = machine.install(&address, "1.0.0").await.unwrap().path;
     (registry, machine, address, path)
@@ -20,12 +21,12 @@ async fn setup_installed() -> (Registry, Machine, String, std::path::PathBuf) {
 async fn layout_matches_go_bridge() {
     let (_registry, machine, address, path) = setup_installed().await;
     let folder = machine.cache_path(&address, "1.0.0");
-    assert_eq!(path, folder.join(platform()).join("terraform-provider-random_v1.0.0"));
+    assert_eq!(path, folder.join(current_platform()).join("terraform-provider-random_v1.0.0"));
     assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o755);
     let names = machine.file_names(&folder);
     assert_eq!(names, ["PLATFORM", "PLATFORM.denobridge.json", "PLATFORM.denobridge.lock", "PLATFORM.lock"]);
-    assert_eq!(fs::read_to_string(folder.join(platform()).join("docs/README.md")).unwrap(), "hello");
-    for name in [platform(), format!("{}.denobridge.json", platform())] {
+    assert_eq!(fs::read_to_string(folder.join(current_platform()).join("docs/README.md")).unwrap(), "hello");
+    for name in [current_platform(), format!("{}.denobridge.json", current_platform())] {
         let mode = fs::metadata(folder.join(&name)).unwrap().permissions().mode();
         assert_eq!(mode & 0o044, 0o044, "other users can read {name}");
     }
@@ -75,7 +76,7 @@ async fn rehashes_only_when_metadata_changes() {
 }
 
 #[tokio::test]
-async fn reinstalls_unrecorded_provider() {
+async fn reinstalls_provider_without_record() {
     let (registry, machine, address, path) = setup_installed().await;
     fs::remove_file(path.parent().unwrap().with_extension("denobridge.json")).unwrap();
     fs::write(&path, "whatever").unwrap();
@@ -88,18 +89,18 @@ async fn reinstalls_unrecorded_provider() {
 async fn enforces_recorded_hashes() {
     let (registry, machine, address, _) = setup_installed().await;
     let recorded = machine.install(&address, "1.0.0").await.unwrap().hashes;
-    machine.install_recorded(&address, "1.0.0", &recorded).await.unwrap();
+    machine.install_with_hashes(&address, "1.0.0", &recorded).await.unwrap();
     assert_eq!(registry.download_count(), 1);
     let archives_only: Vec<_> =
         recorded.iter().copied().filter(|hash| matches!(hash, PackageHash::Archive(_))).collect();
-    machine.install_recorded(&address, "1.0.0", &archives_only).await.unwrap();
+    machine.install_with_hashes(&address, "1.0.0", &archives_only).await.unwrap();
     // The registry now has something else under the same version, properly signed.
-    let other = Package::new("acme/random", "1.0.0").executable(b"another");
+    let other = Package::new("acme/random", "1.0.0").with_executable(b"another");
     registry.publish(&other, &[&SigningKey::new()]);
     fs::remove_dir_all(machine.path(".pulumi")).unwrap();
     let mut texts = Vec::new();
     for recorded in [&recorded, &archives_only] {
-        let error = machine.install_recorded(&address, "1.0.0", recorded).await.unwrap_err();
+        let error = machine.install_with_hashes(&address, "1.0.0", recorded).await.unwrap_err();
         texts.push(machine.normalize(&error.report()));
     }
     insta::assert_snapshot!(texts.join("\n"), @"
@@ -109,15 +110,15 @@ async fn enforces_recorded_hashes() {
     hint: the package may have been tampered with. If the change is intentional, or the SDK was generated on a platform that this source does not have, run `pulumi package add` again. An unpacked directory cannot match a zh: checksum; use the packed archive instead.
     ");
     let unrecorded = machine.install(&address, "1.0.0").await.unwrap();
-    assert!(machine.install_recorded(&address, "1.0.0", &recorded).await.is_err(), "{unrecorded:?}");
+    assert!(machine.install_with_hashes(&address, "1.0.0", &recorded).await.is_err(), "{unrecorded:?}");
 }
 
 #[tokio::test]
 async fn unwritable_cache_error_includes_path() {
     let (registry, mut machine, address, _) = setup_installed().await;
     fs::write(machine.path("file"), "").unwrap();
-    machine.set("PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR", machine.path("file/cache").to_str().unwrap());
-    let told = machine.install_report(&address, "1.0.0").await;
+    machine.set_env("PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR", machine.path("file/cache").to_str().unwrap());
+    let told = machine.install_output(&address, "1.0.0").await;
     assert!(told.starts_with("HOME/file/cache/HOST/acme/random/1.0.0: "), "{told}");
     drop(registry);
 }
@@ -126,14 +127,14 @@ async fn unwritable_cache_error_includes_path() {
 async fn uses_go_bridge_copy_when_registry_unavailable() {
     let (registry, mut machine, address, path) = setup_installed().await;
     let recorded = machine.install(&address, "1.0.0").await.unwrap().hashes;
-    machine.set("TF_REGISTRY_DISCOVERY_RETRY", "").configure("registry_protocols { retry_count = 0 }");
-    registry.server.inject_fault("", Fault::Respond(Reply::status(503)));
+    machine.set_env("TF_REGISTRY_DISCOVERY_RETRY", "").write_config("registry_protocols { retry_count = 0 }");
+    registry.server.inject_fault("", Fault::Respond(Response::status(503)));
     let original = fs::read(&path).unwrap();
     fs::write(&path, "modified").unwrap();
     machine.install(&address, "1.0.0").await.expect_err("the copy contradicts its record");
 
     fs::remove_file(path.parent().unwrap().with_extension("denobridge.json")).unwrap();
-    machine.install_recorded(&address, "1.0.0", &recorded).await.expect_err("the copy contradicts the SDK");
+    machine.install_with_hashes(&address, "1.0.0", &recorded).await.expect_err("the copy contradicts the SDK");
     fs::write(&path, original).unwrap();
     for version in ["1.0.0", "~> 1.0", ""] {
         for installed in [machine.install(&address, version).await, machine.install_offline(&address, version).await] {
@@ -143,7 +144,7 @@ async fn uses_go_bridge_copy_when_registry_unavailable() {
         }
     }
     let requests = registry.server.requests().len();
-    let verified = machine.install_recorded(&address, "1.0.0", &recorded).await.unwrap();
+    let verified = machine.install_with_hashes(&address, "1.0.0", &recorded).await.unwrap();
     assert_eq!((verified.warnings.len(), registry.server.requests().len()), (0, requests));
 }
 

@@ -7,45 +7,45 @@ use denobridge_registry::Installer;
 use denobridge_registry::{Environment, Requirement};
 use denobridge_registry_testing::{Fault, Package, SigningKey};
 
-use super::machine::{Machine, setup_registry};
+use super::context::{TestContext, setup_registry};
 
 /// What a process of its own is to install.
-const ADDRESS: &str = "DENOBRIDGE_TEST_INSTALL";
+const ADDRESS_ENV_VAR: &str = "DENOBRIDGE_TEST_INSTALL";
 
-/// Runs in each child process that [`start`] creates.
+/// Runs in each child process that [`spawn_install`] creates.
 async fn install_in_child(address: &str) {
     let environment = Environment::of_process();
     let requirement = Requirement::parse(address, "1.0.0").unwrap();
     let installed = Installer::from_environment(&environment).unwrap().install(&requirement).await.unwrap();
     let content = std::fs::read(&installed.path).unwrap();
-    assert_eq!(content.len(), SIZE);
+    assert_eq!(content.len(), PACKAGE_SIZE);
 }
 
 /// Large enough to be killed in the middle of.
-const SIZE: usize = 8 << 20;
+const PACKAGE_SIZE: usize = 8 << 20;
 
-fn start(machine: &Machine, address: &str) -> Child {
+fn spawn_install(machine: &TestContext, address: &str) -> Child {
     let mut command = Command::new(std::env::current_exe().unwrap());
     command.args(["--exact", "concurrency::concurrent_installs_survive_killed_downloader"]).env_clear();
-    command.envs(&machine.variables).env(ADDRESS, address);
+    command.envs(&machine.variables).env(ADDRESS_ENV_VAR, address);
     command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
 }
 
 #[tokio::test]
 async fn concurrent_installs_survive_killed_downloader() {
-    if let Ok(address) = std::env::var(ADDRESS) {
+    if let Ok(address) = std::env::var(ADDRESS_ENV_VAR) {
         return install_in_child(&address).await;
     }
     let (_authority, registry, machine) = setup_registry().await;
-    let content: Vec<u8> = (0..SIZE).map(|index| u8::try_from(index * 7 % 251).unwrap()).collect();
-    registry.publish(&Package::new("acme/random", "1.0.0").executable(&content), &[&SigningKey::new()]);
+    let content: Vec<u8> = (0..PACKAGE_SIZE).map(|index| u8::try_from(index * 7 % 251).unwrap()).collect();
+    registry.publish(&Package::new("acme/random", "1.0.0").with_executable(&content), &[&SigningKey::new()]);
     let address = format!("{}/acme/random", registry.host());
     registry.server.inject_fault(".zip", Fault::Delay(Duration::from_secs(3600)));
-    let mut first = start(&machine, &address);
+    let mut first = spawn_install(&machine, &address);
     while registry.download_count() == 0 {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
-    let mut others: Vec<Child> = (0..16).map(|_| start(&machine, &address)).collect();
+    let mut others: Vec<Child> = (0..16).map(|_| spawn_install(&machine, &address)).collect();
     let left = machine.file_names(&machine.cache_path(&address, "1.0.0"));
     assert!(left.iter().any(|name| name.starts_with(".PLATFORM-")), "it is in the middle: {left:?}");
     registry.server.clear_faults();
@@ -72,11 +72,12 @@ async fn lock_timeout_names_lock_file() {
     let address = format!("{}/acme/random", registry.host());
     let folder = machine.cache_path(&address, "1.0.0");
     std::fs::create_dir_all(&folder).unwrap();
-    let held =
-        std::fs::File::create(folder.join(format!("{}.denobridge.lock", denobridge_registry_testing::platform())));
+    let held = std::fs::File::create(
+        folder.join(format!("{}.denobridge.lock", denobridge_registry_testing::current_platform())),
+    );
     held.as_ref().unwrap().lock().unwrap();
-    machine.set("DENOBRIDGE_PROVIDER_LOCK_TIMEOUT", "1");
-    insta::assert_snapshot!(machine.install_report(&address, "1.0.0").await, @"
+    machine.set_env("DENOBRIDGE_PROVIDER_LOCK_TIMEOUT", "1");
+    insta::assert_snapshot!(machine.install_output(&address, "1.0.0").await, @"
     timed out after 1s waiting for another process to release HOME/.pulumi/dynamic_tf_plugins/HOST/acme/random/1.0.0/PLATFORM.denobridge.lock
     hint: stop the other process, or increase DENOBRIDGE_PROVIDER_LOCK_TIMEOUT
     ");

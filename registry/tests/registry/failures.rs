@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use denobridge_registry_testing::{Fault, Package, Proxy, Registry, Reply, Server, SigningKey, platform};
+use denobridge_registry_testing::{Fault, Package, Proxy, Registry, Response, Server, SigningKey, current_platform};
 use serde_json::json;
 
-use super::machine::{Machine, setup_registry};
+use super::context::{TestContext, setup_registry};
 
-async fn setup_published() -> (denobridge_registry_testing::Authority, Registry, Machine, String) {
+async fn setup_published() -> (denobridge_registry_testing::CertificateAuthority, Registry, TestContext, String) {
     let (authority, registry, machine) = setup_registry().await;
     registry.publish(&Package::new("acme/random", "1.0.0"), &[&SigningKey::new()]);
     let address = format!("{}/acme/random", registry.host());
@@ -17,17 +17,17 @@ async fn setup_published() -> (denobridge_registry_testing::Authority, Registry,
 #[tokio::test]
 async fn reports_host_errors() {
     let (_authority, registry, mut machine, address) = setup_published().await;
-    machine.set("TF_REGISTRY_CLIENT_TIMEOUT", "1").set("DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT", "1");
-    let says = |status, text: &str| Fault::Respond(Reply { status, ..Reply::bytes(text.as_bytes().to_vec()) });
-    let redirect = |to: &str| Fault::Respond(Reply::status(302).header("Location", to));
+    machine.set_env("TF_REGISTRY_CLIENT_TIMEOUT", "1").set_env("DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT", "1");
+    let says = |status, text: &str| Fault::Respond(Response { status, ..Response::bytes(text.as_bytes().to_vec()) });
+    let redirect = |to: &str| Fault::Respond(Response::status(302).header("Location", to));
     let circle = format!("{}/v1/providers/acme/random/versions", registry.server.url());
-    let limited = Fault::Respond(Reply::status(429).header("Retry-After", "3600"));
-    let evil = Package::new("acme/random", "1.0.0").executable(b"evil").archive();
+    let limited = Fault::Respond(Response::status(429).header("Retry-After", "3600"));
+    let evil = Package::new("acme/random", "1.0.0").with_executable(b"evil").build_archive();
     let slow = || Fault::Delay(Duration::from_secs(20));
     let mut texts = Vec::new();
     for (name, part, fault) in [
         ("no discovery document", "terraform.json", says(404, "")),
-        ("no registry", "terraform.json", Fault::Respond(Reply::json(&json!({ "modules.v1": "/" })))),
+        ("no registry", "terraform.json", Fault::Respond(Response::json(&json!({ "modules.v1": "/" })))),
         ("a page", "terraform.json", says(200, "<html>Please log in</html>")),
         ("unknown", "versions", says(404, r#"{"errors":["Not Found"]}"#)),
         ("needs a token", "versions", says(401, r#"{"errors":["who are you?"]}"#)),
@@ -37,7 +37,7 @@ async fn reports_host_errors() {
         ("garbled", "versions", says(200, "{")),
         ("half an answer", "versions", Fault::Truncate),
         ("half an archive", ".zip", Fault::Truncate),
-        ("another archive", ".zip", Fault::Respond(Reply::bytes(evil))),
+        ("another archive", ".zip", Fault::Respond(Response::bytes(evil))),
         ("no archive", ".zip", says(404, "")),
         ("in a circle", "versions", redirect(&circle)),
         ("without TLS", "versions", redirect("http://127.0.0.1:1/")),
@@ -46,7 +46,7 @@ async fn reports_host_errors() {
     ] {
         registry.server.clear_faults();
         registry.server.inject_fault(part, fault);
-        texts.push(format!("{name}: {}", machine.install_report(&address, "").await));
+        texts.push(format!("{name}: {}", machine.install_output(&address, "").await));
         let left = machine.file_names(&machine.cache_path(&address, "1.0.0"));
         assert!(left.iter().all(|name| name.ends_with(".lock")), "{name}: {left:?}");
     }
@@ -93,9 +93,9 @@ async fn reports_host_errors() {
 async fn retries_transient_errors() {
     let (_authority, registry, machine, address) = setup_published().await;
     for part in ["terraform.json", "versions", "download", "SUMS", ".zip"] {
-        registry.server.inject_fault(part, Fault::RespondTimes(1, Reply::status(503)));
+        registry.server.inject_fault(part, Fault::RespondTimes(1, Response::status(503)));
     }
-    registry.server.inject_fault(".sig", Fault::RespondTimes(1, Reply::status(429).header("Retry-After", "1")));
+    registry.server.inject_fault(".sig", Fault::RespondTimes(1, Response::status(429).header("Retry-After", "1")));
     machine.install(&address, "").await.unwrap();
     assert_eq!(registry.download_count(), 2);
 }
@@ -104,11 +104,11 @@ async fn retries_transient_errors() {
 async fn sends_token_only_to_its_host() {
     let (authority, registry, mut machine, address) = setup_published().await;
     let host = registry.host();
-    machine.set(&format!("TF_TOKEN_{host}"), "hunter2");
-    let name = format!("terraform-provider-random_1.0.0_{}.zip", platform());
-    let archive = Package::new("acme/random", "1.0.0").archive();
-    let elsewhere = Server::start(&authority, move |_| Reply::bytes(archive.clone())).await;
-    let redirect = Reply::status(307).header("Location", &format!("{}/{name}?X-Signature=s3cret", elsewhere.url()));
+    machine.set_env(&format!("TF_TOKEN_{host}"), "hunter2");
+    let name = format!("terraform-provider-random_1.0.0_{}.zip", current_platform());
+    let archive = Package::new("acme/random", "1.0.0").build_archive();
+    let elsewhere = Server::start(&authority, move |_| Response::bytes(archive.clone())).await;
+    let redirect = Response::status(307).header("Location", &format!("{}/{name}?X-Signature=s3cret", elsewhere.url()));
     registry.server.inject_fault(".zip", Fault::Respond(redirect));
     machine.install(&address, "").await.unwrap();
     assert!(registry.server.requests().iter().all(|asked| asked.authorization.as_deref() == Some("Bearer hunter2")));
@@ -120,16 +120,16 @@ async fn sends_token_only_to_its_host() {
 async fn reports_token_errors() {
     let (authority, registry, mut machine, address) = setup_published().await;
     let host = registry.host();
-    registry.server.inject_fault("versions", Fault::Respond(Reply::status(401)));
-    machine.configure(&format!("credentials \"{host}\" {{ token = \"hunter2\" }}"));
-    let wrong = machine.install_report(&address, "").await;
-    let elsewhere = Server::start(&authority, |_| Reply::status(403)).await;
-    let redirect = Reply::status(302).header("Location", &format!("{}/x?X-Signature=s3cret", elsewhere.url()));
+    registry.server.inject_fault("versions", Fault::Respond(Response::status(401)));
+    machine.write_config(&format!("credentials \"{host}\" {{ token = \"hunter2\" }}"));
+    let wrong = machine.install_output(&address, "").await;
+    let elsewhere = Server::start(&authority, |_| Response::status(403)).await;
+    let redirect = Response::status(302).header("Location", &format!("{}/x?X-Signature=s3cret", elsewhere.url()));
     registry.server.inject_fault("versions", Fault::Respond(redirect));
-    machine.set("TF_TOKEN_other_example", "x");
-    let not_sent = machine.install_report(&address, "").await;
-    machine.configure(&format!("credentials \"{host}\" {{ token = \"hunter\\n2\" }}"));
-    let unusable = machine.install_report(&address, "").await;
+    machine.set_env("TF_TOKEN_other_example", "x");
+    let not_sent = machine.install_output(&address, "").await;
+    machine.write_config(&format!("credentials \"{host}\" {{ token = \"hunter\\n2\" }}"));
+    let unusable = machine.install_output(&address, "").await;
     let texts = [wrong, not_sent, unusable].join("\n");
     assert!(!texts.contains("hunter") && !texts.contains("s3cret"));
     insta::assert_snapshot!(texts, @"
@@ -146,8 +146,8 @@ async fn reports_token_errors() {
 async fn discovery_redirect_does_not_leak_token() {
     let (authority, registry, mut machine, _) = setup_published().await;
     let to = format!("{}/.well-known/terraform.json", registry.server.url());
-    let front = Server::start(&authority, move |_| Reply::status(302).header("Location", &to)).await;
-    machine.set(&format!("TF_TOKEN_{}", front.host()), "hunter2");
+    let front = Server::start(&authority, move |_| Response::status(302).header("Location", &to)).await;
+    machine.set_env(&format!("TF_TOKEN_{}", front.host()), "hunter2");
     machine.install(&format!("{}/acme/random", front.host()), "").await.unwrap();
     assert_eq!(front.requests()[0].authorization.as_deref(), Some("Bearer hunter2"));
     assert!(registry.server.requests().iter().all(|asked| asked.authorization.is_none()));
@@ -156,12 +156,12 @@ async fn discovery_redirect_does_not_leak_token() {
 #[tokio::test]
 async fn rejects_untrusted_certificate_with_hint() {
     let (_authority, registry, mut machine, address) = setup_published().await;
-    machine.set("SSL_CERT_FILE", "");
-    insta::assert_snapshot!(machine.install_report(&address, "").await, @"
+    machine.set_env("SSL_CERT_FILE", "");
+    insta::assert_snapshot!(machine.install_output(&address, "").await, @"
     failed to fetch https://HOST/.well-known/terraform.json: invalid peer certificate: the issuer is not trusted
     hint: to trust a private certificate authority, set SSL_CERT_FILE to its certificate
     ");
-    machine.set("SSL_CERT_DIR", machine.path("certificates").to_str().unwrap());
+    machine.set_env("SSL_CERT_DIR", machine.path("certificates").to_str().unwrap());
     std::fs::create_dir(machine.path("certificates")).unwrap();
     std::fs::rename(machine.path("ca.pem"), machine.path("certificates/ca.pem")).unwrap();
     machine.install(&address, "").await.unwrap();
@@ -172,7 +172,7 @@ async fn rejects_untrusted_certificate_with_hint() {
 async fn proxy_applies_except_to_loopback() {
     let (_authority, registry, mut machine, address) = setup_published().await;
     let proxy = Proxy::start(registry.server.port()).await;
-    machine.set("https_proxy", &format!("http://{}", proxy.address()));
+    machine.set_env("https_proxy", &format!("http://{}", proxy.address()));
     machine.install("registry.example/acme/random", "").await.unwrap();
     assert!(
         proxy.requested_hosts().iter().all(|host| host == "registry.example:443")
@@ -188,7 +188,7 @@ async fn socks_proxy_resolves_hostnames() {
     for (variable, scheme) in [("ALL_PROXY", "socks5"), ("all_proxy", "socks5h"), ("HTTPS_PROXY", "SOCKS5")] {
         let (_authority, registry, mut machine, address) = setup_published().await;
         let proxy = Proxy::start(registry.server.port()).await;
-        machine.set(variable, &format!("{scheme}://{}", proxy.address()));
+        machine.set_env(variable, &format!("{scheme}://{}", proxy.address()));
         machine.install("registry.example/acme/random", "").await.unwrap();
         assert!(
             proxy.requested_hosts().iter().all(|host| host == "registry.example:443")
@@ -205,8 +205,8 @@ async fn proxy_error_omits_password() {
     let (_authority, _registry, mut machine, _) = setup_published().await;
     let mut told = Vec::new();
     for proxy in ["socks9://user:hunter2@127.0.0.1:1", "http://user:hunter2@:x"] {
-        machine.set("HTTPS_PROXY", proxy);
-        told.push(machine.install_report("registry.example/acme/random", "").await);
+        machine.set_env("HTTPS_PROXY", proxy);
+        told.push(machine.install_output("registry.example/acme/random", "").await);
     }
     assert!(!told.concat().contains("hunter2"), "{told:?}");
     insta::assert_snapshot!(told.join("\n"), @r#"
@@ -222,28 +222,28 @@ async fn rejects_malicious_archives() {
     let (_authority, registry, mut machine, _) = setup_published().await;
     let key = SigningKey::new();
     let package = |name: &str| Package::new(&format!("acme/{name}"), "1.0.0");
-    registry.publish(&package("escape").file("../../evil", b""), &[&key]);
-    registry.publish(&package("bomb").file("zeros", &vec![0; 3 << 20]), &[&key]);
-    registry.publish(&package("empty").without_files().file("README.md", b"hello"), &[&key]);
+    registry.publish(&package("escape").with_file("../../evil", b""), &[&key]);
+    registry.publish(&package("bomb").with_file("zeros", &vec![0; 3 << 20]), &[&key]);
+    registry.publish(&package("empty").without_files().with_file("README.md", b"hello"), &[&key]);
     registry.publish(&package("page"), &[]);
-    machine.set("DENOBRIDGE_PROVIDER_MAX_BYTES", "1048576");
+    machine.set_env("DENOBRIDGE_PROVIDER_MAX_BYTES", "1048576");
     let page = format!("[\"{}/acme/page\"]", registry.host());
-    machine.configure(&format!(
+    machine.write_config(&format!(
         "provider_installation {{ network_mirror {{ url = \"{}\" include = {page} }}\n direct {{ exclude = {page} }} }}",
         registry.mirror_url()
     ));
-    let name = format!("terraform-provider-page_1.0.0_{}.zip", platform());
+    let name = format!("terraform-provider-page_1.0.0_{}.zip", current_platform());
     registry.server.inject_fault(
         "page/1.0.0.json",
-        Fault::Respond(Reply::json(&json!({
-            "archives": { platform(): { "url": format!("/files/{name}") } }
+        Fault::Respond(Response::json(&json!({
+            "archives": { current_platform(): { "url": format!("/files/{name}") } }
         }))),
     );
-    registry.replace(&name, b"<html>");
+    registry.replace_file(&name, b"<html>");
     let mut texts = Vec::new();
     for name in ["escape", "bomb", "empty", "page"] {
         texts
-            .push(format!("{name}: {}", machine.install_report(&format!("{}/acme/{name}", registry.host()), "").await));
+            .push(format!("{name}: {}", machine.install_output(&format!("{}/acme/{name}", registry.host()), "").await));
     }
     insta::assert_snapshot!(texts.join("\n"), @r#"
     escape: failed to unpack https://HOST/files/terraform-provider-escape_1.0.0_PLATFORM.zip: invalid file name "../../evil"
@@ -258,7 +258,7 @@ async fn rejects_malicious_archives() {
 }
 
 /// Passes the provider address to the child process of [`full_disk_leaves_no_partial_install`].
-const SMALL_DISK: &str = "DENOBRIDGE_TEST_SMALL_DISK";
+const SMALL_DISK_ENV_VAR: &str = "DENOBRIDGE_TEST_SMALL_DISK";
 
 async fn install_on_small_disk(address: &str) {
     let environment = denobridge_registry::Environment::of_process();
@@ -275,16 +275,16 @@ async fn install_on_small_disk(address: &str) {
 #[tokio::test]
 #[ignore = "needs a mount namespace: `cargo xtask test` runs it separately where one is available"]
 async fn full_disk_leaves_no_partial_install() {
-    if let Ok(address) = std::env::var(SMALL_DISK) {
+    if let Ok(address) = std::env::var(SMALL_DISK_ENV_VAR) {
         return install_on_small_disk(&address).await;
     }
     let mount = "mount -t tmpfs -o size=256k none \"$PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR\"";
     let (_authority, registry, mut machine, address) = setup_published().await;
     let noise: Vec<u8> = (0..1u32 << 20).map(|n| n.wrapping_mul(2_654_435_761).to_le_bytes()[3]).collect();
-    registry.publish(&Package::new("acme/random", "1.0.0").file("noise", &noise), &[&SigningKey::new()]);
+    registry.publish(&Package::new("acme/random", "1.0.0").with_file("noise", &noise), &[&SigningKey::new()]);
     std::fs::create_dir(machine.path("small")).unwrap();
-    machine.set("PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR", machine.path("small").to_str().unwrap());
-    machine.set(SMALL_DISK, &address);
+    machine.set_env("PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR", machine.path("small").to_str().unwrap());
+    machine.set_env(SMALL_DISK_ENV_VAR, &address);
     let script = format!("{mount} && \"$0\" --ignored --nocapture failures::full_disk_leaves_no_partial_install");
     let mut command = tokio::process::Command::new("unshare");
     command.args(["-rm", "sh", "-c", &script]).arg(std::env::current_exe().unwrap());
@@ -301,8 +301,8 @@ async fn full_disk_leaves_no_partial_install() {
 async fn token_follows_discovered_registry_url() {
     let (authority, registry, mut machine, _) = setup_published().await;
     let service = json!({ "providers.v1": format!("{}/v1/providers", registry.server.url()) });
-    let front = Server::start(&authority, move |_| Reply::json(&service)).await;
-    machine.set(&format!("TF_TOKEN_{}", front.host()), "hunter2");
+    let front = Server::start(&authority, move |_| Response::json(&service)).await;
+    machine.set_env(&format!("TF_TOKEN_{}", front.host()), "hunter2");
     machine.install(&format!("{}/acme/random", front.host()), "").await.unwrap();
     assert!(registry.server.requests().iter().all(|asked| asked.authorization.as_deref() == Some("Bearer hunter2")));
 }

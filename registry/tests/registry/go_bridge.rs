@@ -6,10 +6,10 @@ use std::process::Command;
 
 use denobridge_registry_testing::{Package, SigningKey};
 
-use super::machine::{Machine, setup_registry};
+use super::context::{TestContext, setup_registry};
 
 /// The Pulumi CLI, the Go bridge and a provider.
-fn tools() -> [PathBuf; 3] {
+fn tool_paths() -> [PathBuf; 3] {
     let tools = Path::new(env!("CARGO_MANIFEST_DIR")).join("../.tools");
     let tools = [
         std::env::var_os("DENOBRIDGE_TEST_PULUMI").map_or_else(|| tools.join("bin/pulumi"), PathBuf::from),
@@ -23,7 +23,7 @@ fn tools() -> [PathBuf; 3] {
 }
 
 /// Has the Go bridge find and run a provider, and returns the schema that it makes of it, or what it says instead.
-async fn schema(machine: &Machine, [pulumi, bridge, _]: &[PathBuf; 3], address: &str) -> String {
+async fn get_schema(machine: &TestContext, [pulumi, bridge, _]: &[PathBuf; 3], address: &str) -> String {
     let mut command = Command::new(pulumi);
     command.args(["package", "get-schema"]).arg(bridge).args([address, "0.14.2"]);
     command.current_dir(machine.path("")).env_clear().envs(&machine.variables);
@@ -36,19 +36,19 @@ async fn schema(machine: &Machine, [pulumi, bridge, _]: &[PathBuf; 3], address: 
 
 #[tokio::test]
 async fn shares_cache_in_both_directions() {
-    let tools = tools();
+    let tools = tool_paths();
     let (_authority, registry, machine) = setup_registry().await;
-    let package = Package::new("hashicorp/time", "0.14.2").executable_from(&tools[2]);
+    let package = Package::new("hashicorp/time", "0.14.2").with_executable_from(&tools[2]);
     registry.publish(&package, &[&SigningKey::new()]);
     let address = format!("{}/hashicorp/time", registry.host());
     let is_schema = |text: String| assert!(text.contains("dynamically bridged from time"), "{text}");
-    is_schema(schema(&machine, &tools, &address).await);
+    is_schema(get_schema(&machine, &tools, &address).await);
     let theirs = machine.file_names(&machine.cache_path(&address, "0.14.2"));
     assert_eq!(theirs, ["PLATFORM", "PLATFORM.lock"]);
     let installed = machine.install(&address, "0.14.2").await.unwrap();
     assert_eq!(registry.download_count(), 2, "what it left is not recorded, so that nobody knows what it is");
     assert!(installed.path.starts_with(machine.cache_path(&address, "0.14.2")));
     drop(registry);
-    is_schema(schema(&machine, &tools, &address).await);
+    is_schema(get_schema(&machine, &tools, &address).await);
     machine.install(&address, "0.14.2").await.unwrap();
 }

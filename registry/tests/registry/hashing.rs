@@ -4,32 +4,32 @@ use std::fs;
 use std::path::PathBuf;
 
 use denobridge_registry::{InstallError, Installer, PackageHash, Requirement, Sum};
-use denobridge_registry_testing::{Authority, platform};
+use denobridge_registry_testing::{CertificateAuthority, current_platform};
 
-use super::machine::Machine;
+use super::context::TestContext;
 
 const EXECUTABLE: &str = "terraform-provider-x";
 
-fn setup_mirror() -> (Machine, Installer, Requirement, PathBuf) {
-    let machine = Machine::new(&Authority::new());
-    let folder = machine.path("mirror/unreachable.example/acme/x/1.0.0").join(platform());
+fn setup_mirror() -> (TestContext, Installer, Requirement, PathBuf) {
+    let machine = TestContext::new(&CertificateAuthority::new());
+    let folder = machine.path("mirror/unreachable.example/acme/x/1.0.0").join(current_platform());
     fs::create_dir_all(&folder).unwrap();
     fs::write(folder.join(EXECUTABLE), "one").unwrap();
-    machine.configure("provider_installation { filesystem_mirror { path = \"mirror\" } }");
+    machine.write_config("provider_installation { filesystem_mirror { path = \"mirror\" } }");
     let installer = Installer::from_environment(&machine.environment()).unwrap();
     (machine, installer, Requirement::parse("unreachable.example/acme/x", "1.0.0").unwrap(), folder.join(EXECUTABLE))
 }
 
-fn hashes(content: &[u8]) -> Vec<PackageHash> {
+fn expected_hashes(content: &[u8]) -> Vec<PackageHash> {
     vec![PackageHash::of_files([(EXECUTABLE, Sum::of(content))])]
 }
 
 #[tokio::test]
-async fn skips_only_without_recorded_hashes() {
+async fn skips_hashing_without_recorded_hashes() {
     let (_machine, installer, requirement, _) = setup_mirror();
     let installer = installer.hash_only_to_verify();
     assert!(installer.install(&requirement).await.unwrap().hashes.is_empty());
-    let result = installer.install(&Requirement { recorded: hashes(b"other"), ..requirement }).await;
+    let result = installer.install(&Requirement { recorded: expected_hashes(b"other"), ..requirement }).await;
     assert!(matches!(result, Err(InstallError::NotAsRecorded { .. })), "{result:?}");
 }
 
@@ -41,15 +41,15 @@ async fn hashes_once_with_unwritable_cache() {
             fs::write(machine.path(".pulumi"), "").unwrap();
         }
         let installer = installer.with_checksum_fallback(machine.path("fallback"));
-        assert_eq!(installer.install(&requirement).await.unwrap().hashes, hashes(b"one"));
+        assert_eq!(installer.install(&requirement).await.unwrap().hashes, expected_hashes(b"one"));
 
         // The marker is returned only if the file is not hashed again.
         let record = fs::read_dir(machine.path(records)).unwrap().next().unwrap().unwrap().path();
         let text = fs::read_to_string(&record).unwrap();
         fs::write(&record, text.replace(&Sum::of(b"one").to_string(), &Sum::of(b"marker").to_string())).unwrap();
-        assert_eq!(installer.install(&requirement).await.unwrap().hashes, hashes(b"marker"));
+        assert_eq!(installer.install(&requirement).await.unwrap().hashes, expected_hashes(b"marker"));
 
         fs::write(executable, "changed").unwrap();
-        assert_eq!(installer.install(&requirement).await.unwrap().hashes, hashes(b"changed"));
+        assert_eq!(installer.install(&requirement).await.unwrap().hashes, expected_hashes(b"changed"));
     }
 }

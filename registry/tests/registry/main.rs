@@ -4,21 +4,21 @@
 
 #[cfg(unix)]
 mod cache;
+#[cfg(target_os = "linux")]
+mod compatibility;
 mod concurrency;
 mod configuration;
+mod context;
 mod failures;
 mod go_bridge;
 mod hashing;
-mod machine;
 #[cfg(unix)]
 mod oci;
-#[cfg(target_os = "linux")]
-mod parity;
 #[cfg(unix)]
 mod platforms;
-mod reference;
 mod signatures;
 mod terraform;
+mod tools;
 mod transport;
 mod url_credentials;
 mod versions;

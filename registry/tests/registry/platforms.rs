@@ -3,29 +3,29 @@
 use std::fs;
 
 use denobridge_registry::{Checksums, InstallError, Installer, PackageHash, Platform, Requirement, Sum};
-use denobridge_registry_testing::{Fault, Package, Reply, SigningKey, platform};
+use denobridge_registry_testing::{Fault, Package, Response, SigningKey, current_platform};
 
-use super::machine::{Machine, setup_registry};
+use super::context::{TestContext, setup_registry};
 
 /// A platform that the tests do not run on.
 pub(crate) const OTHER_PLATFORM: &str = "windows_arm64";
 const EXECUTABLE: &str = "terraform-provider-random";
-const MIRRORED: &str = "unreachable.example/acme/random";
-const FILESYSTEM_MIRROR: &str = "provider_installation { filesystem_mirror { path = \"mirror\" } }";
+const MIRRORED_ADDRESS: &str = "unreachable.example/acme/random";
+const MIRROR_CONFIG: &str = "provider_installation { filesystem_mirror { path = \"mirror\" } }";
 
 pub(crate) fn package(platform: &str, content: &[u8]) -> Package {
-    Package::new("acme/random", "1.0.0").without_files().file(EXECUTABLE, content).for_platforms(&[platform])
+    Package::new("acme/random", "1.0.0").without_files().with_file(EXECUTABLE, content).for_platforms(&[platform])
 }
 
-fn h1(content: &[u8]) -> PackageHash {
+fn content_hash(content: &[u8]) -> PackageHash {
     PackageHash::of_files([(EXECUTABLE, Sum::of(content))])
 }
 
-pub(crate) fn zh(content: &[u8]) -> PackageHash {
-    PackageHash::Archive(Sum::of(&package(OTHER_PLATFORM, content).archive()))
+pub(crate) fn archive_hash(content: &[u8]) -> PackageHash {
+    PackageHash::Archive(Sum::of(&package(OTHER_PLATFORM, content).build_archive()))
 }
 
-pub(crate) async fn checksums(machine: &Machine, address: &str) -> Checksums {
+pub(crate) async fn checksums(machine: &TestContext, address: &str) -> Checksums {
     let installer = Installer::from_environment(&machine.environment()).unwrap();
     let requirement = Requirement::parse(address, "1.0.0").unwrap();
     installer.checksums(&requirement, &installer.install(&requirement).await.unwrap()).await
@@ -36,50 +36,61 @@ fn platform_names(checksums: &Checksums) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn plugin_cache_provider_gets_registry_hashes() {
+async fn fetches_hashes_for_cached_provider() {
     let (_authority, registry, mut machine) = setup_registry().await;
     let address = format!("{}/acme/random", registry.host());
-    registry.publish_all(&[package(&platform(), b"ours"), package(OTHER_PLATFORM, b"theirs")], &SigningKey::new());
-    machine.unpack("cache", &address, "1.0.0", &platform(), b"ours");
-    machine.set("TF_PLUGIN_CACHE_DIR", "cache");
+    registry
+        .publish_all(&[package(&current_platform(), b"ours"), package(OTHER_PLATFORM, b"theirs")], &SigningKey::new());
+    machine.write_unpacked_provider("cache", &address, "1.0.0", &current_platform(), b"ours");
+    machine.set_env("TF_PLUGIN_CACHE_DIR", "cache");
     let found = checksums(&machine, &address).await;
-    assert!([h1(b"ours"), zh(b"ours"), zh(b"theirs")].iter().all(|hash| found.hashes.contains(hash)), "{found:?}");
+    assert!(
+        [content_hash(b"ours"), archive_hash(b"ours"), archive_hash(b"theirs")]
+            .iter()
+            .all(|hash| found.hashes.contains(hash)),
+        "{found:?}"
+    );
     assert_eq!((found.platforms.len(), registry.download_count()), (0, 0));
 
-    registry.server.inject_fault("", Fault::Respond(Reply::status(403)));
+    registry.server.inject_fault("", Fault::Respond(Response::status(403)));
     let found = checksums(&machine, &address).await;
-    assert_eq!((platform_names(&found), found.hashes), (vec![platform()], vec![h1(b"ours")]));
+    assert_eq!((platform_names(&found), found.hashes), (vec![current_platform()], vec![content_hash(b"ours")]));
     assert!(found.warnings[0].starts_with("could not record the checksums"), "{:?}", found.warnings);
 }
 
 #[tokio::test]
 async fn mirrors_supply_hashes_for_their_platforms() {
     let (_authority, mirror, machine) = setup_registry().await;
-    machine.configure(FILESYSTEM_MIRROR);
-    machine.unpack("mirror", MIRRORED, "1.0.0", &platform(), b"ours");
-    machine.unpack("mirror", MIRRORED, "1.0.0", "windows_amd64", b"unpacked");
+    machine.write_config(MIRROR_CONFIG);
+    machine.write_unpacked_provider("mirror", MIRRORED_ADDRESS, "1.0.0", &current_platform(), b"ours");
+    machine.write_unpacked_provider("mirror", MIRRORED_ADDRESS, "1.0.0", "windows_amd64", b"unpacked");
     let packed = package(OTHER_PLATFORM, b"theirs");
-    machine.write(&format!("mirror/{MIRRORED}/{}", packed.archive_name(OTHER_PLATFORM)), packed.archive());
-    let found = checksums(&machine, MIRRORED).await;
-    assert_eq!(platform_names(&found), [&platform(), "windows_amd64", OTHER_PLATFORM]);
-    let expected = [h1(b"ours"), h1(b"unpacked"), h1(b"theirs"), zh(b"theirs")];
+    machine
+        .write(&format!("mirror/{MIRRORED_ADDRESS}/{}", packed.archive_name(OTHER_PLATFORM)), packed.build_archive());
+    let found = checksums(&machine, MIRRORED_ADDRESS).await;
+    assert_eq!(platform_names(&found), [&current_platform(), "windows_amd64", OTHER_PLATFORM]);
+    let expected = [content_hash(b"ours"), content_hash(b"unpacked"), content_hash(b"theirs"), archive_hash(b"theirs")];
     assert!(expected.iter().all(|hash| found.hashes.contains(hash)), "{found:?}");
 
-    mirror.publish_all(&[package(&platform(), b"ours"), packed], &SigningKey::new());
-    machine.configure(&format!("provider_installation {{ network_mirror {{ url = \"{}\" }} }}", mirror.mirror_url()));
-    let found = checksums(&machine, MIRRORED).await;
-    assert_eq!(platform_names(&found), [&platform(), OTHER_PLATFORM]);
-    assert!(found.hashes.contains(&zh(b"theirs")), "{found:?}");
+    mirror.publish_all(&[package(&current_platform(), b"ours"), packed], &SigningKey::new());
+    machine
+        .write_config(&format!("provider_installation {{ network_mirror {{ url = \"{}\" }} }}", mirror.mirror_url()));
+    let found = checksums(&machine, MIRRORED_ADDRESS).await;
+    assert_eq!(platform_names(&found), [&current_platform(), OTHER_PLATFORM]);
+    assert!(found.hashes.contains(&archive_hash(b"theirs")), "{found:?}");
 }
 
 #[tokio::test]
 async fn enforces_hashes_only_on_covered_platforms() {
     let (_authority, _registry, machine) = setup_registry().await;
-    machine.configure(FILESYSTEM_MIRROR);
-    machine.unpack("mirror", MIRRORED, "1.0.0", &platform(), b"ours");
-    machine.unpack("mirror", MIRRORED, "1.0.0", OTHER_PLATFORM, b"theirs");
+    machine.write_config(MIRROR_CONFIG);
+    machine.write_unpacked_provider("mirror", MIRRORED_ADDRESS, "1.0.0", &current_platform(), b"ours");
+    machine.write_unpacked_provider("mirror", MIRRORED_ADDRESS, "1.0.0", OTHER_PLATFORM, b"theirs");
     let installer = Installer::from_environment(&machine.environment()).unwrap();
-    let requirement = Requirement { recorded: vec![h1(b"theirs")], ..Requirement::parse(MIRRORED, "1.0.0").unwrap() };
+    let requirement = Requirement {
+        recorded: vec![content_hash(b"theirs")],
+        ..Requirement::parse(MIRRORED_ADDRESS, "1.0.0").unwrap()
+    };
     let installed =
         installer.install_recorded_for(&requirement, &[Platform::parse(OTHER_PLATFORM).unwrap()]).await.unwrap();
     assert!(installed.warnings[0].starts_with("the SDK records no checksum"), "{installed:?}");
@@ -88,20 +99,21 @@ async fn enforces_hashes_only_on_covered_platforms() {
 }
 
 #[tokio::test]
-async fn traces_unlabelled_hashes_to_their_platform() {
+async fn infers_platform_from_hashes() {
     let (_authority, registry, machine) = setup_registry().await;
     let address = format!("{}/acme/random", registry.host());
-    registry.publish_all(&[package(&platform(), b"ours"), package(OTHER_PLATFORM, b"theirs")], &SigningKey::new());
-    for recorded in [vec![h1(b"theirs")], vec![zh(b"theirs"), h1(b"theirs")]] {
-        let installed = machine.install_recorded(&address, "1.0.0", &recorded).await.unwrap();
+    registry
+        .publish_all(&[package(&current_platform(), b"ours"), package(OTHER_PLATFORM, b"theirs")], &SigningKey::new());
+    for recorded in [vec![content_hash(b"theirs")], vec![archive_hash(b"theirs"), content_hash(b"theirs")]] {
+        let installed = machine.install_with_hashes(&address, "1.0.0", &recorded).await.unwrap();
         assert_eq!(fs::read(installed.path).unwrap(), b"ours");
         assert!(installed.warnings[0].starts_with("the SDK records no checksum"));
         let requests = registry.server.requests().len();
-        machine.install_recorded(&address, "1.0.0", &recorded).await.unwrap();
+        machine.install_with_hashes(&address, "1.0.0", &recorded).await.unwrap();
         assert_eq!(registry.server.requests().len(), requests, "the result is cached");
     }
-    for recorded in [vec![h1(b"original")], vec![zh(b"original"), zh(b"theirs")]] {
-        let result = machine.install_recorded(&address, "1.0.0", &recorded).await;
+    for recorded in [vec![content_hash(b"original")], vec![archive_hash(b"original"), archive_hash(b"theirs")]] {
+        let result = machine.install_with_hashes(&address, "1.0.0", &recorded).await;
         assert!(matches!(result, Err(InstallError::NotAsRecorded { .. })), "{result:?}");
     }
 }
@@ -111,19 +123,21 @@ async fn mislabelled_platform_does_not_bypass_verification() {
     let (_authority, registry, machine) = setup_registry().await;
     let address = format!("{}/acme/random", registry.host());
     let native = &fs::read("/bin/sh").unwrap()[..1024];
-    registry.publish_all(&[package(&platform(), b"modified"), package(OTHER_PLATFORM, native)], &SigningKey::new());
-    let result = machine.install_recorded(&address, "1.0.0", &[h1(native)]).await;
+    registry
+        .publish_all(&[package(&current_platform(), b"modified"), package(OTHER_PLATFORM, native)], &SigningKey::new());
+    let result = machine.install_with_hashes(&address, "1.0.0", &[content_hash(native)]).await;
     assert!(matches!(result, Err(InstallError::NotAsRecorded { .. })), "{result:?}");
 }
 
 #[tokio::test]
-async fn archive_replaces_unverifiable_folder() {
+async fn archive_replaces_unverifiable_dir() {
     let (_authority, registry, machine) = setup_registry().await;
     let address = format!("{}/acme/random", registry.host());
-    registry.publish_all(&[package(&platform(), b"ours"), package(OTHER_PLATFORM, b"theirs")], &SigningKey::new());
-    machine.unpack(".terraform.d/plugins", &address, "1.0.0", &platform(), b"ours");
-    let recorded = [zh(b"ours"), zh(b"theirs"), h1(b"theirs")];
-    let installed = machine.install_recorded(&address, "1.0.0", &recorded).await.unwrap();
+    registry
+        .publish_all(&[package(&current_platform(), b"ours"), package(OTHER_PLATFORM, b"theirs")], &SigningKey::new());
+    machine.write_unpacked_provider(".terraform.d/plugins", &address, "1.0.0", &current_platform(), b"ours");
+    let recorded = [archive_hash(b"ours"), archive_hash(b"theirs"), content_hash(b"theirs")];
+    let installed = machine.install_with_hashes(&address, "1.0.0", &recorded).await.unwrap();
     assert!(installed.path.starts_with(machine.cache_path(&address, "1.0.0")), "{installed:?}");
     assert!(installed.warnings[0].contains("matches no recorded checksum"), "{installed:?}");
 }

@@ -1,8 +1,8 @@
 //! What must hold for an archive from a registry to be unpacked.
 
-use denobridge_registry_testing::{Package, SigningKey, platform};
+use denobridge_registry_testing::{Package, SigningKey, current_platform};
 
-use super::machine::setup_registry;
+use super::context::setup_registry;
 
 #[tokio::test]
 async fn accepts_any_listed_key_or_subkey() {
@@ -12,7 +12,7 @@ async fn accepts_any_listed_key_or_subkey() {
     registry.publish(&Package::new("acme/subkey", "1.0.0"), &[&other]);
     registry.publish(&Package::new("acme/rsa", "1.0.0"), &[&SigningKey::rsa()]);
     registry.publish_signed(&Package::new("acme/second", "1.0.0"), Some(&other), &[&one, &other]);
-    let both = Package::new("acme/platforms", "1.0.0").for_platforms(&[&platform(), "plan9_mips"]);
+    let both = Package::new("acme/platforms", "1.0.0").for_platforms(&[&current_platform(), "plan9_mips"]);
     registry.publish(&both, &[&one]);
     for name in ["acme/primary", "acme/subkey", "acme/rsa", "acme/second"] {
         let installed = machine.install(&format!("{}/{name}", registry.host()), "").await.unwrap();
@@ -35,16 +35,16 @@ async fn rejects_improperly_signed_packages() {
     for name in ["garbled", "forged", "unlisted", "replaced"] {
         registry.publish(&Package::new(&format!("acme/{name}"), "1.0.0"), &[&key]);
     }
-    registry.replace("terraform-provider-garbled_1.0.0_SHA256SUMS.sig", b"no signature");
-    let forged = format!("{}  terraform-provider-forged_1.0.0_{}.zip\n", "0".repeat(64), platform());
-    registry.replace("terraform-provider-forged_1.0.0_SHA256SUMS", forged.as_bytes());
-    registry.replace("terraform-provider-unlisted_1.0.0_SHA256SUMS", b"");
-    let archive = Package::new("acme/replaced", "1.0.0").executable(b"evil").archive();
-    registry.replace(&format!("terraform-provider-replaced_1.0.0_{}.zip", platform()), &archive);
+    registry.replace_file("terraform-provider-garbled_1.0.0_SHA256SUMS.sig", b"no signature");
+    let forged = format!("{}  terraform-provider-forged_1.0.0_{}.zip\n", "0".repeat(64), current_platform());
+    registry.replace_file("terraform-provider-forged_1.0.0_SHA256SUMS", forged.as_bytes());
+    registry.replace_file("terraform-provider-unlisted_1.0.0_SHA256SUMS", b"");
+    let archive = Package::new("acme/replaced", "1.0.0").with_executable(b"evil").build_archive();
+    registry.replace_file(&format!("terraform-provider-replaced_1.0.0_{}.zip", current_platform()), &archive);
     let mut texts = Vec::new();
     for name in ["stranger", "unsigned", "revoked", "certifier", "sha1", "garbled", "forged", "unlisted", "replaced"] {
         texts
-            .push(format!("{name}: {}", machine.install_report(&format!("{}/acme/{name}", registry.host()), "").await));
+            .push(format!("{name}: {}", machine.install_output(&format!("{}/acme/{name}", registry.host()), "").await));
         let folder = machine.cache_path(&registry.host(), "acme").join(name).join("1.0.0");
         let left = machine.file_names(&folder);
         assert!(left.iter().all(|name| name.ends_with(".lock")), "{left:?}");
@@ -78,12 +78,12 @@ async fn detects_modified_checksum_list() {
     registry.publish(&package, &[&SigningKey::new()]);
     let sum = {
         use sha2::Digest as _;
-        sha2::Sha256::digest(package.archive()).iter().map(|byte| format!("{byte:02x}")).collect::<String>()
+        sha2::Sha256::digest(package.build_archive()).iter().map(|byte| format!("{byte:02x}")).collect::<String>()
     };
     // The same entry, in other words: the list still has the archive.
-    let list = format!("{sum} *{}\n", package.archive_name(&platform()));
-    registry.replace("terraform-provider-random_1.0.0_SHA256SUMS", list.as_bytes());
-    insta::assert_snapshot!(machine.install_report(&format!("{}/acme/random", registry.host()), "").await, @"
+    let list = format!("{sum} *{}\n", package.archive_name(&current_platform()));
+    registry.replace_file("terraform-provider-random_1.0.0_SHA256SUMS", list.as_bytes());
+    insta::assert_snapshot!(machine.install_output(&format!("{}/acme/random", registry.host()), "").await, @"
     failed to verify HOST/acme/random 1.0.0 from the registry HOST: the signature from key KEY does not match the checksum file
     hint: the package may have been tampered with; contact the registry's operator, or select another version
     ");
@@ -94,10 +94,10 @@ async fn expired_key_warns_unless_enforced() {
     let (_authority, registry, mut machine) = setup_registry().await;
     registry.publish(&Package::new("acme/random", "1.0.0"), &[&SigningKey::expired()]);
     let address = format!("{}/acme/random", registry.host());
-    machine.set("OPENTOFU_ENFORCE_GPG_EXPIRATION", "true");
-    let enforced = machine.install_report(&address, "").await;
-    machine.set("OPENTOFU_ENFORCE_GPG_EXPIRATION", "");
-    let tolerated = machine.install_report(&address, "").await;
+    machine.set_env("OPENTOFU_ENFORCE_GPG_EXPIRATION", "true");
+    let enforced = machine.install_output(&address, "").await;
+    machine.set_env("OPENTOFU_ENFORCE_GPG_EXPIRATION", "");
+    let tolerated = machine.install_output(&address, "").await;
     insta::assert_snapshot!(format!("{enforced}\n{tolerated}"), @"
     failed to verify HOST/acme/random 1.0.0 from the registry HOST: the key KEY has expired, and OPENTOFU_ENFORCE_GPG_EXPIRATION is true
     hint: ask the author for a new key, or unset OPENTOFU_ENFORCE_GPG_EXPIRATION to continue with a warning
@@ -120,10 +120,10 @@ async fn sha1_requires_opt_in() {
     let (_authority, registry, mut machine) = setup_registry().await;
     let (key, package) = (SigningKey::rsa().with_sha1(), Package::new("acme/random", "1.0.0"));
     let address = format!("{}/acme/random", registry.host());
-    machine.set("DENOBRIDGE_PROVIDER_ALLOW_SHA1", "true");
+    machine.set_env("DENOBRIDGE_PROVIDER_ALLOW_SHA1", "true");
     registry.publish(&package, &[&key]);
-    registry.replace("terraform-provider-random_1.0.0_SHA256SUMS.sig", &key.sign(b"another document"));
-    assert!(machine.install_report(&address, "").await.contains("does not match the checksum file"));
+    registry.replace_file("terraform-provider-random_1.0.0_SHA256SUMS.sig", &key.sign(b"another document"));
+    assert!(machine.install_output(&address, "").await.contains("does not match the checksum file"));
     registry.publish(&package, &[&key]);
-    insta::assert_snapshot!(machine.install_report(&address, "").await, @"installed 1.0.0; accepting the insecure SHA-1 signature of HOST/acme/random because DENOBRIDGE_PROVIDER_ALLOW_SHA1 is set");
+    insta::assert_snapshot!(machine.install_output(&address, "").await, @"installed 1.0.0; accepting the insecure SHA-1 signature of HOST/acme/random because DENOBRIDGE_PROVIDER_ALLOW_SHA1 is set");
 }

@@ -4,21 +4,21 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use denobridge_registry_testing::{Package, SigningKey, platform};
+use denobridge_registry_testing::{Package, SigningKey, current_platform};
 
-use super::machine::setup_registry;
-use super::reference::{init, locked_hashes};
+use super::context::setup_registry;
+use super::tools::{locked_hashes, run_init};
 
 #[tokio::test]
 async fn records_same_registry_hashes() {
     let (_authority, registry, machine) = setup_registry().await;
-    let package = Package::new("acme/random", "1.4.0").file("docs/b.md", b"b").file("LICENSE", b"a");
+    let package = Package::new("acme/random", "1.4.0").with_file("docs/b.md", b"b").with_file("LICENSE", b"a");
     let other = Package::new("acme/random", "1.3.0");
-    for package in [package.for_platforms(&[&platform(), "plan9_mips"]), other] {
+    for package in [package.for_platforms(&[&current_platform(), "plan9_mips"]), other] {
         registry.publish(&package, &[&SigningKey::with_subkey()]);
     }
     let address = format!("{}/acme/random", registry.host());
-    let told = init("terraform", &machine, &address, "~> 1.0").await.unwrap();
+    let told = run_init("terraform", &machine, &address, "~> 1.0").await.unwrap();
     assert!(told.contains("v1.4.0") && told.contains("self-signed"), "{told}");
     let installed = machine.install(&address, "~> 1.0").await.unwrap();
     let hashes: BTreeSet<_> = installed.hashes.iter().map(ToString::to_string).collect();
@@ -29,10 +29,11 @@ async fn records_same_registry_hashes() {
 async fn shares_mirror_and_plugin_cache() {
     let (_authority, registry, mut machine) = setup_registry().await;
     registry.publish(&Package::new("acme/random", "1.0.0"), &[]);
-    machine.configure(&format!("provider_installation {{ network_mirror {{ url = \"{}\" }} }}", registry.mirror_url()));
-    machine.set("TF_PLUGIN_CACHE_DIR", machine.path("plugin-cache").to_str().unwrap());
+    machine
+        .write_config(&format!("provider_installation {{ network_mirror {{ url = \"{}\" }} }}", registry.mirror_url()));
+    machine.set_env("TF_PLUGIN_CACHE_DIR", machine.path("plugin-cache").to_str().unwrap());
     fs::create_dir(machine.path("plugin-cache")).unwrap();
-    init("terraform", &machine, "unreachable.example/acme/random", "1.0.0").await.unwrap();
+    run_init("terraform", &machine, "unreachable.example/acme/random", "1.0.0").await.unwrap();
     drop(registry);
     let installed = machine.install("unreachable.example/acme/random", "1.0.0").await.unwrap();
     assert!(installed.path.starts_with(machine.path("plugin-cache")), "{installed:?}");

@@ -6,36 +6,39 @@ use std::time::Duration;
 
 use denobridge_core::call::ProgressSink;
 use denobridge_download::progress;
-use denobridge_registry_testing::{Authority, Fault, Package, Proxy, Registry, Reply, SigningKey, find_tool};
+use denobridge_registry_testing::{
+    CertificateAuthority, Fault, Package, Proxy, Registry, Response, SigningKey, find_tool,
+};
 
-use super::machine::Machine;
+use super::context::TestContext;
 
 /// `ada:p%40:ss` in basic authentication.
-const LOGIN: &str = "Basic YWRhOnAlNDA6c3M=";
+const BASIC_AUTH_HEADER: &str = "Basic YWRhOnAlNDA6c3M=";
 
 /// A registry with one provider, and a machine that trusts the registry's certificate.
-struct Setup {
+struct TransportFixture {
     registry: Registry,
-    machine: Machine,
+    machine: TestContext,
     address: String,
 }
 
-impl Setup {
-    async fn new(authority: &Authority) -> Self {
+impl TransportFixture {
+    async fn new(authority: &CertificateAuthority) -> Self {
         let registry = Registry::start(authority).await;
         registry.publish(&Package::new("acme/random", "1.0.0"), &[&SigningKey::new()]);
-        Self { address: format!("{}/acme/random", registry.host()), machine: Machine::new(authority), registry }
+        Self { address: format!("{}/acme/random", registry.host()), machine: TestContext::new(authority), registry }
     }
 
     /// Whether Terraform, OpenTofu and denobridge, in this order, install the provider.
-    async fn install_results(&self) -> [bool; 3] {
-        self.machine.configure(&format!("provider_installation {{\n direct {{ include = [{:?}] }}\n}}", self.address));
-        let terraform = self.init("terraform", "DENOBRIDGE_TEST_TERRAFORM");
-        let (terraform, tofu) = tokio::join!(terraform, self.init("tofu", "DENOBRIDGE_TEST_OPENTOFU"));
+    async fn install_with_each_tool(&self) -> [bool; 3] {
+        self.machine
+            .write_config(&format!("provider_installation {{\n direct {{ include = [{:?}] }}\n}}", self.address));
+        let terraform = self.init_succeeds("terraform", "DENOBRIDGE_TEST_TERRAFORM");
+        let (terraform, tofu) = tokio::join!(terraform, self.init_succeeds("tofu", "DENOBRIDGE_TEST_OPENTOFU"));
         [terraform, tofu, self.install().await.inspect_err(|error| println!("denobridge: {error}")).is_ok()]
     }
 
-    async fn init(&self, name: &str, variable: &str) -> bool {
+    async fn init_succeeds(&self, name: &str, variable: &str) -> bool {
         let project = tempfile::tempdir().unwrap();
         let provider = format!("random = {{ source = {:?} }}", self.address);
         let text = format!("terraform {{\n required_providers {{\n {provider}\n }}\n}}\n");
@@ -54,9 +57,9 @@ impl Setup {
         installed.map(drop).map_err(|error| self.machine.normalize(&error.report()))
     }
 
-    fn set_path(&mut self, variable: &str, names: &[&str]) {
+    fn set_path_env(&mut self, variable: &str, names: &[&str]) {
         let paths = std::env::join_paths(names.iter().map(|name| self.machine.path(name))).unwrap();
-        self.machine.set(variable, paths.to_str().unwrap());
+        self.machine.set_env(variable, paths.to_str().unwrap());
     }
 
     fn write_netrc(&self, name: &str) {
@@ -67,15 +70,15 @@ impl Setup {
 
 #[tokio::test]
 async fn self_signed_certificate_requires_trust() {
-    let setup = Setup::new(&Authority::self_signed()).await;
-    assert_eq!(setup.install_results().await, [true; 3]);
-    fs::write(setup.machine.path("ca.pem"), Authority::self_signed().certificate()).unwrap();
+    let setup = TransportFixture::new(&CertificateAuthority::self_signed()).await;
+    assert_eq!(setup.install_with_each_tool().await, [true; 3]);
+    fs::write(setup.machine.path("ca.pem"), CertificateAuthority::self_signed().certificate_pem()).unwrap();
     assert!(setup.install().await.unwrap_err().contains("invalid peer certificate"));
 }
 
 #[tokio::test]
 async fn skips_unusable_certificate_paths() {
-    let mut setup = Setup::new(&Authority::new()).await;
+    let mut setup = TransportFixture::new(&CertificateAuthority::new()).await;
     let machine = &setup.machine;
     fs::create_dir_all(machine.path("certificates/nested")).unwrap();
     let malformed = "-----BEGIN CERTIFICATE-----\n!\n-----END CERTIFICATE-----\n";
@@ -83,11 +86,11 @@ async fn skips_unusable_certificate_paths() {
     let bundle = format!("{malformed}{not_x509}{}", fs::read_to_string(machine.path("ca.pem")).unwrap());
     fs::write(machine.path("certificates/bundle"), bundle).unwrap();
     fs::write(machine.path("certificates/binary.der"), [0x30, 0x82, 0xff]).unwrap();
-    setup.set_path("SSL_CERT_FILE", &["missing.pem"]);
-    setup.set_path("SSL_CERT_DIR", &["missing", "certificates"]);
-    assert_eq!(setup.install_results().await, [true; 3]);
+    setup.set_path_env("SSL_CERT_FILE", &["missing.pem"]);
+    setup.set_path_env("SSL_CERT_DIR", &["missing", "certificates"]);
+    assert_eq!(setup.install_with_each_tool().await, [true; 3]);
 
-    setup.set_path("SSL_CERT_DIR", &["certificates/nested"]);
+    setup.set_path_env("SSL_CERT_DIR", &["certificates/nested"]);
     insta::assert_snapshot!(setup.install().await.unwrap_err(), @"
     failed to fetch https://HOST/.well-known/terraform.json: invalid peer certificate: the issuer is not trusted; SSL_CERT_FILE: failed to read HOME/missing.pem: No such file or directory (os error 2); SSL_CERT_DIR: HOME/certificates/nested contains no PEM certificates; no trusted certificates are installed
     hint: to trust a private certificate authority, set SSL_CERT_FILE to its certificate
@@ -96,45 +99,45 @@ async fn skips_unusable_certificate_paths() {
 
 #[tokio::test]
 async fn ignores_irrelevant_proxy_variables() {
-    let mut setup = Setup::new(&Authority::new()).await;
+    let mut setup = TransportFixture::new(&CertificateAuthority::new()).await;
     let proxy = Proxy::start(setup.registry.server.port()).await;
     let unusable = format!("socks://{}", proxy.address());
-    setup.machine.set("HTTPS_PROXY", &unusable).set("http_proxy", "http://:x").set("ALL_PROXY", &unusable);
-    assert_eq!(setup.install_results().await, [true; 3]);
+    setup.machine.set_env("HTTPS_PROXY", &unusable).set_env("http_proxy", "http://:x").set_env("ALL_PROXY", &unusable);
+    assert_eq!(setup.install_with_each_tool().await, [true; 3]);
     assert!(proxy.requested_hosts().is_empty());
 
-    setup.machine.set("HTTPS_PROXY", "").set("https_proxy", &format!("ada:secret@{}", proxy.address()));
-    setup.machine.set("NO_PROXY", "registry.example:8443, .registry.example, 10.0.0.0/99");
+    setup.machine.set_env("HTTPS_PROXY", "").set_env("https_proxy", &format!("ada:secret@{}", proxy.address()));
+    setup.machine.set_env("NO_PROXY", "registry.example:8443, .registry.example, 10.0.0.0/99");
     setup.address = "registry.example/acme/random".to_owned();
-    assert_eq!(setup.install_results().await, [true; 3]);
+    assert_eq!(setup.install_with_each_tool().await, [true; 3]);
     assert!(!proxy.requested_hosts().is_empty());
 }
 
 #[tokio::test]
-async fn gzip_responses_are_decoded() {
-    let mut setup = Setup::new(&Authority::new()).await;
-    setup.registry.server.inject_fault("/", Fault::Rewrite(Reply::gzip));
-    assert_eq!(setup.install_results().await, [true; 3]);
+async fn decodes_gzip_responses() {
+    let mut setup = TransportFixture::new(&CertificateAuthority::new()).await;
+    setup.registry.server.inject_fault("/", Fault::Rewrite(Response::gzip));
+    assert_eq!(setup.install_with_each_tool().await, [true; 3]);
 
-    setup.registry.server.inject_fault(".zip", Fault::Respond(Reply::bytes(vec![0; 1 << 20]).gzip()));
-    setup.machine.set("DENOBRIDGE_PROVIDER_MAX_BYTES", "100000");
+    setup.registry.server.inject_fault(".zip", Fault::Respond(Response::bytes(vec![0; 1 << 20]).gzip()));
+    setup.machine.set_env("DENOBRIDGE_PROVIDER_MAX_BYTES", "100000");
     assert!(setup.install().await.unwrap_err().contains("the response exceeds 100000 bytes"));
 }
 
 #[tokio::test]
 async fn netrc_applies_only_to_archives() {
-    let setup = Setup::new(&Authority::new()).await;
+    let setup = TransportFixture::new(&CertificateAuthority::new()).await;
     setup.write_netrc(".netrc");
     setup.registry.server.inject_fault("/", Fault::RequireAuth(None));
-    setup.registry.server.inject_fault(".zip", Fault::RequireAuth(Some(LOGIN.to_owned())));
-    assert_eq!(setup.install_results().await, [true, false, true], "OpenTofu does not read .netrc");
+    setup.registry.server.inject_fault(".zip", Fault::RequireAuth(Some(BASIC_AUTH_HEADER.to_owned())));
+    assert_eq!(setup.install_with_each_tool().await, [true, false, true], "OpenTofu does not read .netrc");
 }
 
 #[tokio::test]
 async fn netrc_preserves_token_and_anonymous_access() {
-    let mut setup = Setup::new(&Authority::new()).await;
+    let mut setup = TransportFixture::new(&CertificateAuthority::new()).await;
     setup.write_netrc("logins");
-    setup.set_path("NETRC", &["logins"]);
+    setup.set_path_env("NETRC", &["logins"]);
     setup.registry.server.inject_fault(".zip", Fault::RequireAuth(None));
     setup.install().await.unwrap();
 
@@ -142,8 +145,8 @@ async fn netrc_preserves_token_and_anonymous_access() {
     let error = setup.install().await.unwrap_err();
     assert!(error.contains("401 Unauthorized") && error.contains("HOME/logins"), "{error}");
 
-    setup.machine.set(&format!("TF_TOKEN_{}", setup.registry.host()), "token");
-    for header in ["Bearer token", LOGIN] {
+    setup.machine.set_env(&format!("TF_TOKEN_{}", setup.registry.host()), "token");
+    for header in ["Bearer token", BASIC_AUTH_HEADER] {
         setup.registry.server.inject_fault(".zip", Fault::RequireAuth(Some(header.to_owned())));
         setup.install().await.unwrap();
     }
@@ -151,20 +154,24 @@ async fn netrc_preserves_token_and_anonymous_access() {
 
 #[tokio::test]
 async fn netrc_login_does_not_follow_redirects() {
-    let authority = Authority::new();
-    let (setup, storage) = (Setup::new(&authority).await, Setup::new(&authority).await.registry.server);
+    let authority = CertificateAuthority::new();
+    let (setup, storage) =
+        (TransportFixture::new(&authority).await, TransportFixture::new(&authority).await.registry.server);
     setup.write_netrc(".netrc");
-    let archive = Package::new("acme/random", "1.0.0").archive();
-    storage.inject_fault("/", Fault::Respond(Reply::bytes(archive)));
-    setup.registry.server.inject_fault(".zip", Fault::Respond(Reply::status(302).header("Location", &storage.url())));
+    let archive = Package::new("acme/random", "1.0.0").build_archive();
+    storage.inject_fault("/", Fault::Respond(Response::bytes(archive)));
+    setup
+        .registry
+        .server
+        .inject_fault(".zip", Fault::Respond(Response::status(302).header("Location", &storage.url())));
     setup.install().await.unwrap();
     assert_eq!(storage.requests().into_iter().map(|request| request.authorization).collect::<Vec<_>>(), [None]);
 }
 
 #[derive(Default)]
-struct Reports(Mutex<Vec<String>>);
+struct RecordingProgress(Mutex<Vec<String>>);
 
-impl ProgressSink for Reports {
+impl ProgressSink for RecordingProgress {
     fn progress(&self, message: &str) {
         self.0.lock().unwrap().push(message.to_owned());
     }
@@ -172,10 +179,10 @@ impl ProgressSink for Reports {
 
 #[tokio::test]
 async fn slow_download_reports_progress_without_timeout() {
-    let mut setup = Setup::new(&Authority::new()).await;
-    setup.machine.set("DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT", "2").set("DENOBRIDGE_PROVIDER_LOCK_TIMEOUT", "2");
+    let mut setup = TransportFixture::new(&CertificateAuthority::new()).await;
+    setup.machine.set_env("DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT", "2").set_env("DENOBRIDGE_PROVIDER_LOCK_TIMEOUT", "2");
     setup.registry.server.inject_fault(".zip", Fault::Trickle(30, Duration::from_millis(100)));
-    let reports = Arc::new(Reports::default());
+    let reports = Arc::new(RecordingProgress::default());
     let install = || setup.machine.install(&setup.address, "");
     progress::report_to(reports.clone(), async { tokio::try_join!(install(), install()) }).await.unwrap();
     assert_eq!(setup.registry.download_count(), 1);
@@ -187,8 +194,8 @@ async fn slow_download_reports_progress_without_timeout() {
 
 #[tokio::test]
 async fn stalled_download_times_out() {
-    let mut setup = Setup::new(&Authority::new()).await;
-    setup.machine.set("DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT", "1");
+    let mut setup = TransportFixture::new(&CertificateAuthority::new()).await;
+    setup.machine.set_env("DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT", "1");
     setup.registry.server.inject_fault(".zip", Fault::Trickle(1, Duration::from_secs(60)));
     let error = setup.install().await.unwrap_err();
     assert!(

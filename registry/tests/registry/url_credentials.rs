@@ -1,6 +1,6 @@
 //! Errors never show the credentials in a URL.
 
-use crate::machine::setup_registry;
+use crate::context::setup_registry;
 
 #[tokio::test]
 async fn mirror_errors_omit_credentials() {
@@ -13,8 +13,8 @@ async fn mirror_errors_omit_credentials() {
         format!("https://reader:hunter2/x@{host}/mirror/"),
         format!("reader:hunter2@{host}/mirror/"),
     ] {
-        machine.configure(&format!("provider_installation {{ network_mirror {{ url = {url:?} }} }}"));
-        let error = machine.install_report(&format!("{host}/acme/none"), "").await;
+        machine.write_config(&format!("provider_installation {{ network_mirror {{ url = {url:?} }} }}"));
+        let error = machine.install_output(&format!("{host}/acme/none"), "").await;
         assert!(error.contains("HOST/mirror/") && !error.contains("hunter2"), "{url}: {error}");
     }
 }
@@ -23,11 +23,11 @@ async fn mirror_errors_omit_credentials() {
 async fn address_and_proxy_errors_omit_credentials() {
     let (_authority, registry, mut machine) = setup_registry().await;
     let host = registry.host();
-    let error = machine.install_report(&format!("reader:hunter2@{host}/acme/none"), "").await;
+    let error = machine.install_output(&format!("reader:hunter2@{host}/acme/none"), "").await;
     assert!(error.contains("must not contain credentials") && !error.contains("hunter2"), "{error}");
 
     for proxy in [format!("ftp://reader:hunter2@{host}"), format!("http://reader:hunter2@{host}x")] {
-        let error = machine.set("HTTPS_PROXY", &proxy).install_report("registry.example/acme/none", "").await;
+        let error = machine.set_env("HTTPS_PROXY", &proxy).install_output("registry.example/acme/none", "").await;
         assert!(error.contains("HTTPS_PROXY") && !error.contains("hunter2"), "{proxy}: {error}");
     }
 }

@@ -2,7 +2,7 @@
 
 use denobridge_registry_testing::{Package, SigningKey};
 
-use super::machine::setup_registry;
+use super::context::setup_registry;
 
 #[tokio::test]
 async fn selects_latest_match_and_caches_exact_version() {
@@ -71,7 +71,7 @@ async fn not_found_errors_list_alternatives() {
         ("a b/c", ""),
         ("acme/random", "v1"),
     ] {
-        texts.push(format!("{name} {version}: {}", machine.install_report(&format!("{host}/{name}"), version).await));
+        texts.push(format!("{name} {version}: {}", machine.install_output(&format!("{host}/{name}"), version).await));
     }
     insta::assert_snapshot!(texts.join("\n"), @r#"
     acme/none : provider HOST/acme/none was not found in the registry HOST

@@ -63,7 +63,7 @@ impl Contract {
     }
 }
 
-fn generator() -> schemars::SchemaGenerator {
+fn schema_generator() -> schemars::SchemaGenerator {
     let mut settings = schemars::generate::SchemaSettings::draft2020_12();
     settings.definitions_path = "/components/schemas".into();
     settings.meta_schema = None;

@@ -11,7 +11,7 @@ use super::types::{ConfigureParams, Nothing, PropsParams};
 use crate::package::Description;
 
 pub(super) fn document() -> Value {
-    let mut paths = Paths::new();
+    let mut paths = PathsBuilder::new();
     paths.add_health();
     paths.add::<ConfigureParams>(
         "/configure",
@@ -88,19 +88,19 @@ pub(super) fn document() -> Value {
     })
 }
 
-struct Paths {
+struct PathsBuilder {
     generator: SchemaGenerator,
     paths: Map<String, Value>,
 }
 
-struct Responses<'p> {
+struct ResponsesBuilder<'p> {
     generator: &'p mut SchemaGenerator,
     responses: Map<String, Value>,
 }
 
-impl Paths {
+impl PathsBuilder {
     fn new() -> Self {
-        Self { generator: super::generator(), paths: Map::new() }
+        Self { generator: super::schema_generator(), paths: Map::new() }
     }
 
     fn add_health(&mut self) {
@@ -113,9 +113,9 @@ impl Paths {
     }
 
     /// Adds a path with its request body and responses.
-    fn add<B: JsonSchema>(&mut self, path: &str, summary: &str, response: impl FnOnce(&mut Responses<'_>)) {
+    fn add<B: JsonSchema>(&mut self, path: &str, summary: &str, response: impl FnOnce(&mut ResponsesBuilder<'_>)) {
         let body = self.generator.subschema_for::<B>();
-        let mut responses = Responses { generator: &mut self.generator, responses: Map::new() };
+        let mut responses = ResponsesBuilder { generator: &mut self.generator, responses: Map::new() };
         response(&mut responses);
         responses.json::<Failure>("4XX", "The request is invalid");
         responses.json::<Failure>("5XX", "The operation failed");
@@ -128,7 +128,7 @@ impl Paths {
     }
 }
 
-impl Responses<'_> {
+impl ResponsesBuilder<'_> {
     fn json<T: JsonSchema>(&mut self, status: &str, description: &str) {
         self.content::<T>(status, description, "application/json");
     }

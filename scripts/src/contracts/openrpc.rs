@@ -10,45 +10,51 @@ use crate::package::Description;
 
 /// The methods of a kind of script.
 pub(super) fn document(contract: Contract) -> Value {
-    let mut methods = Methods::new();
-    methods
-        .required::<HealthParams, Health>("health", "Checks that the script is ready. Called first in every process.");
-    methods.optional::<ConfigureParams, Ignored>(
+    let mut methods = MethodsBuilder::new();
+    methods.add_required::<HealthParams, Health>(
+        "health",
+        "Checks that the script is ready. Called first in every process.",
+    );
+    methods.add_optional::<ConfigureParams, Ignored>(
         "configure",
         "Sends the provider configuration. Called once per process, before other methods, if `health` returned \
          `configure: true`.",
     );
-    methods.optional::<Nothing, Description>(
+    methods.add_optional::<Nothing, Description>(
         "schema",
         "Returns the script's schema, for typed packages. Called without `configure`, in a process that has no \
          permissions.",
     );
     match contract {
         Contract::Resource => add_resource_methods(&mut methods),
-        Contract::Datasource => methods.required::<PropsParams, Data>("read", "Reads the data source."),
+        Contract::Datasource => methods.add_required::<PropsParams, Data>("read", "Reads the data source."),
         Contract::Ephemeral => {
-            methods.required::<PropsParams, Opened>("open", "Opens the ephemeral resource.");
-            methods.optional::<PrivateParams, OrNull<Renewed>>("renew", "Renews the ephemeral resource.");
-            methods.optional::<PrivateParams, OrNull<Done>>("close", "Closes the ephemeral resource.");
+            methods.add_required::<PropsParams, Opened>("open", "Opens the ephemeral resource.");
+            methods.add_optional::<PrivateParams, OrNull<Renewed>>("renew", "Renews the ephemeral resource.");
+            methods.add_optional::<PrivateParams, OrNull<Done>>("close", "Closes the ephemeral resource.");
         }
-        Contract::Action => methods.required::<PropsParams, OrNull<Done>>("invoke", "Invokes the action."),
-        Contract::Function => methods.required::<CallParams, Data>("call", "Calls one of the script's functions."),
+        Contract::Action => methods.add_required::<PropsParams, OrNull<Done>>("invoke", "Invokes the action."),
+        Contract::Function => methods.add_required::<CallParams, Data>("call", "Calls one of the script's functions."),
         Contract::Http => {}
     }
     if matches!(contract, Contract::Resource | Contract::Datasource | Contract::Ephemeral) {
-        methods.optional::<EvaluateParams, Evaluated>(
+        methods.add_optional::<EvaluateParams, Evaluated>(
             "evaluate",
             "Calls the default and equality functions declared in the schema.",
         );
     }
-    methods.notification::<CancelParams>(
+    methods.add_notification::<CancelParams>(
         "$/cancelRequest",
         "Cancels a pending request. Only sent if `health` returned `cancel: true`.",
         "bridge to script",
     );
-    methods.notification::<ProgressParams>("invokeProgress", "Reports the progress of a request.", "script to bridge");
-    methods.request::<LockParams>("lock", "Waits until no other call holds the key.");
-    methods.required::<Nothing, Ignored>("shutdown", "Requests that the process exit. Always the last call.");
+    methods.add_notification::<ProgressParams>(
+        "invokeProgress",
+        "Reports the progress of a request.",
+        "script to bridge",
+    );
+    methods.add_request::<LockParams>("lock", "Waits until no other call holds the key.");
+    methods.add_required::<Nothing, Ignored>("shutdown", "Requests that the process exit. Always the last call.");
     let title = format!("Script contract: {}", contract_name(contract));
     json!({
         "openrpc": "1.3.2",
@@ -74,56 +80,57 @@ fn contract_name(contract: Contract) -> &'static str {
     }
 }
 
-fn add_resource_methods(methods: &mut Methods) {
-    methods.required::<CreateParams, Created>("create", "Creates an object.");
-    methods.notification::<ReportIdParams>(
+fn add_resource_methods(methods: &mut MethodsBuilder) {
+    methods.add_required::<CreateParams, Created>("create", "Creates an object.");
+    methods.add_notification::<ReportIdParams>(
         "reportId",
         "Reports the ID during `create`, so that the object is stored even if the call fails.",
         "script to bridge",
     );
-    methods.required::<ReadParams, Found>("read", "Reads the current props and state of an object.");
-    methods.required::<UpdateParams, Updated>("update", "Updates an object.");
-    methods.required::<DeleteParams, OrNull<Done>>("delete", "Deletes an object.");
-    methods.optional::<ModifyPlanParams, OrNull<PlanChanges>>("modifyPlan", "Reviews a planned change.");
-    methods.optional::<MigrateStateParams, Migrated>("migrateState", "Migrates stored state to the current schema.");
-    methods.optional::<ListParams, Page>("list", "Lists existing objects.");
+    methods.add_required::<ReadParams, Found>("read", "Reads the current props and state of an object.");
+    methods.add_required::<UpdateParams, Updated>("update", "Updates an object.");
+    methods.add_required::<DeleteParams, OrNull<Done>>("delete", "Deletes an object.");
+    methods.add_optional::<ModifyPlanParams, OrNull<PlanChanges>>("modifyPlan", "Reviews a planned change.");
+    methods
+        .add_optional::<MigrateStateParams, Migrated>("migrateState", "Migrates stored state to the current schema.");
+    methods.add_optional::<ListParams, Page>("list", "Lists existing objects.");
 }
 
-struct Methods {
+struct MethodsBuilder {
     generator: SchemaGenerator,
     methods: Vec<Value>,
 }
 
-impl Methods {
+impl MethodsBuilder {
     fn new() -> Self {
-        Self { generator: super::generator(), methods: Vec::new() }
+        Self { generator: super::schema_generator(), methods: Vec::new() }
     }
 
     /// Adds a required method.
-    fn required<P: JsonSchema, R: JsonSchema>(&mut self, name: &str, summary: &str) {
+    fn add_required<P: JsonSchema, R: JsonSchema>(&mut self, name: &str, summary: &str) {
         let result = self.generator.subschema_for::<R>();
         let result = json!({ "name": format!("{name}Result"), "schema": result });
         self.add::<P>(name, summary, [("result", result)]);
     }
 
     /// Adds a method for which a script may return "Method not found".
-    fn optional<P: JsonSchema, R: JsonSchema>(&mut self, name: &str, summary: &str) {
-        self.required::<P, R>(name, &format!("{summary} This method is optional."));
+    fn add_optional<P: JsonSchema, R: JsonSchema>(&mut self, name: &str, summary: &str) {
+        self.add_required::<P, R>(name, &format!("{summary} This method is optional."));
         if let Some(Value::Object(method)) = self.methods.last_mut() {
             method.insert("errors".to_owned(), json!([{ "code": -32601, "message": "Method not found" }]));
         }
     }
 
     /// Adds a method that the script calls.
-    fn request<P: JsonSchema>(&mut self, name: &str, summary: &str) {
-        self.required::<P, Ignored>(name, summary);
+    fn add_request<P: JsonSchema>(&mut self, name: &str, summary: &str) {
+        self.add_required::<P, Ignored>(name, summary);
         if let Some(Value::Object(method)) = self.methods.last_mut() {
             method.insert("x-direction".to_owned(), json!("script to bridge"));
         }
     }
 
     /// Adds a message that has no response.
-    fn notification<P: JsonSchema>(&mut self, name: &str, summary: &str, direction: &str) {
+    fn add_notification<P: JsonSchema>(&mut self, name: &str, summary: &str, direction: &str) {
         self.add::<P>(name, summary, [("x-direction", json!(direction))]);
     }
 

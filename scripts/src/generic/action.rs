@@ -11,7 +11,7 @@ use denobridge_framework::erased::{ErasedAction, Progress};
 use serde_json::json;
 
 use super::call::{ScriptCall, props_json};
-use super::messages::ScriptMethod;
+use super::diagnostics::ScriptMethod;
 use super::schema;
 
 /// The generic action.

@@ -9,9 +9,9 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::Context;
 use serde_json::{Value as Json, json};
 
-use super::messages::{DiagnosticConverter, ScriptMethod};
+use super::diagnostics::{DiagnosticConverter, ScriptMethod};
 use super::response::{InvalidResponse, Response};
-use super::runtime::{Scripts, permissions};
+use super::runtime::{ScriptRunner, parse_permissions};
 use super::values;
 use denobridge_deno::object_id::ReportedId;
 use denobridge_deno::{CallOptions, ProgressSink, ScriptError, ScriptErrorKind, ScriptSpec, Transport};
@@ -31,16 +31,16 @@ pub(super) fn validate(config: &Value) -> Diagnostics {
         let detail = format!("{}{advice}", error.detail());
         Diagnostic::error(error.summary(), detail).at(Path::root().attribute(name))
     });
-    errors.chain(validate_permissions(config).err()).chain(warn_unrestricted_permissions(config)).collect()
+    errors.chain(validate_permissions(config).err()).chain(unrestricted_permissions_warning(config)).collect()
 }
 
 /// Validates the `permissions` of a configuration or an import.
 pub(super) fn validate_permissions(object: &Value) -> Result<(), Diagnostic> {
-    Ok(permissions(object).validate(".".as_ref())?)
+    Ok(parse_permissions(object).validate(".".as_ref())?)
 }
 
-fn warn_unrestricted_permissions(config: &Value) -> Option<Diagnostic> {
-    let permissions = permissions(config);
+fn unrestricted_permissions_warning(config: &Value) -> Option<Diagnostic> {
+    let permissions = parse_permissions(config);
     let entry = permissions.amounts_to_all()?;
     let detail = if entry == "all" {
         "The entry \"all\" grants every permission.\n\n\
@@ -60,7 +60,7 @@ fn warn_unrestricted_permissions(config: &Value) -> Option<Diagnostic> {
 pub(super) struct ScriptCall<'c> {
     context: &'c Context,
     /// The scripts of the configured provider.
-    pub scripts: Arc<Scripts>,
+    pub scripts: Arc<ScriptRunner>,
     pub spec: ScriptSpec,
     pub operation: ScriptMethod,
     /// The component's attributes, for resolving paths in diagnostics.
@@ -80,23 +80,23 @@ impl<'c> ScriptCall<'c> {
         object: &Value,
         others: &[&Value],
     ) -> Result<Self, Diagnostic> {
-        let scripts = configured_scripts(context, operation)?;
+        let scripts = script_runner(context, operation)?;
         let owner = scripts.owner.clone();
         Self::with_scripts(context, scripts, operation, object, others).map_err(|error| {
             let advice = owner.and_then(|owner| owner.hint(&error));
-            operation.call_failed(&error, advice)
+            operation.error_diagnostic(&error, advice)
         })
     }
 
     /// Like [`Self::new`], but without a configured provider.
     pub(super) fn with_scripts(
         context: &'c Context,
-        scripts: Arc<Scripts>,
+        scripts: Arc<ScriptRunner>,
         operation: ScriptMethod,
         object: &Value,
         others: &[&Value],
     ) -> Result<Self, ScriptError> {
-        let spec = scripts.spec(object)?;
+        let spec = scripts.script_spec(object)?;
         let mut secrets = Secrets::default();
         for value in others.iter().copied().chain([object]) {
             secrets.add_all(attribute(value, "sensitive_state"));
@@ -138,8 +138,8 @@ impl<'c> ScriptCall<'c> {
     }
 
     /// Whether the script depends on provider settings that are unknown until apply.
-    pub(super) async fn needs_unknown_settings(&self) -> bool {
-        self.scripts.needs_unknown_settings(self.context, &self.spec).await
+    pub(super) async fn depends_on_unknown_settings(&self) -> bool {
+        self.scripts.depends_on_unknown_settings(self.context, &self.spec).await
     }
 
     /// Adds secrets to redact from logs and messages.
@@ -157,21 +157,25 @@ impl<'c> ScriptCall<'c> {
             ..CallOptions::default()
         };
         self.scripts
-            .call(self.context, &self.spec, self.operation.method(), params, options, self.reported_id.clone())
+            .call(self.context, &self.spec, self.operation.name(), params, options, self.reported_id.clone())
             .await
     }
 
     /// Sends the request and parses the response.
     pub(super) async fn request(&self, params: &Json) -> Result<(Response, Diagnostics), Diagnostic> {
-        let json = self.send(params).await.map_err(|error| self.call_failed(&error))?;
-        self.parse(json, &[])
+        let json = self.send(params).await.map_err(|error| self.error_diagnostic(&error))?;
+        self.parse_response(json, &[])
     }
 
     /// Parses a response. `unknown` lists the paths of unknown values in the request.
-    pub(super) fn parse(&self, json: Json, unknown: &[Vec<Json>]) -> Result<(Response, Diagnostics), Diagnostic> {
+    pub(super) fn parse_response(
+        &self,
+        json: Json,
+        unknown: &[Vec<Json>],
+    ) -> Result<(Response, Diagnostics), Diagnostic> {
         let mut response = Response::parse(json).map_err(|wrong| self.invalid_response(&wrong))?;
         if let Some((open, secret)) = self.operation.result_fields() {
-            response.repair(open, secret);
+            response.normalize_legacy_fields(open, secret);
         }
         let diagnostics = self.diagnostics(&response, unknown);
         Ok((response, diagnostics))
@@ -195,9 +199,9 @@ impl<'c> ScriptCall<'c> {
     }
 
     /// Adds the response's results to `object`.
-    pub(super) fn with_results(&self, response: &Response, object: Value) -> Result<Value, Diagnostic> {
+    pub(super) fn merge_results(&self, response: &Response, object: Value) -> Result<Value, Diagnostic> {
         let none = Value::null(Type::Dynamic);
-        let value = |member| response.value(member, &none).map_err(|wrong| self.invalid_response(&wrong));
+        let value = |member| response.get_value(member, &none).map_err(|wrong| self.invalid_response(&wrong));
         let (result, sensitive) = (value("result")?, value("sensitiveResult")?);
         Ok(object.with_attribute("result", result).with_attribute("sensitive_result", sensitive))
     }
@@ -212,7 +216,7 @@ impl<'c> ScriptCall<'c> {
     }
 
     /// The diagnostic for a failed call.
-    pub(super) fn call_failed(&self, error: &ScriptError) -> Diagnostic {
+    pub(super) fn error_diagnostic(&self, error: &ScriptError) -> Diagnostic {
         // Deno decides which kinds exist, but its usage error names a flag that the user never wrote.
         let (permissions, detail) = (&self.spec.permissions, error.detail());
         for (list, entries) in [("allow", &permissions.allow), ("deny", &permissions.deny)] {
@@ -226,7 +230,7 @@ impl<'c> ScriptCall<'c> {
             }
         }
         let advice = self.scripts.owner.as_ref().and_then(|owner| owner.hint(error));
-        self.operation.call_failed(error, advice)
+        self.operation.error_diagnostic(error, advice)
     }
 
     pub(super) fn invalid_response(&self, wrong: &InvalidResponse) -> Diagnostic {
@@ -240,7 +244,7 @@ impl<'c> ScriptCall<'c> {
 }
 
 /// The scripts of the configured provider.
-pub(super) fn configured_scripts(context: &Context, operation: ScriptMethod) -> Result<Arc<Scripts>, Diagnostic> {
+pub(super) fn script_runner(context: &Context, operation: ScriptMethod) -> Result<Arc<ScriptRunner>, Diagnostic> {
     context.provider_data().ok_or_else(|| operation.error("The provider has not been configured yet."))
 }
 

@@ -28,7 +28,7 @@ pub(super) fn script_configuration(provider: &Value) -> Configuration {
 }
 
 /// Whether part of the configuration is unknown until apply.
-pub(super) fn is_unknown(configuration: &Configuration) -> bool {
+pub(super) fn has_unknowns(configuration: &Configuration) -> bool {
     configuration.params.get("unknownPaths").is_some()
 }
 
@@ -45,7 +45,7 @@ mod tests {
 
     use super::*;
 
-    fn provider(config: Value, sensitive: Value) -> Value {
+    fn provider_config(config: Value, sensitive: Value) -> Value {
         Value::object([("config", config), ("sensitive_config", sensitive)])
     }
 
@@ -54,7 +54,7 @@ mod tests {
         let token = Value::object([("token", Value::string("canary-1"))]);
         let marked = Value::string("canary-2").with_marks(Marks::SENSITIVE);
         let config = Value::object([("region", Value::string("eu")), ("key", marked)]);
-        let configuration = script_configuration(&provider(config, token));
+        let configuration = script_configuration(&provider_config(config, token));
         assert_eq!(
             configuration.params,
             json!({ "config": { "region": "eu", "key": "canary-2" }, "sensitiveConfig": { "token": "canary-1" } })
@@ -68,7 +68,7 @@ mod tests {
         let nothing = script_configuration(&Value::object::<&str>([]));
         assert_eq!(nothing.params, Configuration::default().params);
         let unknown = Value::object([("token", Value::unknown(Type::String))]);
-        let configuration = script_configuration(&provider(Value::null(Type::Dynamic), unknown));
+        let configuration = script_configuration(&provider_config(Value::null(Type::Dynamic), unknown));
         assert_eq!(
             configuration.params,
             json!({ "config": null, "sensitiveConfig": { "token": null }, "unknownPaths": [["sensitiveConfig", "token"]] })
@@ -77,7 +77,9 @@ mod tests {
 
     #[test]
     fn digest_changes_with_configuration() {
-        let of = |text: &str| digest(&script_configuration(&provider(Value::string(text), Value::null(Type::Dynamic))));
+        let of = |text: &str| {
+            digest(&script_configuration(&provider_config(Value::string(text), Value::null(Type::Dynamic))))
+        };
         assert_eq!(of("a"), of("a"));
         assert_ne!(of("a"), of("b"));
     }

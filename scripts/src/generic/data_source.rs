@@ -10,7 +10,7 @@ use denobridge_framework::erased::{DataRead, ErasedDataSource};
 use serde_json::json;
 
 use super::call::{ScriptCall, props_json};
-use super::messages::ScriptMethod;
+use super::diagnostics::ScriptMethod;
 use super::{schema, unknown_settings};
 
 /// The generic data source.
@@ -33,10 +33,10 @@ impl ErasedDataSource for ScriptDataSource {
 
 async fn read(context: &Context, config: Value) -> Result<DataRead, Diagnostic> {
     let call = ScriptCall::new(context, ScriptMethod::ReadData, &config, &[])?;
-    if call.needs_unknown_settings().await {
+    if call.depends_on_unknown_settings().await {
         // Terraform rejects unknown values in the result of a data source.
         if !context.client_capabilities().deferral_allowed {
-            return Err(unknown_settings::data_source_failed());
+            return Err(unknown_settings::data_source_error());
         }
         return Ok(DataRead { deferred: Some(Deferred::ProviderConfigUnknown), ..DataRead::default() });
     }
@@ -44,6 +44,6 @@ async fn read(context: &Context, config: Value) -> Result<DataRead, Diagnostic> 
     if diagnostics.has_errors() {
         return Ok(DataRead::failed(diagnostics));
     }
-    let state = call.with_results(&response, config)?;
+    let state = call.merge_results(&response, config)?;
     Ok(DataRead { state: Some(state), deferred: None, diagnostics })
 }

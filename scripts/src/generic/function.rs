@@ -17,8 +17,8 @@ use denobridge_framework::erased::{ErasedFunction, argument_error};
 use serde_json::{Value as Json, json};
 
 use super::call::ScriptCall;
-use super::messages::ScriptMethod;
-use super::runtime::{HintProvider, Runtime, Scripts};
+use super::diagnostics::ScriptMethod;
+use super::runtime::{HintProvider, Runtime, ScriptRunner};
 use super::settings::Settings;
 use super::values;
 use denobridge_deno::{ScriptError, ScriptErrorKind};
@@ -35,7 +35,7 @@ pub(crate) struct ScriptFunction {
     runtime: Runtime,
     deno: Option<PathBuf>,
     owner: Option<Arc<dyn HintProvider>>,
-    scripts: OnceLock<Arc<Scripts>>,
+    scripts: OnceLock<Arc<ScriptRunner>>,
 }
 
 impl ScriptFunction {
@@ -49,14 +49,14 @@ impl ScriptFunction {
         Self { owner: Some(owner), ..self }
     }
 
-    fn scripts(&self, context: &Context) -> Result<Arc<Scripts>, Diagnostic> {
+    fn runner(&self, context: &Context) -> Result<Arc<ScriptRunner>, Diagnostic> {
         if let Some(scripts) = self.scripts.get() {
             return Ok(Arc::clone(scripts));
         }
         let deno = self.deno.as_ref().map(|path| ("deno_binary_path", Value::string(path.to_string_lossy())));
-        let settings = Settings::read(&Value::object(deno))?;
+        let settings = Settings::from_config(&Value::object(deno))?;
         let scripts = self.scripts.get_or_init(|| {
-            let mut scripts = self.runtime.scripts(settings, context.call().log_sink());
+            let mut scripts = self.runtime.create_runner(settings, context.call().log_sink());
             scripts.owner.clone_from(&self.owner);
             Arc::new(scripts)
         });
@@ -96,7 +96,7 @@ impl ErasedFunction for ScriptFunction {
     }
 
     async fn call(&self, context: &Context, arguments: Vec<Value>) -> Result<Value, FunctionError> {
-        let scripts = self.scripts(context).map_err(|diagnostic| diagnostics_to_error(diagnostic.into()))?;
+        let scripts = self.runner(context).map_err(|diagnostic| diagnostics_to_error(diagnostic.into()))?;
         let mut arguments = arguments.into_iter();
         let mut next = || arguments.next().unwrap_or_else(|| Value::null(Type::Dynamic));
         let (path, function) = (next(), next());
@@ -105,7 +105,7 @@ impl ErasedFunction for ScriptFunction {
     }
 }
 
-async fn call(context: &Context, scripts: Arc<Scripts>, object: &Value) -> Result<Value, FunctionError> {
+async fn call(context: &Context, scripts: Arc<ScriptRunner>, object: &Value) -> Result<Value, FunctionError> {
     let member = |name: &str| object.attribute(name).map_or(Json::Null, values::to_json);
     let params = json!({ "function": member("function"), "arguments": member("arguments") });
     let owner = scripts.owner.clone();
@@ -113,7 +113,7 @@ async fn call(context: &Context, scripts: Arc<Scripts>, object: &Value) -> Resul
     let call = ScriptCall::with_scripts(context, scripts, ScriptMethod::CallFunction, object, &[]).map_err(failed)?;
     let json = call.send(&params).await.map_err(failed)?;
     let said = |diagnostic: Diagnostic| diagnostics_to_error(diagnostic.into());
-    let (response, diagnostics) = call.parse(json, &[]).map_err(said)?;
+    let (response, diagnostics) = call.parse_response(json, &[]).map_err(said)?;
     for warning in diagnostics.iter().filter(|diagnostic| diagnostic.severity == Severity::Warning) {
         // Functions cannot return warnings.
         context.call().log(LogLevel::Warn, "script", &format!("{}: {}", warning.summary, warning.detail));
@@ -121,7 +121,7 @@ async fn call(context: &Context, scripts: Arc<Scripts>, object: &Value) -> Resul
     if diagnostics.has_errors() {
         return Err(diagnostics_to_error(diagnostics));
     }
-    response.value("result", &Value::null(Type::Dynamic)).map_err(|wrong| said(call.invalid_response(&wrong)))
+    response.get_value("result", &Value::null(Type::Dynamic)).map_err(|wrong| said(call.invalid_response(&wrong)))
 }
 
 fn call_error(error: &ScriptError, owner: Option<&dyn HintProvider>) -> FunctionError {

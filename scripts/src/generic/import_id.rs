@@ -11,7 +11,7 @@ use super::response::JsonKind;
 use super::values;
 use denobridge_deno::object_id;
 
-const EXAMPLE: &str = r#"{"id": "the-object", "path": "./script.ts", "permissions": {"allow": ["read"]}}"#;
+const EXAMPLE_ID: &str = r#"{"id": "the-object", "path": "./script.ts", "permissions": {"allow": ["read"]}}"#;
 
 #[derive(Debug)]
 pub(super) struct ImportId {
@@ -25,7 +25,7 @@ pub(super) fn parse(text: &str) -> Result<ImportId, Diagnostic> {
     parse_json(text).map_err(|reason| {
         Diagnostic::error(
             "Invalid Import ID Format",
-            format!("{reason}\n\nhint: use a JSON object such as\n  {EXAMPLE}"),
+            format!("{reason}\n\nhint: use a JSON object such as\n  {EXAMPLE_ID}"),
         )
     })
 }
@@ -56,13 +56,13 @@ fn parse_json(text: &str) -> Result<ImportId, String> {
     }
     match members.get("permissions") {
         None | Some(Json::Null) => {}
-        Some(permissions) => attributes.push(("permissions", permissions_value(permissions.clone())?)),
+        Some(permissions) => attributes.push(("permissions", parse_permissions(permissions.clone())?)),
     }
-    Ok(ImportId { attributes, warnings: members.keys().filter_map(|name| unknown_field(name)).collect() })
+    Ok(ImportId { attributes, warnings: members.keys().filter_map(|name| unknown_field_warning(name)).collect() })
 }
 
 /// Without this warning, a typo such as "permission" would only surface later as a permission error.
-fn unknown_field(name: &str) -> Option<Diagnostic> {
+fn unknown_field_warning(name: &str) -> Option<Diagnostic> {
     const KNOWN_FIELDS: [&str; 6] = ["id", "path", "props", "config_file", "transport", "permissions"];
     let known = KNOWN_FIELDS.join("\", \"");
     let detail = format!("Ignoring unknown field \"{name}\" in the import ID. Valid fields are \"{known}\".");
@@ -93,7 +93,7 @@ fn string_field(members: &Map<String, Json>, name: &str) -> Result<Option<String
 }
 
 /// Omitted lists stay null, so a configuration that also omits them plans no change.
-fn permissions_value(json: Json) -> Result<Value, String> {
+fn parse_permissions(json: Json) -> Result<Value, String> {
     let members = object_fields("\"permissions\"", json)?;
     let all = match members.get("all") {
         None | Some(Json::Null) => Value::null(Type::Bool),

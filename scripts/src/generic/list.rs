@@ -12,15 +12,15 @@ use denobridge_framework::erased::{ErasedListResource, ListQuery, ListSink, List
 use serde_json::{Value as Json, json};
 
 use super::call::{ScriptCall, attribute, props_json};
-use super::messages::ScriptMethod;
+use super::diagnostics::ScriptMethod;
 use super::response::{Response, type_mismatch};
 use super::{resource, schema};
 
 /// The generic list resource.
-pub(crate) struct ScriptList;
+pub(crate) struct ScriptListResource;
 
 #[async_trait]
-impl ErasedListResource for ScriptList {
+impl ErasedListResource for ScriptListResource {
     fn schema(&self) -> Schema {
         schema::list_resource()
     }
@@ -49,7 +49,7 @@ async fn list(context: &Context, query: ListQuery, found: &ListSink) -> Result<D
         if failed {
             return Ok(said);
         }
-        for (index, object) in page_objects(&call, &response)?.into_iter().enumerate() {
+        for (index, object) in parse_page(&call, &response)?.into_iter().enumerate() {
             if left == Some(0) || !found.push(parse_list_item(&call, &query, index, object)?).await {
                 return Ok(said);
             }
@@ -69,7 +69,7 @@ async fn list(context: &Context, query: ListQuery, found: &ListSink) -> Result<D
     }
 }
 
-fn page_objects(call: &ScriptCall<'_>, response: &Response) -> Result<Vec<Json>, Diagnostic> {
+fn parse_page(call: &ScriptCall<'_>, response: &Response) -> Result<Vec<Json>, Diagnostic> {
     match response.get("objects") {
         Some(Json::Array(objects)) => Ok(objects.clone()),
         Some(other) => Err(call.invalid_response(&type_mismatch("objects", "an array", other))),
@@ -103,7 +103,8 @@ fn parse_list_item(call: &ScriptCall<'_>, query: &ListQuery, index: usize, json:
 
 /// The object as `read` would return it.
 fn build_object(call: &ScriptCall<'_>, config: &Value, item: &Response, id: &str) -> Result<Value, Diagnostic> {
-    let value = |member| item.value(member, &Value::null(Type::Dynamic)).map_err(|wrong| call.invalid_response(&wrong));
+    let value =
+        |member| item.get_value(member, &Value::null(Type::Dynamic)).map_err(|wrong| call.invalid_response(&wrong));
     let parts = [
         ("id", Value::string(id)),
         ("path", attribute(config, "path").clone()),

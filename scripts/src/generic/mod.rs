@@ -18,21 +18,21 @@
 //! then return that state.
 
 mod action;
-mod additions;
 mod call;
 mod configuration;
 mod data_source;
+mod diagnostics;
 mod ephemeral;
+mod extra_fields;
 mod function;
 mod import_id;
 mod list;
-mod messages;
+mod package_methods;
 pub(crate) mod permission;
 mod resource;
 mod response;
 mod runtime;
 mod schema;
-mod schema_calls;
 pub(crate) mod sensitive_fields;
 mod settings;
 #[doc(hidden)]
@@ -57,19 +57,20 @@ pub use runtime::{HintProvider, Runtime};
 
 // Used by typed components.
 pub(crate) use action::ScriptAction;
-pub(crate) use additions::Additions;
 pub(crate) use call::attribute;
 pub(crate) use data_source::ScriptDataSource;
-pub(crate) use ephemeral::ScriptEphemeral;
+pub(crate) use diagnostics::{display_location, truncate_path};
+pub(crate) use ephemeral::ScriptEphemeralResource;
+pub(crate) use extra_fields::ExtraFields;
 pub(crate) use function::ScriptFunction;
-pub(crate) use list::ScriptList;
-pub(crate) use messages::{display_location, truncate_path};
+pub(crate) use list::ScriptListResource;
+pub(crate) use package_methods::{evaluate, migrate_state};
 pub(crate) use resource::{
-    PlanResponse, VERSION, is_imported, is_unfinished, mark_imported, plan_with_script, planned_defaults,
+    PlanResponse, WRITE_ONLY_VERSION, is_imported, is_partially_created, mark_imported, plan_with_script,
+    planned_defaults,
 };
-pub(crate) use runtime::Scripts;
-pub(crate) use schema::{permissions as permissions_schema, provider as provider_schema};
-pub(crate) use schema_calls::{evaluate, migrate_state};
+pub(crate) use runtime::ScriptRunner;
+pub(crate) use schema::{permission_attributes as permissions_schema, provider as provider_schema};
 pub(crate) use settings::Settings;
 pub(crate) use write_only::{DETECT_WRITE_ONLY_CHANGES, copy_hashes};
 
@@ -107,15 +108,15 @@ pub fn provider(options: ScriptedOptions) -> Result<Arc<dyn Provider>, BuildErro
     let functions = function::ScriptFunction::new(runtime.clone(), deno);
     let provider = ProviderBuilder::new(PROVIDER_NAME)
         .config_schema(schema::provider())
-        .validate(|config| settings::Settings::read(config).err().map(Into::into).unwrap_or_default())
+        .validate(|config| settings::Settings::from_config(config).err().map(Into::into).unwrap_or_default())
         .configure(move |context| {
             let runtime = runtime.clone();
             async move { configure(&runtime, &context) }
         })
         .resource(RESOURCE, Box::new(resource::ScriptResource))
         .data_source(DATA_SOURCE, Box::new(data_source::ScriptDataSource))
-        .ephemeral_resource(EPHEMERAL_RESOURCE, Box::new(ephemeral::ScriptEphemeral))
-        .list_resource(RESOURCE, Box::new(list::ScriptList))
+        .ephemeral_resource(EPHEMERAL_RESOURCE, Box::new(ephemeral::ScriptEphemeralResource))
+        .list_resource(RESOURCE, Box::new(list::ScriptListResource))
         .function(FUNCTION, Box::new(functions))
         .action(ACTION, Box::new(action::ScriptAction))
         .build()?;
@@ -123,10 +124,10 @@ pub fn provider(options: ScriptedOptions) -> Result<Arc<dyn Provider>, BuildErro
 }
 
 fn configure(runtime: &Runtime, context: &ConfigureContext) -> Configured {
-    let settings = match settings::Settings::read(&context.config) {
+    let settings = match settings::Settings::from_config(&context.config) {
         Ok(settings) => settings,
         Err(diagnostic) => return Configured { data: None, diagnostics: diagnostic.into() },
     };
-    let scripts = runtime.scripts(settings, context.call.log_sink());
+    let scripts = runtime.create_runner(settings, context.call.log_sink());
     Configured { data: Some(Arc::new(scripts)), diagnostics: Diagnostics::new() }
 }

@@ -1,7 +1,7 @@
 //! Validates the syntax of permission entries.
 
 /// Deno's permission kinds, as in its `--allow-…` flags.
-const PERMISSIONS: [&str; 9] = ["all", "read", "write", "net", "env", "sys", "run", "ffi", "import"];
+const PERMISSION_KINDS: [&str; 9] = ["all", "read", "write", "net", "env", "sys", "run", "ffi", "import"];
 
 /// Validates the syntax of a permission request.
 ///
@@ -9,11 +9,11 @@ const PERMISSIONS: [&str; 9] = ["all", "read", "write", "net", "env", "sys", "ru
 /// The kind is unknown, or the list after `=` is empty.
 pub fn check_permission(entry: &str) -> Result<(), String> {
     let (name, targets) = entry.split_once('=').map_or((entry, None), |(name, targets)| (name, Some(targets)));
-    if !PERMISSIONS.contains(&name) {
+    if !PERMISSION_KINDS.contains(&name) {
         let bare = name.trim_start_matches("--").trim_start_matches("allow-");
-        let meant = denobridge_core::suggest::similar(bare, PERMISSIONS.into_iter());
+        let meant = denobridge_core::suggest::similar(bare, PERMISSION_KINDS.into_iter());
         let meant = meant.map(|kind| format!("\nhint: did you mean {kind:?}?")).unwrap_or_default();
-        return Err(format!("unknown permission {name:?}; expected one of: {}{meant}", PERMISSIONS.join(", ")));
+        return Err(format!("unknown permission {name:?}; expected one of: {}{meant}", PERMISSION_KINDS.join(", ")));
     }
     match targets {
         Some("") => Err(format!(

@@ -136,7 +136,7 @@ impl Response {
     /// Works around the Go provider's TypeScript library. When a result has diagnostics, that library does not split
     /// off `sensitive`, and omits the wrapping field for updates and data sources. `open` and `secret` are the
     /// contract's field names for the two parts.
-    pub(super) fn repair(&mut self, open: &str, secret: &str) {
+    pub(super) fn normalize_legacy_fields(&mut self, open: &str, secret: &str) {
         if self.get("diagnostics").is_none() {
             return;
         }
@@ -157,7 +157,7 @@ impl Response {
     }
 
     /// Converts a field to a value, keeping the types of `prior` where possible.
-    pub(super) fn value(&self, member: &'static str, prior: &Value) -> Result<Value, InvalidResponse> {
+    pub(super) fn get_value(&self, member: &'static str, prior: &Value) -> Result<Value, InvalidResponse> {
         let Some(json) = self.get(member) else { return Ok(Value::null(Type::Dynamic)) };
         let value = if prior.is_known() { values::reconcile(prior, json) } else { values::from_json(json) };
         value.map_err(|error| InvalidResponse::Value { member, error })
@@ -242,42 +242,42 @@ mod tests {
     }
 
     #[test]
-    fn repair_splits_state_beside_diagnostics() {
+    fn splits_legacy_state_with_diagnostics() {
         let warning = json!([{"severity": "warning", "summary": "s"}]);
         let mut create =
             parse_response(json!({"id": "x", "state": {"a": 1, "sensitive": {"t": 2}}, "diagnostics": warning}));
-        create.repair("state", "sensitiveState");
+        create.normalize_legacy_fields("state", "sensitiveState");
         assert_eq!(create.get("state"), Some(&json!({"a": 1})));
         assert_eq!(create.get("sensitiveState"), Some(&json!({"t": 2})));
         let mut update = parse_response(json!({"a": 1, "sensitive": {"t": 2}, "diagnostics": warning}));
-        update.repair("state", "sensitiveState");
+        update.normalize_legacy_fields("state", "sensitiveState");
         assert_eq!(update.get("state"), Some(&json!({"a": 1})));
         assert_eq!(update.get("sensitiveState"), Some(&json!({"t": 2})));
     }
 
     #[test]
-    fn repair_finds_result_beside_diagnostics() {
+    fn wraps_legacy_result_with_diagnostics() {
         let warning = json!([{"severity": "warning", "summary": "s"}]);
         let mut bare = parse_response(json!({"a": 1, "sensitive": {"t": 2}, "diagnostics": warning}));
-        bare.repair("result", "sensitiveResult");
+        bare.normalize_legacy_fields("result", "sensitiveResult");
         assert_eq!(bare.get("result"), Some(&json!({"a": 1})));
         assert_eq!(bare.get("sensitiveResult"), Some(&json!({"t": 2})));
         let mut open =
             parse_response(json!({"result": {"a": 1, "sensitive": 2}, "renewAt": 3, "diagnostics": warning}));
-        open.repair("result", "sensitiveResult");
+        open.normalize_legacy_fields("result", "sensitiveResult");
         assert_eq!(open.get("result"), Some(&json!({"a": 1})));
         assert_eq!(open.get("sensitiveResult"), Some(&json!(2)));
     }
 
     #[test]
-    fn repair_preserves_valid_responses() {
+    fn normalize_preserves_valid_responses() {
         let given = json!({"state": {"sensitive": 1}, "sensitiveState": {"t": 2}, "diagnostics": []});
         let mut response = parse_response(given.clone());
-        response.repair("state", "sensitiveState");
+        response.normalize_legacy_fields("state", "sensitiveState");
         assert_eq!(Json::Object(response.0), given);
         let given = json!({"state": {"sensitive": 1}});
         let mut response = parse_response(given.clone());
-        response.repair("state", "sensitiveState");
+        response.normalize_legacy_fields("state", "sensitiveState");
         assert_eq!(Json::Object(response.0), given);
     }
 }

@@ -14,10 +14,10 @@ use denobridge_framework::Context;
 use parking_lot::Mutex;
 use serde_json::Value as Json;
 
-use super::ephemeral::Leases;
+use super::ephemeral::LeaseTable;
 use super::sensitive_fields::SensitiveFields;
 use super::settings::Settings;
-use super::write_only::Detection;
+use super::write_only::ChangeDetection;
 use super::{configuration, traffic};
 use denobridge_deno::command::Location;
 use denobridge_deno::object_id::ReportedId;
@@ -30,12 +30,12 @@ use denobridge_process::children::Watcher;
 /// Tracks the process pools of its providers, so that the server can shut their scripts down gracefully.
 #[derive(Clone, Default)]
 pub struct Runtime {
-    shared: Arc<Shared>,
+    shared: Arc<RuntimeInner>,
     owner: Option<Arc<dyn HintProvider>>,
 }
 
 #[derive(Default)]
-struct Shared {
+struct RuntimeInner {
     pools: Mutex<Vec<Weak<Pool>>>,
     watcher: Option<Arc<Watcher>>,
 }
@@ -44,7 +44,7 @@ impl Runtime {
     /// Creates a runtime with its own watcher instead of the process-wide one.
     #[must_use]
     pub fn with_watcher(watcher: Arc<Watcher>) -> Self {
-        Self { shared: Arc::new(Shared { pools: Mutex::default(), watcher: Some(watcher) }), owner: None }
+        Self { shared: Arc::new(RuntimeInner { pools: Mutex::default(), watcher: Some(watcher) }), owner: None }
     }
 
     /// The same runtime, with `owner` supplying the hints for script errors.
@@ -63,9 +63,9 @@ impl Runtime {
     }
 
     /// Creates the pool for a new provider configuration. Earlier pools shut down once they are unused.
-    pub(crate) fn scripts(&self, settings: Settings, log: &Arc<dyn LogSink>) -> Scripts {
+    pub(crate) fn create_runner(&self, settings: Settings, log: &Arc<dyn LogSink>) -> ScriptRunner {
         let stop_limit = settings.limits.stop;
-        let config_is_unknown = configuration::is_unknown(&settings.configuration);
+        let config_is_unknown = configuration::has_unknowns(&settings.configuration);
         let script =
             ScriptSpec { configuration_digest: configuration::digest(&settings.configuration), ..settings.script };
         let secrets = settings.configuration.secrets.clone();
@@ -79,7 +79,7 @@ impl Runtime {
         let mut pools = self.shared.pools.lock();
         pools.retain(|pool| pool.strong_count() > 0);
         pools.push(Arc::downgrade(&pool));
-        Scripts {
+        ScriptRunner {
             pool,
             stop_limit,
             script,
@@ -88,14 +88,14 @@ impl Runtime {
             secrets,
             detect_write_only_changes: settings.detect_write_only_changes,
             owner: self.owner.clone(),
-            leases: Leases::default(),
+            leases: LeaseTable::default(),
             without_modify_plan: Mutex::default(),
         }
     }
 }
 
 /// How long to wait after the deadline and `stop_timeout` if the host does not cancel the call.
-const UNATTENDED_DEADLINE: Duration = Duration::from_secs(1);
+const DEADLINE_GRACE_PERIOD: Duration = Duration::from_secs(1);
 
 /// Supplies hints for scripts whose path and permissions the user does not configure, such as those of a package.
 #[doc(hidden)]
@@ -105,7 +105,7 @@ pub trait HintProvider: Send + Sync + RefUnwindSafe {
 }
 
 /// The script pool and settings of a configured provider.
-pub(crate) struct Scripts {
+pub(crate) struct ScriptRunner {
     pool: Arc<Pool>,
     stop_limit: Duration,
     /// The run settings that all scripts share.
@@ -115,16 +115,16 @@ pub(crate) struct Scripts {
     /// The secrets in the provider's configuration.
     secrets: Secrets,
     /// The provider's setting, which a resource may override.
-    pub detect_write_only_changes: Detection,
+    pub detect_write_only_changes: ChangeDetection,
     /// Overrides the generic provider's hints.
     pub owner: Option<Arc<dyn HintProvider>>,
     /// The ephemeral resources that are open.
-    pub leases: Leases,
+    pub leases: LeaseTable,
     /// Scripts without `modifyPlan`, and the file version that was checked.
     without_modify_plan: Mutex<HashMap<ScriptSpec, Option<FileVersion>>>,
 }
 
-impl Drop for Scripts {
+impl Drop for ScriptRunner {
     /// Shuts the scripts down gracefully, so that their cleanup runs.
     fn drop(&mut self) {
         if let Ok(runtime) = tokio::runtime::Handle::try_current() {
@@ -140,19 +140,19 @@ const MUTATING_METHODS: [&str; 7] = ["create", "update", "delete", "open", "rene
 /// A file's modification time and size.
 type FileVersion = (SystemTime, u64);
 
-impl Scripts {
+impl ScriptRunner {
     /// Whether the Deno settings are unknown, so that no script can run.
-    pub(crate) fn deno_is_unknown(&self) -> bool {
+    pub(crate) fn is_deno_unknown(&self) -> bool {
         self.is_unknown
     }
 
     /// Whether a provider setting that affects scripts is unknown: their configuration, permissions or Deno settings.
-    pub(crate) fn settings_are_unknown(&self) -> bool {
+    pub(crate) fn has_unknown_settings(&self) -> bool {
         self.is_unknown || self.config_is_unknown
     }
 
     /// Whether an unknown setting affects this script. `config` only affects scripts that request it.
-    pub(crate) async fn needs_unknown_settings(&self, context: &Context, spec: &ScriptSpec) -> bool {
+    pub(crate) async fn depends_on_unknown_settings(&self, context: &Context, spec: &ScriptSpec) -> bool {
         if self.is_unknown || !self.config_is_unknown {
             return self.is_unknown;
         }
@@ -161,7 +161,7 @@ impl Scripts {
     }
 
     /// The run settings for a component's script. Its path, configuration file and permissions must be known.
-    pub(crate) fn spec(&self, object: &Value) -> Result<ScriptSpec, ScriptError> {
+    pub(crate) fn script_spec(&self, object: &Value) -> Result<ScriptSpec, ScriptError> {
         let script = string_attribute(object, "path").unwrap_or_default();
         let failed = |kind| ScriptError { script: script.clone(), method: None, kind };
         if script.is_empty() {
@@ -172,7 +172,7 @@ impl Scripts {
         Ok(ScriptSpec {
             transport: transport.unwrap_or(self.script.transport),
             config_file: string_attribute(object, "config_file"),
-            permissions: permissions(object),
+            permissions: parse_permissions(object),
             script,
             ..self.script.clone()
         })
@@ -197,7 +197,7 @@ impl Scripts {
         // A deadline replaces `call_timeout`. The host cancels the call at the deadline, and a change then has
         // `stop_timeout` to finish. This limit only expires if the host does not cancel.
         let left = call.deadline().map(|deadline| deadline.saturating_duration_since(Instant::now()));
-        let left = left.map(|left| left + self.stop_limit + UNATTENDED_DEADLINE);
+        let left = left.map(|left| left + self.stop_limit + DEADLINE_GRACE_PERIOD);
         let progress = options.progress.unwrap_or_else(|| {
             let watched = Arc::clone(call.progress_sink());
             Arc::new(move |message| watched.progress(&message))
@@ -222,9 +222,9 @@ impl Scripts {
         options.secrets.extend(&self.secrets);
         let (log, began) = (call.log_sink(), Instant::now());
         let fields = call.extension::<SensitiveFields>().unwrap_or_default();
-        let redaction = traffic::Redaction { secrets: &options.secrets, fields: &fields };
+        let redaction = traffic::RedactionRules { secrets: &options.secrets, fields: &fields };
         traffic::log_call(&**log, &spec.script, method, params, redaction);
-        let outcome = self.pool.call_tracking_id(spec, method, params, &options, reported_id).await;
+        let outcome = self.pool.call_with_reported_id(spec, method, params, &options, reported_id).await;
         traffic::log_outcome(&**log, &spec.script, method, &outcome, began.elapsed(), redaction);
         outcome
     }
@@ -261,7 +261,7 @@ fn string_attribute(object: &Value, name: &str) -> Option<String> {
 }
 
 /// The `permissions` of a component, without unknown entries.
-pub(super) fn permissions(object: &Value) -> Permissions {
+pub(super) fn parse_permissions(object: &Value) -> Permissions {
     let Some(given) = object.attribute("permissions") else { return Permissions::default() };
     let list = |name| {
         let items = given.attribute(name).and_then(Value::as_elements).unwrap_or_default();

@@ -27,7 +27,7 @@ fn computed(attribute: Attribute, text: &str) -> Attribute {
 
 /// A free-form attribute: dynamic in Terraform and a map in Pulumi. The contract requires an object, and Pulumi YAML
 /// can index a map but not an untyped value.
-fn free_form(name: &str) -> Attribute {
+fn dynamic_attribute(name: &str) -> Attribute {
     let annotations = Annotations { union_of: vec![Type::map(Type::Dynamic)], ..Annotations::default() };
     Attribute { annotations: Some(Arc::new(annotations)), ..Attribute::new(name, Type::Dynamic) }
 }
@@ -101,14 +101,14 @@ pub(crate) fn provider() -> Schema {
                  over HTTP instead of being downloaded and run locally.",
             ),
             optional(
-                free_form("config"),
+                dynamic_attribute("config"),
                 "Free-form configuration for scripts that request it, such as an endpoint or a region. Changing \
                  it does not update resources.",
             ),
             Attribute {
                 sensitive: true,
                 ..optional(
-                    free_form("sensitive_config"),
+                    dynamic_attribute("sensitive_config"),
                     "Sensitive configuration for scripts, such as an API token. It is redacted from logs and \
                      messages.",
                 )
@@ -140,14 +140,14 @@ fn script_attributes(props: &str) -> Vec<Attribute> {
             "The path of the script, relative to the working directory, or a `file:`, `https:`, `jsr:` or `npm:` \
              specifier.",
         ),
-        optional(free_form("props"), props),
+        optional(dynamic_attribute("props"), props),
         optional(
             Attribute::new("config_file", Type::String),
             "The path of the Deno configuration file. By default, Deno searches the script's directory and its \
              parents. Set to `/dev/null` to use no configuration.",
         ),
         optional(
-            Attribute::nested("permissions", Nesting::Single, permissions()),
+            Attribute::nested("permissions", Nesting::Single, permission_attributes()),
             "The Deno permissions to grant to the script. Defaults to none.",
         ),
         optional(
@@ -160,10 +160,10 @@ fn script_attributes(props: &str) -> Vec<Attribute> {
 
 fn result_attributes() -> [Attribute; 2] {
     [
-        computed(free_form("result"), "The result returned by the script."),
+        computed(dynamic_attribute("result"), "The result returned by the script."),
         Attribute {
             sensitive: true,
-            ..computed(free_form("sensitive_result"), "The sensitive result returned by the script.")
+            ..computed(dynamic_attribute("sensitive_result"), "The sensitive result returned by the script.")
         },
     ]
 }
@@ -193,7 +193,7 @@ pub(super) fn resource() -> Schema {
         Attribute {
             write_only: true,
             ..optional(
-                free_form("write_only_props"),
+                dynamic_attribute("write_only_props"),
                 "Additional properties that are passed to the script but never stored. Changes are detected with \
                  a salted hash.",
             )
@@ -206,10 +206,10 @@ pub(super) fn resource() -> Schema {
             Attribute::new("write_only_props_version", Type::Number),
             "A counter that increments when `write_only_props` changes.",
         ),
-        computed(free_form("state"), "The outputs returned by the script."),
+        computed(dynamic_attribute("state"), "The outputs returned by the script."),
         Attribute {
             sensitive: true,
-            ..computed(free_form("sensitive_state"), "The sensitive outputs returned by the script.")
+            ..computed(dynamic_attribute("sensitive_state"), "The sensitive outputs returned by the script.")
         },
         computed(Attribute::new("id", Type::String), "The ID that the script assigned to the object."),
         optional(
@@ -261,7 +261,7 @@ pub(super) fn action() -> Schema {
 }
 
 /// The attributes of `permissions`.
-pub(crate) fn permissions() -> Vec<Attribute> {
+pub(crate) fn permission_attributes() -> Vec<Attribute> {
     let list = |name: &str, text: &str| optional(Attribute::new(name, Type::list(Type::String)), text);
     vec![
         optional(Attribute::new("all", Type::Bool), "Whether to grant all permissions except those in `deny`."),

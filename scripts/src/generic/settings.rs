@@ -7,7 +7,7 @@ use denobridge_core::Diagnostic;
 use denobridge_core::cty::{self, Value};
 
 use super::configuration;
-use super::write_only::Detection;
+use super::write_only::ChangeDetection;
 use denobridge_deno::install::Source;
 use denobridge_deno::limits::setting;
 use denobridge_deno::{
@@ -25,11 +25,11 @@ pub(crate) struct Settings {
     /// The params of `configure`.
     pub configuration: Configuration,
     /// The default for resources that do not set it.
-    pub detect_write_only_changes: Detection,
+    pub detect_write_only_changes: ChangeDetection,
 }
 
 /// The settings that must be known to run a script.
-const ESSENTIAL_SETTINGS: [&str; 8] = [
+const RUN_SETTINGS: [&str; 8] = [
     "deno_binary_path",
     "deno_version",
     "deno_download",
@@ -42,16 +42,16 @@ const ESSENTIAL_SETTINGS: [&str; 8] = [
 
 impl Settings {
     /// Parses the provider configuration. Deno is not located until a script runs, so it may be missing.
-    pub(crate) fn read(config: &Value) -> Result<Self, Diagnostic> {
+    pub(crate) fn from_config(config: &Value) -> Result<Self, Diagnostic> {
         let limits = read_limits(config)?;
         let is_unknown =
-            ESSENTIAL_SETTINGS.iter().any(|name| config.attribute(name).is_some_and(|value| !value.is_wholly_known()));
+            RUN_SETTINGS.iter().any(|name| config.attribute(name).is_some_and(|value| !value.is_wholly_known()));
         let deno = match is_unknown {
             true => Deno::from(FindError::Unknown),
-            false => read_search(config, &limits)?.into(),
+            false => read_deno_search(config, &limits)?.into(),
         };
         let script = ScriptSpec {
-            inherited: read_inherited(config),
+            inherited: read_inherited_env(config),
             fresh: bool_setting(config, "fresh_processes").unwrap_or(false),
             transport: read_transport(config)?,
             remote: read_remote(config)?.map(Arc::new),
@@ -62,7 +62,7 @@ impl Settings {
             is_unknown,
             limits,
             configuration: configuration::script_configuration(config),
-            detect_write_only_changes: Detection::from_config(config).unwrap_or(Detection::On),
+            detect_write_only_changes: ChangeDetection::from_config(config).unwrap_or(ChangeDetection::On),
         })
     }
 }
@@ -75,7 +75,7 @@ fn bool_setting(object: &Value, name: &str) -> Option<bool> {
     object.attribute(name).and_then(Value::as_bool)
 }
 
-fn read_search(config: &Value, limits: &Limits) -> Result<Search, Diagnostic> {
+fn read_deno_search(config: &Value, limits: &Limits) -> Result<Search, Diagnostic> {
     let version = VersionRequest::parse(string_setting(config, "deno_version")).map_err(|error| {
         Diagnostic::error(error.summary(), format!("{error}.\n\nhint: {}", error.advice()))
             .at(cty::Path::root().attribute("deno_version"))
@@ -90,7 +90,7 @@ fn read_search(config: &Value, limits: &Limits) -> Result<Search, Diagnostic> {
     })
 }
 
-fn read_inherited(config: &Value) -> Inherited {
+fn read_inherited_env(config: &Value) -> Inherited {
     let Some(names) = config.attribute("inherit_environment").and_then(Value::as_elements) else {
         return Inherited::All;
     };
@@ -119,7 +119,7 @@ fn read_limits(config: &Value) -> Result<Limits, Diagnostic> {
     };
     let seconds = |name, into: &mut Duration| -> Result<(), Diagnostic> {
         if let Some(number) = number_limit(given, name) {
-            *into = duration_limit(name, number, "at least 0.001", |number| number >= 0.001)?;
+            *into = parse_duration_limit(name, number, "at least 0.001", |number| number >= 0.001)?;
         }
         Ok(())
     };
@@ -128,13 +128,13 @@ fn read_limits(config: &Value) -> Result<Limits, Diagnostic> {
     seconds(setting::IDLE, &mut limits.idle)?;
     seconds(setting::DOWNLOAD, &mut limits.download)?;
     if let Some(number) = number_limit(given, setting::CALL) {
-        let limit = duration_limit(setting::CALL, number, "at least 0 (no limit)", |number| number >= 0.0)?;
+        let limit = parse_duration_limit(setting::CALL, number, "at least 0 (no limit)", |number| number >= 0.0)?;
         limits.call = (!limit.is_zero()).then_some(limit);
     }
-    if let Some(bytes) = count_limit(given, setting::MESSAGE_BYTES)? {
+    if let Some(bytes) = parse_count_limit(given, setting::MESSAGE_BYTES)? {
         limits.message_bytes = bytes;
     }
-    if let Some(processes) = count_limit(given, setting::PROCESSES)? {
+    if let Some(processes) = parse_count_limit(given, setting::PROCESSES)? {
         limits.processes = processes;
     }
     Ok(limits)
@@ -148,7 +148,7 @@ fn number_limit<'v>(limits: &'v Value, name: &str) -> Option<&'v cty::Number> {
 /// The maximum timeout in seconds. More than thirty years is certainly a typo.
 const MAX_TIMEOUT_SECS: f64 = 1e9;
 
-fn duration_limit(
+fn parse_duration_limit(
     name: &str,
     number: &cty::Number,
     wanted: &str,
@@ -160,7 +160,7 @@ fn duration_limit(
     duration.ok_or_else(|| invalid_limit(name, &format!("must be {wanted} and at most {MAX_TIMEOUT_SECS} seconds")))
 }
 
-fn count_limit(limits: &Value, name: &str) -> Result<Option<usize>, Diagnostic> {
+fn parse_count_limit(limits: &Value, name: &str) -> Result<Option<usize>, Diagnostic> {
     let Some(number) = number_limit(limits, name) else { return Ok(None) };
     let count = number.to_i64().and_then(|count| usize::try_from(count).ok()).filter(|count| *count > 0);
     count.map(Some).ok_or_else(|| invalid_limit(name, "must be a positive integer"))

@@ -83,13 +83,13 @@ impl<'l> TrafficLine<'l> {
 
 /// The values and fields to redact from one call.
 #[derive(Clone, Copy)]
-pub(super) struct Redaction<'r> {
+pub(super) struct RedactionRules<'r> {
     pub secrets: &'r Secrets,
     pub fields: &'r SensitiveFields,
 }
 
 /// Logs a request if tracing is enabled.
-pub(super) fn log_call(sink: &dyn LogSink, script: &str, method: &str, params: &Json, redaction: Redaction<'_>) {
+pub(super) fn log_call(sink: &dyn LogSink, script: &str, method: &str, params: &Json, redaction: RedactionRules<'_>) {
     if sink.enabled(LogLevel::Trace) {
         let mut params = params.clone();
         if EPHEMERAL_PROPS_METHODS.contains(&method)
@@ -113,7 +113,7 @@ pub(super) fn log_outcome(
     method: &str,
     outcome: &Result<Json, ScriptError>,
     took: Duration,
-    redaction: Redaction<'_>,
+    redaction: RedactionRules<'_>,
 ) {
     if !sink.enabled(LogLevel::Trace) {
         return;
@@ -130,7 +130,7 @@ pub(super) fn log_outcome(
 }
 
 /// Serializes JSON with its secrets redacted.
-fn redacted_json(json: &Json, redaction: Redaction<'_>) -> String {
+fn redacted_json(json: &Json, redaction: RedactionRules<'_>) -> String {
     fn redact_secret_fields(json: &Json) -> Json {
         match json {
             Json::Array(items) => items.iter().map(redact_secret_fields).collect(),
@@ -163,10 +163,10 @@ mod tests {
     use denobridge_deno::message::{METHOD_NOT_FOUND, RpcError};
 
     /// The message and the fields of each line.
-    type Lines = Vec<(String, Vec<(String, String)>)>;
+    type LogLines = Vec<(String, Vec<(String, String)>)>;
 
     #[derive(Default)]
-    struct RecordingLog(Mutex<Lines>);
+    struct RecordingLog(Mutex<LogLines>);
 
     impl LogSink for RecordingLog {
         fn enabled(&self, _: LogLevel) -> bool {
@@ -185,7 +185,7 @@ mod tests {
         let kept = RecordingLog::default();
         let mut secrets = Secrets::default();
         secrets.add_text("hunter2");
-        let redaction = Redaction { secrets: &secrets, fields: &SensitiveFields::default() };
+        let redaction = RedactionRules { secrets: &secrets, fields: &SensitiveFields::default() };
         let params = json!({ "props": { "url": "https://me:hunter2@host" }, "writeOnlyProps": { "pin": 1234 } });
         log_call(&kept, "s.ts", "create", &params, redaction);
         log_progress(&kept, "s.ts", "create", "half way");

@@ -7,24 +7,24 @@ use denobridge_core::Diagnostic;
 
 const CAUSE: &str = "The provider configuration depends on values that are unknown until apply";
 
-pub(super) fn refresh_skipped() -> Diagnostic {
+pub(super) fn refresh_warning() -> Diagnostic {
     Diagnostic::warning("Refresh skipped", format!("{CAUSE}, so this plan uses the stored state."))
 }
 
-pub(super) fn import_failed() -> Diagnostic {
-    error(
+pub(super) fn import_error() -> Diagnostic {
+    unknown_settings_error(
         "the object cannot be imported",
         "use `-target` to apply the resources that the provider depends on, then retry the import",
     )
 }
 
-pub(super) fn data_source_failed() -> Diagnostic {
-    error(
+pub(super) fn data_source_error() -> Diagnostic {
+    unknown_settings_error(
         "the data source cannot be read",
         "to read it during apply, add the resources that the provider depends on to the data source's `depends_on`",
     )
 }
 
-fn error(consequence: &str, hint: &str) -> Diagnostic {
+fn unknown_settings_error(consequence: &str, hint: &str) -> Diagnostic {
     Diagnostic::error("Unknown provider configuration", format!("{CAUSE}, so {consequence}.\n\nhint: {hint}"))
 }

@@ -25,27 +25,27 @@ pub(crate) enum ValueError {
 
 /// Converts a value to JSON. Unknown values become null.
 pub(crate) fn to_json(value: &Value) -> Json {
-    Writer { unknown: None }.write(value)
+    JsonEncoder { unknown: None }.encode(value)
 }
 
 /// Converts a value to JSON and lists the paths of its unknown values. Paths start with `root`.
 pub(crate) fn to_json_with_unknowns(value: &Value, root: &str) -> (Json, Vec<Vec<Json>>) {
-    let mut unknown = UnknownPaths { path: vec![root.into()], found: Vec::new() };
-    let json = Writer { unknown: Some(&mut unknown) }.write(value);
+    let mut unknown = UnknownPathCollector { path: vec![root.into()], found: Vec::new() };
+    let json = JsonEncoder { unknown: Some(&mut unknown) }.encode(value);
     (json, unknown.found)
 }
 
-struct UnknownPaths {
+struct UnknownPathCollector {
     path: Vec<Json>,
     found: Vec<Vec<Json>>,
 }
 
-struct Writer<'u> {
-    unknown: Option<&'u mut UnknownPaths>,
+struct JsonEncoder<'u> {
+    unknown: Option<&'u mut UnknownPathCollector>,
 }
 
-impl Writer<'_> {
-    fn write(&mut self, value: &Value) -> Json {
+impl JsonEncoder<'_> {
+    fn encode(&mut self, value: &Value) -> Json {
         match value.kind() {
             ValueKind::Null(_) => Json::Null,
             ValueKind::Unknown(..) => {
@@ -58,21 +58,21 @@ impl Writer<'_> {
             ValueKind::String(text) => Json::String(text.to_string()),
             ValueKind::Number(number) => number_to_json(number),
             ValueKind::List(_, items) | ValueKind::Set(_, items) | ValueKind::Tuple(items) => {
-                items.iter().enumerate().map(|(index, item)| self.write_child(index.into(), item)).collect()
+                items.iter().enumerate().map(|(index, item)| self.encode_child(index.into(), item)).collect()
             }
             ValueKind::Map(_, entries) | ValueKind::Object(entries) => entries
                 .iter()
-                .map(|(name, item)| (name.to_string(), self.write_child(Json::from(&**name), item)))
+                .map(|(name, item)| (name.to_string(), self.encode_child(Json::from(&**name), item)))
                 .collect::<Map<_, _>>()
                 .into(),
         }
     }
 
-    fn write_child(&mut self, step: Json, value: &Value) -> Json {
+    fn encode_child(&mut self, step: Json, value: &Value) -> Json {
         if let Some(unknown) = &mut self.unknown {
             unknown.path.push(step);
         }
-        let json = self.write(value);
+        let json = self.encode(value);
         if let Some(unknown) = &mut self.unknown {
             unknown.path.pop();
         }
@@ -92,10 +92,10 @@ fn number_from_json(number: &serde_json::Number) -> Result<Number, NumberError> 
 /// Infers a value from JSON. A homogeneous array becomes a list, so that users can index and iterate it. Other arrays,
 /// including empty ones, become tuples.
 pub(crate) fn from_json(json: &Json) -> Result<Value, ValueError> {
-    infer(json, MAX_VALUE_DEPTH)
+    infer_value(json, MAX_VALUE_DEPTH)
 }
 
-fn infer(json: &Json, depth: usize) -> Result<Value, ValueError> {
+fn infer_value(json: &Json, depth: usize) -> Result<Value, ValueError> {
     let inner = |depth: usize| depth.checked_sub(1).ok_or(ValueError::TooDeep);
     Ok(match json {
         Json::Null => Value::null(Type::Dynamic),
@@ -104,11 +104,11 @@ fn infer(json: &Json, depth: usize) -> Result<Value, ValueError> {
         Json::Number(number) => Value::number(number_from_json(number)?),
         Json::Array(items) => {
             let depth = inner(depth)?;
-            infer_array(items.iter().map(|item| infer(item, depth)).collect::<Result<_, _>>()?)
+            infer_array(items.iter().map(|item| infer_value(item, depth)).collect::<Result<_, _>>()?)
         }
         Json::Object(members) => {
             let depth = inner(depth)?;
-            let attributes = members.iter().map(|(name, item)| Ok((normalize_name(name), infer(item, depth)?)));
+            let attributes = members.iter().map(|(name, item)| Ok((normalize_name(name), infer_value(item, depth)?)));
             Value::object(attributes.collect::<Result<Vec<_>, ValueError>>()?)
         }
     })
@@ -137,10 +137,10 @@ fn normalize_name(name: &str) -> Arc<str> {
 /// Converts JSON that replaces `prior`. Unchanged parts keep their value and type. Changed parts keep their collection
 /// type where possible.
 pub(crate) fn reconcile(prior: &Value, json: &Json) -> Result<Value, ValueError> {
-    merge(prior, json, MAX_VALUE_DEPTH)
+    reconcile_inner(prior, json, MAX_VALUE_DEPTH)
 }
 
-fn merge(prior: &Value, json: &Json, depth: usize) -> Result<Value, ValueError> {
+fn reconcile_inner(prior: &Value, json: &Json, depth: usize) -> Result<Value, ValueError> {
     if equals_json(prior, json) {
         return Ok(prior.clone());
     }
@@ -150,8 +150,8 @@ fn merge(prior: &Value, json: &Json, depth: usize) -> Result<Value, ValueError> 
             let attributes = members.iter().map(|(name, item)| {
                 let name = normalize_name(name);
                 let value = match before.get(&name) {
-                    Some(prior) => merge(prior, item, inner)?,
-                    None => infer(item, inner)?,
+                    Some(prior) => reconcile_inner(prior, item, inner)?,
+                    None => infer_value(item, inner)?,
                 };
                 Ok((name, value))
             });
@@ -159,33 +159,33 @@ fn merge(prior: &Value, json: &Json, depth: usize) -> Result<Value, ValueError> 
         }
         (ValueKind::Tuple(before), Json::Array(items)) => {
             let items = items.iter().enumerate().map(|(index, item)| match before.get(index) {
-                Some(prior) => merge(prior, item, inner),
-                None => infer(item, inner),
+                Some(prior) => reconcile_inner(prior, item, inner),
+                None => infer_value(item, inner),
             });
             Ok(Value::tuple(items.collect::<Result<Vec<_>, _>>()?))
         }
         (ValueKind::List(..) | ValueKind::Set(..) | ValueKind::Map(..) | ValueKind::Null(_), _) => {
-            match from_json_exact(json, &prior.ty(), depth)? {
+            match from_json_with_type(json, &prior.ty(), depth)? {
                 Some(value) => Ok(value),
-                None => infer(json, depth),
+                None => infer_value(json, depth),
             }
         }
-        _ => infer(json, depth),
+        _ => infer_value(json, depth),
     }
 }
 
 /// Reads JSON as `ty`, if it matches without coercion.
-fn from_json_exact(json: &Json, ty: &Type, depth: usize) -> Result<Option<Value>, ValueError> {
+fn from_json_with_type(json: &Json, ty: &Type, depth: usize) -> Result<Option<Value>, ValueError> {
     let Some(inner) = depth.checked_sub(1) else { return Err(ValueError::TooDeep) };
     let items = |items: &[Json], element: &Type| -> Result<Option<Vec<Value>>, ValueError> {
         items
             .iter()
-            .map(|item| from_json_exact(item, element, inner).transpose())
+            .map(|item| from_json_with_type(item, element, inner).transpose())
             .collect::<Option<Result<_, _>>>()
             .transpose()
     };
     Ok(match (ty, json) {
-        (Type::Dynamic, _) => Some(infer(json, depth)?),
+        (Type::Dynamic, _) => Some(infer_value(json, depth)?),
         (_, Json::Null) => Some(Value::null(ty.clone())),
         (Type::String, Json::String(text)) => Some(Value::string(text)),
         (Type::Bool, Json::Bool(value)) => Some(Value::bool(*value)),
@@ -198,20 +198,21 @@ fn from_json_exact(json: &Json, ty: &Type, depth: usize) -> Result<Option<Value>
         }
         (Type::Map(element), Json::Object(members)) => {
             let entries = members.iter().filter_map(|(key, item)| {
-                from_json_exact(item, element, inner).transpose().map(|value| value.map(|value| (key, value)))
+                from_json_with_type(item, element, inner).transpose().map(|value| value.map(|value| (key, value)))
             });
             let entries = entries.collect::<Result<Vec<_>, _>>()?;
             (entries.len() == members.len()).then(|| Value::map((**element).clone(), entries))
         }
         (Type::Tuple(types), Json::Array(array)) if types.len() == array.len() => {
-            let items = array.iter().zip(types.iter()).map(|(item, ty)| from_json_exact(item, ty, inner).transpose());
+            let items =
+                array.iter().zip(types.iter()).map(|(item, ty)| from_json_with_type(item, ty, inner).transpose());
             items.collect::<Option<Result<Vec<_>, _>>>().transpose()?.map(Value::tuple)
         }
         (Type::Object(object), Json::Object(members)) if object.attributes.len() == members.len() => {
             let attributes = members.iter().map(|(name, item)| {
                 let name = normalize_name(name);
                 let ty = object.attributes.get(&name)?;
-                from_json_exact(item, ty, inner).transpose().map(|value| value.map(|value| (name, value)))
+                from_json_with_type(item, ty, inner).transpose().map(|value| value.map(|value| (name, value)))
             });
             attributes.collect::<Option<Result<Vec<_>, _>>>().transpose()?.map(Value::object)
         }
@@ -227,11 +228,11 @@ pub(crate) fn equals_json(value: &Value, json: &Json) -> bool {
         (ValueKind::String(left), Json::String(right)) => {
             **left == **right || (!right.is_ascii() && **left == *normalize_name(right))
         }
-        (ValueKind::Number(left), Json::Number(right)) => same_number(left, right),
+        (ValueKind::Number(left), Json::Number(right)) => numbers_equal(left, right),
         (ValueKind::List(_, left) | ValueKind::Tuple(left), Json::Array(right)) => {
             left.len() == right.len() && left.iter().zip(right).all(|(left, right)| equals_json(left, right))
         }
-        (ValueKind::Set(_, left), Json::Array(right)) => same_set(left, right),
+        (ValueKind::Set(_, left), Json::Array(right)) => sets_equal(left, right),
         (ValueKind::Map(_, left) | ValueKind::Object(left), Json::Object(right)) => {
             left.len() == right.len()
                 && right
@@ -243,13 +244,13 @@ pub(crate) fn equals_json(value: &Value, json: &Json) -> bool {
 }
 
 /// Allows for JavaScript's rounding: 9007199254740993 comes back as 9007199254740992.
-fn same_number(value: &Number, json: &serde_json::Number) -> bool {
+fn numbers_equal(value: &Number, json: &serde_json::Number) -> bool {
     let Ok(number) = number_from_json(json) else { return false };
     number == *value || Number::from_str(&value.to_f64().to_string()).is_ok_and(|rounded| rounded == number)
 }
 
 /// Ignores order and duplicates.
-fn same_set(elements: &[Value], items: &[Json]) -> bool {
+fn sets_equal(elements: &[Value], items: &[Json]) -> bool {
     let mut missing: Vec<bool> = vec![true; elements.len()];
     let known = items.iter().all(|item| {
         let position = elements.iter().position(|element| equals_json(element, item));

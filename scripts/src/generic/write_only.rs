@@ -1,7 +1,7 @@
 //! Detects changes to write-only props without storing them. Private data holds a hash that is salted per object and
 //! deliberately slow, to resist brute-forcing short secrets.
 //!
-//! The Go provider stores a plain SHA-256 under [`PLAIN_KEY`]. That hash is used until the next update replaces it.
+//! The Go provider stores a plain SHA-256 under [`LEGACY_HASH_KEY`]. That hash is used until the next update replaces it.
 
 use std::num::NonZeroU32;
 
@@ -16,16 +16,16 @@ use serde_json::Value as Json;
 use sha2::{Digest as _, Sha256};
 
 use super::call::attribute;
-use super::runtime::Scripts;
+use super::runtime::ScriptRunner;
 use super::values;
 
 /// The attribute, of the provider and of a resource, that switches change detection on or off.
 pub(crate) const DETECT_WRITE_ONLY_CHANGES: &str = "detect_write_only_changes";
 
-const KEY: &str = "write_only_props_digest";
-const PLAIN_KEY: &str = "write_only_props_hash";
+const SALTED_HASH_KEY: &str = "write_only_props_digest";
+const LEGACY_HASH_KEY: &str = "write_only_props_hash";
 /// About five milliseconds per hash, and therefore per guess.
-const ROUNDS: u32 = 10_000;
+const PBKDF2_ROUNDS: u32 = 10_000;
 
 #[derive(Serialize, Deserialize)]
 struct SaltedHash {
@@ -35,13 +35,13 @@ struct SaltedHash {
 }
 
 #[derive(Serialize, Deserialize)]
-struct PlainHash {
+struct LegacyHash {
     hash: String,
 }
 
 /// Whether the write-only props changed since the script last received them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Change {
+pub(super) enum ChangeStatus {
     Unchanged,
     Changed,
     Unknown,
@@ -49,13 +49,13 @@ pub(super) enum Change {
 
 /// Whether a changed write-only value causes an update.
 #[derive(Clone, Copy)]
-pub(crate) enum Detection {
+pub(crate) enum ChangeDetection {
     On,
     Off,
     Unknown,
 }
 
-impl Detection {
+impl ChangeDetection {
     /// The setting in a provider's or resource's configuration, if it is set.
     pub(super) fn from_config(config: &Value) -> Option<Self> {
         let setting = attribute(config, DETECT_WRITE_ONLY_CHANGES);
@@ -69,49 +69,53 @@ impl Detection {
 /// The change to plan for an existing object.
 ///
 /// The hash is stored even while detection is off, so switching it on only detects values that the script never received.
-pub(super) fn planned_change(context: &Context, plan: &PlanEdit) -> Result<Change, PrivateDataError> {
-    let inherited = context.provider_data::<Scripts>().map(|scripts| scripts.detect_write_only_changes);
-    let change = || compare(&plan.private, attribute(plan.config(), "write_only_props"));
-    match Detection::from_config(plan.config()).or(inherited).unwrap_or(Detection::On) {
-        Detection::On => change(),
-        Detection::Unknown if change()? != Change::Unchanged => Ok(Change::Unknown),
-        Detection::Off | Detection::Unknown => Ok(Change::Unchanged),
+pub(super) fn planned_change(context: &Context, plan: &PlanEdit) -> Result<ChangeStatus, PrivateDataError> {
+    let inherited = context.provider_data::<ScriptRunner>().map(|scripts| scripts.detect_write_only_changes);
+    let change = || detect_change(&plan.private, attribute(plan.config(), "write_only_props"));
+    match ChangeDetection::from_config(plan.config()).or(inherited).unwrap_or(ChangeDetection::On) {
+        ChangeDetection::On => change(),
+        ChangeDetection::Unknown if change()? != ChangeStatus::Unchanged => Ok(ChangeStatus::Unknown),
+        ChangeDetection::Off | ChangeDetection::Unknown => Ok(ChangeStatus::Unchanged),
     }
 }
 
 /// Compares `props` with the stored hash.
-pub(super) fn compare(private: &PrivateData, props: &Value) -> Result<Change, PrivateDataError> {
+pub(super) fn detect_change(private: &PrivateData, props: &Value) -> Result<ChangeStatus, PrivateDataError> {
     if !props.is_wholly_known() {
-        return Ok(Change::Unknown);
+        return Ok(ChangeStatus::Unknown);
     }
-    let same = if let Some(salted) = private.get::<SaltedHash>(KEY)? {
-        let Ok(salt) = STANDARD.decode(&salted.salt) else { return Ok(Change::Changed) };
+    let same = if let Some(salted) = private.get::<SaltedHash>(SALTED_HASH_KEY)? {
+        let Ok(salt) = STANDARD.decode(&salted.salt) else { return Ok(ChangeStatus::Changed) };
         // The cap stops a forged state from causing unbounded work.
-        !props.is_null() && hash(&salt, salted.rounds.min(ROUNDS * 100), props) == salted.hash
-    } else if let Some(plain) = private.get::<PlainHash>(PLAIN_KEY)? {
-        !props.is_null() && plain_hash(props) == plain.hash
+        !props.is_null() && salted_hash(&salt, salted.rounds.min(PBKDF2_ROUNDS * 100), props) == salted.hash
+    } else if let Some(plain) = private.get::<LegacyHash>(LEGACY_HASH_KEY)? {
+        !props.is_null() && legacy_hash(props) == plain.hash
     } else {
         props.is_null()
     };
-    Ok(if same { Change::Unchanged } else { Change::Changed })
+    Ok(if same { ChangeStatus::Unchanged } else { ChangeStatus::Changed })
 }
 
 /// Stores the hash of the props that the script received.
 pub(super) fn store_hash(private: &mut PrivateData, props: &Value) -> Result<(), PrivateDataError> {
-    private.remove(PLAIN_KEY);
+    private.remove(LEGACY_HASH_KEY);
     if props.is_null() {
-        private.remove(KEY);
+        private.remove(SALTED_HASH_KEY);
         return Ok(());
     }
     let mut salt = [0; 16];
     rand::rng().fill_bytes(&mut salt);
-    let salted = SaltedHash { salt: STANDARD.encode(salt), rounds: ROUNDS, hash: hash(&salt, ROUNDS, props) };
-    private.set(KEY, &salted)
+    let salted = SaltedHash {
+        salt: STANDARD.encode(salt),
+        rounds: PBKDF2_ROUNDS,
+        hash: salted_hash(&salt, PBKDF2_ROUNDS, props),
+    };
+    private.set(SALTED_HASH_KEY, &salted)
 }
 
 /// Copies the stored hashes when an object moves to another resource type.
 pub(crate) fn copy_hashes(from: &PrivateData, into: &mut PrivateData) -> Result<(), PrivateDataError> {
-    for key in [KEY, PLAIN_KEY] {
+    for key in [SALTED_HASH_KEY, LEGACY_HASH_KEY] {
         if let Some(remembered) = from.get::<Json>(key)? {
             into.set(key, &remembered)?;
         }
@@ -120,7 +124,7 @@ pub(crate) fn copy_hashes(from: &PrivateData, into: &mut PrivateData) -> Result<
 }
 
 /// Keys are sorted and numbers are exact, so equal props serialize identically.
-fn hash(salt: &[u8], rounds: u32, props: &Value) -> String {
+fn salted_hash(salt: &[u8], rounds: u32, props: &Value) -> String {
     let text = values::to_json(props).to_string();
     let rounds = NonZeroU32::new(rounds).unwrap_or(NonZeroU32::MIN);
     let mut hash = [0; 32];
@@ -128,7 +132,7 @@ fn hash(salt: &[u8], rounds: u32, props: &Value) -> String {
     STANDARD.encode(hash)
 }
 
-fn plain_hash(props: &Value) -> String {
+fn legacy_hash(props: &Value) -> String {
     let mut text = String::new();
     write_go_json(&values::to_json(props), &mut text);
     hex::encode(Sha256::digest(text))
@@ -195,7 +199,7 @@ mod tests {
     use denobridge_core::cty::Type;
     use serde_json::json;
 
-    fn secret(text: &str) -> Value {
+    fn secret_props(text: &str) -> Value {
         Value::object([("token", Value::string(text))])
     }
 
@@ -203,15 +207,18 @@ mod tests {
     fn detects_change_without_storing_secret() {
         let mut private = PrivateData::default();
         let none = Value::null(Type::Dynamic);
-        assert_eq!(compare(&private, &none), Ok(Change::Unchanged));
-        assert_eq!(compare(&private, &secret("one")), Ok(Change::Changed));
-        store_hash(&mut private, &secret("one")).unwrap();
-        assert_eq!(compare(&private, &secret("one")), Ok(Change::Unchanged));
-        assert_eq!(compare(&private, &secret("two")), Ok(Change::Changed));
-        assert_eq!(compare(&private, &none), Ok(Change::Changed));
-        assert_eq!(compare(&private, &Value::object([("token", Value::unknown(Type::String))])), Ok(Change::Unknown));
+        assert_eq!(detect_change(&private, &none), Ok(ChangeStatus::Unchanged));
+        assert_eq!(detect_change(&private, &secret_props("one")), Ok(ChangeStatus::Changed));
+        store_hash(&mut private, &secret_props("one")).unwrap();
+        assert_eq!(detect_change(&private, &secret_props("one")), Ok(ChangeStatus::Unchanged));
+        assert_eq!(detect_change(&private, &secret_props("two")), Ok(ChangeStatus::Changed));
+        assert_eq!(detect_change(&private, &none), Ok(ChangeStatus::Changed));
+        assert_eq!(
+            detect_change(&private, &Value::object([("token", Value::unknown(Type::String))])),
+            Ok(ChangeStatus::Unknown)
+        );
         let mut other = PrivateData::default();
-        store_hash(&mut other, &secret("one")).unwrap();
+        store_hash(&mut other, &secret_props("one")).unwrap();
         assert_ne!(private.encode(), other.encode(), "the salt is random");
         store_hash(&mut private, &none).unwrap();
         assert_eq!(private.encode(), PrivateData::default().encode());
@@ -225,9 +232,9 @@ mod tests {
         {
             let mut private = PrivateData::default();
             let salt = STANDARD.encode("0123456789abcdef");
-            private.set(KEY, &json!({ "salt": salt, "rounds": rounds, "hash": hash })).unwrap();
-            assert_eq!(compare(&private, &secret("one")), Ok(Change::Unchanged), "{rounds} rounds");
-            assert_eq!(compare(&private, &secret("two")), Ok(Change::Changed), "{rounds} rounds");
+            private.set(SALTED_HASH_KEY, &json!({ "salt": salt, "rounds": rounds, "hash": hash })).unwrap();
+            assert_eq!(detect_change(&private, &secret_props("one")), Ok(ChangeStatus::Unchanged), "{rounds} rounds");
+            assert_eq!(detect_change(&private, &secret_props("two")), Ok(ChangeStatus::Changed), "{rounds} rounds");
         }
     }
 
@@ -236,11 +243,11 @@ mod tests {
         let mut private = PrivateData::default();
         let hash =
             Sha256::digest(br#"{"token":"s3cret-one"}"#).iter().map(|byte| format!("{byte:02x}")).collect::<String>();
-        private.set(PLAIN_KEY, &json!({ "hash": hash })).unwrap();
-        assert_eq!(compare(&private, &secret("s3cret-one")), Ok(Change::Unchanged));
-        assert_eq!(compare(&private, &secret("s3cret-two")), Ok(Change::Changed));
-        store_hash(&mut private, &secret("s3cret-two")).unwrap();
-        assert!(!private.contains(PLAIN_KEY));
+        private.set(LEGACY_HASH_KEY, &json!({ "hash": hash })).unwrap();
+        assert_eq!(detect_change(&private, &secret_props("s3cret-one")), Ok(ChangeStatus::Unchanged));
+        assert_eq!(detect_change(&private, &secret_props("s3cret-two")), Ok(ChangeStatus::Changed));
+        store_hash(&mut private, &secret_props("s3cret-two")).unwrap();
+        assert!(!private.contains(LEGACY_HASH_KEY));
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use denobridge_core::cty::Value;
-use denobridge_deno::release::ReleaseFolder;
+use denobridge_deno::release::ReleaseDir;
 use denobridge_deno::{DenoSource, VersionRequest};
 use semver::Version;
 
@@ -19,7 +19,7 @@ pub(super) struct BundledDeno {
 impl BundledDeno {
     /// The Deno that is bundled with the package's scripts, if any.
     pub(super) fn from_package(package: &ScriptPackage) -> Option<Self> {
-        let release = ReleaseFolder::containing(Path::new(&package.scripts.first()?.location))?;
+        let release = ReleaseDir::containing(Path::new(&package.scripts.first()?.location))?;
         release.bundled_deno().map(|(program, version)| Self { program, version })
     }
 

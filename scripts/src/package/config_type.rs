@@ -29,8 +29,8 @@ pub fn generate_module(manifest: &Manifest) -> Result<Option<String>, TypedError
 }
 
 /// A warning if the generated type in a package folder no longer matches the manifest.
-pub(super) fn check_outdated(folder: &Path) -> Option<String> {
-    let path = folder.join(library::FOLDER).join(library::CONFIG_MODULE);
+pub(super) fn outdated_warning(folder: &Path) -> Option<String> {
+    let path = folder.join(library::VENDOR_DIR).join(library::CONFIG_MODULE);
     let stored = std::fs::read_to_string(path).ok().filter(|text| text.starts_with(HEADER))?;
     let current = generate_module(&Manifest::of_folder(folder).ok()?).ok()?.unwrap_or_default();
     stored.lines().ne(current.lines()).then(|| {
@@ -65,7 +65,8 @@ fn render_field(property: &Property) -> String {
     let name = Json::from(&*property.script);
     let optional = if is_always_set(property) { "" } else { "?" };
     let literals = property.facts.allowed.iter().filter_map(|value| json::to_json(value, &value.ty()).ok());
-    let literals = render_union(literals.map(|literal| literal.to_string())).filter(|_| !property.shape.has_object());
+    let literals =
+        render_union(literals.map(|literal| literal.to_string())).filter(|_| !property.shape.contains_object());
     let null = if property.is_null_if_absent() { " | null" } else { "" };
     let ty = literals.unwrap_or_else(|| render_shape(&property.shape));
     format!("{}{name}{optional}: {ty}{null};\n", comment.unwrap_or_default())

@@ -6,8 +6,8 @@ use denobridge_core::{Diagnostic, hcl};
 use denobridge_process::shell;
 
 use super::definition::PackageScript;
-use super::permissions::{Grant, includes, overlooked_requests};
-use super::{ScriptPackage, fallback};
+use super::permissions::{PermissionGrant, covers_entry, missing_grants};
+use super::{ScriptPackage, env_fallback};
 use crate::generic::{HintProvider, provider_schema};
 use denobridge_deno::{ScriptError, ScriptErrorKind};
 
@@ -18,7 +18,7 @@ pub(super) struct PackageHints {
     provider: String,
     /// Location, file and requests of each script.
     scripts: Vec<(String, String, Vec<String>)>,
-    grant: Grant,
+    grant: PermissionGrant,
     deny: Vec<String>,
     /// The requests for variables that supply settings. They are only needed if a setting is omitted.
     optional: Vec<String>,
@@ -27,7 +27,7 @@ pub(super) struct PackageHints {
 }
 
 impl PackageHints {
-    pub(super) fn new(package: &ScriptPackage, provider: &str, grant: Grant) -> Self {
+    pub(super) fn new(package: &ScriptPackage, provider: &str, grant: PermissionGrant) -> Self {
         let script = |script: &PackageScript| (script.location.clone(), script.file.clone(), script.asks.clone());
         Self {
             package: package.name.clone(),
@@ -35,7 +35,7 @@ impl PackageHints {
             scripts: package.scripts.iter().map(script).collect(),
             grant,
             deny: Vec::new(),
-            optional: fallback::required_permissions(package.config.as_ref()),
+            optional: env_fallback::required_permissions(package.config.as_ref()),
             of_functions: false,
         }
     }
@@ -56,7 +56,7 @@ impl PackageHints {
         let refused: Vec<(&str, Vec<String>)> = self
             .scripts
             .iter()
-            .map(|(_, file, asks)| (file.as_str(), overlooked_requests(asks, &self.grant, &ignored)))
+            .map(|(_, file, asks)| (file.as_str(), missing_grants(asks, &self.grant, &ignored)))
             .filter(|(_, refused)| !refused.is_empty())
             .collect();
         if refused.is_empty() {
@@ -98,12 +98,12 @@ impl PackageHints {
                     .to_owned(),
             );
         }
-        if includes(&self.deny, entry) {
+        if covers_entry(&self.deny, entry) {
             return Some(format!(
                 "hint: {entry:?} is blocked by `permissions.deny` in the provider configuration; remove the matching entry to allow it"
             ));
         }
-        if includes(asks, entry) {
+        if covers_entry(asks, entry) {
             let asked = format!("Package {} requests this permission for {file}, but it is not granted.", self.package);
             return Some(format!("{asked}\n\n{}", self.grant_hint(&[entry.to_owned()])));
         }
@@ -124,13 +124,13 @@ impl HintProvider for PackageHints {
                  hint: reinstall the package or restore its directory",
                 self.package
             )),
-            _ => error.advice().map(|advice| format!("hint: {}", with_package_settings(&advice))),
+            _ => error.advice().map(|advice| format!("hint: {}", rewrite_setting_names(&advice))),
         }
     }
 }
 
 /// Rewrites the names of the generic provider's settings in a message. A package has them under `deno`.
-pub(super) fn with_package_settings(message: &str) -> String {
+pub(super) fn rewrite_setting_names(message: &str) -> String {
     let message = message.replace("`config` and `sensitive_config`", "settings").replace("on the resource or in", "in");
     provider_schema().block.attributes.iter().fold(message, |message, Attribute { name, .. }| {
         message
@@ -153,7 +153,7 @@ mod tests {
             package: "my-infra".to_owned(),
             provider: "my_infra".to_owned(),
             scripts,
-            grant: Grant { all: false, allow },
+            grant: PermissionGrant { all: false, allow },
             deny: Vec::new(),
             optional: Vec::new(),
             of_functions: false,
@@ -169,7 +169,7 @@ mod tests {
             "hint: If the script needs more time to stop, increase `stop_timeout` in the provider's `deno.limits`."
         );
         assert_eq!(
-            with_package_settings("`remote.url`, `deno_version`, `deno serve`"),
+            rewrite_setting_names("`remote.url`, `deno_version`, `deno serve`"),
             "`deno.remote.url`, `deno.deno_version`, `deno serve`"
         );
     }

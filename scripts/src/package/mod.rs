@@ -12,24 +12,24 @@ mod collect;
 mod component;
 #[doc(hidden)]
 pub mod config_type;
-mod configuration;
 mod definition;
 mod description;
+mod env_fallback;
 mod error;
-mod fallback;
 pub mod folder;
 mod hints;
 pub mod location;
 mod names;
+mod net_placeholders;
 mod permissions;
 mod provider;
+mod provider_config;
 #[doc(hidden)]
 pub mod remote;
 mod rules;
 mod schema;
 #[doc(hidden)]
 pub mod sdk;
-mod setting_hosts;
 #[cfg(test)]
 mod tests;
 #[doc(hidden)]
@@ -43,7 +43,7 @@ pub use error::{SchemaErrorKind, TypedError};
 pub use location::{ScriptsRequest, is_url};
 pub use provider::{component_names, provider, type_prefix};
 #[doc(hidden)]
-pub use rules::{equal_under, schema_warnings};
+pub use rules::{is_equal_by_rule, schema_warnings};
 
 // Released names.
 #[doc(hidden)]

@@ -4,11 +4,11 @@
 
 use std::path::Path;
 
-use denobridge_deno::permission::Rule;
+use denobridge_deno::permission::PermissionRule;
 
 /// The permissions that the provider configuration grants.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Grant {
+pub(super) struct PermissionGrant {
     /// Grants every request.
     pub all: bool,
     /// Grants the matching requests.
@@ -16,40 +16,40 @@ pub(super) struct Grant {
 }
 
 /// The intersection of the requests and the grant.
-pub(super) fn effective_permissions(requests: &[String], grant: &Grant) -> Vec<String> {
+pub(super) fn effective_permissions(requests: &[String], grant: &PermissionGrant) -> Vec<String> {
     let allowed = parse_rules(&grant.allow);
     let mut granted = Vec::new();
     for request in parse_rules(requests) {
         if grant.all || allowed.iter().any(|rule| covers(rule, &request)) {
             granted.push(request.to_string());
         } else {
-            granted.extend(allowed.iter().filter(|rule| covers(&request, rule)).map(Rule::to_string));
+            granted.extend(allowed.iter().filter(|rule| covers(&request, rule)).map(PermissionRule::to_string));
         }
     }
     granted
 }
 
 /// The requests that the consumer seems to have overlooked: they are not denied, and nothing of their kind is granted.
-pub(super) fn overlooked_requests(requests: &[String], grant: &Grant, deny: &[String]) -> Vec<String> {
+pub(super) fn missing_grants(requests: &[String], grant: &PermissionGrant, deny: &[String]) -> Vec<String> {
     let allowed = parse_rules(&grant.allow);
-    let is_considered = |request: &Rule| {
+    let is_considered = |request: &PermissionRule| {
         grant.all || allowed.iter().any(|rule| rule.kind == request.kind || rule.is_all() || request.is_all())
     };
     let requests = parse_rules(requests).into_iter().filter(|request| !is_considered(request));
-    requests.map(|request| request.to_string()).filter(|request| !includes(deny, request)).collect()
+    requests.map(|request| request.to_string()).filter(|request| !covers_entry(deny, request)).collect()
 }
 
 /// Whether `entries` match everything that `entry` matches.
-pub(super) fn includes(entries: &[String], entry: &str) -> bool {
+pub(super) fn covers_entry(entries: &[String], entry: &str) -> bool {
     let entries = parse_rules(entries);
     parse_rules(&[entry.to_owned()]).iter().all(|wanted| entries.iter().any(|rule| covers(rule, wanted)))
 }
 
 /// Parses entries, ignoring blanks and duplicates.
-fn parse_rules(entries: &[String]) -> Vec<Rule> {
+fn parse_rules(entries: &[String]) -> Vec<PermissionRule> {
     let entries: Vec<_> = entries.iter().map(|entry| entry.trim().to_owned()).collect();
     let mut rules = Vec::new();
-    for rule in Rule::parse(&entries) {
+    for rule in PermissionRule::parse(&entries) {
         if !rule.kind.is_empty() && rule.target.as_deref() != Some("") && !rules.contains(&rule) {
             rules.push(rule);
         }
@@ -58,7 +58,7 @@ fn parse_rules(entries: &[String]) -> Vec<Rule> {
 }
 
 /// A package's scripts run in the provider's working directory.
-fn covers(rule: &Rule, other: &Rule) -> bool {
+fn covers(rule: &PermissionRule, other: &PermissionRule) -> bool {
     rule.covers(other, Path::new("."))
 }
 
@@ -66,7 +66,7 @@ fn covers(rule: &Rule, other: &Rule) -> bool {
 mod tests {
     use super::*;
 
-    fn list(text: &str) -> Vec<String> {
+    fn split_entries(text: &str) -> Vec<String> {
         text.split_ascii_whitespace().map(str::to_owned).collect()
     }
 
@@ -100,15 +100,21 @@ mod tests {
             ("read=/srv", "write=/srv net", ""),
         ];
         for (asks, allow, expected) in cases {
-            let found = effective_permissions(&list(asks), &Grant { all: false, allow: list(allow) });
-            assert_eq!(found, list(expected), "asks for {asks}, granted {allow}");
+            let found = effective_permissions(
+                &split_entries(asks),
+                &PermissionGrant { all: false, allow: split_entries(allow) },
+            );
+            assert_eq!(found, split_entries(expected), "asks for {asks}, granted {allow}");
         }
     }
 
     #[test]
-    fn all_grants_only_requested_permissions() {
-        let found = effective_permissions(&list("read=/srv env"), &Grant { all: true, allow: list("net") });
-        assert_eq!(found, list("read=/srv env"));
-        assert_eq!(effective_permissions(&[], &Grant { all: true, allow: vec![] }), list(""));
+    fn allow_all_grants_only_requested_permissions() {
+        let found = effective_permissions(
+            &split_entries("read=/srv env"),
+            &PermissionGrant { all: true, allow: split_entries("net") },
+        );
+        assert_eq!(found, split_entries("read=/srv env"));
+        assert_eq!(effective_permissions(&[], &PermissionGrant { all: true, allow: vec![] }), split_entries(""));
     }
 }

@@ -10,15 +10,15 @@ use denobridge_sdk_gen::{ComponentKind, native};
 
 use super::bundled_deno::BundledDeno;
 use super::component::{
-    Component, ComponentName, ComponentSchemas, FunctionScripts, Layout, Script, TypedAction, TypedDataSource,
-    TypedEphemeral, TypedFunction, TypedList, TypedResource, build_checker, kind_name,
+    AttributeLayout, Component, ComponentName, ComponentSchemas, Script, SharedScriptFunction, TypedAction,
+    TypedDataSource, TypedEphemeral, TypedFunction, TypedList, TypedResource, build_validator, kind_name,
 };
-use super::configuration::Configuration;
 use super::definition::PackageScript;
 use super::hints::PackageHints;
 use super::names::snake_case;
-use super::permissions::Grant;
-use super::schema::{SchemaLocation, markdown, without_computed};
+use super::permissions::PermissionGrant;
+use super::provider_config::ProviderConfig;
+use super::schema::{SchemaLocation, markdown_description, without_computed};
 use super::{Kind, ScriptPackage, TypedError, deprecation_message};
 use crate::generic::sensitive_fields::SensitiveFields;
 use crate::generic::{ScriptFunction, ScriptedOptions};
@@ -29,10 +29,10 @@ use crate::generic::{ScriptFunction, ScriptedOptions};
 /// A schema cannot be converted for Terraform, or two scripts define the same component.
 pub fn provider(package: &ScriptPackage, options: ScriptedOptions) -> Result<Arc<dyn Provider>, TypedError> {
     let prefix = type_prefix(package)?;
-    let configuration = Arc::new(Configuration::read(package, &prefix)?);
+    let configuration = Arc::new(ProviderConfig::from_package(package, &prefix)?);
     let ScriptedOptions { runtime, deno } = options;
     let deno = deno.or_else(|| BundledDeno::from_package(package)?.select(None));
-    let adviser = PackageHints::new(package, &prefix, Grant::default()).for_functions();
+    let adviser = PackageHints::new(package, &prefix, PermissionGrant::default()).for_functions();
     let functions = Arc::new(ScriptFunction::new(runtime.clone(), deno).with_hints(Arc::new(adviser)));
     let validated = Arc::clone(&configuration);
     let builder = ProviderBuilder::new(&prefix)
@@ -42,7 +42,8 @@ pub fn provider(package: &ScriptPackage, options: ScriptedOptions) -> Result<Arc
             let (configuration, runtime) = (Arc::clone(&configuration), runtime.clone());
             async move { configuration.configure(&runtime, &context) }
         });
-    let mut parts = PartialProvider { package, prefix: &prefix, functions, names: NameRegistry::default(), builder };
+    let mut parts =
+        TypedProviderBuilder { package, prefix: &prefix, functions, names: NameRegistry::default(), builder };
     for script in &package.scripts {
         parts = parts.with_script(script)?;
     }
@@ -78,7 +79,7 @@ pub fn component_names(package: &ScriptPackage) -> Result<BTreeMap<(ComponentKin
         }
         let name = ComponentName::new(&script.file, &script.description, &prefix)?;
         if script.description.list.is_some() {
-            let list = name.list();
+            let list = name.to_list_name();
             names.insert((list.kind, list.terraform), list.pulumi);
         }
         names.insert((name.kind, name.terraform), name.pulumi);
@@ -105,28 +106,28 @@ impl<'p> NameRegistry<'p> {
 }
 
 /// A partly built provider.
-struct PartialProvider<'p> {
+struct TypedProviderBuilder<'p> {
     package: &'p ScriptPackage,
     prefix: &'p str,
-    functions: FunctionScripts,
+    functions: SharedScriptFunction,
     names: NameRegistry<'p>,
     builder: ProviderBuilder,
 }
 
-impl<'p> PartialProvider<'p> {
+impl<'p> TypedProviderBuilder<'p> {
     fn with_script(mut self, script: &'p PackageScript) -> Result<Self, TypedError> {
         if script.description.kind == Kind::Function {
             return self.with_functions(script);
         }
         let name = ComponentName::new(&script.file, &script.description, self.prefix)?;
         self.names.register(name.kind, &name.terraform, &script.file)?;
-        let component = self.component(script, &name)?;
-        let schema = self.schema(script, &component.layout, i64::from(script.description.state_version));
+        let component = self.script_component(script, &name)?;
+        let schema = self.build_schema(script, &component.layout, i64::from(script.description.state_version));
         let type_name = name.terraform.as_str();
         self.builder = match script.description.kind {
             Kind::Resource => {
                 let resource = Arc::new(TypedResource { component, schema });
-                if let Some(list) = self.list(script, &name, &resource)? {
+                if let Some(list) = self.build_list_resource(script, &name, &resource)? {
                     self.builder = self.builder.list_resource(type_name, Box::new(list));
                 }
                 self.builder.component(type_name, denobridge_framework::hub::Component::Resource(resource))
@@ -152,7 +153,7 @@ impl<'p> PartialProvider<'p> {
         Ok(self)
     }
 
-    fn script(&self, script: &PackageScript, layout: &Layout) -> Arc<Script> {
+    fn build_script(&self, script: &PackageScript, layout: &AttributeLayout) -> Arc<Script> {
         let names = layout.props.iter().chain(&layout.state).flat_map(|property| property.sensitive_names());
         Arc::new(Script {
             file: script.file.clone(),
@@ -162,7 +163,7 @@ impl<'p> PartialProvider<'p> {
         })
     }
 
-    fn component(&self, script: &PackageScript, name: &ComponentName) -> Result<Component, TypedError> {
+    fn script_component(&self, script: &PackageScript, name: &ComponentName) -> Result<Component, TypedError> {
         let description = &script.description;
         let is_resource = description.kind == Kind::Resource;
         let has_state = description.kind != Kind::Action;
@@ -178,25 +179,25 @@ impl<'p> PartialProvider<'p> {
     }
 
     fn build_component(&self, script: &PackageScript, outline: &ComponentSchemas<'_>) -> Result<Component, TypedError> {
-        let layout = Layout::from_schemas(outline)?;
+        let layout = AttributeLayout::from_schemas(outline)?;
         let (member, props) = outline.props;
         let place = |member| SchemaLocation::new(&script.file, member);
         Ok(Component {
-            script: self.script(script, &layout),
-            props: build_checker(props, &layout.props, &place(member))?,
-            write_only: build_checker(outline.write_only, &layout.write_only, &place("writeOnlyProps"))?,
+            script: self.build_script(script, &layout),
+            props: build_validator(props, &layout.props, &place(member))?,
+            write_only: build_validator(outline.write_only, &layout.write_only, &place("writeOnlyProps"))?,
             layout,
         })
     }
 
-    fn list(
+    fn build_list_resource(
         &self,
         script: &PackageScript,
         name: &ComponentName,
         resource: &Arc<TypedResource>,
     ) -> Result<Option<TypedList>, TypedError> {
         let Some(list) = &script.description.list else { return Ok(None) };
-        let name = name.list();
+        let name = name.to_list_name();
         let props = ("list", Some(list));
         let outline = ComponentSchemas {
             file: &script.file,
@@ -207,12 +208,12 @@ impl<'p> PartialProvider<'p> {
             sensitive_state: None,
         };
         let component = self.build_component(script, &outline)?;
-        let schema = self.schema(script, &component.layout, 0);
+        let schema = self.build_schema(script, &component.layout, 0);
         Ok(Some(TypedList { component, schema, resource: Arc::clone(resource) }))
     }
 
-    fn schema(&self, script: &PackageScript, layout: &Layout, version: i64) -> Schema {
-        let description = markdown(script.description.description.as_deref());
+    fn build_schema(&self, script: &PackageScript, layout: &AttributeLayout, version: i64) -> Schema {
+        let description = markdown_description(script.description.description.as_deref());
         let deprecation = deprecation_message(script.description.deprecated.as_ref());
         let gives_back = !matches!(layout.kind(), ComponentKind::Action | ComponentKind::ListResource);
         let attributes = layout.attributes().into_iter();

@@ -21,17 +21,17 @@ use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
 use super::collect::Collector;
-use super::folder::{FolderError, LoadOptions, LoadedPackage, MANIFEST, Manifest, PackageBuilder, is_pattern};
+use super::folder::{FolderError, LoadOptions, LoadedPackage, MANIFEST, Manifest, PackageBuilder, is_glob};
 use denobridge_deno::Deno;
 use denobridge_deno::command::{ConfigurationFile, Location};
-use denobridge_deno::imports::Imports;
+use denobridge_deno::imports::ScriptImports;
 use denobridge_download::{Access, Downloader, Limits, progress};
 use denobridge_process::files::write_atomically;
 use denobridge_process::user_file;
 
 /// The checksums that pin a remote package.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Pin {
+pub struct PackagePin {
     /// The hexadecimal SHA-256 of `denobridge.json`, or `None` for a single script.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub manifest: Option<String>,
@@ -61,7 +61,7 @@ pub struct RemoteLoader<'a> {
 }
 
 /// A resolved URL, before any code is loaded.
-struct ResolvedUrl {
+struct ResolvedPackage {
     manifest: Manifest,
     /// The manifest's digest, if there is a manifest.
     digest: Option<String>,
@@ -81,8 +81,8 @@ impl RemoteLoader<'_> {
         call: &Call,
         url: &str,
         wishes: &LoadOptions,
-        pin: Option<&Pin>,
-    ) -> Result<(LoadedPackage, Pin), FolderError> {
+        pin: Option<&PackagePin>,
+    ) -> Result<(LoadedPackage, PackagePin), FolderError> {
         let named = resolve_url(url).await?;
         if let Some(pin) = pin
             && pin.manifest != named.digest
@@ -97,7 +97,7 @@ impl RemoteLoader<'_> {
             Some(pin) => pin.lock.clone(),
             None => progress::report_to(Arc::clone(call.progress_sink()), self.generate_lock(url, &addresses)).await?,
         };
-        let config_file = self.write_configuration(&lock).map_err(|error| remote_error(url, &error.to_string()))?;
+        let config_file = self.write_deno_config(&lock).map_err(|error| remote_error(url, &error.to_string()))?;
         let mut collected = self
             .collector
             .collect_remote(call, Some(&config_file), &addresses)
@@ -108,7 +108,7 @@ impl RemoteLoader<'_> {
         }
         let all = named.scripts.iter().map(|(file, _)| file.clone()).collect();
         let locations = named.scripts.into_iter().collect();
-        let pin = Pin { manifest: named.digest, lock };
+        let pin = PackagePin { manifest: named.digest, lock };
         let config_file = Some(config_file.display().to_string());
         let assembly = PackageBuilder {
             place: url,
@@ -128,7 +128,7 @@ impl RemoteLoader<'_> {
         let folder = tempfile::tempdir().map_err(|error| failed(&error.to_string()))?;
         let lock = folder.path().join("deno.lock");
         let scripts: Vec<_> = addresses.iter().cloned().map(Location::Remote).collect();
-        let flags = Imports::new(&ConfigurationFile::Off, None, &scripts)
+        let flags = ScriptImports::new(&ConfigurationFile::Off, None, &scripts)
             .flags()
             .map_err(|error| failed(&error.to_string()))?;
         let mut command = tokio::process::Command::new(deno);
@@ -149,8 +149,8 @@ impl RemoteLoader<'_> {
     }
 
     /// Writes a Deno configuration that enforces the lock file.
-    fn write_configuration(&self, lock: &str) -> std::io::Result<PathBuf> {
-        let folder = self.cache.join("packages").join(digest(lock.as_bytes()));
+    fn write_deno_config(&self, lock: &str) -> std::io::Result<PathBuf> {
+        let folder = self.cache.join("packages").join(sha256_hex(lock.as_bytes()));
         let config = json!({ "lock": { "path": "./deno.lock", "frozen": true } }).to_string();
         std::fs::create_dir_all(&folder)?;
         for (name, text) in [("deno.lock", lock), ("deno.json", &config)] {
@@ -165,7 +165,7 @@ impl RemoteLoader<'_> {
 }
 
 /// Resolves a URL to a manifest and scripts.
-async fn resolve_url(url: &str) -> Result<ResolvedUrl, FolderError> {
+async fn resolve_url(url: &str) -> Result<ResolvedPackage, FolderError> {
     let parsed = Url::parse(url).map_err(|error| remote_error(&redact_url(url), &error.to_string()))?;
     let path = parsed.path().trim_end_matches('/');
     let last = path.rsplit('/').next().unwrap_or(path).to_owned();
@@ -173,17 +173,17 @@ async fn resolve_url(url: &str) -> Result<ResolvedUrl, FolderError> {
         // The name of `@acme/infra@1.2.0` is infra, that of `bucket.ts` is bucket.
         let stem = last.split(['@', '.']).next().unwrap_or_default().to_owned();
         let scripts = vec![(last, url.to_owned())];
-        return Ok(ResolvedUrl { manifest: Manifest::default(), digest: None, stem, scripts });
+        return Ok(ResolvedPackage { manifest: Manifest::default(), digest: None, stem, scripts });
     }
-    let bytes = fetch(&parsed).await.map_err(|reason| remote_error(url, &reason))?;
-    let digest = Some(digest(&bytes));
+    let bytes = fetch_manifest(&parsed).await.map_err(|reason| remote_error(url, &reason))?;
+    let digest = Some(sha256_hex(&bytes));
     let text = user_file::decode(bytes).map_err(|error| remote_error(url, &error.to_string()))?;
     let manifest = Manifest::parse(url, &text)?;
     let mut scripts = Vec::new();
     for name in manifest.scripts.as_deref().unwrap_or_default() {
         let plain = name.strip_prefix("./").unwrap_or(name);
         let inside = !plain.starts_with('/') && !plain.split('/').any(|part| part == "..") && !plain.contains("://");
-        let address = parsed.join(plain).ok().filter(|_| inside && !is_pattern(plain));
+        let address = parsed.join(plain).ok().filter(|_| inside && !is_glob(plain));
         let address = address.ok_or_else(|| {
             let problem = format!(
                 "invalid entry {name:?}: expected a file path inside the package; patterns are only supported in \
@@ -198,10 +198,10 @@ async fn resolve_url(url: &str) -> Result<ResolvedUrl, FolderError> {
         return Err(FolderError::Manifest { place: url.to_owned(), member: Some("scripts".to_owned()), problem });
     }
     let stem = path.rsplit('/').nth(1).unwrap_or_default().to_owned();
-    Ok(ResolvedUrl { manifest, digest, stem, scripts })
+    Ok(ResolvedPackage { manifest, digest, stem, scripts })
 }
 
-async fn fetch(url: &Url) -> Result<Vec<u8>, String> {
+async fn fetch_manifest(url: &Url) -> Result<Vec<u8>, String> {
     let response = Downloader::system()?.read(url, &Access::default(), MANIFEST_LIMITS).await;
     response.map(|document| document.body).map_err(|error| error.failure.to_string())
 }
@@ -210,6 +210,6 @@ fn remote_error(url: &str, reason: &str) -> FolderError {
     FolderError::Elsewhere { url: url.to_owned(), reason: reason.to_owned() }
 }
 
-fn digest(bytes: &[u8]) -> String {
+fn sha256_hex(bytes: &[u8]) -> String {
     hex::encode(Sha256::digest(bytes))
 }

@@ -41,7 +41,7 @@ pub fn package_options(package: &ScriptPackage, manifest: &Manifest) -> Result<P
 /// The programs that a Pulumi schema must stay compatible with.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub enum Target {
+pub enum SdkTarget {
     /// An existing SDK whose parameter has no target.
     #[default]
     Legacy,
@@ -55,7 +55,7 @@ pub enum Target {
     Nodejs,
 }
 
-impl Target {
+impl SdkTarget {
     /// The target for the Pulumi project in the working directory.
     pub fn from_project(environment: &Environment) -> Self {
         let mut files = ["Pulumi.yaml", "Pulumi.yml"].into_iter().flat_map(|name| local_candidates(name, environment));
@@ -82,34 +82,36 @@ pub fn generate(
     package: &ScriptPackage,
     schema: &ProviderSchema,
     options: &PackageOptions,
-    target: Target,
+    target: SdkTarget,
 ) -> Result<Package, SchemaError> {
     let prefix = options.type_prefix.as_deref().unwrap_or(&options.name);
     let mut refinements = Refinements::default();
     refinements.style = match target {
-        Target::Legacy => ElementStyle::Plain,
-        Target::Portable => ElementStyle::Constants,
-        Target::Standard => ElementStyle::OpenInputs,
-        Target::GoOrPython | Target::Nodejs => ElementStyle::Open,
+        SdkTarget::Legacy => ElementStyle::Plain,
+        SdkTarget::Portable => ElementStyle::Constants,
+        SdkTarget::Standard => ElementStyle::OpenInputs,
+        SdkTarget::GoOrPython | SdkTarget::Nodejs => ElementStyle::Open,
     };
-    refinements.named_object_arguments = target == Target::Nodejs;
-    refinements.provider = collections(&[&package.config]);
+    refinements.named_object_arguments = target == SdkTarget::Nodejs;
+    refinements.provider = schema_collections(&[&package.config]);
     for script in &package.scripts {
         let description = &script.description;
         let Ok(name) = ComponentName::new(&script.file, description, prefix) else { continue };
-        let inputs = collections(&[&description.props, &description.write_only_props]);
+        let inputs = schema_collections(&[&description.props, &description.write_only_props]);
         refinements.components.insert((name.kind, name.terraform.clone()), inputs);
         if description.props.as_ref().is_some_and(|props| props[CREATE_FIRST] == true) {
             refinements.create_first.insert(name.terraform.clone());
         }
         if description.list.is_some() {
-            refinements.components.insert((name.list().kind, name.terraform), collections(&[&description.list]));
+            refinements
+                .components
+                .insert((name.to_list_name().kind, name.terraform), schema_collections(&[&description.list]));
         }
     }
     generate_refined(schema, options, &refinements)
 }
 
-fn collections(schemas: &[&Option<Json>]) -> Vec<Collection> {
+fn schema_collections(schemas: &[&Option<Json>]) -> Vec<Collection> {
     let mut found = Vec::new();
     for schema in schemas.iter().copied().flatten() {
         let properties = read_object(schema, &SchemaLocation::new("", "")).unwrap_or_default();

@@ -16,10 +16,10 @@ use super::folder::SkippedFiles;
 use super::{Kind, PackageScript, ScriptPackage, TypedError, component_names, provider};
 use crate::generic::{Runtime, ScriptedOptions};
 
-type Key = (ComponentKind, String);
+type ComponentKey = (ComponentKind, String);
 
 /// The `earlier` scripts whose types `package` lacks and Terraform may still need: resources and skipped files.
-pub fn placeholders(
+pub fn placeholder_scripts(
     package: &ScriptPackage,
     earlier: Vec<PackageScript>,
     skipped: &SkippedFiles,
@@ -27,12 +27,12 @@ pub fn placeholders(
     let current = component_names(package).unwrap_or_default();
     let is_needed = |script: &PackageScript| {
         (script.description.kind == Kind::Resource || skipped.contains_key(&script.file))
-            && keys(package, script).iter().all(|key| !current.contains_key(key))
+            && component_keys(package, script).iter().all(|key| !current.contains_key(key))
     };
     earlier.into_iter().filter(is_needed).collect()
 }
 
-fn keys(package: &ScriptPackage, script: &PackageScript) -> Vec<Key> {
+fn component_keys(package: &ScriptPackage, script: &PackageScript) -> Vec<ComponentKey> {
     component_names(&package.with_scripts([script])).unwrap_or_default().into_keys().collect()
 }
 
@@ -46,7 +46,7 @@ pub fn guarded_provider(
     let mut extended = package.clone();
     let mut errors = BTreeMap::new();
     for script in placeholders {
-        for key in keys(package, script) {
+        for key in component_keys(package, script) {
             let error = unavailable_error(&key.1, &script.file, skipped);
             errors.insert(key, error);
         }
@@ -84,7 +84,7 @@ fn unavailable_error(type_name: &str, file: &str, skipped: &SkippedFiles) -> Dia
 /// Rejects the calls that would run a placeholder's script.
 struct Guard {
     inner: Arc<dyn Provider>,
-    errors: BTreeMap<Key, Diagnostic>,
+    errors: BTreeMap<ComponentKey, Diagnostic>,
     warnings: Diagnostics,
 }
 

@@ -6,12 +6,12 @@ use rustc_hash::FxHashMap;
 
 use super::module::Module;
 use super::naming::with_suffix;
-use super::template::{Definition, Template, Types};
+use super::template::{JsonTemplate, TypeDefinition, TypeMap};
 
 /// Renames the module's types that collide with `taken`, and updates the references to them.
-pub(super) fn rename_collisions(module: &mut Module, taken: &Types<Template>) -> serde_json::Result<()> {
+pub(super) fn rename_collisions(module: &mut Module, taken: &TypeMap<JsonTemplate>) -> serde_json::Result<()> {
     let mut renamed = FxHashMap::default();
-    for token in collisions(&module.types, taken)? {
+    for token in find_collisions(&module.types, taken)? {
         let Some(ty) = module.types.remove(&token) else { continue };
         let mut candidates = (2..).map(|number| Rc::<str>::from(with_suffix(&token, &format!("V{number}"))));
         let free = candidates.find(|free| !taken.contains_key(free) && !module.types.contains_key(free));
@@ -25,14 +25,14 @@ pub(super) fn rename_collisions(module: &mut Module, taken: &Types<Template>) ->
 
 /// The tokens to rename, possibly with duplicates. A type that equals the taken one shares its token, unless it refers
 /// to a type that is renamed.
-fn collisions(types: &Types<Definition>, taken: &Types<Template>) -> serde_json::Result<Vec<Rc<str>>> {
+fn find_collisions(types: &TypeMap<TypeDefinition>, taken: &TypeMap<JsonTemplate>) -> serde_json::Result<Vec<Rc<str>>> {
     let (Some(first), Some(last)) = (types.keys().next(), types.keys().next_back()) else { return Ok(Vec::new()) };
     let mut pending = Vec::new();
     let mut referrers: FxHashMap<_, Vec<_>> = FxHashMap::default();
     // A module's tokens start with its component's name, so this range is usually empty.
     for (token, other) in taken.range::<Rc<str>, _>(first..=last) {
         let Some(ty) = types.get(token) else { continue };
-        if ty.has_shape_of(other)? {
+        if ty.has_same_shape(other)? {
             ty.references.iter().for_each(|reference| referrers.entry(reference).or_default().push(token));
         } else {
             pending.push(token);

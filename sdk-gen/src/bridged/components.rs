@@ -6,18 +6,18 @@ use std::sync::{Arc, OnceLock};
 use denobridge_core::schema::{Block, CatalogError, FunctionSignature, SchemaCatalog, SchemaKind};
 use rustc_hash::FxHashMap;
 
-use super::fields::Builder;
-use super::naming::{ROOT, component_token};
-use super::{BridgedOptions, BridgedRefinements, Repair, kinds, services, tokens};
+use super::fields::TableBuilder;
+use super::naming::{ROOT_MODULE, component_token};
+use super::{BridgedOptions, ExtraBridgedOptions, Repair, extra_kinds, services, tokens};
 use crate::error::{GenerateError, SchemaError, skip_invalid};
 use crate::names::{ComponentNames, NameSource, ObjectNames, ResourceId, Returns, pulumi_only_inputs};
 use crate::native::ComponentKind;
 
 /// The provider configuration and the components that pass the package's filters.
-pub(super) struct Components {
+pub(super) struct ComponentRegistry {
     pub(super) catalog: SchemaCatalog,
     pub(super) options: BridgedOptions,
-    pub(super) refinements: BridgedRefinements,
+    pub(super) refinements: ExtraBridgedOptions,
     pub(super) provider: Arc<ObjectNames>,
     /// Resources, data sources, functions, then the [new kinds](kinds). Each kind is sorted by type name.
     pub(super) all: Vec<Component>,
@@ -41,15 +41,16 @@ pub(super) struct Component {
     names: OnceLock<Arc<ComponentNames>>,
 }
 
-impl Components {
+impl ComponentRegistry {
     /// Assigns tokens without decoding any component's schema.
     pub(super) fn new(
         catalog: SchemaCatalog,
         options: BridgedOptions,
-        refinements: BridgedRefinements,
+        refinements: ExtraBridgedOptions,
     ) -> Result<Self, SchemaError> {
-        let tokens = tokens::compute(&catalog, &options)?;
-        let new_kinds = options.repairs.contains(Repair::NewKinds).then(|| kinds::names(&catalog, &options, &tokens));
+        let tokens = tokens::assign_tokens(&catalog, &options)?;
+        let new_kinds =
+            options.repairs.contains(Repair::NewKinds).then(|| extra_kinds::assign_names(&catalog, &options, &tokens));
         let go_bridge_kinds = [
             (ComponentKind::Resource, tokens.resources),
             (ComponentKind::DataSource, tokens.data_sources),
@@ -59,18 +60,24 @@ impl Components {
         for (kind, names) in go_bridge_kinds.into_iter().chain(new_kinds.into_iter().flatten()) {
             all.extend(names.into_iter().map(|(type_name, name)| {
                 let token = |module: &str, name: &str| component_token(options.package_name(), module, name).into();
-                let alias = refinements.modules.then(|| token(ROOT, &name));
-                let (module, name) =
-                    if refinements.modules { services::locate(kind, &type_name) } else { (ROOT.to_owned(), name) };
+                let alias = refinements.modules.then(|| token(ROOT_MODULE, &name));
+                let (module, name) = if refinements.modules {
+                    services::module_and_name(kind, &type_name)
+                } else {
+                    (ROOT_MODULE.to_owned(), name)
+                };
                 Component { kind, type_name, token: token(&module, &name), module, name, alias, names: OnceLock::new() }
             }));
         }
         if refinements.modules {
-            services::check_distinct(&all)?;
+            services::ensure_unique_tokens(&all)?;
         }
         let (prefix, renamed) = (tokens.prefix, AtomicBool::new(false));
-        let provider =
-            Builder::new(&options, &prefix, &renamed).block(&catalog.provider().block, "provider configuration", 0)?;
+        let provider = TableBuilder::new(&options, &prefix, &renamed).block_table(
+            &catalog.provider().block,
+            "provider configuration",
+            0,
+        )?;
         Ok(Self { catalog, options, refinements, provider, all, equivalents: OnceLock::new(), prefix, renamed })
     }
 
@@ -80,7 +87,7 @@ impl Components {
     }
 
     /// Builds and caches all tables, stopping at the first error.
-    pub(super) fn build_all(&self) -> Result<Vec<Arc<ComponentNames>>, GenerateError> {
+    pub(super) fn build_all_names(&self) -> Result<Vec<Arc<ComponentNames>>, GenerateError> {
         self.all.iter().filter_map(|component| skip_invalid(self.names(component).cloned()).transpose()).collect()
     }
 
@@ -92,7 +99,7 @@ impl Components {
         let names = match component.kind.schema_kind() {
             Some(kind) => {
                 let schema = self.catalog.get(kind, &component.type_name)?;
-                self.build(component, &schema.ok_or_else(|| component.missing_schema_error())?.block)?
+                self.build_names(component, &schema.ok_or_else(|| component.missing_schema_error())?.block)?
             }
             None => self.build_function(component)?,
         };
@@ -108,7 +115,7 @@ impl Components {
         if let Some(names) = component.names.get() {
             return Ok(Arc::clone(names));
         }
-        let names = Arc::new(self.build(component, block)?);
+        let names = Arc::new(self.build_names(component, block)?);
         if component.kind == ComponentKind::Resource
             && self.catalog.contains(SchemaKind::ListResource, &component.type_name)
         {
@@ -121,29 +128,31 @@ impl Components {
         self.catalog.functions().get(&function.type_name).ok_or_else(|| function.missing_schema_error())
     }
 
-    pub(super) fn builder(&self) -> Builder<'_> {
-        Builder::new(&self.options, &self.prefix, &self.renamed)
+    pub(super) fn table_builder(&self) -> TableBuilder<'_> {
+        TableBuilder::new(&self.options, &self.prefix, &self.renamed)
     }
 
-    fn build(&self, component: &Component, block: &Block) -> Result<ComponentNames, GenerateError> {
-        let (builder, place, type_name) = (self.builder(), component.describe(), &component.type_name);
+    fn build_names(&self, component: &Component, block: &Block) -> Result<ComponentNames, GenerateError> {
+        let (builder, place, type_name) = (self.table_builder(), component.describe(), &component.type_name);
         let (fields, id) = match component.kind {
-            ComponentKind::Resource => builder.resource(type_name, block, &place)?,
-            ComponentKind::DataSource => (builder.block(block, &place, 0)?, ResourceId::Absent),
-            kind => (builder.extra_kind_table(kind, block, &place)?, ResourceId::Absent),
+            ComponentKind::Resource => builder.resource_table(type_name, block, &place)?,
+            ComponentKind::DataSource => (builder.block_table(block, &place, 0)?, ResourceId::Absent),
+            kind => (builder.native_table(kind, block, &place)?, ResourceId::Absent),
         };
-        let mut names = ComponentNames { id, ..component.with_fields(fields) };
+        let mut names = ComponentNames { id, ..component.to_names(fields) };
         if component.kind == ComponentKind::ListResource {
             let identity = self.catalog.identities().get(type_name);
-            names.returns = Returns::Object(builder.list_result(identity, self.resource_fields(type_name)?, &place)?);
+            names.returns =
+                Returns::Object(builder.list_result_table(identity, self.resource_fields(type_name)?, &place)?);
         }
         Ok(names)
     }
 
     fn build_function(&self, component: &Component) -> Result<ComponentNames, GenerateError> {
-        let (fields, returns) = self.builder().function(self.signature(component)?, &component.describe())?;
+        let (fields, returns) =
+            self.table_builder().function_table(self.signature(component)?, &component.describe())?;
         let parameters = fields.iter().map(|field| Arc::clone(&field.terraform)).collect();
-        Ok(ComponentNames { parameters, returns, ..component.with_fields(Arc::new(ObjectNames::new(fields))) })
+        Ok(ComponentNames { parameters, returns, ..component.to_names(Arc::new(ObjectNames::new(fields))) })
     }
 
     fn resource_fields(&self, type_name: &str) -> Result<Option<Arc<ObjectNames>>, GenerateError> {
@@ -160,7 +169,7 @@ impl Components {
     }
 }
 
-impl NameSource for Components {
+impl NameSource for ComponentRegistry {
     fn get(&self, index: usize) -> Result<Option<&Arc<ComponentNames>>, GenerateError> {
         self.all.get(index).map(|component| self.names(component)).transpose()
     }
@@ -171,7 +180,7 @@ impl NameSource for Components {
             let mut indexes = FxHashMap::<_, Vec<_>>::default();
             for (index, component) in self.all.iter().enumerate() {
                 let token = component.alias.clone().unwrap_or_else(|| {
-                    let (module, name) = services::locate(component.kind, &component.type_name);
+                    let (module, name) = services::module_and_name(component.kind, &component.type_name);
                     component_token(self.options.package_name(), &module, &name).into()
                 });
                 indexes.entry(token).or_default().push(index);
@@ -196,7 +205,7 @@ impl Component {
         CatalogError::Invalid(format!("the provider declares no schema for {}", self.describe()))
     }
 
-    fn with_fields(&self, fields: Arc<ObjectNames>) -> ComponentNames {
+    fn to_names(&self, fields: Arc<ObjectNames>) -> ComponentNames {
         ComponentNames {
             kind: self.kind,
             token: Arc::clone(&self.token),

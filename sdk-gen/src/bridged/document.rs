@@ -6,41 +6,41 @@ use std::collections::btree_map::Entry;
 use std::rc::Rc;
 
 use super::module::Module;
-use super::template::{Definition, NamedType, Template, Types, write_escaped};
-use super::writer::Context;
-use super::{Repair, collisions, sharing};
+use super::template::{JsonTemplate, NamedType, TypeDefinition, TypeMap, write_escaped};
+use super::writer::WriterContext;
+use super::{Repair, collisions, dedup};
 use crate::error::SchemaError;
 use crate::languages::dotnet;
 use crate::package::spec::PackageSpec;
 
 /// The serialized types, resources and functions of a package, by token.
-pub(super) struct Document<'c> {
-    context: Context<'c>,
-    types: Types<Template>,
+pub(super) struct SchemaBuilder<'c> {
+    context: WriterContext<'c>,
+    types: TypeMap<JsonTemplate>,
     resources: BTreeMap<String, Box<str>>,
     functions: BTreeMap<String, Box<str>>,
-    /// The [`sharing::output_types`] of each resource.
+    /// The [`dedup::output_types`] of each resource.
     output_types: BTreeMap<String, Vec<Rc<str>>>,
 }
 
-impl<'c> Document<'c> {
-    pub(super) fn new(context: Context<'c>) -> Self {
+impl<'c> SchemaBuilder<'c> {
+    pub(super) fn new(context: WriterContext<'c>) -> Self {
         let (types, resources, functions, output_types) = Default::default();
         Self { context, types, resources, functions, output_types }
     }
 
-    /// Like [`Self::add`], but shares identical types. `listed` is the resource whose objects a list returns.
-    pub(super) fn add_shared(&mut self, mut module: Module, listed: Option<&str>) -> Result<(), SchemaError> {
+    /// Like [`Self::add_module`], but shares identical types. `listed` is the resource whose objects a list returns.
+    pub(super) fn add_deduplicated(&mut self, mut module: Module, listed: Option<&str>) -> Result<(), SchemaError> {
         if let Some(types) = listed.and_then(|token| self.output_types.get(token)) {
-            sharing::use_resource_types(&mut module, types);
+            dedup::reuse_resource_types(&mut module, types);
         }
-        sharing::share_types(&mut module).map_err(|error| SchemaError::json(self.context.package, &error))?;
-        self.add(module)
+        dedup::deduplicate_types(&mut module).map_err(|error| SchemaError::json(self.context.package, &error))?;
+        self.add_module(module)
     }
 
     /// Adds a module. If two different types have the same token, the first one keeps it. The second is numbered if the
     /// `distinct-types` repair is enabled, and dropped otherwise.
-    pub(super) fn add(&mut self, module: Module) -> Result<(), SchemaError> {
+    pub(super) fn add_module(&mut self, module: Module) -> Result<(), SchemaError> {
         self.merge(module).map_err(|error| SchemaError::json(self.context.package, &error))
     }
 
@@ -57,7 +57,7 @@ impl<'c> Document<'c> {
             }
         }
         for (token, resource) in module.resources {
-            self.output_types.entry(token.clone()).or_insert_with(|| sharing::output_types(&resource));
+            self.output_types.entry(token.clone()).or_insert_with(|| dedup::output_types(&resource));
             self.resources.entry(token).or_insert(serde_json::to_string(&resource)?.into());
         }
         for (token, function) in module.functions {
@@ -68,7 +68,7 @@ impl<'c> Document<'c> {
 
     /// Writes the schema. `spec` supplies the package-level fields and the provider's methods.
     pub(super) fn finish(mut self, mut spec: PackageSpec) -> Result<String, SchemaError> {
-        self.add(Module { functions: std::mem::take(&mut spec.functions), ..Module::default() })?;
+        self.add_module(Module { functions: std::mem::take(&mut spec.functions), ..Module::default() })?;
         if self.context.repairs.contains(Repair::DotnetMembers) {
             dotnet::rename_members(&mut spec);
         }
@@ -99,7 +99,7 @@ fn rename_dotnet_members(module: &mut Module) {
         if dotnet::may_rename_in_type(token, &ty.definition.spec) {
             let mut spec = ty.definition.spec.clone();
             dotnet::rename_in_type(token, &mut spec);
-            ty.definition = Rc::new(Definition::new(spec));
+            ty.definition = Rc::new(TypeDefinition::new(spec));
         }
     }
 }

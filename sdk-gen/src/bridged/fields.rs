@@ -13,17 +13,17 @@ use denobridge_core::schema::{
 
 use super::identifiers::{self, Renames};
 use super::naming::{property_name, to_camel_case, upper_first};
-use super::table_cache::{Part, TableCache};
+use super::table_cache::{SchemaPart, TableCache};
 use super::{BridgedOptions, Repair, Repairs};
 use crate::error::SchemaError;
-use crate::names::{Field, ObjectNames, ResourceId, Returns, Shape, Source, wrap};
+use crate::names::{Field, ObjectNames, ResourceId, Returns, Shape, Source, apply_nesting};
 use crate::native::{self, ComponentKind};
 
 /// A property name that is reserved everywhere.
-const PULUMI: &str = "pulumi";
+const RESERVED_NAME: &str = "pulumi";
 
 /// Builds the tables of one component.
-pub(super) struct Builder<'s> {
+pub(super) struct TableBuilder<'s> {
     package: &'s str,
     prefix: &'s str,
     repairs: &'s Repairs,
@@ -35,7 +35,7 @@ pub(super) struct Builder<'s> {
 /// Replaces a name that Pulumi rejects at any level: the reserved word, or a name without an ASCII letter.
 fn replacement_name(name: &str) -> Option<&'static str> {
     match name {
-        PULUMI => Some("pulumiInfo"),
+        RESERVED_NAME => Some("pulumiInfo"),
         _ if !name.contains(|c: char| c.is_ascii_alphabetic()) => Some("value"),
         _ => None,
     }
@@ -43,7 +43,7 @@ fn replacement_name(name: &str) -> Option<&'static str> {
 
 /// Makes field names valid and unique. In a collision, the field with the conventional Terraform spelling keeps the
 /// name and the others are numbered.
-fn make_distinct(fields: &mut [Field]) {
+fn deduplicate_names(fields: &mut [Field]) {
     for field in fields.iter_mut() {
         if let Some(name) = replacement_name(&field.pulumi) {
             field.pulumi = name.into();
@@ -54,7 +54,7 @@ fn make_distinct(fields: &mut [Field]) {
         return;
     }
     let mut taken = BTreeSet::new();
-    let ordinary = |name: &str| !name.contains("__") && !name.contains(char::is_uppercase) && name != PULUMI;
+    let ordinary = |name: &str| !name.contains("__") && !name.contains(char::is_uppercase) && name != RESERVED_NAME;
     for turn in [true, false] {
         for field in fields.iter_mut().filter(|field| ordinary(&field.terraform) == turn) {
             if taken.insert(Arc::clone(&field.pulumi)) {
@@ -77,7 +77,7 @@ enum TypeOwner {
     Functions,
 }
 
-impl<'s> Builder<'s> {
+impl<'s> TableBuilder<'s> {
     pub(super) fn new(options: &'s BridgedOptions, prefix: &'s str, renamed: &'s AtomicBool) -> Self {
         Self {
             package: options.package_name(),
@@ -89,20 +89,27 @@ impl<'s> Builder<'s> {
     }
 
     /// The table of a block.
-    pub(super) fn block(&self, block: &'s Block, place: &str, depth: usize) -> Result<Arc<ObjectNames>, SchemaError> {
-        self.cache.get_or_build(Part::Block(block), depth, || Ok(self.table(self.block_fields(block, place, depth)?)))
+    pub(super) fn block_table(
+        &self,
+        block: &'s Block,
+        place: &str,
+        depth: usize,
+    ) -> Result<Arc<ObjectNames>, SchemaError> {
+        self.cache.get_or_build(SchemaPart::Block(block), depth, || {
+            Ok(self.build_table(self.block_fields(block, place, depth)?))
+        })
     }
 
     /// The table of these fields.
-    fn table(&self, mut fields: Vec<Field>) -> Arc<ObjectNames> {
+    fn build_table(&self, mut fields: Vec<Field>) -> Arc<ObjectNames> {
         if self.repairs.contains(Repair::PropertyNames) {
-            make_distinct(&mut fields);
+            deduplicate_names(&mut fields);
         }
-        self.with_identifiers(fields)
+        self.finish_table(fields)
     }
 
     /// Builds the table, applying the `identifiers` repair if it is enabled.
-    fn with_identifiers(&self, mut fields: Vec<Field>) -> Arc<ObjectNames> {
+    fn finish_table(&self, mut fields: Vec<Field>) -> Arc<ObjectNames> {
         let renamed = self.repair_identifiers(&mut fields, identifiers::repair_properties);
         Arc::new(ObjectNames::new(fields).with_renames(renamed))
     }
@@ -118,15 +125,15 @@ impl<'s> Builder<'s> {
         let taken = block.attributes.iter().map(|attribute| &*attribute.name).chain(blocks).collect();
         let mut fields = Vec::with_capacity(block.attributes.len() + block.blocks.len());
         for attribute in &block.attributes {
-            fields.push(self.attribute(attribute, &taken, place, depth)?);
+            fields.push(self.attribute_field(attribute, &taken, place, depth)?);
         }
         for nested in &block.blocks {
-            fields.push(self.nested_block(nested, &taken, place, depth)?);
+            fields.push(self.nested_block_field(nested, &taken, place, depth)?);
         }
         Ok(fields)
     }
 
-    fn attribute(
+    fn attribute_field(
         &self,
         attribute: &'s Attribute,
         taken: &BTreeSet<&str>,
@@ -135,15 +142,17 @@ impl<'s> Builder<'s> {
     ) -> Result<Field, SchemaError> {
         let inside = nested_location(place, &attribute.name, depth)?;
         let (shape, source) = match &attribute.ty {
-            AttributeType::Plain(ty) => (self.shape(ty, TypeOwner::Attributes, &inside, depth + 1)?, Source::Attribute),
+            AttributeType::Plain(ty) => {
+                (self.build_shape(ty, TypeOwner::Attributes, &inside, depth + 1)?, Source::Attribute)
+            }
             AttributeType::Nested(nested) => {
-                let object = self.cache.get_or_build(Part::Attributes(&nested.attributes), depth, || {
+                let object = self.cache.get_or_build(SchemaPart::Attributes(&nested.attributes), depth, || {
                     let taken = nested.attributes.iter().map(|attribute| &*attribute.name).collect();
                     let fields =
-                        nested.attributes.iter().map(|member| self.attribute(member, &taken, &inside, depth + 1));
-                    Ok(self.table(fields.collect::<Result<_, _>>()?))
+                        nested.attributes.iter().map(|member| self.attribute_field(member, &taken, &inside, depth + 1));
+                    Ok(self.build_table(fields.collect::<Result<_, _>>()?))
                 })?;
-                (wrap(nested.nesting, Shape::Object(object)), Source::NestedAttribute(nested.nesting))
+                (apply_nesting(nested.nesting, Shape::Object(object)), Source::NestedAttribute(nested.nesting))
             }
         };
         Ok(Field {
@@ -153,20 +162,20 @@ impl<'s> Builder<'s> {
             computed: attribute.computed,
             sensitive: attribute.sensitive || attribute.write_only,
             write_only: attribute.write_only,
-            ..field(&attribute.name, taken, shape, false)
+            ..build_field(&attribute.name, taken, shape, false)
         })
     }
 
-    fn nested_block(
+    fn nested_block_field(
         &self,
         nested: &'s NestedBlock,
         taken: &BTreeSet<&str>,
         place: &str,
         depth: usize,
     ) -> Result<Field, SchemaError> {
-        let content = self.block(&nested.block, &nested_location(place, &nested.name, depth)?, depth + 1)?;
+        let content = self.block_table(&nested.block, &nested_location(place, &nested.name, depth)?, depth + 1)?;
         let flattened = nested.max_items == 1 && matches!(nested.nesting, Nesting::List | Nesting::Set);
-        let field = field(&nested.name, taken, wrap(nested.nesting, Shape::Object(content)), flattened);
+        let field = build_field(&nested.name, taken, apply_nesting(nested.nesting, Shape::Object(content)), flattened);
         Ok(Field {
             // The shape's type reuses the types of nested tables. Only dynamic content can imply a different type.
             ty: if field.ty.has_dynamic() { nested.implied_type() } else { field.ty.clone() },
@@ -178,9 +187,9 @@ impl<'s> Builder<'s> {
         })
     }
 
-    fn shape(&self, ty: &Type, of: TypeOwner, place: &str, depth: usize) -> Result<Shape, SchemaError> {
+    fn build_shape(&self, ty: &Type, of: TypeOwner, place: &str, depth: usize) -> Result<Shape, SchemaError> {
         check_depth(place, depth)?;
-        let element = |ty: &Type| Ok(Arc::new(self.shape(ty, of, place, depth + 1)?));
+        let element = |ty: &Type| Ok(Arc::new(self.build_shape(ty, of, place, depth + 1)?));
         Ok(match ty {
             Type::String => Shape::String,
             Type::Number => Shape::Number,
@@ -190,9 +199,11 @@ impl<'s> Builder<'s> {
             Type::Set(ty) => Shape::Set(element(ty)?),
             Type::Map(ty) => Shape::Map(element(ty)?),
             Type::Object(object) => {
-                let build = || self.object_type(object, of, place, depth);
+                let build = || self.object_table(object, of, place, depth);
                 Shape::Object(match of {
-                    TypeOwner::Attributes => self.cache.get_or_build(Part::Type(Arc::clone(object)), depth, build)?,
+                    TypeOwner::Attributes => {
+                        self.cache.get_or_build(SchemaPart::Type(Arc::clone(object)), depth, build)?
+                    }
                     TypeOwner::Functions => build()?,
                 })
             }
@@ -200,15 +211,15 @@ impl<'s> Builder<'s> {
                 // Tuples are untyped in SDKs: any name compiles, and no compiler would report a rename.
                 let repairs = &self.repairs.clone().with_identifiers(false);
                 let Self { package, prefix, renamed, .. } = *self;
-                let untyped = Builder { package, prefix, repairs, renamed, cache: TableCache::default() };
-                let elements = elements.iter().map(|ty| untyped.shape(ty, of, place, depth + 1));
+                let untyped = TableBuilder { package, prefix, repairs, renamed, cache: TableCache::default() };
+                let elements = elements.iter().map(|ty| untyped.build_shape(ty, of, place, depth + 1));
                 Shape::Tuple(elements.collect::<Result<_, _>>()?)
             }
             Type::Tuple(_) => return Err(SchemaError::Tuple { place: place.to_owned() }),
         })
     }
 
-    fn object_type(
+    fn object_table(
         &self,
         object: &ObjectType,
         of: TypeOwner,
@@ -218,16 +229,16 @@ impl<'s> Builder<'s> {
         let taken = object.attributes.keys().map(|name| &**name).collect();
         let all_optional = of == TypeOwner::Attributes && object.optional.is_empty();
         let members = object.attributes.iter().map(|(name, ty)| {
-            let shape = self.shape(ty, of, &nested_location(place, name, depth)?, depth + 1)?;
+            let shape = self.build_shape(ty, of, &nested_location(place, name, depth)?, depth + 1)?;
             let optional = all_optional || object.optional.contains(name);
-            let member = field(name, &taken, shape, false);
+            let member = build_field(name, &taken, shape, false);
             Ok(Field { optional, required: !optional, ..member })
         });
-        Ok(self.table(members.collect::<Result<_, SchemaError>>()?))
+        Ok(self.build_table(members.collect::<Result<_, SchemaError>>()?))
     }
 
     /// The table of a resource, and where its Pulumi id comes from.
-    pub(super) fn resource(
+    pub(super) fn resource_table(
         &self,
         type_name: &str,
         block: &'s Block,
@@ -245,13 +256,15 @@ impl<'s> Builder<'s> {
                         id = ResourceId::Computed;
                         continue;
                     }
-                    field.pulumi = self.first_free_name(&self.id_name_candidates(type_name), &taken, place, "id")?;
+                    field.pulumi = self.first_unused_name(&self.id_name_candidates(type_name), &taken, place, "id")?;
                     id = self.id_source(field);
                 }
                 "urn" => {
-                    field.pulumi = self.first_free_name(&[format!("{}_urn", self.package)], &taken, place, "urn")?
+                    field.pulumi = self.first_unused_name(&[format!("{}_urn", self.package)], &taken, place, "urn")?
                 }
-                PULUMI => field.pulumi = self.first_free_name(&["pulumi_info".to_owned()], &taken, place, PULUMI)?,
+                RESERVED_NAME => {
+                    field.pulumi = self.first_unused_name(&["pulumi_info".to_owned()], &taken, place, RESERVED_NAME)?
+                }
                 "name" if field.ty == Type::String && (field.optional || field.required) => {
                     let autonamed = Annotations { autonamed: true, ..Annotations::default() };
                     field.annotations = Some(Arc::new(autonamed));
@@ -259,11 +272,11 @@ impl<'s> Builder<'s> {
                 _ => {}
             }
         }
-        Ok((self.table(fields), id))
+        Ok((self.build_table(fields), id))
     }
 
     /// The table of a component kind that the Go bridge does not support. Reserved names follow the native rules.
-    pub(super) fn extra_kind_table(
+    pub(super) fn native_table(
         &self,
         kind: ComponentKind,
         block: &'s Block,
@@ -273,12 +286,12 @@ impl<'s> Builder<'s> {
         for field in fields.iter_mut().filter(|field| native::is_reserved(kind.level(), &field.pulumi)) {
             field.pulumi = format!("{}Value", field.pulumi).into();
         }
-        Ok(self.with_identifiers(fields))
+        Ok(self.finish_table(fields))
     }
 
     /// The result of a list resource. Each item has a display name, an identity if the resource has one, and optionally
     /// the full object.
-    pub(super) fn list_result(
+    pub(super) fn list_result_table(
         &self,
         identity: Option<&IdentitySchema>,
         resource: Option<Arc<ObjectNames>>,
@@ -290,8 +303,12 @@ impl<'s> Builder<'s> {
         };
         let mut fields = vec![found("display_name", "displayName", Shape::String)];
         if let Some(identity) = identity {
-            let identity =
-                self.shape(&identity.implied_type(), TypeOwner::Functions, &nested_location(place, "identity", 0)?, 1)?;
+            let identity = self.build_shape(
+                &identity.implied_type(),
+                TypeOwner::Functions,
+                &nested_location(place, "identity", 0)?,
+                1,
+            )?;
             fields.push(found("identity", "identity", identity));
         }
         if let Some(object) = resource {
@@ -322,7 +339,7 @@ impl<'s> Builder<'s> {
         if given || repaired { ResourceId::Property } else { ResourceId::Absent }
     }
 
-    fn first_free_name(
+    fn first_unused_name(
         &self,
         candidates: &[String],
         taken: &BTreeSet<Arc<str>>,
@@ -338,7 +355,7 @@ impl<'s> Builder<'s> {
     }
 
     /// A function's ordered parameters and its return type.
-    pub(super) fn function(
+    pub(super) fn function_table(
         &self,
         signature: &FunctionSignature,
         place: &str,
@@ -346,28 +363,32 @@ impl<'s> Builder<'s> {
         let mut fields: Vec<Field> = Vec::new();
         for (index, parameter) in signature.parameters.iter().enumerate() {
             let required = !parameter.allow_null || signature.parameters.iter().skip(index).any(|p| !p.allow_null);
-            let field = self.parameter(parameter, parameter.ty.clone(), &fields, place)?;
+            let field = self.parameter_field(parameter, parameter.ty.clone(), &fields, place)?;
             fields.push(Field { required, optional: !required, ..field });
         }
         if let Some(rest) = &signature.variadic {
-            let field = self.parameter(rest, Type::list(rest.ty.clone()), &fields, place)?;
+            let field = self.parameter_field(rest, Type::list(rest.ty.clone()), &fields, place)?;
             fields.push(Field { optional: true, ..field });
         }
         self.repair_identifiers(&mut fields, identifiers::repair_parameters);
-        let returns =
-            match self.shape(&signature.returns, TypeOwner::Functions, &nested_location(place, "result", 0)?, 1)? {
-                Shape::Object(names) => Returns::Object(names),
-                shape => {
-                    let ty = signature.returns.without_optional();
-                    let field = Field::new(native::RESULT.into(), native::RESULT.into(), ty, shape);
-                    Returns::Value(Box::new(Field { computed: true, ..field }))
-                }
-            };
+        let returns = match self.build_shape(
+            &signature.returns,
+            TypeOwner::Functions,
+            &nested_location(place, "result", 0)?,
+            1,
+        )? {
+            Shape::Object(names) => Returns::Object(names),
+            shape => {
+                let ty = signature.returns.without_optional();
+                let field = Field::new(native::RESULT.into(), native::RESULT.into(), ty, shape);
+                Returns::Value(Box::new(Field { computed: true, ..field }))
+            }
+        };
         Ok((fields, returns))
     }
 
     /// Terraform parameter names are only documentation, so they can be missing or duplicated.
-    fn parameter(
+    fn parameter_field(
         &self,
         parameter: &FunctionParameter,
         ty: Type,
@@ -382,7 +403,7 @@ impl<'s> Builder<'s> {
         let numbered = (2..).map(|number| format!("{base}{number}"));
         let name: Arc<str> =
             std::iter::once(base.clone()).chain(numbered).find(|name| !taken(name)).unwrap_or_default().into();
-        let shape = self.shape(&ty, TypeOwner::Functions, &nested_location(place, &parameter.name, 0)?, 1)?;
+        let shape = self.build_shape(&ty, TypeOwner::Functions, &nested_location(place, &parameter.name, 0)?, 1)?;
         let known = parameter.name.is_empty() || before.iter().any(|field| field.terraform == parameter.name);
         let terraform = if known { Arc::clone(&name) } else { Arc::clone(&parameter.name) };
         Ok(Field::new(terraform, name, ty.without_optional(), shape))
@@ -390,7 +411,7 @@ impl<'s> Builder<'s> {
 }
 
 /// Builds a field. Array names are pluralized unless the array is flattened.
-fn field(name: &Arc<str>, taken: &BTreeSet<&str>, shape: Shape, flattened: bool) -> Field {
+fn build_field(name: &Arc<str>, taken: &BTreeSet<&str>, shape: Shape, flattened: bool) -> Field {
     let is_array = matches!(shape, Shape::List(_) | Shape::Set(_)) && !flattened;
     let pulumi: Arc<str> = property_name(name, is_array.then_some(taken)).into();
     let ty = shape.ty();

@@ -1,13 +1,13 @@
 //! Generates the package schema in one pass, with one component's provider schema decoded at a time.
 
-use super::components::{Component, Components};
-use super::document::Document;
+use super::components::{Component, ComponentRegistry};
+use super::dedup;
+use super::document::SchemaBuilder;
 use super::module::{self, Module};
-use super::naming::{ROOT, lower_first};
-use super::references::References;
-use super::sharing;
-use super::writer::Context;
-use super::{kinds, package};
+use super::naming::{ROOT_MODULE, lower_first};
+use super::references::ReferenceRewriter;
+use super::writer::WriterContext;
+use super::{extra_kinds, package};
 use crate::error::{GenerateError, skip_invalid};
 use crate::native::ComponentKind;
 use crate::options::BasePlugin;
@@ -16,30 +16,36 @@ use crate::package::spec::{AliasSpec, FunctionSpec, ReturnSpec, TypeSpec};
 
 /// The package schema as JSON. See [`generate_bridged_lazily`](super::generate_bridged_lazily) for the parameter.
 pub(super) fn package_schema(
-    components: &Components,
+    components: &ComponentRegistry,
     parameter_without_identifiers: Option<&[u8]>,
 ) -> Result<String, GenerateError> {
     let options = &components.options;
-    let references = references(components);
-    let context =
-        Context { package: options.package_name(), module: ROOT, references: &references, repairs: &options.repairs };
+    let references = collect_references(components);
+    let context = WriterContext {
+        package: options.package_name(),
+        module: ROOT_MODULE,
+        references: &references,
+        repairs: &options.repairs,
+    };
     let mut spec = package::package_spec(options)?;
     spec.plugin_download_url = components.refinements.plugin_download_url.clone().unwrap_or_default();
-    let mut document = Document::new(context);
+    let mut document = SchemaBuilder::new(context);
 
     let settings = &components.catalog.provider().block;
-    document.add(package::provider(context, &components.provider, settings, &mut spec))?;
-    document.add(package::configuration(context, &components.provider, settings, &mut spec))?;
-    for component in by_precedence(components) {
-        match skip_invalid(build_module(components, component, Context { module: &component.module, ..context })) {
+    document.add_module(package::provider_module(context, &components.provider, settings, &mut spec))?;
+    document.add_module(package::config_module(context, &components.provider, settings, &mut spec))?;
+    for component in sort_by_precedence(components) {
+        match skip_invalid(build_module(components, component, WriterContext { module: &component.module, ..context }))
+        {
             Ok(Some(module)) if components.refinements.modules => {
                 let listed = components.resource(&component.type_name);
                 let listed = listed.filter(|_| component.kind == ComponentKind::ListResource);
-                document.add_shared(adapt_for_service(module, component), listed.map(|resource| &*resource.token))?;
+                document
+                    .add_deduplicated(adapt_for_service(module, component), listed.map(|resource| &*resource.token))?;
             }
-            Ok(module) => document.add(module.unwrap_or_default())?,
+            Ok(module) => document.add_module(module.unwrap_or_default())?,
             // If several components fail, report the same one as `generate_bridged`.
-            Err(error) => return components.build_all().and(Err(error)),
+            Err(error) => return components.build_all_names().and(Err(error)),
         }
     }
 
@@ -58,13 +64,13 @@ fn adapt_for_service(mut module: Module, component: &Component) -> Module {
     for resource in module.resources.values_mut() {
         resource.aliases.extend(component.alias.iter().map(|token| AliasSpec { token: token.to_string() }));
     }
-    module.functions.values_mut().for_each(loosen_signature);
+    module.functions.values_mut().for_each(make_signature_portable);
     module
 }
 
 /// The Go SDK cannot return a primitive, and the TypeScript SDK cannot take a positional object. Wrapping the result
 /// or naming the arguments would compile too, but would silently change the meaning of existing calls.
-fn loosen_signature(function: &mut FunctionSpec) {
+fn make_signature_portable(function: &mut FunctionSpec) {
     if let Some(ReturnSpec::Value(ty)) = &mut function.outputs
         && [TypeSpec::string(), TypeSpec::number(), TypeSpec::integer(), TypeSpec::boolean()].contains(ty)
     {
@@ -72,44 +78,50 @@ fn loosen_signature(function: &mut FunctionSpec) {
     }
     if !function.multi_argument_inputs.is_empty() {
         let parameters = function.inputs.iter_mut().flat_map(|inputs| inputs.properties.values_mut());
-        parameters.filter(|it| !sharing::tokens(&it.ty).is_empty()).for_each(|it| it.ty = TypeSpec::any());
+        parameters.filter(|it| !dedup::referenced_tokens(&it.ty).is_empty()).for_each(|it| it.ty = TypeSpec::any());
     }
 }
 
 /// Orders components by their claim to a contested type name. In the Go bridge, the module that sorts last wins. The
 /// kinds that the Go bridge lacks have the lowest precedence.
-fn by_precedence(components: &Components) -> impl Iterator<Item = &Component> {
+fn sort_by_precedence(components: &ComponentRegistry) -> impl Iterator<Item = &Component> {
     let mut all: Vec<_> = components.all.iter().collect();
-    all.sort_by_cached_key(|component| (!kinds::ALL.contains(&component.kind)).then(|| lower_first(&component.name)));
+    all.sort_by_cached_key(|component| {
+        (!extra_kinds::ALL.contains(&component.kind)).then(|| lower_first(&component.name))
+    });
     all.into_iter().rev()
 }
 
-fn build_module(components: &Components, component: &Component, context: Context<'_>) -> Result<Module, GenerateError> {
+fn build_module(
+    components: &ComponentRegistry,
+    component: &Component,
+    context: WriterContext<'_>,
+) -> Result<Module, GenerateError> {
     let Some(kind) = component.kind.schema_kind() else {
         let signature = components.signature(component)?;
-        let (parameters, returns) = components.builder().function(signature, &component.describe())?;
-        return Ok(module::function(context, &component.name, &parameters, &returns, signature)?);
+        let (parameters, returns) = components.table_builder().function_table(signature, &component.describe())?;
+        return Ok(module::function_module(context, &component.name, &parameters, &returns, signature)?);
     };
     let schema =
         components.catalog.decode(kind, &component.type_name)?.ok_or_else(|| component.missing_schema_error())?;
     let names = components.names_for_block(component, &schema.block)?;
     Ok(match component.kind {
-        ComponentKind::Resource => module::resource(context, &component.name, &names, &schema.block),
-        ComponentKind::DataSource => module::data_source(context, &component.name, &names, &schema.block),
-        _ => kinds::module(context, &component.name, &names, &schema),
+        ComponentKind::Resource => module::resource_module(context, &component.name, &names, &schema.block),
+        ComponentKind::DataSource => module::data_source_module(context, &component.name, &names, &schema.block),
+        _ => extra_kinds::component_module(context, &component.name, &names, &schema),
     })
 }
 
-fn references(components: &Components) -> References {
+fn collect_references(components: &ComponentRegistry) -> ReferenceRewriter {
     let names = |kind| {
         let of_kind = components.all.iter().filter(|component| component.kind == kind);
         let qualified = |Component { module, name, .. }: &Component| match &**module {
-            ROOT => name.clone(),
+            ROOT_MODULE => name.clone(),
             module => format!("{module}.{name}"),
         };
         of_kind.map(|component| (component.type_name.to_string(), qualified(component))).collect()
     };
-    References {
+    ReferenceRewriter {
         package: components.options.package_name().to_owned(),
         resources: names(ComponentKind::Resource),
         data_sources: names(ComponentKind::DataSource),

@@ -16,15 +16,15 @@ pub(super) type Renames = BTreeMap<Arc<str>, Arc<str>>;
 
 /// Renames the invalid properties of one object.
 pub(super) fn repair_properties(fields: &mut [Field]) -> Renames {
-    repair(fields, is_reserved)
+    repair_names(fields, is_reserved)
 }
 
 /// Renames the invalid parameters of a function. SDK generators do not escape keywords in parameter lists.
 pub(super) fn repair_parameters(fields: &mut [Field]) -> Renames {
-    repair(fields, |name| is_reserved(name) || languages::is_keyword(name))
+    repair_names(fields, |name| is_reserved(name) || languages::is_keyword(name))
 }
 
-fn repair(fields: &mut [Field], is_reserved: fn(&str) -> bool) -> Renames {
+fn repair_names(fields: &mut [Field], is_reserved: fn(&str) -> bool) -> Renames {
     if fields.iter().all(has_valid_name) {
         return Renames::new();
     }
@@ -34,7 +34,7 @@ fn repair(fields: &mut [Field], is_reserved: fn(&str) -> bool) -> Renames {
     invalid.sort_by(|left, right| left.terraform.cmp(&right.terraform));
     let mut renamed = BTreeMap::new();
     for field in invalid {
-        let mut base = identifier(&field.pulumi);
+        let mut base = to_identifier(&field.pulumi);
         if is_reserved(&base) {
             base.push_str("Value");
         }
@@ -55,7 +55,7 @@ fn has_valid_name(field: &Field) -> bool {
 }
 
 /// `with-dash` → `withDash`, `6qi` → `sixQi`, `$ref` → `ref`.
-fn identifier(name: &str) -> String {
+fn to_identifier(name: &str) -> String {
     let words = to_pascal_case(&name.replace(|character: char| !character.is_ascii_alphanumeric(), "_"));
     if words.is_empty() { "value".to_owned() } else { lower_first(&words) }
 }

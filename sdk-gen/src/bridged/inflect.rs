@@ -69,7 +69,7 @@ const LATIN_NOUNS: &[&str] =
     &["alumn", "bacill", "cact", "foc", "fung", "nucle", "radi", "stimul", "syllab", "termin", "vir"];
 
 /// The plural of a name in snake case.
-pub(super) fn plural(name: &str) -> String {
+pub(super) fn pluralize(name: &str) -> String {
     let pairs = IRREGULAR.iter().map(|(singular, plural)| (*singular, *plural));
     inflect_irregular(name, pairs)
         .or_else(|| (is_uninflected(name) || name.eq_ignore_ascii_case("people")).then(|| name.to_owned()))
@@ -77,7 +77,7 @@ pub(super) fn plural(name: &str) -> String {
 }
 
 /// The singular of a name in camel case.
-pub(super) fn singular(name: &str) -> String {
+pub(super) fn singularize(name: &str) -> String {
     let pairs = IRREGULAR.iter().chain(IRREGULAR_SINGULARS).map(|(singular, plural)| (*plural, *singular));
     inflect_irregular(name, pairs)
         .or_else(|| (is_uninflected(name) || ends_with_ignore_case(name, "ss")).then(|| name.to_owned()))
@@ -101,7 +101,7 @@ fn is_uninflected(name: &str) -> bool {
         || UNINFLECTED_SUFFIXES.iter().any(|ending| ends_with_ignore_case(name, ending))
 }
 
-fn is_latin(stem: &str) -> bool {
+fn is_latin_noun(stem: &str) -> bool {
     LATIN_NOUNS.iter().any(|latin| ends_with_ignore_case(stem, latin))
 }
 
@@ -150,7 +150,8 @@ fn regular_plural(name: &str) -> String {
     }
     let rules = [("tum", 1, "a"), ("ium", 1, "a"), ("person", 1, "eople"), ("man", 1, "en"), ("child", 1, "hildren")];
     let rules = rules.iter().chain(&[("buffalo", 6, "oes"), ("tomato", 5, "oes")]);
-    let latin = || strip_suffix_ignore_case(name, "us").filter(|stem| is_latin(stem)).map(|stem| format!("{stem}i"));
+    let latin =
+        || strip_suffix_ignore_case(name, "us").filter(|stem| is_latin_noun(stem)).map(|stem| format!("{stem}i"));
     let mut rules = rules.filter_map(|(ending, kept, with)| replaced(ending, *kept, with));
     if let Some(plural) = rules.next().or_else(latin) {
         return plural;
@@ -191,7 +192,7 @@ fn regular_singular(name: &str) -> String {
     }
     if let Some(singular) = singularize_alias(name).or_else(|| {
         strip_suffix_ignore_case(name, "i")
-            .filter(|stem| is_latin(stem) || ends_with_ignore_case(stem, "viri"))
+            .filter(|stem| is_latin_noun(stem) || ends_with_ignore_case(stem, "viri"))
             .map(|stem| format!("{stem}us"))
     }) {
         return singular;
@@ -343,8 +344,8 @@ mod tests {
         let mut count = 0;
         for line in GO_INFLECTIONS.lines() {
             let [word, many, one] = line.split('\t').collect::<Vec<_>>()[..] else { panic!("{line}") };
-            assert_eq!(plural(word), many, "plural of {word}");
-            assert_eq!(singular(word), one, "singular of {word}");
+            assert_eq!(pluralize(word), many, "plural of {word}");
+            assert_eq!(singularize(word), one, "singular of {word}");
             count += 1;
         }
         assert!(count > 1000, "{count}");

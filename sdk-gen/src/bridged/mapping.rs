@@ -8,13 +8,13 @@ use denobridge_core::schema::{FunctionParameter, FunctionSignature, ProviderSche
 use serde_json::{Map, Value, json};
 
 use super::naming::property_name;
-use super::tokens::common_word;
+use super::tokens::common_first_word;
 use crate::error::{GenerateError, skip_invalid};
 use crate::names::{ComponentNames, Field, ObjectNames, PackageNames, Shape, Source};
 use crate::native::ComponentKind;
 
 /// The Go bridge's numeric type codes.
-mod shim {
+mod type_code {
     pub(super) const INVALID: u8 = 0;
     pub(super) const BOOL: u8 = 1;
     pub(super) const FLOAT: u8 = 3;
@@ -27,13 +27,13 @@ mod shim {
 /// The provider's name in Terraform configurations: its resource prefix, which can differ from the package name.
 #[must_use]
 pub fn mapped_provider(schema: &ProviderSchema, names: &PackageNames) -> String {
-    common_word(schema.resources.keys()).unwrap_or_else(|| names.package.to_string())
+    common_first_word(schema.resources.keys()).unwrap_or_else(|| names.package.to_string())
 }
 
 /// Like [`mapped_provider`], without decoding any schema.
 #[must_use]
 pub fn catalog_mapped_provider(catalog: &SchemaCatalog, names: &PackageNames) -> String {
-    common_word(catalog.names(SchemaKind::Resource)).unwrap_or_else(|| names.package.to_string())
+    common_first_word(catalog.names(SchemaKind::Resource)).unwrap_or_else(|| names.package.to_string())
 }
 
 /// The mapping of a package in this version, without functions. See [`mapping_with_functions`].
@@ -59,7 +59,7 @@ pub fn mapping(names: &PackageNames, version: &str) -> Value {
                 (name, json!({"tok": &*component.token, "fields": name_overrides(&component.fields), "idFields": null}))
             })
             .collect::<Map<_, _>>(),
-        "dataSources": of_kind(ComponentKind::DataSource).map(data_source).collect::<Map<_, _>>(),
+        "dataSources": of_kind(ComponentKind::DataSource).map(encode_data_source).collect::<Map<_, _>>(),
     })
 }
 
@@ -85,7 +85,7 @@ fn build_mapping(functions: &BTreeMap<Arc<str>, FunctionSignature>, names: &Pack
     for (name, signature) in functions {
         if let Some(token) = names.token(ComponentKind::Function, name) {
             tokens.insert(name.to_string(), json!({"tok": &**token}));
-            signatures.insert(name.to_string(), function(signature));
+            signatures.insert(name.to_string(), encode_function(signature));
         }
     }
     let mut mapping = mapping(names, version);
@@ -99,27 +99,27 @@ fn build_mapping(functions: &BTreeMap<Arc<str>, FunctionSignature>, names: &Pack
     mapping
 }
 
-fn function(signature: &FunctionSignature) -> Value {
+fn encode_function(signature: &FunctionSignature) -> Value {
     omit_empty([
-        ("parameters", signature.parameters.iter().map(parameter).collect()),
-        ("variadicParameter", signature.variadic.as_ref().map(parameter).into()),
-        ("return", type_signature(&signature.returns)),
+        ("parameters", signature.parameters.iter().map(encode_parameter).collect()),
+        ("variadicParameter", signature.variadic.as_ref().map(encode_parameter).into()),
+        ("return", encode_type(&signature.returns)),
         ("summary", json!(signature.summary)),
         ("description", json!(signature.description.text)),
         ("deprecationMessage", json!(signature.deprecation)),
     ])
 }
 
-fn parameter(parameter: &FunctionParameter) -> Value {
+fn encode_parameter(parameter: &FunctionParameter) -> Value {
     omit_empty([
         ("name", json!(&*parameter.name)),
-        ("type", type_signature(&parameter.ty)),
+        ("type", encode_type(&parameter.ty)),
         ("allowNullValue", parameter.allow_null.into()),
         ("description", json!(parameter.description.text)),
     ])
 }
 
-fn type_signature(ty: &Type) -> Value {
+fn encode_type(ty: &Type) -> Value {
     // The encoder always writes valid JSON.
     serde_json::from_slice(&type_json::encode(ty)).unwrap_or_default()
 }
@@ -130,7 +130,7 @@ fn omit_empty<'k>(entries: impl IntoIterator<Item = (&'k str, Value)>) -> Value 
     entries.into_iter().filter(|(_, value)| !empty.contains(value)).collect()
 }
 
-fn data_source((name, component): (String, &Arc<ComponentNames>)) -> (String, Value) {
+fn encode_data_source((name, component): (String, &Arc<ComponentNames>)) -> (String, Value) {
     (name, json!({"tok": &*component.token, "fields": name_overrides(&component.fields)}))
 }
 
@@ -185,17 +185,17 @@ fn encode_field(field: &Field) -> Value {
 /// type is a schema that contains a resource.
 fn encode_shape(shape: &Shape, is_plain: bool) -> Map<String, Value> {
     let (number, element) = match shape {
-        Shape::Bool => (shim::BOOL, None),
-        Shape::Number => (shim::FLOAT, None),
-        Shape::String => (shim::STRING, None),
-        Shape::Dynamic => (shim::DYNAMIC, None),
-        Shape::Tuple(_) => (shim::INVALID, None),
-        Shape::Object(names) => (shim::MAP, Some(json!({"resource": encode_object(names)}))),
+        Shape::Bool => (type_code::BOOL, None),
+        Shape::Number => (type_code::FLOAT, None),
+        Shape::String => (type_code::STRING, None),
+        Shape::Dynamic => (type_code::DYNAMIC, None),
+        Shape::Tuple(_) => (type_code::INVALID, None),
+        Shape::Object(names) => (type_code::MAP, Some(json!({"resource": encode_object(names)}))),
         Shape::List(element) | Shape::Set(element) => match &**element {
-            Shape::Object(names) if !is_plain => (shim::LIST, Some(json!({"resource": encode_object(names)}))),
-            other => (shim::LIST, Some(json!({"schema": encode_shape(other, is_plain)}))),
+            Shape::Object(names) if !is_plain => (type_code::LIST, Some(json!({"resource": encode_object(names)}))),
+            other => (type_code::LIST, Some(json!({"schema": encode_shape(other, is_plain)}))),
         },
-        Shape::Map(element) => (shim::MAP, Some(json!({"schema": encode_shape(element, is_plain)}))),
+        Shape::Map(element) => (type_code::MAP, Some(json!({"schema": encode_shape(element, is_plain)}))),
     };
     let mut schema = Map::new();
     schema.insert("type".to_owned(), number.into());

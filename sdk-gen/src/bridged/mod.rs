@@ -13,31 +13,31 @@
 //! |---|---|
 //! | Derive names | [`filter`], [`inflect`], [`naming`], [`tokens`], [`services`] |
 //! | Build name tables on first use | [`components`], [`fields`], [`table_cache`], [`identifiers`] |
-//! | Describe one component | [`module`], [`kinds`], [`types`], [`writer`] |
-//! | Rewrite descriptions | [`text`], [`references`] |
-//! | Merge components into the package schema | [`generate`], [`document`], [`sharing`], [`collisions`], [`template`] |
+//! | Describe one component | [`module`], [`extra_kinds`], [`types`], [`writer`] |
+//! | Rewrite descriptions | [`markdown`], [`references`] |
+//! | Merge components into the package schema | [`generate`], [`document`], [`dedup`], [`collisions`], [`template`] |
 //! | Serve `pulumi convert` | [`mod@mapping`] |
 
 mod collisions;
 mod components;
+mod dedup;
 mod document;
+mod extra_kinds;
 mod fields;
 mod filter;
 mod generate;
 mod identifiers;
 mod inflect;
-mod kinds;
 mod mapping;
+mod markdown;
 mod module;
 mod naming;
 mod package;
 mod references;
 mod repairs;
 mod services;
-mod sharing;
 mod table_cache;
 mod template;
-mod text;
 mod tokens;
 mod types;
 mod writer;
@@ -47,7 +47,7 @@ use std::sync::Arc;
 
 use denobridge_core::schema::{ProviderSchema, SchemaCatalog};
 
-use self::components::Components;
+use self::components::ComponentRegistry;
 pub use self::filter::matches_filter;
 pub use self::mapping::{catalog_mapped_provider, catalog_mapping, mapped_provider, mapping, mapping_with_functions};
 pub use self::package::unparameterized;
@@ -112,7 +112,7 @@ impl BridgedOptions {
 #[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct BridgedRefinements {
+pub struct ExtraBridgedOptions {
     /// Groups the components into one module for each service, and shares identical nested types.
     pub modules: bool,
     /// The URL from which the engine downloads the base plugin.
@@ -124,9 +124,9 @@ pub struct BridgedRefinements {
 /// # Errors
 /// The options are invalid, or Pulumi cannot represent a name or type. The latter is rare with all repairs enabled.
 pub fn generate_bridged(schema: &ProviderSchema, options: &BridgedOptions) -> Result<Package, SchemaError> {
-    let components = validate_components(schema.clone().into(), options, BridgedRefinements::default())?;
-    let names = components.build_all().map_err(|error| schema_error(error, options))?;
-    let text = generate::package_schema(&components, None).map_err(|error| schema_error(error, options))?;
+    let components = validate_components(schema.clone().into(), options, ExtraBridgedOptions::default())?;
+    let names = components.build_all_names().map_err(|error| into_schema_error(error, options))?;
+    let text = generate::package_schema(&components, None).map_err(|error| into_schema_error(error, options))?;
     let names = PackageNames::new(options.package_name().into(), components.provider, names);
     Ok(Package { schema: PackageSchema::from_text(text), names: Arc::new(names) })
 }
@@ -144,7 +144,7 @@ pub fn generate_bridged_lazily(
     options: &BridgedOptions,
     parameter_without_identifiers: Option<Vec<u8>>,
 ) -> Result<Package, SchemaError> {
-    generate_bridged_refined(catalog, options, BridgedRefinements::default(), parameter_without_identifiers)
+    generate_bridged_with(catalog, options, ExtraBridgedOptions::default(), parameter_without_identifiers)
 }
 
 /// Like [`generate_bridged_lazily`], with further options.
@@ -152,10 +152,10 @@ pub fn generate_bridged_lazily(
 /// # Errors
 /// See [`generate_bridged_lazily`].
 #[doc(hidden)]
-pub fn generate_bridged_refined(
+pub fn generate_bridged_with(
     catalog: &SchemaCatalog,
     options: &BridgedOptions,
-    refinements: BridgedRefinements,
+    refinements: ExtraBridgedOptions,
     parameter_without_identifiers: Option<Vec<u8>>,
 ) -> Result<Package, SchemaError> {
     let components = Arc::new(validate_components(catalog.clone(), options, refinements)?);
@@ -174,8 +174,8 @@ pub fn generate_bridged_refined(
 pub fn needs_identifier_repair(schema: &ProviderSchema, options: &BridgedOptions) -> Result<bool, SchemaError> {
     let repairs = options.repairs.clone().with_identifiers(true);
     let repaired = BridgedOptions { repairs, ..options.clone() };
-    let components = Components::new(schema.clone().into(), repaired, BridgedRefinements::default())?;
-    components.build_all().map_err(|error| schema_error(error, options))?;
+    let components = ComponentRegistry::new(schema.clone().into(), repaired, ExtraBridgedOptions::default())?;
+    components.build_all_names().map_err(|error| into_schema_error(error, options))?;
     Ok(components.has_renamed_identifiers())
 }
 
@@ -183,19 +183,19 @@ pub fn needs_identifier_repair(schema: &ProviderSchema, options: &BridgedOptions
 fn validate_components(
     catalog: SchemaCatalog,
     options: &BridgedOptions,
-    refinements: BridgedRefinements,
-) -> Result<Components, SchemaError> {
+    refinements: ExtraBridgedOptions,
+) -> Result<ComponentRegistry, SchemaError> {
     let both: Vec<_> = options.includes.intersection(&options.excludes).cloned().collect();
     if !both.is_empty() {
         return Err(SchemaError::IncludedAndExcluded { tokens: both.join(", ") });
     }
-    let components = Components::new(catalog, options.clone(), refinements)?;
+    let components = ComponentRegistry::new(catalog, options.clone(), refinements)?;
     package::package_spec(options)?;
     Ok(components)
 }
 
 /// Narrows the error type for a schema that was already decoded, whose catalog never fails.
-fn schema_error(error: GenerateError, options: &BridgedOptions) -> SchemaError {
+fn into_schema_error(error: GenerateError, options: &BridgedOptions) -> SchemaError {
     match error {
         GenerateError::Schema(error) => error,
         GenerateError::Catalog(error) => SchemaError::json(options.package_name(), &error),

@@ -7,19 +7,19 @@ use denobridge_core::schema::{Block, FunctionSignature};
 use rustc_hash::FxHashMap;
 
 use super::naming::component_token;
-use super::template::{Definition, Types};
-use super::types::Side;
-use super::writer::{Context, FunctionTypes, PropertyLocation, Writer, required};
-use super::{Repair, text};
+use super::template::{TypeDefinition, TypeMap};
+use super::types::Direction;
+use super::writer::{FunctionTypeWriter, ModuleWriter, PropertyLocation, WriterContext, required_properties};
+use super::{Repair, markdown};
 use crate::error::SchemaError;
 use crate::names::{ComponentNames, Field, Returns};
-use crate::package::docs::Docs;
+use crate::package::docs::DocSource;
 use crate::package::spec::{FunctionSpec, ObjectTypeSpec, PropertySpec, ResourceSpec, ReturnSpec, TypeSpec};
 
 /// A module's contribution to the package.
 #[derive(Default)]
 pub(super) struct Module {
-    pub(super) types: Types<Definition>,
+    pub(super) types: TypeMap<TypeDefinition>,
     pub(super) resources: BTreeMap<String, ResourceSpec>,
     pub(super) functions: BTreeMap<String, FunctionSpec>,
 }
@@ -43,70 +43,75 @@ impl Module {
 }
 
 /// A resource called `name`.
-pub(super) fn resource(context: Context<'_>, name: &str, names: &ComponentNames, block: &Block) -> Module {
-    let (fields, docs) = (&*names.fields, Docs::Block(block));
-    let mut writer = Writer::new(context);
-    writer.objects.visit(name, fields.fields().filter(|field| is_input(field)), docs, Side::Input);
-    writer.objects.visit(name, fields.fields(), docs, Side::Output);
-    writer.objects.visit(name, fields.fields(), docs, Side::Input);
+pub(super) fn resource_module(context: WriterContext<'_>, name: &str, names: &ComponentNames, block: &Block) -> Module {
+    let (fields, docs) = (&*names.fields, DocSource::Block(block));
+    let mut writer = ModuleWriter::new(context);
+    writer.objects.visit(name, fields.fields().filter(|field| is_input(field)), docs, Direction::Input);
+    writer.objects.visit(name, fields.fields(), docs, Direction::Output);
+    writer.objects.visit(name, fields.fields(), docs, Direction::Input);
     let is_property = |field: &Field| &*field.pulumi != "id";
     let is_input = |field: &Field| is_property(field) && is_input(field);
     let properties = writer.properties(name, fields, docs, PropertyLocation::TopLevel, is_property);
     let spec = ResourceSpec {
         description: component_description(context, &block.description.text),
-        required: required(fields, Side::Output, is_property),
+        required: required_properties(fields, Direction::Output, is_property),
         input_properties: writer.properties(name, fields, docs, PropertyLocation::TopLevel, is_input),
-        required_inputs: required(fields, Side::Input, is_input),
+        required_inputs: required_properties(fields, Direction::Input, is_input),
         state_inputs: Some(ObjectTypeSpec {
             description: format!("Input properties used for looking up and filtering {name} resources.\n"),
             properties: properties.clone(),
             ..ObjectTypeSpec::default()
         }),
         properties,
-        deprecation_message: deprecation(context, block),
+        deprecation_message: component_deprecation(context, block),
         ..ResourceSpec::default()
     };
     Module { types: writer.types(), resources: [(names.token.to_string(), spec)].into(), ..Module::default() }
 }
 
 /// A data source called `name`.
-pub(super) fn data_source(context: Context<'_>, name: &str, names: &ComponentNames, block: &Block) -> Module {
-    let (fields, docs) = (&*names.fields, Docs::Block(block));
-    let mut writer = Writer::new(context);
-    writer.objects.visit(name, fields.fields().filter(|field| is_input(field)), docs, Side::Input);
-    writer.objects.visit(name, fields.fields(), docs, Side::Output);
+pub(super) fn data_source_module(
+    context: WriterContext<'_>,
+    name: &str,
+    names: &ComponentNames,
+    block: &Block,
+) -> Module {
+    let (fields, docs) = (&*names.fields, DocSource::Block(block));
+    let mut writer = ModuleWriter::new(context);
+    writer.objects.visit(name, fields.fields().filter(|field| is_input(field)), docs, Direction::Input);
+    writer.objects.visit(name, fields.fields(), docs, Direction::Output);
     let object = |what: &str, side, keep: fn(&Field) -> bool| ObjectTypeSpec {
         description: format!("A collection of {what} {name}.\n"),
         properties: writer.properties(name, fields, docs, PropertyLocation::DataSource, keep),
-        required: required(fields, side, keep),
+        required: required_properties(fields, side, keep),
         ..ObjectTypeSpec::default()
     };
-    let inputs = object("arguments for invoking", Side::Input, is_input);
-    let outputs = object("values returned by", Side::Output, |_| true);
+    let inputs = object("arguments for invoking", Direction::Input, is_input);
+    let outputs = object("values returned by", Direction::Output, |_| true);
     let spec = FunctionSpec {
         description: component_description(context, &block.description.text),
         inputs: Some(inputs).filter(|inputs| !inputs.properties.is_empty()),
         outputs: Some(outputs).filter(|outputs| !outputs.properties.is_empty()).map(ReturnSpec::Object),
-        deprecation_message: deprecation(context, block),
+        deprecation_message: component_deprecation(context, block),
         ..FunctionSpec::default()
     };
     Module { types: writer.types(), functions: [(names.token.to_string(), spec)].into(), ..Module::default() }
 }
 
 /// A function called `name` with these parameters.
-pub(super) fn function(
-    context: Context<'_>,
+pub(super) fn function_module(
+    context: WriterContext<'_>,
     name: &str,
     parameters: &[Field],
     returns: &Returns,
     signature: &FunctionSignature,
 ) -> Result<Module, SchemaError> {
-    let mut types = FunctionTypes { context, types: BTreeMap::new() };
+    let mut types = FunctionTypeWriter { context, types: BTreeMap::new() };
     let mut inputs = ObjectTypeSpec::default();
     let documented = signature.parameters.iter().chain(&signature.variadic);
     for (field, parameter) in parameters.iter().zip(documented) {
-        let ty = types.ty(&super::fields::function_type_name(name, &field.pulumi), &field.shape)?;
-        let description = text::terminate_lines(&parameter.description.text);
+        let ty = types.type_spec(&super::fields::function_type_name(name, &field.pulumi), &field.shape)?;
+        let description = markdown::terminate_lines(&parameter.description.text);
         inputs.properties.insert(field.pulumi.to_string(), PropertySpec { ty, description, ..PropertySpec::default() });
         if field.required {
             inputs.required.push(field.pulumi.to_string());
@@ -114,14 +119,14 @@ pub(super) fn function(
     }
     let result = format!("{name}Result");
     let outputs = match returns {
-        Returns::Object(table) => ReturnSpec::Object(types.object(&result, table)?),
-        Returns::Value(field) => ReturnSpec::Value(types.ty(&result, &field.shape)?),
+        Returns::Object(table) => ReturnSpec::Object(types.object_spec(&result, table)?),
+        Returns::Value(field) => ReturnSpec::Value(types.type_spec(&result, &field.shape)?),
         Returns::Fields => ReturnSpec::Value(TypeSpec::any()),
     };
     let texts = [signature.summary.as_str(), &signature.description.text];
     let texts: Vec<_> = texts.into_iter().filter(|text| !text.is_empty()).collect();
     let spec = FunctionSpec {
-        description: text::terminate_lines(&texts.join("\n\n")),
+        description: markdown::terminate_lines(&texts.join("\n\n")),
         inputs: Some(inputs).filter(|inputs| !inputs.properties.is_empty()),
         multi_argument_inputs: parameters.iter().map(|field| field.pulumi.to_string()).collect(),
         outputs: Some(outputs),
@@ -136,15 +141,15 @@ fn is_input(field: &Field) -> bool {
 }
 
 /// A component's description, which the Go bridge omits.
-pub(super) fn component_description(context: Context<'_>, text: &str) -> String {
+pub(super) fn component_description(context: WriterContext<'_>, text: &str) -> String {
     if context.repairs.contains(Repair::Descriptions) {
-        text::terminate_lines(&context.describe(text))
+        markdown::terminate_lines(&context.format_description(text))
     } else {
         String::new()
     }
 }
 
-pub(super) fn deprecation(context: Context<'_>, block: &Block) -> Option<String> {
+pub(super) fn component_deprecation(context: WriterContext<'_>, block: &Block) -> Option<String> {
     let said = context.repairs.contains(Repair::Deprecations);
-    said.then(|| context.deprecation(block.deprecation.as_deref())).flatten()
+    said.then(|| context.format_deprecation(block.deprecation.as_deref())).flatten()
 }

@@ -6,7 +6,7 @@ use super::inflect;
 pub(super) use crate::languages::capitalize as upper_first;
 
 /// The module of every component, unless the package has [services](super::services).
-pub(super) const ROOT: &str = "index";
+pub(super) const ROOT_MODULE: &str = "index";
 
 /// The Pulumi name of an attribute or block. For an array, `plural_of` holds the sibling names, and the name is
 /// pluralized unless a sibling already uses the plural.
@@ -15,7 +15,7 @@ pub(super) fn property_name(terraform: &str, plural_of: Option<&BTreeSet<&str>>)
     let name = terraform.strip_suffix(':').unwrap_or(terraform);
     match plural_of {
         Some(taken) => {
-            let plural = inflect::plural(name);
+            let plural = inflect::pluralize(name);
             if taken.contains(plural.as_str()) { to_camel_case(name) } else { to_camel_case(&plural) }
         }
         None => to_camel_case(name),
@@ -45,20 +45,20 @@ pub(super) fn to_camel_case(name: &str) -> String {
 
 /// A component name: `my_web-server` → `MyWebServer`, `3des` → `ThreeDes`.
 pub(super) fn to_pascal_case(name: &str) -> String {
-    spell_first_digit(&upper_first(&words(name)))
+    spell_first_digit(&upper_first(&strip_separators(name)))
 }
 
 /// Like [`to_pascal_case`], but preserves a lowercase first letter.
 pub(super) fn function_name(name: &str) -> String {
-    spell_first_digit(&words(name))
+    spell_first_digit(&strip_separators(name))
 }
 
-fn words(name: &str) -> String {
-    join(&join(name, '_'), '-')
+fn strip_separators(name: &str) -> String {
+    join_capitalized(&join_capitalized(name, '_'), '-')
 }
 
 /// Removes separators and capitalizes the character after each.
-fn join(name: &str, separator: char) -> String {
+fn join_capitalized(name: &str, separator: char) -> String {
     let mut words = name.split(separator);
     let first = words.next().unwrap_or_default().to_owned();
     words.fold(first, |joined, word| joined + &upper_first(word))
@@ -81,7 +81,7 @@ pub(super) fn lower_first(text: &str) -> String {
 
 /// Capitalizes each word, using Unicode word boundaries. Hyphens and other punctuation separate words. Underscores and
 /// internal periods and colons do not.
-pub(super) fn title(text: &str) -> String {
+pub(super) fn to_title_case(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     let mut in_word = false;
     for character in text.chars() {
@@ -99,7 +99,7 @@ pub(super) fn title(text: &str) -> String {
 
 /// An object's type name: the parent's name, then the property name (singular for arrays).
 pub(super) fn type_name(parent: &str, property: &str, is_array: bool) -> String {
-    let suffix = if is_array { title(&inflect::singular(property)) } else { title(property) };
+    let suffix = if is_array { to_title_case(&inflect::singularize(property)) } else { to_title_case(property) };
     [parent, &suffix].concat()
 }
 
@@ -157,7 +157,7 @@ mod tests {
             assert_eq!(to_pascal_case(name), expected, "{name}");
         }
         assert_eq!(function_name("rfc3339_parse"), "rfc3339Parse");
-        assert_eq!(component_token("p", ROOT, "MyToken"), "p:index/myToken:MyToken");
+        assert_eq!(component_token("p", ROOT_MODULE, "MyToken"), "p:index/myToken:MyToken");
     }
 
     /// Results from `golang.org/x/text/cases` with `NoLower`.
@@ -177,7 +177,7 @@ mod tests {
             ("foo9bar", "Foo9bar"),
         ];
         for (name, expected) in cases {
-            assert_eq!(title(name), expected, "{name}");
+            assert_eq!(to_title_case(name), expected, "{name}");
         }
     }
 
@@ -204,7 +204,7 @@ mod tests {
             match line.split('\t').collect::<Vec<_>>()[..] {
                 ["component", token] => {
                     let (package, name) = (token.split(':').next().unwrap(), token.rsplit(':').next().unwrap());
-                    assert_eq!(component_token(package, ROOT, name), token);
+                    assert_eq!(component_token(package, ROOT_MODULE, name), token);
                     seen[0] += 1;
                 }
                 // A plural is unchanged, whether it comes from the provider or the Go bridge.

@@ -6,11 +6,11 @@ use denobridge_core::schema::Block;
 
 use super::BridgedOptions;
 use super::module::Module;
-use super::types::Side;
-use super::writer::{Context, PropertyLocation, Writer, required};
+use super::types::Direction;
+use super::writer::{ModuleWriter, PropertyLocation, WriterContext, required_properties};
 use crate::error::SchemaError;
 use crate::names::{Field, ObjectNames};
-use crate::package::docs::Docs;
+use crate::package::docs::DocSource;
 use crate::package::spec::{
     ConfigSpec, FunctionSpec, MetadataSpec, ObjectTypeSpec, PackageSpec, Properties, PropertySpec, ResourceSpec,
     ReturnSpec, TypeSpec,
@@ -28,7 +28,7 @@ pub(super) fn package_spec(options: &BridgedOptions) -> Result<PackageSpec, Sche
     let source = |namespace: &str, name: &str| format!("https://github.com/{namespace}/terraform-provider-{name}");
     let repository = options.namespace.as_deref().map(|namespace| source(namespace, &options.provider));
     let upstream = source(options.namespace.as_deref().unwrap_or("terraform-providers"), package);
-    let language = languages(package, version.major, &description, &readme(options, &upstream));
+    let language = language_options(package, version.major, &description, &render_readme(options, &upstream));
     Ok(PackageSpec {
         name: package.to_owned(),
         version: options.version.clone(),
@@ -46,7 +46,7 @@ pub(super) fn package_spec(options: &BridgedOptions) -> Result<PackageSpec, Sche
 fn base_spec(package: &str) -> PackageSpec {
     PackageSpec {
         meta: Some(MetadataSpec { module_format: Some("(.*)(?:/[^/]*)"), support_pack: false }),
-        functions: [(terraform_config_token(package), terraform_config(package))].into(),
+        functions: [(terraform_config_token(package), terraform_config_spec(package))].into(),
         ..PackageSpec::default()
     }
 }
@@ -71,7 +71,7 @@ pub fn unparameterized(name: &str, version: &str) -> Result<PackageSchema, Schem
     PackageSchema::from_spec(name, &spec)
 }
 
-fn languages(package: &str, major: u64, description: &str, readme: &str) -> Value {
+fn language_options(package: &str, major: u64, description: &str, readme: &str) -> Value {
     let version = if major > 1 { format!("v{major}/") } else { String::new() };
     json!({
         "csharp": {"compatibility": "tfbridge20", "liftSingleValueMethodReturns": true, "respectSchemaVersion": true},
@@ -100,7 +100,7 @@ fn languages(package: &str, major: u64, description: &str, readme: &str) -> Valu
     })
 }
 
-fn readme(options: &BridgedOptions, upstream: &str) -> String {
+fn render_readme(options: &BridgedOptions, upstream: &str) -> String {
     let package = options.package_name();
     let head = format!(
         "> This provider is a derived work of the [Terraform Provider]({upstream})\n\
@@ -114,7 +114,7 @@ fn terraform_config_token(package: &str) -> String {
 }
 
 /// The provider method that returns the configuration with Terraform names.
-fn terraform_config(package: &str) -> FunctionSpec {
+fn terraform_config_spec(package: &str) -> FunctionSpec {
     let property = |ty| PropertySpec { ty, ..PropertySpec::default() };
     FunctionSpec {
         description:
@@ -137,37 +137,43 @@ fn terraform_config(package: &str) -> FunctionSpec {
 }
 
 /// The default provider's configuration, whose types are in a separate module.
-pub(super) fn configuration(
-    context: Context<'_>,
+pub(super) fn config_module(
+    context: WriterContext<'_>,
     fields: &ObjectNames,
     block: &Block,
     spec: &mut PackageSpec,
 ) -> Module {
-    let docs = Docs::Block(block);
-    let mut writer = Writer::new(Context { module: "config", ..context });
+    let docs = DocSource::Block(block);
+    let mut writer = ModuleWriter::new(WriterContext { module: "config", ..context });
     for field in fields.fields() {
         let inside = docs.find(&field.terraform).inside;
-        writer.objects.visit_shape(&field.pulumi, super::types::pulumi_shape(field), inside, Side::Output);
+        writer.objects.visit_shape(&field.pulumi, super::types::pulumi_shape(field), inside, Direction::Output);
     }
     let mut variables = Properties::new();
     for field in fields.fields() {
-        let ty = context.ty(super::types::pulumi_shape(field), &|table| writer.objects.token(&field.pulumi, table));
-        let property = context.property(field, &docs.find(&field.terraform), PropertyLocation::TopLevel, ty);
+        let ty =
+            context.type_spec(super::types::pulumi_shape(field), &|table| writer.objects.token(&field.pulumi, table));
+        let property = context.property_spec(field, &docs.find(&field.terraform), PropertyLocation::TopLevel, ty);
         variables.insert(field.pulumi.to_string(), property);
     }
-    spec.config = ConfigSpec { variables, required: required(fields, Side::Output, |_| true) };
+    spec.config = ConfigSpec { variables, required: required_properties(fields, Direction::Output, |_| true) };
     Module { types: writer.types(), ..Module::default() }
 }
 
 /// The provider as a resource.
-pub(super) fn provider(context: Context<'_>, fields: &ObjectNames, block: &Block, spec: &mut PackageSpec) -> Module {
-    let docs = Docs::Block(block);
+pub(super) fn provider_module(
+    context: WriterContext<'_>,
+    fields: &ObjectNames,
+    block: &Block,
+    spec: &mut PackageSpec,
+) -> Module {
+    let docs = DocSource::Block(block);
     let is_input = |field: &Field| field.optional || field.required;
-    let mut writer = Writer::new(context);
-    writer.objects.visit("Provider", fields.fields().filter(|field| is_input(field)), docs, Side::Input);
+    let mut writer = ModuleWriter::new(context);
+    writer.objects.visit("Provider", fields.fields().filter(|field| is_input(field)), docs, Direction::Input);
     let is_input = |field: &Field| is_input(field) && &*field.pulumi != "id";
     let properties = writer.properties("Provider", fields, docs, PropertyLocation::TopLevel, is_input);
-    let required = required(fields, Side::Input, is_input);
+    let required = required_properties(fields, Direction::Input, is_input);
     let package = context.package;
     spec.provider = ResourceSpec {
         description: format!(

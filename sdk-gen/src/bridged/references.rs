@@ -7,7 +7,7 @@ use crate::languages::python;
 
 /// The components that descriptions can refer to.
 #[derive(Debug, Default)]
-pub(super) struct References {
+pub(super) struct ReferenceRewriter {
     pub(super) package: String,
     /// The Pulumi names of the resources of the package, with any module, by Terraform name.
     pub(super) resources: BTreeMap<String, String>,
@@ -16,7 +16,7 @@ pub(super) struct References {
 }
 
 /// A name's spelling in each language, including its delimiters.
-struct Spellings {
+struct LanguageNames {
     dotnet: String,
     go: String,
     python: String,
@@ -24,19 +24,19 @@ struct Spellings {
     others: String,
 }
 
-impl References {
+impl ReferenceRewriter {
     /// Rewrites likely identifiers: snake_case names between spaces, quotes, backticks or brackets, and single
     /// lowercase alphanumeric words between backticks.
     pub(super) fn rewrite(&self, text: &str) -> String {
-        self.replace(text, |spellings| spellings.span())
+        self.rewrite_with(text, |spellings| spellings.to_html_span())
     }
 
     /// Like [`Self::rewrite`], but with one spelling for all languages.
     pub(super) fn rewrite_plain(&self, text: &str) -> String {
-        self.replace(text, |spellings| spellings.others)
+        self.rewrite_with(text, |spellings| spellings.others)
     }
 
-    fn replace(&self, text: &str, format: fn(Spellings) -> String) -> String {
+    fn rewrite_with(&self, text: &str, format: fn(LanguageNames) -> String) -> String {
         if !text.contains(['`', '_']) {
             return text.to_owned();
         }
@@ -46,7 +46,7 @@ impl References {
             let taken = match parse_reference(rest) {
                 Some((name, length)) => {
                     let whole = &rest[..length];
-                    out.push_str(&format(self.spell(name, whole)));
+                    out.push_str(&format(self.language_names(name, whole)));
                     length
                 }
                 None => {
@@ -60,21 +60,21 @@ impl References {
     }
 
     /// `whole` is the name with its delimiters.
-    fn spell(&self, name: &str, whole: &str) -> Spellings {
+    fn language_names(&self, name: &str, whole: &str) -> LanguageNames {
         let (open, close) = whole.split_once(name).unwrap_or_default();
         let quoted = |text: &str| format!("{open}{text}{close}");
         if let Some(resource) = self.resources.get(name) {
             let others = quoted(&format!("{}.{resource}", self.package));
             let (go, python) = (quoted(resource), quoted(resource));
-            return Spellings { dotnet: others.clone(), go, python, hcl: quoted(name), others };
+            return LanguageNames { dotnet: others.clone(), go, python, hcl: quoted(name), others };
         }
         if let Some(data_source) = self.data_sources.get(name) {
             let others = quoted(&format!("{}.{data_source}", self.package));
             let (go, python) = (quoted(data_source), quoted(&python::to_snake_case(data_source)));
-            return Spellings { dotnet: others.clone(), go, python, hcl: quoted(&format!("data.{name}")), others };
+            return LanguageNames { dotnet: others.clone(), go, python, hcl: quoted(&format!("data.{name}")), others };
         }
         let property = to_camel_case(name);
-        Spellings {
+        LanguageNames {
             dotnet: quoted(&upper_first(&property)),
             go: quoted(&property),
             python: whole.to_owned(),
@@ -84,8 +84,8 @@ impl References {
     }
 }
 
-impl Spellings {
-    fn span(&self) -> String {
+impl LanguageNames {
+    fn to_html_span(&self) -> String {
         let Self { dotnet, go, python, hcl, others } = self;
         format!(
             "<span pulumi-lang-nodejs=\"{others}\" pulumi-lang-dotnet=\"{dotnet}\" pulumi-lang-go=\"{go}\" \
@@ -114,36 +114,36 @@ fn parse_reference(text: &str) -> Option<(&str, usize)> {
 mod tests {
     use super::*;
 
-    fn references() -> References {
-        References {
+    fn rewriter() -> ReferenceRewriter {
+        ReferenceRewriter {
             package: "acme".to_owned(),
             resources: [("acme_web_server".to_owned(), "WebServer".to_owned())].into(),
             data_sources: [("acme_ips".to_owned(), "getIPs".to_owned())].into(),
         }
     }
 
-    fn spelling_in(language: &str, text: &str) -> String {
-        let rewritten = references().rewrite(text);
+    fn rewrite_for_language(language: &str, text: &str) -> String {
+        let rewritten = rewriter().rewrite(text);
         let (_, rest) = rewritten.split_once(&format!("{language}=\"")).unwrap();
         rest.split("\" pulumi").next().unwrap().split("\">").next().unwrap().to_owned()
     }
 
     #[test]
     fn rewrites_names_per_language() {
-        assert_eq!(spelling_in("nodejs", "a `foo_bar` b"), "`fooBar`");
-        assert_eq!(spelling_in("dotnet", "a `foo_bar` b"), "`FooBar`");
-        assert_eq!(spelling_in("python", "a `foo_bar` b"), "`foo_bar`");
-        assert_eq!(spelling_in("go", "a `acme_web_server` b"), "`WebServer`");
-        assert_eq!(spelling_in("nodejs", "a `acme_web_server` b"), "`acme.WebServer`");
-        assert_eq!(spelling_in("hcl", "a `acme_ips` b"), "`data.acme_ips`");
-        assert_eq!(spelling_in("python", "a `acme_ips` b"), "`get_ips`");
+        assert_eq!(rewrite_for_language("nodejs", "a `foo_bar` b"), "`fooBar`");
+        assert_eq!(rewrite_for_language("dotnet", "a `foo_bar` b"), "`FooBar`");
+        assert_eq!(rewrite_for_language("python", "a `foo_bar` b"), "`foo_bar`");
+        assert_eq!(rewrite_for_language("go", "a `acme_web_server` b"), "`WebServer`");
+        assert_eq!(rewrite_for_language("nodejs", "a `acme_web_server` b"), "`acme.WebServer`");
+        assert_eq!(rewrite_for_language("hcl", "a `acme_ips` b"), "`data.acme_ips`");
+        assert_eq!(rewrite_for_language("python", "a `acme_ips` b"), "`get_ips`");
     }
 
     #[test]
     fn leaves_non_identifiers_unchanged() {
         for text in ["a `Foo` b", "'foo_bar'", "`a__b`", "`_a`", "foo bar", "x_y"] {
-            assert_eq!(references().rewrite(text), text);
+            assert_eq!(rewriter().rewrite(text), text);
         }
-        assert!(references().rewrite("`443`").starts_with("<span"));
+        assert!(rewriter().rewrite("`443`").starts_with("<span"));
     }
 }

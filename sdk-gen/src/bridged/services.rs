@@ -12,7 +12,7 @@ use crate::languages::{is_reserved_class_name, is_reserved_in_javascript};
 use crate::native::ComponentKind;
 
 /// The module of provider functions, whose names have no service.
-const FUNCTIONS: &str = "functions";
+const FUNCTIONS_MODULE: &str = "functions";
 
 /// Go and Java keywords, and the folders and imports of generated SDKs. Pulumi escapes Python keywords itself.
 const RESERVED_MODULES: &str = "abstract assert bin boolean byte chan char defer double exports fallthrough final float \
@@ -25,11 +25,11 @@ const RESERVED_CLASSES: &str = "any array boolean callable error false mapping n
                                 string true typeerror union valueerror";
 
 /// The module of a component, and its name in that module.
-pub(super) fn locate(kind: ComponentKind, type_name: &str) -> (String, String) {
+pub(super) fn module_and_name(kind: ComponentKind, type_name: &str) -> (String, String) {
     if kind == ComponentKind::Function {
         let name = function_name(type_name);
         let is_reserved = is_reserved_in_javascript(&name) || is_reserved_class_name(&name);
-        return (FUNCTIONS.to_owned(), if is_reserved { format!("{name}Function") } else { name });
+        return (FUNCTIONS_MODULE.to_owned(), if is_reserved { format!("{name}Function") } else { name });
     }
     let mut words: Vec<&str> = type_name.split('_').filter(|word| !word.is_empty()).collect();
     if words.len() > 1 {
@@ -39,7 +39,7 @@ pub(super) fn locate(kind: ComponentKind, type_name: &str) -> (String, String) {
     let short = to_pascal_case(&rest.join("_"));
     // This covers `aws_vpc`, and keeps `aws_vpc_vpc` distinct from it.
     let repeats_service = rest.iter().all(|word| word == service);
-    let is_reserved = is_reserved_class_name(&short) || is_listed(RESERVED_CLASSES, &short.to_lowercase());
+    let is_reserved = is_reserved_class_name(&short) || contains_word(RESERVED_CLASSES, &short.to_lowercase());
     let name = if repeats_service || is_reserved { to_pascal_case(&words.join("_")) } else { short };
     let name = match kind {
         ComponentKind::DataSource => format!("get{name}"),
@@ -55,16 +55,16 @@ fn module_name(service: &str) -> String {
     let name =
         to_pascal_case(&service.replace(|character: char| !character.is_ascii_alphanumeric(), "")).to_lowercase();
     let is_reserved = is_reserved_in_javascript(&name) || is_reserved_class_name(&name);
-    if name.is_empty() || is_reserved || is_listed(RESERVED_MODULES, &name) { name + "service" } else { name }
+    if name.is_empty() || is_reserved || contains_word(RESERVED_MODULES, &name) { name + "service" } else { name }
 }
 
-fn is_listed(words: &str, word: &str) -> bool {
+fn contains_word(words: &str, word: &str) -> bool {
     words.split_ascii_whitespace().any(|listed| listed == word)
 }
 
 /// Rejects tokens that differ at most in case. Numbering one of them could rename the component that programs already
 /// use, because a schema does not tell which one is older.
-pub(super) fn check_distinct(components: &[Component]) -> Result<(), SchemaError> {
+pub(super) fn ensure_unique_tokens(components: &[Component]) -> Result<(), SchemaError> {
     let mut seen = BTreeMap::new();
     for component in components {
         if let Some(first) = seen.insert(component.token.to_lowercase(), component) {

@@ -15,34 +15,34 @@ use crate::error::SchemaError;
 use crate::names::ObjectNames;
 
 /// Limits the comparisons per lookup, in case many different parts have the same field names.
-const MAX_CANDIDATES: usize = 8;
+const MAX_BUCKET_SIZE: usize = 8;
 
 /// The part of a schema that defines an object. Equal parts have equal tables and equal documentation.
 #[derive(PartialEq)]
-pub(super) enum Part<'s> {
+pub(super) enum SchemaPart<'s> {
     Block(&'s Block),
     Attributes(&'s [Attribute]),
     Type(Arc<ObjectType>),
 }
 
-/// The tables built so far, by nesting depth and [`Part::fingerprint`]. The depth is in the key so that reusing a table
+/// The tables built so far, by nesting depth and [`SchemaPart::fingerprint`]. The depth is in the key so that reusing a table
 /// never bypasses the depth limit.
 #[derive(Default)]
-pub(super) struct TableCache<'s>(RefCell<FxHashMap<(usize, u64), Candidates<'s>>>);
+pub(super) struct TableCache<'s>(RefCell<FxHashMap<(usize, u64), Bucket<'s>>>);
 
-type Candidates<'s> = Vec<(Part<'s>, Arc<ObjectNames>)>;
+type Bucket<'s> = Vec<(SchemaPart<'s>, Arc<ObjectNames>)>;
 
 impl<'s> TableCache<'s> {
     /// Returns the table of an equal part, or builds a new one.
     pub(super) fn get_or_build(
         &self,
-        part: Part<'s>,
+        part: SchemaPart<'s>,
         depth: usize,
         build: impl FnOnce() -> Result<Arc<ObjectNames>, SchemaError>,
     ) -> Result<Arc<ObjectNames>, SchemaError> {
         let key = (depth, part.fingerprint());
         if let Some(candidates) = self.0.borrow().get(&key)
-            && let Some((_, table)) = candidates.iter().rev().take(MAX_CANDIDATES).find(|(known, _)| *known == part)
+            && let Some((_, table)) = candidates.iter().rev().take(MAX_BUCKET_SIZE).find(|(known, _)| *known == part)
         {
             return Ok(Arc::clone(table));
         }
@@ -52,7 +52,7 @@ impl<'s> TableCache<'s> {
     }
 }
 
-impl Part<'_> {
+impl SchemaPart<'_> {
     /// Hashes the names of the direct fields.
     fn fingerprint(&self) -> u64 {
         let mut hasher = FxHasher::default();

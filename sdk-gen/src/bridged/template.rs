@@ -1,6 +1,6 @@
 //! Object types, split into a definition and the tokens that it refers to.
 //!
-//! Each nested block has its own type, named after its path. The types of [repeated](super::repeated) blocks differ only
+//! Each nested block has its own type, named after its path. The types of [repeated](super::table_cache) blocks differ only
 //! in their tokens, so they share one definition that is serialized once.
 
 use std::cell::OnceCell;
@@ -10,10 +10,10 @@ use std::rc::Rc;
 use crate::package::spec::{ObjectTypeSpec, TypeSpec};
 
 /// The JSON before the token in a reference. It cannot occur inside a string, where quotes are escaped.
-const REFERENCE: &str = r##""$ref":"#/types/"##;
+const REF_PREFIX: &str = r##""$ref":"#/types/"##;
 
-/// Object types by token. `D` is [`Definition`] before serialization and [`Template`] after.
-pub(super) type Types<D> = BTreeMap<Rc<str>, NamedType<D>>;
+/// Object types by token. `D` is [`TypeDefinition`] before serialization and [`JsonTemplate`] after.
+pub(super) type TypeMap<D> = BTreeMap<Rc<str>, NamedType<D>>;
 
 /// An object type.
 pub(super) struct NamedType<D> {
@@ -23,13 +23,13 @@ pub(super) struct NamedType<D> {
 }
 
 /// An object type whose references have empty tokens.
-pub(super) struct Definition {
+pub(super) struct TypeDefinition {
     pub(super) spec: ObjectTypeSpec,
-    template: OnceCell<Rc<Template>>,
+    template: OnceCell<Rc<JsonTemplate>>,
 }
 
-/// A serialized [`Definition`].
-pub(super) struct Template {
+/// A serialized [`TypeDefinition`].
+pub(super) struct JsonTemplate {
     json: Box<str>,
     /// The offsets in `json` at which tokens belong.
     gaps: Vec<usize>,
@@ -37,29 +37,29 @@ pub(super) struct Template {
     shape: Box<str>,
 }
 
-impl Template {
+impl JsonTemplate {
     pub(super) fn json(&self) -> &str {
         &self.json
     }
 }
 
-impl Definition {
+impl TypeDefinition {
     pub(super) fn new(spec: ObjectTypeSpec) -> Self {
         Self { spec, template: OnceCell::new() }
     }
 
-    pub(super) fn template(&self) -> serde_json::Result<&Rc<Template>> {
+    pub(super) fn template(&self) -> serde_json::Result<&Rc<JsonTemplate>> {
         if let Some(template) = self.template.get() {
             return Ok(template);
         }
         let json: Box<str> = serde_json::to_string(&self.spec)?.into();
-        let gaps = json.match_indices(REFERENCE).map(|(start, _)| start + REFERENCE.len()).collect();
+        let gaps = json.match_indices(REF_PREFIX).map(|(start, _)| start + REF_PREFIX.len()).collect();
         let shape = serde_json::to_string(&self.spec.shape())?.into();
-        Ok(self.template.get_or_init(|| Rc::new(Template { json, gaps, shape })))
+        Ok(self.template.get_or_init(|| Rc::new(JsonTemplate { json, gaps, shape })))
     }
 }
 
-impl From<ObjectTypeSpec> for NamedType<Definition> {
+impl From<ObjectTypeSpec> for NamedType<TypeDefinition> {
     fn from(mut spec: ObjectTypeSpec) -> Self {
         let mut references = Vec::new();
         spec.for_each_type(&mut |ty: &mut TypeSpec| {
@@ -68,21 +68,21 @@ impl From<ObjectTypeSpec> for NamedType<Definition> {
                 Some("")
             });
         });
-        Self { definition: Rc::new(Definition::new(spec)), references }
+        Self { definition: Rc::new(TypeDefinition::new(spec)), references }
     }
 }
 
-impl NamedType<Definition> {
+impl NamedType<TypeDefinition> {
     /// Whether the types are equal apart from documentation and language overrides.
-    pub(super) fn has_shape_of(&self, other: &NamedType<Template>) -> serde_json::Result<bool> {
+    pub(super) fn has_same_shape(&self, other: &NamedType<JsonTemplate>) -> serde_json::Result<bool> {
         Ok(self.references == other.references && self.definition.template()?.shape == other.definition.shape)
     }
 }
 
-impl NamedType<Template> {
+impl NamedType<JsonTemplate> {
     /// Appends the type's JSON.
     pub(super) fn write(&self, out: &mut String) {
-        let Template { json, gaps, .. } = &*self.definition;
+        let JsonTemplate { json, gaps, .. } = &*self.definition;
         let mut written = 0;
         for (&gap, token) in gaps.iter().zip(&self.references) {
             out.push_str(&json[written..gap]);

@@ -5,14 +5,14 @@ use std::sync::Arc;
 
 use denobridge_core::schema::{SchemaCatalog, SchemaKind};
 
-use super::naming::{ROOT, component_token, function_name, to_pascal_case};
+use super::naming::{ROOT_MODULE, component_token, function_name, to_pascal_case};
 use super::{BridgedOptions, Repair};
 use crate::error::SchemaError;
 use crate::native::ComponentKind;
 
 /// The last token segment of each included component, by Terraform name.
 #[derive(Debug, Default)]
-pub(super) struct Tokens {
+pub(super) struct TokenNames {
     /// The common prefix of resource and data source names.
     pub(super) prefix: String,
     pub(super) resources: BTreeMap<Arc<str>, String>,
@@ -21,8 +21,8 @@ pub(super) struct Tokens {
 }
 
 /// Names all included components.
-pub(super) fn compute(catalog: &SchemaCatalog, options: &BridgedOptions) -> Result<Tokens, SchemaError> {
-    let prefix = prefix(catalog, options);
+pub(super) fn assign_tokens(catalog: &SchemaCatalog, options: &BridgedOptions) -> Result<TokenNames, SchemaError> {
+    let prefix = type_prefix(catalog, options);
     let offered = |name: &&Arc<str>| options.includes_component(name);
     let mut resources = assign_unique_names(
         catalog.names(SchemaKind::Resource).filter(offered),
@@ -41,29 +41,29 @@ pub(super) fn compute(catalog: &SchemaCatalog, options: &BridgedOptions) -> Resu
         catalog.functions().keys().filter(offered).map(|name| (Arc::clone(name), function_name(name))).collect();
     for (function, name) in &functions {
         if let Some((source, _)) = data_sources.iter().find(|(_, other)| *other == name) {
-            let token = component_token(options.package_name(), ROOT, name);
+            let token = component_token(options.package_name(), ROOT_MODULE, name);
             let (first, second) = (format!("the data source {source}"), format!("the function {function}"));
             return Err(SchemaError::TokenCollision { first, second, token });
         }
     }
-    Ok(Tokens { prefix, resources, data_sources, functions })
+    Ok(TokenNames { prefix, resources, data_sources, functions })
 }
 
 /// The first word shared by all resource names, or the package name if they differ. Ignores single-word names, but
 /// considers excluded resources.
-fn prefix(catalog: &SchemaCatalog, options: &BridgedOptions) -> String {
-    let common = common_word(catalog.names(SchemaKind::Resource));
+fn type_prefix(catalog: &SchemaCatalog, options: &BridgedOptions) -> String {
+    let common = common_first_word(catalog.names(SchemaKind::Resource));
     // Without resources the Go bridge takes the name of the package, although that may have been chosen by the user.
     let common = common.or_else(|| {
         let repaired =
             options.repairs.contains(Repair::ForeignPrefixes) && catalog.names(SchemaKind::Resource).next().is_none();
-        repaired.then(|| common_word(catalog.names(SchemaKind::DataSource)))?
+        repaired.then(|| common_first_word(catalog.names(SchemaKind::DataSource)))?
     });
     common.unwrap_or_else(|| options.package_name().to_owned())
 }
 
 /// The first word shared by all multi-word names, if any.
-pub(super) fn common_word<'n>(names: impl Iterator<Item = &'n Arc<str>>) -> Option<String> {
+pub(super) fn common_first_word<'n>(names: impl Iterator<Item = &'n Arc<str>>) -> Option<String> {
     let words: BTreeSet<&str> = names.filter_map(|name| name.split_once('_')).map(|(word, _)| word).collect();
     match words.len() {
         1 => words.first().filter(|word| !word.is_empty()).map(|word| (*word).to_owned()),
@@ -144,7 +144,7 @@ mod tests {
     use super::*;
     use crate::bridged::Repairs;
 
-    fn schema(resources: &[&str], data_sources: &[&str]) -> SchemaCatalog {
+    fn catalog_with(resources: &[&str], data_sources: &[&str]) -> SchemaCatalog {
         let of = |names: &[&str]| names.iter().map(|name| ((*name).into(), Schema::default())).collect();
         ProviderSchema { resources: of(resources), data_sources: of(data_sources), ..ProviderSchema::default() }.into()
     }
@@ -153,47 +153,47 @@ mod tests {
         BridgedOptions { repairs: Repairs::none(), ..BridgedOptions::new("test", "0.0.0") }
     }
 
-    fn resources(names: &[&str]) -> Vec<String> {
-        compute(&schema(names, &[]), &options()).unwrap().resources.into_values().collect()
+    fn resource_tokens(names: &[&str]) -> Vec<String> {
+        assign_tokens(&catalog_with(names, &[]), &options()).unwrap().resources.into_values().collect()
     }
 
     #[test]
     fn assigns_test_provider_tokens() {
-        assert_eq!(resources(&["test_index", "test_my-token"]), ["Index", "MyToken"]);
-        assert_eq!(resources(&["test", "test_3des"]), ["Test", "ThreeDes"]);
+        assert_eq!(resource_tokens(&["test_index", "test_my-token"]), ["Index", "MyToken"]);
+        assert_eq!(resource_tokens(&["test", "test_3des"]), ["Test", "ThreeDes"]);
         // The shared prefix takes precedence over the package name.
-        assert_eq!(resources(&["other_a", "other_b"]), ["A", "B"]);
+        assert_eq!(resource_tokens(&["other_a", "other_b"]), ["A", "B"]);
     }
 
     #[test]
     fn numbers_case_insensitive_collisions() {
         // In the order of Terraform's names: `test_abC`, `test_a_bc`, `test_ab_c`.
-        assert_eq!(resources(&["test_ab_c", "test_abC", "test_a_bc"]), ["ABc", "AbCV2", "AbCV3"]);
+        assert_eq!(resource_tokens(&["test_ab_c", "test_abC", "test_a_bc"]), ["ABc", "AbCV2", "AbCV3"]);
     }
 
     #[test]
     fn renames_resource_named_provider() {
-        assert_eq!(resources(&["test_provider"]), ["TestProvider"]);
-        assert_eq!(resources(&["test_provider", "test_test_provider"]), ["ProviderResource", "TestProvider"]);
+        assert_eq!(resource_tokens(&["test_provider"]), ["TestProvider"]);
+        assert_eq!(resource_tokens(&["test_provider", "test_test_provider"]), ["ProviderResource", "TestProvider"]);
     }
 
     #[test]
     fn mismatched_prefix_requires_repair() {
-        let sources = schema(&[], &["acme_a", "acme_b"]);
-        let error = compute(&sources, &options()).unwrap_err();
+        let sources = catalog_with(&[], &["acme_a", "acme_b"]);
+        let error = assign_tokens(&sources, &options()).unwrap_err();
         assert!(matches!(error, SchemaError::MissingPrefix { .. }), "{error}");
         let repaired = BridgedOptions { repairs: Repairs::all(), ..options() };
-        let tokens = compute(&sources, &repaired).unwrap();
+        let tokens = assign_tokens(&sources, &repaired).unwrap();
         assert_eq!(tokens.data_sources.into_values().collect::<Vec<_>>(), ["getA", "getB"]);
     }
 
     #[test]
     fn filters_apply_to_all_kinds() {
-        let both = schema(&["test_a", "test_b"], &["test_a", "test_c"]);
+        let both = catalog_with(&["test_a", "test_b"], &["test_a", "test_c"]);
         let filtered = |includes: &[&str], excludes: &[&str]| {
             let list = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect();
             let options = BridgedOptions { includes: list(includes), excludes: list(excludes), ..options() };
-            let tokens = compute(&both, &options).unwrap();
+            let tokens = assign_tokens(&both, &options).unwrap();
             tokens.resources.into_values().chain(tokens.data_sources.into_values()).collect::<Vec<_>>()
         };
         assert_eq!(filtered(&[], &[]), ["A", "B", "getA", "getC"]);

@@ -12,69 +12,75 @@ use serde_json::{Value, json};
 
 use super::naming::{type_name, type_token};
 use crate::names::{Field, ObjectNames, Shape};
-use crate::package::docs::Docs;
+use crate::package::docs::DocSource;
 
 /// Whether a property is an input (including lookup state) or an output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Side {
+pub(super) enum Direction {
     Input,
     Output,
 }
 
 /// The objects of a component, by the names of their types.
-pub(super) struct Objects<'s> {
+pub(super) struct ObjectCollector<'s> {
     package: &'s str,
     /// The SDK module that the types are in.
     module: &'s str,
     /// Whether objects with the same name but different shapes get separate types.
     distinct: bool,
     /// Type names with their objects, in the order of their first visit.
-    named: Vec<(Rc<str>, Vec<Object<'s>>)>,
+    named: Vec<(Rc<str>, Vec<ObjectEntry<'s>>)>,
     /// Each name's position in `named`.
     positions: FxHashMap<Rc<str>, usize>,
-    /// The children of each table, computed once for [repeated](super::repeated) tables.
-    children: FxHashMap<*const ObjectNames, Rc<[Child<'s>]>>,
+    /// The children of each table, computed once for [repeated](super::table_cache) tables.
+    children: FxHashMap<*const ObjectNames, Rc<[ChildObject<'s>]>>,
 }
 
 /// An object type, as of its last visit.
-pub(super) struct Object<'s> {
+pub(super) struct ObjectEntry<'s> {
     pub(super) table: &'s ObjectNames,
-    pub(super) docs: Docs<'s>,
-    pub(super) children: Rc<[Child<'s>]>,
-    side: Side,
+    pub(super) docs: DocSource<'s>,
+    pub(super) children: Rc<[ChildObject<'s>]>,
+    side: Direction,
     /// The table of the last visit from the other side.
     other_side: Option<&'s ObjectNames>,
     token: OnceCell<Rc<str>>,
 }
 
 /// A property that is or contains an object.
-pub(super) struct Child<'s> {
+pub(super) struct ChildObject<'s> {
     pub(super) property: &'s str,
     /// Appended to the parent's type name to form the object's.
     pub(super) suffix: String,
     pub(super) table: &'s ObjectNames,
-    docs: Docs<'s>,
+    docs: DocSource<'s>,
 }
 
-impl<'s> Objects<'s> {
+impl<'s> ObjectCollector<'s> {
     pub(super) fn new(package: &'s str, module: &'s str, distinct: bool) -> Self {
         let (named, positions, children) = Default::default();
         Self { package, module, distinct, named, positions, children }
     }
 
     /// Visits the properties of the type named `parent`.
-    pub(super) fn visit(&mut self, parent: &str, fields: impl Iterator<Item = &'s Field>, docs: Docs<'s>, side: Side) {
-        self.visit_children(&mut parent.to_owned(), &children(fields, docs), side);
+    pub(super) fn visit(
+        &mut self,
+        parent: &str,
+        fields: impl Iterator<Item = &'s Field>,
+        docs: DocSource<'s>,
+        side: Direction,
+    ) {
+        self.visit_children(&mut parent.to_owned(), &child_objects(fields, docs), side);
     }
 
     /// Visits a property's shape. An object gets the type name `name`.
-    pub(super) fn visit_shape(&mut self, name: &str, shape: &'s Shape, docs: Docs<'s>, side: Side) {
+    pub(super) fn visit_shape(&mut self, name: &str, shape: &'s Shape, docs: DocSource<'s>, side: Direction) {
         if let Some(table) = nested_table(shape) {
             self.visit_object(&mut name.to_owned(), table, docs, side);
         }
     }
 
-    fn visit_children(&mut self, name: &mut String, children: &[Child<'s>], side: Side) {
+    fn visit_children(&mut self, name: &mut String, children: &[ChildObject<'s>], side: Direction) {
         let length = name.len();
         for child in children {
             name.push_str(&child.suffix);
@@ -83,24 +89,24 @@ impl<'s> Objects<'s> {
         }
     }
 
-    fn visit_object(&mut self, name: &mut String, table: &'s ObjectNames, docs: Docs<'s>, side: Side) {
-        let children = Rc::clone(self.children.entry(table).or_insert_with(|| children(table.fields(), docs)));
+    fn visit_object(&mut self, name: &mut String, table: &'s ObjectNames, docs: DocSource<'s>, side: Direction) {
+        let children = Rc::clone(self.children.entry(table).or_insert_with(|| child_objects(table.fields(), docs)));
         let token = OnceCell::new();
-        self.declare(name, Object { table, docs, children: Rc::clone(&children), side, other_side: None, token });
+        self.declare(name, ObjectEntry { table, docs, children: Rc::clone(&children), side, other_side: None, token });
         self.visit_children(name, &children, side);
     }
 
-    fn declare(&mut self, name: &str, object: Object<'s>) {
+    fn declare(&mut self, name: &str, object: ObjectEntry<'s>) {
         let Some((_, objects)) = self.positions.get(name).and_then(|position| self.named.get_mut(*position)) else {
             let name: Rc<str> = name.into();
             self.positions.insert(Rc::clone(&name), self.named.len());
             self.named.push((name, vec![object]));
             return;
         };
-        match objects.iter_mut().find(|known| !self.distinct || known.has(object.table)) {
+        match objects.iter_mut().find(|known| !self.distinct || known.has_table(object.table)) {
             Some(known) => {
                 let other_side = if known.side == object.side { known.other_side } else { Some(known.table) };
-                *known = Object { other_side, ..object };
+                *known = ObjectEntry { other_side, ..object };
             }
             None => objects.push(object),
         }
@@ -111,14 +117,14 @@ impl<'s> Objects<'s> {
     pub(super) fn token(&self, name: &str, table: &ObjectNames) -> Rc<str> {
         let objects = self.positions.get(name).and_then(|position| self.named.get(*position));
         let mut ranked = objects.into_iter().flat_map(|(_, objects)| objects.iter().rev().enumerate());
-        match ranked.find(|(_, object)| object.has(table)) {
-            Some((rank, object)) => self.ranked_token(name, rank, object),
+        match ranked.find(|(_, object)| object.has_table(table)) {
+            Some((rank, object)) => self.numbered_token(name, rank, object),
             None => type_token(self.package, self.module, name).into(),
         }
     }
 
     /// Adds the same suffix as for components: none for the first, then `V2` and so on.
-    fn ranked_token(&self, name: &str, rank: usize, object: &Object<'_>) -> Rc<str> {
+    fn numbered_token(&self, name: &str, rank: usize, object: &ObjectEntry<'_>) -> Rc<str> {
         let token = |name: &str| type_token(self.package, self.module, name).into();
         Rc::clone(
             object.token.get_or_init(|| if rank == 0 { token(name) } else { token(&format!("{name}V{}", rank + 1)) }),
@@ -127,35 +133,35 @@ impl<'s> Objects<'s> {
 
     /// All types, each with its unnumbered name and its token. Numbered types come first, so that a type whose own name
     /// ends in `V2` replaces a numbered one in a map.
-    pub(super) fn types(&self) -> impl Iterator<Item = (&str, Rc<str>, &Object<'s>)> {
+    pub(super) fn types(&self) -> impl Iterator<Item = (&str, Rc<str>, &ObjectEntry<'s>)> {
         let ranked = self.named.iter().flat_map(|(name, objects)| {
             objects.iter().rev().enumerate().map(move |(rank, object)| (rank, &**name, object))
         });
         let ordered = ranked.clone().filter(|(rank, ..)| *rank > 0).chain(ranked.filter(|(rank, ..)| *rank == 0));
-        ordered.map(|(rank, name, object)| (name, self.ranked_token(name, rank, object), object))
+        ordered.map(|(rank, name, object)| (name, self.numbered_token(name, rank, object), object))
     }
 }
 
-impl Object<'_> {
-    fn has(&self, table: &ObjectNames) -> bool {
+impl ObjectEntry<'_> {
+    fn has_table(&self, table: &ObjectNames) -> bool {
         ptr::eq(self.table, table) || self.table == table
     }
 
     /// Objects with the same key have the same definition, apart from the tokens that they refer to.
-    pub(super) fn definition_key(&self) -> (*const ObjectNames, Side, Option<*const ObjectNames>) {
+    pub(super) fn definition_key(&self) -> (*const ObjectNames, Direction, Option<*const ObjectNames>) {
         (self.table, self.side, self.other_side.map(ptr::from_ref))
     }
 
     /// The required properties, sorted by Terraform name.
-    pub(super) fn required(&self) -> Vec<String> {
+    pub(super) fn required_properties(&self) -> Vec<String> {
         required_names(self.table, self.side).map(str::to_owned).collect()
     }
 
     /// The TypeScript override for the other side, if its required properties differ.
-    pub(super) fn language(&self) -> Option<Value> {
+    pub(super) fn language_override(&self) -> Option<Value> {
         let (key, side) = match self.side {
-            Side::Input => ("requiredOutputs", Side::Output),
-            Side::Output => ("requiredInputs", Side::Input),
+            Direction::Input => ("requiredOutputs", Direction::Output),
+            Direction::Output => ("requiredInputs", Direction::Input),
         };
         let mut own: Vec<_> = required_names(self.table, self.side).collect();
         let mut other: Vec<_> = self.other_side.into_iter().flat_map(|table| required_names(table, side)).collect();
@@ -165,15 +171,15 @@ impl Object<'_> {
     }
 }
 
-fn required_names(table: &ObjectNames, side: Side) -> impl Iterator<Item = &str> {
+fn required_names(table: &ObjectNames, side: Direction) -> impl Iterator<Item = &str> {
     table.fields().filter(move |field| !is_optional(field, side)).map(|field| &*field.pulumi)
 }
 
-fn children<'s>(fields: impl Iterator<Item = &'s Field>, docs: Docs<'s>) -> Rc<[Child<'s>]> {
+fn child_objects<'s>(fields: impl Iterator<Item = &'s Field>, docs: DocSource<'s>) -> Rc<[ChildObject<'s>]> {
     let child = |field: &'s Field| {
         let table = nested_table(&field.shape)?;
         let docs = docs.find(&field.terraform).inside;
-        Some(Child { property: &field.pulumi, suffix: nested_type_name("", field), table, docs })
+        Some(ChildObject { property: &field.pulumi, suffix: nested_type_name("", field), table, docs })
     };
     fields.filter_map(child).collect()
 }
@@ -187,11 +193,11 @@ pub(super) fn nested_table(shape: &Shape) -> Option<&ObjectNames> {
 }
 
 /// Whether a property may be missing.
-pub(super) fn is_optional(field: &Field, side: Side) -> bool {
+pub(super) fn is_optional(field: &Field, side: Direction) -> bool {
     let autonamed = field.is_autonamed();
     match side {
-        Side::Input => field.optional || field.computed || autonamed,
-        Side::Output => field.optional && !field.computed && !autonamed,
+        Direction::Input => field.optional || field.computed || autonamed,
+        Direction::Output => field.optional && !field.computed && !autonamed,
     }
 }
 

@@ -7,24 +7,24 @@ use std::sync::Arc;
 use rustc_hash::FxHashMap;
 
 use super::fields::function_type_name;
+use super::markdown;
 use super::naming::type_token;
-use super::references::References;
-use super::template::{Definition, NamedType, Types};
-use super::text;
-use super::types::{Child, Object, Objects, Side, is_optional, nested_type_name, pulumi_shape};
+use super::references::ReferenceRewriter;
+use super::template::{NamedType, TypeDefinition, TypeMap};
+use super::types::{ChildObject, Direction, ObjectCollector, ObjectEntry, is_optional, nested_type_name, pulumi_shape};
 use super::{Repair, Repairs};
 use crate::error::SchemaError;
 use crate::names::{Field, ObjectNames, Shape};
-use crate::package::docs::{Docs, Entry};
+use crate::package::docs::{DocSource, FieldDocs};
 use crate::package::spec::{ObjectTypeSpec, Properties, PropertySpec, TypeSpec};
 
 /// The settings for writing a component.
 #[derive(Clone, Copy)]
-pub(super) struct Context<'c> {
+pub(super) struct WriterContext<'c> {
     pub(super) package: &'c str,
     /// The SDK module of the component that is being written.
     pub(super) module: &'c str,
-    pub(super) references: &'c References,
+    pub(super) references: &'c ReferenceRewriter,
     pub(super) repairs: &'c Repairs,
 }
 
@@ -40,44 +40,46 @@ pub(super) enum PropertyLocation {
 }
 
 /// Writes properties and types of one module.
-pub(super) struct Writer<'s> {
-    context: Context<'s>,
-    pub(super) objects: Objects<'s>,
+pub(super) struct ModuleWriter<'s> {
+    context: WriterContext<'s>,
+    pub(super) objects: ObjectCollector<'s>,
 }
 
-impl Context<'_> {
+impl WriterContext<'_> {
     /// Cleans up a description.
-    pub(super) fn describe(self, text: &str) -> String {
-        text::clean(text, self.references)
+    pub(super) fn format_description(self, text: &str) -> String {
+        markdown::clean_description(text, self.references)
     }
 
     /// Formats a deprecation message. Pulumi prints these verbatim, so they cannot have the markup of descriptions.
-    pub(super) fn deprecation(self, text: Option<&str>) -> Option<String> {
+    pub(super) fn format_deprecation(self, text: Option<&str>) -> Option<String> {
         let own_words = text.filter(|text| !text.is_empty() && self.repairs.contains(Repair::Deprecations));
-        text.map(|_| own_words.map_or_else(|| "Deprecated".to_owned(), |text| text::clean_plain(text, self.references)))
+        text.map(|_| {
+            own_words.map_or_else(|| "Deprecated".to_owned(), |text| markdown::clean_plain_text(text, self.references))
+        })
     }
 
-    pub(super) fn property(
+    pub(super) fn property_spec(
         self,
         field: &Field,
-        entry: &Entry<'_>,
+        entry: &FieldDocs<'_>,
         place: PropertyLocation,
         ty: TypeSpec,
     ) -> PropertySpec {
-        const WRITE_ONLY: &str = "**NOTE:** This field is write-only and its value will not be updated in state as part of read operations.\n";
+        const WRITE_ONLY_NOTE: &str = "**NOTE:** This field is write-only and its value will not be updated in state as part of read operations.\n";
         let described = place != PropertyLocation::DataSource || self.repairs.contains(Repair::Descriptions);
-        let mut description = if described { self.describe(&entry.description.text) } else { String::new() };
+        let mut description = if described { self.format_description(&entry.description.text) } else { String::new() };
         if field.write_only {
-            description.insert_str(0, WRITE_ONLY);
+            description.insert_str(0, WRITE_ONLY_NOTE);
         }
         PropertySpec {
             ty,
             description: if place == PropertyLocation::Nested {
-                text::terminate_lines(&description)
+                markdown::terminate_lines(&description)
             } else {
                 description
             },
-            deprecation_message: self.deprecation(entry.deprecation),
+            deprecation_message: self.format_deprecation(entry.deprecation),
             secret: field.sensitive,
             will_replace_on_changes: false,
             default: None,
@@ -86,16 +88,16 @@ impl Context<'_> {
     }
 
     /// The type of a shape. `token` names the object inside it.
-    pub(super) fn ty(self, shape: &Shape, token: &impl Fn(&ObjectNames) -> Rc<str>) -> TypeSpec {
+    pub(super) fn type_spec(self, shape: &Shape, token: &impl Fn(&ObjectNames) -> Rc<str>) -> TypeSpec {
         match shape {
             Shape::String => TypeSpec::string(),
             Shape::Number => TypeSpec::number(),
             Shape::Bool => TypeSpec::boolean(),
             Shape::Dynamic => TypeSpec::any(),
-            Shape::List(element) | Shape::Set(element) => TypeSpec::array(self.ty(element, token)),
+            Shape::List(element) | Shape::Set(element) => TypeSpec::array(self.type_spec(element, token)),
             Shape::Map(element) => match &**element {
                 Shape::Dynamic if !self.repairs.contains(Repair::DynamicMaps) => TypeSpec::map(TypeSpec::string()),
-                element => TypeSpec::map(self.ty(element, token)),
+                element => TypeSpec::map(self.type_spec(element, token)),
             },
             Shape::Object(table) => TypeSpec::named(&token(table)),
             Shape::Tuple(_) => TypeSpec::array(TypeSpec::any()),
@@ -105,21 +107,22 @@ impl Context<'_> {
     fn properties<'f>(
         self,
         fields: impl Iterator<Item = &'f Field>,
-        docs: Docs<'_>,
+        docs: DocSource<'_>,
         place: PropertyLocation,
         token: impl Fn(&Field, &ObjectNames) -> Rc<str>,
     ) -> Properties {
         let property = |field: &Field| {
-            let ty = self.ty(pulumi_shape(field), &|table| token(field, table));
-            (field.pulumi.to_string(), self.property(field, &docs.find(&field.terraform), place, ty))
+            let ty = self.type_spec(pulumi_shape(field), &|table| token(field, table));
+            (field.pulumi.to_string(), self.property_spec(field, &docs.find(&field.terraform), place, ty))
         };
         fields.map(property).collect()
     }
 }
 
-impl<'s> Writer<'s> {
-    pub(super) fn new(context: Context<'s>) -> Self {
-        let objects = Objects::new(context.package, context.module, context.repairs.contains(Repair::DistinctTypes));
+impl<'s> ModuleWriter<'s> {
+    pub(super) fn new(context: WriterContext<'s>) -> Self {
+        let objects =
+            ObjectCollector::new(context.package, context.module, context.repairs.contains(Repair::DistinctTypes));
         Self { context, objects }
     }
 
@@ -128,7 +131,7 @@ impl<'s> Writer<'s> {
         &self,
         parent: &str,
         fields: &ObjectNames,
-        docs: Docs<'_>,
+        docs: DocSource<'_>,
         place: PropertyLocation,
         keep: impl Fn(&Field) -> bool,
     ) -> Properties {
@@ -138,11 +141,11 @@ impl<'s> Writer<'s> {
     }
 
     /// The named types of the module.
-    pub(super) fn types(&self) -> Types<Definition> {
+    pub(super) fn types(&self) -> TypeMap<TypeDefinition> {
         let mut definitions = FxHashMap::default();
         let types = self.objects.types().map(|(name, token, object)| {
             let (definition, children) =
-                definitions.entry(object.definition_key()).or_insert_with(|| self.define(object));
+                definitions.entry(object.definition_key()).or_insert_with(|| self.build_definition(object));
             let references =
                 children.iter().map(|child| self.objects.token(&[name, &child.suffix].concat(), child.table));
             (token, NamedType { definition: Rc::clone(definition), references: references.collect() })
@@ -151,7 +154,7 @@ impl<'s> Writer<'s> {
     }
 
     /// An object's definition, and the children that it refers to in property order.
-    fn define<'o>(&self, object: &'o Object<'s>) -> (Rc<Definition>, Vec<&'o Child<'s>>) {
+    fn build_definition<'o>(&self, object: &'o ObjectEntry<'s>) -> (Rc<TypeDefinition>, Vec<&'o ChildObject<'s>>) {
         let spec = ObjectTypeSpec {
             properties: self.context.properties(
                 object.table.fields(),
@@ -159,50 +162,50 @@ impl<'s> Writer<'s> {
                 PropertyLocation::Nested,
                 |_, _| Rc::default(),
             ),
-            required: object.required(),
-            language: object.language(),
+            required: object.required_properties(),
+            language: object.language_override(),
             ..ObjectTypeSpec::default()
         };
         // Without the `property-names` repair, fields can share a property name. The last one defines the property.
         let children: BTreeMap<_, _> = object.children.iter().map(|child| (child.property, child)).collect();
         let referring = spec.properties.iter().filter(|(_, property)| has_reference(&property.ty));
         let children = referring.filter_map(|(name, _)| children.get(name.as_str()).copied()).collect();
-        (Rc::new(Definition::new(spec)), children)
+        (Rc::new(TypeDefinition::new(spec)), children)
     }
 }
 
 fn has_reference(ty: &TypeSpec) -> bool {
-    ty.token().is_some() || ty.parts().any(has_reference)
+    ty.token().is_some() || ty.children().any(has_reference)
 }
 
 /// The required properties, sorted by Terraform name.
-pub(super) fn required(fields: &ObjectNames, side: Side, keep: impl Fn(&Field) -> bool) -> Vec<String> {
+pub(super) fn required_properties(fields: &ObjectNames, side: Direction, keep: impl Fn(&Field) -> bool) -> Vec<String> {
     let kept = fields.fields().filter(|field| keep(field) && !is_optional(field, side));
     kept.map(|field| field.pulumi.to_string()).collect()
 }
 
 /// The types of a function. Unlike resource types, array element types keep the plural name.
-pub(super) struct FunctionTypes<'c> {
-    pub(super) context: Context<'c>,
-    pub(super) types: Types<Definition>,
+pub(super) struct FunctionTypeWriter<'c> {
+    pub(super) context: WriterContext<'c>,
+    pub(super) types: TypeMap<TypeDefinition>,
 }
 
-impl FunctionTypes<'_> {
-    pub(super) fn ty(&mut self, name: &str, shape: &Shape) -> Result<TypeSpec, SchemaError> {
+impl FunctionTypeWriter<'_> {
+    pub(super) fn type_spec(&mut self, name: &str, shape: &Shape) -> Result<TypeSpec, SchemaError> {
         Ok(match shape {
             Shape::String => TypeSpec::string(),
             Shape::Number => TypeSpec::number(),
             Shape::Bool => TypeSpec::boolean(),
             Shape::Dynamic => TypeSpec::any(),
-            Shape::List(element) | Shape::Set(element) => TypeSpec::array(self.ty(name, element)?),
-            Shape::Map(element) => TypeSpec::map(self.ty(name, element)?),
+            Shape::List(element) | Shape::Set(element) => TypeSpec::array(self.type_spec(name, element)?),
+            Shape::Map(element) => TypeSpec::map(self.type_spec(name, element)?),
             Shape::Tuple(_) => TypeSpec::array(TypeSpec::any()),
-            Shape::Object(table) => self.named(name, table)?,
+            Shape::Object(table) => self.add_named_type(name, table)?,
         })
     }
 
-    fn named(&mut self, name: &str, table: &Arc<ObjectNames>) -> Result<TypeSpec, SchemaError> {
-        let object = self.object(name, table)?;
+    fn add_named_type(&mut self, name: &str, table: &Arc<ObjectNames>) -> Result<TypeSpec, SchemaError> {
+        let object = self.object_spec(name, table)?;
         let token = type_token(self.context.package, self.context.module, name);
         let reference = TypeSpec::named(&token);
         match self.types.insert(token.as_str().into(), object.into()) {
@@ -215,10 +218,10 @@ impl FunctionTypes<'_> {
     }
 
     /// An inline object type named `name`, which has no token.
-    pub(super) fn object(&mut self, name: &str, table: &ObjectNames) -> Result<ObjectTypeSpec, SchemaError> {
+    pub(super) fn object_spec(&mut self, name: &str, table: &ObjectNames) -> Result<ObjectTypeSpec, SchemaError> {
         let mut object = ObjectTypeSpec::default();
         for field in table.fields() {
-            let ty = self.ty(&function_type_name(name, &field.pulumi), &field.shape)?;
+            let ty = self.type_spec(&function_type_name(name, &field.pulumi), &field.shape)?;
             object.properties.insert(field.pulumi.to_string(), PropertySpec { ty, ..PropertySpec::default() });
             if !field.optional {
                 object.required.push(field.pulumi.to_string());

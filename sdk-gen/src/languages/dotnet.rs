@@ -14,16 +14,16 @@ use crate::package::spec::{
 };
 
 /// The lookup method of every resource class.
-const GET: &str = "Get";
+const GET_METHOD: &str = "Get";
 
 /// The empty instance of every arguments class.
-const EMPTY: &str = "Empty";
+const EMPTY_MEMBER: &str = "Empty";
 
 /// Adds a .NET name override to each property that would collide.
 pub(crate) fn rename_members(spec: &mut PackageSpec) {
-    rename(&mut spec.config.variables, &["Config".to_owned()]);
-    rename(&mut spec.provider.properties, &["Provider".to_owned()]);
-    rename(&mut spec.provider.input_properties, &["ProviderArgs".to_owned(), EMPTY.to_owned()]);
+    rename_conflicts(&mut spec.config.variables, &["Config".to_owned()]);
+    rename_conflicts(&mut spec.provider.properties, &["Provider".to_owned()]);
+    rename_conflicts(&mut spec.provider.input_properties, &["ProviderArgs".to_owned(), EMPTY_MEMBER.to_owned()]);
     spec.resources.iter_mut().for_each(|(token, resource)| rename_in_resource(token, resource));
     spec.functions.iter_mut().for_each(|(token, function)| rename_in_function(token, function));
     for (token, ty) in &mut spec.types {
@@ -35,20 +35,23 @@ pub(crate) fn rename_members(spec: &mut PackageSpec) {
 
 pub(crate) fn rename_in_resource(token: &str, resource: &mut ResourceSpec) {
     let name = capitalize(last_segment(token));
-    rename(&mut resource.properties, &[name.clone(), GET.to_owned()]);
-    rename(&mut resource.input_properties, &[format!("{name}Args"), EMPTY.to_owned()]);
+    rename_conflicts(&mut resource.properties, &[name.clone(), GET_METHOD.to_owned()]);
+    rename_conflicts(&mut resource.input_properties, &[format!("{name}Args"), EMPTY_MEMBER.to_owned()]);
     if let Some(state) = &mut resource.state_inputs {
-        rename(&mut state.properties, &[format!("{name}State"), EMPTY.to_owned()]);
+        rename_conflicts(&mut state.properties, &[format!("{name}State"), EMPTY_MEMBER.to_owned()]);
     }
 }
 
 pub(crate) fn rename_in_function(token: &str, function: &mut FunctionSpec) {
     let name = capitalize(last_segment(token));
     if let Some(inputs) = &mut function.inputs {
-        rename(&mut inputs.properties, &[format!("{name}Args"), format!("{name}InvokeArgs"), EMPTY.to_owned()]);
+        rename_conflicts(
+            &mut inputs.properties,
+            &[format!("{name}Args"), format!("{name}InvokeArgs"), EMPTY_MEMBER.to_owned()],
+        );
     }
     if let Some(ReturnSpec::Object(outputs)) = &mut function.outputs {
-        rename(&mut outputs.properties, &[format!("{name}Result")]);
+        rename_conflicts(&mut outputs.properties, &[format!("{name}Result")]);
     }
 }
 
@@ -56,31 +59,31 @@ pub(crate) fn rename_in_type(token: &str, object: &mut ObjectTypeSpec) {
     // One type generates several classes: inputs, lookup state, outputs and function results.
     let name = capitalize(last_segment(token));
     let mut taken: Vec<String> = ["Args", "GetArgs", "InputArgs", "Result"].map(|end| format!("{name}{end}")).into();
-    taken.extend([name, EMPTY.to_owned()]);
-    rename(&mut object.properties, &taken);
+    taken.extend([name, EMPTY_MEMBER.to_owned()]);
+    rename_conflicts(&mut object.properties, &taken);
 }
 
 /// A quick check for [`rename_in_type`], which changes nothing if this returns false.
 pub(crate) fn may_rename_in_type(token: &str, object: &ObjectTypeSpec) -> bool {
     let class = capitalize(last_segment(token));
-    object.properties.keys().any(|name| member_starts_with(name, &class) || member_starts_with(name, EMPTY))
+    object.properties.keys().any(|name| member_starts_with(name, &class) || member_starts_with(name, EMPTY_MEMBER))
 }
 
-/// Compares the [`member`] name, without allocating in the common case.
+/// Compares the [`member_name`] name, without allocating in the common case.
 fn member_starts_with(name: &str, prefix: &str) -> bool {
     let differs =
         name.starts_with(|first: char| first.is_ascii_alphabetic() && !prefix.starts_with(first.to_ascii_uppercase()));
-    prefix.is_empty() || (!differs && member(name).starts_with(prefix))
+    prefix.is_empty() || (!differs && member_name(name).starts_with(prefix))
 }
 
 /// Renames the properties of a class whose built-in members are `taken`.
-fn rename(properties: &mut Properties, taken: &[String]) {
+fn rename_conflicts(properties: &mut Properties, taken: &[String]) {
     if !properties.keys().any(|name| taken.iter().any(|taken| member_starts_with(name, taken))) {
         return;
     }
-    let members: BTreeSet<String> = properties.keys().map(|name| member(name)).collect();
+    let members: BTreeSet<String> = properties.keys().map(|name| member_name(name)).collect();
     for (name, property) in properties.iter_mut() {
-        let plain = member(name);
+        let plain = member_name(name);
         if !taken.contains(&plain) {
             continue;
         }
@@ -93,6 +96,6 @@ fn rename(properties: &mut Properties, taken: &[String]) {
 }
 
 /// The generator's default member name; see its `computePropertyNames`.
-fn member(name: &str) -> String {
+fn member_name(name: &str) -> String {
     name.split('-').map(capitalize).collect()
 }

@@ -13,19 +13,19 @@
 //! | [`HelperClasses`] | all: a component collides with another's arguments class | the generators | native: an error |
 //! | [`is_keyword`] | TypeScript, Go, .NET, Java: a positional parameter is a keyword | language specifications | the function takes an object |
 //! | [`dotnet`] | .NET: a member collides with its class or another member | CS0542, CS0102 | .NET name override |
-//! | [`namespaces`] | .NET: the namespace collides with a `Pulumi` class | the SDK | .NET namespace override |
+//! | [`dotnet_namespace_override`] | .NET: the namespace collides with a `Pulumi` class | the SDK | .NET namespace override |
 //! | [`go_import_path`] | Go: `package import` | the Go specification; `goPackage` only drops dashes | native: Go package override |
 //!
 //! This crate's tests check the .NET and Java rules without compiling the generated SDKs.
 
 pub(crate) mod dotnet;
-mod helpers;
+mod helper_classes;
 pub(crate) mod python;
 pub(crate) mod unions;
 
 use serde_json::{Value, json};
 
-pub(crate) use helpers::HelperClasses;
+pub(crate) use helper_classes::HelperClasses;
 
 /// Whether every JavaScript object has this member. If a property redeclares it with another type, TypeScript rejects
 /// `{}`.
@@ -74,7 +74,7 @@ pub(crate) fn is_keyword(name: &str) -> bool {
 }
 
 /// Overrides the .NET namespace if the default collides with a class in `Pulumi`.
-pub(crate) fn namespaces(package: &str) -> Option<Value> {
+pub(crate) fn dotnet_namespace_override(package: &str) -> Option<Value> {
     const CLASSES: &str = "Alias Archive Asset Config Deployment Input Log Output Resource Stack Stash Union Urn";
     let name = dotnet_namespace(package);
     CLASSES.split_ascii_whitespace().any(|class| class == name).then(|| json!({package: format!("{name}Package")}))

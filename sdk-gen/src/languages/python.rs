@@ -26,11 +26,11 @@ const DICT_MEMBERS: [&str; 11] =
 const FUNCTION_BUILTINS: [&str; 7] = ["bool", "dict", "float", "int", "isinstance", "list", "str"];
 
 /// Modules that all classes use, as the generator imports them.
-const MODULES: [&str; 2] = ["_builtins", "_utilities"];
+const IMPORTED_MODULES: [&str; 2] = ["_builtins", "_utilities"];
 
 /// The module that constructors use for deprecation warnings. It is always reserved, so that deprecating one property
 /// never renames another.
-const WARNINGS: &str = "warnings";
+const WARNINGS_MODULE: &str = "warnings";
 
 /// The members of `CustomResource` and `ProviderResource` in `pulumi/resource.py`, except `id` and `urn`.
 const RESOURCE_MEMBERS: [&str; 5] = [
@@ -48,14 +48,14 @@ const CONSTRUCTOR_NAMES: [&str; 4] = ["isinstance", "opts", "resource_name", "su
 pub(crate) fn is_reserved_property(level: Level, name: &str) -> bool {
     let name = self::to_snake_case(name);
     let is_in = |names: &[&str]| names.contains(&name.as_str());
-    let is_used_by_resources = || name == WARNINGS || is_in(&CONSTRUCTOR_NAMES) || is_in(&RESOURCE_MEMBERS);
+    let is_used_by_resources = || name == WARNINGS_MODULE || is_in(&CONSTRUCTOR_NAMES) || is_in(&RESOURCE_MEMBERS);
     name == "str"
-        || is_in(&MODULES)
+        || is_in(&IMPORTED_MODULES)
         || match level {
             Level::Provider => is_used_by_resources(),
             Level::Resource | Level::Action => name == "exists" || is_used_by_resources(),
             Level::Function | Level::List => name == "opts" || is_in(&FUNCTION_BUILTINS),
-            Level::Nested => name == WARNINGS || is_in(&DICT_MEMBERS),
+            Level::Nested => name == WARNINGS_MODULE || is_in(&DICT_MEMBERS),
         }
 }
 

@@ -51,15 +51,15 @@ pub(crate) fn widen(spec: &mut PackageSpec) {
             Some(ReturnSpec::Object(object)) => {
                 widening.widen_properties(object.properties.values_mut(), Direction::Output)
             }
-            Some(ReturnSpec::Value(ty)) => widening.widen(ty, Direction::Output),
+            Some(ReturnSpec::Value(ty)) => widening.widen_type(ty, Direction::Output),
             None => {}
         }
     }
     for (token, ty) in &types {
         let way = if given.contains(token) { Direction::Input } else { Direction::Output };
-        spec.types.insert(token.clone(), widening.widen_complex(ty, way));
+        spec.types.insert(token.clone(), widening.widen_complex_type(ty, way));
         if let Some(twin) = widening.twins.get(token) {
-            spec.types.insert(twin.clone(), widening.widen_complex(ty, Direction::Output));
+            spec.types.insert(twin.clone(), widening.widen_complex_type(ty, Direction::Output));
         }
     }
 }
@@ -103,7 +103,7 @@ struct UnionWidener<'t> {
 }
 
 impl UnionWidener<'_> {
-    fn object(&self, ty: &TypeSpec) -> Option<&ObjectTypeSpec> {
+    fn resolve_object(&self, ty: &TypeSpec) -> Option<&ObjectTypeSpec> {
         match self.types.get(ty.token()?)? {
             ComplexTypeSpec::Object(object) => Some(object),
             ComplexTypeSpec::Enum(_) => None,
@@ -113,7 +113,7 @@ impl UnionWidener<'_> {
     fn reachable_tokens(&self, types: Vec<&TypeSpec>) -> BTreeSet<String> {
         let (mut reached, mut left) = (BTreeSet::new(), types);
         while let Some(ty) = left.pop() {
-            left.extend(ty.parts());
+            left.extend(ty.children());
             if let Some(token) = ty.token()
                 && self.types.contains_key(token)
                 && reached.insert(token.to_owned())
@@ -130,7 +130,7 @@ impl UnionWidener<'_> {
         let mut taken: BTreeSet<String> = self.types.keys().map(|token| token.to_lowercase()).collect();
         let differs = |token: &&String| {
             let inside = self.reachable_tokens(vec![&TypeSpec::named(token)]);
-            let objects = inside.iter().filter_map(|token| self.object(&TypeSpec::named(token)));
+            let objects = inside.iter().filter_map(|token| self.resolve_object(&TypeSpec::named(token)));
             let mut types = objects.flat_map(|object| object.properties.values()).map(|property| &property.ty);
             types.any(|ty| self.is_unsupported(ty, Direction::Output))
         };
@@ -146,26 +146,26 @@ impl UnionWidener<'_> {
 
     /// Whether Python fails on some values of this type, ignoring referenced types.
     fn is_unsupported(&self, ty: &TypeSpec, way: Direction) -> bool {
-        let is_object = |ty: &TypeSpec| ty.is_map() || self.object(ty).is_some();
+        let is_object = |ty: &TypeSpec| ty.is_map() || self.resolve_object(ty).is_some();
         ty.alternatives().iter().any(|one| one.is_array() || (way == Direction::Output && is_object(one)))
-            || ty.parts().any(|part| self.is_unsupported(part, way))
+            || ty.children().any(|part| self.is_unsupported(part, way))
     }
 
-    fn widen(&self, ty: &mut TypeSpec, way: Direction) {
+    fn widen_type(&self, ty: &mut TypeSpec, way: Direction) {
         if let (Direction::Output, Some(twin)) = (way, ty.token().and_then(|token| self.twins.get(token))) {
             *ty = TypeSpec::named(twin);
         }
         if !ty.alternatives().is_empty() && self.is_unsupported(ty, way) {
             *ty = TypeSpec::any();
         }
-        ty.parts_mut().for_each(|part| self.widen(part, way));
+        ty.children_mut().for_each(|part| self.widen_type(part, way));
     }
 
     fn widen_properties<'p>(&self, properties: impl Iterator<Item = &'p mut PropertySpec>, way: Direction) {
-        properties.for_each(|property| self.widen(&mut property.ty, way));
+        properties.for_each(|property| self.widen_type(&mut property.ty, way));
     }
 
-    fn widen_complex(&self, ty: &ComplexTypeSpec, way: Direction) -> ComplexTypeSpec {
+    fn widen_complex_type(&self, ty: &ComplexTypeSpec, way: Direction) -> ComplexTypeSpec {
         let mut ty = ty.clone();
         if let ComplexTypeSpec::Object(object) = &mut ty {
             self.widen_properties(object.properties.values_mut(), way);

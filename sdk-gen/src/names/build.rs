@@ -17,7 +17,7 @@ use crate::native::{self, ComponentKind, Level};
 /// The table of the provider's configuration.
 pub(crate) fn build_provider(schema: &Schema) -> Result<Arc<ObjectNames>, SchemaError> {
     let place = SchemaLocation { text: "provider configuration".to_owned(), level: Level::Provider, depth: 0 };
-    block(&schema.block, &place)
+    block_table(&schema.block, &place)
 }
 
 /// The tables of a component with a schema. `all` is the full provider schema.
@@ -29,10 +29,10 @@ pub(crate) fn build_component(
     all: &ProviderSchema,
 ) -> Result<Arc<ComponentNames>, SchemaError> {
     let place = SchemaLocation::root(kind, type_name);
-    let fields = block(&schema.block, &place)?;
+    let fields = block_table(&schema.block, &place)?;
     let id = if kind == ComponentKind::Resource { resource_id(&fields) } else { ResourceId::Absent };
     let returns = match kind {
-        ComponentKind::ListResource => Returns::Object(list_result(type_name, all, &place)?),
+        ComponentKind::ListResource => Returns::Object(list_result_table(type_name, all, &place)?),
         _ => Returns::Fields,
     };
     let (own, type_name) = (pulumi_only_inputs(kind), Arc::clone(type_name));
@@ -56,7 +56,7 @@ pub(crate) fn build_function(
     if let Some(rest) = &signature.variadic {
         fields.push(Field { optional: true, ..plain_field(&rest.name, &Type::list(rest.ty.clone()), &place)? });
     }
-    let returned = shape(&signature.returns, &place.child("result")?)?;
+    let returned = build_shape(&signature.returns, &place.child("result")?)?;
     let returns = match returned {
         Shape::Object(names) => Returns::Object(names),
         shape => {
@@ -66,7 +66,7 @@ pub(crate) fn build_function(
         }
     };
     let parameters = fields.iter().map(|field| Arc::clone(&field.terraform)).collect();
-    let (fields, own, type_name) = (table(fields, &place)?, pulumi_only_inputs(kind), Arc::clone(name));
+    let (fields, own, type_name) = (build_table(fields, &place)?, pulumi_only_inputs(kind), Arc::clone(name));
     let id = ResourceId::Absent;
     Ok(Arc::new(ComponentNames { kind, token, type_name, fields, own, parameters, returns, id }))
 }
@@ -88,7 +88,11 @@ pub(crate) fn pulumi_only_inputs(kind: ComponentKind) -> Arc<ObjectNames> {
 
 /// The result of a list resource. Each item has a display name, an identity if the resource has one, and optionally the
 /// full object.
-fn list_result(type_name: &str, all: &ProviderSchema, place: &SchemaLocation) -> Result<Arc<ObjectNames>, SchemaError> {
+fn list_result_table(
+    type_name: &str,
+    all: &ProviderSchema,
+    place: &SchemaLocation,
+) -> Result<Arc<ObjectNames>, SchemaError> {
     let place = SchemaLocation { level: Level::Nested, ..place.child("results")? };
     let found = |terraform: &str, pulumi: &str, shape: Shape| Field {
         computed: true,
@@ -96,10 +100,10 @@ fn list_result(type_name: &str, all: &ProviderSchema, place: &SchemaLocation) ->
     };
     let mut fields = vec![found("display_name", "displayName", Shape::String)];
     if let Some(identity) = all.identities.get(type_name) {
-        fields.push(found("identity", "identity", shape(&identity.implied_type(), &place.child("identity")?)?));
+        fields.push(found("identity", "identity", build_shape(&identity.implied_type(), &place.child("identity")?)?));
     }
     if let Some(resource) = all.resources.get(type_name) {
-        let object = Shape::Object(block(&resource.block, &place.child("resource")?)?);
+        let object = Shape::Object(block_table(&resource.block, &place.child("resource")?)?);
         // Only present with `includeResource`.
         fields.push(Field { computed: false, optional: true, ..found("resource", "resource", object) });
     }
@@ -141,25 +145,25 @@ impl SchemaLocation {
     }
 }
 
-fn block(block: &Block, place: &SchemaLocation) -> Result<Arc<ObjectNames>, SchemaError> {
-    let mut fields = attributes(&block.attributes, place)?;
+fn block_table(block: &Block, place: &SchemaLocation) -> Result<Arc<ObjectNames>, SchemaError> {
+    let mut fields = attribute_fields(&block.attributes, place)?;
     for nested in &block.blocks {
-        fields.push(nested_block(nested, place)?);
+        fields.push(nested_block_field(nested, place)?);
     }
-    table(fields, place)
+    build_table(fields, place)
 }
 
-fn attributes(attributes: &[Attribute], place: &SchemaLocation) -> Result<Vec<Field>, SchemaError> {
-    attributes.iter().map(|item| attribute(item, place)).collect()
+fn attribute_fields(attributes: &[Attribute], place: &SchemaLocation) -> Result<Vec<Field>, SchemaError> {
+    attributes.iter().map(|item| attribute_field(item, place)).collect()
 }
 
-fn attribute(attribute: &Attribute, place: &SchemaLocation) -> Result<Field, SchemaError> {
+fn attribute_field(attribute: &Attribute, place: &SchemaLocation) -> Result<Field, SchemaError> {
     let inside = place.child(&attribute.name)?;
     let (shape, source) = match &attribute.ty {
-        AttributeType::Plain(ty) => (shape(ty, &inside)?, Source::Attribute),
+        AttributeType::Plain(ty) => (build_shape(ty, &inside)?, Source::Attribute),
         AttributeType::Nested(nested) => {
-            let objects = table(attributes(&nested.attributes, &inside)?, &inside)?;
-            (wrap(nested.nesting, Shape::Object(objects)), Source::NestedAttribute(nested.nesting))
+            let objects = build_table(attribute_fields(&nested.attributes, &inside)?, &inside)?;
+            (apply_nesting(nested.nesting, Shape::Object(objects)), Source::NestedAttribute(nested.nesting))
         }
     };
     let ty = attribute.implied_type();
@@ -187,11 +191,11 @@ fn attribute(attribute: &Attribute, place: &SchemaLocation) -> Result<Field, Sch
     })
 }
 
-fn nested_block(nested: &NestedBlock, place: &SchemaLocation) -> Result<Field, SchemaError> {
-    let content = block(&nested.block, &place.child(&nested.name)?)?;
+fn nested_block_field(nested: &NestedBlock, place: &SchemaLocation) -> Result<Field, SchemaError> {
+    let content = block_table(&nested.block, &place.child(&nested.name)?)?;
     Ok(Field {
         ty: nested.implied_type(),
-        shape: wrap(nested.nesting, Shape::Object(content)),
+        shape: apply_nesting(nested.nesting, Shape::Object(content)),
         source: Source::Block(nested.nesting),
         required: nested.min_items > 0,
         optional: nested.min_items == 0,
@@ -202,37 +206,39 @@ fn nested_block(nested: &NestedBlock, place: &SchemaLocation) -> Result<Field, S
 
 /// A field of a plain type that is neither required nor optional yet.
 fn plain_field(name: &Arc<str>, ty: &Type, place: &SchemaLocation) -> Result<Field, SchemaError> {
-    let shape = shape(ty, &place.child(name)?)?;
+    let shape = build_shape(ty, &place.child(name)?)?;
     Ok(Field { ty: ty.without_optional(), shape, ..named_field(name, None, false, place)? })
 }
 
 /// The structure of a type.
-fn shape(ty: &Type, place: &SchemaLocation) -> Result<Shape, SchemaError> {
+fn build_shape(ty: &Type, place: &SchemaLocation) -> Result<Shape, SchemaError> {
     Ok(match ty {
         Type::String => Shape::String,
         Type::Number => Shape::Number,
         Type::Bool => Shape::Bool,
         Type::Dynamic => Shape::Dynamic,
-        Type::List(element) => Shape::List(Arc::new(shape(element, &place.child("*")?)?)),
-        Type::Set(element) => Shape::Set(Arc::new(shape(element, &place.child("*")?)?)),
-        Type::Map(element) => Shape::Map(Arc::new(shape(element, &place.child("*")?)?)),
+        Type::List(element) => Shape::List(Arc::new(build_shape(element, &place.child("*")?)?)),
+        Type::Set(element) => Shape::Set(Arc::new(build_shape(element, &place.child("*")?)?)),
+        Type::Map(element) => Shape::Map(Arc::new(build_shape(element, &place.child("*")?)?)),
         Type::Object(object) => {
             let members = object.attributes.iter().map(|(name, ty)| {
                 let optional = object.optional.contains(name);
                 Ok(Field { required: !optional, optional, ..plain_field(name, ty, place)? })
             });
-            Shape::Object(table(members.collect::<Result<_, _>>()?, place)?)
+            Shape::Object(build_table(members.collect::<Result<_, _>>()?, place)?)
         }
         Type::Tuple(elements) => {
-            let elements =
-                elements.iter().enumerate().map(|(index, element)| shape(element, &place.child(&index.to_string())?));
+            let elements = elements
+                .iter()
+                .enumerate()
+                .map(|(index, element)| build_shape(element, &place.child(&index.to_string())?));
             Shape::Tuple(elements.collect::<Result<_, _>>()?)
         }
     })
 }
 
 /// Wraps an object shape according to its nesting mode.
-pub(crate) fn wrap(nesting: Nesting, object: Shape) -> Shape {
+pub(crate) fn apply_nesting(nesting: Nesting, object: Shape) -> Shape {
     match nesting {
         Nesting::Single | Nesting::Group => object,
         Nesting::List => Shape::List(Arc::new(object)),
@@ -261,7 +267,7 @@ fn named_field(
         Some(name) => name,
         None => native::property_name(place.level, terraform).into(),
     };
-    if let Some(problem) = native::property_name_problem(&pulumi) {
+    if let Some(problem) = native::property_name_error(&pulumi) {
         return Err(SchemaError::InvalidName {
             place: place.text.clone(),
             attribute: terraform.to_string(),
@@ -275,7 +281,7 @@ fn named_field(
 }
 
 /// Sorts fields into a table and rejects duplicate names.
-fn table(mut fields: Vec<Field>, place: &SchemaLocation) -> Result<Arc<ObjectNames>, SchemaError> {
+fn build_table(mut fields: Vec<Field>, place: &SchemaLocation) -> Result<Arc<ObjectNames>, SchemaError> {
     fields.sort_by(|left, right| left.terraform.cmp(&right.terraform));
     ensure_unique(fields.iter(), "Terraform", place, |field| field.terraform.to_string())?;
     // Some SDK generators ignore case and non-alphanumeric characters.

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use denobridge_core::cty::Type;
 use denobridge_core::schema::{Annotations, Nesting};
 
-pub(crate) use build::{build_component, build_function, build_provider, pulumi_only_inputs, wrap};
+pub(crate) use build::{apply_nesting, build_component, build_function, build_provider, pulumi_only_inputs};
 pub(crate) use package::NameSource;
 pub use package::PackageNames;
 

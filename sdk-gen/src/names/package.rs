@@ -36,9 +36,9 @@ pub(crate) trait NameSource: Send + Sync + RefUnwindSafe {
     }
 }
 
-struct EagerNames(Vec<Arc<ComponentNames>>);
+struct EagerNameSource(Vec<Arc<ComponentNames>>);
 
-impl NameSource for EagerNames {
+impl NameSource for EagerNameSource {
     fn get(&self, index: usize) -> Result<Option<&Arc<ComponentNames>>, GenerateError> {
         Ok(self.0.get(index))
     }
@@ -46,7 +46,7 @@ impl NameSource for EagerNames {
 
 impl PackageNames {
     pub(crate) fn new(package: Arc<str>, provider: Arc<ObjectNames>, components: Vec<Arc<ComponentNames>>) -> Self {
-        let source = Arc::new(EagerNames(components));
+        let source = Arc::new(EagerNameSource(components));
         let listed = source.0.iter().map(|names| (names.kind, &names.type_name, &names.token));
         Self::with_source(package, provider, source.clone(), listed)
     }

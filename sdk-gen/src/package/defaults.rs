@@ -11,7 +11,7 @@ use super::spec::Properties;
 use crate::names::{Field, ObjectNames, Shape};
 
 /// Adds the defaults to inputs.
-pub(super) fn add(inputs: &mut Properties, fields: &ObjectNames) {
+pub(super) fn add_defaults(inputs: &mut Properties, fields: &ObjectNames) {
     for field in fields.properties().filter(|field| !field.sensitive) {
         if let (Some(default), Some(property)) = (field_default(field), inputs.get_mut(&*field.pulumi)) {
             property.default = Some(Box::new(default));
@@ -29,22 +29,22 @@ fn field_default(field: &Field) -> Option<Json> {
         return None;
     }
     match default.kind() {
-        ValueKind::String(text) => text.chars().all(needs_no_escape).then(|| json!(&**text)),
+        ValueKind::String(text) => text.chars().all(is_safe_char).then(|| json!(&**text)),
         ValueKind::Bool(value) => Some(json!(value)),
-        ValueKind::Number(exact) => number(exact, field.is_whole()),
+        ValueKind::Number(exact) => number_to_json(exact, field.is_whole()),
         _ => None,
     }
 }
 
 /// Pulumi's generators copy a default into source code, and not all of them escape it.
-fn needs_no_escape(character: char) -> bool {
+fn is_safe_char(character: char) -> bool {
     character == ' '
         || character.is_alphanumeric()
         || (character.is_ascii_punctuation() && !"'\"`\\$".contains(character))
 }
 
 /// Whole numbers are 32 bits wide in some languages; all others are doubles, which this one has to be when it is written.
-fn number(exact: &Number, is_whole: bool) -> Option<Json> {
+fn number_to_json(exact: &Number, is_whole: bool) -> Option<Json> {
     if is_whole {
         return exact.to_string().parse::<i32>().ok().map(Json::from);
     }

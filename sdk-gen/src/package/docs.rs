@@ -6,7 +6,7 @@ use denobridge_core::schema::{Attribute, AttributeType, Block, Description};
 
 /// The part of the schema that documents one object level.
 #[derive(Clone, Copy)]
-pub(crate) enum Docs<'s> {
+pub(crate) enum DocSource<'s> {
     /// The attributes and nested blocks of a block.
     Block(&'s Block),
     /// Nested attributes.
@@ -16,20 +16,20 @@ pub(crate) enum Docs<'s> {
 }
 
 /// The documentation of an attribute or block and of its children.
-pub(crate) struct Entry<'s> {
+pub(crate) struct FieldDocs<'s> {
     pub(crate) description: Cow<'s, Description>,
     /// The provider's deprecation message, which can be empty.
     pub(crate) deprecation: Option<&'s str>,
-    pub(crate) inside: Docs<'s>,
+    pub(crate) inside: DocSource<'s>,
 }
 
-impl<'s> Docs<'s> {
+impl<'s> DocSource<'s> {
     /// Looks up the documentation of an attribute or block by Terraform name.
-    pub(crate) fn find(self, name: &str) -> Entry<'s> {
+    pub(crate) fn find(self, name: &str) -> FieldDocs<'s> {
         let attributes = match self {
             Self::Block(block) => &block.attributes,
             Self::Attributes(attributes) => attributes,
-            Self::None => return Entry::empty(),
+            Self::None => return FieldDocs::empty(),
         };
         if let Some(attribute) = attributes.iter().find(|attribute| &*attribute.name == name) {
             let inside = match &attribute.ty {
@@ -37,31 +37,31 @@ impl<'s> Docs<'s> {
                 AttributeType::Nested(nested) => Self::Attributes(&nested.attributes),
             };
             let description = Cow::Borrowed(&attribute.description);
-            return Entry { description, deprecation: attribute.deprecation.as_deref(), inside };
+            return FieldDocs { description, deprecation: attribute.deprecation.as_deref(), inside };
         }
         match self {
-            Self::Block(block) if let Some(nested) = block.nested_block(name) => Entry {
+            Self::Block(block) if let Some(nested) = block.nested_block(name) => FieldDocs {
                 description: Cow::Borrowed(&nested.block.description),
                 deprecation: nested.block.deprecation.as_deref(),
                 inside: Self::Block(&nested.block),
             },
-            _ => Entry::empty(),
+            _ => FieldDocs::empty(),
         }
     }
 }
 
-impl Entry<'_> {
+impl FieldDocs<'_> {
     fn empty() -> Self {
-        Self { description: Cow::default(), deprecation: None, inside: Docs::None }
+        Self { description: Cow::default(), deprecation: None, inside: DocSource::None }
     }
 }
 
 /// The text of a description.
-pub(crate) fn description(description: &Description) -> String {
+pub(crate) fn description_text(description: &Description) -> String {
     description.text.trim_end().to_owned()
 }
 
 /// The message of a deprecation. An empty message would mean "not deprecated" to Pulumi.
-pub(crate) fn deprecation(message: Option<&str>) -> Option<String> {
+pub(crate) fn deprecation_message(message: Option<&str>) -> Option<String> {
     message.map(|text| if text.is_empty() { "Deprecated".to_owned() } else { text.to_owned() })
 }

@@ -53,7 +53,7 @@ pub enum ElementType {
     Union(Vec<Type>),
 }
 
-type Types = BTreeMap<String, ComplexTypeSpec>;
+type TypeMap = BTreeMap<String, ComplexTypeSpec>;
 
 /// The direction in which a property's values travel.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -65,7 +65,7 @@ enum Direction {
 }
 
 /// Replaces the plain element types in `spec`.
-pub(super) fn refine(spec: &mut PackageSpec, names: &PackageNames, elements: &Refinements) {
+pub(super) fn refine_element_types(spec: &mut PackageSpec, names: &PackageNames, elements: &Refinements) {
     let provider = native::token(&spec.name, "Provider");
     for collection in &elements.provider {
         refine_collection(spec, &provider, &names.provider, collection, elements.style);
@@ -105,14 +105,14 @@ fn refine_collection(
                 } else if is_open {
                     *element = TypeSpec::one_of([ty.clone(), TypeSpec::named(&token)]);
                 }
-                types.insert(token.clone(), ComplexTypeSpec::Enum(EnumTypeSpec { ty, values: members(values) }));
+                types.insert(token.clone(), ComplexTypeSpec::Enum(EnumTypeSpec { ty, values: enum_members(values) }));
             }
             ElementType::Enum(_) => {}
             ElementType::Union(types) => {
                 // Narrowing an output breaks TypeScript programs, and a single alternative changes the type in Go.
                 let is_compatible = is_open && direction == Direction::Input && types.len() > 1;
                 let union = TypeSpec::one_of(types.iter().map(verbatim_type));
-                if (collection.exact || is_compatible) && works_in_python(&union, direction) {
+                if (collection.exact || is_compatible) && is_python_compatible(&union, direction) {
                     *element = union;
                 }
             }
@@ -122,7 +122,7 @@ fn refine_collection(
 }
 
 /// See [`crate::languages::unions`].
-fn works_in_python(union: &TypeSpec, direction: Direction) -> bool {
+fn is_python_compatible(union: &TypeSpec, direction: Direction) -> bool {
     !union.alternatives().iter().any(|ty| ty.is_array() || (ty.is_map() && direction != Direction::Input))
 }
 
@@ -155,7 +155,7 @@ fn root_properties<'s>(spec: &'s mut PackageSpec, owner: &str, direction: Direct
 }
 
 /// The innermost element type of the property at `path`.
-fn find_element<'s>(root: &'s mut Properties, types: &'s mut Types, path: &[&str]) -> Option<&'s mut TypeSpec> {
+fn find_element<'s>(root: &'s mut Properties, types: &'s mut TypeMap, path: &[&str]) -> Option<&'s mut TypeSpec> {
     let (name, parents) = path.split_last()?;
     let properties = if parents.is_empty() {
         root
@@ -164,11 +164,11 @@ fn find_element<'s>(root: &'s mut Properties, types: &'s mut Types, path: &[&str
         let ComplexTypeSpec::Object(object) = types.get_mut(&token)? else { return None };
         &mut object.properties
     };
-    innermost(&mut properties.get_mut(*name)?.ty)
+    innermost_type(&mut properties.get_mut(*name)?.ty)
 }
 
-fn innermost(ty: &mut TypeSpec) -> Option<&mut TypeSpec> {
-    if ty.is_array() || ty.is_map() { innermost(ty.parts_mut().next()?) } else { Some(ty) }
+fn innermost_type(ty: &mut TypeSpec) -> Option<&mut TypeSpec> {
+    if ty.is_array() || ty.is_map() { innermost_type(ty.children_mut().next()?) } else { Some(ty) }
 }
 
 /// A token such as `infra:index:UserRolesItem`. No other token starts with it, because Go prefixes the members with it.
@@ -183,7 +183,7 @@ fn enum_token(spec: &PackageSpec, owner: &str, path: &[&str]) -> String {
 }
 
 /// Names every member: the names that generators derive from values such as `a-b` and `a_b` would collide.
-fn members(values: &[Value]) -> Vec<EnumValueSpec> {
+fn enum_members(values: &[Value]) -> Vec<EnumValueSpec> {
     let mut members: Vec<EnumValueSpec> = Vec::new();
     let mut taken = BTreeSet::new();
     for value in values.iter().filter_map(|value| json::to_json(value, &value.ty()).ok()) {

@@ -3,10 +3,10 @@
 use denobridge_core::schema::{Description, FunctionParameter, FunctionSignature, Schema};
 
 use super::defaults;
-use super::docs::{self, Docs};
+use super::docs::{self, DocSource};
 use super::spec::{FunctionSpec, ObjectTypeSpec, Properties, PropertySpec, ReturnSpec, TypeSpec};
-use super::types::{Side, TypeWriter};
-use super::{describe_component, pulumi_names, pulumi_only_properties, select};
+use super::types::{Direction, TypeWriter};
+use super::{describe_component, filter_properties, pulumi_names, pulumi_only_properties};
 use crate::error::SchemaError;
 use crate::languages;
 use crate::names::{ComponentNames, Field, ObjectNames, Returns};
@@ -20,14 +20,20 @@ pub(super) fn from_schema(
     types: &mut TypeWriter<'_>,
 ) -> Result<FunctionSpec, SchemaError> {
     let fields = &names.fields;
-    let all = types.root(name, &describe_component(names), fields, Docs::Block(&schema.block), Side::Input)?;
-    let mut inputs = select(fields, &all, Field::is_input);
+    let all = types.root_properties(
+        name,
+        &describe_component(names),
+        fields,
+        DocSource::Block(&schema.block),
+        Direction::Input,
+    )?;
+    let mut inputs = filter_properties(fields, &all, Field::is_input);
     inputs.extend(pulumi_only_properties(names, types)?);
-    defaults::add(&mut inputs, fields);
-    let inputs = object(inputs, pulumi_names(fields, |field| field.required));
+    defaults::add_defaults(&mut inputs, fields);
+    let inputs = object_spec(inputs, pulumi_names(fields, |field| field.required));
     let outputs = match &names.returns {
         Returns::Fields => {
-            let mut properties = select(fields, &all, Field::is_output);
+            let mut properties = filter_properties(fields, &all, Field::is_output);
             if names.kind == ComponentKind::EphemeralResource {
                 // Ephemeral results are secret regardless of the schema, except for the program's own inputs.
                 fields.properties().filter(|field| !field.is_input()).for_each(|field| {
@@ -35,15 +41,15 @@ pub(super) fn from_schema(
                 });
             }
             let required = pulumi_names(fields, |field| field.is_output() && (field.required || field.computed));
-            Some(ReturnSpec::Object(object(properties, required)))
+            Some(ReturnSpec::Object(object_spec(properties, required)))
         }
         returns => Some(return_spec(name, names, returns, types)?),
     };
     Ok(FunctionSpec {
-        description: docs::description(&schema.block.description),
+        description: docs::description_text(&schema.block.description),
         inputs: Some(inputs).filter(|inputs| !inputs.properties.is_empty()),
         outputs,
-        deprecation_message: docs::deprecation(schema.block.deprecation.as_deref()),
+        deprecation_message: docs::deprecation_message(schema.block.deprecation.as_deref()),
         ..FunctionSpec::default()
     })
 }
@@ -56,19 +62,20 @@ pub(super) fn from_signature(
     types: &mut TypeWriter<'_>,
 ) -> Result<FunctionSpec, SchemaError> {
     let fields = &names.fields;
-    let mut inputs = types.root(name, &describe_component(names), fields, Docs::None, Side::Input)?;
+    let mut inputs =
+        types.root_properties(name, &describe_component(names), fields, DocSource::None, Direction::Input)?;
     for parameter in parameters(signature) {
         if let Some(property) = fields.by_terraform(&parameter.name).and_then(|field| inputs.get_mut(&*field.pulumi)) {
-            property.description = docs::description(&parameter.description);
+            property.description = docs::description_text(&parameter.description);
         }
     }
-    let inputs = object(inputs, pulumi_names(fields, |field| field.required));
+    let inputs = object_spec(inputs, pulumi_names(fields, |field| field.required));
     Ok(FunctionSpec {
         description: function_description(signature),
         inputs: Some(inputs).filter(|inputs| !inputs.properties.is_empty()),
         multi_argument_inputs: positional_inputs(signature, fields),
         outputs: Some(return_spec(name, names, &names.returns, types)?),
-        deprecation_message: docs::deprecation(signature.deprecation.as_deref()),
+        deprecation_message: docs::deprecation_message(signature.deprecation.as_deref()),
     })
 }
 
@@ -80,14 +87,14 @@ pub(super) fn wrap_primitive_result(function: &mut FunctionSpec) {
     {
         let property = PropertySpec { ty: ty.clone(), ..PropertySpec::default() };
         let properties = Properties::from([(RESULT.to_owned(), property)]);
-        function.outputs = Some(ReturnSpec::Object(object(properties, vec![RESULT.to_owned()])));
+        function.outputs = Some(ReturnSpec::Object(object_spec(properties, vec![RESULT.to_owned()])));
     }
 }
 
 /// See [`crate::Refinements::named_object_arguments`].
-pub(super) fn name_object_arguments(function: &mut FunctionSpec) {
+pub(super) fn use_named_arguments(function: &mut FunctionSpec) {
     fn has_object(ty: &TypeSpec) -> bool {
-        ty.token().is_some() || ty.parts().any(has_object)
+        ty.token().is_some() || ty.children().any(has_object)
     }
     if function.inputs.iter().flat_map(|inputs| inputs.properties.values()).any(|input| has_object(&input.ty)) {
         function.multi_argument_inputs.clear();
@@ -113,11 +120,11 @@ fn positional_inputs(signature: &FunctionSignature, fields: &ObjectNames) -> Vec
 /// The summary, followed by the description unless that only repeats it.
 fn function_description(signature: &FunctionSignature) -> String {
     let summary = signature.summary.trim();
-    let details = docs::description(&signature.description);
+    let details = docs::description_text(&signature.description);
     if summary.is_empty() || details.starts_with(summary) {
         return details;
     }
-    let summary = docs::description(&Description::from(summary));
+    let summary = docs::description_text(&Description::from(summary));
     if details.is_empty() { summary } else { format!("{summary}\n\n{details}") }
 }
 
@@ -135,15 +142,16 @@ fn return_spec(
         Returns::Object(fields) => fields,
         Returns::Value(field) => {
             let field = ObjectNames::new(vec![(**field).clone()]);
-            let mut properties = types.root(&name, &place, &field, Docs::None, Side::OutputOnly)?;
+            let mut properties =
+                types.root_properties(&name, &place, &field, DocSource::None, Direction::OutputOnly)?;
             let ty = properties.pop_first().map(|(_, PropertySpec { ty, .. })| ty);
             return Ok(ReturnSpec::Value(ty.unwrap_or_default()));
         }
     };
-    let properties = types.root(&name, &place, fields, Docs::None, Side::OutputOnly)?;
-    Ok(ReturnSpec::Object(object(properties, pulumi_names(fields, |field| field.required || field.computed))))
+    let properties = types.root_properties(&name, &place, fields, DocSource::None, Direction::OutputOnly)?;
+    Ok(ReturnSpec::Object(object_spec(properties, pulumi_names(fields, |field| field.required || field.computed))))
 }
 
-fn object(properties: Properties, required: Vec<String>) -> ObjectTypeSpec {
+fn object_spec(properties: Properties, required: Vec<String>) -> ObjectTypeSpec {
     ObjectTypeSpec { properties, required, ..ObjectTypeSpec::default() }
 }

@@ -5,8 +5,8 @@ mod defaults;
 pub(crate) mod docs;
 mod elements;
 mod functions;
+mod schema_json;
 pub(crate) mod spec;
-mod text;
 mod types;
 
 use std::collections::BTreeMap;
@@ -17,11 +17,11 @@ use base64::engine::general_purpose::STANDARD;
 use denobridge_core::schema::{ProviderSchema, Schema};
 use serde_json::{Value, json};
 
-use self::docs::Docs;
+use self::docs::DocSource;
 use self::spec::{
     BaseProviderSpec, ConfigSpec, MetadataSpec, PackageSpec, ParameterizationSpec, Properties, ResourceSpec, TypeSpec,
 };
-use self::types::{Side, TypeWriter};
+use self::types::{Direction, TypeWriter};
 use crate::error::SchemaError;
 use crate::languages::{self, HelperClasses};
 use crate::names::{ComponentNames, Field, ObjectNames, PackageNames, build_component, build_function, build_provider};
@@ -29,7 +29,7 @@ use crate::native::{self, ComponentKind};
 use crate::options::{BasePlugin, PackageOptions, Refinements};
 
 pub use self::elements::{Collection, ElementStyle, ElementType};
-pub use self::text::PackageSchema;
+pub use self::schema_json::PackageSchema;
 
 /// A Pulumi package: its schema and the name tables for the protocol server.
 #[derive(Clone, Debug, PartialEq)]
@@ -60,7 +60,7 @@ pub fn generate_refined(
     check_options(options)?;
     let mut types = TypeWriter::new(&options.name);
     let mut spec = package_spec(options);
-    refinements.sdk_names.write(&mut spec.language);
+    refinements.sdk_names.apply_to(&mut spec.language);
 
     let provider = build_provider(&schema.provider)?;
     spec.provider = provider_spec(&provider, &schema.provider, &mut types)?;
@@ -69,7 +69,7 @@ pub fn generate_refined(
         required: spec.provider.required_inputs.clone(),
     };
 
-    let components = components(schema, options, &mut spec, &mut types)?;
+    let components = add_components(schema, options, &mut spec, &mut types)?;
     ensure_unique_tokens(&components)?;
     ensure_unique_classes(&components)?;
     spec.types = types.finish();
@@ -79,15 +79,15 @@ pub fn generate_refined(
     let mut names = PackageNames::new(options.name.as_str().into(), provider, components);
     names.create_first.clone_from(&refinements.create_first);
     if refinements.named_object_arguments {
-        spec.functions.values_mut().for_each(functions::name_object_arguments);
+        spec.functions.values_mut().for_each(functions::use_named_arguments);
     }
-    elements::refine(&mut spec, &names, refinements);
+    elements::refine_element_types(&mut spec, &names, refinements);
     let schema = PackageSchema::from_spec(&options.name, &spec)?;
     Ok(Package { schema, names: Arc::new(names) })
 }
 
 /// Adds all included components to the specification and returns their names.
-fn components(
+fn add_components(
     schema: &ProviderSchema,
     options: &PackageOptions,
     spec: &mut PackageSpec,
@@ -139,7 +139,7 @@ fn check_options(options: &PackageOptions) -> Result<(), SchemaError> {
 }
 
 pub(crate) fn check_package(name: &str, version: &str) -> Result<semver::Version, SchemaError> {
-    if let Some(problem) = native::package_name_problem(name) {
+    if let Some(problem) = native::package_name_error(name) {
         return Err(SchemaError::InvalidPackageName { name: name.to_owned(), problem });
     }
     semver::Version::parse(version)
@@ -175,7 +175,7 @@ fn language_options(package: &str) -> Value {
         "nodejs": {"respectSchemaVersion": true},
         "python": {"pyproject": {"enabled": true}, "respectSchemaVersion": true},
     });
-    if let Some(namespaces) = languages::namespaces(package) {
+    if let Some(namespaces) = languages::dotnet_namespace_override(package) {
         options["csharp"]["namespaces"] = namespaces;
     }
     if let Some(path) = languages::go_import_path(package) {
@@ -196,13 +196,19 @@ fn provider_spec(
     schema: &Schema,
     types: &mut TypeWriter<'_>,
 ) -> Result<ResourceSpec, SchemaError> {
-    let inputs = types.root("Provider", "provider configuration", names, Docs::Block(&schema.block), Side::Input)?;
+    let inputs = types.root_properties(
+        "Provider",
+        "provider configuration",
+        names,
+        DocSource::Block(&schema.block),
+        Direction::Input,
+    )?;
     let required_inputs = pulumi_names(names, |field| field.required);
     // Provider resources only support string outputs.
     let properties: Properties =
         inputs.iter().filter(|(_, property)| property.ty.is_string()).map(|(k, v)| (k.clone(), v.clone())).collect();
     Ok(ResourceSpec {
-        description: docs::description(&schema.block.description),
+        description: docs::description_text(&schema.block.description),
         required: required_inputs.iter().filter(|name| properties.contains_key(*name)).cloned().collect(),
         properties,
         input_properties: inputs,
@@ -218,22 +224,28 @@ fn resource_spec(
     types: &mut TypeWriter<'_>,
 ) -> Result<ResourceSpec, SchemaError> {
     let fields = &names.fields;
-    let all = types.root(name, &describe_component(names), fields, Docs::Block(&schema.block), Side::Input)?;
+    let all = types.root_properties(
+        name,
+        &describe_component(names),
+        fields,
+        DocSource::Block(&schema.block),
+        Direction::Input,
+    )?;
     let own = pulumi_only_properties(names, types)?;
     let with_own = |keep| {
-        let mut properties = select(fields, &all, keep);
+        let mut properties = filter_properties(fields, &all, keep);
         properties.extend(own.iter().map(|(name, property)| (name.clone(), property.clone())));
         properties
     };
     let mut input_properties = with_own(Field::is_input);
-    defaults::add(&mut input_properties, fields);
+    defaults::add_defaults(&mut input_properties, fields);
     Ok(ResourceSpec {
-        description: docs::description(&schema.block.description),
+        description: docs::description_text(&schema.block.description),
         properties: with_own(Field::is_output),
         required: pulumi_names(fields, |field| field.is_output() && (field.required || field.computed)),
         input_properties,
         required_inputs: pulumi_names(fields, |field| field.required && !field.is_autonamed()),
-        deprecation_message: docs::deprecation(schema.block.deprecation.as_deref()),
+        deprecation_message: docs::deprecation_message(schema.block.deprecation.as_deref()),
         ..ResourceSpec::default()
     })
 }
@@ -243,14 +255,16 @@ fn describe_component(names: &ComponentNames) -> String {
 }
 
 /// Filters properties by their field.
-fn select(fields: &ObjectNames, all: &Properties, keep: fn(&Field) -> bool) -> Properties {
+fn filter_properties(fields: &ObjectNames, all: &Properties, keep: fn(&Field) -> bool) -> Properties {
     let kept = fields.properties().filter(|field| keep(field));
     kept.filter_map(|field| all.get_key_value(&*field.pulumi)).map(|(k, v)| (k.clone(), v.clone())).collect()
 }
 
 /// A component's Pulumi-only inputs.
 fn pulumi_only_properties(names: &ComponentNames, types: &mut TypeWriter<'_>) -> Result<Properties, SchemaError> {
-    types.root("", &describe_component(names), &names.own, Docs::None, Side::Input).map(describe_pulumi_only)
+    types
+        .root_properties("", &describe_component(names), &names.own, DocSource::None, Direction::Input)
+        .map(describe_pulumi_only)
 }
 
 /// Adds descriptions and exact types to Pulumi-only inputs.
@@ -292,7 +306,7 @@ fn component_name(kind: ComponentKind, type_name: &str, options: &PackageOptions
         Some(name) => name.clone(),
         None => native::component_name(kind, type_name, prefix),
     };
-    match native::component_name_problem(&name) {
+    match native::component_name_error(&name) {
         Some(problem) => {
             Err(SchemaError::InvalidComponentName { kind, type_name: type_name.to_owned(), name, problem })
         }

@@ -251,12 +251,12 @@ impl TypeSpec {
     }
 
     /// The directly nested types.
-    pub(crate) fn parts(&self) -> impl Iterator<Item = &Self> {
+    pub(crate) fn children(&self) -> impl Iterator<Item = &Self> {
         self.items.as_deref().into_iter().chain(self.additional_properties.as_deref()).chain(&self.one_of)
     }
 
     /// Mutable access to the directly nested types.
-    pub(crate) fn parts_mut(&mut self) -> impl Iterator<Item = &mut Self> {
+    pub(crate) fn children_mut(&mut self) -> impl Iterator<Item = &mut Self> {
         let inside = self.items.as_deref_mut().into_iter().chain(self.additional_properties.as_deref_mut());
         inside.chain(&mut self.one_of)
     }
@@ -345,7 +345,7 @@ impl TypeSpec {
         if let Some(token) = self.token().and_then(&mut *replacement) {
             *self = Self::named(token);
         }
-        self.parts_mut().for_each(|ty| ty.replace_tokens(replacement));
+        self.children_mut().for_each(|ty| ty.replace_tokens(replacement));
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use denobridge_core::cty::{Type, Value, ValueKind};
 use serde_json::json;
 
-use super::docs::{self, Docs};
+use super::docs::{self, DocSource};
 use super::spec::{ComplexTypeSpec, EnumTypeSpec, EnumValueSpec, ObjectTypeSpec, Properties, PropertySpec, TypeSpec};
 use crate::case::pascal_case;
 use crate::error::SchemaError;
@@ -22,7 +22,7 @@ pub(super) struct TypeWriter<'p> {
 
 /// Whether programs write the values of a type or only read them.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Side {
+pub(super) enum Direction {
     Input,
     OutputOnly,
 }
@@ -34,8 +34,8 @@ struct TypeLocation<'s> {
     type_name: String,
     /// For messages.
     path: String,
-    docs: Docs<'s>,
-    side: Side,
+    docs: DocSource<'s>,
+    side: Direction,
 }
 
 impl<'p> TypeWriter<'p> {
@@ -48,31 +48,31 @@ impl<'p> TypeWriter<'p> {
     }
 
     /// The properties of a resource, function or provider called `name` in Pulumi and `path` in messages.
-    pub(super) fn root(
+    pub(super) fn root_properties(
         &mut self,
         name: &str,
         path: &str,
         fields: &ObjectNames,
-        docs: Docs<'_>,
-        side: Side,
+        docs: DocSource<'_>,
+        side: Direction,
     ) -> Result<Properties, SchemaError> {
         // Function names start in lowercase, but type names do not.
         let parent = TypeLocation { type_name: pascal_case(name), path: format!("{path}, "), docs, side };
-        fields.properties().map(|field| Ok((field.pulumi.to_string(), self.property(field, &parent)?))).collect()
+        fields.properties().map(|field| Ok((field.pulumi.to_string(), self.property_spec(field, &parent)?))).collect()
     }
 
-    fn property(&mut self, field: &Field, parent: &TypeLocation<'_>) -> Result<PropertySpec, SchemaError> {
+    fn property_spec(&mut self, field: &Field, parent: &TypeLocation<'_>) -> Result<PropertySpec, SchemaError> {
         let entry = parent.docs.find(&field.terraform);
         let place = TypeLocation {
             type_name: native::type_name(&parent.type_name, &field.pulumi),
             path: format!("{}{}", parent.path, field.terraform),
             docs: entry.inside,
-            side: if field.is_input() { parent.side } else { Side::OutputOnly },
+            side: if field.is_input() { parent.side } else { Direction::OutputOnly },
         };
         Ok(PropertySpec {
             ty: self.field_type(field, &place)?,
-            description: docs::description(&entry.description),
-            deprecation_message: docs::deprecation(entry.deprecation),
+            description: docs::description_text(&entry.description),
+            deprecation_message: docs::deprecation_message(entry.deprecation),
             secret: field.sensitive,
             will_replace_on_changes: field.replaces(),
             default: None,
@@ -87,7 +87,7 @@ impl<'p> TypeWriter<'p> {
             }
             let primitive = matches!(field.shape, Shape::String | Shape::Number | Shape::Bool);
             if !annotations.enum_values.is_empty() && primitive {
-                return self.enumeration(field, &annotations.enum_values, place);
+                return self.enum_type(field, &annotations.enum_values, place);
             }
         }
         if let Some(integers) = integer_type(&field.shape).filter(|_| field.is_whole()) {
@@ -107,7 +107,7 @@ impl<'p> TypeWriter<'p> {
             Shape::Dynamic => TypeSpec::any(),
             Shape::List(element) | Shape::Set(element) => TypeSpec::array(self.shape_type(element, place)?),
             Shape::Map(element) => TypeSpec::map(self.shape_type(element, place)?),
-            Shape::Object(names) => self.object(names, place)?,
+            Shape::Object(names) => self.object_type(names, place)?,
             Shape::Tuple(elements) => {
                 let elements = elements.iter().enumerate().map(|(index, element)| {
                     let mut place = place.clone();
@@ -120,14 +120,14 @@ impl<'p> TypeWriter<'p> {
         })
     }
 
-    fn object(&mut self, names: &ObjectNames, place: &TypeLocation<'_>) -> Result<TypeSpec, SchemaError> {
+    fn object_type(&mut self, names: &ObjectNames, place: &TypeLocation<'_>) -> Result<TypeSpec, SchemaError> {
         let inside = TypeLocation { path: format!("{}.", place.path), ..place.clone() };
         let mut properties = Properties::new();
         let (mut for_inputs, mut for_outputs) = (Vec::new(), Vec::new());
         // Output-only types omit write-only fields.
-        let kept = |field: &&Field| !(field.write_only && place.side == Side::OutputOnly);
+        let kept = |field: &&Field| !(field.write_only && place.side == Direction::OutputOnly);
         for field in names.properties().filter(kept) {
-            properties.insert(field.pulumi.to_string(), self.property(field, &inside)?);
+            properties.insert(field.pulumi.to_string(), self.property_spec(field, &inside)?);
             if field.required {
                 for_inputs.push(field.pulumi.to_string());
             }
@@ -138,20 +138,20 @@ impl<'p> TypeWriter<'p> {
         for_inputs.sort();
         for_outputs.sort();
         let spec = match place.side {
-            Side::OutputOnly => ObjectTypeSpec { properties, required: for_outputs, ..ObjectTypeSpec::default() },
+            Direction::OutputOnly => ObjectTypeSpec { properties, required: for_outputs, ..ObjectTypeSpec::default() },
             // Inputs and outputs share one required list. It follows the inputs, minus write-only properties. Only
             // TypeScript supports separate lists.
-            Side::Input => {
+            Direction::Input => {
                 let required: Vec<_> = for_inputs.iter().filter(|name| for_outputs.contains(name)).cloned().collect();
                 let language = (for_inputs != for_outputs)
                     .then(|| json!({"nodejs": {"requiredInputs": for_inputs, "requiredOutputs": for_outputs}}));
                 ObjectTypeSpec { properties, required, language, ..ObjectTypeSpec::default() }
             }
         };
-        self.add(ComplexTypeSpec::Object(spec), place)
+        self.add_type(ComplexTypeSpec::Object(spec), place)
     }
 
-    fn enumeration(
+    fn enum_type(
         &mut self,
         field: &Field,
         values: &[Value],
@@ -179,10 +179,10 @@ impl<'p> TypeWriter<'p> {
             let nameless = value.as_str().is_some_and(|text| !text.contains(|c: char| c.is_ascii_alphanumeric()));
             specs.push(EnumValueSpec { name: nameless.then(|| format!("Value{}", index + 1)), value });
         }
-        self.add(ComplexTypeSpec::Enum(EnumTypeSpec { ty, values: specs }), place)
+        self.add_type(ComplexTypeSpec::Enum(EnumTypeSpec { ty, values: specs }), place)
     }
 
-    fn add(&mut self, spec: ComplexTypeSpec, place: &TypeLocation<'_>) -> Result<TypeSpec, SchemaError> {
+    fn add_type(&mut self, spec: ComplexTypeSpec, place: &TypeLocation<'_>) -> Result<TypeSpec, SchemaError> {
         let token = native::token(self.package, &place.type_name);
         if let Some(first) = self.owners.insert(token.to_lowercase(), place.path.clone()) {
             return Err(SchemaError::TokenCollision { first, second: place.path.clone(), token });

@@ -9,15 +9,15 @@ use denobridge_sdk_gen::{
 };
 use serde_json::json;
 
-use denobridge_test_fixtures::odd_names::{component, options, provider};
+use denobridge_test_fixtures::unusual_names::{bridged_options, component_schema, provider_schema};
 
-fn settings(schema: &ProviderSchema) -> Arc<ObjectNames> {
-    Arc::clone(&generate_bridged(schema, &options()).expect("a package").names.provider)
+fn provider_config_names(schema: &ProviderSchema) -> Arc<ObjectNames> {
+    Arc::clone(&generate_bridged(schema, &bridged_options()).expect("a package").names.provider)
 }
 
 #[test]
 fn renames_only_invalid_names() {
-    let names = settings(&provider());
+    let names = provider_config_names(&provider_schema());
     let found: Vec<_> = names.fields().map(|field| (&*field.pulumi, names.old_name(field))).collect();
     let expected = [
         ("idValue", Some("$id")),
@@ -38,15 +38,15 @@ fn renames_only_invalid_names() {
 #[test]
 fn numbering_ignores_attribute_order() {
     for order in [["a-b", "a.b"], ["a.b", "a-b"]] {
-        let provider = component(order.map(|name| (name, Type::String)));
-        let names = settings(&ProviderSchema { provider, ..ProviderSchema::default() });
+        let provider = component_schema(order.map(|name| (name, Type::String)));
+        let names = provider_config_names(&ProviderSchema { provider, ..ProviderSchema::default() });
         assert_eq!(&*names.by_terraform("a.b").unwrap().pulumi, "aB2");
     }
 }
 
 #[test]
 fn repairs_all_component_kinds() {
-    let (all, empty) = (provider(), ProviderSchema::default);
+    let (all, empty) = (provider_schema(), ProviderSchema::default);
     let schemas = [
         ProviderSchema { provider: all.provider, ..empty() },
         ProviderSchema { resources: all.resources, ..empty() },
@@ -57,12 +57,12 @@ fn repairs_all_component_kinds() {
         ProviderSchema { functions: all.functions, ..empty() },
     ];
     for schema in schemas {
-        assert!(needs_identifier_repair(&schema, &options()).unwrap());
-        let repaired = generate_bridged(&schema, &options()).unwrap().schema.text().to_lowercase();
+        assert!(needs_identifier_repair(&schema, &bridged_options()).unwrap());
+        let repaired = generate_bridged(&schema, &bridged_options()).unwrap().schema.text().to_lowercase();
         for old in ["with-dash", "6qi", "$id", "x-rule", "café", "1st-input", "$func", "more..."] {
             assert!(!repaired.contains(old), "{old} in {repaired}");
         }
-        let released = BridgedOptions { repairs: Repairs::all(), ..options() };
+        let released = BridgedOptions { repairs: Repairs::all(), ..bridged_options() };
         assert!(generate_bridged(&schema, &released).unwrap().schema.text().contains("with-dash"));
     }
 }
@@ -70,8 +70,9 @@ fn repairs_all_component_kinds() {
 #[test]
 fn undeclared_names_need_no_repair() {
     let tuple = Type::tuple([Type::object([("with-dash", Type::String)])]);
-    let schema = ProviderSchema { provider: component([("pair", tuple)]), ..provider() };
-    let options = BridgedOptions { excludes: ["odd_thing".to_owned(), "parse_input".to_owned()].into(), ..options() };
+    let schema = ProviderSchema { provider: component_schema([("pair", tuple)]), ..provider_schema() };
+    let options =
+        BridgedOptions { excludes: ["odd_thing".to_owned(), "parse_input".to_owned()].into(), ..bridged_options() };
     assert!(!needs_identifier_repair(&schema, &options).unwrap());
     let released = BridgedOptions { repairs: Repairs::all(), ..options.clone() };
     assert_eq!(generate_bridged(&schema, &options).unwrap().names, generate_bridged(&schema, &released).unwrap().names);
@@ -79,7 +80,7 @@ fn undeclared_names_need_no_repair() {
 
 #[test]
 fn resolves_old_names_except_map_keys() {
-    let names = settings(&provider());
+    let names = provider_config_names(&provider_schema());
     for (old, current) in [
         (r#"["x-rules"][0]["3d"]["a.b"]"#, "xRules[0].threeD.aB"),
         (r#"xRules[*]["3d"].missing"#, "xRules[*].threeD.missing"),
@@ -91,8 +92,9 @@ fn resolves_old_names_except_map_keys() {
 
 #[test]
 fn mapping_includes_nested_repaired_names() {
-    let schema = provider();
-    let mapping = mapping_with_functions(&schema, &generate_bridged(&schema, &options()).unwrap().names, "1.0.0");
+    let schema = provider_schema();
+    let mapping =
+        mapping_with_functions(&schema, &generate_bridged(&schema, &bridged_options()).unwrap().names, "1.0.0");
     for fields in ["/config", "/resources/odd_thing/fields", "/dataSources/odd_thing/fields"] {
         let fields = mapping.pointer(fields).unwrap();
         assert_eq!(fields["with-dash"], json!({"name": "withDash2"}));

@@ -3,18 +3,18 @@
 use serde_json::Value;
 
 /// The paths at which they differ, each with both values. Of what one has and the other has not, the path of the whole.
-pub(crate) fn differences(expected: &Value, actual: &Value) -> Vec<String> {
+pub(crate) fn diff_json(expected: &Value, actual: &Value) -> Vec<String> {
     let mut found = Vec::new();
-    compare("", expected, actual, &mut found);
+    collect_diffs("", expected, actual, &mut found);
     found
 }
 
-fn compare(path: &str, expected: &Value, actual: &Value, found: &mut Vec<String>) {
+fn collect_diffs(path: &str, expected: &Value, actual: &Value, found: &mut Vec<String>) {
     match (expected, actual) {
         (Value::Object(expected), Value::Object(actual)) => {
             for (key, value) in expected {
                 match actual.get(key) {
-                    Some(other) => compare(&format!("{path}/{key}"), value, other, found),
+                    Some(other) => collect_diffs(&format!("{path}/{key}"), value, other, found),
                     None => found.push(format!("{path}/{key}: {} is missing", truncate_json(value))),
                 }
             }
@@ -24,7 +24,7 @@ fn compare(path: &str, expected: &Value, actual: &Value, found: &mut Vec<String>
         }
         (Value::Array(expected), Value::Array(actual)) if expected.len() == actual.len() => {
             for (index, (value, other)) in expected.iter().zip(actual).enumerate() {
-                compare(&format!("{path}/{index}"), value, other, found);
+                collect_diffs(&format!("{path}/{index}"), value, other, found);
             }
         }
         _ if expected == actual => {}

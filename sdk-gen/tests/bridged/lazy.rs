@@ -6,20 +6,20 @@ use denobridge_core::cty::Type;
 use denobridge_core::provider::GetProviderSchemaResponse;
 use denobridge_core::schema::{CatalogError, ProviderSchema, Schema, SchemaCatalog, SchemaDecoder, SchemaKind};
 use denobridge_sdk_gen::{
-    BridgedOptions, BridgedRefinements, GenerateError, Repairs, catalog_mapped_provider, catalog_mapping,
-    generate_bridged, generate_bridged_lazily, generate_bridged_refined, mapping_with_functions,
+    BridgedOptions, ExtraBridgedOptions, GenerateError, Repairs, catalog_mapped_provider, catalog_mapping,
+    generate_bridged, generate_bridged_lazily, generate_bridged_with, mapping_with_functions,
 };
-use denobridge_test_fixtures::odd_names::{self, component, options};
 use denobridge_test_fixtures::recorded;
+use denobridge_test_fixtures::unusual_names::{self, bridged_options, component_schema};
 
 /// Logs each decoded type. The types `odd_invalid` and `odd_unreadable` fail.
 #[derive(Clone)]
-struct Decoder {
+struct RecordingDecoder {
     schema: Arc<ProviderSchema>,
     log: Arc<Mutex<Vec<(SchemaKind, String)>>>,
 }
 
-impl SchemaDecoder for Decoder {
+impl SchemaDecoder for RecordingDecoder {
     fn decode(&self, kind: SchemaKind, name: &str) -> Result<Schema, CatalogError> {
         self.log.lock().expect("the log").push((kind, name.to_owned()));
         match name {
@@ -30,7 +30,7 @@ impl SchemaDecoder for Decoder {
     }
 }
 
-impl Decoder {
+impl RecordingDecoder {
     fn new(schema: ProviderSchema) -> Self {
         Self { schema: Arc::new(schema), log: Arc::default() }
     }
@@ -46,16 +46,16 @@ impl Decoder {
     }
 }
 
-fn resources(names: &[&str], ty: &Type) -> ProviderSchema {
-    let resources = names.iter().map(|name| ((*name).into(), component([("value", ty.clone())])));
+fn schema_with_resources(names: &[&str], ty: &Type) -> ProviderSchema {
+    let resources = names.iter().map(|name| ((*name).into(), component_schema([("value", ty.clone())])));
     ProviderSchema { resources: resources.collect(), ..ProviderSchema::default() }
 }
 
 #[test]
 fn lazy_and_eager_packages_are_equal() {
-    for schema in recorded::PROVIDERS.map(recorded::schema).into_iter().chain([odd_names::provider()]) {
-        let eager = generate_bridged(&schema, &options()).unwrap();
-        let lazy = generate_bridged_lazily(&Decoder::new(schema).catalog(), &options(), None).unwrap();
+    for schema in recorded::PROVIDERS.map(recorded::load_schema).into_iter().chain([unusual_names::provider_schema()]) {
+        let eager = generate_bridged(&schema, &bridged_options()).unwrap();
+        let lazy = generate_bridged_lazily(&RecordingDecoder::new(schema).catalog(), &bridged_options(), None).unwrap();
         assert_eq!(lazy.names.tokens().count(), eager.names.components().len());
         assert_eq!(lazy, eager);
     }
@@ -63,9 +63,9 @@ fn lazy_and_eager_packages_are_equal() {
 
 #[test]
 fn only_requested_types_are_decoded() {
-    let decoder = Decoder::new(odd_names::provider());
+    let decoder = RecordingDecoder::new(unusual_names::provider_schema());
     let catalog = decoder.catalog();
-    let names = generate_bridged_lazily(&catalog, &options(), None).unwrap().names;
+    let names = generate_bridged_lazily(&catalog, &bridged_options(), None).unwrap().names;
     assert_eq!(names.tokens().count(), 6);
     assert_eq!(catalog_mapped_provider(&catalog, &names), "odd");
     assert_eq!(names.try_component("odd:index/missing:Missing"), Ok(None));
@@ -78,8 +78,8 @@ fn only_requested_types_are_decoded() {
 
 #[test]
 fn generation_decodes_once_without_caching() {
-    let decoder = Decoder::new(odd_names::provider());
-    let package = generate_bridged_lazily(&decoder.catalog(), &options(), None).unwrap();
+    let decoder = RecordingDecoder::new(unusual_names::provider_schema());
+    let package = generate_bridged_lazily(&decoder.catalog(), &bridged_options(), None).unwrap();
     for _ in 0..2 {
         package.schema.generate().unwrap();
         assert_eq!(decoder.take_log().len(), 5);
@@ -88,12 +88,12 @@ fn generation_decodes_once_without_caching() {
 
 #[test]
 fn skips_invalid_type_unless_requested() {
-    let catalog = Decoder::new(resources(&["odd_a", "odd_invalid"], &Type::String)).catalog();
-    let package = generate_bridged_lazily(&catalog, &options(), None).unwrap();
+    let catalog = RecordingDecoder::new(schema_with_resources(&["odd_a", "odd_invalid"], &Type::String)).catalog();
+    let package = generate_bridged_lazily(&catalog, &bridged_options(), None).unwrap();
     assert_eq!(package.names.try_component("odd:index/invalid:Invalid").unwrap_err().to_string(), "invalid type");
 
-    let valid = resources(&["odd_a"], &Type::String);
-    let expected = generate_bridged(&valid, &options()).unwrap();
+    let valid = schema_with_resources(&["odd_a"], &Type::String);
+    let expected = generate_bridged(&valid, &bridged_options()).unwrap();
     assert_eq!(package.schema.generate().unwrap(), expected.schema.text());
     let mapping = mapping_with_functions(&valid, &expected.names, "1.0.0");
     assert_eq!(catalog_mapping(&catalog, &package.names, "1.0.0"), Ok(mapping));
@@ -101,8 +101,8 @@ fn skips_invalid_type_unless_requested() {
 
 #[test]
 fn unreadable_type_fails_schema_and_mapping() {
-    let catalog = Decoder::new(resources(&["odd_a", "odd_unreadable"], &Type::String)).catalog();
-    let package = generate_bridged_lazily(&catalog, &options(), None).unwrap();
+    let catalog = RecordingDecoder::new(schema_with_resources(&["odd_a", "odd_unreadable"], &Type::String)).catalog();
+    let package = generate_bridged_lazily(&catalog, &bridged_options(), None).unwrap();
     assert_eq!(package.schema.generate().unwrap_err().to_string(), "truncated");
     assert_eq!(catalog_mapping(&catalog, &package.names, "1.0.0").unwrap_err().to_string(), "truncated");
     assert!(package.names.try_component("odd:index/a:A").unwrap().is_some());
@@ -110,10 +110,10 @@ fn unreadable_type_fails_schema_and_mapping() {
 
 #[test]
 fn deferred_errors_match_eager_errors() {
-    let schema = resources(&["odd_a", "odd_b"], &Type::tuple([Type::String]));
-    let options = BridgedOptions { repairs: Repairs::none(), ..options() };
+    let schema = schema_with_resources(&["odd_a", "odd_b"], &Type::tuple([Type::String]));
+    let options = BridgedOptions { repairs: Repairs::none(), ..bridged_options() };
     let error = GenerateError::from(generate_bridged(&schema, &options).unwrap_err());
-    let package = generate_bridged_lazily(&Decoder::new(schema).catalog(), &options, None).unwrap();
+    let package = generate_bridged_lazily(&RecordingDecoder::new(schema).catalog(), &options, None).unwrap();
     assert_eq!(package.schema.generate(), Err(error.clone()));
     assert_eq!(package.names.try_component("odd:index/a:A"), Err(error));
 }
@@ -121,8 +121,8 @@ fn deferred_errors_match_eager_errors() {
 #[test]
 fn parameter_reflects_renamed_identifiers() {
     let parameter = |attribute: &str| {
-        let catalog = resources(&["odd_a"], &Type::object([(attribute, Type::String)])).into();
-        let package = generate_bridged_lazily(&catalog, &options(), Some(b"[]".to_vec())).unwrap();
+        let catalog = schema_with_resources(&["odd_a"], &Type::object([(attribute, Type::String)])).into();
+        let package = generate_bridged_lazily(&catalog, &bridged_options(), Some(b"[]".to_vec())).unwrap();
         package.schema.to_value()["parameterization"]["parameter"].clone()
     };
     // Base64 for `{}` from the options, and for `[]`.
@@ -132,8 +132,9 @@ fn parameter_reflects_renamed_identifiers() {
 
 #[test]
 fn schema_includes_download_url() {
-    let mut refinements = BridgedRefinements::default();
+    let mut refinements = ExtraBridgedOptions::default();
     refinements.plugin_download_url = Some("https://example.com/plugins".to_owned());
-    let package = generate_bridged_refined(&odd_names::provider().into(), &options(), refinements, None).unwrap();
+    let package =
+        generate_bridged_with(&unusual_names::provider_schema().into(), &bridged_options(), refinements, None).unwrap();
     assert_eq!(package.schema.to_value()["pluginDownloadURL"], "https://example.com/plugins");
 }

@@ -3,11 +3,11 @@
 // Helpers of tests panic on recordings that cannot be read; the lint lets only the tests themselves do so.
 #![allow(clippy::expect_used, clippy::panic)]
 
+mod go_parity;
 mod goldens;
 mod identifiers;
 mod json_diff;
 mod lazy;
 mod modules;
-mod recorded;
 mod repairs;
-mod repeated;
+mod repeated_blocks;

@@ -87,7 +87,7 @@ fn exposes_extra_component_kinds() {
     let without =
         package(&schema, Repairs::from_iter(Repair::ALL.into_iter().filter(|repair| *repair != Repair::NewKinds)));
     let (without, with) = (without.unwrap(), package(&schema, Repairs::all()).unwrap());
-    let found = crate::json_diff::differences(&without.schema.to_value(), &with.schema.to_value());
+    let found = crate::json_diff::diff_json(&without.schema.to_value(), &with.schema.to_value());
     let places: Vec<_> = found.iter().map(|found| found.split(": {").next().unwrap()).collect();
     assert_eq!(
         places,

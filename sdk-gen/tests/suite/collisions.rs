@@ -6,7 +6,7 @@ use denobridge_core::cty::Type;
 use denobridge_core::schema::{Annotations, Attribute, Nesting, ProviderSchema};
 use denobridge_sdk_gen::{ComponentKind, generate};
 
-use crate::support::{acme, acme_options, block, computed, optional, schema};
+use crate::support::{acme_options, acme_schema, block, computed, optional, schema};
 
 fn generate_error(schema: &ProviderSchema) -> String {
     generate(schema, &acme_options()).unwrap_err().to_string()
@@ -23,7 +23,7 @@ fn named_attribute(name: &str, pulumi: Option<&str>, script: Option<&str>) -> At
 
 #[test]
 fn rejects_colliding_attribute_names() {
-    let schema = acme(vec![optional("sha_256", Type::String), optional("sha256", Type::String)], vec![]);
+    let schema = acme_schema(vec![optional("sha_256", Type::String), optional("sha256", Type::String)], vec![]);
     insta::assert_snapshot!(generate_error(&schema), @r#"
     resource acme_thing: "sha256" and "sha_256" both map to the name "sha256" in Pulumi programs
     hint: rename one of them
@@ -32,7 +32,7 @@ fn rejects_colliding_attribute_names() {
 
 #[test]
 fn rejects_case_insensitive_name_collisions() {
-    let schema = acme(vec![optional("foo_bar", Type::String), optional("foobar", Type::String)], vec![]);
+    let schema = acme_schema(vec![optional("foo_bar", Type::String), optional("foobar", Type::String)], vec![]);
     insta::assert_snapshot!(generate_error(&schema), @r#"
     resource acme_thing: "foo_bar" and "foobar" both map to the name "foobar" in Pulumi programs
     hint: rename one of them
@@ -41,8 +41,10 @@ fn rejects_case_insensitive_name_collisions() {
 
 #[test]
 fn rejects_duplicate_script_names() {
-    let schema =
-        acme(vec![named_attribute("first", None, Some("same")), named_attribute("second", None, Some("same"))], vec![]);
+    let schema = acme_schema(
+        vec![named_attribute("first", None, Some("same")), named_attribute("second", None, Some("same"))],
+        vec![],
+    );
     insta::assert_snapshot!(generate_error(&schema), @r#"
     resource acme_thing: "first" and "second" both map to the name "same" in scripts
     hint: rename one of them
@@ -51,7 +53,7 @@ fn rejects_duplicate_script_names() {
 
 #[test]
 fn rejects_attribute_and_block_collision() {
-    let schema = acme(vec![optional("rule", Type::String)], vec![block("rule", Nesting::List, vec![])]);
+    let schema = acme_schema(vec![optional("rule", Type::String)], vec![block("rule", Nesting::List, vec![])]);
     insta::assert_snapshot!(generate_error(&schema), @r#"
     resource acme_thing: "rule" and "rule" both map to the name "rule" in Terraform
     hint: rename one of them
@@ -61,7 +63,7 @@ fn rejects_attribute_and_block_collision() {
 #[test]
 fn rejects_nested_name_collisions() {
     let inner = Type::object([("a_b", Type::String), ("a__b", Type::String)]);
-    let schema = acme(vec![], vec![block("rule", Nesting::List, vec![optional("items", Type::list(inner))])]);
+    let schema = acme_schema(vec![], vec![block("rule", Nesting::List, vec![optional("items", Type::list(inner))])]);
     insta::assert_snapshot!(generate_error(&schema), @r#"
     resource acme_thing, rule.items.*: "a__b" and "a_b" both map to the name "aB" in Pulumi programs
     hint: rename one of them
@@ -70,7 +72,7 @@ fn rejects_nested_name_collisions() {
 
 #[test]
 fn explicit_name_resolves_collision() {
-    let schema = acme(
+    let schema = acme_schema(
         vec![named_attribute("sha_256", Some("digest"), Some("digest")), optional("sha256", Type::String)],
         vec![],
     );
@@ -83,12 +85,12 @@ fn explicit_name_resolves_collision() {
 
 #[test]
 fn rejects_explicit_reserved_names() {
-    insta::assert_snapshot!(generate_error(&acme(vec![named_attribute("a", Some("urn"), None)], vec![])), @r#"
+    insta::assert_snapshot!(generate_error(&acme_schema(vec![named_attribute("a", Some("urn"), None)], vec![])), @r#"
     resource acme_thing: "a" maps to "urn", which is a reserved name in Pulumi
     hint: choose another name
     "#);
     let nested = Attribute::nested("outer", Nesting::Single, vec![named_attribute("a", Some("pulumi"), None)]);
-    insta::assert_snapshot!(generate_error(&acme(vec![nested], vec![])), @r#"
+    insta::assert_snapshot!(generate_error(&acme_schema(vec![nested], vec![])), @r#"
     resource acme_thing, outer: "a" maps to "pulumi", which is a reserved name in Pulumi
     hint: choose another name
     "#);
@@ -96,7 +98,7 @@ fn rejects_explicit_reserved_names() {
 
 #[test]
 fn rejects_collision_with_renamed_reserved_name() {
-    let schema = acme(vec![optional("urn", Type::String), optional("urn_value", Type::String)], vec![]);
+    let schema = acme_schema(vec![optional("urn", Type::String), optional("urn_value", Type::String)], vec![]);
     insta::assert_snapshot!(generate_error(&schema), @r#"
     resource acme_thing: "urn" and "urn_value" both map to the name "urnValue" in Pulumi programs
     hint: rename one of them
@@ -105,15 +107,15 @@ fn rejects_collision_with_renamed_reserved_name() {
 
 #[test]
 fn rejects_invalid_pulumi_names() {
-    insta::assert_snapshot!(generate_error(&acme(vec![optional("_1", Type::String)], vec![])), @r#"
+    insta::assert_snapshot!(generate_error(&acme_schema(vec![optional("_1", Type::String)], vec![])), @r#"
     resource acme_thing: invalid Pulumi name "_1" for "_1": names must contain at least one ASCII letter
     hint: choose another name
     "#);
-    insta::assert_snapshot!(generate_error(&acme(vec![optional("__meta", Type::String)], vec![])), @r#"
+    insta::assert_snapshot!(generate_error(&acme_schema(vec![optional("__meta", Type::String)], vec![])), @r#"
     resource acme_thing: invalid Pulumi name "__meta" for "__meta": names that start with two underscores are reserved for engine and provider metadata
     hint: choose another name
     "#);
-    insta::assert_snapshot!(generate_error(&acme(vec![named_attribute("a", Some("a b"), None)], vec![])), @r#"
+    insta::assert_snapshot!(generate_error(&acme_schema(vec![named_attribute("a", Some("a b"), None)], vec![])), @r#"
     resource acme_thing: invalid Pulumi name "a b" for "a": names must not contain whitespace or control characters
     hint: choose another name
     "#);
@@ -169,6 +171,6 @@ fn rejects_excessive_nesting() {
         optional: true,
         ..Attribute::nested("level", Nesting::Single, vec![inner])
     });
-    let message = generate_error(&acme(vec![deep], vec![]));
+    let message = generate_error(&acme_schema(vec![deep], vec![]));
     assert!(message.ends_with("the schema is nested more than 128 levels deep"), "{message}");
 }

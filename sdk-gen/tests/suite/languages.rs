@@ -8,16 +8,19 @@ use denobridge_core::schema::{Annotations, Attribute, Description, FunctionSigna
 use denobridge_sdk_gen::{ComponentKind, Package, generate};
 use serde_json::Value;
 
-use crate::support::{acme, acme_options, optional, schema};
-use denobridge_test_fixtures::golden;
+use crate::support::{acme_options, acme_schema, optional, schema};
+use denobridge_test_fixtures::edge_cases;
 
 fn golden_packages() -> Vec<Package> {
-    let named = golden::RESERVED_WORDS.into_iter().filter(|word| *word != "pulumi").map(golden::package_named);
-    named.chain([golden::reserved_words(), golden::all_features()]).map(|package| package.unwrap()).collect()
+    let named = edge_cases::RESERVED_WORDS.into_iter().filter(|word| *word != "pulumi").map(edge_cases::package_named);
+    named
+        .chain([edge_cases::reserved_words_package(), edge_cases::all_features_package()])
+        .map(|package| package.unwrap())
+        .collect()
 }
 
 /// The classes that SDKs for .NET have: what each is called, what other members it has, and its properties.
-fn classes(schema: &Value) -> Vec<(String, &'static str, &Value)> {
+fn dotnet_classes(schema: &Value) -> Vec<(String, &'static str, &Value)> {
     let provider = &schema["provider"];
     let mut classes = vec![
         ("Config".to_owned(), "", &schema["config"]["variables"]),
@@ -25,41 +28,41 @@ fn classes(schema: &Value) -> Vec<(String, &'static str, &Value)> {
         ("ProviderArgs".to_owned(), "Empty", &provider["inputProperties"]),
     ];
     for (token, one) in schema["resources"].as_object().into_iter().flatten() {
-        classes.push((name(token), "Get", &one["properties"]));
-        classes.push((format!("{}Args", name(token)), "Empty", &one["inputProperties"]));
+        classes.push((class_name(token), "Get", &one["properties"]));
+        classes.push((format!("{}Args", class_name(token)), "Empty", &one["inputProperties"]));
     }
     for (token, one) in schema["functions"].as_object().into_iter().flatten() {
         let arguments = &one["inputs"]["properties"];
-        classes.extend(["Args", "InvokeArgs"].map(|end| (format!("{}{end}", name(token)), "Empty", arguments)));
-        classes.push((format!("{}Result", name(token)), "", &one["outputs"]["properties"]));
+        classes.extend(["Args", "InvokeArgs"].map(|end| (format!("{}{end}", class_name(token)), "Empty", arguments)));
+        classes.push((format!("{}Result", class_name(token)), "", &one["outputs"]["properties"]));
     }
     for (token, one) in schema["types"].as_object().into_iter().flatten() {
         let members = &one["properties"];
-        classes.push((format!("{}Args", name(token)), "Empty", members));
-        classes.extend(["", "Result"].map(|end| (format!("{}{end}", name(token)), "", members)));
+        classes.push((format!("{}Args", class_name(token)), "Empty", members));
+        classes.extend(["", "Result"].map(|end| (format!("{}{end}", class_name(token)), "", members)));
     }
     classes
 }
 
-fn name(token: &str) -> String {
-    title(token.rsplit(':').next().unwrap())
+fn class_name(token: &str) -> String {
+    capitalize(token.rsplit(':').next().unwrap())
 }
 
-fn title(name: &str) -> String {
+fn capitalize(name: &str) -> String {
     name[..1].to_uppercase() + &name[1..]
 }
 
 /// What a property is called in .NET.
 fn dotnet_member(name: &str, property: &Value) -> String {
     let given = property["language"]["csharp"]["name"].as_str().map(str::to_owned);
-    given.unwrap_or_else(|| name.split('-').map(title).collect())
+    given.unwrap_or_else(|| name.split('-').map(capitalize).collect())
 }
 
 #[test]
 fn dotnet_members_differ_from_class_names() {
     for package in golden_packages() {
         let schema = package.schema.to_value();
-        for (class, other, properties) in classes(&schema) {
+        for (class, other, properties) in dotnet_classes(&schema) {
             let mut members = BTreeSet::from([other.to_owned()]);
             for (name, property) in properties.as_object().into_iter().flatten() {
                 let member = dotnet_member(name, property);
@@ -78,7 +81,7 @@ fn java_classes_are_unique_ignoring_case() {
         for part in [&["resources", "functions"][..], &["types"]] {
             let mut seen = BTreeSet::new();
             for (token, _) in part.iter().flat_map(|part| schema[part].as_object().into_iter().flatten()) {
-                assert!(seen.insert(name(token).to_lowercase()), "{token}");
+                assert!(seen.insert(class_name(token).to_lowercase()), "{token}");
             }
         }
     }
@@ -86,12 +89,12 @@ fn java_classes_are_unique_ignoring_case() {
 
 #[test]
 fn renames_dotnet_member_matching_class() {
-    let package = generate(&acme(vec![optional("thing", Type::String)], vec![]), &acme_options()).unwrap();
+    let package = generate(&acme_schema(vec![optional("thing", Type::String)], vec![]), &acme_options()).unwrap();
     let properties = &package.schema.to_value()["resources"]["acme:index:Thing"];
     assert_eq!(properties["properties"]["thing"]["language"]["csharp"]["name"], "ThingValue");
     assert_eq!(properties["inputProperties"]["thing"]["language"], Value::Null, "arguments are another class");
     let taken = vec![optional("thing", Type::String), optional("thing_value", Type::String)];
-    let package = generate(&acme(taken, vec![]), &acme_options()).unwrap();
+    let package = generate(&acme_schema(taken, vec![]), &acme_options()).unwrap();
     let properties = &package.schema.to_value()["resources"]["acme:index:Thing"]["properties"];
     assert_eq!(properties["thing"]["language"]["csharp"]["name"], "ThingValueValue");
 }
@@ -99,7 +102,7 @@ fn renames_dotnet_member_matching_class() {
 #[test]
 fn renames_reserved_resource_properties() {
     let names = ["constructor", "get", "get_provider", "id", "urn"].map(|name| optional(name, Type::String));
-    let package = generate(&acme(names.into(), vec![]), &acme_options()).unwrap();
+    let package = generate(&acme_schema(names.into(), vec![]), &acme_options()).unwrap();
     let fields = &package.names.resource("acme:index:Thing").unwrap().fields;
     let pairs: Vec<_> = fields.properties().map(|field| (&*field.terraform, &*field.pulumi, &*field.script)).collect();
     insta::assert_debug_snapshot!(pairs);
@@ -153,7 +156,8 @@ fn widens_unions_unsupported_by_python() {
         |name: &str, attributes| Attribute { optional: true, ..Attribute::nested(name, Nesting::List, attributes) };
     let deep = nested("deep", vec![nested("deeper", attributes())]);
     let plain = nested("plain_part", vec![one_of("plain", &[Type::String, Type::Bool])]);
-    let package = generate(&acme(attributes().into_iter().chain([deep, plain]).collect(), vec![]), &acme_options());
+    let package =
+        generate(&acme_schema(attributes().into_iter().chain([deep, plain]).collect(), vec![]), &acme_options());
     let schema = package.unwrap().schema.to_value();
     let any = |property: &Value| property["$ref"] == "pulumi.json#/Any";
     let precise = |property: &Value| property["oneOf"].as_array().is_some_and(|types| types.len() == 2);
@@ -177,7 +181,7 @@ fn widens_unions_unsupported_by_python() {
     assert_eq!(schema["types"].as_object().map(serde_json::Map::len), Some(5));
 }
 
-fn components(resources: &[&str], functions: &[&str]) -> ProviderSchema {
+fn schema_with_components(resources: &[&str], functions: &[&str]) -> ProviderSchema {
     let signature = FunctionSignature {
         parameters: vec![],
         variadic: None,
@@ -196,7 +200,7 @@ fn components(resources: &[&str], functions: &[&str]) -> ProviderSchema {
 #[test]
 fn renames_reserved_component_names() {
     let functions = ["import", "provider", "delete", "list", "parse"];
-    let schema = components(&["provider", "config", "pulumi", "class"], &functions);
+    let schema = schema_with_components(&["provider", "config", "pulumi", "class"], &functions);
     let package = generate(&schema, &acme_options()).unwrap();
     let mut names: Vec<_> =
         package.names.components().map(|names| format!("{} -> {}", names.type_name, names.token)).collect();
@@ -208,11 +212,11 @@ fn renames_reserved_component_names() {
 #[test]
 fn rejects_helper_class_collisions() {
     let refusal = |schema| generate(&schema, &acme_options()).unwrap_err().to_string();
-    insta::assert_snapshot!(refusal(components(&["bucket", "bucket_args"], &[])), @r#"
+    insta::assert_snapshot!(refusal(schema_with_components(&["bucket", "bucket_args"], &[])), @r#"
     the resource acme_bucket and the resource acme_bucket_args both map to the class "BucketArgs" in generated SDKs
     hint: rename one of them
     "#);
-    insta::assert_snapshot!(refusal(components(&["parse_result"], &["parse"])), @r#"
+    insta::assert_snapshot!(refusal(schema_with_components(&["parse_result"], &["parse"])), @r#"
     the resource acme_parse_result and the function parse both map to the class "ParseResult" in generated SDKs
     hint: rename one of them
     "#);
@@ -220,9 +224,9 @@ fn rejects_helper_class_collisions() {
 
 #[test]
 fn overrides_reserved_package_names() {
-    let language = |name| golden::package_named(name).unwrap().schema.to_value()["language"].clone();
+    let language = |name| edge_cases::package_named(name).unwrap().schema.to_value()["language"].clone();
     assert_eq!(language("urn")["csharp"]["namespaces"]["urn"], "UrnPackage");
     assert_eq!(language("import")["go"]["importBasePath"], "example.com/pulumi-import/sdk/go/importpackage");
     assert_eq!(language("self")["csharp"].get("namespaces"), None);
-    insta::assert_snapshot!(golden::package_named("pulumi").unwrap_err(), @r#"invalid Pulumi package name "pulumi": the name is reserved"#);
+    insta::assert_snapshot!(edge_cases::package_named("pulumi").unwrap_err(), @r#"invalid Pulumi package name "pulumi": the name is reserved"#);
 }

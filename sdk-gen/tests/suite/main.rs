@@ -2,7 +2,7 @@
 #![allow(missing_docs, clippy::unwrap_used)] // Helpers of tests may stop at the first wrong thing, as tests do.
 
 mod collisions;
-mod kinds;
+mod component_kinds;
 mod languages;
 mod names;
 mod package;

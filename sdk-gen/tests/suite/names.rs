@@ -10,16 +10,16 @@ use denobridge_sdk_gen::{
 use proptest::prelude::*;
 
 use crate::support::{
-    acme, acme_options, block, computed, generic_options, generic_schema, optional, required, schema,
+    acme_options, acme_schema, block, computed, generic_options, generic_schema, optional, required, schema,
 };
 
-const THING: &str = "acme:index:Thing";
+const THING_TOKEN: &str = "acme:index:Thing";
 
 fn resource_names(thing: Schema) -> (Arc<ObjectNames>, ResourceId) {
-    let mut provider = acme(vec![], vec![]);
+    let mut provider = acme_schema(vec![], vec![]);
     provider.resources.insert("acme_thing".into(), thing);
     let names = generate(&provider, &acme_options()).unwrap().names;
-    let component = names.resource(THING).unwrap();
+    let component = names.resource(THING_TOKEN).unwrap();
     (Arc::clone(&component.fields), component.id)
 }
 
@@ -81,14 +81,14 @@ fn detects_resource_id_source() {
 fn reserved_names_depend_on_level() {
     let attributes = || ["urn", "pulumi", "version", "id"].map(|name| optional(name, Type::String)).to_vec();
     let nested = Attribute { optional: true, ..Attribute::nested("inner", Nesting::Single, attributes()) };
-    let mut provider = acme([attributes(), vec![nested]].concat(), vec![]);
+    let mut provider = acme_schema([attributes(), vec![nested]].concat(), vec![]);
     provider.provider = schema(attributes(), vec![]);
     let names = generate(&provider, &acme_options()).unwrap().names;
 
     let pulumi = |fields: &ObjectNames| {
         ["id", "pulumi", "urn", "version"].map(|name| fields.by_terraform(name).unwrap().pulumi.to_string())
     };
-    let resource = &names.resource(THING).unwrap().fields;
+    let resource = &names.resource(THING_TOKEN).unwrap().fields;
     assert_eq!(pulumi(resource), ["idValue", "pulumiValue", "urnValue", "version"]);
     let Shape::Object(inner) = &resource.by_terraform("inner").unwrap().shape else { panic!("not an object") };
     assert_eq!(pulumi(inner), ["id", "pulumiValue", "urn", "version"]);
@@ -207,8 +207,8 @@ proptest! {
     fn arbitrary_names_round_trip(names in attribute_names()) {
         let mut attributes: Vec<_> = names.iter().map(|name| optional(name, Type::String)).collect();
         attributes.push(optional("zz_types", nested_types(&names)));
-        let Ok(package) = generate(&acme(attributes, vec![]), &acme_options()) else { return Ok(()) };
-        let fields = &package.names.resource(THING).unwrap().fields;
+        let Ok(package) = generate(&acme_schema(attributes, vec![]), &acme_options()) else { return Ok(()) };
+        let fields = &package.names.resource(THING_TOKEN).unwrap().fields;
         for name in &names {
             let field = fields.by_terraform(name).unwrap();
             prop_assert_eq!(&*field.terraform, name.as_str());

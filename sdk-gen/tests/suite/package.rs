@@ -7,20 +7,20 @@ use denobridge_core::schema::{Annotations, Attribute, Block, Description, Functi
 use denobridge_sdk_gen::{ComponentKind, PackageOptions, SchemaError, generate};
 use serde_json::json;
 
-use crate::support::{acme, acme_options, block, computed, generic_options, generic_schema, optional, required};
+use crate::support::{acme_options, acme_schema, block, computed, generic_options, generic_schema, optional, required};
 
-fn annotated(attribute: Attribute, annotations: Annotations) -> Attribute {
+fn with_annotations(attribute: Attribute, annotations: Annotations) -> Attribute {
     Attribute { annotations: Some(Arc::new(annotations)), ..attribute }
 }
 
-fn pretty(schema: &serde_json::Value) -> String {
+fn pretty_json(schema: &serde_json::Value) -> String {
     format!("{schema:#}")
 }
 
 #[test]
 fn generates_generic_provider_schema() {
     let package = generate(&generic_schema(), &generic_options()).unwrap();
-    insta::assert_snapshot!(pretty(&package.schema.to_value()));
+    insta::assert_snapshot!(pretty_json(&package.schema.to_value()));
 }
 
 #[test]
@@ -33,7 +33,7 @@ fn generation_is_deterministic() {
 fn inputs_declare_portable_defaults() {
     let with = |name: &str, ty: Type, default: Value, more: Annotations| {
         let given = Attribute { computed: true, ..optional(name, ty) };
-        annotated(given, Annotations { default: Some(default), ..more })
+        with_annotations(given, Annotations { default: Some(default), ..more })
     };
     let whole = || Annotations { whole_number: true, ..Annotations::default() };
     let one_of = |word: &str| Annotations { enum_values: vec![Value::string(word)], ..Annotations::default() };
@@ -51,7 +51,7 @@ fn inputs_declare_portable_defaults() {
         with("allowed", Type::String, Value::string("low"), one_of("low")),
         Attribute { sensitive: true, ..with("secret", Type::String, Value::string("x"), none()) },
     ];
-    let package = generate(&acme(attributes, vec![]), &acme_options()).unwrap();
+    let package = generate(&acme_schema(attributes, vec![]), &acme_options()).unwrap();
     let thing = &package.schema.to_value()["resources"]["acme:index:Thing"];
     let defaults = |properties: &serde_json::Value| -> serde_json::Value {
         let all = properties.as_object().into_iter().flatten();
@@ -103,7 +103,7 @@ fn generates_nested_blocks_and_types() {
         attributes: [("host_name".into(), Type::String), ("port".into(), Type::Number)].into(),
         optional: ["port".into()].into(),
     }));
-    let schema = acme(
+    let schema = acme_schema(
         vec![
             required("end_points", Type::map(Type::list(endpoint.clone()))),
             computed("seen_at", Type::set(endpoint)),
@@ -118,14 +118,14 @@ fn generates_nested_blocks_and_types() {
             block("set_one", Nesting::Set, vec![optional("b", Type::Dynamic)]),
         ],
     );
-    insta::assert_snapshot!(pretty(&generate(&schema, &acme_options()).unwrap().schema.to_value()));
+    insta::assert_snapshot!(pretty_json(&generate(&schema, &acme_options()).unwrap().schema.to_value()));
 }
 
 #[test]
 fn generates_annotations_and_provider_config() {
-    let mut schema = acme(
+    let mut schema = acme_schema(
         vec![
-            annotated(
+            with_annotations(
                 required("size", Type::String),
                 Annotations {
                     enum_values: vec![Value::string("small"), Value::string("*/*"), Value::string("")],
@@ -133,18 +133,18 @@ fn generates_annotations_and_provider_config() {
                     ..Annotations::default()
                 },
             ),
-            annotated(
+            with_annotations(
                 optional("level", Type::Number),
                 Annotations { enum_values: vec![Value::number(1), Value::number(2)], ..Annotations::default() },
             ),
-            annotated(
+            with_annotations(
                 optional("target", Type::Dynamic),
                 Annotations {
                     union_of: vec![Type::String, Type::object([("some_key", Type::String)]), Type::list(Type::Number)],
                     ..Annotations::default()
                 },
             ),
-            annotated(required("name", Type::String), Annotations { autonamed: true, ..Annotations::default() }),
+            with_annotations(required("name", Type::String), Annotations { autonamed: true, ..Annotations::default() }),
             Attribute { deprecation: Some("Use size.".to_owned()), ..optional("scale", Type::Number) },
             Attribute { computed: true, ..optional("zone", Type::String) },
         ],
@@ -162,13 +162,14 @@ fn generates_annotations_and_provider_config() {
         ],
         ..Block::default()
     };
-    insta::assert_snapshot!(pretty(&generate(&schema, &acme_options()).unwrap().schema.to_value()));
+    insta::assert_snapshot!(pretty_json(&generate(&schema, &acme_options()).unwrap().schema.to_value()));
 }
 
 #[test]
 fn escapes_shortcodes_in_descriptions() {
     let text = "See {{% ref #/resources/x %}}, {{%/ref %}} and {{% example %}}.\n";
-    let schema = acme(vec![Attribute { description: Description::from(text), ..optional("a", Type::String) }], vec![]);
+    let schema =
+        acme_schema(vec![Attribute { description: Description::from(text), ..optional("a", Type::String) }], vec![]);
     let package = generate(&schema, &acme_options()).unwrap();
     assert_eq!(
         package.schema.to_value()["resources"]["acme:index:Thing"]["inputProperties"]["a"]["description"],
@@ -179,9 +180,11 @@ fn escapes_shortcodes_in_descriptions() {
 #[test]
 fn rejects_mismatched_enum_values() {
     let with_values = |values| {
-        let attribute =
-            annotated(optional("level", Type::Number), Annotations { enum_values: values, ..Annotations::default() });
-        generate(&acme(vec![attribute], vec![]), &acme_options()).unwrap_err().to_string()
+        let attribute = with_annotations(
+            optional("level", Type::Number),
+            Annotations { enum_values: values, ..Annotations::default() },
+        );
+        generate(&acme_schema(vec![attribute], vec![]), &acme_options()).unwrap_err().to_string()
     };
     insta::assert_snapshot!(with_values(vec![Value::number(1), Value::string("2")]), @"resource acme_thing, level: invalid enum: value 2 is not a number");
     insta::assert_snapshot!(with_values(vec![Value::null(Type::Number)]), @"resource acme_thing, level: invalid enum: value 1 is null or unknown");

@@ -26,7 +26,7 @@ pub(crate) fn block(name: &str, nesting: Nesting, attributes: Vec<Attribute>) ->
 }
 
 /// A provider called `acme` with one resource, `acme_thing`.
-pub(crate) fn acme(attributes: Vec<Attribute>, blocks: Vec<NestedBlock>) -> ProviderSchema {
+pub(crate) fn acme_schema(attributes: Vec<Attribute>, blocks: Vec<NestedBlock>) -> ProviderSchema {
     let resources = [("acme_thing".into(), schema(attributes, blocks))].into();
     ProviderSchema { resources, ..ProviderSchema::default() }
 }

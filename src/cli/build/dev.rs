@@ -9,53 +9,53 @@ use denobridge_core::Call;
 use denobridge_registry::Platform;
 use denobridge_release::writing;
 
-use super::mirror::{Address, installable_version, reject_conflicts};
-use super::{BuildError, Console, PackageArguments, open, schema};
-use crate::cli::placement::{place, provider_path};
-use crate::cli::print_outcome;
+use super::mirror::{SourceAddress, ensure_no_conflicts, installable_version};
+use super::{BuildError, PackageArgs, StderrLogger, load_package, load_schema};
+use crate::cli::link::{link_or_copy, provider_path};
+use crate::cli::print_result;
 use crate::script_package::folder::SkippedFiles;
-use crate::script_package::{Collector, CollectorOptions, LivePackage, told_permissions};
+use crate::script_package::{Collector, CollectorOptions, DevPackage, told_permissions};
 use crate::sidecar::Sidecar;
 
 const DEFAULT_MIRROR: &str = "terraform.d/plugins";
 
 /// Arguments of `denobridge dev`.
 #[derive(Debug, Args)]
-pub(crate) struct Arguments {
+pub(crate) struct DevArgs {
     #[command(flatten)]
-    package: PackageArguments,
+    package: PackageArgs,
     /// The filesystem mirror to install into. Terraform and OpenTofu search the default location automatically.
     #[arg(long, value_name = "FOLDER", default_value = DEFAULT_MIRROR)]
     mirror: PathBuf,
 }
 
 /// Installs the provider and prints the next steps.
-pub(crate) async fn run(arguments: Arguments) -> ExitCode {
-    print_outcome(install(&arguments).await)
+pub(crate) async fn run(arguments: DevArgs) -> ExitCode {
+    print_result(install(&arguments).await)
 }
 
 /// Installs the package at `path` into the default mirror of the project in `folder`.
-pub(in crate::cli) async fn install_for(path: &Path, folder: &Path) -> Result<(), String> {
-    let package = PackageArguments { path: path.to_owned(), version: None, address: None, allow: Vec::new() };
-    install(&Arguments { package, mirror: folder.join(DEFAULT_MIRROR) })
+pub(in crate::cli) async fn install_in_project(path: &Path, folder: &Path) -> Result<(), String> {
+    let package = PackageArgs { path: path.to_owned(), version: None, address: None, allow: Vec::new() };
+    install(&DevArgs { package, mirror: folder.join(DEFAULT_MIRROR) })
         .await
         .map(drop)
         .map_err(|error| error.to_string())
 }
 
-async fn install(Arguments { package, mirror }: &Arguments) -> Result<String, BuildError> {
-    let call = Call::new().with_log(Arc::new(Console));
-    let opened = open(&call, package, Collector::new(CollectorOptions::from_environment()?)).await?;
-    schema(&call, &opened).await?;
+async fn install(DevArgs { package, mirror }: &DevArgs) -> Result<String, BuildError> {
+    let call = Call::new().with_log(Arc::new(StderrLogger));
+    let opened = load_package(&call, package, Collector::new(CollectorOptions::from_environment()?)).await?;
+    load_schema(&call, &opened).await?;
     let (name, version) = (&opened.package.name, installable_version(&opened.package.version));
-    let address = Address::parse(package.address.as_deref(), name)?;
-    let folders = address.folders(mirror);
+    let address = SourceAddress::parse(package.address.as_deref(), name)?;
+    let folders = address.mirror_dirs(mirror);
     let platform = Platform::current().to_string();
     let archive = format!("terraform-provider-{name}_{version}_{platform}.zip");
-    reject_conflicts(folders.iter().map(|folder| folder.join(&archive)))?;
+    ensure_no_conflicts(folders.iter().map(|folder| folder.join(&archive)))?;
 
     let absolute = |path: &Path| std::path::absolute(path).map_err(writing(path));
-    let live = LivePackage {
+    let live = DevPackage {
         address: address.qualified(),
         name: name.clone(),
         source: absolute(&package.path)?,
@@ -66,9 +66,9 @@ async fn install(Arguments { package, mirror }: &Arguments) -> Result<String, Bu
     for folder in folders {
         let provider = provider_path(&folder, name, version);
         // With a link, upgrading denobridge would invalidate the checksum in the lock file.
-        place(&executable, &provider, true).map_err(writing(&provider))?;
+        link_or_copy(&executable, &provider, true).map_err(writing(&provider))?;
         let sidecar = provider.with_file_name(Sidecar::file_name(name));
-        live.sidecar().and_then(|content| std::fs::write(&sidecar, content)).map_err(writing(&sidecar))?;
+        live.to_sidecar_json().and_then(|content| std::fs::write(&sidecar, content)).map_err(writing(&sidecar))?;
     }
     live.update_snapshot(&opened.package, &SkippedFiles::new());
 

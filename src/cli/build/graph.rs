@@ -15,7 +15,7 @@ use super::{BuildError, failed_to};
 
 /// The relevant fields of `deno info --json`.
 #[derive(Deserialize)]
-pub(super) struct Graph {
+pub(super) struct ModuleGraph {
     #[serde(default)]
     roots: Vec<String>,
     #[serde(default)]
@@ -56,7 +56,7 @@ struct ResolvedSpecifier {
 }
 
 impl Module {
-    fn is_installed(&self) -> bool {
+    fn is_in_node_modules(&self) -> bool {
         self.kind == "external" && self.specifier.contains("/node_modules/")
     }
 }
@@ -68,33 +68,33 @@ impl Dependency {
     }
 }
 
-impl Graph {
+impl ModuleGraph {
     /// Runs the `deno info` command `info` once for all scripts. One run per script would be dominated by startup time.
     pub(super) async fn resolve(mut info: Command, scripts: &[PathBuf]) -> Result<Self, BuildError> {
         const TASK: &str = "resolve the scripts' imports with `deno info`";
-        let entry_point = entry_point(scripts)?;
-        let json = output(info.arg("--json").arg(entry_point.path())).await.map_err(failed_to(TASK))?;
+        let entry_point = write_entry_point(scripts)?;
+        let json = capture_stdout(info.arg("--json").arg(entry_point.path())).await.map_err(failed_to(TASK))?;
         let mut graph: Self = serde_json::from_slice(&json).map_err(failed_to(TASK))?;
         graph.modules.retain(|module| !graph.roots.contains(&module.specifier));
         let Some((module, reason)) = graph.modules.iter().find_map(|module| Some((module, module.error.clone()?)))
         else {
             return Ok(graph);
         };
-        let script = scripts.iter().find(|script| graph.loads(script, &module.specifier));
+        let script = scripts.iter().find(|script| graph.depends_on(script, &module.specifier));
         let script = script.map_or_else(|| "a script".to_owned(), |script| script.display().to_string());
         Err(BuildError::MissingModule { script, module: module.specifier.clone(), reason })
     }
 
     /// The local modules, except those of packages in `node_modules`.
-    pub(super) fn files(&self) -> impl Iterator<Item = PathBuf> {
-        let urls = self.modules.iter().filter(|module| !module.is_installed());
+    pub(super) fn local_files(&self) -> impl Iterator<Item = PathBuf> {
+        let urls = self.modules.iter().filter(|module| !module.is_in_node_modules());
         let urls = urls.filter_map(|module| Url::parse(&module.specifier).ok());
         urls.filter(|url| url.scheme() == "file").filter_map(|url| url.to_file_path().ok())
     }
 
     /// Every import that Deno resolved with the configuration of `project`.
     pub(super) fn imports<'a>(&'a self, project: &'a Project) -> Vec<ResolvedImport<'a>> {
-        let installed = self.modules.iter().filter(|module| module.is_installed());
+        let installed = self.modules.iter().filter(|module| module.is_in_node_modules());
         let installed: BTreeSet<&str> = installed.map(|module| module.specifier.as_str()).collect();
         let mut imports = Vec::new();
         for Module { specifier: module, dependencies, .. } in &self.modules {
@@ -112,7 +112,7 @@ impl Graph {
     }
 
     /// Whether `script` imports `module`, directly or transitively.
-    fn loads(&self, script: &Path, module: &str) -> bool {
+    fn depends_on(&self, script: &Path, module: &str) -> bool {
         let modules: HashMap<&str, &Module> = self.modules.iter().map(|one| (one.specifier.as_str(), one)).collect();
         let Ok(script) = Url::from_file_path(script) else { return false };
         let (mut seen, mut left) = (BTreeSet::new(), vec![script.as_str()]);
@@ -128,7 +128,7 @@ impl Graph {
 }
 
 /// A Deno subcommand that runs in `folder`, from which Deno discovers its configuration.
-pub(super) fn command(deno: &Path, subcommand: &str, folder: &Path) -> Command {
+pub(super) fn deno_command(deno: &Path, subcommand: &str, folder: &Path) -> Command {
     let mut command = Command::new(deno);
     command.args([subcommand, "--quiet"]).current_dir(folder).stdin(Stdio::null()).kill_on_drop(true);
     // Deno's errors are shown to users, and `RUST_BACKTRACE` is not meant for Deno.
@@ -137,7 +137,7 @@ pub(super) fn command(deno: &Path, subcommand: &str, folder: &Path) -> Command {
 }
 
 /// Runs a command and returns its stdout. The error is its stderr.
-pub(super) async fn output(command: &mut Command) -> Result<Vec<u8>, String> {
+pub(super) async fn capture_stdout(command: &mut Command) -> Result<Vec<u8>, String> {
     let output = command.output().await.map_err(|error| error.to_string())?;
     if output.status.success() {
         Ok(output.stdout)
@@ -147,7 +147,7 @@ pub(super) async fn output(command: &mut Command) -> Result<Vec<u8>, String> {
 }
 
 /// A temporary module that only imports `scripts`.
-pub(super) fn entry_point(scripts: &[PathBuf]) -> Result<NamedTempFile, BuildError> {
+pub(super) fn write_entry_point(scripts: &[PathBuf]) -> Result<NamedTempFile, BuildError> {
     let urls = scripts.iter().filter_map(|script| Url::from_file_path(script).ok());
     let imports: Vec<String> = urls.map(|url| format!("import {:?};", url.as_str())).collect();
     let file = tempfile::Builder::new().suffix(".ts").tempfile();
@@ -180,7 +180,10 @@ mod tests {
     /// What two scripts of the package `infra` load.
     async fn loaded_modules(place: &Path, deno: &Path, scripts: [&str; 2]) -> Result<BTreeSet<PathBuf>, BuildError> {
         let scripts = scripts.map(|script| place.join(script));
-        Ok(Graph::resolve(command(deno, "info", &place.join("infra")), &scripts).await?.files().collect())
+        Ok(ModuleGraph::resolve(deno_command(deno, "info", &place.join("infra")), &scripts)
+            .await?
+            .local_files()
+            .collect())
     }
 
     #[tokio::test]

@@ -6,40 +6,40 @@ use std::path::Path;
 use std::time::Duration;
 
 use denobridge_core::url::redact_url;
-use denobridge_deno::release::BUNDLED_CACHE;
+use denobridge_deno::release::BUNDLED_CACHE_DIR;
 use denobridge_download::{Access, Downloader, Limits};
 use denobridge_process::user_file;
 use reqwest::Url;
 use serde_json::Value as Json;
 
-use super::lock::{self, Lock};
-use super::staging::{Staging, copy, read_error, to_slash_path};
+use super::lock::{self, Lockfile};
+use super::staging::{StagingDir, copy_file, read_error, to_slash_path};
 use super::standalone::NpmPackage;
 use super::{BuildError, failed_to};
 
 /// The largest JSR file to download. The metadata of a large package has a few megabytes.
-const MAX_BYTES: u64 = 64 << 20;
+const MAX_DOWNLOAD_BYTES: u64 = 64 << 20;
 
 /// How long a registry may send nothing.
-const STALL_TIMEOUT: Duration = Duration::from_secs(60);
+const READ_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Adds the licenses of denobridge and of the package in `folder`.
-pub(super) fn add_own(staging: &Staging, folder: &Path) -> Result<(), BuildError> {
+pub(super) fn add_project_licenses(staging: &StagingDir, folder: &Path) -> Result<(), BuildError> {
     staging.write("licenses/denobridge/LICENSE-APACHE", include_str!("../../../LICENSE-APACHE"))?;
     staging.write("licenses/denobridge/LICENSE-MIT", include_str!("../../../LICENSE-MIT"))?;
     for entry in fs::read_dir(folder).map_err(read_error(folder))?.flatten() {
-        if is_license(&entry.file_name().to_string_lossy()) && entry.path().is_file() {
-            copy(&entry.path(), &staging.root.join("licenses/package").join(entry.file_name()))?;
+        if is_license_file(&entry.file_name().to_string_lossy()) && entry.path().is_file() {
+            copy_file(&entry.path(), &staging.root.join("licenses/package").join(entry.file_name()))?;
         }
     }
     Ok(())
 }
 
 /// Adds the licenses of Deno and the JSR packages, and returns the index of the bundled software without its npm packages.
-pub(super) async fn add_bundled(
-    staging: &Staging,
+pub(super) async fn add_bundled_licenses(
+    staging: &StagingDir,
     deno_version: &str,
-    lock: &Lock,
+    lock: &Lockfile,
     jsr: &Url,
 ) -> Result<String, BuildError> {
     staging.write("licenses/deno/LICENSE", include_str!("standalone/deno-license.txt"))?;
@@ -49,7 +49,7 @@ pub(super) async fn add_bundled(
         format!("Deno {deno_version}: MIT; licenses/deno; https://github.com/denoland/deno/tree/v{deno_version}"),
     ];
     for id in lock.jsr.keys() {
-        let license = add_jsr(staging, id, jsr).await?;
+        let license = add_jsr_licenses(staging, id, jsr).await?;
         lines.push(format!("jsr:{id}: {license}"));
     }
     lines.extend(lock.remote.keys().map(|url| format!("{}: see the notices in the module", redact_url(url))));
@@ -57,26 +57,26 @@ pub(super) async fn add_bundled(
 }
 
 /// Completes the index for one platform. Each npm package is bundled whole, with its license files.
-pub(super) fn index(common: &str, packages: &[NpmPackage]) -> String {
+pub(super) fn render_index(common: &str, packages: &[NpmPackage]) -> String {
     let line = |NpmPackage { folder, manifest }: &NpmPackage| {
         let field = |name: &str| manifest[name].as_str().unwrap_or_default();
         let (name, version, license) = (field("name"), field("version"), declared_license(manifest));
-        format!("npm:{name}@{version}: {license}; {BUNDLED_CACHE}/{}\n", to_slash_path(folder))
+        format!("npm:{name}@{version}: {license}; {BUNDLED_CACHE_DIR}/{}\n", to_slash_path(folder))
     };
     [common.to_owned()].into_iter().chain(packages.iter().map(line)).collect()
 }
 
 /// Downloads the license files of a JSR package, which Deno does not cache, and describes its license.
-async fn add_jsr(staging: &Staging, id: &str, jsr: &Url) -> Result<String, BuildError> {
-    let name = lock::name(id);
+async fn add_jsr_licenses(staging: &StagingDir, id: &str, jsr: &Url) -> Result<String, BuildError> {
+    let name = lock::package_name(id);
     let base = format!("{name}/{}", id[name.len()..].trim_start_matches('@'));
     let task = format!("download the license of jsr:{id}");
     let client = Downloader::system().map_err(failed_to(&task))?;
     let fetch = async |suffix: &str| {
         let url = jsr.join(&format!("{base}{suffix}")).map_err(failed_to(&task))?;
         let limits = Limits {
-            max_bytes: Some(MAX_BYTES),
-            timeout: Some(STALL_TIMEOUT),
+            max_bytes: Some(MAX_DOWNLOAD_BYTES),
+            timeout: Some(READ_TIMEOUT),
             retries: 3,
             first_delay: Duration::from_millis(250),
             ..Limits::default()
@@ -84,13 +84,13 @@ async fn add_jsr(staging: &Staging, id: &str, jsr: &Url) -> Result<String, Build
         client.read(&url, &Access::default(), limits).await.map(|document| document.body).map_err(failed_to(&task))
     };
     #[derive(serde::Deserialize)]
-    struct Metadata {
+    struct JsrMetadata {
         /// The package's files, by absolute path.
         manifest: BTreeMap<String, Json>,
     }
-    let Metadata { manifest } = serde_json::from_slice(&fetch("_meta.json").await?).map_err(failed_to(&task))?;
+    let JsrMetadata { manifest } = serde_json::from_slice(&fetch("_meta.json").await?).map_err(failed_to(&task))?;
     let mut description = None;
-    for path in manifest.keys().filter(|path| path.strip_prefix('/').is_some_and(is_license)) {
+    for path in manifest.keys().filter(|path| path.strip_prefix('/').is_some_and(is_license_file)) {
         staging.write(&format!("licenses/jsr/{id}{path}"), fetch(path).await?)?;
         description = Some(format!("licenses/jsr/{id}"));
     }
@@ -114,7 +114,7 @@ fn declared_license(manifest: &Json) -> &str {
 }
 
 /// Whether a file name is that of a license or notice, such as `LICENSE-MIT` or `Notice.md`, and not of a script.
-fn is_license(name: &str) -> bool {
+fn is_license_file(name: &str) -> bool {
     let name = name.to_ascii_lowercase();
     let stem = name.strip_suffix(".md").or(name.strip_suffix(".txt")).unwrap_or(&name);
     let is_plain = stem.chars().all(|character| character.is_ascii_alphanumeric() || "-_.".contains(character));
@@ -130,10 +130,10 @@ mod tests {
     #[test]
     fn recognizes_license_file_names() {
         for name in ["LICENSE", "Licence.md", "LICENSE-APACHE-2.0", "NOTICE.txt"] {
-            assert!(is_license(name), "{name}");
+            assert!(is_license_file(name), "{name}");
         }
         for name in ["license.ts", "license-key.json", "licenses", "LICENSE-/../../x", "README.md"] {
-            assert!(!is_license(name), "{name}");
+            assert!(!is_license_file(name), "{name}");
         }
     }
 }

@@ -8,24 +8,24 @@ use denobridge_process::user_file;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
-use super::graph::Graph;
+use super::graph::ModuleGraph;
 
 /// The lock file format that every supported Deno reads.
 const PORTABLE_VERSION: &str = "4";
 
 /// A `deno.lock` in format 4 or 5. Fields of other formats are preserved.
 #[derive(Serialize, Deserialize)]
-pub(super) struct Lock {
+pub(super) struct Lockfile {
     version: String,
     /// Resolved versions, by requirement such as `npm:zod@4`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     specifiers: BTreeMap<String, String>,
     /// JSR packages, by `NAME@VERSION`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub jsr: BTreeMap<String, Package>,
+    pub jsr: BTreeMap<String, LockedPackage>,
     /// npm packages, by `NAME@VERSION` and the versions of their peers.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    npm: BTreeMap<String, Package>,
+    npm: BTreeMap<String, LockedPackage>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     redirects: BTreeMap<String, String>,
     /// Checksums, by URL.
@@ -37,7 +37,7 @@ pub(super) struct Lock {
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Package {
+pub(super) struct LockedPackage {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     dependencies: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -46,7 +46,7 @@ pub(super) struct Package {
     other: Map<String, Json>,
 }
 
-impl Lock {
+impl Lockfile {
     /// Reads a lock file. Deno writes none if there is nothing to lock, so a missing file counts as empty.
     pub(super) fn read(path: &Path) -> io::Result<Self> {
         let text = match user_file::read_text(path) {
@@ -56,7 +56,8 @@ impl Lock {
         };
         let mut lock: Self = serde_json::from_str(&text)?;
         // Deno omits the version of a dependency that is locked only once, which merging would make ambiguous.
-        let ids: BTreeMap<String, String> = lock.npm.keys().map(|id| (name(id).to_owned(), id.clone())).collect();
+        let ids: BTreeMap<String, String> =
+            lock.npm.keys().map(|id| (package_name(id).to_owned(), id.clone())).collect();
         for package in lock.npm.values_mut() {
             for dependency in package.dependencies.iter_mut().chain(&mut package.optional_dependencies) {
                 if let Some(id) = ids.get(dependency) {
@@ -73,7 +74,7 @@ impl Lock {
     }
 
     /// Combines the lock files of a package's projects. Earlier ones take precedence.
-    pub(super) fn combine(locks: Vec<Self>) -> Option<Self> {
+    pub(super) fn merge(locks: Vec<Self>) -> Option<Self> {
         let mut combined = locks.into_iter().reduce(|mut earlier, mut later| {
             if earlier.version != later.version {
                 earlier.make_portable();
@@ -92,7 +93,7 @@ impl Lock {
     }
 
     /// Removes the entries that `graph` does not need. Deno downloads every locked npm package, even an unused test tool.
-    pub(super) fn prune(&mut self, graph: &Graph) {
+    pub(super) fn prune(&mut self, graph: &ModuleGraph) {
         let mut pending: Vec<&str> = graph.modules.iter().filter_map(|module| module.npm_package.as_deref()).collect();
         let mut used = BTreeSet::new();
         while let Some(id) = pending.pop() {
@@ -107,7 +108,7 @@ impl Lock {
         self.specifiers.retain(|specifier, version| {
             let (registry, requirement) = specifier.split_once(':').unwrap_or_default();
             let packages = if registry == "npm" { &self.npm } else { &self.jsr };
-            packages.contains_key(&format!("{}@{version}", name(requirement)))
+            packages.contains_key(&format!("{}@{version}", package_name(requirement)))
         });
         let is_locked = |dependency: &String| {
             let mut suffixes =
@@ -144,7 +145,7 @@ impl Lock {
 }
 
 /// The package name in `NAME@VERSION`.
-pub(super) fn name(id: &str) -> &str {
+pub(super) fn package_name(id: &str) -> &str {
     id.match_indices('@').find(|(start, _)| *start > 0).map_or(id, |(end, _)| &id[..end])
 }
 
@@ -154,10 +155,10 @@ mod tests {
 
     use super::*;
 
-    fn lock(content: &Json) -> Lock {
+    fn lock(content: &Json) -> Lockfile {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(&file, content.to_string()).unwrap();
-        Lock::read(file.path()).unwrap()
+        Lockfile::read(file.path()).unwrap()
     }
 
     #[test]
@@ -182,7 +183,7 @@ mod tests {
             lock(&json!({ "version": "5", "specifiers": { "npm:dep@2": "2.0.0" }, "npm": { "dep@2.0.0": {} } }));
         let modules = ["@a/api@1.0.0", "dep@2.0.0"].map(|id| json!({ "specifier": "", "npmPackage": id }));
         let graph = json!({ "modules": modules, "packages": { "@a/b@1": "@a/b@1.0.0" } });
-        let mut release = Lock::combine(vec![package, subfolder]).unwrap();
+        let mut release = Lockfile::merge(vec![package, subfolder]).unwrap();
         release.prune(&serde_json::from_value(graph).unwrap());
         release.make_portable();
         let expected = json!({

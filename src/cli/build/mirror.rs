@@ -8,18 +8,18 @@ use denobridge_release::writing;
 use semver::Version;
 
 use super::BuildError;
-use crate::cli::placement::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
-use crate::identity::{LOCAL_HOST, LOCAL_NAMESPACE};
+use crate::cli::link::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
+use crate::identity::{LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST};
 use crate::script_package::Release;
 
 /// A provider's source address, as a configuration spells it.
-pub(super) struct Address {
+pub(super) struct SourceAddress {
     source: String,
     has_host: bool,
     is_default: bool,
 }
 
-impl Address {
+impl SourceAddress {
     /// Validates the value of `--address` for the package `name`.
     pub(super) fn parse(given: Option<&str>, name: &str) -> Result<Self, BuildError> {
         let source = given.map_or_else(|| format!("{LOCAL_NAMESPACE}/{name}"), str::to_owned);
@@ -41,11 +41,11 @@ impl Address {
 
     /// The address to use in a configuration. Anyone could register the default namespace in a public registry.
     pub(super) fn recommended(&self) -> String {
-        if self.is_default { format!("{LOCAL_HOST}/{}", self.source) } else { self.source.clone() }
+        if self.is_default { format!("{LOCAL_REGISTRY_HOST}/{}", self.source) } else { self.source.clone() }
     }
 
     /// The provider's folders in `mirror`. Terraform and OpenTofu have different default hosts.
-    pub(super) fn folders(&self, mirror: &Path) -> Vec<PathBuf> {
+    pub(super) fn mirror_dirs(&self, mirror: &Path) -> Vec<PathBuf> {
         let opentofu = (!self.has_host).then(|| mirror.join(OPENTOFU_REGISTRY).join(&self.source));
         let local = self.is_default.then(|| mirror.join(self.recommended()));
         [mirror.join(self.qualified())].into_iter().chain(opentofu).chain(local).collect()
@@ -58,7 +58,7 @@ pub(super) fn installable_version(version: &str) -> &str {
 }
 
 /// Fails if one of `paths` exists. With a release and live scripts under one version, Terraform could pick either.
-pub(super) fn reject_conflicts(paths: impl Iterator<Item = PathBuf>) -> Result<(), BuildError> {
+pub(super) fn ensure_no_conflicts(paths: impl Iterator<Item = PathBuf>) -> Result<(), BuildError> {
     let existing: Vec<String> = paths.filter(|path| path.exists()).map(|path| path.display().to_string()).collect();
     if existing.is_empty() { Ok(()) } else { Err(BuildError::MirrorConflict(existing)) }
 }
@@ -96,7 +96,7 @@ mod tests {
 
     #[test]
     fn hostless_address_uses_both_registries() {
-        let folders = |given| Address::parse(given, "infra").map(|address| address.folders(Path::new("m")));
+        let folders = |given| SourceAddress::parse(given, "infra").map(|address| address.mirror_dirs(Path::new("m")));
         let both = ["m/registry.terraform.io/local/infra", "m/registry.opentofu.org/local/infra"];
         assert_eq!(folders(Some("local/infra")).unwrap(), both.map(PathBuf::from));
         assert_eq!(folders(None).unwrap(), [both[0], both[1], "m/denobridge.invalid/local/infra"].map(PathBuf::from));

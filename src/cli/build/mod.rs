@@ -35,16 +35,16 @@ use denobridge_scripts::generic::{Runtime, ScriptedOptions};
 use denobridge_scripts::package::schema_warnings;
 use thiserror::Error;
 
-use self::mirror::{Address, copy_archives, installable_version, previous_release, reject_conflicts};
-use self::staging::Staging;
-use self::standalone::Bundle;
-use super::print_outcome;
+use self::mirror::{SourceAddress, copy_archives, ensure_no_conflicts, installable_version, previous_release};
+use self::staging::StagingDir;
+use self::standalone::StandaloneBundle;
+use super::print_result;
 use crate::script_package::folder::{self, FolderError, LoadOptions, LoadedPackage};
 use crate::script_package::{self, CollectError, Collector, CollectorOptions, Release, TypedError};
 
 /// Arguments shared by `denobridge build` and `denobridge dev`.
 #[derive(Debug, Args)]
-struct PackageArguments {
+struct PackageArgs {
     /// The package: a folder of scripts, or one script.
     #[arg(value_name = "PATH")]
     path: PathBuf,
@@ -62,9 +62,9 @@ struct PackageArguments {
 
 /// Arguments of `denobridge build`.
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(super) struct BuildArgs {
     #[command(flatten)]
-    package: PackageArguments,
+    package: PackageArgs,
     /// The output folder. Must be empty or not exist.
     #[arg(long, value_name = "FOLDER", default_value = "dist")]
     out: PathBuf,
@@ -136,12 +136,12 @@ fn failed_to<E: ToString>(task: impl Into<String>) -> impl FnOnce(E) -> BuildErr
 }
 
 /// Builds the release and lists the generated files.
-pub(super) async fn run(arguments: Arguments) -> ExitCode {
-    print_outcome(build_or_clean_up(&arguments).await)
+pub(super) async fn run(arguments: BuildArgs) -> ExitCode {
+    print_result(build_with_cleanup(&arguments).await)
 }
 
 /// Removes the partial output of a failed build, which could be published by mistake and would block the next build.
-async fn build_or_clean_up(arguments: &Arguments) -> Result<String, BuildError> {
+async fn build_with_cleanup(arguments: &BuildArgs) -> Result<String, BuildError> {
     require_empty(&arguments.out)?;
     let out = without_dots(&std::path::absolute(&arguments.out).map_err(failed_to("resolve --out"))?);
     let mut created = Vec::from(["terraform", "docs", "pulumi"].map(|folder| out.join(folder)));
@@ -154,26 +154,26 @@ async fn build_or_clean_up(arguments: &Arguments) -> Result<String, BuildError> 
     })
 }
 
-async fn build(arguments: &Arguments) -> Result<String, BuildError> {
-    let call = Call::new().with_log(Arc::new(Console));
+async fn build(arguments: &BuildArgs) -> Result<String, BuildError> {
+    let call = Call::new().with_log(Arc::new(StderrLogger));
     let options = CollectorOptions::from_environment()?;
-    let opened = open(&call, &arguments.package, Collector::new(options.clone())).await?;
-    let schema = schema(&call, &opened).await?;
+    let opened = load_package(&call, &arguments.package, Collector::new(options.clone())).await?;
+    let schema = load_schema(&call, &opened).await?;
     let (name, version) = (&opened.package.name, installable_version(&opened.package.version));
-    let address = Address::parse(arguments.package.address.as_deref(), name)?;
-    let mirrors = arguments.mirror.as_deref().map(|mirror| address.folders(mirror)).unwrap_or_default();
-    reject_conflicts(mirrors.iter().map(|folder| folder.join(version)))?;
-    let targets = targets(arguments)?;
+    let address = SourceAddress::parse(arguments.package.address.as_deref(), name)?;
+    let mirrors = arguments.mirror.as_deref().map(|mirror| address.mirror_dirs(mirror)).unwrap_or_default();
+    ensure_no_conflicts(mirrors.iter().map(|folder| folder.join(version)))?;
+    let targets = resolve_targets(arguments)?;
 
     let deno = options.deno.locate().await?;
-    let staging = Staging::create(&opened.package, &folder::root(&arguments.package.path), &deno).await?;
+    let staging = StagingDir::create(&opened.package, &folder::root(&arguments.package.path), &deno).await?;
     let bundle = if arguments.standalone {
-        Some(Bundle::create(&staging, &targets, &arguments.deno_binary).await?)
+        Some(StandaloneBundle::create(&staging, &targets, &arguments.deno_binary).await?)
     } else {
-        staging.make_portable()?;
+        staging.make_lockfile_portable()?;
         None
     };
-    staging.freeze()?;
+    staging.freeze_lockfile()?;
     verify::ensure_scripts_load(&staging, options).await?;
 
     let mut release = Release::new(address.qualified(), opened.manifest.clone(), staging.package.clone());
@@ -184,7 +184,7 @@ async fn build(arguments: &Arguments) -> Result<String, BuildError> {
     // Serializing strings and string maps cannot fail.
     let sidecar = Content::Bytes(serde_json::to_vec_pretty(&release).unwrap_or_default());
     let mut entries = vec![Entry { name: Release::file_name(name), content: sidecar, is_program: false }];
-    entries.extend(staging.entries()?);
+    entries.extend(staging.archive_entries()?);
     let platform_files = |target: &Target| bundle.as_ref().map(|bundle| bundle.entries(target)).unwrap_or_default();
     let packager = Packager { name, version, targets: &targets, files: &entries };
     let terraform =
@@ -202,18 +202,18 @@ async fn build(arguments: &Arguments) -> Result<String, BuildError> {
     for mirror in &mirrors {
         made.extend(copy_archives(&terraform, mirror)?);
     }
-    Ok(report(&opened, &made, arguments))
+    Ok(format_summary(&opened, &made, arguments))
 }
 
 /// The platforms to build for.
-fn targets(arguments: &Arguments) -> Result<Vec<Target>, BuildError> {
+fn resolve_targets(arguments: &BuildArgs) -> Result<Vec<Target>, BuildError> {
     if !arguments.binary.is_empty() {
         return Ok(arguments.binary.clone());
     }
-    Ok(vec![Target::for_this_platform(std::env::current_exe().map_err(BuildError::CurrentExe)?)])
+    Ok(vec![Target::for_current_platform(std::env::current_exe().map_err(BuildError::CurrentExe)?)])
 }
 
-async fn open(call: &Call, arguments: &PackageArguments, collector: Collector) -> Result<LoadedPackage, BuildError> {
+async fn load_package(call: &Call, arguments: &PackageArgs, collector: Collector) -> Result<LoadedPackage, BuildError> {
     let wrong = |option: &'static str, given: &str, problem: String| BuildError::Argument {
         option,
         given: given.to_owned(),
@@ -238,13 +238,13 @@ async fn open(call: &Call, arguments: &PackageArguments, collector: Collector) -
 }
 
 /// The Terraform schema, from which the documentation and the Pulumi package are generated.
-async fn schema(call: &Call, opened: &LoadedPackage) -> Result<Arc<ProviderSchema>, BuildError> {
+async fn load_schema(call: &Call, opened: &LoadedPackage) -> Result<Arc<ProviderSchema>, BuildError> {
     let options = ScriptedOptions { runtime: Runtime::default(), deno: None };
     let provider = script_package::provider(&opened.package, options)?;
     schema_of(call, &*provider).await.map_err(BuildError::Schema)
 }
 
-fn report(opened: &LoadedPackage, made: &[PathBuf], arguments: &Arguments) -> String {
+fn format_summary(opened: &LoadedPackage, made: &[PathBuf], arguments: &BuildArgs) -> String {
     let mut lines: Vec<String> = made.iter().map(|file| file.display().to_string()).collect();
     lines.push(arguments.out.join("docs").display().to_string());
     if let Some(permissions) = script_package::told_permissions(&opened.package) {
@@ -257,9 +257,9 @@ fn report(opened: &LoadedPackage, made: &[PathBuf], arguments: &Arguments) -> St
 }
 
 /// Prints log messages, such as why a file was skipped, to stderr.
-struct Console;
+struct StderrLogger;
 
-impl LogSink for Console {
+impl LogSink for StderrLogger {
     fn enabled(&self, level: LogLevel) -> bool {
         level >= LogLevel::Info
     }

@@ -3,20 +3,20 @@
 //! The running denobridge does this. A `--binary` file may be built for another platform, and is never executed.
 
 use denobridge_core::Call;
-use denobridge_deno::release::{CONFIG, ReleaseFolder};
+use denobridge_deno::release::{CONFIG_FILE, ReleaseDir};
 
 use super::BuildError;
-use super::staging::Staging;
+use super::staging::StagingDir;
 use crate::script_package::{Collector, CollectorOptions, Outcome};
 
 /// Fails unless every staged script loads and declares a schema.
-pub(super) async fn ensure_scripts_load(staging: &Staging, options: CollectorOptions) -> Result<(), BuildError> {
-    let bundled = ReleaseFolder::containing(&staging.root).and_then(|release| release.bundled_deno());
+pub(super) async fn ensure_scripts_load(staging: &StagingDir, options: CollectorOptions) -> Result<(), BuildError> {
+    let bundled = ReleaseDir::containing(&staging.root).and_then(|release| release.bundled_deno());
     let deno = bundled.map_or_else(|| staging.deno.clone(), |(program, _)| program);
     let collector = Collector::new(CollectorOptions { deno: deno.into(), cache: None, ..options });
     let scripts = &staging.package.scripts;
     let files: Vec<String> = scripts.iter().map(|script| script.location.clone()).collect();
-    let collected = collector.collect(&Call::new(), &staging.root, Some(CONFIG), &files).await;
+    let collected = collector.collect(&Call::new(), &staging.root, Some(CONFIG_FILE), &files).await;
     let collected = collected.map_err(|error| BuildError::Verification(error.to_string()))?;
     let problems = scripts.iter().zip(collected).filter_map(|(script, collected)| match collected.outcome {
         Outcome::Described(_) => None,

@@ -1,14 +1,14 @@
 //! `denobridge check`: takes the resources of a typed package through their lifecycle against the real service.
 //!
-//! [`subject`] selects the resources and validates their examples, [`parents`] creates the objects that they
-//! need, [`lifecycle`] runs them, [`difference`] finds out why a plan is not empty, and [`report`] prints the findings.
+//! [`target`] selects the resources and validates their examples, [`parents`] creates the objects that they
+//! need, [`lifecycle`] runs them, [`diff`] finds out why a plan is not empty, and [`report`] prints the findings.
 
-mod arguments;
-mod difference;
+mod args;
+mod diff;
 mod lifecycle;
 mod parents;
 mod report;
-mod subject;
+mod target;
 
 use std::collections::BTreeSet;
 use std::io::IsTerminal;
@@ -18,25 +18,25 @@ use std::sync::Arc;
 use denobridge_scripts::generic::Runtime;
 use serde_json::json;
 
-use super::local::findings::Findings;
-use super::local::interrupt::Interrupts;
-use super::local::package::{PermissionHint, Settings};
+use super::local::interrupt::InterruptHandler;
+use super::local::package::{PermissionHint, ProviderSettings};
 use super::local::permissions::PermissionFlags;
 use super::local::printer::{Printer, Verbosity};
 use super::local::style::Style;
-use super::local::{self, Failure};
-use lifecycle::Lifecycle;
-use parents::Parents;
-use subject::Subject;
+use super::local::summary::RunSummary;
+use super::local::{self, SetupError};
+use lifecycle::LifecycleRunner;
+use parents::ParentResources;
+use target::CheckTarget;
 
-pub(super) use arguments::Arguments;
+pub(super) use args::CheckArgs;
 
 const PERMISSION_HINT: PermissionHint = PermissionHint(|entry| {
     format!("hint: add {entry:?} to `permissions` in denobridge.json, then grant it with --allow or --allow-requested")
 });
 
 /// Runs the command. Exits with 1 if there is any finding.
-pub(super) async fn run(arguments: &Arguments) -> ExitCode {
+pub(super) async fn run(arguments: &CheckArgs) -> ExitCode {
     let verbosity = if arguments.verbose { Verbosity::Script } else { Verbosity::Results };
     let printer = Arc::new(Printer::new(Box::new(std::io::stdout()), Style::for_stdout(), verbosity));
     let runtime = Runtime::default();
@@ -48,20 +48,25 @@ pub(super) async fn run(arguments: &Arguments) -> ExitCode {
     }
 }
 
-async fn check(arguments: &Arguments, printer: &Arc<Printer>, runtime: &Runtime) -> Result<bool, Failure> {
-    printer.text("denobridge check creates, updates and deletes real objects.");
-    let settings =
-        Settings::parse(arguments.config.as_deref(), arguments.sensitive_config.as_deref(), arguments.deno.as_deref())?;
+async fn check(arguments: &CheckArgs, printer: &Arc<Printer>, runtime: &Runtime) -> Result<bool, SetupError> {
+    printer.print_line("denobridge check creates, updates and deletes real objects.");
+    let settings = ProviderSettings::parse(
+        arguments.config.as_deref(),
+        arguments.sensitive_config.as_deref(),
+        arguments.deno.as_deref(),
+    )?;
     let permissions = PermissionFlags::parse(arguments.allow_requested, &arguments.allow, &arguments.deny)?;
-    let (package, subjects) = subject::load(arguments, &settings, &permissions).await?;
-    require_grant(&subjects, &permissions)?;
+    let (package, subjects) = target::load(arguments, &settings, &permissions).await?;
+    ensure_permissions_granted(&subjects, &permissions)?;
 
-    let interrupts = Interrupts::default();
-    let host = local::start(settings.provider(&package, runtime, PERMISSION_HINT)?, printer, &interrupts.stop).await?;
+    let interrupts = InterruptHandler::default();
+    let host =
+        local::start_host(settings.build_provider(&package, runtime, PERMISSION_HINT)?, printer, &interrupts.stop)
+            .await?;
     settings.configure(&host, json!(permissions), printer).await?;
-    let cleanup = host.with_call(local::call(printer, &interrupts.abort));
+    let cleanup = host.with_call(local::call_context(printer, &interrupts.abort));
 
-    let mut findings = Findings::new(printer);
+    let mut findings = RunSummary::new(printer);
     let mut ready = Vec::new();
     let selected: Vec<_> = subjects.iter().filter(|subject| subject.is_selected).collect();
     for &subject in &selected {
@@ -69,7 +74,7 @@ async fn check(arguments: &Arguments, printer: &Arc<Printer>, runtime: &Runtime)
             let parents = parents::required_parents(subject, &subjects, &host)?;
             // Where possible, an invalid example is found before anything is created.
             if parents.is_empty() {
-                subject.configurations(&subject.examples, &host, printer).await?;
+                subject.validate_examples(&subject.examples, &host, printer).await?;
             }
             Ok::<_, String>(parents)
         };
@@ -80,7 +85,7 @@ async fn check(arguments: &Arguments, printer: &Arc<Printer>, runtime: &Runtime)
     }
     if !ready.is_empty() {
         let names: Vec<_> = ready.iter().map(|(subject, _)| subject.type_name.as_str()).collect();
-        printer.text(&format!("Resources: {}", names.join(", ")));
+        printer.print_line(&format!("Resources: {}", names.join(", ")));
         if !arguments.yes {
             confirm()?;
         }
@@ -90,21 +95,22 @@ async fn check(arguments: &Arguments, printer: &Arc<Printer>, runtime: &Runtime)
     let mut leftovers = Vec::new();
     for (subject, required) in ready.iter().take_while(|_| !interrupts.stop.is_cancelled()) {
         printer.heading(&format!("{} ({})", subject.type_name, subject.script.file));
-        let (resource, resource_cleanup) = (subject.resource(&host)?, subject.resource(&cleanup)?);
-        let mut parents = Parents::default();
+        let (resource, resource_cleanup) = (subject.resource_host(&host)?, subject.resource_host(&cleanup)?);
+        let mut parents = ParentResources::default();
         let prepared = async {
             for parent in required {
                 (!interrupts.stop.is_cancelled()).then_some(())?;
                 parents.create(parent, &host, &mut findings).await?;
             }
-            let examples: Vec<_> = subject.examples.iter().map(|example| parents.resolve(example, &host)).collect();
-            let configurations = subject.configurations(&examples, &host, printer).await;
+            let examples: Vec<_> =
+                subject.examples.iter().map(|example| parents.resolve_refs(example, &host)).collect();
+            let configurations = subject.validate_examples(&examples, &host, printer).await;
             configurations.inspect_err(|reason| findings.fail(&subject.type_name, reason)).ok()
         };
         if let Some(configurations) = prepared.await {
             let reporter = report::Reporter::new(subject, &resource, &mut findings);
-            let mut lifecycle = Lifecycle::new(&resource, reporter, &interrupts.stop);
-            lifecycle.exercise(&configurations, !arguments.skip_import).await;
+            let mut lifecycle = LifecycleRunner::new(&resource, reporter, &interrupts.stop);
+            lifecycle.run(&configurations, !arguments.skip_import).await;
             leftovers.extend(lifecycle.clean_up(&resource_cleanup).await);
         }
         leftovers.extend(parents.clean_up(&cleanup, &mut findings).await);
@@ -113,7 +119,7 @@ async fn check(arguments: &Arguments, printer: &Arc<Printer>, runtime: &Runtime)
         findings.fail("interrupted", "the check was interrupted");
     }
     if !leftovers.is_empty() {
-        printer.blank();
+        printer.blank_line();
         findings.fail("cleanup", "these objects may still exist; delete them manually:");
         leftovers.iter().for_each(|object| printer.note(object));
     }
@@ -121,7 +127,7 @@ async fn check(arguments: &Arguments, printer: &Arc<Printer>, runtime: &Runtime)
 }
 
 /// Fails early if the scripts request permissions and the command line grants none.
-fn require_grant(subjects: &[Subject], permissions: &PermissionFlags) -> Result<(), String> {
+fn ensure_permissions_granted(subjects: &[CheckTarget], permissions: &PermissionFlags) -> Result<(), String> {
     let requested: BTreeSet<_> =
         subjects.iter().filter(|it| it.is_selected).flat_map(|it| &it.script.asks).map(String::as_str).collect();
     if requested.is_empty() || !permissions.grants_nothing() {

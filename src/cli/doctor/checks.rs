@@ -7,72 +7,73 @@ use denobridge_deno::version::query_version;
 use denobridge_deno::{Deno, FindError};
 use denobridge_registry::Platform;
 
-use super::probe::{capture_stdout, version};
-use super::{CheckStatus, Finding, plugins, project};
-use crate::cli::hosts::{Machine, Tool};
+use super::probe::{capture_stdout, parse_version};
+use super::{CheckResult, CheckStatus, plugins, project};
+use crate::cli::hosts::{SystemEnv, Tool};
 use crate::identity::VERSION;
 
 /// Runs all checks in dependency order.
-pub(super) async fn run_all(machine: &Machine) -> Vec<Finding> {
+pub(super) async fn run_all(machine: &SystemEnv) -> Vec<CheckResult> {
     let found = Deno::from(machine.deno_search()).locate().await;
-    let mut findings = vec![denobridge(machine), deno(machine, &found).await, deno_cache(found.ok().as_deref())];
+    let mut findings =
+        vec![check_denobridge(machine), check_deno(machine, &found).await, check_deno_cache(found.ok().as_deref())];
     for tool in [Tool::Terraform, Tool::Opentofu, Tool::Pulumi] {
-        findings.extend(host(machine, tool));
+        findings.extend(check_host(machine, tool));
     }
     findings
 }
 
-fn denobridge(machine: &Machine) -> Finding {
+fn check_denobridge(machine: &SystemEnv) -> CheckResult {
     let place = machine.program.as_deref().map_or_else(|| "unknown location".into(), Path::to_string_lossy);
-    Finding::new(CheckStatus::Passed, "denobridge", format!("{VERSION} for {}, {place}", Platform::current()))
+    CheckResult::new(CheckStatus::Passed, "denobridge", format!("{VERSION} for {}, {place}", Platform::current()))
 }
 
 /// Checks the Deno executable that a provider would use.
-async fn deno(machine: &Machine, found: &Result<PathBuf, FindError>) -> Finding {
+async fn check_deno(machine: &SystemEnv, found: &Result<PathBuf, FindError>) -> CheckResult {
     let subject = "Deno";
     match found {
         Ok(program) => match query_version(program).await {
-            Ok(version) => Finding::new(CheckStatus::Passed, subject, format!("{version}, {}", program.display())),
-            Err(error) => Finding::new(CheckStatus::Failed, subject, error.to_string()).with_advice(error.advice()),
+            Ok(version) => CheckResult::new(CheckStatus::Passed, subject, format!("{version}, {}", program.display())),
+            Err(error) => CheckResult::new(CheckStatus::Failed, subject, error.to_string()).with_hint(error.advice()),
         },
         // Deno is downloaded on demand if there is a cache folder.
         Err(FindError::NotAllowed { wish, found }) if machine.deno_search().cache.is_some() => {
             let found = format!("no installed version matches {wish}{found}");
-            Finding::new(CheckStatus::Limited, subject, found).with_advice(
+            CheckResult::new(CheckStatus::Limited, subject, found).with_hint(
                 "Deno will be downloaded when the first script runs. To avoid the download, install Deno 2 \
                  (https://docs.deno.com/runtime/getting_started/installation/).",
             )
         }
         Err(FindError::NotAllowed { wish, found }) => {
-            Finding::new(CheckStatus::Failed, subject, format!("no installed version matches {wish}{found}"))
-                .with_advice(format!(
+            CheckResult::new(CheckStatus::Failed, subject, format!("no installed version matches {wish}{found}"))
+                .with_hint(format!(
                     "Install Deno 2 (https://docs.deno.com/runtime/getting_started/installation/). Automatic \
                  download is unavailable: {}",
                     InstallError::NoFolder
                 ))
         }
-        Err(error) => Finding::new(CheckStatus::Failed, subject, error.to_string()).with_advice(error.advice()),
+        Err(error) => CheckResult::new(CheckStatus::Failed, subject, error.to_string()).with_hint(error.advice()),
     }
 }
 
 /// Checks Deno's module cache. With an empty cache, the first run needs network access.
-fn deno_cache(deno: Option<&Path>) -> Finding {
+fn check_deno_cache(deno: Option<&Path>) -> CheckResult {
     let subject = "Deno cache";
     let Some(deno) = deno else {
-        return Finding::new(CheckStatus::Absent, subject, "skipped because Deno was not found");
+        return CheckResult::new(CheckStatus::Absent, subject, "skipped because Deno was not found");
     };
     let info = capture_stdout(deno, &["info", "--json"])
         .ok()
         .and_then(|text| serde_json::from_str::<serde_json::Value>(&text).ok());
     let Some(folder) = info.as_ref().and_then(|info| info["denoDir"].as_str()).map(PathBuf::from) else {
-        return Finding::new(CheckStatus::Limited, subject, "`deno info` did not report a cache folder");
+        return CheckResult::new(CheckStatus::Limited, subject, "`deno info` did not report a cache folder");
     };
     let shown = folder.display();
     match check_writable(&folder) {
-        Ok(true) => Finding::new(CheckStatus::Passed, subject, shown.to_string()),
-        Ok(false) => Finding::new(CheckStatus::Passed, subject, format!("{shown} (not created yet)")),
-        Err(error) => Finding::new(CheckStatus::Failed, subject, format!("{shown} is not writable: {error}"))
-            .with_advice(
+        Ok(true) => CheckResult::new(CheckStatus::Passed, subject, shown.to_string()),
+        Ok(false) => CheckResult::new(CheckStatus::Passed, subject, format!("{shown} (not created yet)")),
+        Err(error) => CheckResult::new(CheckStatus::Failed, subject, format!("{shown} is not writable: {error}"))
+            .with_hint(
                 "Scripts that import packages will fail to start. Fix the folder's ownership, or set DENO_DIR to \
              another folder.",
             ),
@@ -90,30 +91,36 @@ fn check_writable(folder: &Path) -> std::io::Result<bool> {
 }
 
 /// Checks a tool, its denobridge plugin and the project in the working folder.
-fn host(machine: &Machine, tool: Tool) -> Vec<Finding> {
+fn check_host(machine: &SystemEnv, tool: Tool) -> Vec<CheckResult> {
     let (subject, oldest) = match tool {
         Tool::Terraform => ("Terraform", [1, 11, 0]),
         Tool::Opentofu => ("OpenTofu", [1, 11, 0]),
         Tool::Pulumi => ("Pulumi", [3, 200, 0]),
     };
-    let Some(path) = machine.find_on_path(tool.command()) else {
-        return vec![Finding::new(CheckStatus::Absent, subject, format!("`{}` is not on PATH", tool.command()))];
+    let Some(path) = machine.find_on_path(tool.executable_name()) else {
+        return vec![CheckResult::new(
+            CheckStatus::Absent,
+            subject,
+            format!("`{}` is not on PATH", tool.executable_name()),
+        )];
     };
     let shown = path.display();
-    let found = match capture_stdout(&path, &["version"]).map(|text| version(&text)) {
+    let found = match capture_stdout(&path, &["version"]).map(|text| parse_version(&text)) {
         Ok(Some(version @ [major, minor, patch])) => {
-            let finding = |verdict| Finding::new(verdict, subject, format!("{major}.{minor}.{patch}, {shown}"));
+            let finding = |verdict| CheckResult::new(verdict, subject, format!("{major}.{minor}.{patch}, {shown}"));
             match tool {
                 _ if version >= oldest => finding(CheckStatus::Passed),
                 Tool::Pulumi => {
-                    finding(CheckStatus::Limited).with_advice("denobridge is tested with Pulumi 3.200 and later.")
+                    finding(CheckStatus::Limited).with_hint("denobridge is tested with Pulumi 3.200 and later.")
                 }
                 Tool::Terraform | Tool::Opentofu => finding(CheckStatus::Limited)
-                    .with_advice(format!("Write-only props and ephemeral resources require {subject} 1.11 or later.")),
+                    .with_hint(format!("Write-only props and ephemeral resources require {subject} 1.11 or later.")),
             }
         }
-        Ok(None) => Finding::new(CheckStatus::Limited, subject, format!("failed to determine the version of {shown}")),
-        Err(reason) => Finding::new(CheckStatus::Failed, subject, format!("{shown}: {reason}")),
+        Ok(None) => {
+            CheckResult::new(CheckStatus::Limited, subject, format!("failed to determine the version of {shown}"))
+        }
+        Err(reason) => CheckResult::new(CheckStatus::Failed, subject, format!("{shown}: {reason}")),
     };
     [found, plugins::check(machine, tool)].into_iter().chain(project::check(machine, tool)).collect()
 }
@@ -126,12 +133,12 @@ mod tests {
     use denobridge_registry_testing::write_executable;
 
     use super::*;
-    use crate::cli::hosts::terraform::{go_address, provider_folder, user_mirror};
-    use crate::cli::placement::provider_path;
+    use crate::cli::hosts::terraform::{go_provider_address, provider_dir, user_mirror_dir};
+    use crate::cli::link::provider_path;
 
     struct Fixture {
         folder: tempfile::TempDir,
-        machine: Machine,
+        machine: SystemEnv,
     }
 
     impl Fixture {
@@ -139,12 +146,12 @@ mod tests {
             let folder = tempfile::tempdir().unwrap();
             let home = folder.path().to_owned();
             std::fs::create_dir(home.join("bin")).unwrap();
-            let mut machine = Machine::with_home(&home);
+            let mut machine = SystemEnv::with_home(&home);
             machine.variables.insert("DENOBRIDGE_CACHE".to_owned(), home.join("downloads").into());
             Self { folder, machine }
         }
 
-        fn program(&self, name: &str, text: &str) {
+        fn write_program(&self, name: &str, text: &str) {
             let path = self.folder.path().join("bin").join(name);
             write_executable(&path, format!("#!/bin/sh\n{text}\n")).unwrap();
         }
@@ -155,7 +162,7 @@ mod tests {
                     .path()
                     .join(format!(".pulumi/plugins/resource-denobridge-v{version}/pulumi-resource-denobridge"))
             } else {
-                let folder = provider_folder(&user_mirror(&self.machine).unwrap(), &go_address(tool));
+                let folder = provider_dir(&user_mirror_dir(&self.machine).unwrap(), &go_provider_address(tool));
                 provider_path(&folder, "denobridge", version)
             };
             std::fs::create_dir_all(file.parent().unwrap()).unwrap();
@@ -177,13 +184,13 @@ mod tests {
     #[tokio::test]
     async fn reports_healthy_installation() {
         let fake = Fixture::new();
-        fake.program(
+        fake.write_program(
             "deno",
             "[ $1 = --version ] && echo deno 2.9.8 || echo '{\"denoDir\": \"'$(dirname $0)'/cache\"}'",
         );
-        fake.program("terraform", "echo Terraform v1.14.0");
-        fake.program("tofu", "echo OpenTofu v1.12.6");
-        fake.program("pulumi", "echo v3.274.1");
+        fake.write_program("terraform", "echo Terraform v1.14.0");
+        fake.write_program("tofu", "echo OpenTofu v1.12.6");
+        fake.write_program("pulumi", "echo v3.274.1");
         fake.install_plugin(Tool::Terraform, "0.4.1", "denobridge");
         fake.install_plugin(Tool::Opentofu, VERSION, "denobridge");
         fake.install_plugin(Tool::Pulumi, VERSION, "denobridge");
@@ -193,8 +200,8 @@ mod tests {
     #[tokio::test]
     async fn accepts_downloaded_deno_and_validates_override() {
         let mut fake = Fixture::new();
-        fake.program("deno", "echo deno 1.46.3");
-        fake.program("node", "echo v22");
+        fake.write_program("deno", "echo deno 1.46.3");
+        fake.write_program("node", "echo v22");
         let line = |report: String| report.lines().find(|line| line.contains(" Deno ")).unwrap_or_default().to_owned();
         let none = "Deno               no installed version matches 2.0.0 or newer ([HOME]/bin/deno is 1.46.3)";
         assert_eq!(line(fake.report().await), format!("note  {none}"));
@@ -214,10 +221,10 @@ mod tests {
     #[tokio::test]
     async fn reports_outdated_and_broken_tools() {
         let fake = Fixture::new();
-        fake.program("deno", "[ $1 = --version ] && echo deno 2.0.0 || echo '{\"denoDir\": \"/proc/none\"}'");
-        fake.program("terraform", "echo Terraform v1.5.7");
-        fake.program("tofu", "echo no home >&2; exit 3");
-        fake.program("pulumi", "echo v3.100.0");
+        fake.write_program("deno", "[ $1 = --version ] && echo deno 2.0.0 || echo '{\"denoDir\": \"/proc/none\"}'");
+        fake.write_program("terraform", "echo Terraform v1.5.7");
+        fake.write_program("tofu", "echo no home >&2; exit 3");
+        fake.write_program("pulumi", "echo v3.100.0");
         std::fs::write(fake.folder.path().join("other"), "").unwrap();
         fake.install_plugin(Tool::Terraform, VERSION, "gone");
         fake.install_plugin(Tool::Pulumi, VERSION, "other");

@@ -10,11 +10,11 @@ use std::process::ExitCode;
 
 use clap::Args;
 
-use super::hosts::{HostError, Machine};
+use super::hosts::{HostError, SystemEnv};
 
 /// Arguments of `denobridge doctor`.
 #[derive(Debug, Args)]
-pub(super) struct Arguments {}
+pub(super) struct DoctorArgs {}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum CheckStatus {
@@ -30,7 +30,7 @@ enum CheckStatus {
 
 /// The result of one check.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Finding {
+struct CheckResult {
     verdict: CheckStatus,
     subject: &'static str,
     /// The observed version, path or error.
@@ -39,27 +39,27 @@ struct Finding {
     advice: Option<String>,
 }
 
-impl Finding {
+impl CheckResult {
     fn new(verdict: CheckStatus, subject: &'static str, found: impl Into<String>) -> Self {
         Self { verdict, subject, found: found.into(), advice: None }
     }
 
     /// A check that could not be completed. The error's hint becomes the advice.
-    fn failure(subject: &'static str, error: &HostError) -> Self {
+    fn from_error(subject: &'static str, error: &HostError) -> Self {
         let message = error.to_string();
         match message.split_once("\nhint: ") {
-            Some((found, hint)) => Self::new(CheckStatus::Failed, subject, found).with_advice(hint),
+            Some((found, hint)) => Self::new(CheckStatus::Failed, subject, found).with_hint(hint),
             None => Self::new(CheckStatus::Failed, subject, message),
         }
     }
 
-    fn with_advice(mut self, advice: impl Into<String>) -> Self {
+    fn with_hint(mut self, advice: impl Into<String>) -> Self {
         self.advice = Some(advice.into());
         self
     }
 }
 
-impl fmt::Display for Finding {
+impl fmt::Display for CheckResult {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mark = match self.verdict {
             CheckStatus::Passed => "ok  ",
@@ -78,8 +78,8 @@ impl fmt::Display for Finding {
 }
 
 /// Prints the results. Exits with 1 if a check fails.
-pub(super) async fn run(_: &Arguments) -> ExitCode {
-    let findings = checks::run_all(&Machine::current()).await;
+pub(super) async fn run(_: &DoctorArgs) -> ExitCode {
+    let findings = checks::run_all(&SystemEnv::current()).await;
     for finding in &findings {
         println!("{finding}");
     }

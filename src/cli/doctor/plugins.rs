@@ -4,57 +4,59 @@ use std::path::{Path, PathBuf};
 
 use denobridge_scripts::generic::PROVIDER_NAME;
 
-use super::{CheckStatus, Finding};
-use crate::cli::hosts::pulumi::{Plugin, plugins_folder, versions_in};
+use super::{CheckResult, CheckStatus};
+use crate::cli::hosts::pulumi::{Plugin, installed_versions, plugins_dir};
 use crate::cli::hosts::terraform::{
-    go_address, hidden_mirror_advice, local_address, provider_folder, search, user_mirror,
+    go_provider_address, hidden_mirror_hint, load_provider_search, local_address, provider_dir, user_mirror_dir,
 };
-use crate::cli::hosts::{Build, HostError, Machine, Tool, entries, file_name};
-use crate::cli::placement::provider_path;
+use crate::cli::hosts::{BinaryKind, HostError, SystemEnv, Tool, file_name, sorted_entries};
+use crate::cli::link::provider_path;
 
-const SUBJECT: &str = "  plugin";
+const LABEL: &str = "  plugin";
 
-pub(super) fn check(machine: &Machine, tool: Tool) -> Finding {
-    let finding = if tool == Tool::Pulumi { pulumi(machine) } else { terraform(machine, tool) };
-    finding.unwrap_or_else(|error| Finding::failure(SUBJECT, &error))
+pub(super) fn check(machine: &SystemEnv, tool: Tool) -> CheckResult {
+    let finding = if tool == Tool::Pulumi { check_pulumi(machine) } else { check_terraform(machine, tool) };
+    finding.unwrap_or_else(|error| CheckResult::from_error(LABEL, &error))
 }
 
-fn terraform(machine: &Machine, tool: Tool) -> Result<Finding, HostError> {
-    let (search, mirror) = (search(machine, tool)?, user_mirror(machine)?);
-    let addresses = [local_address(), go_address(tool)];
+fn check_terraform(machine: &SystemEnv, tool: Tool) -> Result<CheckResult, HostError> {
+    let (search, mirror) = (load_provider_search(machine, tool)?, user_mirror_dir(machine)?);
+    let addresses = [local_address(), go_provider_address(tool)];
     if let Some(file) =
         search.installation_file().filter(|_| addresses.iter().any(|one| search.dev_override(one).is_some()))
     {
-        return Ok(Finding::new(CheckStatus::Passed, SUBJECT, format!("dev_overrides entry in {file}")));
+        return Ok(CheckResult::new(CheckStatus::Passed, LABEL, format!("dev_overrides entry in {file}")));
     }
-    let files = addresses.iter().map(|address| provider_folder(&mirror, address)).flat_map(|folder| {
-        entries(&folder).into_iter().map(move |version| provider_path(&folder, PROVIDER_NAME, file_name(&version)))
+    let files = addresses.iter().map(|address| provider_dir(&mirror, address)).flat_map(|folder| {
+        sorted_entries(&folder)
+            .into_iter()
+            .map(move |version| provider_path(&folder, PROVIDER_NAME, file_name(&version)))
     });
-    let finding = status(machine, tool, files.collect())?;
-    Ok(match hidden_mirror_advice(&search, &mirror).filter(|_| finding.verdict == CheckStatus::Passed) {
-        Some(advice) => Finding { verdict: CheckStatus::Limited, ..finding }.with_advice(advice),
+    let finding = check_installed(machine, tool, files.collect())?;
+    Ok(match hidden_mirror_hint(&search, &mirror).filter(|_| finding.verdict == CheckStatus::Passed) {
+        Some(advice) => CheckResult { verdict: CheckStatus::Limited, ..finding }.with_hint(advice),
         None => finding,
     })
 }
 
-fn pulumi(machine: &Machine) -> Result<Finding, HostError> {
-    let plugins = plugins_folder(machine)?;
-    let versions = versions_in(&plugins, PROVIDER_NAME);
+fn check_pulumi(machine: &SystemEnv) -> Result<CheckResult, HostError> {
+    let plugins = plugins_dir(machine)?;
+    let versions = installed_versions(&plugins, PROVIDER_NAME);
     let files =
         versions.iter().rev().map(|version| Plugin { plugins: &plugins, name: PROVIDER_NAME, version }.executable());
-    status(machine, Tool::Pulumi, files.collect())
+    check_installed(machine, Tool::Pulumi, files.collect())
 }
 
 /// Looks for this build among the installed copies of the plugin.
-fn status(machine: &Machine, tool: Tool, mut files: Vec<PathBuf>) -> Result<Finding, HostError> {
+fn check_installed(machine: &SystemEnv, tool: Tool, mut files: Vec<PathBuf>) -> Result<CheckResult, HostError> {
     files.retain(|file| file.symlink_metadata().is_ok());
     let problem = |verdict, found| {
-        Finding::new(verdict, SUBJECT, found).with_advice(format!("Run `denobridge install {}`.", tool.argument()))
+        CheckResult::new(verdict, LABEL, found).with_hint(format!("Run `denobridge install {}`.", tool.cli_name()))
     };
     let describe = |file: &Path, state: &str| format!("{} is {state}", file.display());
     for file in &files {
-        if Build::identify(file, machine.program()?)? == Some(Build::Current) {
-            return Ok(Finding::new(CheckStatus::Passed, SUBJECT, file.display().to_string()));
+        if BinaryKind::identify(file, machine.current_exe()?)? == Some(BinaryKind::Current) {
+            return Ok(CheckResult::new(CheckStatus::Passed, LABEL, file.display().to_string()));
         }
     }
     Ok(match (files.iter().find(|file| !file.exists()), files.first()) {

@@ -8,20 +8,20 @@ use std::time::Duration;
 use denobridge_deno::install::cache_folder_of;
 use denobridge_deno::{DenoSource, Search, VersionRequest};
 
-use crate::cli::hosts::Machine;
+use crate::cli::hosts::SystemEnv;
 
 /// The timeout for a version command. A first start on a slow disk takes seconds.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
-impl Machine {
+impl SystemEnv {
     /// A provider's default search for Deno, with downloads disabled.
     pub(super) fn deno_search(&self) -> Search {
         let source = DenoSource {
             configured: None,
-            variable: self.variable(denobridge_deno::find::ENVIRONMENT_VARIABLE).cloned(),
-            search_path: self.variable("PATH").cloned(),
+            variable: self.var(denobridge_deno::find::ENVIRONMENT_VARIABLE).cloned(),
+            search_path: self.var("PATH").cloned(),
         };
-        let cache = cache_folder_of(std::env::consts::OS, &|name| self.variable(name).cloned());
+        let cache = cache_folder_of(std::env::consts::OS, &|name| self.var(name).cloned());
         Search { source, version: VersionRequest::Any, download: None, cache, download_limit: TIMEOUT }
     }
 }
@@ -47,7 +47,7 @@ pub(super) fn capture_stdout(program: &Path, words: &[&str]) -> Result<String, S
 }
 
 /// The first `MAJOR.MINOR.PATCH` version in `text`.
-pub(super) fn version(text: &str) -> Option<[u32; 3]> {
+pub(super) fn parse_version(text: &str) -> Option<[u32; 3]> {
     text.split(|character: char| character.is_whitespace() || character == '"').find_map(|word| {
         let word = word.strip_prefix('v').unwrap_or(word);
         let core = word.split(['-', '+', ',']).next().unwrap_or_default();
@@ -66,12 +66,12 @@ mod tests {
     #[test]
     fn finds_version_in_output() {
         assert_eq!(
-            version("deno 2.9.8 (stable, release, x86_64-unknown-linux-gnu)\nv8 15.0.245.2-rusty"),
+            parse_version("deno 2.9.8 (stable, release, x86_64-unknown-linux-gnu)\nv8 15.0.245.2-rusty"),
             Some([2, 9, 8])
         );
-        assert_eq!(version("Terraform v1.11.4\non linux_amd64"), Some([1, 11, 4]));
-        assert_eq!(version("OpenTofu v1.12.6-dev"), Some([1, 12, 6]));
-        assert_eq!(version("v3.274.1\n"), Some([3, 274, 1]));
-        assert_eq!(version("no version 1.2 here"), None);
+        assert_eq!(parse_version("Terraform v1.11.4\non linux_amd64"), Some([1, 11, 4]));
+        assert_eq!(parse_version("OpenTofu v1.12.6-dev"), Some([1, 12, 6]));
+        assert_eq!(parse_version("v3.274.1\n"), Some([3, 274, 1]));
+        assert_eq!(parse_version("no version 1.2 here"), None);
     }
 }

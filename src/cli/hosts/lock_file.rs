@@ -53,7 +53,7 @@ impl LockFile {
         let outdated = self.providers.iter().find(|locked| locked.address == *address && locked.hashes != hashes);
         let Some(locked) = outdated else { return Ok(()) };
         let newline = if self.text.contains("\r\n") { "\r\n" } else { "\n" };
-        self.text.replace_range(locked.span.clone(), &locked.lines(hashes).join(newline));
+        self.text.replace_range(locked.span.clone(), &locked.render_lines(hashes).join(newline));
         // Projects can share a lock file through a link, which a rename would replace.
         let target = self.path.canonicalize().map_err(write_error(&self.path))?;
         files::write_if_changed(&target, self.text.as_bytes()).map(drop).map_err(write_error(&self.path))
@@ -79,7 +79,7 @@ impl LockedProvider {
     }
 
     /// The block in Terraform's format, so that `terraform init` leaves it unchanged.
-    fn lines(&self, hashes: &[String]) -> Vec<String> {
+    fn render_lines(&self, hashes: &[String]) -> Vec<String> {
         let mut lines = vec![format!("provider \"{}\" {{", self.address)];
         match &self.constraints {
             Some(constraints) => {
@@ -104,14 +104,14 @@ impl LockedProvider {
 mod tests {
     use super::*;
 
-    const TEXT: &str = "# A comment.\n\nprovider \"a.example/b/denobridge\" {\n  version     = \"0.4.1\"\n  constraints = \
+    const LOCK_FILE: &str = "# A comment.\n\nprovider \"a.example/b/denobridge\" {\n  version     = \"0.4.1\"\n  constraints = \
                         \"~> 0.4\"\n  hashes = [\n    \"zh:old\",\n  ]\n}\n\nprovider \"a.example/b/c\" { version = \"1.0.0\" }\n";
 
     #[test]
     fn set_hashes_preserves_other_content() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join(".terraform.lock.hcl");
-        for text in [TEXT.to_owned(), TEXT.replace('\n', "\r\n")] {
+        for text in [LOCK_FILE.to_owned(), LOCK_FILE.replace('\n', "\r\n")] {
             std::fs::write(&path, &text).unwrap();
             let file = LockFile::read(folder.path(), "denobridge").unwrap();
             let address = file.providers[0].address.clone();
@@ -123,7 +123,7 @@ mod tests {
     #[test]
     fn invalid_files_are_rejected() {
         let folder = tempfile::tempdir().unwrap();
-        for text in [format!("<<<<<<< HEAD\n{TEXT}"), TEXT.replace("0.4.1", "../..")] {
+        for text in [format!("<<<<<<< HEAD\n{LOCK_FILE}"), LOCK_FILE.replace("0.4.1", "../..")] {
             std::fs::write(folder.path().join(".terraform.lock.hcl"), text).unwrap();
             assert!(LockFile::read(folder.path(), "denobridge").is_err());
         }

@@ -1,11 +1,11 @@
 //! How Terraform, OpenTofu and Pulumi select a plugin executable. Shared by `install`, `switch` and `doctor`.
 
-mod build;
+mod binary;
 pub(super) mod lock_file;
-mod machine;
 pub(super) mod pulumi;
 pub(super) mod pulumi_project;
-mod selection;
+mod resolution;
+mod system_env;
 pub(super) mod terraform;
 
 use std::fmt::Display;
@@ -16,9 +16,9 @@ use clap::ValueEnum;
 use denobridge_registry::ConfigurationError;
 use thiserror::Error;
 
-pub(super) use build::Build;
-pub(super) use machine::Machine;
-pub(super) use selection::{Outcome, Selection};
+pub(super) use binary::BinaryKind;
+pub(super) use resolution::{PluginStatus, ResolvedPlugin};
+pub(super) use system_env::SystemEnv;
 
 /// A tool that loads denobridge as a plugin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -31,12 +31,12 @@ pub(super) enum Tool {
 
 impl Tool {
     /// The tool's name on denobridge's command line.
-    pub(super) fn argument(self) -> &'static str {
-        if self == Self::Opentofu { "opentofu" } else { self.command() }
+    pub(super) fn cli_name(self) -> &'static str {
+        if self == Self::Opentofu { "opentofu" } else { self.executable_name() }
     }
 
     /// The name of the tool's executable.
-    pub(super) fn command(self) -> &'static str {
+    pub(super) fn executable_name(self) -> &'static str {
         match self {
             Self::Terraform => "terraform",
             Self::Opentofu => "tofu",
@@ -77,7 +77,7 @@ pub(super) fn write_error(path: &Path) -> impl Fn(io::Error) -> HostError {
 }
 
 /// The sorted entries of a folder. A missing or unreadable folder has none.
-pub(super) fn entries(folder: &Path) -> Vec<PathBuf> {
+pub(super) fn sorted_entries(folder: &Path) -> Vec<PathBuf> {
     let mut paths: Vec<_> = folder.read_dir().into_iter().flatten().flatten().map(|entry| entry.path()).collect();
     paths.sort();
     paths
@@ -89,7 +89,7 @@ pub(super) fn file_name(path: &Path) -> &str {
 }
 
 /// Removes a file, link or folder if it exists. Links are not followed.
-pub(super) fn remove(path: &Path) -> Result<(), HostError> {
+pub(super) fn remove_path(path: &Path) -> Result<(), HostError> {
     let removed = match path.symlink_metadata() {
         Ok(metadata) if metadata.is_file() => std::fs::remove_file(path),
         Ok(_) => std::fs::remove_dir_all(path),

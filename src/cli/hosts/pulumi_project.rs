@@ -3,18 +3,18 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use denobridge_core::well_known::PROVIDER_PREFIX;
+use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
 use denobridge_process::{pulumi_project, user_file};
 use denobridge_scripts::generic::PROVIDER_NAME;
 use semver::Version;
 use serde_json::Value as Json;
 use serde_yaml_ng::Value as Yaml;
 
-use super::{HostError, Machine, entries, file_name, read_error};
+use super::{HostError, SystemEnv, file_name, read_error, sorted_entries};
 use crate::plugins::GO_PLUGIN_NAMES;
 
 /// The search depth for SDKs. It reaches packages in a Python virtual environment and in pnpm's store.
-const SDK_DEPTH: usize = 6;
+const MAX_SDK_DEPTH: usize = 6;
 
 /// A plugin that denobridge can serve, and its version if one is specified.
 pub(in crate::cli) type Requirement = (&'static str, Option<Version>);
@@ -28,15 +28,15 @@ pub(in crate::cli) struct Project {
 
 impl Project {
     /// Finds the project that contains the working folder.
-    pub(crate) fn find(machine: &Machine) -> Result<Option<Self>, HostError> {
-        let Some((folder, file)) = pulumi_project::find(&machine.working_folder) else { return Ok(None) };
+    pub(crate) fn find(machine: &SystemEnv) -> Result<Option<Self>, HostError> {
+        let Some((folder, file)) = pulumi_project::find_nearest(&machine.working_folder) else { return Ok(None) };
         let text = user_file::read_text(&file).map_err(read_error(&file))?;
         let document = serde_yaml_ng::from_str(&text).map_err(read_error(&file))?;
         Ok(Some(Self { file, folder: folder.to_owned(), document }))
     }
 
     /// The folder that `plugins.providers` specifies for a plugin.
-    pub(crate) fn plugin_folder(&self, name: &str, wanted: Option<&Version>) -> Option<PathBuf> {
+    pub(crate) fn plugin_dir(&self, name: &str, wanted: Option<&Version>) -> Option<PathBuf> {
         let provider = self.document["plugins"]["providers"].as_sequence()?.iter().find(|provider| {
             let version = provider["version"].as_str().and_then(parse_version);
             provider["name"].as_str() == Some(name)
@@ -58,21 +58,21 @@ impl Project {
     }
 
     /// The plugins that the project file, the SDKs and the stacks in a local backend require.
-    pub(crate) fn requirements(&self, machine: &Machine) -> BTreeSet<Requirement> {
+    pub(crate) fn requirements(&self, machine: &SystemEnv) -> BTreeSet<Requirement> {
         let packages = self.document["packages"].as_mapping().into_iter().flat_map(|packages| packages.values());
         let mut all: BTreeSet<_> = packages.filter_map(package_requirement).collect();
-        all.extend(sdk_files(&self.folder, SDK_DEPTH).iter().filter_map(|file| sdk_requirement(file)));
+        all.extend(find_sdk_files(&self.folder, MAX_SDK_DEPTH).iter().filter_map(|file| sdk_requirement(file)));
         all.extend(self.stack_files(machine).iter().flat_map(|file| stack_requirements(file)));
         // A YAML program can use the generic package without an SDK.
         let resources = self.document["resources"].as_mapping().into_iter().flat_map(|resources| resources.values());
         all.extend(resources.filter_map(|resource| {
-            requirement(resource["type"].as_str()?.split(':').next()?, resource["options"]["version"].as_str())
+            parse_requirement(resource["type"].as_str()?.split(':').next()?, resource["options"]["version"].as_str())
         }));
         all
     }
 
-    fn stack_files(&self, machine: &Machine) -> Vec<PathBuf> {
-        let variable = machine.variable("PULUMI_BACKEND_URL").and_then(|url| url.to_str());
+    fn stack_files(&self, machine: &SystemEnv) -> Vec<PathBuf> {
+        let variable = machine.var("PULUMI_BACKEND_URL").and_then(|url| url.to_str());
         let url = variable.or(self.document["backend"]["url"].as_str());
         let Some(path) = url.and_then(|url| url.strip_prefix("file://")?.split('?').next()) else { return Vec::new() };
         let backend = match path.strip_prefix('~').zip(machine.account_home.as_ref()) {
@@ -80,7 +80,7 @@ impl Project {
             None => self.folder.join(path),
         };
         let stacks = backend.join(".pulumi/stacks").join(self.document["name"].as_str().unwrap_or_default());
-        entries(&stacks).into_iter().filter(|file| file_name(file).ends_with(".json")).collect()
+        sorted_entries(&stacks).into_iter().filter(|file| file_name(file).ends_with(".json")).collect()
     }
 }
 
@@ -92,7 +92,7 @@ fn plugin_names() -> impl Iterator<Item = &'static str> {
     [PROVIDER_NAME].into_iter().chain(GO_PLUGIN_NAMES)
 }
 
-fn requirement(name: &str, version: Option<&str>) -> Option<Requirement> {
+fn parse_requirement(name: &str, version: Option<&str>) -> Option<Requirement> {
     Some((plugin_names().find(|known| *known == name)?, version.and_then(parse_version)))
 }
 
@@ -100,13 +100,13 @@ fn requirement(name: &str, version: Option<&str>) -> Option<Requirement> {
 fn package_requirement(package: &Yaml) -> Option<Requirement> {
     let source = package.as_str().or(package["source"].as_str())?;
     let (source, version) = source.split_once('@').map_or((source, None), |(source, version)| (source, Some(version)));
-    requirement(source.rsplit('/').next()?, package["version"].as_str().or(version))
+    parse_requirement(source.rsplit('/').next()?, package["version"].as_str().or(version))
 }
 
 /// The files that can declare the plugin of an SDK. Links and nested projects are skipped.
-fn sdk_files(folder: &Path, depth: usize) -> Vec<PathBuf> {
+fn find_sdk_files(folder: &Path, depth: usize) -> Vec<PathBuf> {
     let mut files = Vec::new();
-    for path in entries(folder) {
+    for path in sorted_entries(folder) {
         let name = file_name(&path);
         if matches!(name, "package.json" | "pulumi-plugin.json") || name.ends_with(".yaml") {
             files.push(path);
@@ -114,9 +114,9 @@ fn sdk_files(folder: &Path, depth: usize) -> Vec<PathBuf> {
             && name != ".git"
             && path.is_dir()
             && !path.is_symlink()
-            && pulumi_project::file_in(&path).is_none()
+            && pulumi_project::find_in_dir(&path).is_none()
         {
-            files.extend(sdk_files(&path, depth - 1));
+            files.extend(find_sdk_files(&path, depth - 1));
         }
     }
     files
@@ -127,11 +127,11 @@ fn sdk_requirement(file: &Path) -> Option<Requirement> {
     if file_name(file).ends_with(".yaml") {
         let sdk: Yaml = serde_yaml_ng::from_str(&text).ok()?;
         sdk["packageDeclarationVersion"].as_i64()?;
-        return requirement(sdk["name"].as_str()?, sdk["version"].as_str());
+        return parse_requirement(sdk["name"].as_str()?, sdk["version"].as_str());
     }
     let json: Json = serde_json::from_str(&user_file::standard_json(&text)).ok()?;
     let plugin = if file_name(file) == "package.json" { &json["pulumi"] } else { &json };
-    requirement(plugin["name"].as_str()?, plugin["version"].as_str())
+    parse_requirement(plugin["name"].as_str()?, plugin["version"].as_str())
 }
 
 /// The plugins of a stack's providers, which Pulumi starts to refresh or delete existing resources.
@@ -140,10 +140,10 @@ fn stack_requirements(file: &Path) -> Vec<Requirement> {
         std::fs::read(file).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
     let resources = stack["checkpoint"]["latest"]["resources"].as_array().into_iter().flatten();
     let plugins = resources.filter_map(|resource| {
-        let (package, inputs) = (resource["type"].as_str()?.strip_prefix(PROVIDER_PREFIX)?, &resource["inputs"]);
+        let (package, inputs) = (resource["type"].as_str()?.strip_prefix(PROVIDER_TOKEN_PREFIX)?, &resource["inputs"]);
         match inputs["__internal"]["name"].as_str() {
-            Some(plugin) => requirement(plugin, inputs["__internal"]["version"].as_str()),
-            None => requirement(package, inputs["version"].as_str()),
+            Some(plugin) => parse_requirement(plugin, inputs["__internal"]["version"].as_str()),
+            None => parse_requirement(package, inputs["version"].as_str()),
         }
     });
     plugins.collect()
@@ -178,7 +178,7 @@ mod tests {
         ] {
             denobridge_process::files::write_if_changed(&folder.path().join(file), text.as_bytes()).unwrap();
         }
-        let machine = Machine { working_folder: folder.path().join("sdks"), ..Machine::with_home(folder.path()) };
+        let machine = SystemEnv { working_folder: folder.path().join("sdks"), ..SystemEnv::with_home(folder.path()) };
         let found = Project::find(&machine).unwrap().unwrap().requirements(&machine);
         let found: Vec<_> =
             found.iter().map(|(name, version)| (*name, version.as_ref().map(|one| one.patch))).collect();

@@ -11,21 +11,21 @@ use denobridge_registry::{EXECUTABLE_PREFIX, PackageHash, Platform, ProviderAddr
 use denobridge_scripts::generic::PROVIDER_NAME;
 
 use super::lock_file::{LockFile, LockedProvider};
-use super::{HostError, Machine, Outcome, Selection, Tool, entries, file_name, read_error};
-use crate::cli::placement::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
-use crate::identity::{GO_PROVIDER_NAMESPACE, LOCAL_HOST, LOCAL_NAMESPACE};
+use super::{HostError, PluginStatus, ResolvedPlugin, SystemEnv, Tool, file_name, read_error, sorted_entries};
+use crate::cli::link::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
+use crate::identity::{GO_PROVIDER_NAMESPACE, LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST};
 
 /// The address that only a local installation can provide.
 pub(in crate::cli) fn local_address() -> ProviderAddress {
-    address(LOCAL_HOST, LOCAL_NAMESPACE)
+    provider_address(LOCAL_REGISTRY_HOST, LOCAL_NAMESPACE)
 }
 
 /// The Go provider's address in the tool's default registry.
-pub(in crate::cli) fn go_address(tool: Tool) -> ProviderAddress {
-    address(if tool == Tool::Opentofu { OPENTOFU_REGISTRY } else { TERRAFORM_REGISTRY }, GO_PROVIDER_NAMESPACE)
+pub(in crate::cli) fn go_provider_address(tool: Tool) -> ProviderAddress {
+    provider_address(if tool == Tool::Opentofu { OPENTOFU_REGISTRY } else { TERRAFORM_REGISTRY }, GO_PROVIDER_NAMESPACE)
 }
 
-fn address(hostname: &str, namespace: &str) -> ProviderAddress {
+fn provider_address(hostname: &str, namespace: &str) -> ProviderAddress {
     ProviderAddress {
         hostname: hostname.to_owned(),
         namespace: namespace.to_owned(),
@@ -34,26 +34,26 @@ fn address(hostname: &str, namespace: &str) -> ProviderAddress {
 }
 
 /// The folder of a provider's versions in a mirror or in the data folder.
-pub(in crate::cli) fn provider_folder(root: &Path, address: &ProviderAddress) -> PathBuf {
+pub(in crate::cli) fn provider_dir(root: &Path, address: &ProviderAddress) -> PathBuf {
     root.join(&address.hostname).join(&address.namespace).join(&address.provider_type)
 }
 
 /// The folder of the locked package for this platform.
-pub(in crate::cli) fn package_folder(root: &Path, locked: &LockedProvider) -> PathBuf {
-    provider_folder(root, &locked.address).join(locked.version.to_string()).join(Platform::current().to_string())
+pub(in crate::cli) fn package_dir(root: &Path, locked: &LockedProvider) -> PathBuf {
+    provider_dir(root, &locked.address).join(locked.version.to_string()).join(Platform::current().to_string())
 }
 
 /// The folder that `init` fills for the project in the working folder.
-pub(in crate::cli) fn data_folder(machine: &Machine) -> PathBuf {
-    machine.folder("TF_DATA_DIR").unwrap_or_else(|| machine.working_folder.join(".terraform"))
+pub(in crate::cli) fn data_dir(machine: &SystemEnv) -> PathBuf {
+    machine.var_path("TF_DATA_DIR").unwrap_or_else(|| machine.working_folder.join(".terraform"))
 }
 
 /// The user's implied local mirror, which both tools search.
-pub(in crate::cli) fn user_mirror(machine: &Machine) -> Result<PathBuf, HostError> {
+pub(in crate::cli) fn user_mirror_dir(machine: &SystemEnv) -> Result<PathBuf, HostError> {
     let folder = match cfg!(windows) {
-        true => machine.folder("APPDATA").ok_or(HostError::NoHome("APPDATA"))?.join("terraform.d"),
+        true => machine.var_path("APPDATA").ok_or(HostError::NoHome("APPDATA"))?.join("terraform.d"),
         false => {
-            let home = machine.folder("HOME").or_else(|| machine.account_home.clone());
+            let home = machine.var_path("HOME").or_else(|| machine.account_home.clone());
             home.ok_or(HostError::NoHome("HOME"))?.join(".terraform.d")
         }
     };
@@ -61,26 +61,26 @@ pub(in crate::cli) fn user_mirror(machine: &Machine) -> Result<PathBuf, HostErro
 }
 
 /// Reads the tool's CLI configuration.
-pub(in crate::cli) fn search(machine: &Machine, tool: Tool) -> Result<ProviderSearch, HostError> {
+pub(in crate::cli) fn load_provider_search(machine: &SystemEnv, tool: Tool) -> Result<ProviderSearch, HostError> {
     let read = if tool == Tool::Opentofu { ProviderSearch::of_opentofu } else { ProviderSearch::of_terraform };
-    Ok(read(&machine.environment())?)
+    Ok(read(&machine.terraform_env())?)
 }
 
 /// The fix for a `provider_installation` block that hides the user's mirror, or `None` if the tool searches the mirror.
-pub(in crate::cli) fn hidden_mirror_advice(search: &ProviderSearch, mirror: &Path) -> Option<String> {
+pub(in crate::cli) fn hidden_mirror_hint(search: &ProviderSearch, mirror: &Path) -> Option<String> {
     let file = search.installation_file().filter(|_| !search.searches(mirror, &local_address()))?;
     Some(format!(
         "The provider_installation block in {file} does not search this folder. Add the following method to the block, \
          and add the same pattern to `exclude` in its other methods:\n  \
-         filesystem_mirror {{\n    path    = {}\n    include = [\"{LOCAL_HOST}/*/*\"]\n  }}",
+         filesystem_mirror {{\n    path    = {}\n    include = [\"{LOCAL_REGISTRY_HOST}/*/*\"]\n  }}",
         hcl::quote_for_cli_config(&mirror.to_string_lossy())
     ))
 }
 
 /// The file that the tools start from a package folder.
-pub(in crate::cli) fn executable_in(folder: &Path) -> Option<PathBuf> {
+pub(in crate::cli) fn find_executable(folder: &Path) -> Option<PathBuf> {
     let prefix = format!("{EXECUTABLE_PREFIX}{PROVIDER_NAME}");
-    entries(folder).into_iter().find(|file| {
+    sorted_entries(folder).into_iter().find(|file| {
         let suffix = file_name(file).strip_prefix(&prefix);
         suffix.is_some_and(|suffix| suffix.is_empty() || suffix.starts_with(['_', '.'])) && !file.is_dir()
     })
@@ -93,7 +93,7 @@ pub(in crate::cli) fn package_hash(folder: &Path) -> Result<String, HostError> {
 
 /// The project in the working folder.
 pub(in crate::cli) struct Project<'a> {
-    machine: &'a Machine,
+    machine: &'a SystemEnv,
     tool: Tool,
     pub search: ProviderSearch,
     /// The text of the root module, in lowercase.
@@ -102,19 +102,19 @@ pub(in crate::cli) struct Project<'a> {
 
 impl<'a> Project<'a> {
     /// Reads the root module and the CLI configuration.
-    pub(crate) fn open(machine: &'a Machine, tool: Tool) -> Result<Self, HostError> {
+    pub(crate) fn open(machine: &'a SystemEnv, tool: Tool) -> Result<Self, HostError> {
         let is_configuration = |file: &PathBuf| {
             let name = file_name(file).trim_end_matches(".json");
             name.ends_with(".tf") || (tool == Tool::Opentofu && name.ends_with(".tofu"))
         };
-        let files = entries(&machine.working_folder).into_iter().filter(is_configuration);
+        let files = sorted_entries(&machine.working_folder).into_iter().filter(is_configuration);
         let configuration = files.filter_map(|file| user_file::read_text(file).ok()).collect::<String>().to_lowercase();
-        Ok(Self { machine, tool, search: search(machine, tool)?, configuration })
+        Ok(Self { machine, tool, search: load_provider_search(machine, tool)?, configuration })
     }
 
     /// The folder that `init` fills, usually `.terraform`.
-    pub(crate) fn data_folder(&self) -> PathBuf {
-        data_folder(self.machine)
+    pub(crate) fn data_dir(&self) -> PathBuf {
+        data_dir(self.machine)
     }
 
     /// Reads the lock file.
@@ -127,61 +127,62 @@ impl<'a> Project<'a> {
     pub(crate) fn locked_providers(&self) -> Result<Vec<LockedProvider>, HostError> {
         let other = if self.tool == Tool::Opentofu { TERRAFORM_REGISTRY } else { OPENTOFU_REGISTRY };
         let mut providers = self.lock_file()?.providers;
-        providers.retain(|locked| locked.address.hostname != other || self.mentions(&locked.address.to_string()));
+        providers
+            .retain(|locked| locked.address.hostname != other || self.references_source(&locked.address.to_string()));
         Ok(providers)
     }
 
-    fn mentions(&self, source: &str) -> bool {
+    fn references_source(&self, source: &str) -> bool {
         self.configuration.contains(&format!("\"{source}\""))
     }
 
     /// Resolves the locked providers, and those that the root module requires but the lock file does not list yet.
-    pub(crate) fn selections(&self) -> Result<Vec<Selection>, HostError> {
+    pub(crate) fn resolve_providers(&self) -> Result<Vec<ResolvedPlugin>, HostError> {
         let locked = self.locked_providers()?;
-        let go = go_address(self.tool);
-        let short = self.mentions(&format!("{}/{}", go.namespace, go.provider_type)).then_some(go);
-        let full = [local_address(), go_address(Tool::Terraform), go_address(Tool::Opentofu)];
-        let full = full.into_iter().filter(|address| self.mentions(&address.to_string()));
+        let go = go_provider_address(self.tool);
+        let short = self.references_source(&format!("{}/{}", go.namespace, go.provider_type)).then_some(go);
+        let full = [local_address(), go_provider_address(Tool::Terraform), go_provider_address(Tool::Opentofu)];
+        let full = full.into_iter().filter(|address| self.references_source(&address.to_string()));
         let mut addresses: Vec<_> =
             locked.iter().map(|locked| locked.address.clone()).chain(short).chain(full).collect();
         addresses.sort();
         addresses.dedup();
         addresses
             .iter()
-            .map(|address| self.select(address, locked.iter().find(|one| one.address == *address)))
+            .map(|address| self.resolve_provider(address, locked.iter().find(|one| one.address == *address)))
             .collect()
     }
 
     /// Resolves one provider.
-    pub(crate) fn select(
+    pub(crate) fn resolve_provider(
         &self,
         address: &ProviderAddress,
         locked: Option<&LockedProvider>,
-    ) -> Result<Selection, HostError> {
+    ) -> Result<ResolvedPlugin, HostError> {
         let plugin = locked.map_or_else(|| address.to_string(), |locked| format!("{address} {}", locked.version));
         let (outcome, overridden_by) = if self.is_attached(address) {
-            (Outcome::Attaches, Some("TF_REATTACH_PROVIDERS".to_owned()))
+            (PluginStatus::Attaches, Some("TF_REATTACH_PROVIDERS".to_owned()))
         } else if let Some(folder) = self.search.dev_override(address) {
             let setting = format!("dev_overrides in {}", self.search.installation_file().unwrap_or_default());
-            (Outcome::from_file(executable_in(folder), self.machine)?, Some(setting))
+            (PluginStatus::from_file(find_executable(folder), self.machine)?, Some(setting))
         } else {
-            (locked.map_or(Ok(Outcome::NotInstalled), |locked| self.check_installed(locked))?, None)
+            (locked.map_or(Ok(PluginStatus::NotInstalled), |locked| self.check_installed(locked))?, None)
         };
-        Ok(Selection { plugin, outcome, overridden_by })
+        Ok(ResolvedPlugin { plugin, outcome, overridden_by })
     }
 
     fn is_attached(&self, address: &ProviderAddress) -> bool {
-        let value = self.machine.variable("TF_REATTACH_PROVIDERS").map(|value| value.to_string_lossy().to_lowercase());
+        let value = self.machine.var("TF_REATTACH_PROVIDERS").map(|value| value.to_string_lossy().to_lowercase());
         let sources = [address.to_string(), format!("{}/{}", address.namespace, address.provider_type)];
         value.is_some_and(|value| sources.iter().any(|source| value.contains(&format!("\"{source}\""))))
     }
 
-    fn check_installed(&self, locked: &LockedProvider) -> Result<Outcome, HostError> {
-        let package = package_folder(&self.data_folder().join("providers"), locked);
-        let outcome = Outcome::from_file(executable_in(&package), self.machine)?;
-        let is_checked = outcome != Outcome::NotInstalled && !locked.hashes.is_empty();
+    fn check_installed(&self, locked: &LockedProvider) -> Result<PluginStatus, HostError> {
+        let package = package_dir(&self.data_dir().join("providers"), locked);
+        let outcome = PluginStatus::from_file(find_executable(&package), self.machine)?;
+        let is_checked = outcome != PluginStatus::NotInstalled && !locked.hashes.is_empty();
         Ok(if is_checked && !locked.hashes.contains(&package_hash(&package)?) {
-            Outcome::ChecksumMismatch
+            PluginStatus::ChecksumMismatch
         } else {
             outcome
         })

@@ -11,14 +11,14 @@ use denobridge_process::shell::Shell;
 use semver::Version;
 use thiserror::Error;
 
-use super::hosts::{HostError, Machine, Tool, write_error};
-use super::placement::{Placement, place};
-use super::print_outcome;
+use super::hosts::{HostError, SystemEnv, Tool, write_error};
+use super::link::{LinkOutcome, link_or_copy};
+use super::print_result;
 use crate::identity::VERSION;
 
 /// Arguments of `denobridge install`.
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(super) struct InstallArgs {
     /// The tool to install the plugin for.
     tool: Tool,
     /// Copy the executable instead of linking to it. Always enabled for Terraform and OpenTofu, and on Windows.
@@ -42,11 +42,11 @@ enum InstallError {
 }
 
 /// Installs the plugin and prints the next steps. Exits with 1 on failure.
-pub(super) fn run(arguments: &Arguments) -> ExitCode {
-    print_outcome(install(arguments, &Machine::current()))
+pub(super) fn run(arguments: &InstallArgs) -> ExitCode {
+    print_result(install(arguments, &SystemEnv::current()))
 }
 
-fn install(arguments: &Arguments, machine: &Machine) -> Result<String, InstallError> {
+fn install(arguments: &InstallArgs, machine: &SystemEnv) -> Result<String, InstallError> {
     let version =
         |given: &str| parse_version(given).map_err(|reason| InstallError::Version { given: given.into(), reason });
     let requested = version(&arguments.as_version)?;
@@ -62,30 +62,30 @@ pub(super) fn parse_version(text: &str) -> Result<Version, &'static str> {
 }
 
 /// Installs the executable at `file`. Returns a line for the report.
-fn install_file(machine: &Machine, file: &Path, copy: bool) -> Result<String, HostError> {
-    let program = machine.program()?;
-    let placed = place(program, file, copy).map_err(write_error(file))?;
+fn install_binary(machine: &SystemEnv, file: &Path, copy: bool) -> Result<String, HostError> {
+    let program = machine.current_exe()?;
+    let placed = link_or_copy(program, file, copy).map_err(write_error(file))?;
     let (file, program) = (file.display(), program.display());
     Ok(match placed {
-        Placement::Linked => format!("linked {file}\n    to {program}\n"),
-        Placement::Copied => format!("copied {program}\n    to {file}\n"),
-        Placement::Unchanged => format!("{file} is already installed\n"),
+        LinkOutcome::Linked => format!("linked {file}\n    to {program}\n"),
+        LinkOutcome::Copied => format!("copied {program}\n    to {file}\n"),
+        LinkOutcome::Unchanged => format!("{file} is already installed\n"),
     })
 }
 
 /// The line that tells the user how to remove `folders`. The tools treat even an empty folder as an installed plugin.
 fn uninstall_hint<'a>(folders: impl Iterator<Item = &'a Path>) -> String {
-    format!("To uninstall: {}\n", Shell::current().remove_folders(folders))
+    format!("To uninstall: {}\n", Shell::current().remove_dirs_command(folders))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::hosts::pulumi::versions_in;
+    use crate::cli::hosts::pulumi::installed_versions;
     use crate::identity::RELEASES;
 
-    fn arguments(tool: Tool) -> Arguments {
-        Arguments { tool, copy: false, as_version: VERSION.to_owned(), dir: None }
+    fn install_args(tool: Tool) -> InstallArgs {
+        InstallArgs { tool, copy: false, as_version: VERSION.to_owned(), dir: None }
     }
 
     #[test]
@@ -96,13 +96,13 @@ mod tests {
     #[test]
     fn serves_only_earlier_pulumi_plugin_versions() {
         let folder = tempfile::tempdir().unwrap();
-        let (machine, plugins) = (Machine::with_home(folder.path()), folder.path().join(".pulumi/plugins"));
+        let (machine, plugins) = (SystemEnv::with_home(folder.path()), folder.path().join(".pulumi/plugins"));
         std::fs::create_dir_all(plugins.join("resource-denobridge-v70.0.0")).unwrap();
         let project = "packages: { a: denobridge@80.0.0, b: denobridge@100.0.0 }";
         std::fs::write(folder.path().join("Pulumi.yaml"), project).unwrap();
         let current = Version::new(90, 0, 0);
-        let report = pulumi::install(&arguments(Tool::Pulumi), &machine, &current, current.clone()).unwrap();
-        let installed: Vec<_> = versions_in(&plugins, "denobridge").iter().map(ToString::to_string).collect();
+        let report = pulumi::install(&install_args(Tool::Pulumi), &machine, &current, current.clone()).unwrap();
+        let installed: Vec<_> = installed_versions(&plugins, "denobridge").iter().map(ToString::to_string).collect();
         assert_eq!(installed, [RELEASES, &["70.0.0", "80.0.0", "90.0.0"]].concat());
         assert!(report.contains("v70.0.0") && report.contains("requires denobridge 100.0.0"), "{report}");
     }
@@ -110,22 +110,22 @@ mod tests {
     #[test]
     fn reports_hidden_mirror() {
         let folder = tempfile::tempdir().unwrap();
-        let mut machine = Machine::with_home(folder.path());
+        let mut machine = SystemEnv::with_home(folder.path());
         machine.variables.insert("TF_CLI_CONFIG_FILE".to_owned(), "cli.tfrc".into());
-        let mirror = crate::cli::hosts::terraform::user_mirror(&machine).unwrap();
+        let mirror = crate::cli::hosts::terraform::user_mirror_dir(&machine).unwrap();
         for (method, warns) in
             [("direct {}".to_owned(), true), (format!("filesystem_mirror {{ path = {mirror:?} }}"), false)]
         {
             std::fs::write(folder.path().join("cli.tfrc"), format!("provider_installation {{\n{method}\n}}")).unwrap();
-            assert_eq!(install(&arguments(Tool::Opentofu), &machine).unwrap().contains("warning:"), warns);
+            assert_eq!(install(&install_args(Tool::Opentofu), &machine).unwrap().contains("warning:"), warns);
         }
     }
 
     #[test]
-    fn fails_without_home_folder() {
+    fn fails_without_home_dir() {
         let folder = tempfile::tempdir().unwrap();
-        let machine = Machine { variables: [].into(), account_home: None, ..Machine::with_home(folder.path()) };
-        let error = install(&arguments(Tool::Pulumi), &machine).unwrap_err();
+        let machine = SystemEnv { variables: [].into(), account_home: None, ..SystemEnv::with_home(folder.path()) };
+        let error = install(&install_args(Tool::Pulumi), &machine).unwrap_err();
         assert!(error.to_string().ends_with("hint: set PULUMI_HOME"), "{error}");
     }
 }

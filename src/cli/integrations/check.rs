@@ -13,8 +13,8 @@ use denobridge_integrations::protocol::{Host, HostKind, Initialize, PROTOCOL_VER
 use denobridge_process::shell;
 use thiserror::Error;
 
-use super::events::{Event, Events, EventsError};
-use super::{CheckArguments, display};
+use super::events::{EventSet, HookEvent, LoadEventsError};
+use super::{CheckArgs, display};
 use crate::identity::VERSION;
 use crate::integrations::ProcessLauncher;
 use denobridge_process::children::Watcher;
@@ -36,38 +36,38 @@ pub(super) enum CheckError {
     )]
     Untrusted { file: String },
     #[error("{0}")]
-    Events(#[from] EventsError),
+    Events(#[from] LoadEventsError),
     #[error("unknown integration {name:?}, expected one of: {known}")]
     UnknownName { name: String, known: String },
 }
 
 /// Returns whether every integration responded.
-pub(super) async fn run(arguments: &CheckArguments) -> Result<bool, CheckError> {
+pub(super) async fn run(arguments: &CheckArgs) -> Result<bool, CheckError> {
     let file = match &arguments.file {
         Some(file) => file.clone(),
-        None => locate_configuration(arguments.no_start)?,
+        None => find_config(arguments.no_start)?,
     };
     let configuration = Configuration::read(&file)?;
-    println!("{}: {}", file.display(), display::count(configuration.integrations.len()));
+    println!("{}: {}", file.display(), display::format_count(configuration.integrations.len()));
     let chosen = select_integrations(&configuration, &arguments.only)?;
     if arguments.no_start {
-        chosen.iter().for_each(|integration| print!("{}", display::integration(integration)));
+        chosen.iter().for_each(|integration| print!("{}", display::format_integration(integration)));
         return Ok(true);
     }
     let events = match &arguments.events {
-        Some(path) => Events::read(path)?,
-        None => Events::samples(),
+        Some(path) => EventSet::read(path)?,
+        None => EventSet::samples(),
     };
     let mut is_well = true;
     for integration in chosen {
-        print!("\n{}", display::integration(&integration));
+        print!("\n{}", display::format_integration(&integration));
         is_well &= check_integration(integration, &events).await;
     }
     Ok(is_well)
 }
 
 /// Locates the configuration file. As in a run, a discovered file is untrusted, but it can still be validated.
-fn locate_configuration(only_looks: bool) -> Result<PathBuf, CheckError> {
+fn find_config(only_looks: bool) -> Result<PathBuf, CheckError> {
     let variable = |name: &str| std::env::var_os(name);
     let working_directory = std::env::current_dir().unwrap_or_default();
     let shorter = |file: PathBuf| file.strip_prefix(&working_directory).map(Path::to_path_buf).unwrap_or(file);
@@ -95,7 +95,7 @@ fn select_integrations(configuration: &Configuration, only: &[String]) -> Result
 
 /// Starts an integration, sends it each matching event in order, and prints the results. Returns whether every call got a
 /// response.
-async fn check_integration(integration: Arc<Integration>, events: &Events) -> bool {
+async fn check_integration(integration: Arc<Integration>, events: &EventSet) -> bool {
     let Some(first) = events.all.first() else { return true };
     let log = Arc::new(StderrSink);
     let launcher = Arc::new(ProcessLauncher::new(Watcher::shared()));
@@ -114,7 +114,7 @@ async fn check_integration(integration: Arc<Integration>, events: &Events) -> bo
 }
 
 /// Sends the events to a running integration.
-async fn send_events(client: &Client, events: &Events) -> bool {
+async fn send_events(client: &Client, events: &EventSet) -> bool {
     if let Some(denial) = client.unenforceable().await {
         println!("  error: {}", process::lines(&denial).join("\n  "));
         return false;
@@ -135,10 +135,10 @@ async fn send_events(client: &Client, events: &Events) -> bool {
         };
         asked += 1;
         match outcome {
-            Ok(result) => print!("{}", display::result(event, &result)),
+            Ok(result) => print!("{}", display::format_result(event, &result)),
             Err(failure) => {
                 is_well = false;
-                print!("{}", display::line(event, &format!("error: {failure}")));
+                print!("{}", display::format_row(event, &format!("error: {failure}")));
                 if failure.is_lasting() {
                     break;
                 }
@@ -151,7 +151,7 @@ async fn send_events(client: &Client, events: &Events) -> bool {
     is_well
 }
 
-fn initialize_params(integration: &Integration, first: &Event) -> Initialize {
+fn initialize_params(integration: &Integration, first: &HookEvent) -> Initialize {
     let run = first.about.run.clone();
     let kind = run.host;
     let name = match kind {

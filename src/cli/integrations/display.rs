@@ -7,15 +7,15 @@ use denobridge_integrations::configuration::{FailMode, Integration, Program, Val
 use denobridge_integrations::process::lines;
 use denobridge_integrations::protocol::{HookResult, RequestedAction, Status};
 
-use super::events::Event;
+use super::events::HookEvent;
 
 /// Formats the number of integrations.
-pub(super) fn count(integrations: usize) -> String {
+pub(super) fn format_count(integrations: usize) -> String {
     format!("{integrations} integration{}", if integrations == 1 { "" } else { "s" })
 }
 
 /// Summarizes an integration's configuration.
-pub(super) fn integration(integration: &Integration) -> String {
+pub(super) fn format_integration(integration: &Integration) -> String {
     let program = match &integration.program {
         Program::Command(words) => words.join(" "),
         Program::Script { script, permissions } => format!("{script} (permissions: {permissions})"),
@@ -47,7 +47,7 @@ pub(super) fn integration(integration: &Integration) -> String {
 }
 
 /// Formats a result's status, followed by its messages and metadata.
-pub(super) fn result(event: &Event, result: &HookResult) -> String {
+pub(super) fn format_result(event: &HookEvent, result: &HookResult) -> String {
     let status = match result.status {
         Status::Pass => "pass",
         Status::Warn => "warn",
@@ -57,7 +57,7 @@ pub(super) fn result(event: &Event, result: &HookResult) -> String {
         Some(RequestedAction::Halt) => " (halt requested)",
         None => "",
     };
-    let mut text = line(event, &format!("{status}{halt}"));
+    let mut text = format_row(event, &format!("{status}{halt}"));
     for message in lines(result) {
         let _ = writeln!(text, "    {message}");
     }
@@ -68,7 +68,7 @@ pub(super) fn result(event: &Event, result: &HookResult) -> String {
 }
 
 /// Formats an event and its outcome as one row.
-pub(super) fn line(event: &Event, outcome: &str) -> String {
-    let subject = event.subject();
+pub(super) fn format_row(event: &HookEvent, outcome: &str) -> String {
+    let subject = event.resource_name();
     format!("  {:<20} {subject:<24} {outcome}\n", event.hook.configured())
 }

@@ -13,15 +13,15 @@ use thiserror::Error;
 
 /// The events to send.
 #[derive(Debug)]
-pub(super) struct Events {
-    pub(super) all: Vec<Event>,
+pub(super) struct EventSet {
+    pub(super) all: Vec<HookEvent>,
     /// Whether the events come from a report.
     are_recorded: bool,
 }
 
 /// One hook call.
 #[derive(Debug)]
-pub(super) struct Event {
+pub(super) struct HookEvent {
     pub(super) hook: Hook,
     /// The serialized params, sent unchanged.
     pub(super) params: Arc<str>,
@@ -40,7 +40,7 @@ pub(super) struct EventSummary {
 
 /// An error while loading events.
 #[derive(Debug, Error)]
-pub(super) enum EventsError {
+pub(super) enum LoadEventsError {
     #[error("failed to read {}: {reason}", .path.display())]
     Unreadable { path: PathBuf, reason: std::io::Error },
     #[error(
@@ -52,27 +52,27 @@ pub(super) enum EventsError {
     Empty(PathBuf),
 }
 
-impl Events {
+impl EventSet {
     /// The events of a report, in its order.
-    pub(super) fn read(path: &Path) -> Result<Self, EventsError> {
-        let text =
-            user_file::read_text(path).map_err(|reason| EventsError::Unreadable { path: path.to_owned(), reason })?;
+    pub(super) fn read(path: &Path) -> Result<Self, LoadEventsError> {
+        let text = user_file::read_text(path)
+            .map_err(|reason| LoadEventsError::Unreadable { path: path.to_owned(), reason })?;
         let mut all = Vec::new();
         for (line, text) in (1..).zip(text.as_bytes().split(|byte| *byte == b'\n')) {
             if text.trim_ascii().is_empty() {
                 continue;
             }
-            match read_line(text) {
+            match parse_line(text) {
                 Ok(event) => all.extend(event),
-                Err(what) => return Err(EventsError::Line { path: path.to_owned(), line, what }),
+                Err(what) => return Err(LoadEventsError::Line { path: path.to_owned(), line, what }),
             }
         }
-        if all.is_empty() { Err(EventsError::Empty(path.to_owned())) } else { Ok(Self { all, are_recorded: true }) }
+        if all.is_empty() { Err(LoadEventsError::Empty(path.to_owned())) } else { Ok(Self { all, are_recorded: true }) }
     }
 
     /// One event of every hook.
     pub(super) fn samples() -> Self {
-        let event = |(hook, event): (Hook, protocol::Event)| Event::from_params(hook, None, &event.params()).ok();
+        let event = |(hook, event): (Hook, protocol::Event)| HookEvent::from_params(hook, None, &event.params()).ok();
         Self { all: samples().into_iter().filter_map(event).collect(), are_recorded: false }
     }
 
@@ -96,7 +96,7 @@ impl Events {
 }
 
 /// Parses a report line. Returns `None` for valid entries that are not events, such as responses.
-fn read_line(text: &[u8]) -> Result<Option<Event>, String> {
+fn parse_line(text: &[u8]) -> Result<Option<HookEvent>, String> {
     let line: Json =
         serde_json::from_slice(text).map_err(|error| format!("invalid JSON at column {}", error.column().max(1)))?;
     match line.get("kind").and_then(Json::as_str) {
@@ -111,7 +111,7 @@ fn read_line(text: &[u8]) -> Result<Option<Event>, String> {
         .ok_or_else(|| format!("unknown hook {name:?} (see docs/reference/integration-protocol.md)"))?;
     let label = line.get("subject").and_then(Json::as_str).map(str::to_owned);
     let params = line.get("params").unwrap_or(&Json::Null);
-    Event::from_params(hook, label, params).map(Some).map_err(|()| {
+    HookEvent::from_params(hook, label, params).map(Some).map_err(|()| {
         format!(
             "invalid `params` for {name}: {} (see docs/reference/integration-protocol.schema.json)",
             if params.get("run").is_none() {
@@ -123,7 +123,7 @@ fn read_line(text: &[u8]) -> Result<Option<Event>, String> {
     })
 }
 
-impl Event {
+impl HookEvent {
     /// Fails if `params` lacks the fields common to all events.
     fn from_params(hook: Hook, label: Option<String>, params: &Json) -> Result<Self, ()> {
         let about = EventSummary::deserialize(params).map_err(drop)?;
@@ -131,7 +131,7 @@ impl Event {
     }
 
     /// The display name of the event's resource.
-    pub(super) fn subject(&self) -> String {
+    pub(super) fn resource_name(&self) -> String {
         match (&self.label, &self.about.resource) {
             (_, None) => String::new(),
             (Some(label), _) => label.clone(),

@@ -11,20 +11,20 @@ use clap::{Args, Subcommand};
 
 /// Arguments of `denobridge integrations`.
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(super) struct IntegrationsArgs {
     #[command(subcommand)]
-    command: Command,
+    command: IntegrationsCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Command {
+enum IntegrationsCommand {
     /// Validate a configuration file and test its integrations with sample or recorded events.
-    Check(CheckArguments),
+    Check(CheckArgs),
 }
 
 /// Arguments of `denobridge integrations check`.
 #[derive(Debug, Args)]
-struct CheckArguments {
+struct CheckArgs {
     /// The integration configuration file. Defaults to DENOBRIDGE_INTEGRATIONS or the nearest discovered file.
     file: Option<PathBuf>,
     /// Replay the events from a run report (RUN.jsonl) instead of sending samples.
@@ -40,8 +40,8 @@ struct CheckArguments {
 
 /// Runs the command. Fails if the configuration is invalid or a call gets no valid response. A `fail` status is a valid
 /// response.
-pub(super) async fn run(arguments: Arguments) -> ExitCode {
-    let Command::Check(arguments) = arguments.command;
+pub(super) async fn run(arguments: IntegrationsArgs) -> ExitCode {
+    let IntegrationsCommand::Check(arguments) = arguments.command;
     match check::run(&arguments).await {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,

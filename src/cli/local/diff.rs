@@ -22,7 +22,7 @@ pub(super) struct AttributeChange {
 
 impl AttributeChange {
     /// The added or removed value, or `before -> after`.
-    pub(super) fn text(&self) -> String {
+    pub(super) fn render(&self) -> String {
         match self.sign {
             '+' => self.after.clone(),
             '-' => self.before.clone(),
@@ -35,11 +35,11 @@ impl AttributeChange {
 /// shown.
 pub(super) fn attribute_changes(before: &Value, after: &Value) -> Vec<AttributeChange> {
     let mut found = Vec::new();
-    compare(before, after, &mut Path::root(), &mut found);
+    collect_changes(before, after, &mut Path::root(), &mut found);
     found
 }
 
-fn compare(before: &Value, after: &Value, path: &mut Path, found: &mut Vec<AttributeChange>) {
+fn collect_changes(before: &Value, after: &Value, path: &mut Path, found: &mut Vec<AttributeChange>) {
     if same_value(before, after) || (before.is_null() && after.is_null()) {
         return;
     }
@@ -48,7 +48,12 @@ fn compare(before: &Value, after: &Value, path: &mut Path, found: &mut Vec<Attri
         let null = Value::null(denobridge_core::cty::Type::Dynamic);
         for step in steps {
             path.push(step.clone());
-            compare(child_at(before, &step).unwrap_or(&null), child_at(after, &step).unwrap_or(&null), path, found);
+            collect_changes(
+                child_at(before, &step).unwrap_or(&null),
+                child_at(after, &step).unwrap_or(&null),
+                path,
+                found,
+            );
             path.pop();
         }
         return;
@@ -61,27 +66,27 @@ fn compare(before: &Value, after: &Value, path: &mut Path, found: &mut Vec<Attri
     found.push(AttributeChange {
         sign,
         path: path.clone(),
-        before: display::value(before),
-        after: display::value(after),
+        before: display::format_value(before),
+        after: display::format_value(after),
     });
 }
 
 /// The path steps to the children of two values, if they can be compared individually. An added or removed object is
 /// expanded too, unless it is empty.
 fn common_steps(before: &Value, after: &Value) -> Option<Vec<PathStep>> {
-    match (steps(before), steps(after)) {
-        (Some(Steps::Named(before)), Some(Steps::Named(after))) => {
+    match (child_keys(before), child_keys(after)) {
+        (Some(ChildKeys::Named(before)), Some(ChildKeys::Named(after))) => {
             let names: BTreeSet<Arc<str>> = before.into_iter().chain(after).collect();
             Some(names.into_iter().map(PathStep::Attribute).collect())
         }
-        (Some(Steps::Indexed(before)), Some(Steps::Indexed(after))) => Some(indexed_steps(before.max(after))),
-        (Some(Steps::Named(names)), None) if after.is_null() && !names.is_empty() => Some(named_steps(names)),
-        (None, Some(Steps::Named(names))) if before.is_null() && !names.is_empty() => Some(named_steps(names)),
+        (Some(ChildKeys::Indexed(before)), Some(ChildKeys::Indexed(after))) => Some(indexed_steps(before.max(after))),
+        (Some(ChildKeys::Named(names)), None) if after.is_null() && !names.is_empty() => Some(named_steps(names)),
+        (None, Some(ChildKeys::Named(names))) if before.is_null() && !names.is_empty() => Some(named_steps(names)),
         _ => None,
     }
 }
 
-enum Steps {
+enum ChildKeys {
     Named(Vec<Arc<str>>),
     Indexed(usize),
 }
@@ -94,12 +99,12 @@ fn indexed_steps(length: usize) -> Vec<PathStep> {
     (0..i64::try_from(length).unwrap_or(i64::MAX)).map(PathStep::Index).collect()
 }
 
-fn steps(value: &Value) -> Option<Steps> {
+fn child_keys(value: &Value) -> Option<ChildKeys> {
     match value.kind() {
         ValueKind::Object(entries) | ValueKind::Map(_, entries) => {
-            Some(Steps::Named(entries.keys().cloned().collect()))
+            Some(ChildKeys::Named(entries.keys().cloned().collect()))
         }
-        ValueKind::List(_, items) | ValueKind::Tuple(items) => Some(Steps::Indexed(items.len())),
+        ValueKind::List(_, items) | ValueKind::Tuple(items) => Some(ChildKeys::Indexed(items.len())),
         _ => None,
     }
 }
@@ -116,10 +121,10 @@ mod tests {
     use super::*;
     use denobridge_core::cty::{Marks, Type};
 
-    fn lines(before: &Value, after: &Value) -> Vec<String> {
+    fn diff_lines(before: &Value, after: &Value) -> Vec<String> {
         attribute_changes(before, after)
             .iter()
-            .map(|part| format!("{} {} = {}", part.sign, part.path, part.text()))
+            .map(|part| format!("{} {} = {}", part.sign, part.path, part.render()))
             .collect()
     }
 
@@ -132,8 +137,8 @@ mod tests {
         let null = Value::null(Type::Dynamic);
         let props = Value::object([("path", Value::string("/x")), ("none", Value::null(Type::String))]);
         let after = state(Value::unknown(Type::String), props);
-        assert_eq!(lines(&null, &after), ["+ id = (known after apply)", r#"+ props.path = "/x""#]);
-        assert_eq!(lines(&after, &null).len(), 2);
+        assert_eq!(diff_lines(&null, &after), ["+ id = (known after apply)", r#"+ props.path = "/x""#]);
+        assert_eq!(diff_lines(&after, &null).len(), 2);
     }
 
     #[test]
@@ -144,7 +149,7 @@ mod tests {
         };
         let (a, b) = (Value::string("a"), Value::string("b"));
         assert_eq!(
-            lines(&props("x", vec![a.clone()]), &props("y", vec![a, b])),
+            diff_lines(&props("x", vec![a.clone()]), &props("y", vec![a, b])),
             [r#"~ props.content = "x" -> "y""#, r#"+ props.tags[1] = "b""#]
         );
     }
@@ -152,7 +157,7 @@ mod tests {
     #[test]
     fn hides_changed_sensitive_values() {
         let secret = |text: &str| state(Value::null(Type::String), Value::string(text).with_marks(Marks::SENSITIVE));
-        assert_eq!(lines(&secret("hunter2"), &secret("hunter3")), ["~ props = (sensitive) -> (sensitive)"]);
-        assert!(lines(&secret("hunter2"), &secret("hunter2")).is_empty());
+        assert_eq!(diff_lines(&secret("hunter2"), &secret("hunter3")), ["~ props = (sensitive) -> (sensitive)"]);
+        assert!(diff_lines(&secret("hunter2"), &secret("hunter2")).is_empty());
     }
 }

@@ -11,12 +11,12 @@ const MAX_LINE_WIDTH: usize = 100;
 const MAX_LINES: usize = 40;
 
 /// Formats a value on one line, truncated if necessary.
-pub(crate) fn value(value: &Value) -> String {
-    truncate(&full_value(value))
+pub(crate) fn format_value(value: &Value) -> String {
+    truncate(&format_untruncated(value))
 }
 
 /// Formats a value on one line without truncation.
-pub(crate) fn full_value(value: &Value) -> String {
+pub(crate) fn format_untruncated(value: &Value) -> String {
     let mut text = String::new();
     write_value(value, &mut text);
     text
@@ -30,7 +30,7 @@ fn write_value(value: &Value, text: &mut String) {
         ValueKind::Null(_) => text.push_str("null"),
         ValueKind::Bool(value) => text.push_str(if *value { "true" } else { "false" }),
         ValueKind::Number(value) => text.push_str(&value.to_string()),
-        ValueKind::String(value) => text.push_str(&quoted(value)),
+        ValueKind::String(value) => text.push_str(&quote(value)),
         ValueKind::List(_, items) | ValueKind::Set(_, items) | ValueKind::Tuple(items) => {
             text.push('[');
             for (index, item) in items.iter().enumerate() {
@@ -43,7 +43,7 @@ fn write_value(value: &Value, text: &mut String) {
             text.push('{');
             for (index, (key, item)) in entries.iter().enumerate() {
                 text.push_str(if index > 0 { ", " } else { "" });
-                text.push_str(&quoted(key));
+                text.push_str(&quote(key));
                 text.push_str(": ");
                 write_value(item, text);
             }
@@ -52,7 +52,7 @@ fn write_value(value: &Value, text: &mut String) {
     }
 }
 
-fn quoted(text: &str) -> String {
+fn quote(text: &str) -> String {
     serde_json::Value::from(text).to_string()
 }
 
@@ -67,10 +67,10 @@ pub(crate) fn truncate(text: &str) -> String {
 }
 
 /// Pretty-prints JSON, keeping short values on one line. Truncates long output.
-pub(crate) fn json(text: &str) -> String {
+pub(crate) fn format_json(text: &str) -> String {
     let Ok(parsed) = serde_json::from_str::<Json>(text) else { return truncate(text) };
     let mut lines = Vec::new();
-    let last = lay_out(&parsed, String::new(), 0, &mut lines);
+    let last = write_json(&parsed, String::new(), 0, &mut lines);
     lines.push(last);
     let count = lines.len();
     lines.truncate(MAX_LINES);
@@ -81,11 +81,11 @@ pub(crate) fn json(text: &str) -> String {
 }
 
 /// Adds the lines of `json` to `lines`, the first of which starts with `start`, and returns the unfinished last one.
-fn lay_out(json: &Json, start: String, indent: usize, lines: &mut Vec<String>) -> String {
-    let on_one_line = one_line(json);
+fn write_json(json: &Json, start: String, indent: usize, lines: &mut Vec<String>) -> String {
+    let on_one_line = format_inline(json);
     let parts: Vec<(String, &Json)> = match json {
         _ if start.chars().count() + on_one_line.chars().count() <= MAX_LINE_WIDTH => return start + &on_one_line,
-        Json::Object(members) => members.iter().map(|(name, value)| (format!("{}: ", quoted(name)), value)).collect(),
+        Json::Object(members) => members.iter().map(|(name, value)| (format!("{}: ", quote(name)), value)).collect(),
         Json::Array(items) => items.iter().map(|item| (String::new(), item)).collect(),
         _ => return start + &truncate(&on_one_line),
     };
@@ -94,19 +94,19 @@ fn lay_out(json: &Json, start: String, indent: usize, lines: &mut Vec<String>) -
     let inner = indent + 2;
     let count = parts.len();
     for (index, (name, value)) in parts.into_iter().enumerate() {
-        let line = lay_out(value, format!("{}{name}", " ".repeat(inner)), inner, lines);
+        let line = write_json(value, format!("{}{name}", " ".repeat(inner)), inner, lines);
         lines.push(if index + 1 < count { line + "," } else { line });
     }
     format!("{}{close}", " ".repeat(indent))
 }
 
-fn one_line(json: &Json) -> String {
+fn format_inline(json: &Json) -> String {
     match json {
         Json::Object(members) => {
-            let members = members.iter().map(|(name, value)| format!("{}: {}", quoted(name), one_line(value)));
+            let members = members.iter().map(|(name, value)| format!("{}: {}", quote(name), format_inline(value)));
             format!("{{{}}}", members.collect::<Vec<_>>().join(", "))
         }
-        Json::Array(items) => format!("[{}]", items.iter().map(one_line).collect::<Vec<_>>().join(", ")),
+        Json::Array(items) => format!("[{}]", items.iter().map(format_inline).collect::<Vec<_>>().join(", ")),
         leaf => leaf.to_string(),
     }
 }
@@ -125,22 +125,22 @@ mod tests {
             ("text", Value::string("a\"b\n")),
         ]);
         assert_eq!(
-            value(&object),
+            format_value(&object),
             r#"{"list": [1, true, null], "open": (known after apply), "pin": (sensitive), "text": "a\"b\n"}"#
         );
     }
 
     #[test]
     fn truncates_long_strings() {
-        let shown = value(&Value::string("x".repeat(1000)));
+        let shown = format_value(&Value::string("x".repeat(1000)));
         assert!(shown.ends_with("… (842 more characters)"), "{shown}");
     }
 
     #[test]
     fn wraps_only_long_json() {
-        assert_eq!(json(r#"{"a":1,"b":[true,null]}"#), r#"{"a": 1, "b": [true, null]}"#);
+        assert_eq!(format_json(r#"{"a":1,"b":[true,null]}"#), r#"{"a": 1, "b": [true, null]}"#);
         let long = "x".repeat(60);
-        let shown = json(&format!(r#"{{"inner":{{"a":"{long}","b":"{long}"}},"short":{{"c":[1]}}}}"#));
+        let shown = format_json(&format!(r#"{{"inner":{{"a":"{long}","b":"{long}"}},"short":{{"c":[1]}}}}"#));
         let expected = format!(
             "{{\n  \"inner\": {{\n    \"a\": \"{long}\",\n    \"b\": \"{long}\"\n  }},\n  \"short\": {{\"c\": [1]}}\n}}"
         );
@@ -150,8 +150,8 @@ mod tests {
     #[test]
     fn truncates_long_json() {
         let many = serde_json::to_string(&(0..100).collect::<Vec<_>>()).unwrap();
-        let shown = json(&many);
+        let shown = format_json(&many);
         assert_eq!((shown.lines().next(), shown.lines().last()), (Some("["), Some("… (62 more lines)")));
-        assert_eq!(json("not json"), "not json");
+        assert_eq!(format_json("not json"), "not json");
     }
 }

@@ -7,32 +7,32 @@ use denobridge_process::user_file;
 use serde_json::Value as Json;
 
 /// Parses JSON. `origin` names the flag or file in errors.
-pub(crate) fn json(origin: &str, text: &str) -> Result<Json, String> {
+pub(crate) fn parse_json(origin: &str, text: &str) -> Result<Json, String> {
     serde_json::from_str(text).map_err(|error| format!("{origin}: invalid JSON: {error}"))
 }
 
 /// Parses a JSON object.
-pub(crate) fn object(origin: &str, text: &str) -> Result<Json, String> {
-    match json(origin, text)? {
+pub(crate) fn parse_object(origin: &str, text: &str) -> Result<Json, String> {
+    match parse_json(origin, text)? {
         json @ Json::Object(_) => Ok(json),
         _ => Err(format!("{origin}: a JSON object is required, such as {{\"name\": \"value\"}}")),
     }
 }
 
 /// Reads `--props` or `--props-file`.
-pub(crate) fn props(text: Option<&str>, file: Option<&Path>) -> Result<Option<Json>, String> {
-    let Some(path) = file else { return text.map(|text| object("--props", text)).transpose() };
+pub(crate) fn read_props(text: Option<&str>, file: Option<&Path>) -> Result<Option<Json>, String> {
+    let Some(path) = file else { return text.map(|text| parse_object("--props", text)).transpose() };
     let text = user_file::read_json(path)
         .map_err(|error| format!("failed to read --props-file {}: {error}", path.display()))?;
-    object(&path.display().to_string(), &text).map(Some)
+    parse_object(&path.display().to_string(), &text).map(Some)
 }
 
 /// Converts JSON to a value of its implied type. The host converts that to the schema's type.
-pub(crate) fn value(json: &Json) -> Result<Value, String> {
+pub(crate) fn to_value(json: &Json) -> Result<Value, String> {
     cty::json::from_json(json, &cty::json::implied_type(json)).map_err(|error| format!("invalid arguments: {error}"))
 }
 
 /// The fields of an object. Other values have none.
-pub(crate) fn fields(json: &Json) -> impl Iterator<Item = (String, Json)> + use<> {
+pub(crate) fn object_fields(json: &Json) -> impl Iterator<Item = (String, Json)> + use<> {
     json.as_object().cloned().unwrap_or_default().into_iter()
 }

@@ -14,14 +14,14 @@ const DEBOUNCE: Duration = Duration::from_secs(1);
 
 /// The two stages of interrupting a command.
 #[derive(Clone, Default)]
-pub(crate) struct Interrupts {
+pub(crate) struct InterruptHandler {
     /// Cancelled by the first signal: stop and clean up.
     pub stop: CancellationToken,
     /// Cancelled by the second signal: stop cleaning up.
     pub abort: CancellationToken,
 }
 
-impl Interrupts {
+impl InterruptHandler {
     /// Handles signals until the returned handle is dropped.
     pub(crate) fn listen(&self, printer: &Arc<Printer>) -> AbortOnDropHandle<std::io::Result<()>> {
         let (Self { stop, abort }, printer) = (self.clone(), Arc::clone(printer));

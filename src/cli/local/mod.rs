@@ -2,7 +2,6 @@
 
 mod diff;
 pub(super) mod display;
-pub(super) mod findings;
 pub(super) mod input;
 pub(super) mod interrupt;
 pub(super) mod names;
@@ -11,6 +10,7 @@ pub(super) mod permissions;
 pub(super) mod printer;
 mod redactor;
 pub(super) mod style;
+pub(super) mod summary;
 
 use std::sync::Arc;
 
@@ -21,12 +21,12 @@ use tokio_util::sync::CancellationToken;
 use printer::Printer;
 
 /// An error that stops a command before it calls a script.
-pub(super) enum Failure {
+pub(super) enum SetupError {
     Message(String),
     Diagnostics(Diagnostics),
 }
 
-impl Failure {
+impl SetupError {
     pub(super) fn print(&self, printer: &Printer) {
         match self {
             Self::Message(message) => printer.failure(message),
@@ -35,43 +35,50 @@ impl Failure {
     }
 }
 
-impl From<String> for Failure {
+impl From<String> for SetupError {
     fn from(message: String) -> Self {
         Self::Message(message)
     }
 }
 
-impl From<Diagnostics> for Failure {
+impl From<Diagnostics> for SetupError {
     fn from(diagnostics: Diagnostics) -> Self {
         Self::Diagnostics(diagnostics)
     }
 }
 
-impl From<Diagnostic> for Failure {
+impl From<Diagnostic> for SetupError {
     fn from(diagnostic: Diagnostic) -> Self {
         Self::Diagnostics(diagnostic.into())
     }
 }
 
 /// A call context that logs to `printer` and is cancelled by `cancel`.
-pub(super) fn call(printer: &Arc<Printer>, cancel: &CancellationToken) -> Call {
+pub(super) fn call_context(printer: &Arc<Printer>, cancel: &CancellationToken) -> Call {
     Call::new().with_log(Arc::clone(printer) as _).with_cancellation(cancel.clone())
 }
 
 /// Starts a host that reports every request to `printer`. The provider is not configured yet.
-pub(super) async fn start(
+pub(super) async fn start_host(
     provider: Arc<dyn Provider>,
     printer: &Arc<Printer>,
     cancel: &CancellationToken,
 ) -> Result<Host, Diagnostics> {
-    let options =
-        HostOptions { call: call(printer, cancel), observer: Arc::clone(printer) as _, ..HostOptions::default() };
+    let options = HostOptions {
+        call: call_context(printer, cancel),
+        observer: Arc::clone(printer) as _,
+        ..HostOptions::default()
+    };
     Host::start(provider, options).await
 }
 
 /// Configures the provider and prints its warnings.
-pub(super) async fn configure(host: &Host, config: &serde_json::Value, printer: &Printer) -> Result<(), Failure> {
-    let report = host.configure(&input::value(config)?).await.report;
+pub(super) async fn configure_provider(
+    host: &Host,
+    config: &serde_json::Value,
+    printer: &Printer,
+) -> Result<(), SetupError> {
+    let report = host.configure(&input::to_value(config)?).await.report;
     if report.failed() {
         return Err(report.diagnostics.into());
     }

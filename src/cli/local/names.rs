@@ -6,10 +6,10 @@ use denobridge_core::cty::{Path, PathStep, Type, Value};
 use denobridge_core::schema::{Attribute, AttributeType, Block, Nesting};
 use serde_json::Value as Json;
 
-use super::input::fields;
+use super::input::object_fields;
 
 /// The prop under which the script library groups write-only props.
-const WRITE_ONLY: &str = "writeOnly";
+const WRITE_ONLY_KEY: &str = "writeOnly";
 
 fn script_name(attribute: &Attribute) -> Option<&Arc<str>> {
     attribute.annotations.as_ref()?.script_name.as_ref()
@@ -23,18 +23,18 @@ pub(crate) fn attribute_name<'b>(block: &'b Block, name: &str) -> Option<&'b str
 }
 
 /// The configuration for `props`. Write-only props may be inline or grouped under `writeOnly`.
-pub(crate) fn configuration(block: &Block, props: &Json) -> Json {
+pub(crate) fn props_to_config(block: &Block, props: &Json) -> Json {
     let has_write_only = block.attributes.iter().any(|attribute| attribute.write_only);
-    let is_grouped = has_write_only && props[WRITE_ONLY].is_object();
-    let mut flat: serde_json::Map<_, _> = fields(props).collect();
-    if is_grouped && let Some(group) = flat.remove(WRITE_ONLY) {
-        flat.extend(fields(&group));
+    let is_grouped = has_write_only && props[WRITE_ONLY_KEY].is_object();
+    let mut flat: serde_json::Map<_, _> = object_fields(props).collect();
+    if is_grouped && let Some(group) = flat.remove(WRITE_ONLY_KEY) {
+        flat.extend(object_fields(&group));
     }
-    to_attributes(&block.attributes, &Json::Object(flat))
+    rename_fields(&block.attributes, &Json::Object(flat))
 }
 
 /// Renames the fields of an object at any depth. Unknown fields are kept, so that validation reports them.
-pub(crate) fn to_attributes(attributes: &[Attribute], object: &Json) -> Json {
+pub(crate) fn rename_fields(attributes: &[Attribute], object: &Json) -> Json {
     if !object.is_object() {
         return object.clone();
     }
@@ -45,12 +45,12 @@ pub(crate) fn to_attributes(attributes: &[Attribute], object: &Json) -> Json {
         Some(attribute) => (attribute.name.to_string(), rename_nested(attribute, value)),
         None => (name, value),
     };
-    fields(object).map(rename).collect()
+    object_fields(object).map(rename).collect()
 }
 
 fn rename_nested(attribute: &Attribute, value: Json) -> Json {
     let AttributeType::Nested(nested) = &attribute.ty else { return value };
-    let rename = |object: &Json| to_attributes(&nested.attributes, object);
+    let rename = |object: &Json| rename_fields(&nested.attributes, object);
     match (nested.nesting, &value) {
         (Nesting::Map, Json::Object(entries)) => {
             entries.iter().map(|(key, item)| (key.clone(), rename(item))).collect()
@@ -62,11 +62,13 @@ fn rename_nested(attribute: &Attribute, value: Json) -> Json {
 
 /// Renames the fields of a function argument. Parameter types carry no script names, but only use names that
 /// convert to snake case and back.
-pub(crate) fn to_argument(ty: &Type, value: &Json) -> Json {
+pub(crate) fn rename_argument_fields(ty: &Type, value: &Json) -> Json {
     match (ty, value) {
-        (Type::List(element), Json::Array(items)) => items.iter().map(|item| to_argument(element, item)).collect(),
+        (Type::List(element), Json::Array(items)) => {
+            items.iter().map(|item| rename_argument_fields(element, item)).collect()
+        }
         (Type::Map(element), Json::Object(_)) => {
-            fields(value).map(|(key, item)| (key, to_argument(element, &item))).collect()
+            object_fields(value).map(|(key, item)| (key, rename_argument_fields(element, &item))).collect()
         }
         (Type::Object(object), Json::Object(_)) => {
             let rename = |(name, item): (String, Json)| match object
@@ -74,10 +76,10 @@ pub(crate) fn to_argument(ty: &Type, value: &Json) -> Json {
                 .iter()
                 .find(|(snake, _)| snake.replace('_', "").eq_ignore_ascii_case(&name))
             {
-                Some((snake, ty)) => (snake.to_string(), to_argument(ty, &item)),
+                Some((snake, ty)) => (snake.to_string(), rename_argument_fields(ty, &item)),
                 None => (name, item),
             };
-            fields(value).map(rename).collect()
+            object_fields(value).map(rename).collect()
         }
         _ => value.clone(),
     }

@@ -11,18 +11,18 @@ use denobridge_scripts::generic::{HintProvider, Runtime, ScriptedOptions};
 use serde_json::{Value as Json, json};
 
 use super::printer::Printer;
-use super::{Failure, input, names};
+use super::{SetupError, input, names};
 use crate::script_package::folder::{self, MANIFEST};
 use crate::script_package::{self, Collector, CollectorOptions, ScriptPackage};
 
 /// The nearest directory above `script` that has a manifest.
-pub(crate) fn package_root(script: &Path) -> Option<PathBuf> {
+pub(crate) fn find_package_root(script: &Path) -> Option<PathBuf> {
     let directory = folder::root(script).canonicalize().ok()?;
     directory.ancestors().find(|directory| directory.join(MANIFEST).is_file()).map(Path::to_owned)
 }
 
 /// Provider settings from the command line.
-pub(crate) struct Settings {
+pub(crate) struct ProviderSettings {
     /// `--config`, or null.
     pub config: Json,
     /// `--sensitive-config`, or null.
@@ -31,13 +31,13 @@ pub(crate) struct Settings {
     pub deno: Option<String>,
 }
 
-impl Settings {
+impl ProviderSettings {
     pub(crate) fn parse(
         config: Option<&str>,
         sensitive_config: Option<&str>,
         deno: Option<&str>,
     ) -> Result<Self, String> {
-        let parse = |flag, text: Option<&str>| text.map_or(Ok(Json::Null), |text| input::json(flag, text));
+        let parse = |flag, text: Option<&str>| text.map_or(Ok(Json::Null), |text| input::parse_json(flag, text));
         Ok(Self {
             config: parse("--config", config)?,
             sensitive_config: parse("--sensitive-config", sensitive_config)?,
@@ -46,15 +46,16 @@ impl Settings {
     }
 
     /// Both configuration flags as one object. The package's schema decides which fields are sensitive.
-    pub(crate) fn merged(&self) -> Result<Json, String> {
+    pub(crate) fn merged_config(&self) -> Result<Json, String> {
         if [&self.config, &self.sensitive_config].iter().any(|json| !json.is_null() && !json.is_object()) {
             return Err("--config and --sensitive-config must be JSON objects".to_owned());
         }
-        if let Some((name, _)) = input::fields(&self.config).find(|(name, _)| self.sensitive_config.get(name).is_some())
+        if let Some((name, _)) =
+            input::object_fields(&self.config).find(|(name, _)| self.sensitive_config.get(name).is_some())
         {
             return Err(format!("--config and --sensitive-config both set {name:?}"));
         }
-        Ok(input::fields(&self.config).chain(input::fields(&self.sensitive_config)).collect())
+        Ok(input::object_fields(&self.config).chain(input::object_fields(&self.sensitive_config)).collect())
     }
 
     /// A schema collector that bypasses the cache.
@@ -69,7 +70,7 @@ impl Settings {
     }
 
     /// The provider that Terraform and Pulumi would run for `package`.
-    pub(crate) fn provider(
+    pub(crate) fn build_provider(
         &self,
         package: &ScriptPackage,
         runtime: &Runtime,
@@ -81,19 +82,19 @@ impl Settings {
     }
 
     /// Configures the provider of a package. `permissions` is the provider attribute of that name.
-    pub(crate) async fn configure(&self, host: &Host, permissions: Json, printer: &Printer) -> Result<(), Failure> {
-        printer.redactor().watch(&input::value(&self.sensitive_config)?);
-        let mut config = names::to_attributes(&host.schema().provider.block.attributes, &self.merged()?);
+    pub(crate) async fn configure(&self, host: &Host, permissions: Json, printer: &Printer) -> Result<(), SetupError> {
+        printer.redactor().enable(&input::to_value(&self.sensitive_config)?);
+        let mut config = names::rename_fields(&host.schema().provider.block.attributes, &self.merged_config()?);
         config["permissions"] = permissions;
         if let Some(deno) = &self.deno {
             let path = ("deno_binary_path".to_owned(), json!(deno));
-            config["deno"] = input::fields(&config["deno"]).chain([path]).collect();
+            config["deno"] = input::object_fields(&config["deno"]).chain([path]).collect();
         }
-        super::configure(host, &config, printer).await.map_err(|failure| {
+        super::configure_provider(host, &config, printer).await.map_err(|failure| {
             failure.print(printer);
             let hint =
                 "hint: pass the provider settings with --config JSON; see `config` in denobridge.json for their schema";
-            Failure::Message(format!("the provider configuration is invalid\n  {hint}"))
+            SetupError::Message(format!("the provider configuration is invalid\n  {hint}"))
         })
     }
 }

@@ -24,7 +24,7 @@ impl PermissionFlags {
 }
 
 /// The names of Deno's permissions.
-const NAMES: [&str; 8] = ["read", "write", "net", "env", "run", "sys", "ffi", "import"];
+const PERMISSION_NAMES: [&str; 8] = ["read", "write", "net", "env", "run", "sys", "ffi", "import"];
 
 /// Reads the values of `--allow` or `--deny`, each a list such as `read,net=example.com,deno.land,env=HOME`.
 ///
@@ -36,7 +36,7 @@ fn parse(option: &str, lists: &[String]) -> Result<Vec<String>, String> {
         let mut in_values = false;
         for piece in list.split(',').filter(|piece| !piece.is_empty()) {
             let name = piece.split('=').next().unwrap_or_default();
-            if NAMES.contains(&name) {
+            if PERMISSION_NAMES.contains(&name) {
                 in_values = piece.contains('=');
                 permissions.push(piece.to_owned());
             } else if let (true, Some(last)) = (in_values, permissions.last_mut()) {
@@ -47,7 +47,7 @@ fn parse(option: &str, lists: &[String]) -> Result<Vec<String>, String> {
                 return Err(format!(
                     "{option} {list}: {piece:?} is not a Deno permission{hint}; expected one of: {}\n  \
                      hint: to limit a permission, add values after \"=\", as in net=example.com",
-                    NAMES.join(", ")
+                    PERMISSION_NAMES.join(", ")
                 ));
             }
         }

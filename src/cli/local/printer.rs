@@ -46,13 +46,13 @@ impl Printer {
     }
 
     /// Redacts the secrets seen so far.
-    pub(crate) fn redacted(&self, text: &str) -> String {
+    pub(crate) fn redact(&self, text: &str) -> String {
         self.redactor().redact_text(text)
     }
 
     /// Formats a value, also redacting secrets that were copied into its unmarked parts.
-    pub(crate) fn value(&self, value: &Value) -> String {
-        display::truncate(&self.redacted(&display::full_value(value)))
+    pub(crate) fn format_value(&self, value: &Value) -> String {
+        display::truncate(&self.redact(&display::format_untruncated(value)))
     }
 
     /// Also writes requests and responses to `record`, in the format of `TF_LOG=JSON`.
@@ -60,7 +60,7 @@ impl Printer {
         Self { record: Some(Mutex::new(record)), ..self }
     }
 
-    fn record(&self, message: &str, fields: &[(&str, &str)]) {
+    fn write_record(&self, message: &str, fields: &[(&str, &str)]) {
         let Some(record) = &self.record else { return };
         let own = [("@module", traffic::MODULE), ("@message", message)];
         let line: serde_json::Map<String, Json> =
@@ -69,7 +69,7 @@ impl Printer {
         let _ = writeln!(record.lock(), "{}", Json::Object(line));
     }
 
-    fn line(&self, text: &str) {
+    fn write_line(&self, text: &str) {
         let mut out = self.out.lock();
         // A closed pipe (`| head`) must not abandon a partially created object.
         let _ = writeln!(out, "{text}");
@@ -77,56 +77,56 @@ impl Printer {
     }
 
     /// Prints the first line after `prefix` and indents the rest.
-    fn block(&self, prefix: &str, text: &str, paint: impl Fn(&str) -> String) {
+    fn write_block(&self, prefix: &str, text: &str, paint: impl Fn(&str) -> String) {
         for (index, line) in text.lines().enumerate() {
-            self.line(&paint(&format!("{}{line}", if index == 0 { prefix } else { "    " })));
+            self.write_line(&paint(&format!("{}{line}", if index == 0 { prefix } else { "    " })));
         }
     }
 
     /// Prints the heading of a step.
     pub(crate) fn heading(&self, title: &str) {
-        self.line("");
-        self.line(&self.style.bold(&format!("── {title}")));
+        self.write_line("");
+        self.write_line(&self.style.bold(&format!("── {title}")));
     }
 
-    pub(crate) fn text(&self, text: &str) {
-        self.line(text);
+    pub(crate) fn print_line(&self, text: &str) {
+        self.write_line(text);
     }
 
     pub(crate) fn note(&self, text: &str) {
-        self.line(&format!("  {text}"));
+        self.write_line(&format!("  {text}"));
     }
 
     pub(crate) fn success(&self, text: &str) {
-        self.line(&self.style.green(&format!("✓ {text}")));
+        self.write_line(&self.style.green(&format!("✓ {text}")));
     }
 
     pub(crate) fn failure(&self, text: &str) {
-        self.line(&self.style.red(&format!("✗ {text}")));
+        self.write_line(&self.style.red(&format!("✗ {text}")));
     }
 
-    pub(crate) fn blank(&self) {
-        self.line("");
+    pub(crate) fn blank_line(&self) {
+        self.write_line("");
     }
 
     /// Prints the planned action on one machine-readable line, then each change.
-    pub(crate) fn plan(&self, resource: &ResourceHost<'_>, plan: &Plan) {
-        self.line(&format!("plan: {}", plan.action));
+    pub(crate) fn print_plan(&self, resource: &ResourceHost<'_>, plan: &Plan) {
+        self.write_line(&format!("plan: {}", plan.action));
         let null = Value::null(resource.schema().implied_type());
         let before = plan.before.as_ref().map_or(null, |before| resource.marked(&before.value));
         if plan.action == Action::Replace && plan.requires_replace.is_empty() {
             self.note("the object is tainted by a failed create and must be replaced");
         }
-        self.changes(&before, &resource.marked(&plan.after), &plan.requires_replace);
+        self.print_changes(&before, &resource.marked(&plan.after), &plan.requires_replace);
     }
 
     /// Prints the differences between two marked values.
-    pub(crate) fn changes(&self, before: &Value, after: &Value, replacing: &[denobridge_core::cty::Path]) {
+    pub(crate) fn print_changes(&self, before: &Value, after: &Value, replacing: &[denobridge_core::cty::Path]) {
         for part in diff::attribute_changes(before, after) {
             let forces = replacing.iter().any(|path| part.path.steps().starts_with(path.steps()));
             let comment = if forces { "  # forces replacement" } else { "" };
-            let text = format!("  {} {} = {}{comment}", part.sign, part.path, part.text());
-            self.line(&match part.sign {
+            let text = format!("  {} {} = {}{comment}", part.sign, part.path, part.render());
+            self.write_line(&match part.sign {
                 '+' => self.style.green(&text),
                 '-' => self.style.red(&text),
                 _ => self.style.yellow(&text),
@@ -135,9 +135,9 @@ impl Printer {
     }
 
     /// Prints the values that were unknown in the plan.
-    pub(crate) fn resolved_unknowns(&self, planned: &Value, actual: &Value) {
+    pub(crate) fn print_computed(&self, planned: &Value, actual: &Value) {
         for part in diff::attribute_changes(planned, actual).iter().filter(|part| part.sign != '-') {
-            self.line(&format!("    {} = {}", part.path, part.after));
+            self.write_line(&format!("    {} = {}", part.path, part.after));
         }
     }
 
@@ -154,13 +154,13 @@ impl Printer {
         };
         let place =
             if diagnostic.attribute.is_root() { String::new() } else { format!(" (at {})", diagnostic.attribute) };
-        self.line(&format!(
+        self.write_line(&format!(
             "{} {}{place}",
             paint(self.style, &format!("{label}:")),
-            self.redacted(&diagnostic.summary)
+            self.redact(&diagnostic.summary)
         ));
-        for line in self.redacted(&diagnostic.detail).lines() {
-            self.line(&if line.is_empty() { String::new() } else { format!("  {line}") });
+        for line in self.redact(&diagnostic.detail).lines() {
+            self.write_line(&if line.is_empty() { String::new() } else { format!("  {line}") });
         }
     }
 
@@ -171,31 +171,35 @@ impl Printer {
         };
         let values: Vec<String> = fields.iter().map(redact).collect();
         let fields: Vec<_> = fields.iter().zip(&values).map(|((name, _), value)| (*name, value.as_str())).collect();
-        self.record(message, &fields);
+        self.write_record(message, &fields);
         if let Some(line) = traffic::TrafficLine::parse(message, &fields) {
-            self.traffic(line);
+            self.print_traffic(line);
         }
     }
 
-    fn traffic(&self, message: traffic::TrafficLine<'_>) {
+    fn print_traffic(&self, message: traffic::TrafficLine<'_>) {
         match message {
             traffic::TrafficLine::Call { method, params } => {
-                self.block(&format!("  → {method} "), &display::json(params), |line| self.style.cyan(line));
-            }
-            traffic::TrafficLine::Progress { told, .. } => {
-                self.line(&self.style.dim(&format!("  … {}", told.trim_end())));
-            }
-            traffic::TrafficLine::Response { result, milliseconds, .. } => {
-                self.block("  ← ", &format!("{} {}", display::json(result), format_duration(milliseconds)), |line| {
+                self.write_block(&format!("  → {method} "), &display::format_json(params), |line| {
                     self.style.cyan(line)
                 });
             }
+            traffic::TrafficLine::Progress { told, .. } => {
+                self.write_line(&self.style.dim(&format!("  … {}", told.trim_end())));
+            }
+            traffic::TrafficLine::Response { result, milliseconds, .. } => {
+                self.write_block(
+                    "  ← ",
+                    &format!("{} {}", display::format_json(result), format_duration(milliseconds)),
+                    |line| self.style.cyan(line),
+                );
+            }
             traffic::TrafficLine::Unimplemented { method } => {
-                self.line(&self.style.dim(&format!("  · {method} is not implemented (optional)")));
+                self.write_line(&self.style.dim(&format!("  · {method} is not implemented (optional)")));
             }
             traffic::TrafficLine::Failure { method, error, milliseconds } => {
                 let first = error.lines().next().unwrap_or_default();
-                self.line(&self.style.red(&format!("  ✗ {method}: {first} {}", format_duration(milliseconds))));
+                self.write_line(&self.style.red(&format!("  ✗ {method}: {first} {}", format_duration(milliseconds))));
             }
         }
     }
@@ -220,8 +224,8 @@ impl LogSink for Printer {
         if level == LogLevel::Trace && self.verbosity < Verbosity::Protocol {
             return;
         }
-        let text = format!("  │ {}", self.redacted(message));
-        self.line(&if level >= LogLevel::Warn { self.style.yellow(&text) } else { self.style.dim(&text) });
+        let text = format!("  │ {}", self.redact(message));
+        self.write_line(&if level >= LogLevel::Warn { self.style.yellow(&text) } else { self.style.dim(&text) });
     }
 }
 
@@ -231,9 +235,9 @@ impl Observer for Printer {
         if self.verbosity < Verbosity::Protocol {
             return;
         }
-        self.line(&self.style.dim(&format!("  » {}", exchange.procedure)));
+        self.write_line(&self.style.dim(&format!("  » {}", exchange.procedure)));
         for (name, value) in &exchange.sent {
-            self.line(&self.style.dim(&format!("      {name}: {}", self.value(value))));
+            self.write_line(&self.style.dim(&format!("      {name}: {}", self.format_value(value))));
         }
     }
 
@@ -242,13 +246,13 @@ impl Observer for Printer {
         if self.verbosity < Verbosity::Protocol {
             return;
         }
-        self.line(&self.style.dim(&format!(
+        self.write_line(&self.style.dim(&format!(
             "  « {} {}",
             exchange.procedure,
             format_duration(&exchange.duration.as_millis().to_string())
         )));
         for (name, value) in &exchange.received {
-            self.line(&self.style.dim(&format!("      {name}: {}", self.value(value))));
+            self.write_line(&self.style.dim(&format!("      {name}: {}", self.format_value(value))));
         }
     }
 }

@@ -4,7 +4,7 @@ use denobridge_core::cty::Value;
 use denobridge_core::mask::Secrets;
 use serde_json::Value as Json;
 
-/// Inactive until [`Redactor::watch`] is called: the generic provider redacts its own output.
+/// Inactive until [`Redactor::enable`] is called: the generic provider redacts its own output.
 #[derive(Default)]
 pub(crate) struct Redactor {
     is_active: bool,
@@ -13,7 +13,7 @@ pub(crate) struct Redactor {
 
 impl Redactor {
     /// Starts redacting marked values and all of `sensitive_config`.
-    pub(crate) fn watch(&mut self, sensitive_config: &Value) {
+    pub(crate) fn enable(&mut self, sensitive_config: &Value) {
         self.is_active = true;
         self.secrets.add_all(sensitive_config);
     }

@@ -13,20 +13,20 @@ use parking_lot::Mutex;
 use crate::bridged::{Bridge, PluginIdentity};
 use crate::cli::build::dev;
 use crate::cli::hosts::lock_file::LockFile;
-use crate::cli::hosts::terraform::{data_folder, package_folder};
-use crate::cli::hosts::{Machine, pulumi};
+use crate::cli::hosts::terraform::{data_dir, package_dir};
+use crate::cli::hosts::{SystemEnv, pulumi};
 use crate::packages::{Packages, Unparameterized, VERSION};
 use crate::plugins::embedded;
-use crate::script_package::{LivePackage, ScriptPackages};
+use crate::script_package::{DevPackage, ScriptPackages};
 
 /// Owns the processes of the loaded packages. Integrations are not started, because nothing is planned or applied.
 #[derive(Default)]
-pub(super) struct Plugins {
+pub(super) struct MigrationHost {
     runtime: Runtime,
     bridges: Mutex<Vec<Arc<Bridge>>>,
 }
 
-impl Plugins {
+impl MigrationHost {
     pub(super) async fn shutdown(self) {
         for bridge in self.bridges.into_inner() {
             bridge.shutdown().await;
@@ -35,15 +35,15 @@ impl Plugins {
     }
 }
 
-fn machine_in(folder: &Path) -> Machine {
-    Machine { working_folder: folder.to_owned(), ..Machine::current() }
+fn env_for_dir(folder: &Path) -> SystemEnv {
+    SystemEnv { working_folder: folder.to_owned(), ..SystemEnv::current() }
 }
 
 #[async_trait]
-impl Host for Plugins {
+impl Host for MigrationHost {
     async fn load(&self, parameter: Parameter, folder: &Path) -> Result<ServedPackage> {
         let plugin = PluginIdentity { name: PROVIDER_NAME.to_owned(), version: VERSION.to_owned() };
-        let (environment, runtime) = (machine_in(folder).environment(), self.runtime.clone());
+        let (environment, runtime) = (env_for_dir(folder).terraform_env(), self.runtime.clone());
         let bridge = Arc::new(Bridge::new(plugin.clone(), environment.clone()));
         self.bridges.lock().push(Arc::clone(&bridge));
         let scripts = ScriptPackages::new(plugin, environment, runtime.clone());
@@ -58,9 +58,9 @@ impl Host for Plugins {
         let Some(locked) = providers.iter().find(|locked| locked.address.to_string() == address) else {
             return Ok(None);
         };
-        let installed = package_folder(&data_folder(&machine_in(folder)).join("providers"), locked);
-        Ok(Some(match LivePackage::from_folder(&installed, name).map_err(Error::new)? {
-            Some(LivePackage { source, allow, .. }) => {
+        let installed = package_dir(&data_dir(&env_for_dir(folder)).join("providers"), locked);
+        Ok(Some(match DevPackage::from_dir(&installed, name).map_err(Error::new)? {
+            Some(DevPackage { source, allow, .. }) => {
                 let allow = allow.into_iter().flat_map(|permission| ["--allow".to_owned(), permission]);
                 [source.display().to_string()].into_iter().chain(allow).collect()
             }
@@ -70,8 +70,8 @@ impl Host for Plugins {
 
     /// Pulumi does not search `PATH` when it adds a package.
     fn require_plugin(&self) -> Result<()> {
-        let plugins = pulumi::plugins_folder(&Machine::current()).map_err(Error::new)?;
-        if pulumi::versions_in(&plugins, PROVIDER_NAME).is_empty() {
+        let plugins = pulumi::plugins_dir(&SystemEnv::current()).map_err(Error::new)?;
+        if pulumi::installed_versions(&plugins, PROVIDER_NAME).is_empty() {
             return Err(Error::new(
                 "the denobridge plugin for Pulumi is not installed\nhint: run `denobridge install pulumi`",
             ));
@@ -80,6 +80,6 @@ impl Host for Plugins {
     }
 
     async fn install_scripts(&self, scripts: &Path, folder: &Path) -> Result<()> {
-        dev::install_for(scripts, folder).await.map_err(Error::new)
+        dev::install_in_project(scripts, folder).await.map_err(Error::new)
     }
 }

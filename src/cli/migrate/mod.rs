@@ -10,14 +10,14 @@ use denobridge_migrate::{Error, Flavor, Options, Overrides};
 use denobridge_process::files::without_dots;
 use denobridge_process::signals::Signals;
 
-use self::host::Plugins;
-use super::hosts::Machine;
-use super::placement::OPENTOFU_REGISTRY;
-use super::print_outcome;
+use self::host::MigrationHost;
+use super::hosts::SystemEnv;
+use super::link::OPENTOFU_REGISTRY;
+use super::print_result;
 
 /// Arguments of `denobridge migrate`.
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(super) struct MigrateArgs {
     #[command(subcommand)]
     direction: Direction,
 }
@@ -29,7 +29,7 @@ enum Direction {
     /// If the destination has no Pulumi project, this generates one.
     ToPulumi {
         #[command(flatten)]
-        common: CommonArguments,
+        common: CommonArgs,
         /// The language of a new project: yaml, python or typescript. The other languages of `pulumi convert` are untested.
         #[arg(long, default_value = "yaml")]
         language: String,
@@ -37,11 +37,11 @@ enum Direction {
     /// Move a Pulumi stack into a Terraform or OpenTofu workspace.
     ///
     /// This generates a block for each resource that the destination does not declare.
-    ToTerraform(CommonArguments),
+    ToTerraform(CommonArgs),
 }
 
 #[derive(Debug, Args)]
-struct CommonArguments {
+struct CommonArgs {
     /// The folder of the source: a Terraform root module or a Pulumi project.
     #[arg(long, value_name = "FOLDER", default_value = ".")]
     from: PathBuf,
@@ -64,7 +64,7 @@ struct CommonArguments {
     #[arg(long)]
     partial: bool,
     /// Load a package with these arguments of `pulumi package add`, such as 'aws=hashicorp/aws 6.0.0'. May be repeated.
-    #[arg(long, value_name = "NAME=ARGUMENTS", value_parser = package_arguments)]
+    #[arg(long, value_name = "NAME=ARGUMENTS", value_parser = parse_package_arg)]
     package: Vec<(String, Vec<String>)>,
     /// The tool that manages the Terraform state. Defaults to the one that wrote the lock file, or that is installed.
     #[arg(long)]
@@ -87,7 +87,7 @@ enum Tool {
     Opentofu,
 }
 
-fn package_arguments(text: &str) -> Result<(String, Vec<String>), &'static str> {
+fn parse_package_arg(text: &str) -> Result<(String, Vec<String>), &'static str> {
     let (name, arguments) = text.split_once('=').ok_or("expected NAME=ARGUMENTS")?;
     let arguments = shlex::split(arguments).ok_or("the arguments have an unclosed quote")?;
     if name.is_empty() || arguments.is_empty() {
@@ -98,8 +98,8 @@ fn package_arguments(text: &str) -> Result<(String, Vec<String>), &'static str> 
 }
 
 /// Prints what would move, and moves it if `--write` is given.
-pub(super) async fn run(Arguments { direction }: Arguments) -> ExitCode {
-    let plugins = Plugins::default();
+pub(super) async fn run(MigrateArgs { direction }: MigrateArgs) -> ExitCode {
+    let plugins = MigrationHost::default();
     let outcome = match Signals::interrupts_and_termination() {
         // Dropping the migration stops its commands and removes its temporary files.
         Ok(mut signals) => tokio::select! {
@@ -109,39 +109,39 @@ pub(super) async fn run(Arguments { direction }: Arguments) -> ExitCode {
         Err(error) => Err(Error::new(format!("failed to listen for signals: {error}"))),
     };
     plugins.shutdown().await;
-    print_outcome(outcome.map(|()| String::new()))
+    print_result(outcome.map(|()| String::new()))
 }
 
-async fn migrate(direction: Direction, plugins: &Plugins) -> Result<(), Error> {
-    let machine = Machine::current();
+async fn migrate(direction: Direction, plugins: &MigrationHost) -> Result<(), Error> {
+    let machine = SystemEnv::current();
     match direction {
         Direction::ToPulumi { common, language } => {
-            let ([from, to], overrides) = (common.folders(&machine), common.overrides(&machine));
-            denobridge_migrate::to_pulumi_with(plugins, &common.options(&machine, from, to), &language, &overrides)
+            let ([from, to], overrides) = (common.resolve_dirs(&machine), common.overrides(&machine));
+            denobridge_migrate::to_pulumi_with(plugins, &common.into_options(&machine, from, to), &language, &overrides)
                 .await
         }
         Direction::ToTerraform(common) => {
-            let ([from, to], overrides) = (common.folders(&machine), common.overrides(&machine));
-            denobridge_migrate::to_terraform_with(plugins, &common.options(&machine, to, from), &overrides).await
+            let ([from, to], overrides) = (common.resolve_dirs(&machine), common.overrides(&machine));
+            denobridge_migrate::to_terraform_with(plugins, &common.into_options(&machine, to, from), &overrides).await
         }
     }
 }
 
-impl CommonArguments {
-    fn folders(&self, machine: &Machine) -> [PathBuf; 2] {
-        [&self.from, self.to.as_ref().unwrap_or(&self.from)].map(|path| absolute(machine, path))
+impl CommonArgs {
+    fn resolve_dirs(&self, machine: &SystemEnv) -> [PathBuf; 2] {
+        [&self.from, self.to.as_ref().unwrap_or(&self.from)].map(|path| absolute_path(machine, path))
     }
 
-    fn overrides(&self, machine: &Machine) -> Overrides {
+    fn overrides(&self, machine: &SystemEnv) -> Overrides {
         let mut overrides = Overrides::default();
         overrides.accept_changes = self.accept_changes;
-        overrides.variable_files = self.var_file.iter().map(|file| absolute(machine, file)).collect();
+        overrides.variable_files = self.var_file.iter().map(|file| absolute_path(machine, file)).collect();
         overrides
     }
 
-    fn options(self, machine: &Machine, terraform_folder: PathBuf, pulumi_folder: PathBuf) -> Options {
+    fn into_options(self, machine: &SystemEnv, terraform_folder: PathBuf, pulumi_folder: PathBuf) -> Options {
         let located = |argument: String| match argument.starts_with('.') {
-            true => absolute(machine, Path::new(&argument)).display().to_string(),
+            true => absolute_path(machine, Path::new(&argument)).display().to_string(),
             false => argument,
         };
         let packages = self.package.into_iter().map(|(name, words)| (name, words.into_iter().map(located).collect()));
@@ -163,14 +163,14 @@ impl CommonArguments {
     }
 }
 
-fn absolute(machine: &Machine, path: &Path) -> PathBuf {
+fn absolute_path(machine: &SystemEnv, path: &Path) -> PathBuf {
     let path = machine.working_folder.join(path);
     // `..` after a link leads elsewhere than the path suggests, which would break the relative paths of packages.
     let real = path.canonicalize().ok().filter(|_| cfg!(unix));
     real.unwrap_or_else(|| without_dots(&path))
 }
 
-fn detect_tool(machine: &Machine, folder: &Path) -> Tool {
+fn detect_tool(machine: &SystemEnv, folder: &Path) -> Tool {
     let lock_file = std::fs::read_to_string(folder.join(".terraform.lock.hcl")).unwrap_or_default();
     let is_installed = |program| machine.find_on_path(program).is_some();
     let prefers_opentofu = lock_file.contains("tofu init") || lock_file.contains(OPENTOFU_REGISTRY);

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use denobridge_deno::command::{ConfigurationFile, Location};
-use denobridge_deno::imports::{Imports, relative_url};
-use denobridge_deno::library::{self, ALL_EXPORTS, CONFIG_MODULE, FOLDER, NAME};
+use denobridge_deno::imports::{ScriptImports, relative_url};
+use denobridge_deno::library::{self, ALL_EXPORTS, CONFIG_MODULE, PACKAGE_NAME, VENDOR_DIR};
 use denobridge_process::files::{without_dots, write_if_changed};
 use denobridge_process::shell;
 use denobridge_process::user_file;
@@ -19,17 +19,17 @@ use crate::script_package::folder::Manifest;
 
 /// `denobridge new sdk`: brings the copy in `folder` and the import map up to date. Returns the report.
 pub(super) fn update(folder: &Path) -> Result<String, NewError> {
-    let report = write(folder, &files(folder, config_module(folder)?))? + &add_import_mapping(folder)?;
-    Ok(if report.is_empty() { format!("{} is up to date\n", folder.join(FOLDER).display()) } else { report })
+    let report = write_files(folder, &library_files(folder, config_module(folder)?))? + &add_import_mapping(folder)?;
+    Ok(if report.is_empty() { format!("{} is up to date\n", folder.join(VENDOR_DIR).display()) } else { report })
 }
 
 /// Writes the copy unless `folder` has one, which its scripts may rely on. Returns the report.
 pub(super) fn write_if_missing(folder: &Path) -> Result<String, NewError> {
     // An invalid manifest must not prevent adding a script; it only leaves the config untyped.
-    let files = files(folder, config_module(folder).unwrap_or_default());
-    let copy = folder.join(FOLDER);
+    let files = library_files(folder, config_module(folder).unwrap_or_default());
+    let copy = folder.join(VENDOR_DIR);
     if !copy.exists() {
-        return write(folder, &files);
+        return write_files(folder, &files);
     }
     if files.iter().all(|(path, source)| fs::read(path).is_ok_and(|present| present == *source)) {
         return Ok(String::new());
@@ -47,47 +47,51 @@ fn config_module(folder: &Path) -> Result<Option<String>, NewError> {
 }
 
 /// The paths and contents of an up-to-date copy.
-fn files(folder: &Path, config_module: Option<String>) -> Vec<(PathBuf, Vec<u8>)> {
+fn library_files(folder: &Path, config_module: Option<String>) -> Vec<(PathBuf, Vec<u8>)> {
     let file = |(path, source): (PathBuf, &[u8])| {
         let generated = config_module.as_ref().filter(|_| path == Path::new(CONFIG_MODULE));
-        (folder.join(FOLDER).join(path), generated.map_or(source, String::as_bytes).to_vec())
+        (folder.join(VENDOR_DIR).join(path), generated.map_or(source, String::as_bytes).to_vec())
     };
     library::files().into_iter().map(file).collect()
 }
 
-fn write(folder: &Path, files: &[(PathBuf, Vec<u8>)]) -> Result<String, NewError> {
+fn write_files(folder: &Path, files: &[(PathBuf, Vec<u8>)]) -> Result<String, NewError> {
     let mut changed = false;
     for (path, source) in files {
         changed |= write_if_changed(path, source).map_err(write_error(path))?;
     }
-    Ok(if changed { format!("wrote {} (the script library)\n", folder.join(FOLDER).display()) } else { String::new() })
+    Ok(if changed {
+        format!("wrote {} (the script library)\n", folder.join(VENDOR_DIR).display())
+    } else {
+        String::new()
+    })
 }
 
 /// Maps the library's name to the copy, in the import map that applies to `folder`. Returns the report.
 pub(super) fn add_import_mapping(folder: &Path) -> Result<String, NewError> {
     let folder = without_dots(&std::path::absolute(folder).map_err(write_error(folder))?);
-    let imports = Imports::new(&ConfigurationFile::Discovered, Some(&folder), &modules(&folder));
-    let path = map_file(&imports, &folder)?;
+    let imports = ScriptImports::new(&ConfigurationFile::Discovered, Some(&folder), &find_modules(&folder));
+    let path = import_map_path(&imports, &folder)?;
     let invalid = |reason: String| NewError::ImportMap { path: path.clone(), reason };
     let before = match user_file::read_text(&path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => "{}\n".to_owned(),
         read => read.map_err(|error| invalid(error.to_string()))?,
     };
-    let copy = relative_path(&path, &folder.join(FOLDER))
+    let copy = relative_path(&path, &folder.join(VENDOR_DIR))
         .ok_or_else(|| invalid("the file and the library are on different drives".to_owned()))?;
-    let names = ALL_EXPORTS.iter().map(|export| (format!("{NAME}{}", export.subpath), export.file));
+    let names = ALL_EXPORTS.iter().map(|export| (format!("{PACKAGE_NAME}{}", export.subpath), export.file));
     let used = imports.library_imports().map(|(specifier, file)| (specifier.to_owned(), file));
     let entries = names.chain(used).map(|(specifier, file)| (specifier, format!("{copy}/{file}")));
-    let after = with_imports(&before, entries).map_err(invalid)?;
+    let after = add_imports(&before, entries).map_err(invalid)?;
     if after == before {
         return Ok(String::new());
     }
     write_if_changed(&path.canonicalize().unwrap_or(path.clone()), after.as_bytes()).map_err(write_error(&path))?;
-    Ok(format!("mapped {NAME} in {}\n", path.display()))
+    Ok(format!("mapped {PACKAGE_NAME} in {}\n", path.display()))
 }
 
 /// The existing import map, or the place for a new `deno.json`.
-fn map_file(imports: &Imports, folder: &Path) -> Result<PathBuf, NewError> {
+fn import_map_path(imports: &ScriptImports, folder: &Path) -> Result<PathBuf, NewError> {
     let project = imports.project();
     match (&project.config, &project.folder) {
         (Some(config), _) => project.import_map_file().ok_or_else(|| NewError::ImportMap {
@@ -101,7 +105,7 @@ fn map_file(imports: &Imports, folder: &Path) -> Result<PathBuf, NewError> {
 }
 
 /// The scripts and tests in a folder and its subfolders.
-fn modules(folder: &Path) -> Vec<Location> {
+fn find_modules(folder: &Path) -> Vec<Location> {
     let mut found = Vec::new();
     for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
         let name = entry.file_name().to_string_lossy().into_owned();
@@ -109,7 +113,7 @@ fn modules(folder: &Path) -> Vec<Location> {
             found.push(Location::File(entry.path()));
         } else if entry.file_type().is_ok_and(|kind| kind.is_dir()) && !name.starts_with('.') && name != "node_modules"
         {
-            found.extend(modules(&entry.path()));
+            found.extend(find_modules(&entry.path()));
         }
     }
     found
@@ -120,7 +124,7 @@ fn relative_path(from: &Path, to: &Path) -> Option<String> {
 }
 
 /// Adds entries to `imports`, keeping comments and layout. Replaces only entries that point to a registry's library.
-fn with_imports(text: &str, entries: impl Iterator<Item = (String, String)>) -> Result<String, String> {
+fn add_imports(text: &str, entries: impl Iterator<Item = (String, String)>) -> Result<String, String> {
     let root = CstRootNode::parse(text, &ParseOptions::default()).map_err(|error| error.to_string())?;
     let document = root.object_value_or_create().ok_or("expected a JSON object")?;
     let imports = document.object_value_or_create("imports").ok_or("`imports` must be an object")?;

@@ -12,18 +12,18 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use denobridge_deno::library::FOLDER as LIBRARY_FOLDER;
+use denobridge_deno::library::VENDOR_DIR as LIBRARY_FOLDER;
 use thiserror::Error;
 
-use super::print_outcome;
+use super::print_result;
 use crate::script_package::TypedError;
 use crate::script_package::folder::FolderError;
 
 /// Arguments of `denobridge new`.
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(super) struct NewArgs {
     #[command(subcommand)]
-    kind: Kind,
+    kind: NewCommand,
     /// The folder to write to.
     #[arg(long, global = true, value_name = "FOLDER", default_value = ".")]
     dir: PathBuf,
@@ -33,7 +33,7 @@ pub(super) struct Arguments {
 }
 
 #[derive(Debug, Subcommand)]
-enum Kind {
+enum NewCommand {
     /// Create a typed package with a test, a Terraform configuration and a Pulumi program.
     Package {
         /// The name of the package and its folder.
@@ -43,21 +43,21 @@ enum Kind {
         rest: bool,
     },
     /// Create a resource script and its test.
-    Resource(Script),
+    Resource(ScriptArgs),
     /// Create a data source script and its test.
-    Datasource(Script),
+    Datasource(ScriptArgs),
     /// Create an ephemeral resource script and its test.
-    Ephemeral(Script),
+    Ephemeral(ScriptArgs),
     /// Create an action script and its test.
-    Action(Script),
+    Action(ScriptArgs),
     /// Create a provider function script and its test.
-    Function(Script),
+    Function(ScriptArgs),
     /// Create or update the copy of the script library in denobridge-sdk/, which editors and `deno test` use.
     Sdk,
 }
 
 #[derive(Debug, Args)]
-struct Script {
+struct ScriptArgs {
     /// The script name. Creates NAME.ts and NAME_test.ts.
     name: String,
 }
@@ -84,30 +84,30 @@ enum NewError {
 }
 
 /// Writes the files and prints the next steps.
-pub(super) fn run(arguments: &Arguments) -> ExitCode {
-    print_outcome(create(arguments))
+pub(super) fn run(arguments: &NewArgs) -> ExitCode {
+    print_result(create(arguments))
 }
 
-fn create(Arguments { kind, dir, jsr }: &Arguments) -> Result<String, NewError> {
+fn create(NewArgs { kind, dir, jsr }: &NewArgs) -> Result<String, NewError> {
     let (starter, script) = match kind {
-        Kind::Package { name, rest } => return package::create(name, dir, *rest),
-        Kind::Sdk => return library::update(dir),
-        Kind::Resource(script) => (script::RESOURCE, script),
-        Kind::Datasource(script) => (script::DATA_SOURCE, script),
-        Kind::Ephemeral(script) => (script::EPHEMERAL, script),
-        Kind::Action(script) => (script::ACTION, script),
-        Kind::Function(script) => (script::FUNCTION, script),
+        NewCommand::Package { name, rest } => return package::create(name, dir, *rest),
+        NewCommand::Sdk => return library::update(dir),
+        NewCommand::Resource(script) => (script::RESOURCE, script),
+        NewCommand::Datasource(script) => (script::DATA_SOURCE, script),
+        NewCommand::Ephemeral(script) => (script::EPHEMERAL, script),
+        NewCommand::Action(script) => (script::ACTION, script),
+        NewCommand::Function(script) => (script::FUNCTION, script),
     };
     starter.create(&script.name, dir, *jsr)
 }
 
 /// Fails if any of the paths exists, so that a command writes nothing unless it can write everything.
-fn check_absent(paths: impl IntoIterator<Item = PathBuf>) -> Result<(), NewError> {
+fn ensure_absent(paths: impl IntoIterator<Item = PathBuf>) -> Result<(), NewError> {
     paths.into_iter().find(|path| path.symlink_metadata().is_ok()).map_or(Ok(()), |path| Err(NewError::Exists(path)))
 }
 
 /// Writes a file that must not exist, and returns the line that reports it.
-fn write(path: &Path, text: &str) -> Result<String, NewError> {
+fn write_new_file(path: &Path, text: &str) -> Result<String, NewError> {
     if let Some(folder) = path.parent() {
         fs::create_dir_all(folder).map_err(write_error(path))?;
     }

@@ -4,12 +4,12 @@ use std::path::Path;
 
 use denobridge_process::shell;
 
-use super::{LIBRARY_FOLDER, NewError, check_absent, library, write};
+use super::{LIBRARY_FOLDER, NewError, ensure_absent, library, write_new_file};
 use crate::script_package::{ScriptPackage, type_prefix};
 
 /// Templates, in which NAME stands for the package, PREFIX for the prefix of its Terraform types and VARIABLE for that of
 /// its environment variables.
-const FILES: [(&str, &str); 9] = [
+const TEMPLATES: [(&str, &str); 9] = [
     ("README.md", concat!(include_str!("starters/package/README.md.txt"), include_str!("starters/package/steps.txt"))),
     (".gitignore", include_str!("starters/package/gitignore.txt")),
     ("denobridge.json", include_str!("starters/package/denobridge.json.txt")),
@@ -20,8 +20,8 @@ const FILES: [(&str, &str); 9] = [
     ("examples/terraform/main.tf", include_str!("starters/package/main.tf.txt")),
     ("examples/pulumi/Pulumi.yaml", include_str!("starters/package/Pulumi.yaml.txt")),
 ];
-const STEPS: &str = include_str!("starters/package/steps.txt");
-const REST_FILES: [(&str, &str); 10] = [
+const NEXT_STEPS: &str = include_str!("starters/package/steps.txt");
+const REST_TEMPLATES: [(&str, &str); 10] = [
     ("README.md", concat!(include_str!("starters/rest/README.md.txt"), include_str!("starters/rest/steps.txt"))),
     (".gitignore", include_str!("starters/package/gitignore.txt")),
     ("denobridge.json", include_str!("starters/rest/denobridge.json.txt")),
@@ -33,20 +33,20 @@ const REST_FILES: [(&str, &str); 10] = [
     ("examples/terraform/main.tf", include_str!("starters/rest/main.tf.txt")),
     ("examples/pulumi/Pulumi.yaml", include_str!("starters/rest/Pulumi.yaml.txt")),
 ];
-const REST_STEPS: &str = include_str!("starters/rest/steps.txt");
+const REST_NEXT_STEPS: &str = include_str!("starters/rest/steps.txt");
 const RESERVED_NAMES: [&str; 3] = ["denobridge", "pulumi", "terraform"];
 
 /// Creates the package in `parent/name`. Returns the report and the next steps.
 pub(super) fn create(name: &str, parent: &Path, is_rest: bool) -> Result<String, NewError> {
-    let prefix = prefix(name)?;
+    let prefix = parse_type_prefix(name)?;
     let folder = parent.join(name);
-    let (files, steps) = if is_rest { (&REST_FILES[..], REST_STEPS) } else { (&FILES[..], STEPS) };
+    let (files, steps) = if is_rest { (&REST_TEMPLATES[..], REST_NEXT_STEPS) } else { (&TEMPLATES[..], NEXT_STEPS) };
     let fill =
         |text: &str| text.replace("NAME", name).replace("PREFIX", &prefix).replace("VARIABLE", &prefix.to_uppercase());
-    check_absent(files.iter().map(|(file, _)| *file).chain([LIBRARY_FOLDER]).map(|file| folder.join(file)))?;
+    ensure_absent(files.iter().map(|(file, _)| *file).chain([LIBRARY_FOLDER]).map(|file| folder.join(file)))?;
     let mut report = String::new();
     for (file, template) in files {
-        report += &write(&folder.join(file), &fill(template))?;
+        report += &write_new_file(&folder.join(file), &fill(template))?;
     }
     report += &library::write_if_missing(&folder)?;
     library::add_import_mapping(&folder)?;
@@ -54,7 +54,7 @@ pub(super) fn create(name: &str, parent: &Path, is_rest: bool) -> Result<String,
 }
 
 /// Validates the name and returns the prefix of the package's Terraform types.
-fn prefix(name: &str) -> Result<String, NewError> {
+fn parse_type_prefix(name: &str) -> Result<String, NewError> {
     if RESERVED_NAMES.contains(&name) {
         return Err(NewError::ReservedName(name.to_owned()));
     }

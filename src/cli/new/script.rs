@@ -3,10 +3,10 @@
 use std::path::Path;
 
 use denobridge_core::hcl;
-use denobridge_deno::library::{ALL_EXPORTS, FOLDER, NAME};
+use denobridge_deno::library::{ALL_EXPORTS, PACKAGE_NAME, VENDOR_DIR};
 use denobridge_process::shell;
 
-use super::{NewError, check_absent, library, write};
+use super::{NewError, ensure_absent, library, write_new_file};
 
 /// Templates, in which NAME stands for the script's name, SCRIPT for its path and LIBRARY for the library's folder.
 pub(super) struct Starter {
@@ -36,20 +36,23 @@ impl Starter {
     ///
     /// The library is imported by path, which needs no `deno.json`, unless `by_name` is set.
     pub(super) fn create(&self, name: &str, folder: &Path, by_name: bool) -> Result<String, NewError> {
-        check_name(name)?;
+        validate_name(name)?;
         let (script, test) = (folder.join(format!("{name}.ts")), folder.join(format!("{name}_test.ts")));
-        check_absent([script.clone(), test.clone()])?;
+        ensure_absent([script.clone(), test.clone()])?;
         let mut report = library::write_if_missing(folder)?;
         if by_name {
             report += &library::add_import_mapping(folder)?;
         }
         for (path, template) in [(&script, self.script), (&test, self.test)] {
             let text = ALL_EXPORTS.iter().fold(template.replace("NAME", name), |text, export| {
-                let import =
-                    if by_name { format!("{NAME}{}", export.subpath) } else { format!("./{FOLDER}/{}", export.file) };
+                let import = if by_name {
+                    format!("{PACKAGE_NAME}{}", export.subpath)
+                } else {
+                    format!("./{VENDOR_DIR}/{}", export.file)
+                };
                 text.replace(&format!("LIBRARY/{}", export.file), &import)
             });
-            report += &write(path, &text)?;
+            report += &write_new_file(path, &text)?;
         }
         let path = script.to_string_lossy().replace(std::path::MAIN_SEPARATOR, "/");
         let path = if folder.is_absolute() || path.starts_with('.') { path } else { format!("./{path}") };
@@ -74,7 +77,7 @@ impl Starter {
     }
 }
 
-fn check_name(name: &str) -> Result<(), NewError> {
+fn validate_name(name: &str) -> Result<(), NewError> {
     let is_valid = name.starts_with(|first: char| first.is_ascii_alphabetic())
         && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_'));
     if is_valid { Ok(()) } else { Err(NewError::ScriptName(name.to_owned())) }

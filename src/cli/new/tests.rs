@@ -8,19 +8,17 @@ use super::*;
 
 fn new(folder: &Path, words: &[&str]) -> Result<String, NewError> {
     #[derive(Parser)]
-    struct CommandLine {
+    struct TestCli {
         #[command(flatten)]
-        arguments: Arguments,
+        arguments: NewArgs,
     }
-    create(
-        &CommandLine::try_parse_from([&["new", "--dir", folder.to_str().unwrap()], words].concat()).unwrap().arguments,
-    )
+    create(&TestCli::try_parse_from([&["new", "--dir", folder.to_str().unwrap()], words].concat()).unwrap().arguments)
 }
 
-fn folder(files: &[(&str, &str)]) -> tempfile::TempDir {
+fn temp_project(files: &[(&str, &str)]) -> tempfile::TempDir {
     let folder = tempfile::tempdir().unwrap();
     for (name, text) in files {
-        write(&folder.path().join(name), text).unwrap();
+        write_new_file(&folder.path().join(name), text).unwrap();
     }
     folder
 }
@@ -36,7 +34,7 @@ fn run_deno(folder: &Path, words: &[&str]) {
 
 #[test]
 fn starters_are_formatted_and_pass_tests() {
-    let parent = folder(&[]);
+    let parent = temp_project(&[]);
     let folder = parent.path().join("not yet created");
     for kind in ["resource", "datasource", "ephemeral", "action", "function"] {
         new(&folder, &[kind, &format!("my-{kind}")]).unwrap();
@@ -50,7 +48,7 @@ fn starters_are_formatted_and_pass_tests() {
 #[test]
 fn writes_nothing_if_file_exists() {
     for (kind, existing, other) in [("resource", "a_test.ts", "a.ts"), ("package", "a/note.ts", "a/README.md")] {
-        let folder = folder(&[(existing, "mine")]);
+        let folder = temp_project(&[(existing, "mine")]);
         assert!(matches!(new(folder.path(), &[kind, "a"]), Err(NewError::Exists(_))));
         assert!(!folder.path().join(other).exists());
         assert_eq!(fs::read_to_string(folder.path().join(existing)).unwrap(), "mine");
@@ -59,7 +57,7 @@ fn writes_nothing_if_file_exists() {
 
 #[test]
 fn invalid_names_are_rejected() {
-    let folder = folder(&[]);
+    let folder = temp_project(&[]);
     for name in ["", "1st", "a/b", "../a", "a.b", "a b", "é"] {
         assert!(matches!(new(folder.path(), &["action", name]), Err(NewError::ScriptName(_))), "{name}");
         assert!(matches!(new(folder.path(), &["package", name]), Err(NewError::PackageName(_))), "{name}");
@@ -69,7 +67,7 @@ fn invalid_names_are_rejected() {
 
 #[test]
 fn updates_outdated_library_only_on_request() {
-    let folder = folder(&[("denobridge-sdk/src/zod.ts", "older")]);
+    let folder = temp_project(&[("denobridge-sdk/src/zod.ts", "older")]);
     let module = || fs::read_to_string(folder.path().join("denobridge-sdk/src/zod.ts")).unwrap();
     assert!(new(folder.path(), &["action", "one"]).unwrap().contains("hint: run `denobridge new sdk"));
     assert_eq!(module(), "older");
@@ -83,7 +81,7 @@ fn updates_outdated_library_only_on_request() {
 fn preserves_import_map_entries_and_comments() {
     let config = r#"{ /* Mine. */ "imports": { "own": "./own.ts", "sdk": "jsr:@denobridge/script-sdk@^0.1" } }"#;
     let script = "import 'own'; import 'sdk'; import 'sdk/testing'; import 'jsr:@denobridge/script-sdk';";
-    let folder = folder(&[("deno.jsonc", config), ("own.ts", ""), ("my pkg/a.ts", script)]);
+    let folder = temp_project(&[("deno.jsonc", config), ("own.ts", ""), ("my pkg/a.ts", script)]);
     new(&folder.path().join("my pkg"), &["sdk"]).unwrap();
     run_deno(folder.path(), &["run", "--no-remote", "my pkg/a.ts"]);
     assert!(fs::read_to_string(folder.path().join("deno.jsonc")).unwrap().contains("/* Mine. */"));
@@ -92,7 +90,7 @@ fn preserves_import_map_entries_and_comments() {
 #[test]
 fn leaves_invalid_import_map_unchanged() {
     for config in ["{", "[]", r#"{ "imports": 1 }"#] {
-        let folder = folder(&[("deno.json", config)]);
+        let folder = temp_project(&[("deno.json", config)]);
         assert!(matches!(new(folder.path(), &["sdk"]), Err(NewError::ImportMap { .. })), "{config}");
         assert_eq!(fs::read_to_string(folder.path().join("deno.json")).unwrap(), config);
     }
@@ -118,7 +116,7 @@ fn scripts_see_provider_config_type() {
             config.token;
           },
         });"#;
-    let folder = folder(&[("denobridge.json", &manifest.to_string()), ("a.ts", script)]);
+    let folder = temp_project(&[("denobridge.json", &manifest.to_string()), ("a.ts", script)]);
     new(folder.path(), &["sdk"]).unwrap();
     run_deno(folder.path(), &["check", "--no-remote", "a.ts"]);
 }

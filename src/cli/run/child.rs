@@ -44,7 +44,7 @@ impl Termination {
 pub(super) async fn run(
     mut command: Command,
     pipe: Option<&Pipe>,
-    signals: &mut Signals,
+    signals: &mut SignalListener,
     interrupted: impl Fn(),
 ) -> io::Result<Termination> {
     if let Some(pipe) = pipe {
@@ -123,14 +123,14 @@ impl Signal {
 
 /// The signals to forward. Signals that `nohup` or a shell has set to ignored stay ignored.
 #[cfg(unix)]
-pub(super) struct Signals {
+pub(super) struct SignalListener {
     interrupt: Option<tokio::signal::unix::Signal>,
     quit: Option<tokio::signal::unix::Signal>,
     terminate: Option<tokio::signal::unix::Signal>,
     hang_up: Option<tokio::signal::unix::Signal>,
 }
 
-impl Signals {
+impl SignalListener {
     /// Awaits `work`, or drops it if a signal arrives.
     pub(super) async fn run_until_signal<T>(&mut self, work: impl Future<Output = T>) -> Result<T, Termination> {
         tokio::select! {
@@ -185,7 +185,7 @@ async fn wait_for_signal(signals: &mut Option<tokio::signal::unix::Signal>) {
 }
 
 #[cfg(unix)]
-impl Signals {
+impl SignalListener {
     pub(super) fn new() -> io::Result<Self> {
         use tokio::signal::unix::{SignalKind, signal};
         let heeded = |kind: SignalKind| match is_ignored(kind.as_raw_value()) {
@@ -213,10 +213,10 @@ impl Signals {
 }
 
 #[cfg(not(unix))]
-pub(super) struct Signals(denobridge_process::signals::Signals);
+pub(super) struct SignalListener(denobridge_process::signals::Signals);
 
 #[cfg(not(unix))]
-impl Signals {
+impl SignalListener {
     pub(super) fn new() -> io::Result<Self> {
         denobridge_process::signals::Signals::interrupts().map(Self)
     }
@@ -234,13 +234,13 @@ mod tests {
     async fn run_shell(script: &str) -> io::Result<Termination> {
         let mut command = Command::new("sh");
         command.args(["-c", script]);
-        run(command, None, &mut Signals::new()?, || {}).await
+        run(command, None, &mut SignalListener::new()?, || {}).await
     }
 
     #[tokio::test]
     async fn exit_code_follows_shell_conventions() {
         assert_eq!(run_shell("exit 3").await.unwrap(), Termination::Code(3));
         assert_eq!(run_shell("kill -TERM $$").await.unwrap().code(), 143);
-        assert!(run(Command::new("no-such-program"), None, &mut Signals::new().unwrap(), || {}).await.is_err());
+        assert!(run(Command::new("no-such-program"), None, &mut SignalListener::new().unwrap(), || {}).await.is_err());
     }
 }

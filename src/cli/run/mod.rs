@@ -2,10 +2,10 @@
 //! inherits stdio, so prompts and output work as usual.
 
 mod child;
-mod guard;
+mod discovery;
 mod pipe;
 mod pulumi;
-mod search;
+mod runner;
 mod shim;
 mod terraform;
 
@@ -24,10 +24,10 @@ use rand::Rng as _;
 use thiserror::Error;
 
 use crate::integrations::engine_options;
-use child::{Signals, Termination};
-use guard::{Guard, Rules, Tool};
+use child::{SignalListener, Termination};
+use discovery::DiscoveryError;
 use pipe::Pipe;
-use search::SearchError;
+use runner::{CommandRunner, RunPolicy, Tool};
 pub(super) use shim::Shim;
 
 /// The exit code for a setup error, as in `env` and `timeout`. It is distinct from a plan's exit codes.
@@ -44,7 +44,7 @@ const EXIT_HAS_CHANGES: u8 = 2;
 
 /// Arguments of `denobridge run`.
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(super) struct RunArgs {
     /// The integration configuration file. Defaults to DENOBRIDGE_INTEGRATIONS or the nearest discovered file.
     #[arg(long, value_name = "FILE")]
     integrations: Option<PathBuf>,
@@ -60,7 +60,7 @@ pub(super) struct Arguments {
 #[derive(Debug, Error)]
 enum RunError {
     #[error(transparent)]
-    Search(#[from] SearchError),
+    Search(#[from] DiscoveryError),
     #[error("{0}")]
     Configuration(#[from] ConfigurationErrors),
     #[error("failed to set up the run directory: {0}\nhint: set TMPDIR to a writable directory with free space")]
@@ -80,7 +80,7 @@ enum RunError {
 
 /// Runs the command and returns its exit code. Returns 128 plus the signal number if it was killed, 1 if it succeeded but a
 /// hard integration rejected the result, and 125 if it was not started.
-pub(super) async fn run(arguments: Arguments) -> ExitCode {
+pub(super) async fn run(arguments: RunArgs) -> ExitCode {
     exit_code(run_command(arguments).await)
 }
 
@@ -103,28 +103,28 @@ fn exit_code(outcome: Result<u8, RunError>) -> ExitCode {
     }
 }
 
-async fn run_command(arguments: Arguments) -> Result<u8, RunError> {
-    let Arguments { integrations, allow_unchecked, command } = arguments;
+async fn run_command(arguments: RunArgs) -> Result<u8, RunError> {
+    let RunArgs { integrations, allow_unchecked, command } = arguments;
     let words: Vec<String> = command.iter().map(|word| word.to_string_lossy().into_owned()).collect();
-    let file = search::find(integrations.as_deref(), &words)?;
+    let file = discovery::find_config(integrations.as_deref(), &words)?;
     let configuration = ConfigurationFile::read(&file)?;
     let folder = RunFolder::begin(&HostProcess::this_process()).map_err(RunError::Folder)?;
     let enforces = configuration.configuration.integrations.iter().any(|one| one.fail_mode == FailMode::Hard);
-    let rules = Rules { file, enforces, allows_unchecked: allow_unchecked };
-    let code = run_in_folder(&folder, configuration, &rules, &command, &words).await;
+    let rules = RunPolicy { file, enforces, allows_unchecked: allow_unchecked };
+    let code = run_in_dir(&folder, configuration, &rules, &command, &words).await;
     folder.remove();
     code
 }
 
-async fn run_in_folder(
+async fn run_in_dir(
     folder: &RunFolder,
     ConfigurationFile { configuration, report, .. }: ConfigurationFile,
-    rules: &Rules,
+    rules: &RunPolicy,
     command: &[OsString],
     words: &[String],
 ) -> Result<u8, RunError> {
     let Some((program, arguments)) = command.split_first() else { return Ok(EXIT_SETUP_FAILED) };
-    let pipe = if search::writes_events(words) { Pipe::new().map_err(RunError::Pipe)? } else { None };
+    let pipe = if discovery::emits_json_events(words) { Pipe::new().map_err(RunError::Pipe)? } else { None };
     let options = WrapperOptions {
         engine: engine_options(configuration, folder.clone()),
         arguments: words.get(1..).unwrap_or_default().to_vec(),
@@ -135,9 +135,9 @@ async fn run_in_folder(
     let wrapper = Wrapper::start_with_report(options, report).await.map_err(RunError::Folder)?;
     let ended = async {
         // Installed before any child starts, so that a signal never leaves one behind.
-        let signals = Signals::new().map_err(|reason| RunError::Program { program: program.clone(), reason })?;
+        let signals = SignalListener::new().map_err(|reason| RunError::Program { program: program.clone(), reason })?;
         let (program, pipe, interrupt) = (Path::new(program), pipe.as_ref(), &|| wrapper.interrupt());
-        let guard = Guard { rules, run: folder, program, arguments, pipe, signals, interrupt };
+        let guard = CommandRunner { rules, run: folder, program, arguments, pipe, signals, interrupt };
         match Tool::detect(program) {
             Some(tool) => guard.run_tool(tool).await,
             None => guard.run_script().await,

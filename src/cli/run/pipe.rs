@@ -15,7 +15,7 @@ use denobridge_integrations::supervisor::Stream;
 pub(super) use unix::Pipe;
 
 /// Returns the text to forward in place of a line.
-pub(super) type Edit = Box<dyn Fn(&str) -> Option<String> + Send>;
+pub(super) type LineFilter = Box<dyn Fn(&str) -> Option<String> + Send>;
 
 #[cfg(unix)]
 mod unix {
@@ -38,11 +38,11 @@ mod unix {
         reader: Arc<PipeReader>,
         writer: PipeWriter,
         stream: Arc<Stream>,
-        state: Arc<Mutex<State>>,
+        state: Arc<Mutex<PipeState>>,
     }
 
     #[derive(Default)]
-    struct State {
+    struct PipeState {
         /// The current incomplete line.
         line: Vec<u8>,
         /// Whether the line is too long.
@@ -51,7 +51,7 @@ mod unix {
         is_unheard: bool,
         /// Whether the pipe is closed.
         is_over: bool,
-        edit: Option<Edit>,
+        edit: Option<LineFilter>,
     }
 
     impl Pipe {
@@ -60,14 +60,14 @@ mod unix {
             fcntl_setfl(&reader, fcntl_getfl(&reader)? | OFlags::NONBLOCK)?;
             let (stream, state) = (Arc::default(), Arc::default());
             let pipe = Self { reader: Arc::new(reader), writer, stream, state };
-            pipe.copy()?;
+            pipe.spawn_forwarder()?;
             Ok(Some(pipe))
         }
 
         /// The parsed output, and a callback that drains the pipe.
         pub(in super::super) fn source(&self) -> Source {
             let (reader, stream, state) = (Arc::clone(&self.reader), Arc::clone(&self.stream), Arc::clone(&self.state));
-            (Arc::clone(&self.stream), Arc::new(move || read_all(&reader, &stream, &state)))
+            (Arc::clone(&self.stream), Arc::new(move || read_available(&reader, &stream, &state)))
         }
 
         /// Connects the command's stdout to the pipe.
@@ -83,12 +83,12 @@ mod unix {
         }
 
         /// Passes all further lines through `edit`.
-        pub(in super::super) fn edit_lines(&self, edit: Edit) {
+        pub(in super::super) fn set_line_filter(&self, edit: LineFilter) {
             self.state.lock().edit = Some(edit);
         }
 
         /// Spawns a thread that forwards output until EOF.
-        fn copy(&self) -> io::Result<()> {
+        fn spawn_forwarder(&self) -> io::Result<()> {
             let (reader, state, (_, read)) = (Arc::clone(&self.reader), Arc::clone(&self.state), self.source());
             let copy = move || {
                 while !state.lock().is_over {
@@ -102,7 +102,7 @@ mod unix {
     }
 
     /// Forwards and parses the available output.
-    fn read_all(mut reader: &PipeReader, stream: &Stream, state: &Mutex<State>) {
+    fn read_available(mut reader: &PipeReader, stream: &Stream, state: &Mutex<PipeState>) {
         let mut state = state.lock();
         let mut chunk = vec![0; CHUNK_SIZE];
         while !state.is_over {
@@ -120,7 +120,7 @@ mod unix {
         }
     }
 
-    impl State {
+    impl PipeState {
         /// Parses the complete lines, and returns the output to forward.
         fn feed(&mut self, bytes: &[u8], stream: &Stream) -> Vec<u8> {
             let mut output = if self.edit.is_some() { Vec::new() } else { bytes.to_vec() };
@@ -173,5 +173,5 @@ impl Pipe {
     pub(super) async fn drain(&self) {}
 
     /// Nothing is captured.
-    pub(super) fn edit_lines(&self, _: Edit) {}
+    pub(super) fn set_line_filter(&self, _: LineFilter) {}
 }

@@ -9,62 +9,65 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use denobridge_integrations::configuration::VARIABLE;
-use denobridge_integrations::run_state::{COMMAND_VARIABLE, RUN_VARIABLE, RunFolder, UNCHECKED};
+use denobridge_integrations::run_state::{COMMAND_ENV_VAR, RUN_VARIABLE, RunFolder, UNCHECKED};
 
-use super::child::{self, Signals, Termination};
-use super::guard::{Guard, Rules, Tool};
+use super::child::{self, SignalListener, Termination};
 use super::pipe::Pipe;
-use super::{RunError, search};
+use super::runner::{CommandRunner, RunPolicy, Tool};
+use super::{RunError, discovery};
 
-const FOLDER: &str = "denobridge-shims";
-const RULES: &str = "rules.json";
+const SHIM_DIR: &str = "denobridge-shims";
+const POLICY_FILE: &str = "rules.json";
 const USED_MARKER: &str = "used";
 const PROGRAMS: [&str; 4] = ["terraform", "tofu", "opentofu", "pulumi"];
 
 /// An invalid flag or value. The tool's error message shows it to the user.
-const BLOCKER: &str = "-denobridge-run-cannot-check-this-command--start-it-through-PATH-or-use--allow-unchecked";
+const GUARD_FLAG: &str = "-denobridge-run-cannot-check-this-command--start-it-through-PATH-or-use--allow-unchecked";
 
 /// Variables whose flags are added to a command's own.
-const TERRAFORM_VARIABLES: [&str; 3] = ["TF_CLI_ARGS_apply", "TF_CLI_ARGS_destroy", "TF_CLI_ARGS_test"];
+const TERRAFORM_ENV_VARS: [&str; 3] = ["TF_CLI_ARGS_apply", "TF_CLI_ARGS_destroy", "TF_CLI_ARGS_test"];
 
 /// Variables that a flag overrides. Either one makes an update fail.
-const PULUMI_VARIABLES: [&str; 2] = ["PULUMI_OPTION_TARGET", "PULUMI_OPTION_REFRESH"];
+const PULUMI_ENV_VARS: [&str; 2] = ["PULUMI_OPTION_TARGET", "PULUMI_OPTION_REFRESH"];
 
 /// Creates the shims, and adds them to the environment of a script.
-pub(super) fn install(script: &mut Command, run: &RunFolder, rules: &Rules) -> io::Result<()> {
-    let (folder, executable) = (run.path().join(FOLDER), std::env::current_exe()?);
+pub(super) fn install(script: &mut Command, run: &RunFolder, rules: &RunPolicy) -> io::Result<()> {
+    let (folder, executable) = (run.path().join(SHIM_DIR), std::env::current_exe()?);
     std::fs::create_dir(&folder)?;
-    std::fs::write(folder.join(RULES), serde_json::to_vec(rules)?)?;
+    std::fs::write(folder.join(POLICY_FILE), serde_json::to_vec(rules)?)?;
     // A script may test which of the programs are installed.
-    for name in PROGRAMS.into_iter().filter(|name| real_program(name.as_ref()).is_ok()) {
+    for name in PROGRAMS.into_iter().filter(|name| find_real_program(name.as_ref()).is_ok()) {
         link(&executable, &folder.join(name).with_extension(std::env::consts::EXE_EXTENSION))?;
     }
-    script.env("PATH", std::env::join_paths([folder].into_iter().chain(real_path())).map_err(io::Error::other)?);
+    script
+        .env("PATH", std::env::join_paths([folder].into_iter().chain(original_path_dirs())).map_err(io::Error::other)?);
     if rules.enforces && !rules.allows_unchecked {
-        script.env(COMMAND_VARIABLE, UNCHECKED);
-        for name in TERRAFORM_VARIABLES {
-            script.env(name, format!("{} {BLOCKER}", variable(name).unwrap_or_default()));
+        script.env(COMMAND_ENV_VAR, UNCHECKED);
+        for name in TERRAFORM_ENV_VARS {
+            script.env(name, format!("{} {GUARD_FLAG}", original_env_var(name).unwrap_or_default()));
         }
-        script.envs(PULUMI_VARIABLES.into_iter().filter(|name| variable(name).is_none()).map(|name| (name, BLOCKER)));
+        script.envs(
+            PULUMI_ENV_VARS.into_iter().filter(|name| original_env_var(name).is_none()).map(|name| (name, GUARD_FLAG)),
+        );
     }
     Ok(())
 }
 
 /// Whether the script has started any shim.
 pub(super) fn was_used(run: &RunFolder) -> bool {
-    run.path().join(FOLDER).join(USED_MARKER).exists()
+    run.path().join(SHIM_DIR).join(USED_MARKER).exists()
 }
 
 /// Removes what [`install`] added to this process's environment.
 pub(super) fn uninstall(command: &mut Command) {
-    if path().iter().any(|folder| folder.ends_with(FOLDER))
-        && let Ok(path) = std::env::join_paths(real_path())
+    if path_dirs().iter().any(|folder| folder.ends_with(SHIM_DIR))
+        && let Ok(path) = std::env::join_paths(original_path_dirs())
     {
         command.env("PATH", path);
     }
-    command.env_remove(COMMAND_VARIABLE);
-    for name in TERRAFORM_VARIABLES.into_iter().chain(PULUMI_VARIABLES) {
-        match variable(name) {
+    command.env_remove(COMMAND_ENV_VAR);
+    for name in TERRAFORM_ENV_VARS.into_iter().chain(PULUMI_ENV_VARS) {
+        match original_env_var(name) {
             Some(value) => command.env(name, value),
             None => command.env_remove(name),
         };
@@ -72,8 +75,8 @@ pub(super) fn uninstall(command: &mut Command) {
 }
 
 /// An environment variable as the user set it.
-pub(super) fn variable(name: &str) -> Option<String> {
-    let value = std::env::var_os(name)?.to_string_lossy().replace(BLOCKER, "");
+pub(super) fn original_env_var(name: &str) -> Option<String> {
+    let value = std::env::var_os(name)?.to_string_lossy().replace(GUARD_FLAG, "");
     (!value.trim().is_empty()).then_some(value)
 }
 
@@ -88,15 +91,15 @@ impl Shim {
     #[must_use]
     pub(crate) fn detect(program: &Path) -> Option<Self> {
         let name = program.file_stem().filter(|name| PROGRAMS.iter().any(|known| name == known))?;
-        let mut folders = program.parent().map(Path::to_owned).into_iter().chain(path());
-        Some(Self { folder: folders.find(|folder| folder.ends_with(FOLDER))?, name: name.to_owned() })
+        let mut folders = program.parent().map(Path::to_owned).into_iter().chain(path_dirs());
+        Some(Self { folder: folders.find(|folder| folder.ends_with(SHIM_DIR))?, name: name.to_owned() })
     }
 
     pub(super) async fn run(&self, arguments: &[OsString]) -> Result<Termination, RunError> {
         let not_started = |reason| RunError::Program { program: self.name.clone(), reason };
-        let program = real_program(&self.name).map_err(not_started)?;
+        let program = find_real_program(&self.name).map_err(not_started)?;
         let (run, rules) = self.open().map_err(RunError::Folder)?;
-        let mut signals = Signals::new().map_err(not_started)?;
+        let mut signals = SignalListener::new().map_err(not_started)?;
         let is_inherited = |name: &str, value: &Path| std::env::var_os(name).is_some_and(|own| own == value);
         let is_excluded = !is_inherited(RUN_VARIABLE, run.path()) || !is_inherited(VARIABLE, &rules.file);
         let Some(tool) = Tool::detect(&program).filter(|_| rules.enforces || !is_excluded) else {
@@ -105,13 +108,13 @@ impl Shim {
             return child::run(command, None, &mut signals, || {}).await.map_err(not_started);
         };
         let words: Vec<_> = [&self.name].into_iter().chain(arguments).map(|it| it.to_string_lossy().into()).collect();
-        let pipe = if search::writes_events(&words) { Pipe::new().map_err(RunError::Pipe)? } else { None };
+        let pipe = if discovery::emits_json_events(&words) { Pipe::new().map_err(RunError::Pipe)? } else { None };
         let (program, pipe, interrupt) = (&program, pipe.as_ref(), &|| {});
-        Guard { rules: &rules, run: &run, program, arguments, pipe, signals, interrupt }.run_tool(tool).await
+        CommandRunner { rules: &rules, run: &run, program, arguments, pipe, signals, interrupt }.run_tool(tool).await
     }
 
-    fn open(&self) -> io::Result<(RunFolder, Rules)> {
-        let rules = serde_json::from_slice(&std::fs::read(self.folder.join(RULES))?)?;
+    fn open(&self) -> io::Result<(RunFolder, RunPolicy)> {
+        let rules = serde_json::from_slice(&std::fs::read(self.folder.join(POLICY_FILE))?)?;
         // Without this file, the run only prints a needless warning.
         let _ = std::fs::write(self.folder.join(USED_MARKER), "");
         let run = self.folder.parent().unwrap_or(&self.folder);
@@ -119,16 +122,16 @@ impl Shim {
     }
 }
 
-fn path() -> Vec<PathBuf> {
+fn path_dirs() -> Vec<PathBuf> {
     std::env::var_os("PATH").map(|path| std::env::split_paths(&path).collect()).unwrap_or_default()
 }
 
-fn real_path() -> impl Iterator<Item = PathBuf> {
-    path().into_iter().filter(|folder| !folder.ends_with(FOLDER))
+fn original_path_dirs() -> impl Iterator<Item = PathBuf> {
+    path_dirs().into_iter().filter(|folder| !folder.ends_with(SHIM_DIR))
 }
 
-fn real_program(name: &OsStr) -> io::Result<PathBuf> {
-    let path = std::env::join_paths(real_path()).map_err(io::Error::other)?;
+fn find_real_program(name: &OsStr) -> io::Result<PathBuf> {
+    let path = std::env::join_paths(original_path_dirs()).map_err(io::Error::other)?;
     which::which_in(name, Some(path), std::env::current_dir()?).map_err(|_| io::ErrorKind::NotFound.into())
 }
 

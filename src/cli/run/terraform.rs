@@ -9,8 +9,8 @@ use denobridge_integrations::supervisor::{CommandLine, Flag, Invocation, Subject
 use serde_json::Value as Json;
 
 use super::child::Termination;
-use super::guard::{EarlyExit, Guard, Session};
 use super::pipe::Pipe;
+use super::runner::{CommandRunner, EarlyExit, Session};
 use super::{EXIT_HAS_CHANGES, RunError, print_line, shim};
 
 /// The flags of `apply` that `plan` rejects.
@@ -38,24 +38,26 @@ const PLAN_FLAGS: [&str; 3] = ["detailed-exitcode", "generate-config-out", "out"
 
 const REMOTE_REASON: &str = "the backend may run it remotely, and did not return a plan file";
 
-pub(super) async fn run(guard: &mut Guard<'_>) -> Result<Termination, EarlyExit> {
-    let Some(line) = CommandLine::parse(&guard.arguments(), shim::variable) else { return guard.pass_through().await };
+pub(super) async fn run(guard: &mut CommandRunner<'_>) -> Result<Termination, EarlyExit> {
+    let Some(line) = CommandLine::parse(&guard.arguments(), shim::original_env_var) else {
+        return guard.pass_through().await;
+    };
     let has_plan = line.operand.as_ref().is_some_and(|file| !file.is_empty());
     match line.subcommand.clone().as_str() {
-        "plan" if writes_file(&line) => write_plan(guard, line).await,
-        "apply" | "destroy" if has_plan => apply_file(guard, line).await,
+        "plan" if writes_plan_file(&line) => write_plan(guard, line).await,
+        "apply" | "destroy" if has_plan => apply_saved_plan(guard, line).await,
         _ if !guard.rules.enforces => guard.pass_through().await,
-        "apply" | "destroy" if guard.rules.allows_unchecked && is_remote(&line) => {
-            guard.reject("the backend may run it remotely").await
+        "apply" | "destroy" if guard.rules.allows_unchecked && has_remote_backend(&line) => {
+            guard.reject_unchecked("the backend may run it remotely").await
         }
         "apply" | "destroy" => plan_and_apply(guard, line).await,
-        "test" => guard.reject("`test` applies plans that it does not save").await,
+        "test" => guard.reject_unchecked("`test` applies plans that it does not save").await,
         _ => guard.pass_through().await,
     }
 }
 
 /// `-out=/dev/null` saves nothing that could be read back.
-fn writes_file(line: &CommandLine) -> bool {
+fn writes_plan_file(line: &CommandLine) -> bool {
     let file = line.value("out").filter(|file| !file.is_empty());
     file.is_some_and(|file| root_module(line).join(file).metadata().ok().is_none_or(|file| file.is_file()))
 }
@@ -65,8 +67,8 @@ fn root_module(line: &CommandLine) -> &Path {
 }
 
 /// Whether `init` has configured a backend that can run operations on a server.
-fn is_remote(line: &CommandLine) -> bool {
-    let data = root_module(line).join(shim::variable("TF_DATA_DIR").as_deref().unwrap_or(".terraform"));
+fn has_remote_backend(line: &CommandLine) -> bool {
+    let data = root_module(line).join(shim::original_env_var("TF_DATA_DIR").as_deref().unwrap_or(".terraform"));
     let stored = std::fs::read(data.join("terraform.tfstate")).unwrap_or_default();
     let stored: Json = serde_json::from_slice(&stored).unwrap_or_default();
     matches!(stored["backend"]["type"].as_str(), Some("remote" | "cloud"))
@@ -74,8 +76,8 @@ fn is_remote(line: &CommandLine) -> bool {
 
 /// Copies the variable files that can be read only once, such as `<(sops -d FILE)`, because several commands read them.
 /// Returns whether it changed a flag.
-async fn copy_piped_variables(
-    guard: &mut Guard<'_>,
+async fn copy_piped_var_files(
+    guard: &mut CommandRunner<'_>,
     session: &Session,
     line: &mut CommandLine,
 ) -> Result<bool, EarlyExit> {
@@ -98,38 +100,42 @@ async fn copy_piped_variables(
 }
 
 /// The user's command, for one that writes or applies a plan file.
-async fn with_plan_file(guard: &mut Guard<'_>, session: &Session, mut line: CommandLine) -> Result<Command, EarlyExit> {
-    if !copy_piped_variables(guard, session, &mut line).await? {
+async fn plan_file_command(
+    guard: &mut CommandRunner<'_>,
+    session: &Session,
+    mut line: CommandLine,
+) -> Result<Command, EarlyExit> {
+    if !copy_piped_var_files(guard, session, &mut line).await? {
         return Ok(guard.original_command(Some(session)));
     }
-    let mut command = step(guard, session, &line, &line.subcommand, |_| true);
+    let mut command = build_subcommand(guard, session, &line, &line.subcommand, |_| true);
     command.args(line.operand);
     Ok(command)
 }
 
-async fn write_plan(guard: &mut Guard<'_>, line: CommandLine) -> Result<Termination, EarlyExit> {
-    let mut session = guard.begin().await?;
-    let command = with_plan_file(guard, &session, line).await?;
+async fn write_plan(guard: &mut CommandRunner<'_>, line: CommandLine) -> Result<Termination, EarlyExit> {
+    let mut session = guard.start_session().await?;
+    let command = plan_file_command(guard, &session, line).await?;
     let subject = Subject::PlanFile(Invocation::from(&command));
-    let ended = guard.finish(command, guard.pipe).await?;
+    let ended = guard.run_final_step(command, guard.pipe).await?;
     if matches!(ended, Termination::Code(0 | EXIT_HAS_CHANGES))
-        && !guard.check(&mut session, &subject).await?.is_accepted
+        && !guard.check_plan(&mut session, &subject).await?.is_accepted
     {
         return Ok(Termination::Code(super::final_exit_code(ended, true)));
     }
     Ok(ended)
 }
 
-async fn apply_file(guard: &mut Guard<'_>, line: CommandLine) -> Result<Termination, EarlyExit> {
-    let mut session = guard.begin().await?;
-    let command = with_plan_file(guard, &session, line).await?;
-    guard.enforce(&mut session, &Subject::PlanFile(Invocation::from(&command))).await?;
-    Ok(guard.finish(command, guard.pipe).await?)
+async fn apply_saved_plan(guard: &mut CommandRunner<'_>, line: CommandLine) -> Result<Termination, EarlyExit> {
+    let mut session = guard.start_session().await?;
+    let command = plan_file_command(guard, &session, line).await?;
+    guard.enforce_plan(&mut session, &Subject::PlanFile(Invocation::from(&command))).await?;
+    Ok(guard.run_final_step(command, guard.pipe).await?)
 }
 
-async fn plan_and_apply(guard: &mut Guard<'_>, mut line: CommandLine) -> Result<Termination, EarlyExit> {
-    let mut session = guard.begin().await?;
-    copy_piped_variables(guard, &session, &mut line).await?;
+async fn plan_and_apply(guard: &mut CommandRunner<'_>, mut line: CommandLine) -> Result<Termination, EarlyExit> {
+    let mut session = guard.start_session().await?;
+    copy_piped_var_files(guard, &session, &mut line).await?;
     let line = &line;
     if let Some(flag) = line.flags.iter().find(|flag| PLAN_FLAGS.contains(&flag.name.as_str())) {
         return Err(fail_with(&format!("`{}` has no flag -{}", line.subcommand, flag.name)));
@@ -141,28 +147,28 @@ async fn plan_and_apply(guard: &mut Guard<'_>, mut line: CommandLine) -> Result<
     let is_destroy = line.subcommand == "destroy";
     let file = session.folder.path().join("tfplan");
 
-    let mut plan = step(guard, &session, line, "plan", |flag| !APPLY_FLAGS.contains(&flag.name.as_str()));
+    let mut plan = build_subcommand(guard, &session, line, "plan", |flag| !APPLY_FLAGS.contains(&flag.name.as_str()));
     plan.args(is_destroy.then_some("-destroy")).args(["-detailed-exitcode", "-out"]).arg(&file);
     // This omits the advice on how to apply the file.
     plan.env("TF_IN_AUTOMATION", "1");
-    let has_changes = match guard.prepare(plan, guard.pipe).await? {
+    let has_changes = match guard.run_step(plan, guard.pipe).await? {
         Termination::Code(0) => false,
         Termination::Code(EXIT_HAS_CHANGES) => true,
-        _ if is_remote(line) => return Err(RunError::Unchecked(REMOTE_REASON.to_owned()).into()),
+        _ if has_remote_backend(line) => return Err(RunError::Unchecked(REMOTE_REASON.to_owned()).into()),
         failure => return Ok(failure),
     };
 
-    let apply = |guard: &Guard<'_>, session: &Session, has_variables: bool| {
+    let apply = |guard: &CommandRunner<'_>, session: &Session, has_variables: bool| {
         let is_kept = |flag: &Flag| {
             APPLY_FLAGS.iter().chain(&SHARED_FLAGS).any(|name| *name == flag.name)
                 || (has_variables && flag.is_variable())
         };
-        let mut apply = step(guard, session, line, "apply", is_kept);
+        let mut apply = build_subcommand(guard, session, line, "apply", is_kept);
         apply.arg(&file);
         apply
     };
     let subject = Subject::PlanFile(Invocation::from(&apply(guard, &session, true)));
-    let decision = guard.enforce(&mut session, &subject).await?;
+    let decision = guard.enforce_plan(&mut session, &subject).await?;
     if has_changes && !is_approved {
         confirm(guard, line).await?;
     }
@@ -172,14 +178,14 @@ async fn plan_and_apply(guard: &mut Guard<'_>, mut line: CommandLine) -> Result<
     let own_pipe = if edits_text { Pipe::new().map_err(RunError::Pipe)? } else { None };
     let pipe = guard.pipe.or(own_pipe.as_ref());
     if let Some(pipe) = pipe {
-        pipe.edit_lines(Box::new(move |line| rewrite_apply_line(line, is_json, is_destroy)));
+        pipe.set_line_filter(Box::new(move |line| rewrite_apply_line(line, is_json, is_destroy)));
     }
-    Ok(guard.finish(apply(guard, &session, decision.needs_variables), pipe).await?)
+    Ok(guard.run_final_step(apply(guard, &session, decision.needs_variables), pipe).await?)
 }
 
 /// A subcommand with the user's flags that `is_kept` selects.
-fn step(
-    guard: &Guard<'_>,
+fn build_subcommand(
+    guard: &CommandRunner<'_>,
     session: &Session,
     line: &CommandLine,
     subcommand: &str,
@@ -209,7 +215,7 @@ fn rewrite_apply_line(line: &str, is_json: bool, is_destroy: bool) -> Option<Str
     }
 }
 
-async fn confirm(guard: &mut Guard<'_>, line: &CommandLine) -> Result<(), EarlyExit> {
+async fn confirm(guard: &mut CommandRunner<'_>, line: &CommandLine) -> Result<(), EarlyExit> {
     let (question, name) = match line.subcommand == "destroy" || line.is_set("destroy") {
         true => ("Do you really want to destroy all resources?", "Destroy"),
         false => ("Do you want to perform these actions?", "Apply"),

@@ -17,13 +17,13 @@ use clap::Args;
 use semver::Version;
 use thiserror::Error;
 
-use super::hosts::{HostError, Machine, Selection, Tool};
+use super::hosts::{HostError, ResolvedPlugin, SystemEnv, Tool};
 use super::install::parse_version;
-use super::print_outcome;
+use super::print_result;
 
 /// Arguments of `denobridge switch`.
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(super) struct SwitchArgs {
     /// The tool that runs the project in the current folder.
     tool: Tool,
     /// Restore the plugin that denobridge replaced.
@@ -44,8 +44,8 @@ enum SwitchError {
     #[error(
         "found no denobridge provider for {command} in .terraform.lock.hcl\nhint: run this command in the folder of an \
          initialized project. For a new project, run `denobridge install {argument}`",
-        command = .0.command(),
-        argument = .0.argument()
+        command = .0.executable_name(),
+        argument = .0.cli_name()
     )]
     NotLocked(Tool),
     #[error(
@@ -54,19 +54,19 @@ enum SwitchError {
     )]
     NoGoBridge,
     #[error("cannot switch, because {selection}\nhint: remove the plugin from {setting}, then run this command again")]
-    Overridden { selection: Box<Selection>, setting: String },
+    Overridden { selection: Box<ResolvedPlugin>, setting: String },
     #[error("the switch did not take effect: {0}\nhint: run `denobridge doctor`")]
-    Unverified(Box<Selection>),
+    Unverified(Box<ResolvedPlugin>),
     #[error("cannot undo, because denobridge has no backup: {selection}\nhint: {hint}")]
-    NoBackup { selection: Box<Selection>, hint: String },
+    NoBackup { selection: Box<ResolvedPlugin>, hint: String },
 }
 
 /// Switches the project and prints the executables that it now runs. Exits with 1 on failure.
-pub(super) fn run(arguments: &Arguments) -> ExitCode {
-    print_outcome(switch(arguments, &Machine::current()))
+pub(super) fn run(arguments: &SwitchArgs) -> ExitCode {
+    print_result(switch(arguments, &SystemEnv::current()))
 }
 
-fn switch(Arguments { tool, undo, as_version }: &Arguments, machine: &Machine) -> Result<String, SwitchError> {
+fn switch(SwitchArgs { tool, undo, as_version }: &SwitchArgs, machine: &SystemEnv) -> Result<String, SwitchError> {
     match (tool, undo) {
         (Tool::Pulumi, false) => pulumi::switch(machine, as_version),
         (Tool::Pulumi, true) => pulumi::undo(machine),
@@ -77,7 +77,7 @@ fn switch(Arguments { tool, undo, as_version }: &Arguments, machine: &Machine) -
 }
 
 /// Fails if a setting makes the tool bypass its installed plugins for something other than denobridge.
-fn reject_override(selection: Selection) -> Result<(), SwitchError> {
+fn reject_override(selection: ResolvedPlugin) -> Result<(), SwitchError> {
     match selection.overridden_by.clone().filter(|_| !selection.is_denobridge()) {
         Some(setting) => Err(SwitchError::Overridden { selection: Box::new(selection), setting }),
         None => Ok(()),
@@ -85,7 +85,7 @@ fn reject_override(selection: Selection) -> Result<(), SwitchError> {
 }
 
 /// Fails unless the tool runs denobridge. Returns a line for the report.
-fn verify_selection(selection: Selection) -> Result<String, SwitchError> {
+fn ensure_switched(selection: ResolvedPlugin) -> Result<String, SwitchError> {
     if selection.is_denobridge() {
         Ok(format!("{selection}\n"))
     } else {
@@ -94,6 +94,6 @@ fn verify_selection(selection: Selection) -> Result<String, SwitchError> {
 }
 
 /// Waits for other `switch` commands in `folder`, on systems that can lock a folder. Dropping the result unlocks it.
-fn lock(folder: &Path) -> Option<File> {
+fn lock_dir(folder: &Path) -> Option<File> {
     File::open(folder).ok().filter(|folder| folder.lock().is_ok())
 }

@@ -5,16 +5,16 @@ use std::path::{Path, PathBuf};
 
 use semver::Version;
 
-use super::slot::{Slot, prune};
-use super::{SwitchError, lock, reject_override, verify_selection};
-use crate::cli::hosts::pulumi::{Plugin, plugins_folder, select, versions_in};
+use super::slot::{PluginSlot, remove_empty_parents};
+use super::{SwitchError, ensure_switched, lock_dir, reject_override};
+use crate::cli::hosts::pulumi::{Plugin, installed_versions, plugins_dir, resolve_plugin};
 use crate::cli::hosts::pulumi_project::Project;
-use crate::cli::hosts::{Build, HostError, Machine, file_name, write_error};
+use crate::cli::hosts::{BinaryKind, HostError, SystemEnv, file_name, write_error};
 use crate::plugins::GO_PLUGIN_NAMES;
 
 /// Replaces every version of the Go bridge that is installed, required by the project or listed in `more`.
-pub(super) fn switch(machine: &Machine, more: &[Version]) -> Result<String, SwitchError> {
-    let (plugins, project) = (plugins_folder(machine)?, Project::find(machine)?);
+pub(super) fn switch(machine: &SystemEnv, more: &[Version]) -> Result<String, SwitchError> {
+    let (plugins, project) = (plugins_dir(machine)?, Project::find(machine)?);
     let required = project.iter().flat_map(|project| project.requirements(machine));
     let required = required.filter_map(|(name, version)| GO_PLUGIN_NAMES.contains(&name).then_some((name, version?)));
     let mut versions = known_versions(&plugins);
@@ -23,18 +23,18 @@ pub(super) fn switch(machine: &Machine, more: &[Version]) -> Result<String, Swit
         return Err(SwitchError::NoGoBridge);
     }
     for (name, version) in &versions {
-        reject_override(select(machine, project.as_ref(), name, Some(version))?)?;
+        reject_override(resolve_plugin(machine, project.as_ref(), name, Some(version))?)?;
     }
 
     std::fs::create_dir_all(&plugins).map_err(write_error(&plugins))?;
-    let _lock = lock(&plugins);
+    let _lock = lock_dir(&plugins);
     let mut report = String::new();
     for (name, version) in &versions {
         let plugin = Plugin { plugins: &plugins, name, version };
-        plugin.discard_if_partial()?;
-        slot(machine, &plugin)?.install(machine.program()?, file_name(&plugin.executable()), false)?;
+        plugin.remove_if_partial()?;
+        plugin_slot(machine, &plugin)?.install(machine.current_exe()?, file_name(&plugin.executable()), false)?;
         plugin.clear_schema_cache()?;
-        report += &verify_selection(select(machine, project.as_ref(), name, Some(version))?)?;
+        report += &ensure_switched(resolve_plugin(machine, project.as_ref(), name, Some(version))?)?;
     }
     Ok(report
         + "\nThis applies to all of your Pulumi projects. For any other version, Pulumi downloads the Go bridge.\n\
@@ -42,27 +42,27 @@ pub(super) fn switch(machine: &Machine, more: &[Version]) -> Result<String, Swit
 }
 
 /// Restores the Go bridge. Versions without a backup are uninstalled, so that Pulumi downloads them.
-pub(super) fn undo(machine: &Machine) -> Result<String, SwitchError> {
-    let (plugins, project) = (plugins_folder(machine)?, Project::find(machine)?);
-    let _lock = lock(&plugins);
+pub(super) fn undo(machine: &SystemEnv) -> Result<String, SwitchError> {
+    let (plugins, project) = (plugins_dir(machine)?, Project::find(machine)?);
+    let _lock = lock_dir(&plugins);
     let versions = known_versions(&plugins);
     let mut is_restored = false;
     for (name, version) in &versions {
         let plugin = Plugin { plugins: &plugins, name, version };
-        let slot = slot(machine, &plugin)?;
+        let slot = plugin_slot(machine, &plugin)?;
         let is_denobridge =
-            slot.occupant.map_or_else(|| plugin.executable().is_symlink(), |one| one != Build::ThirdParty);
+            slot.occupant.map_or_else(|| plugin.executable().is_symlink(), |one| one != BinaryKind::ThirdParty);
         if is_denobridge || slot.has_backup() {
             plugin.clear_schema_cache()?;
-            plugin.discard_if_partial()?;
-            self::slot(machine, &plugin)?.restore()?;
+            plugin.remove_if_partial()?;
+            self::plugin_slot(machine, &plugin)?.restore()?;
             is_restored = true;
         }
-        prune(&slot.backup, &plugins);
+        remove_empty_parents(&slot.backup, &plugins);
     }
     let mut report = if is_restored { "Restored the previous plugins.\n" } else { "Nothing to undo.\n" }.to_owned();
     for (name, version) in &versions {
-        let selection = select(machine, project.as_ref(), name, Some(version))?;
+        let selection = resolve_plugin(machine, project.as_ref(), name, Some(version))?;
         if let Some(setting) = selection.overridden_by.clone().filter(|_| selection.is_denobridge()) {
             return Err(SwitchError::Overridden { selection: Box::new(selection), setting });
         }
@@ -72,21 +72,21 @@ pub(super) fn undo(machine: &Machine) -> Result<String, SwitchError> {
 }
 
 /// Pulumi ignores a folder whose name is not that of a plugin.
-fn backups(plugins: &Path) -> PathBuf {
+fn backup_dir(plugins: &Path) -> PathBuf {
     plugins.join(".denobridge-switch")
 }
 
 /// The versions of the Go bridge that are installed or backed up.
 fn known_versions(plugins: &Path) -> BTreeSet<(&'static str, Version)> {
-    let versions = |name| &versions_in(plugins, name) | &versions_in(&backups(plugins), name);
+    let versions = |name| &installed_versions(plugins, name) | &installed_versions(&backup_dir(plugins), name);
     GO_PLUGIN_NAMES
         .into_iter()
         .flat_map(|name| versions(name).into_iter().map(move |version| (name, version)))
         .collect()
 }
 
-fn slot(machine: &Machine, plugin: &Plugin<'_>) -> Result<Slot, HostError> {
-    let folder = plugin.folder();
-    let occupant = Build::identify(&plugin.executable(), machine.program()?)?;
-    Ok(Slot { backup: backups(plugin.plugins).join(file_name(&folder)), folder, occupant })
+fn plugin_slot(machine: &SystemEnv, plugin: &Plugin<'_>) -> Result<PluginSlot, HostError> {
+    let folder = plugin.dir();
+    let occupant = BinaryKind::identify(&plugin.executable(), machine.current_exe()?)?;
+    Ok(PluginSlot { backup: backup_dir(plugin.plugins).join(file_name(&folder)), folder, occupant })
 }

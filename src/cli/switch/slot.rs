@@ -3,51 +3,51 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::cli::hosts::{Build, HostError, file_name, remove, write_error};
-use crate::cli::placement::place;
+use crate::cli::hosts::{BinaryKind, HostError, file_name, remove_path, write_error};
+use crate::cli::link::link_or_copy;
 
 /// A folder from which a tool runs a plugin.
 ///
 /// The folder can be a link into a plugin cache or mirror that other projects share, so it is renamed as a whole and
 /// never written to.
-pub(super) struct Slot {
+pub(super) struct PluginSlot {
     pub folder: PathBuf,
     /// The location of the original. It must be on the same file system, where the tool does not look for plugins.
     pub backup: PathBuf,
     /// The executable that the tool currently finds in the folder.
-    pub occupant: Option<Build>,
+    pub occupant: Option<BinaryKind>,
 }
 
-impl Slot {
+impl PluginSlot {
     /// Installs `program` under the file name `name`.
     pub(super) fn install(&self, program: &Path, name: &str, copy: bool) -> Result<(), HostError> {
-        let staged = self.scratch("new");
-        remove(&staged)?;
-        place(program, &staged.join(name), copy).map_err(write_error(&staged))?;
+        let staged = self.temp_path("new");
+        remove_path(&staged)?;
+        link_or_copy(program, &staged.join(name), copy).map_err(write_error(&staged))?;
         let is_original = match self.occupant {
-            Some(build) => build == Build::ThirdParty,
+            Some(build) => build == BinaryKind::ThirdParty,
             None => exists(&self.folder) && !exists(&self.backup),
         };
         if is_original {
             // An earlier backup holds the same version, which the tool has since installed again.
-            self.discard(&self.backup)?;
+            self.remove_atomic(&self.backup)?;
             rename(&self.folder, &self.backup)?;
         }
-        self.discard(&self.folder)?;
+        self.remove_atomic(&self.folder)?;
         rename(&staged, &self.folder)
     }
 
     /// Removes denobridge and puts the original back.
     pub(super) fn restore(&self) -> Result<(), HostError> {
-        if self.occupant == Some(Build::ThirdParty) {
-            self.discard(&self.backup)?;
+        if self.occupant == Some(BinaryKind::ThirdParty) {
+            self.remove_atomic(&self.backup)?;
         } else {
-            self.discard(&self.folder)?;
+            self.remove_atomic(&self.folder)?;
             if self.has_backup() {
                 rename(&self.backup, &self.folder)?;
             }
         }
-        remove(&self.scratch("new"))
+        remove_path(&self.temp_path("new"))
     }
 
     pub(super) fn has_backup(&self) -> bool {
@@ -55,22 +55,22 @@ impl Slot {
     }
 
     /// Removes `path` atomically, so that an interruption cannot leave half a plugin.
-    fn discard(&self, path: &Path) -> Result<(), HostError> {
-        let discarded = self.scratch("old");
-        remove(&discarded)?;
+    fn remove_atomic(&self, path: &Path) -> Result<(), HostError> {
+        let discarded = self.temp_path("old");
+        remove_path(&discarded)?;
         if exists(path) {
             rename(path, &discarded)?;
         }
-        remove(&discarded)
+        remove_path(&discarded)
     }
 
-    fn scratch(&self, purpose: &str) -> PathBuf {
+    fn temp_path(&self, purpose: &str) -> PathBuf {
         self.backup.with_file_name(format!("{purpose}.{}", file_name(&self.backup)))
     }
 }
 
 /// Removes the empty folders above `path`, up to but excluding `root`.
-pub(super) fn prune(path: &Path, root: &Path) {
+pub(super) fn remove_empty_parents(path: &Path, root: &Path) {
     for folder in path.ancestors().skip(1).take_while(|folder| folder.starts_with(root) && *folder != root) {
         // Removal fails for a folder that is not empty.
         let _ = fs::remove_dir(folder);

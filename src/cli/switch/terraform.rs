@@ -9,35 +9,37 @@ use std::path::{Path, PathBuf};
 use denobridge_process::{files, user_file};
 use denobridge_scripts::generic::PROVIDER_NAME;
 
-use super::slot::{Slot, prune};
-use super::{SwitchError, lock, reject_override, verify_selection};
+use super::slot::{PluginSlot, remove_empty_parents};
+use super::{SwitchError, ensure_switched, lock_dir, reject_override};
 use crate::cli::hosts::lock_file::LockedProvider;
 use crate::cli::hosts::terraform::{
-    Project, executable_in, local_address, package_folder, package_hash, provider_folder, user_mirror,
+    Project, find_executable, local_address, package_dir, package_hash, provider_dir, user_mirror_dir,
 };
-use crate::cli::hosts::{Build, HostError, Machine, Outcome, Tool, file_name, read_error, remove, write_error};
-use crate::cli::placement::provider_path;
+use crate::cli::hosts::{
+    BinaryKind, HostError, PluginStatus, SystemEnv, Tool, file_name, read_error, remove_path, write_error,
+};
+use crate::cli::link::provider_path;
 
 /// The folder for backups, in both the data folder and `terraform.d`.
-const BACKUPS: &str = "denobridge-switch";
+const BACKUP_DIR: &str = "denobridge-switch";
 
 /// Makes the project run this build of denobridge.
-pub(super) fn switch(machine: &Machine, tool: Tool) -> Result<String, SwitchError> {
-    let _lock = lock(&machine.working_folder);
+pub(super) fn switch(machine: &SystemEnv, tool: Tool) -> Result<String, SwitchError> {
+    let _lock = lock_dir(&machine.working_folder);
     let project = Project::open(machine, tool)?;
     let providers = locked_providers(&project, tool)?;
     for locked in &providers {
-        reject_override(project.select(&locked.address, Some(locked))?)?;
+        reject_override(project.resolve_provider(&locked.address, Some(locked))?)?;
     }
     let mut is_durable = true;
     for locked in &providers {
-        is_durable &= Provider { machine, project: &project, locked }.switch()?;
+        is_durable &= ProviderSwitcher { machine, project: &project, locked }.switch()?;
     }
     let mut report = String::new();
     for locked in locked_providers(&project, tool)? {
-        report += &verify_selection(project.select(&locked.address, Some(&locked))?)?;
+        report += &ensure_switched(project.resolve_provider(&locked.address, Some(&locked))?)?;
     }
-    let (command, argument) = (tool.command(), tool.argument());
+    let (command, argument) = (tool.executable_name(), tool.cli_name());
     report += &format!(
         "\nUpdated .terraform.lock.hcl. Do not commit the terraform.d folder.\nTo undo: denobridge switch {argument} --undo\n"
     );
@@ -45,29 +47,30 @@ pub(super) fn switch(machine: &Machine, tool: Tool) -> Result<String, SwitchErro
         report += &format!(
             "\nwarning: with a plugin cache or a provider_installation block, `{command} init` cannot reinstall this build\n\
              hint: run this command again after `{command} init -upgrade`, or after you delete {}\n",
-            project.data_folder().display()
+            project.data_dir().display()
         );
     }
     Ok(report)
 }
 
 /// Restores the checksums and packages from before the first switch.
-pub(super) fn undo(machine: &Machine, tool: Tool) -> Result<String, SwitchError> {
-    let _lock = lock(&machine.working_folder);
+pub(super) fn undo(machine: &SystemEnv, tool: Tool) -> Result<String, SwitchError> {
+    let _lock = lock_dir(&machine.working_folder);
     let project = Project::open(machine, tool)?;
     let mut is_restored = false;
     for locked in &locked_providers(&project, tool)? {
-        is_restored |= Provider { machine, project: &project, locked }.undo()?;
+        is_restored |= ProviderSwitcher { machine, project: &project, locked }.undo()?;
     }
     let mut report = if is_restored { "Undid the switch.\n" } else { "Nothing to undo.\n" }.to_owned();
     for locked in locked_providers(&project, tool)? {
-        let selection = project.select(&locked.address, Some(&locked))?;
+        let selection = project.resolve_provider(&locked.address, Some(&locked))?;
         if !is_restored && selection.is_denobridge() {
-            let hint = format!("restore .terraform.lock.hcl from version control, then run `{} init`", tool.command());
+            let hint =
+                format!("restore .terraform.lock.hcl from version control, then run `{} init`", tool.executable_name());
             return Err(SwitchError::NoBackup { selection: Box::new(selection), hint });
         }
         report += &format!("{selection}\n");
-        if !matches!(selection.outcome, Outcome::Runs(..)) {
+        if !matches!(selection.outcome, PluginStatus::Runs(..)) {
             report += &reinstall_hints(machine, tool, &locked);
         }
     }
@@ -75,21 +78,21 @@ pub(super) fn undo(machine: &Machine, tool: Tool) -> Result<String, SwitchError>
 }
 
 /// Explains how to install the previous provider, and what can prevent that.
-fn reinstall_hints(machine: &Machine, tool: Tool, locked: &LockedProvider) -> String {
+fn reinstall_hints(machine: &SystemEnv, tool: Tool, locked: &LockedProvider) -> String {
     let mut hints = String::new();
     // A registry always supplies `zh:` checksums, and `switch` removes them.
     if !locked.hashes.iter().any(|hash| hash.starts_with("zh:")) {
         hints +=
             "hint: if someone else had already switched .terraform.lock.hcl, restore that file from version control\n";
     }
-    if let Ok(mirror) = user_mirror(machine)
-        && let folder = provider_folder(&mirror, &locked.address)
+    if let Ok(mirror) = user_mirror_dir(machine)
+        && let folder = provider_dir(&mirror, &locked.address)
         && folder.exists()
         && locked.address != local_address()
     {
         hints += &format!("hint: remove {}, which hides the provider in the registry\n", folder.display());
     }
-    hints + &format!("hint: run `{} init`\n", tool.command())
+    hints + &format!("hint: run `{} init`\n", tool.executable_name())
 }
 
 fn locked_providers(project: &Project<'_>, tool: Tool) -> Result<Vec<LockedProvider>, SwitchError> {
@@ -97,30 +100,30 @@ fn locked_providers(project: &Project<'_>, tool: Tool) -> Result<Vec<LockedProvi
 }
 
 /// One entry of the lock file.
-struct Provider<'a> {
-    machine: &'a Machine,
+struct ProviderSwitcher<'a> {
+    machine: &'a SystemEnv,
     project: &'a Project<'a>,
     locked: &'a LockedProvider,
 }
 
-impl Provider<'_> {
+impl ProviderSwitcher<'_> {
     /// Returns whether `init` can reinstall denobridge, and finds no other build of the provider.
     fn switch(&self) -> Result<bool, HostError> {
         let LockedProvider { address, version, hashes, .. } = self.locked;
-        let saved = self.saved_hashes();
+        let saved = self.hashes_backup_path();
         if !saved.exists() {
             files::write_if_changed(&saved, hashes.join("\n").as_bytes()).map_err(write_error(&saved))?;
         }
         let file = provider_path(Path::new(""), PROVIDER_NAME, &version.to_string());
         // With a link, upgrading denobridge would invalidate the checksum.
-        let occupy = |slot: &Slot| slot.install(self.machine.program()?, file_name(&file), true);
+        let occupy = |slot: &PluginSlot| slot.install(self.machine.current_exe()?, file_name(&file), true);
         let installed = self.installed_slot()?;
         occupy(&installed)?;
 
         // `init` copies packages from a mirror to the plugin cache, where denobridge would replace the Go provider for
         // other projects.
         let (search, is_local) = (&self.project.search, *address == local_address());
-        let is_mirrored = search.searches(&self.local_folder().join("plugins"), address)
+        let is_mirrored = search.searches(&self.local_dir().join("plugins"), address)
             && (is_local || search.plugin_cache().is_none());
         if is_mirrored {
             occupy(&self.mirror_slot()?)?;
@@ -137,7 +140,7 @@ impl Provider<'_> {
 
     /// Returns whether there was a backup to restore.
     fn undo(&self) -> Result<bool, HostError> {
-        let (saved, installed) = (self.saved_hashes(), self.installed_slot()?);
+        let (saved, installed) = (self.hashes_backup_path(), self.installed_slot()?);
         match user_file::read_text(&saved) {
             Ok(text) => {
                 let hashes: Vec<_> = text.lines().map(str::to_owned).collect();
@@ -152,36 +155,36 @@ impl Provider<'_> {
         installed.restore()?;
         let mirrored = self.mirror_slot()?;
         mirrored.restore()?;
-        remove(&saved)?;
-        prune(&installed.backup, &self.project.data_folder());
-        prune(&mirrored.backup, &self.machine.working_folder);
-        prune(&mirrored.folder, &self.machine.working_folder);
+        remove_path(&saved)?;
+        remove_empty_parents(&installed.backup, &self.project.data_dir());
+        remove_empty_parents(&mirrored.backup, &self.machine.working_folder);
+        remove_empty_parents(&mirrored.folder, &self.machine.working_folder);
         Ok(true)
     }
 
-    fn local_folder(&self) -> PathBuf {
+    fn local_dir(&self) -> PathBuf {
         self.machine.working_folder.join("terraform.d")
     }
 
     /// The original checksums, one per line. They are outside the data folder, which users often delete.
-    fn saved_hashes(&self) -> PathBuf {
-        package_folder(&self.local_folder().join(BACKUPS), self.locked).with_file_name("hashes.txt")
+    fn hashes_backup_path(&self) -> PathBuf {
+        package_dir(&self.local_dir().join(BACKUP_DIR), self.locked).with_file_name("hashes.txt")
     }
 
     /// The package that the tool runs.
-    fn installed_slot(&self) -> Result<Slot, HostError> {
-        self.slot(&self.project.data_folder(), "providers")
+    fn installed_slot(&self) -> Result<PluginSlot, HostError> {
+        self.slot(&self.project.data_dir(), "providers")
     }
 
     /// The package in the project's implied local mirror, which stops `init` from querying the registry.
-    fn mirror_slot(&self) -> Result<Slot, HostError> {
-        self.slot(&self.local_folder(), "plugins")
+    fn mirror_slot(&self) -> Result<PluginSlot, HostError> {
+        self.slot(&self.local_dir(), "plugins")
     }
 
-    fn slot(&self, root: &Path, packages: &str) -> Result<Slot, HostError> {
-        let folder = package_folder(&root.join(packages), self.locked);
-        let program = self.machine.program()?;
-        let occupant = executable_in(&folder).map_or(Ok(None), |file| Build::identify(&file, program))?;
-        Ok(Slot { folder, backup: package_folder(&root.join(BACKUPS), self.locked), occupant })
+    fn slot(&self, root: &Path, packages: &str) -> Result<PluginSlot, HostError> {
+        let folder = package_dir(&root.join(packages), self.locked);
+        let program = self.machine.current_exe()?;
+        let occupant = find_executable(&folder).map_or(Ok(None), |file| BinaryKind::identify(&file, program))?;
+        Ok(PluginSlot { folder, backup: package_dir(&root.join(BACKUP_DIR), self.locked), occupant })
     }
 }

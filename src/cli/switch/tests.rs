@@ -8,29 +8,29 @@ use denobridge_registry::Platform;
 use denobridge_test_support::write_executable;
 
 use super::*;
-use crate::cli::hosts::entries;
+use crate::cli::hosts::sorted_entries;
 use crate::cli::hosts::terraform::package_hash;
 
 const ADDRESS: &str = "registry.terraform.io/brad-jones/denobridge";
-const GO_BRIDGE: &str = ".pulumi/plugins/resource-terraform-provider-v0.9.0";
+const GO_BRIDGE_DIR: &str = ".pulumi/plugins/resource-terraform-provider-v0.9.0";
 
 /// A home folder that is also a project, with the Go provider and the Go bridge installed.
-struct Home {
+struct TestContext {
     folder: tempfile::TempDir,
-    machine: Machine,
+    machine: SystemEnv,
 }
 
-impl Home {
+impl TestContext {
     fn new() -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let home = Self { machine: Machine::with_home(folder.path()), folder };
-        let package = package(".terraform/providers");
+        let home = Self { machine: SystemEnv::with_home(folder.path()), folder };
+        let package = package_path(".terraform/providers");
         home.write(&format!("{package}/terraform-provider-denobridge_v0.4.1"), "Go provider");
         home.write(&format!("{package}/LICENSE"), "license");
         let hash = package_hash(&home.path(&package)).unwrap();
         let block = format!("  version = \"0.4.1\"\n  hashes = [\n    \"{hash}\",\n    \"zh:00\",\n  ]\n");
         home.write(".terraform.lock.hcl", &format!("provider \"{ADDRESS}\" {{\n{block}}}\n"));
-        home.write(&format!("{GO_BRIDGE}/pulumi-resource-terraform-provider"), "Go bridge");
+        home.write(&format!("{GO_BRIDGE_DIR}/pulumi-resource-terraform-provider"), "Go bridge");
         home
     }
 
@@ -44,29 +44,29 @@ impl Home {
     }
 
     fn run(&self, tool: Tool, undo: bool) -> Result<String, String> {
-        switch(&Arguments { tool, undo, as_version: Vec::new() }, &self.machine).map_err(|error| error.to_string())
+        switch(&SwitchArgs { tool, undo, as_version: Vec::new() }, &self.machine).map_err(|error| error.to_string())
     }
 
     /// Every file with its content, and every folder.
     fn snapshot(&self) -> BTreeMap<PathBuf, Option<String>> {
-        let (mut all, mut open) = (BTreeMap::new(), entries(self.folder.path()));
+        let (mut all, mut open) = (BTreeMap::new(), sorted_entries(self.folder.path()));
         while let Some(path) = open.pop() {
-            open.extend(entries(&path));
+            open.extend(sorted_entries(&path));
             all.insert(path.clone(), fs::read_to_string(path).ok());
         }
         all
     }
 }
 
-fn package(root: &str) -> String {
+fn package_path(root: &str) -> String {
     format!("{root}/{ADDRESS}/0.4.1/{}", Platform::current())
 }
 
 #[test]
 fn undo_restores_files_after_repeated_switches() {
     for tool in [Tool::Terraform, Tool::Pulumi] {
-        let home = Home::new();
-        home.write(&format!("{}/terraform-provider-denobridge", package("terraform.d/plugins")), "vendored");
+        let home = TestContext::new();
+        home.write(&format!("{}/terraform-provider-denobridge", package_path("terraform.d/plugins")), "vendored");
         home.write("denobridge", "first .denobridge.json");
         let before = home.snapshot();
         for build in ["second", "second", "first"] {
@@ -81,10 +81,11 @@ fn undo_restores_files_after_repeated_switches() {
 
 #[test]
 fn recovers_from_interruption_between_renames() {
-    for (tool, installed) in [(Tool::Terraform, package(".terraform/providers")), (Tool::Pulumi, GO_BRIDGE.to_owned())]
+    for (tool, installed) in
+        [(Tool::Terraform, package_path(".terraform/providers")), (Tool::Pulumi, GO_BRIDGE_DIR.to_owned())]
     {
         for completes in [true, false] {
-            let home = Home::new();
+            let home = TestContext::new();
             let before = home.snapshot();
             home.run(tool, false).unwrap();
             fs::remove_dir_all(home.path(&installed)).unwrap();
@@ -109,7 +110,7 @@ fn rejects_override_before_any_change() {
         (Tool::Pulumi, "Pulumi.yaml", plugins.to_owned(), "`plugins`"),
         (Tool::Pulumi, "PULUMI_DEBUG_PROVIDERS", "a:1,terraform-provider:2".to_owned(), "PULUMI_DEBUG_PROVIDERS"),
     ] {
-        let mut home = Home::new();
+        let mut home = TestContext::new();
         // Terraform ignores this file.
         home.write(".tofurc", "");
         home.write("go/terraform-provider-denobridge", "Go provider");
@@ -127,8 +128,8 @@ fn rejects_override_before_any_change() {
 }
 
 #[test]
-fn other_registry_entry_requires_explicit_source() {
-    let home = Home::new();
+fn ignores_other_registry_unless_specified() {
+    let home = TestContext::new();
     assert!(home.run(Tool::Opentofu, false).unwrap_err().starts_with("found no denobridge provider for tofu"));
     home.write("main.tf", &format!("source = \"{ADDRESS}\""));
     assert!(home.run(Tool::Opentofu, false).unwrap().contains("runs this denobridge"));
@@ -136,7 +137,7 @@ fn other_registry_entry_requires_explicit_source() {
 
 #[test]
 fn undo_in_clone_reports_blockers() {
-    let home = Home::new();
+    let home = TestContext::new();
     home.run(Tool::Terraform, false).unwrap();
     for folder in [".terraform", "terraform.d"] {
         fs::remove_dir_all(home.path(folder)).unwrap();
@@ -150,7 +151,7 @@ fn undo_in_clone_reports_blockers() {
 
 #[test]
 fn undo_fails_without_a_backup() {
-    let home = Home::new();
+    let home = TestContext::new();
     home.run(Tool::Terraform, false).unwrap();
     for root in [".terraform", "terraform.d"] {
         fs::remove_dir_all(home.path(root).join("denobridge-switch")).unwrap();
@@ -160,8 +161,8 @@ fn undo_fails_without_a_backup() {
 
 #[test]
 fn replaces_unfinished_pulumi_download() {
-    let home = Home::new();
-    home.write(&format!("{GO_BRIDGE}.partial"), "");
+    let home = TestContext::new();
+    home.write(&format!("{GO_BRIDGE_DIR}.partial"), "");
     assert!(home.run(Tool::Pulumi, false).unwrap().contains("runs this denobridge"));
     assert!(home.run(Tool::Pulumi, true).unwrap().contains("is not installed"));
 }

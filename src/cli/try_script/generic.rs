@@ -3,27 +3,27 @@
 use denobridge_scripts::generic::{self, ScriptedOptions};
 use serde_json::{Value as Json, json};
 
-use super::arguments::Kind;
-use super::{Run, Target};
-use crate::cli::local::{self, Failure, input};
+use super::args::ScriptKind;
+use super::{ScriptTarget, TryContext};
+use crate::cli::local::{self, SetupError, input};
 
-pub(super) async fn target(run: &Run<'_>, kind: Kind) -> Result<Target, Failure> {
-    let Run { arguments, inputs, .. } = run;
-    arguments.check_kind(kind)?;
+pub(super) async fn build_target(run: &TryContext<'_>, kind: ScriptKind) -> Result<ScriptTarget, SetupError> {
+    let TryContext { arguments, inputs, .. } = run;
+    arguments.validate_for_kind(kind)?;
 
     let settings = &inputs.settings;
     let options = ScriptedOptions { runtime: run.runtime.clone(), deno: settings.deno.as_ref().map(Into::into) };
     let provider = generic::provider(options).map_err(|error| error.to_string())?;
-    let host = local::start(provider, run.printer, &run.interrupts.stop).await?;
+    let host = local::start_host(provider, run.printer, &run.interrupts.stop).await?;
     let config = json!({
         "deno_binary_path": settings.deno,
         "config": settings.config,
         "sensitive_config": settings.sensitive_config,
     });
-    local::configure(&host, &config, run.printer).await?;
+    local::configure_provider(&host, &config, run.printer).await?;
 
     let configuration = |props: &Json| {
-        without_nulls(&json!({
+        strip_nulls(&json!({
             "path": arguments.script,
             "props": props,
             "write_only_props": inputs.write_only,
@@ -33,7 +33,7 @@ pub(super) async fn target(run: &Run<'_>, kind: Kind) -> Result<Target, Failure>
     };
     // The generic provider's import ID is JSON with everything needed to run the script.
     let import_id = |id: &String| {
-        without_nulls(&json!({
+        strip_nulls(&json!({
             "id": id,
             "path": arguments.script,
             "props": inputs.props.first(),
@@ -43,31 +43,31 @@ pub(super) async fn target(run: &Run<'_>, kind: Kind) -> Result<Target, Failure>
         .to_string()
     };
     let function = [json!(arguments.script), json!(arguments.function)];
-    Ok(Target {
+    Ok(ScriptTarget {
         host,
         kind,
         type_name: type_name(kind).to_owned(),
         configurations: inputs
             .props
             .iter()
-            .map(|props| input::value(&configuration(props)))
+            .map(|props| input::to_value(&configuration(props)))
             .collect::<Result<_, _>>()?,
         import: arguments.import.as_ref().map(import_id),
-        call: function.iter().chain(&inputs.call).map(input::value).collect::<Result<_, _>>()?,
+        call: function.iter().chain(&inputs.call).map(input::to_value).collect::<Result<_, _>>()?,
         is_typed: false,
     })
 }
 
-fn type_name(kind: Kind) -> &'static str {
+fn type_name(kind: ScriptKind) -> &'static str {
     match kind {
-        Kind::Resource | Kind::List => generic::RESOURCE,
-        Kind::Datasource => generic::DATA_SOURCE,
-        Kind::Ephemeral => generic::EPHEMERAL_RESOURCE,
-        Kind::Action => generic::ACTION,
-        Kind::Function => generic::FUNCTION,
+        ScriptKind::Resource | ScriptKind::List => generic::RESOURCE,
+        ScriptKind::Datasource => generic::DATA_SOURCE,
+        ScriptKind::Ephemeral => generic::EPHEMERAL_RESOURCE,
+        ScriptKind::Action => generic::ACTION,
+        ScriptKind::Function => generic::FUNCTION,
     }
 }
 
-fn without_nulls(object: &Json) -> Json {
-    input::fields(object).filter(|(_, value)| !value.is_null()).collect()
+fn strip_nulls(object: &Json) -> Json {
+    input::object_fields(object).filter(|(_, value)| !value.is_null()).collect()
 }

@@ -4,20 +4,24 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning::Action;
 use denobridge_framework::host::ResourceState;
 
-use super::Target;
-use super::arguments::Arguments;
-use super::session::Session;
+use super::ScriptTarget;
+use super::args::TryArgs;
+use super::session::ResourceSession;
 use super::state_file::StateFile;
 use crate::cli::local::display;
 use crate::cli::local::printer::Printer;
 
 /// Creates the object and applies each update. Returns the state, even after a failure, so that [`clean_up`] can delete
 /// the object.
-pub(super) async fn run_full(session: &mut Session<'_>, printer: &Printer, target: &Target) -> Option<ResourceState> {
+pub(super) async fn run_lifecycle(
+    session: &mut ResourceSession<'_>,
+    printer: &Printer,
+    target: &ScriptTarget,
+) -> Option<ResourceState> {
     let mut state = None;
     for (index, written) in target.configurations.iter().enumerate() {
         printer.heading(if index == 0 { "plan" } else { "plan the change" });
-        let Some(config) = session.config(written) else { break };
+        let Some(config) = session.validate_config(written) else { break };
         let Some(plan) = session.plan(&config, state.as_ref()).await else { break };
         printer.heading(&plan.action.to_string());
         state = session.apply(&plan, &config).await;
@@ -37,20 +41,20 @@ pub(super) async fn run_full(session: &mut Session<'_>, printer: &Printer, targe
 }
 
 /// Deletes the object that the run created.
-pub(super) async fn clean_up(session: &mut Session<'_>, printer: &Printer, state: &ResourceState) {
+pub(super) async fn clean_up(session: &mut ResourceSession<'_>, printer: &Printer, state: &ResourceState) {
     printer.heading("delete");
     if let Some(left) = session.destroy(state).await {
-        let id = left.value.attribute("id").map(display::value).unwrap_or_default();
+        let id = left.value.attribute("id").map(display::format_value).unwrap_or_default();
         printer.note(&format!("the object {id} may still exist and is not tracked in any state; delete it manually"));
     }
 }
 
 /// Runs one operation against a state file, like one `terraform` command.
 pub(super) async fn run_step(
-    session: &mut Session<'_>,
+    session: &mut ResourceSession<'_>,
     printer: &Printer,
-    arguments: &Arguments,
-    target: &Target,
+    arguments: &TryArgs,
+    target: &ScriptTarget,
     file: &StateFile,
 ) -> Result<(), String> {
     if !arguments.plan {
@@ -59,7 +63,7 @@ pub(super) async fn run_step(
     let mut state = match file.read()? {
         Some(stored) => {
             let step = session.resource().load(&stored).await;
-            if !session.succeeded("state", &step.report) {
+            if !session.record_step("state", &step.report) {
                 return Ok(());
             }
             step.value
@@ -72,7 +76,7 @@ pub(super) async fn run_step(
         }
         printer.heading("import");
         let imported = session.import(id).await;
-        return save(session, file, imported.as_ref());
+        return save_state(session, file, imported.as_ref());
     }
     if let Some(known) = &state {
         printer.heading("read");
@@ -82,7 +86,7 @@ pub(super) async fn run_step(
         }
     }
     if arguments.refresh {
-        return save(session, file, state.as_ref());
+        return save_state(session, file, state.as_ref());
     }
     if arguments.destroy {
         printer.heading("delete");
@@ -93,36 +97,36 @@ pub(super) async fn run_step(
                 None
             }
         };
-        return save(session, file, left.as_ref());
+        return save_state(session, file, left.as_ref());
     }
     printer.heading("plan");
     let Some(written) = target.configurations.first() else { return Ok(()) };
-    apply_to(session, printer, arguments, written, state, file).await
+    plan_and_apply(session, printer, arguments, written, state, file).await
 }
 
-async fn apply_to(
-    session: &mut Session<'_>,
+async fn plan_and_apply(
+    session: &mut ResourceSession<'_>,
     printer: &Printer,
-    arguments: &Arguments,
+    arguments: &TryArgs,
     written: &Value,
     state: Option<ResourceState>,
     file: &StateFile,
 ) -> Result<(), String> {
-    let Some(config) = session.config(written) else { return Ok(()) };
+    let Some(config) = session.validate_config(written) else { return Ok(()) };
     let Some(plan) = session.plan(&config, state.as_ref()).await else { return Ok(()) };
     if arguments.plan {
         return Ok(());
     }
     if plan.action == Action::NoOp {
-        return save(session, file, state.as_ref());
+        return save_state(session, file, state.as_ref());
     }
     printer.heading(&plan.action.to_string());
     let state = session.apply(&plan, &config).await;
-    save(session, file, state.as_ref())
+    save_state(session, file, state.as_ref())
 }
 
 /// Saves the state, even if the operation failed.
-fn save(session: &Session<'_>, file: &StateFile, state: Option<&ResourceState>) -> Result<(), String> {
+fn save_state(session: &ResourceSession<'_>, file: &StateFile, state: Option<&ResourceState>) -> Result<(), String> {
     let stored = state.map(|state| session.resource().store(state)).transpose().map_err(|error| error.to_string())?;
     file.write(stored.as_ref())
 }

@@ -1,13 +1,13 @@
 //! `denobridge try`: runs one script in the embedded host, which validates every response against Terraform's rules,
 //! and prints each request and response.
 
-mod arguments;
-mod describe;
+mod args;
 mod generic;
-mod kinds;
 mod lifecycle;
+mod schema;
 mod session;
 mod state_file;
+mod stateless;
 #[cfg(test)]
 mod tests;
 mod typed;
@@ -22,30 +22,30 @@ use denobridge_core::url::redact_urls;
 use denobridge_framework::host::Host;
 use denobridge_scripts::generic::{RESOURCE, Runtime};
 
-use super::local::findings::Findings;
-use super::local::interrupt::Interrupts;
+use super::local::interrupt::InterruptHandler;
 use super::local::printer::Printer;
 use super::local::style::Style;
-use super::local::{self, Failure};
-use arguments::{Inputs, Kind, Mode};
-use session::Session;
+use super::local::summary::RunSummary;
+use super::local::{self, SetupError};
+use args::{InspectMode, ScriptInputs, ScriptKind};
+use session::ResourceSession;
 use state_file::StateFile;
 
-pub(super) use arguments::Arguments;
+pub(super) use args::TryArgs;
 
 /// One invocation of the command.
-struct Run<'r> {
-    arguments: &'r Arguments,
-    inputs: Inputs,
+struct TryContext<'r> {
+    arguments: &'r TryArgs,
+    inputs: ScriptInputs,
     printer: &'r Arc<Printer>,
-    interrupts: &'r Interrupts,
+    interrupts: &'r InterruptHandler,
     runtime: &'r Runtime,
 }
 
 /// The script as a component of a running provider, with the inputs in that provider's format.
-struct Target {
+struct ScriptTarget {
     host: Host,
-    kind: Kind,
+    kind: ScriptKind,
     type_name: String,
     /// The configuration to create, followed by each update.
     configurations: Vec<Value>,
@@ -56,7 +56,7 @@ struct Target {
 }
 
 /// Runs the command. Exits with 1 on failure.
-pub(super) async fn run(arguments: &Arguments) -> ExitCode {
+pub(super) async fn run(arguments: &TryArgs) -> ExitCode {
     let style = Style::for_stdout();
     let mut printer = Printer::new(Box::new(std::io::stdout()), style, arguments.verbosity());
     if let Some(path) = &arguments.record {
@@ -69,26 +69,31 @@ pub(super) async fn run(arguments: &Arguments) -> ExitCode {
         }
     }
     let printer = Arc::new(printer);
-    let interrupts = Interrupts::default();
+    let interrupts = InterruptHandler::default();
     let _listener = interrupts.listen(&printer);
     let good = run_with(arguments, &printer, &interrupts, &Runtime::default()).await;
     if good { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-async fn run_with(arguments: &Arguments, printer: &Arc<Printer>, interrupts: &Interrupts, runtime: &Runtime) -> bool {
-    let outcome = match arguments.read() {
-        Ok(inputs) => Run { arguments, inputs, printer, interrupts, runtime }.execute().await,
+async fn run_with(
+    arguments: &TryArgs,
+    printer: &Arc<Printer>,
+    interrupts: &InterruptHandler,
+    runtime: &Runtime,
+) -> bool {
+    let outcome = match arguments.read_inputs() {
+        Ok(inputs) => TryContext { arguments, inputs, printer, interrupts, runtime }.execute().await,
         Err(message) => Err(message.into()),
     };
     runtime.shutdown().await;
     outcome.inspect_err(|failure| failure.print(printer)).unwrap_or(false)
 }
 
-impl Run<'_> {
-    async fn execute(mut self) -> Result<bool, Failure> {
+impl TryContext<'_> {
+    async fn execute(mut self) -> Result<bool, SetupError> {
         let arguments = self.arguments;
-        if arguments.only == Some(Mode::Schema) {
-            self.printer.text(&describe::render(&arguments.script, self.describe().await?.outcome)?);
+        if arguments.only == Some(InspectMode::Schema) {
+            self.printer.print_line(&schema::render_schema(&arguments.script, self.load_schema().await?.outcome)?);
             return Ok(true);
         }
         let mut use_schema = !arguments.no_schema;
@@ -98,33 +103,33 @@ impl Run<'_> {
             // An object stays with the provider that created it: its stored props need not match any schema.
             use_schema &= state.type_name != RESOURCE;
             if let Some(launch) = launch.filter(|_| arguments.refresh || arguments.destroy) {
-                self.inputs.launch.fill_from(launch);
+                self.inputs.launch.merge_defaults(launch);
             }
         }
-        let typed = if use_schema { typed::target(&self).await? } else { None };
+        let typed = if use_schema { typed::build_target(&self).await? } else { None };
         let target = match typed {
             Some(target) => target,
-            None => generic::target(&self, arguments.kind.unwrap_or(Kind::Resource)).await?,
+            None => generic::build_target(&self, arguments.kind.unwrap_or(ScriptKind::Resource)).await?,
         };
-        drive(&self, &target).await
+        run_target(&self, &target).await
     }
 
-    async fn describe(&self) -> Result<describe::DescribedScript, String> {
+    async fn load_schema(&self) -> Result<schema::ScriptSchemaResult, String> {
         let config_file = self.inputs.launch.config_file.as_deref();
-        describe::describe(&self.arguments.script, config_file, &self.inputs.settings, &self.interrupts.stop).await
+        schema::load_schema(&self.arguments.script, config_file, &self.inputs.settings, &self.interrupts.stop).await
     }
 }
 
-async fn drive(run: &Run<'_>, target: &Target) -> Result<bool, Failure> {
-    let Run { arguments, printer, .. } = run;
+async fn run_target(run: &TryContext<'_>, target: &ScriptTarget) -> Result<bool, SetupError> {
+    let TryContext { arguments, printer, .. } = run;
     let name = instance_name(&redact_urls(&arguments.script));
-    let cleanup = target.host.with_call(local::call(printer, &run.interrupts.abort));
-    if target.kind != Kind::Resource {
-        let mut findings = Findings::new(printer);
-        kinds::run(target, &cleanup, &mut findings, &name).await?;
+    let cleanup = target.host.with_call(local::call_context(printer, &run.interrupts.abort));
+    if target.kind != ScriptKind::Resource {
+        let mut findings = RunSummary::new(printer);
+        stateless::run(target, &cleanup, &mut findings, &name).await?;
         return Ok(findings.print_summary("all steps passed"));
     }
-    let mut session = Session::new(target.host.resource(&target.type_name, &name)?, printer, target.is_typed);
+    let mut session = ResourceSession::new(target.host.resource(&target.type_name, &name)?, printer, target.is_typed);
     if let Some(path) = &arguments.state {
         let file = StateFile::new(path.clone()).with_launch(target.is_typed.then(|| run.inputs.launch.clone()));
         lifecycle::run_step(&mut session, printer, arguments, target, &file).await?;
@@ -137,15 +142,15 @@ async fn drive(run: &Run<'_>, target: &Target) -> Result<bool, Failure> {
     }
     if arguments.plan {
         printer.heading("plan");
-        if let Some(config) = target.configurations.first().and_then(|written| session.config(written)) {
+        if let Some(config) = target.configurations.first().and_then(|written| session.validate_config(written)) {
             session.plan(&config, None).await;
         }
         return Ok(session.print_summary("planned; nothing was changed"));
     }
-    let state = lifecycle::run_full(&mut session, printer, target).await;
+    let state = lifecycle::run_lifecycle(&mut session, printer, target).await;
     if let Some(state) = state {
         // Cleanup uses a host that the first interrupt does not cancel.
-        session.switch_to(cleanup.resource(&target.type_name, &name)?);
+        session.set_resource(cleanup.resource(&target.type_name, &name)?);
         lifecycle::clean_up(&mut session, printer, &state).await;
     }
     Ok(session.print_summary("all lifecycle steps passed"))

@@ -5,20 +5,20 @@ use denobridge_core::planning::Action;
 use denobridge_framework::host::{Plan, Report, ResourceHost, ResourceState};
 
 use crate::cli::local::display;
-use crate::cli::local::findings::Findings;
 use crate::cli::local::printer::Printer;
+use crate::cli::local::summary::RunSummary;
 
 /// The run of one resource.
-pub(super) struct Session<'s> {
+pub(super) struct ResourceSession<'s> {
     resource: ResourceHost<'s>,
     printer: &'s Printer,
-    findings: Findings<'s>,
+    findings: RunSummary<'s>,
     is_typed: bool,
 }
 
-impl<'s> Session<'s> {
+impl<'s> ResourceSession<'s> {
     pub(super) fn new(resource: ResourceHost<'s>, printer: &'s Printer, is_typed: bool) -> Self {
-        Self { resource, printer, findings: Findings::new(printer), is_typed }
+        Self { resource, printer, findings: RunSummary::new(printer), is_typed }
     }
 
     pub(super) fn resource(&self) -> &ResourceHost<'s> {
@@ -26,7 +26,7 @@ impl<'s> Session<'s> {
     }
 
     /// Sends subsequent requests through another host.
-    pub(super) fn switch_to(&mut self, resource: ResourceHost<'s>) {
+    pub(super) fn set_resource(&mut self, resource: ResourceHost<'s>) {
         self.resource = resource;
     }
 
@@ -40,16 +40,16 @@ impl<'s> Session<'s> {
     }
 
     /// Prints the diagnostics of a step and returns whether it succeeded.
-    pub(super) fn succeeded(&mut self, step: &str, report: &Report) -> bool {
-        self.findings.succeeded(step, report)
+    pub(super) fn record_step(&mut self, step: &str, report: &Report) -> bool {
+        self.findings.record_step(step, report)
     }
 
     /// The user's configuration, if it matches the schema.
-    pub(super) fn config(&mut self, written: &Value) -> Option<Value> {
+    pub(super) fn validate_config(&mut self, written: &Value) -> Option<Value> {
         match self.resource.config(written) {
             Ok(config) => Some(config),
             Err(diagnostics) => {
-                self.succeeded("configuration", &Report { diagnostics, ..Report::default() });
+                self.record_step("configuration", &Report { diagnostics, ..Report::default() });
                 None
             }
         }
@@ -57,11 +57,11 @@ impl<'s> Session<'s> {
 
     pub(super) async fn plan(&mut self, config: &Value, prior: Option<&ResourceState>) -> Option<Plan> {
         let step = self.resource.plan(config, prior).await;
-        if !self.succeeded("plan", &step.report) {
+        if !self.record_step("plan", &step.report) {
             return None;
         }
         if let Some(plan) = &step.value {
-            self.printer.plan(&self.resource, plan);
+            self.printer.print_plan(&self.resource, plan);
         }
         step.value
     }
@@ -87,7 +87,7 @@ impl<'s> Session<'s> {
     pub(super) async fn apply(&mut self, plan: &Plan, config: &Value) -> Option<ResourceState> {
         let step = self.resource.apply(plan, config).await;
         let name = plan.action.to_string();
-        if self.succeeded(&name, &step.report) {
+        if self.record_step(&name, &step.report) {
             self.printer.success(match plan.action {
                 Action::NoOp => "nothing to do",
                 Action::Create => "created",
@@ -98,11 +98,11 @@ impl<'s> Session<'s> {
             // The plan already showed the known values.
             if let Some(state) = &step.value {
                 let planned = self.resource.marked(&plan.after);
-                self.printer.resolved_unknowns(&planned, &self.resource.marked(&state.value));
+                self.printer.print_computed(&planned, &self.resource.marked(&state.value));
             }
         }
         if let Some(state) = step.value.as_ref().filter(|state| state.tainted) {
-            let id = state.value.attribute("id").map(display::value).unwrap_or_default();
+            let id = state.value.attribute("id").map(display::format_value).unwrap_or_default();
             self.printer.note(&format!("the object {id} was only partially created; the next apply will replace it"));
         }
         step.value
@@ -111,7 +111,7 @@ impl<'s> Session<'s> {
     /// Refreshes the state and prints any drift.
     pub(super) async fn refresh(&mut self, state: &ResourceState) -> Option<ResourceState> {
         let step = self.resource.refresh(state).await;
-        if !self.succeeded("read", &step.report) {
+        if !self.record_step("read", &step.report) {
             return step.value;
         }
         match &step.value {
@@ -122,7 +122,7 @@ impl<'s> Session<'s> {
             Some(found) => {
                 self.printer.note("the object has changed:");
                 let (before, after) = (self.resource.marked(&state.value), self.resource.marked(&found.value));
-                self.printer.changes(&before, &after, &[]);
+                self.printer.print_changes(&before, &after, &[]);
                 if !self.is_typed {
                     self.warn_missing_state_fields(&state.value, &found.value);
                 }
@@ -146,19 +146,19 @@ impl<'s> Session<'s> {
 
     pub(super) async fn import(&mut self, id: &str) -> Option<ResourceState> {
         let step = self.resource.import(id).await;
-        if self.succeeded("import", &step.report)
+        if self.record_step("import", &step.report)
             && let Some(state) = &step.value
         {
             self.printer.success("imported");
             let null = Value::null(self.resource.schema().implied_type());
-            self.printer.changes(&null, &self.resource.marked(&state.value), &[]);
+            self.printer.print_changes(&null, &self.resource.marked(&state.value), &[]);
         }
         step.value
     }
 
     pub(super) async fn destroy(&mut self, state: &ResourceState) -> Option<ResourceState> {
         let step = self.resource.destroy(state).await;
-        if self.succeeded("delete", &step.report) {
+        if self.record_step("delete", &step.report) {
             self.printer.success("deleted");
         }
         step.value

@@ -12,7 +12,7 @@ use serde_json::{Value as Json, json};
 use crate::cli::local::permissions::PermissionFlags;
 
 /// The field that holds a [`LaunchSettings`], next to the fields of [`StoredState`].
-const LAUNCH: &str = "launch";
+const LAUNCH_KEY: &str = "launch";
 
 /// How Deno runs the script. The generic resource stores this in its attributes. For a typed resource the state file
 /// stores it, so that `--refresh` and `--destroy` need no further flags either.
@@ -24,7 +24,7 @@ pub(super) struct LaunchSettings {
 
 impl LaunchSettings {
     /// Takes the settings that the command line omits from `stored`.
-    pub(super) fn fill_from(&mut self, stored: Self) {
+    pub(super) fn merge_defaults(&mut self, stored: Self) {
         if self.permissions.grants_nothing() {
             let denied = std::mem::replace(&mut self.permissions, stored.permissions).deny;
             self.permissions.deny.extend(denied);
@@ -92,7 +92,7 @@ impl StateFile {
         };
         let mut json = json!(state);
         if let Some(launch) = &self.launch {
-            json[LAUNCH] = json!(launch);
+            json[LAUNCH_KEY] = json!(launch);
         }
         let mut text = serde_json::to_vec_pretty(&json).map_err(|error| failed(error.into()))?;
         text.push(b'\n');
@@ -111,7 +111,7 @@ impl StateFile {
 
 fn parse(text: &[u8]) -> serde_json::Result<(StoredState, Option<LaunchSettings>)> {
     let mut json: Json = serde_json::from_slice(text)?;
-    match json.as_object_mut().and_then(|fields| fields.remove(LAUNCH)) {
+    match json.as_object_mut().and_then(|fields| fields.remove(LAUNCH_KEY)) {
         Some(launch) => Ok((serde_json::from_value(json)?, serde_json::from_value(launch)?)),
         // Parsing the text keeps line numbers in errors.
         None => Ok((serde_json::from_slice(text)?, None)),
@@ -133,7 +133,7 @@ fn write_private(path: &Path, text: &[u8]) -> io::Result<()> {
 mod tests {
     use super::*;
 
-    fn state() -> StoredState {
+    fn sample_state() -> StoredState {
         StoredState {
             type_name: "denobridge_resource".to_owned(),
             schema_version: 0,
@@ -150,8 +150,8 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let file = StateFile::new(folder.path().join("state.json"));
         assert_eq!(file.read().unwrap(), None);
-        file.write(Some(&state())).unwrap();
-        assert_eq!(file.read().unwrap(), Some(state()));
+        file.write(Some(&sample_state())).unwrap();
+        assert_eq!(file.read().unwrap(), Some(sample_state()));
         assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1);
         file.write(None).unwrap();
         assert_eq!(file.read().unwrap(), None);
@@ -164,7 +164,7 @@ mod tests {
         use std::os::unix::fs::PermissionsExt;
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("state.json");
-        StateFile::new(path.clone()).write(Some(&state())).unwrap();
+        StateFile::new(path.clone()).write(Some(&sample_state())).unwrap();
         assert_eq!(fs::metadata(path).unwrap().permissions().mode() & 0o777, 0o600);
     }
 

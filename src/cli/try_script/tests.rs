@@ -11,12 +11,12 @@ use denobridge_test_support::deno;
 use serde_json::{Value as Json, json};
 use tokio_util::sync::CancellationToken;
 
-use super::{Arguments, Interrupts, Printer, Style, run_with};
+use super::{InterruptHandler, Printer, Style, TryArgs, run_with};
 
 #[derive(Parser)]
-struct CommandLine {
+struct TestCli {
     #[command(flatten)]
-    arguments: Arguments,
+    arguments: TryArgs,
 }
 
 #[derive(Clone, Default)]
@@ -58,12 +58,12 @@ impl Fixture {
     async fn run_until(&self, stop: &CancellationToken, arguments: &[&str]) -> (bool, String) {
         let (script, deno) = (self.path("note.ts"), deno());
         let fixed = ["try", &script, "--deno", deno.to_str().unwrap(), "--config-file", "/dev/null"];
-        let arguments = CommandLine::parse_from(fixed.iter().chain(arguments)).arguments;
+        let arguments = TestCli::parse_from(fixed.iter().chain(arguments)).arguments;
         let shown = SharedBuffer::default();
         let printer = Arc::new(Printer::new(Box::new(shown.clone()), Style::PLAIN, arguments.verbosity()));
         // A test program is no watcher.
         let runtime = Runtime::with_watcher(Watcher::new(WatcherProgram::None));
-        let interrupts = Interrupts { stop: stop.clone(), ..Interrupts::default() };
+        let interrupts = InterruptHandler { stop: stop.clone(), ..InterruptHandler::default() };
         let good = run_with(&arguments, &printer, &interrupts, &runtime).await;
         let shown = String::from_utf8(shown.0.lock().unwrap().clone()).unwrap();
         if shown.contains("→ create ") {
@@ -83,7 +83,7 @@ impl Fixture {
     }
 
     /// Runs a step with a state file.
-    async fn step(&self, props: &Json, more: &[&str]) -> (bool, String) {
+    async fn run_step(&self, props: &Json, more: &[&str]) -> (bool, String) {
         let (props, state) = (props.to_string(), self.path("state.json"));
         let fixed = ["--allow", "read,write", "--state", &state, "--props", &props];
         self.run(&fixed.iter().chain(more).copied().collect::<Vec<_>>()).await
@@ -147,29 +147,29 @@ async fn runs_steps_with_state_file() {
     let desk = Fixture::new();
     let (one, two) = (desk.props("a", "one"), desk.props("a", "two"));
     let file = desk.path("a");
-    let (good, shown) = desk.step(&one, &["--plan"]).await;
+    let (good, shown) = desk.run_step(&one, &["--plan"]).await;
     assert!(good && planned_action(&shown) == "create" && !Path::new(&file).exists(), "{shown}");
     assert!(!Path::new(&desk.path("state.json")).exists(), "a plan stores nothing");
-    let (good, shown) = desk.step(&one, &[]).await;
+    let (good, shown) = desk.run_step(&one, &[]).await;
     assert!(good && std::fs::read_to_string(&file).unwrap() == "one", "{shown}");
-    let (good, shown) = desk.step(&one, &[]).await;
+    let (good, shown) = desk.run_step(&one, &[]).await;
     assert!(good && planned_action(&shown) == "no change", "{shown}");
-    let (good, shown) = desk.step(&two, &[]).await;
+    let (good, shown) = desk.run_step(&two, &[]).await;
     assert!(good && planned_action(&shown) == "update" && std::fs::read_to_string(&file).unwrap() == "two", "{shown}");
     std::fs::write(&file, "edited").unwrap();
-    let (good, shown) = desk.step(&two, &["--refresh"]).await;
+    let (good, shown) = desk.run_step(&two, &["--refresh"]).await;
     assert!(good && shown.contains(r#"~ props.text = "two" -> "edited""#), "{shown}");
-    let (good, shown) = desk.step(&two, &[]).await;
+    let (good, shown) = desk.run_step(&two, &[]).await;
     assert!(good && planned_action(&shown) == "update" && std::fs::read_to_string(&file).unwrap() == "two", "{shown}");
-    let (good, shown) = desk.step(&desk.props("b", "two"), &[]).await;
+    let (good, shown) = desk.run_step(&desk.props("b", "two"), &[]).await;
     assert!(good && planned_action(&shown) == "replace" && !Path::new(&file).exists(), "{shown}");
     std::fs::remove_file(desk.path("b")).unwrap();
-    let (good, shown) = desk.step(&desk.props("b", "two"), &[]).await;
+    let (good, shown) = desk.run_step(&desk.props("b", "two"), &[]).await;
     assert!(good && shown.contains("the object no longer exists") && planned_action(&shown) == "create", "{shown}");
-    let (good, shown) = desk.step(&two, &["--destroy"]).await;
+    let (good, shown) = desk.run_step(&two, &["--destroy"]).await;
     assert!(good && !Path::new(&desk.path("b")).exists(), "{shown}");
     assert!(!Path::new(&desk.path("state.json")).exists());
-    let (good, shown) = desk.step(&two, &["--destroy"]).await;
+    let (good, shown) = desk.run_step(&two, &["--destroy"]).await;
     assert!(good && shown.contains("there is nothing to delete"), "{shown}");
 }
 
@@ -179,11 +179,11 @@ async fn plan_is_empty_after_import() {
     let file = desk.path("a");
     std::fs::write(&file, "one").unwrap();
     let props = desk.props("a", "one");
-    let (good, shown) = desk.step(&props, &["--import", &file]).await;
+    let (good, shown) = desk.run_step(&props, &["--import", &file]).await;
     assert!(good && shown.contains("✓ imported"), "{shown}");
-    let (good, shown) = desk.step(&props, &["--plan"]).await;
+    let (good, shown) = desk.run_step(&props, &["--plan"]).await;
     assert!(good && planned_action(&shown) == "no change", "{shown}");
-    let (good, shown) = desk.step(&props, &["--import", &file]).await;
+    let (good, shown) = desk.run_step(&props, &["--import", &file]).await;
     assert!(!good && shown.contains("already tracks an object"), "{shown}");
 }
 
@@ -192,16 +192,16 @@ async fn stores_and_replaces_partially_created_object() {
     let desk = Fixture::new();
     let mut props = desk.props("a", "one");
     props["mischief"] = json!("half");
-    let (good, shown) = desk.step(&props, &[]).await;
+    let (good, shown) = desk.run_step(&props, &[]).await;
     assert!(!good && Path::new(&desk.path("state.json")).exists(), "{shown}");
-    let (good, shown) = desk.step(&desk.props("a", "one"), &["--plan"]).await;
+    let (good, shown) = desk.run_step(&desk.props("a", "one"), &["--plan"]).await;
     assert!(good && planned_action(&shown) == "replace" && shown.contains("tainted by a failed create"), "{shown}");
 }
 
 #[tokio::test]
 async fn interrupt_cancels_call_and_keeps_state() {
     let desk = Fixture::new();
-    let (good, _) = desk.step(&desk.props("a", "one"), &[]).await;
+    let (good, _) = desk.run_step(&desk.props("a", "one"), &[]).await;
     assert!(good);
     let before = std::fs::read(desk.path("state.json")).unwrap();
     let mut props = desk.props("b", "two");

@@ -10,11 +10,11 @@ use denobridge_framework::host::Host;
 use denobridge_process::shell;
 use serde_json::{Value as Json, json};
 
-use super::arguments::{Arguments, Kind};
-use super::describe::{DescribedScript, file_name};
-use super::{Run, Target};
-use crate::cli::local::package::{PermissionHint, Settings, package_root};
-use crate::cli::local::{self, Failure, input, names};
+use super::args::{ScriptKind, TryArgs};
+use super::schema::{ScriptSchemaResult, file_name};
+use super::{ScriptTarget, TryContext};
+use crate::cli::local::package::{PermissionHint, ProviderSettings, find_package_root};
+use crate::cli::local::{self, SetupError, input, names};
 use crate::script_package::folder::Manifest;
 use crate::script_package::{self, Description, Outcome, PackageScript, ScriptPackage};
 
@@ -25,9 +25,9 @@ const PERMISSION_HINT: PermissionHint =
     PermissionHint(|entry| format!("hint: grant the permission with --allow {}", shell::quote(entry)));
 
 /// Returns `None` if the script must run through the generic provider instead.
-pub(super) async fn target(run: &Run<'_>) -> Result<Option<Target>, Failure> {
+pub(super) async fn build_target(run: &TryContext<'_>) -> Result<Option<ScriptTarget>, SetupError> {
     // If Deno or the script is missing, the generic provider reports that in more detail.
-    let Ok(DescribedScript { location, outcome }) = run.describe().await else { return Ok(None) };
+    let Ok(ScriptSchemaResult { location, outcome }) = run.load_schema().await else { return Ok(None) };
     let mut description = match outcome {
         Outcome::Described(description) => *description,
         Outcome::Failed(reason) if location.file().is_none_or(Path::exists) => {
@@ -39,15 +39,15 @@ pub(super) async fn target(run: &Run<'_>) -> Result<Option<Target>, Failure> {
         }
         _ => return Ok(None),
     };
-    let kind = kind(run.arguments, &description)?;
-    if kind == Kind::Function {
+    let kind = resolve_kind(run.arguments, &description)?;
+    if kind == ScriptKind::Function {
         select_function(&mut description, &run.arguments.function)?;
     }
-    run.arguments.check_kind(kind)?;
+    run.arguments.validate_for_kind(kind)?;
 
-    let root = location.file().and_then(package_root);
+    let root = location.file().and_then(find_package_root);
     let manifest = root.as_deref().map(Manifest::of_folder).transpose().map_err(|error| error.to_string())?;
-    let provider = match provider(run, &location, description, manifest.as_ref()) {
+    let provider = match build_provider(run, &location, description, manifest.as_ref()) {
         Ok(provider) => provider,
         Err(reason) if manifest.is_some() => {
             return Err(format!(
@@ -58,11 +58,11 @@ pub(super) async fn target(run: &Run<'_>) -> Result<Option<Target>, Failure> {
         // A standalone script may be meant for the generic provider only.
         Err(reason) => {
             warn_untyped(run, &reason);
-            return Ok(Some(super::generic::target(run, kind).await?));
+            return Ok(Some(super::generic::build_target(run, kind).await?));
         }
     };
-    let host = local::start(provider, run.printer, &run.interrupts.stop).await?;
-    if kind == Kind::Function {
+    let host = local::start_host(provider, run.printer, &run.interrupts.stop).await?;
+    if kind == ScriptKind::Function {
         // Terraform calls functions without configuring the provider.
         return Ok(Some(function_target(run, host)?));
     }
@@ -71,20 +71,20 @@ pub(super) async fn target(run: &Run<'_>) -> Result<Option<Target>, Failure> {
     Ok(Some(component_target(run, host, kind)?))
 }
 
-fn warn_untyped(run: &Run<'_>, reason: &str) {
+fn warn_untyped(run: &TryContext<'_>, reason: &str) {
     let detail = format!("{reason}\nhint: pass --no-schema to skip loading the schema and silence this warning");
     run.printer.diagnostic(&Diagnostic::warning("Running the script without a schema", detail));
 }
 
 /// The declared kind, which `--kind` must not contradict.
-fn kind(arguments: &Arguments, description: &Description) -> Result<Kind, String> {
+fn resolve_kind(arguments: &TryArgs, description: &Description) -> Result<ScriptKind, String> {
     let declared = match description.kind {
-        script_package::Kind::Resource if arguments.kind == Some(Kind::List) => Kind::List,
-        script_package::Kind::Resource => Kind::Resource,
-        script_package::Kind::Datasource => Kind::Datasource,
-        script_package::Kind::Ephemeral => Kind::Ephemeral,
-        script_package::Kind::Action => Kind::Action,
-        script_package::Kind::Function => Kind::Function,
+        script_package::Kind::Resource if arguments.kind == Some(ScriptKind::List) => ScriptKind::List,
+        script_package::Kind::Resource => ScriptKind::Resource,
+        script_package::Kind::Datasource => ScriptKind::Datasource,
+        script_package::Kind::Ephemeral => ScriptKind::Ephemeral,
+        script_package::Kind::Action => ScriptKind::Action,
+        script_package::Kind::Function => ScriptKind::Function,
     };
     if arguments.kind.is_some_and(|given| given != declared) {
         let (script, declared) = (redact_urls(&arguments.script), json!(description.kind));
@@ -106,15 +106,15 @@ fn select_function(description: &mut Description, wanted: &str) -> Result<(), St
     Ok(())
 }
 
-fn provider(
-    run: &Run<'_>,
+fn build_provider(
+    run: &TryContext<'_>,
     location: &Location,
     description: Description,
     manifest: Option<&Manifest>,
 ) -> Result<Arc<dyn Provider>, String> {
     let (settings, launch) = (&run.inputs.settings, &run.inputs.launch);
-    let has_props = run.inputs.props.iter().flat_map(input::fields).next().is_some();
-    let is_list = run.arguments.kind == Some(Kind::List);
+    let has_props = run.inputs.props.iter().flat_map(input::object_fields).next().is_some();
+    let is_list = run.arguments.kind == Some(ScriptKind::List);
     let unsupported = [
         (
             is_list && description.list.is_none(),
@@ -156,50 +156,58 @@ fn provider(
             asks,
         }],
     };
-    settings.provider(&package, run.runtime, PERMISSION_HINT)
+    settings.build_provider(&package, run.runtime, PERMISSION_HINT)
 }
 
 /// A schema that passes the configuration flags to the script unchanged.
-fn implied_config_schema(settings: &Settings) -> Result<Option<Json>, String> {
+fn implied_config_schema(settings: &ProviderSettings) -> Result<Option<Json>, String> {
     let property = |(name, _): (String, Json)| {
         let schema = json!({ "x-sensitive": settings.sensitive_config.get(&name).is_some() });
         (name, schema)
     };
-    let properties: Json = input::fields(&settings.merged()?).map(property).collect();
+    let properties: Json = input::object_fields(&settings.merged_config()?).map(property).collect();
     let is_given = !settings.config.is_null() || !settings.sensitive_config.is_null();
     Ok(is_given.then(|| json!({ "type": "object", "properties": properties })))
 }
 
-fn component_target(run: &Run<'_>, host: Host, kind: Kind) -> Result<Target, String> {
+fn component_target(run: &TryContext<'_>, host: Host, kind: ScriptKind) -> Result<ScriptTarget, String> {
     let all = Arc::clone(host.schema());
     let schemas = match kind {
-        Kind::Datasource => &all.data_sources,
-        Kind::Ephemeral => &all.ephemeral_resources,
-        Kind::Action => &all.actions,
-        Kind::List => &all.list_resources,
-        Kind::Resource | Kind::Function => &all.resources,
+        ScriptKind::Datasource => &all.data_sources,
+        ScriptKind::Ephemeral => &all.ephemeral_resources,
+        ScriptKind::Action => &all.actions,
+        ScriptKind::List => &all.list_resources,
+        ScriptKind::Resource | ScriptKind::Function => &all.resources,
     };
     let (type_name, schema) = schemas
         .first_key_value()
         .ok_or("the script does not declare a resource, data source, ephemeral resource or action")?;
     let configuration = |props: &Json| {
-        let props = input::fields(props).chain(input::fields(&run.inputs.write_only)).collect();
-        input::value(&names::configuration(&schema.block, &props))
+        let props = input::object_fields(props).chain(input::object_fields(&run.inputs.write_only)).collect();
+        input::to_value(&names::props_to_config(&schema.block, &props))
     };
     let configurations = run.inputs.props.iter().map(configuration).collect::<Result<_, _>>()?;
     let (type_name, import) = (type_name.to_string(), run.arguments.import.clone());
-    Ok(Target { host, kind, type_name, configurations, import, call: Vec::new(), is_typed: true })
+    Ok(ScriptTarget { host, kind, type_name, configurations, import, call: Vec::new(), is_typed: true })
 }
 
-fn function_target(run: &Run<'_>, host: Host) -> Result<Target, String> {
+fn function_target(run: &TryContext<'_>, host: Host) -> Result<ScriptTarget, String> {
     let (name, signature) =
         host.schema().functions.first_key_value().ok_or("the script does not declare any functions")?;
     let argument = |(index, json): (usize, &Json)| match signature.parameters.get(index).or(signature.variadic.as_ref())
     {
-        Some(parameter) => input::value(&names::to_argument(&parameter.ty, json)),
-        None => input::value(json),
+        Some(parameter) => input::to_value(&names::rename_argument_fields(&parameter.ty, json)),
+        None => input::to_value(json),
     };
     let call = run.inputs.call.iter().enumerate().map(argument).collect::<Result<_, _>>()?;
     let type_name = name.to_string();
-    Ok(Target { host, kind: Kind::Function, type_name, configurations: Vec::new(), import: None, call, is_typed: true })
+    Ok(ScriptTarget {
+        host,
+        kind: ScriptKind::Function,
+        type_name,
+        configurations: Vec::new(),
+        import: None,
+        call,
+        is_typed: true,
+    })
 }

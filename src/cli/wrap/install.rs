@@ -6,39 +6,39 @@ use denobridge_core::hcl::quote_for_cli_config;
 use denobridge_process::files;
 use denobridge_process::shell::Shell;
 
-use super::{Arguments, WrapError};
-use crate::cli::placement::{self, Placement, provider_path};
+use super::{WrapArgs, WrapError};
+use crate::cli::link::{self, LinkOutcome, provider_path};
 use crate::sidecar::Sidecar;
 use crate::wrapped::Wrapped;
 
 /// The paths of an installed wrapper.
-pub(super) struct Wrapper {
+pub(super) struct InstalledWrapper {
     /// The root of the mirror.
     mirror: PathBuf,
     program: PathBuf,
-    placed: Placement,
+    placed: LinkOutcome,
 }
 
 /// Installs denobridge and its sidecar file in the mirror.
-pub(super) fn install_wrapper(arguments: &Arguments, wrapped: &Wrapped) -> Result<Wrapper, WrapError> {
+pub(super) fn install_wrapper(arguments: &WrapArgs, wrapped: &Wrapped) -> Result<InstalledWrapper, WrapError> {
     let failed = |path: PathBuf| move |reason| WrapError::Install { path, reason };
     let mirror = std::path::absolute(&arguments.dir).map_err(failed(arguments.dir.clone()))?;
     let folder = wrapped.address.split('/').fold(mirror.clone(), |folder, part| folder.join(part));
     let name = wrapped.provider_type();
     let program = provider_path(&folder, name, &wrapped.version);
     let ours = std::env::current_exe().map_err(failed(program.clone()))?;
-    let placed = placement::place(&ours, &program, arguments.copy).map_err(failed(program.clone()))?;
+    let placed = link::link_or_copy(&ours, &program, arguments.copy).map_err(failed(program.clone()))?;
     let sidecar = program.with_file_name(Sidecar::file_name(name));
     files::write_atomically(&sidecar, wrapped.sidecar().as_bytes()).map_err(failed(sidecar))?;
-    Ok(Wrapper { mirror, program, placed })
+    Ok(InstalledWrapper { mirror, program, placed })
 }
 
 /// Formats the report and the next steps.
-pub(super) fn report(arguments: &Arguments, wrapped: &Wrapped, wrapper: &Wrapper) -> String {
+pub(super) fn format_report(arguments: &WrapArgs, wrapped: &Wrapped, wrapper: &InstalledWrapper) -> String {
     let done = match wrapper.placed {
-        Placement::Linked => "linked to denobridge",
-        Placement::Copied => "a copy of denobridge",
-        Placement::Unchanged => "already installed",
+        LinkOutcome::Linked => "linked to denobridge",
+        LinkOutcome::Copied => "a copy of denobridge",
+        LinkOutcome::Unchanged => "already installed",
     };
     let (address, mirror) = (&wrapped.address, wrapper.mirror.to_string_lossy());
     let source = quote_for_cli_config(address);

@@ -6,23 +6,23 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
-use denobridge_core::well_known::NO_VERSION;
+use denobridge_core::well_known::DEFAULT_VERSION;
 use denobridge_registry::{
     Environment, InstallError, Installer, LocalProvider, ProviderAddress, Requirement, is_local_path, parse_version,
 };
 use thiserror::Error;
 
-use super::placement::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
-use super::print_outcome;
+use super::link::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
+use super::print_result;
 use crate::sidecar::SidecarError;
 use crate::wrapped::Wrapped;
 
 /// The default mirror, relative to the working directory.
-const FOLDER: &str = ".denobridge/providers";
+const DEFAULT_MIRROR_DIR: &str = ".denobridge/providers";
 
 /// Arguments of `denobridge wrap`.
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(super) struct WrapArgs {
     /// The provider's address, such as hashicorp/random, or the path to its executable.
     provider: String,
     /// A Terraform version constraint; the newest match is used. For a local executable, its exact version.
@@ -32,7 +32,7 @@ pub(super) struct Arguments {
     #[arg(long = "as", value_name = "ADDRESS")]
     address: Option<String>,
     /// The filesystem mirror to install the wrapper into.
-    #[arg(long, value_name = "FOLDER", default_value = FOLDER)]
+    #[arg(long, value_name = "FOLDER", default_value = DEFAULT_MIRROR_DIR)]
     dir: PathBuf,
     /// Copy the executable instead of linking to it. Always enabled on Windows.
     #[arg(long)]
@@ -73,11 +73,11 @@ impl From<InstallError> for WrapError {
 }
 
 /// Wraps the provider and prints the next steps. Exits with 1 on failure.
-pub(super) async fn run(arguments: &Arguments) -> ExitCode {
-    print_outcome(wrap(arguments, &Environment::of_process()).await)
+pub(super) async fn run(arguments: &WrapArgs) -> ExitCode {
+    print_result(wrap(arguments, &Environment::of_process()).await)
 }
 
-async fn wrap(arguments: &Arguments, environment: &Environment) -> Result<String, WrapError> {
+async fn wrap(arguments: &WrapArgs, environment: &Environment) -> Result<String, WrapError> {
     let (found, warnings) = if is_local_path(&arguments.provider) {
         (resolve_local(arguments, environment)?, Vec::new())
     } else {
@@ -86,14 +86,14 @@ async fn wrap(arguments: &Arguments, environment: &Environment) -> Result<String
     let wrapped = resolve_wrapped(found)?;
     let placed = install::install_wrapper(arguments, &wrapped)?;
     let warnings: String = warnings.iter().map(|warning| format!("warning: {warning}\n")).collect();
-    Ok(warnings + &install::report(arguments, &wrapped, &placed))
+    Ok(warnings + &install::format_report(arguments, &wrapped, &placed))
 }
 
 /// Resolves a provider by path.
-fn resolve_local(arguments: &Arguments, environment: &Environment) -> Result<Wrapped, WrapError> {
+fn resolve_local(arguments: &WrapArgs, environment: &Environment) -> Result<Wrapped, WrapError> {
     let found = LocalProvider::find(&arguments.provider, environment)?;
     let Some(address) = &arguments.address else { return Err(WrapError::NoAddress(found.given)) };
-    let version = if arguments.version.is_empty() { NO_VERSION } else { &arguments.version };
+    let version = if arguments.version.is_empty() { DEFAULT_VERSION } else { &arguments.version };
     let version = version.strip_prefix('v').unwrap_or(version);
     let version = parse_version(version).map_err(|_| WrapError::Version(version.to_owned()))?;
     let address = ProviderAddress::parse(&qualify_address(arguments, address)).map_err(InstallError::from)?;
@@ -102,7 +102,7 @@ fn resolve_local(arguments: &Arguments, environment: &Environment) -> Result<Wra
 
 /// Resolves a provider by address, from a local installation or its registry.
 async fn resolve_installed(
-    arguments: &Arguments,
+    arguments: &WrapArgs,
     environment: &Environment,
 ) -> Result<(Wrapped, Vec<String>), WrapError> {
     if arguments.address.is_some() {
@@ -115,7 +115,7 @@ async fn resolve_installed(
 }
 
 /// Qualifies the address with the tool's default host and namespace.
-fn qualify_address(arguments: &Arguments, address: &str) -> String {
+fn qualify_address(arguments: &WrapArgs, address: &str) -> String {
     let host = if arguments.tofu { OPENTOFU_REGISTRY } else { TERRAFORM_REGISTRY };
     match address.split('/').count() {
         1 => format!("{host}/hashicorp/{address}"),
@@ -145,8 +145,8 @@ mod tests {
 
     use super::*;
 
-    fn arguments(folder: &Path) -> Arguments {
-        Arguments {
+    fn wrap_args(folder: &Path) -> WrapArgs {
+        WrapArgs {
             provider: folder.join("terraform-provider-time").display().to_string(),
             version: "0.13.1".to_owned(),
             address: Some("hashicorp/time".to_owned()),
@@ -157,13 +157,13 @@ mod tests {
         }
     }
 
-    async fn run_wrap(arguments: &Arguments, folder: &Path) -> Result<String, String> {
+    async fn run_wrap(arguments: &WrapArgs, folder: &Path) -> Result<String, String> {
         let told = wrap(arguments, &Environment::new([], folder)).await.map_err(|error| error.to_string())?;
         let told = told.replace(&*folder.to_string_lossy(), "[DIR]");
         Ok(told.replace(&Platform::current().to_string(), "[PLATFORM]"))
     }
 
-    fn provider(folder: &Path) {
+    fn write_fake_provider(folder: &Path) {
         let provider = folder.join("terraform-provider-time");
         std::fs::write(&provider, "#!/bin/sh\n").unwrap();
         std::fs::set_permissions(&provider, std::fs::Permissions::from_mode(0o755)).unwrap();
@@ -172,8 +172,8 @@ mod tests {
     #[tokio::test]
     async fn uses_mirror_layout() {
         let folder = tempfile::tempdir().unwrap();
-        provider(folder.path());
-        let arguments = arguments(folder.path());
+        write_fake_provider(folder.path());
+        let arguments = wrap_args(folder.path());
         insta::assert_snapshot!(run_wrap(&arguments, folder.path()).await.unwrap());
         let place = folder.path().join("mirror/registry.terraform.io/hashicorp/time/0.13.1");
         let program = place.join(Platform::current().to_string()).join("terraform-provider-time_v0.13.1");
@@ -182,7 +182,7 @@ mod tests {
         assert_eq!(inner.program, folder.path().join("terraform-provider-time"));
 
         // Wrapping a wrapper resolves to the original provider.
-        let again = Arguments { provider: program.display().to_string(), dev: true, ..arguments };
+        let again = WrapArgs { provider: program.display().to_string(), dev: true, ..arguments };
         insta::assert_snapshot!("for_development", run_wrap(&again, folder.path()).await.unwrap());
         assert_eq!(Wrapped::behind(&program).unwrap().unwrap(), inner);
     }
@@ -190,11 +190,11 @@ mod tests {
     #[tokio::test]
     async fn rejects_invalid_arguments() {
         let folder = tempfile::tempdir().unwrap();
-        provider(folder.path());
-        let all = arguments(folder.path());
-        let nameless = Arguments { address: None, ..arguments(folder.path()) };
-        let twice = Arguments { provider: "hashicorp/time".to_owned(), ..arguments(folder.path()) };
-        let latest = Arguments { version: "latest".to_owned(), ..all };
+        write_fake_provider(folder.path());
+        let all = wrap_args(folder.path());
+        let nameless = WrapArgs { address: None, ..wrap_args(folder.path()) };
+        let twice = WrapArgs { provider: "hashicorp/time".to_owned(), ..wrap_args(folder.path()) };
+        let latest = WrapArgs { version: "latest".to_owned(), ..all };
         for (arguments, expected) in
             [(nameless, "--as"), (twice, "--as only applies to local executables"), (latest, "MAJOR.MINOR.PATCH")]
         {

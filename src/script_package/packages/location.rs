@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn stores_absolute_paths_as_relative_with_warning() {
+    fn relativizes_absolute_paths_and_warns() {
         let folder = tempfile::tempdir().unwrap();
         let home = folder.path().to_str().unwrap();
         std::fs::create_dir_all(folder.path().join("project/infra")).unwrap();

@@ -7,12 +7,12 @@ use parking_lot::Mutex;
 
 /// The latest responses that have not been decoded yet.
 #[derive(Default)]
-pub(crate) struct CapturedSchemas {
+pub(crate) struct SchemaCapture {
     schema: Mutex<Option<Bytes>>,
     identities: Mutex<Option<Bytes>>,
 }
 
-impl CapturedSchemas {
+impl SchemaCapture {
     /// Stores the response to GetProviderSchema, or GetSchema in protocol 5.
     pub(crate) fn set_schema(&self, answer: Bytes) {
         *self.schema.lock() = Some(answer);

@@ -4,10 +4,10 @@
 //! The protocol version is hidden from callers. Requests are encoded using the provider's cached schema. Response
 //! values are decoded lazily.
 
-mod calls;
 mod capture;
-mod encoded;
-mod procedures;
+mod raw;
+mod response;
+mod rpc;
 mod schema;
 mod transport;
 
@@ -21,12 +21,12 @@ use denobridge_core::{Call, CallError};
 use tokio::sync::OnceCell;
 use tonic::transport::Channel;
 
-use crate::launch::Process;
+use crate::launch::ProviderProcess;
 use crate::proto::tfplugin6 as pb;
 use crate::wire6::host::RequestTypes;
-use crate::wire6::{Component, ComponentKind, Components};
-pub(crate) use capture::CapturedSchemas;
-use encoded::EncodedClient;
+use crate::wire6::{ComponentCache, ComponentKind, ComponentTypes};
+pub(crate) use capture::SchemaCapture;
+use raw::RawSchemaClient;
 pub use schema::SchemaStore;
 pub(crate) use transport::Transport;
 
@@ -38,21 +38,21 @@ pub struct ForeignProvider {
     /// The display name in messages, such as `hashicorp/random 3.6.3`.
     name: String,
     transport: Transport,
-    encoded: EncodedClient,
+    encoded: RawSchemaClient,
     /// The child process, or `None` for a reattached provider.
-    process: Option<Process>,
+    process: Option<ProviderProcess>,
     stop_grace: Duration,
     schema: OnceCell<Arc<LoadedSchema>>,
     schema_store: Option<Arc<dyn SchemaStore>>,
     /// Schema responses captured by the gRPC proxy.
-    overheard: Arc<CapturedSchemas>,
+    overheard: Arc<SchemaCapture>,
     stopped: OnceCell<()>,
 }
 
 /// The schema and the types derived from it.
 struct LoadedSchema {
     catalog: SchemaCatalog,
-    components: Components,
+    components: ComponentCache,
     provider: Type,
     meta: Option<Type>,
 }
@@ -60,7 +60,7 @@ struct LoadedSchema {
 impl LoadedSchema {
     fn new(catalog: SchemaCatalog) -> Self {
         Self {
-            components: Components::default(),
+            components: ComponentCache::default(),
             provider: catalog.provider().implied_type(),
             meta: catalog.provider_meta().map(|schema| schema.implied_type()),
             catalog,
@@ -73,10 +73,10 @@ impl ForeignProvider {
         name: String,
         protocol: u32,
         channel: Channel,
-        process: Option<Process>,
+        process: Option<ProviderProcess>,
         stop_grace: Duration,
     ) -> Self {
-        let encoded = EncodedClient::new(protocol, channel.clone());
+        let encoded = RawSchemaClient::new(protocol, channel.clone());
         let transport = Transport::new(protocol, channel);
         let (schema, overheard, stopped) = (OnceCell::new(), Arc::default(), OnceCell::new());
         Self { name, transport, encoded, process, stop_grace, schema, schema_store: None, overheard, stopped }
@@ -97,7 +97,7 @@ impl ForeignProvider {
     }
 
     /// The cache of proxied schema responses, which avoids requesting them again.
-    pub(crate) fn captured_schemas(&self) -> &Arc<CapturedSchemas> {
+    pub(crate) fn captured_schemas(&self) -> &Arc<SchemaCapture> {
         &self.overheard
     }
 
@@ -110,7 +110,7 @@ impl ForeignProvider {
     /// The process ID, or `None` for a reattached provider.
     #[must_use]
     pub fn process_id(&self) -> Option<u32> {
-        self.process.as_ref().map(Process::id)
+        self.process.as_ref().map(ProviderProcess::id)
     }
 
     /// Requests shutdown and kills the process after a timeout. A reattached provider keeps running.
@@ -150,7 +150,7 @@ impl ForeignProvider {
         loaded: &LoadedSchema,
         kind: ComponentKind,
         type_name: &str,
-    ) -> Result<Arc<Component>, CallError> {
+    ) -> Result<Arc<ComponentTypes>, CallError> {
         let schema = loaded.catalog.get(kind, type_name)?.ok_or_else(|| {
             // Schema errors may explain why the component is missing.
             let reasons =

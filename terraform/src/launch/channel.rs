@@ -40,12 +40,12 @@ pub(super) async fn connect(address: Address, tls: Option<Arc<ClientConfig>>) ->
         .initial_connection_window_size(CONNECTION_WINDOW_BYTES);
     let connector = tower::service_fn(move |_| {
         let (address, tls) = (address.clone(), tls.clone());
-        async move { open(&address, tls).await.map(TokioIo::new) }
+        async move { open_stream(&address, tls).await.map(TokioIo::new) }
     });
     endpoint.connect_with_connector(connector).await.map_err(|error| format_error_chain(&error))
 }
 
-async fn open(address: &Address, tls: Option<Arc<ClientConfig>>) -> io::Result<Box<dyn Stream>> {
+async fn open_stream(address: &Address, tls: Option<Arc<ClientConfig>>) -> io::Result<Box<dyn Stream>> {
     let stream: Box<dyn Stream> = match address {
         #[cfg(unix)]
         Address::Unix(path) => Box::new(tokio::net::UnixStream::connect(path).await?),
@@ -62,7 +62,7 @@ async fn open(address: &Address, tls: Option<Arc<ClientConfig>>) -> io::Result<B
         }
     };
     let Some(config) = tls else { return Ok(stream) };
-    let name = ServerName::try_from(tls::NAME).map_err(io::Error::other)?;
+    let name = ServerName::try_from(tls::SERVER_NAME).map_err(io::Error::other)?;
     Ok(Box::new(TlsConnector::from(config).connect(name, stream).await?))
 }
 

@@ -5,11 +5,11 @@
 
 mod channel;
 mod handshake;
+mod log_level;
 mod output;
 mod process;
 mod reattach;
 mod tls;
-mod verbosity;
 
 use std::ffi::OsString;
 use std::io;
@@ -29,8 +29,8 @@ use crate::client::{DEFAULT_STOP_GRACE, ForeignProvider};
 use crate::cookie::MAGIC_COOKIE;
 use channel::Address;
 use handshake::Handshake;
-use output::Output;
-pub(crate) use process::Process;
+use output::OutputCollector;
+pub(crate) use process::ProviderProcess;
 pub use reattach::{Reattach, ReattachError, parse_reattach};
 
 // Released names.
@@ -203,7 +203,7 @@ pub async fn launch(options: LaunchOptions) -> Result<ForeignProvider, LaunchErr
 pub(crate) struct PluginConnection {
     pub(crate) protocol: u32,
     pub(crate) channel: Channel,
-    pub(crate) process: Process,
+    pub(crate) process: ProviderProcess,
 }
 
 /// Starts a provider and connects to it without sending any requests.
@@ -213,9 +213,9 @@ pub(crate) async fn connect(options: &LaunchOptions) -> Result<PluginConnection,
         reason: format!("failed to generate a client certificate: {reason}"),
         said: String::new(),
     })?;
-    let mut started = start(options, &certificate.pem).await?;
-    let output = Arc::new(Output::new(options.name.clone(), Arc::clone(&options.log)));
-    output.follow_stderr(started.child.stderr.take());
+    let mut started = spawn_with_retry(options, &certificate.pem).await?;
+    let output = Arc::new(OutputCollector::new(options.name.clone(), Arc::clone(&options.log)));
+    output.forward_stderr(started.child.stderr.take());
     let handshake = read_handshake(options, &mut started, &output).await?;
 
     let not_connected =
@@ -224,9 +224,9 @@ pub(crate) async fn connect(options: &LaunchOptions) -> Result<PluginConnection,
         handshake.certificate.map(|server| certificate.client_config(server)).transpose().map_err(not_connected)?;
     let channel = channel::connect(handshake.address, tls).await.map_err(not_connected)?;
     if options.listener == Listener::Us {
-        output.follow_stdio(channel.clone());
+        output.forward_stdio(channel.clone());
     }
-    let process = Process::new(started, output, channel.clone());
+    let process = ProviderProcess::new(started, output, channel.clone());
     Ok(PluginConnection { protocol: handshake.protocol, channel, process })
 }
 
@@ -241,7 +241,7 @@ pub async fn attach(name: &str, reattach: &Reattach) -> Result<ForeignProvider, 
     Ok(ForeignProvider::new(name.to_owned(), reattach.protocol, channel, None, DEFAULT_STOP_GRACE))
 }
 
-async fn start(options: &LaunchOptions, client_certificate: &str) -> Result<SpawnedProcess, LaunchError> {
+async fn spawn_with_retry(options: &LaunchOptions, client_certificate: &str) -> Result<SpawnedProcess, LaunchError> {
     (|| options.spawner.spawn(build_command(options, client_certificate)))
         .retry(BUSY_RETRY_DELAYS.into_iter())
         // Between its fork and exec, another process can hold a copy of the descriptor that wrote the executable.
@@ -257,7 +257,7 @@ fn spawn_error(options: &LaunchOptions, reason: io::Error) -> LaunchError {
 fn build_command(options: &LaunchOptions, client_certificate: &str) -> Command {
     let is_set = |name: &str| std::env::var_os(name).is_some_and(|level| !level.is_empty());
     let (told, standard_error) = match options.listener {
-        Listener::Us => (verbosity::log_variables(&options.program, &*options.log, is_set), Stdio::piped()),
+        Listener::Us => (log_level::log_env_vars(&options.program, &*options.log, is_set), Stdio::piped()),
         Listener::Host => (Vec::new(), Stdio::inherit()),
     };
     let mut command = Command::new(&options.program);
@@ -287,7 +287,7 @@ fn build_command(options: &LaunchOptions, client_certificate: &str) -> Command {
 async fn read_handshake(
     options: &LaunchOptions,
     started: &mut SpawnedProcess,
-    output: &Arc<Output>,
+    output: &Arc<OutputCollector>,
 ) -> Result<Handshake, LaunchError> {
     let Some(stdout) = started.child.stdout.take() else {
         return Err(spawn_error(options, io::Error::other("stdout is not piped")));

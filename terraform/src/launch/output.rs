@@ -29,7 +29,7 @@ const MAX_RECENT_LINE_LEN: usize = 16 << 10;
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A provider's output.
-pub(crate) struct Output {
+pub(crate) struct OutputCollector {
     name: String,
     log: Arc<dyn LogSink>,
     kept: Mutex<RecentOutput>,
@@ -44,15 +44,15 @@ struct RecentOutput {
     panicked: bool,
 }
 
-impl Output {
+impl OutputCollector {
     pub(super) fn new(name: String, log: Arc<dyn LogSink>) -> Self {
         Self { name, log, kept: Mutex::default(), readers: TaskTracker::new() }
     }
 
     /// Reads standard error to its end.
-    pub(super) fn follow_stderr(self: &Arc<Self>, stderr: Option<ChildStderr>) {
+    pub(super) fn forward_stderr(self: &Arc<Self>, stderr: Option<ChildStderr>) {
         if let Some(stderr) = stderr {
-            self.follow(BufReader::new(stderr));
+            self.spawn_reader(BufReader::new(stderr));
         }
     }
 
@@ -60,11 +60,11 @@ impl Output {
     pub(super) async fn read_first_line(self: &Arc<Self>, stdout: ChildStdout) -> Option<String> {
         let mut stdout = BufReader::new(stdout);
         let line = next_line(&mut stdout).await?;
-        self.follow(stdout);
+        self.spawn_reader(stdout);
         Some(line)
     }
 
-    fn follow(self: &Arc<Self>, mut pipe: impl AsyncBufRead + Send + Unpin + 'static) {
+    fn spawn_reader(self: &Arc<Self>, mut pipe: impl AsyncBufRead + Send + Unpin + 'static) {
         let output = Arc::clone(self);
         self.readers.spawn(async move {
             while let Some(line) = next_line(&mut pipe).await {
@@ -74,7 +74,7 @@ impl Output {
     }
 
     /// Reads go-plugin's stdio stream, which carries everything that a Go provider prints after the handshake.
-    pub(super) fn follow_stdio(self: &Arc<Self>, channel: Channel) {
+    pub(super) fn forward_stdio(self: &Arc<Self>, channel: Channel) {
         let output = Arc::clone(self);
         self.readers.spawn(async move {
             // The stdio service is optional.
@@ -159,7 +159,7 @@ async fn next_line(pipe: &mut (impl AsyncBufRead + Unpin)) -> Option<String> {
 }
 
 /// An hclog entry, without its level.
-struct Entry {
+struct LogEntry {
     message: String,
     fields: Vec<(String, String)>,
 }
@@ -183,7 +183,7 @@ fn parse_level(line: &str) -> Option<LogLevel> {
     }
 }
 
-fn parse_entry(line: &str) -> Option<Entry> {
+fn parse_entry(line: &str) -> Option<LogEntry> {
     let Value::Object(mut entry) = line.starts_with('{').then(|| serde_json::from_str(line).ok())?? else {
         return None;
     };
@@ -196,7 +196,7 @@ fn parse_entry(line: &str) -> Option<Entry> {
         };
         (name, value)
     });
-    Some(Entry { message, fields: fields.collect() })
+    Some(LogEntry { message, fields: fields.collect() })
 }
 
 #[cfg(test)]
@@ -216,16 +216,16 @@ mod tests {
         }
     }
 
-    fn output() -> (Arc<CapturedLog>, Output) {
+    fn test_collector() -> (Arc<CapturedLog>, OutputCollector) {
         let seen = Arc::new(CapturedLog::default());
-        (Arc::clone(&seen), Output::new("x".to_owned(), seen))
+        (Arc::clone(&seen), OutputCollector::new("x".to_owned(), seen))
     }
 
     #[tokio::test]
     async fn drain_waits_for_slow_output() {
-        let output = Arc::new(output().1);
+        let output = Arc::new(test_collector().1);
         let (mut provider, pipe) = tokio::io::duplex(64);
-        output.follow(BufReader::new(pipe));
+        output.spawn_reader(BufReader::new(pipe));
         tokio::spawn(async move {
             tokio::time::sleep(Duration::from_millis(400)).await;
             tokio::io::AsyncWriteExt::write_all(&mut provider, b"panic: late").await.unwrap();
@@ -236,7 +236,7 @@ mod tests {
 
     #[test]
     fn forwards_log_level_and_fields() {
-        let (seen, output) = output();
+        let (seen, output) = test_collector();
         output.handle_line(r#"{"@level":"warn","@message":"slow","@module":"sdk","@timestamp":"2026","n":1}"#);
         assert_eq!(*seen.0.lock(), [r#"Warn x slow [("@module", "sdk"), ("n", "1")]"#]);
         assert_eq!(output.recent_output(), "");
@@ -257,7 +257,7 @@ mod tests {
             }
         }
 
-        let output = Output::new("x".to_owned(), Arc::new(WarnLevelSink));
+        let output = OutputCollector::new("x".to_owned(), Arc::new(WarnLevelSink));
         for level in ["trace", "debug", "info", "warn", "error"] {
             output
                 .handle_line(&format!(r#"{{"@caller":"a.go:1","@level":"{level}","@message":"of {level}","n":{{}}}}"#));
@@ -266,8 +266,8 @@ mod tests {
     }
 
     #[test]
-    fn stores_output_tail_or_panic_head() {
-        let (_, output) = output();
+    fn keeps_recent_lines_or_panic_trace() {
+        let (_, output) = test_collector();
         for number in 0..100 {
             output.handle_line(&format!("line {number}"));
         }

@@ -9,26 +9,26 @@ use tokio::sync::{Notify, watch};
 use tonic::transport::Channel;
 
 use super::SpawnedProcess;
-use super::output::Output;
+use super::output::OutputCollector;
 use crate::proto::plugin::{Empty, grpc_controller_client::GrpcControllerClient};
 
 /// The shutdown grace period, which matches go-plugin's.
-const SHUTDOWN_GRACE: Duration = Duration::from_secs(2);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How long a shutdown waits for the provider's last log lines.
-const LOG_GRACE: Duration = Duration::from_millis(200);
+const LOG_DRAIN_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// A running provider. Dropping it kills the process and its descendants.
-pub(crate) struct Process {
+pub(crate) struct ProviderProcess {
     id: u32,
     channel: Channel,
-    output: Arc<Output>,
+    output: Arc<OutputCollector>,
     ended: watch::Receiver<Option<String>>,
     kill: Arc<Notify>,
 }
 
-impl Process {
-    pub(super) fn new(started: SpawnedProcess, output: Arc<Output>, channel: Channel) -> Self {
+impl ProviderProcess {
+    pub(super) fn new(started: SpawnedProcess, output: Arc<OutputCollector>, channel: Channel) -> Self {
         let id = started.child.id().unwrap_or_default();
         let (end, ended) = watch::channel(None);
         let kill = Arc::new(Notify::new());
@@ -56,7 +56,7 @@ impl Process {
 
     /// Returns the exit status and recent output if the process exits within `wait`.
     pub(crate) async fn wait_for_exit_report(&self, wait: Duration) -> Option<String> {
-        self.exits_within(wait).await;
+        self.wait_timeout(wait).await;
         self.exit_report().await
     }
 
@@ -67,7 +67,7 @@ impl Process {
         Some(format!("{end}{}", self.output.recent_output()))
     }
 
-    async fn exits_within(&self, wait: Duration) -> bool {
+    async fn wait_timeout(&self, wait: Duration) -> bool {
         tokio::time::timeout(wait, self.ended.clone().wait_for(Option::is_some)).await.is_ok()
     }
 
@@ -75,16 +75,16 @@ impl Process {
     pub(crate) async fn shutdown(&self) {
         let mut controller = GrpcControllerClient::new(self.channel.clone());
         // Only the exit matters, not the response.
-        let _ = tokio::time::timeout(SHUTDOWN_GRACE, controller.shutdown(Empty {})).await;
-        if !self.exits_within(SHUTDOWN_GRACE).await {
+        let _ = tokio::time::timeout(SHUTDOWN_TIMEOUT, controller.shutdown(Empty {})).await;
+        if !self.wait_timeout(SHUTDOWN_TIMEOUT).await {
             self.kill.notify_one();
-            self.exits_within(SHUTDOWN_GRACE).await;
+            self.wait_timeout(SHUTDOWN_TIMEOUT).await;
         }
-        let _ = tokio::time::timeout(LOG_GRACE, self.output.drain()).await;
+        let _ = tokio::time::timeout(LOG_DRAIN_TIMEOUT, self.output.drain()).await;
     }
 }
 
-impl Drop for Process {
+impl Drop for ProviderProcess {
     fn drop(&mut self) {
         self.kill.notify_one();
     }

@@ -67,7 +67,7 @@ fn parse_entry(entry: &Value) -> Result<Reattach, String> {
 mod tests {
     use super::*;
 
-    fn entry(protocol: &str, version: u32, network: &str) -> String {
+    fn reattach_json(protocol: &str, version: u32, network: &str) -> String {
         format!(
             r#"{{"registry.terraform.io/x/y":{{"Protocol":"{protocol}","ProtocolVersion":{version},"Pid":1,"Test":true,
                 "Addr":{{"Network":"{network}","String":"/tmp/s"}}}}}}"#
@@ -76,10 +76,10 @@ mod tests {
 
     #[test]
     fn parses_debug_mode_output() {
-        let read = parse_reattach(&entry("grpc", 6, "unix")).unwrap();
+        let read = parse_reattach(&reattach_json("grpc", 6, "unix")).unwrap();
         let expected = Reattach { protocol: 6, address: Address::Unix("/tmp/s".into()) };
         assert_eq!(read, BTreeMap::from([("registry.terraform.io/x/y".to_owned(), expected)]));
-        assert_eq!(parse_reattach(&entry("grpc", 0, "tcp")).unwrap()["registry.terraform.io/x/y"].protocol, 5);
+        assert_eq!(parse_reattach(&reattach_json("grpc", 0, "tcp")).unwrap()["registry.terraform.io/x/y"].protocol, 5);
         assert_eq!(parse_reattach("{}").unwrap().len(), 0);
     }
 
@@ -87,15 +87,15 @@ mod tests {
     fn errors_name_invalid_entry() {
         for (text, reason) in [
             (
-                entry("netrpc", 5, "unix"),
+                reattach_json("netrpc", 5, "unix"),
                 r#""registry.terraform.io/x/y": invalid Protocol: expected "grpc", found "netrpc""#,
             ),
             (
-                entry("grpc", 7, "unix"),
+                reattach_json("grpc", 7, "unix"),
                 r#""registry.terraform.io/x/y": unsupported provider protocol version "7", expected 5 or 6"#,
             ),
             (
-                entry("grpc", 6, "pipe"),
+                reattach_json("grpc", 6, "pipe"),
                 r#""registry.terraform.io/x/y": invalid Addr.Network: expected "unix" or "tcp", found "pipe""#,
             ),
         ] {

@@ -2,7 +2,7 @@
 //!
 //! The build script generates each pair once, and the protocol tests verify that their fields match.
 
-/// Pairs of equivalent `tfplugin5` and `tfplugin6` messages, including their nested messages. [`ONLY_IN_6`] lists the
+/// Pairs of equivalent `tfplugin5` and `tfplugin6` messages, including their nested messages. [`V6_ONLY_FIELDS`] lists the
 /// fields that protocol 5 lacks.
 pub(crate) const SHARED_MESSAGES: &[(&str, &str)] = &[
     ("ApplyResourceChange", "ApplyResourceChange"),
@@ -57,7 +57,7 @@ pub(crate) const SHARED_MESSAGES: &[(&str, &str)] = &[
 /// fields.
 // Only the protocol tests read it.
 #[allow(dead_code)]
-pub(crate) const ONLY_IN_6: &[&str] = &[
+pub(crate) const V6_ONLY_FIELDS: &[&str] = &[
     "ClientCapabilities.computed_blocks_allowed",
     "ClientCapabilities.store_planned_private",
     "PlanResourceChange.Request.planned_private",

@@ -26,14 +26,15 @@ pub(super) async fn forward(channel: &Channel, request: Request) -> Result<Respo
         Ok(channel) => channel.call(request).await,
         Err(error) => Err(error),
     };
-    answered.map_err(|error| connection_lost(&error))
+    answered.map_err(|error| connection_lost_status(&error))
 }
 
 /// Like [`forward`], but converts a connection failure, even mid-stream, to the status that the host would have produced.
 pub(super) async fn forward_or_status(channel: &Channel, request: Request) -> Response {
     match forward(channel, request).await {
         Ok(response) => response.map(|body| {
-            let frames = BodyStream::new(body).map(|frame| frame.or_else(|error| trailers(&connection_lost(&error))));
+            let frames = BodyStream::new(body)
+                .map(|frame| frame.or_else(|error| trailers_frame(&connection_lost_status(&error))));
             Body::new(StreamBody::new(frames))
         }),
         Err(status) => status.into_http(),
@@ -41,12 +42,12 @@ pub(super) async fn forward_or_status(channel: &Channel, request: Request) -> Re
 }
 
 /// The status for a lost provider connection.
-fn connection_lost(error: &dyn std::error::Error) -> Status {
+fn connection_lost_status(error: &dyn std::error::Error) -> Status {
     Status::unavailable(format!("lost the connection to the provider: {error}"))
 }
 
 /// The trailers frame for a status.
-fn trailers(status: &Status) -> Result<Frame<Bytes>, Status> {
+fn trailers_frame(status: &Status) -> Result<Frame<Bytes>, Status> {
     let mut headers = HeaderMap::new();
     status.add_header(&mut headers)?;
     Ok(Frame::trailers(headers))
@@ -67,10 +68,10 @@ pub(super) struct BufferedBody {
 ///
 /// # Errors
 /// The body is truncated, too large or contains several messages.
-pub(super) async fn receive(head: &HeaderMap, mut body: Body) -> Result<BufferedBody, Status> {
+pub(super) async fn read_unary(head: &HeaderMap, mut body: Body) -> Result<BufferedBody, Status> {
     let (mut frames, mut received, mut message) = (FrameBuffer::default(), BufferedBody::default(), None);
     while let Some(frame) = body.frame().await {
-        match frame.map_err(|error| connection_lost(&error))?.into_data() {
+        match frame.map_err(|error| connection_lost_status(&error))?.into_data() {
             Ok(data) => frames.push(&data),
             Err(other) => received.trailers = other.into_trailers().ok(),
         }

@@ -69,9 +69,9 @@ impl ProxiedCall {
         said: impl FnOnce(&R) -> usize,
     ) -> Result<R, CallError> {
         let (head, body) = self.forward(provider, procedure).await?.into_parts();
-        let received = match body::receive(&head.headers, body).await {
+        let received = match body::read_unary(&head.headers, body).await {
             Ok(received) => received,
-            Err(status) => return Err(self.connection_lost(provider, procedure, status).await),
+            Err(status) => return Err(self.handle_disconnect(provider, procedure, status).await),
         };
         let status = body::read_status(&head.headers, received.trailers.as_ref());
         let decoded = match &received.message {
@@ -190,7 +190,7 @@ impl ProxiedCall {
     }
 
     /// The headers of the provider's stream, if any.
-    pub(super) fn head(&self) -> Option<response::Parts> {
+    pub(super) fn response_head(&self) -> Option<response::Parts> {
         match &*self.answer.lock() {
             Some(UpstreamResponse::Stream { head, .. }) => Some(strip_content_length(head.clone())),
             _ => None,
@@ -208,11 +208,16 @@ impl ProxiedCall {
             request.ok_or_else(|| internal_error(format!("the {procedure} request was already forwarded")))?;
         match body::forward(provider.channel(), request).await {
             Ok(response) => Ok(response),
-            Err(status) => Err(self.connection_lost(provider, procedure, status).await),
+            Err(status) => Err(self.handle_disconnect(provider, procedure, status).await),
         }
     }
 
-    async fn connection_lost(&self, provider: &UpstreamProvider, procedure: &'static str, status: Status) -> CallError {
+    async fn handle_disconnect(
+        &self,
+        provider: &UpstreamProvider,
+        procedure: &'static str,
+        status: Status,
+    ) -> CallError {
         *self.answer.lock() = Some(UpstreamResponse::Disconnected(status.clone()));
         provider.client().status_to_error(procedure, status).await
     }

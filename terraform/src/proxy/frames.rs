@@ -57,11 +57,11 @@ impl Frame {
         decoder
             .read_to_end(&mut read)
             .map_err(|error| Status::internal(format!("failed to decompress the message: {error}")))?;
-        if read.len() > MAX_MESSAGE_BYTES { Err(too_large()) } else { Ok(read.into()) }
+        if read.len() > MAX_MESSAGE_BYTES { Err(too_large_error()) } else { Ok(read.into()) }
     }
 }
 
-fn too_large() -> Status {
+fn too_large_error() -> Status {
     Status::resource_exhausted(format!("the message is larger than {} MiB", MAX_MESSAGE_BYTES >> 20))
 }
 
@@ -88,7 +88,7 @@ impl FrameBuffer {
         }
         let length = prefix.get_u32() as usize;
         if length > MAX_MESSAGE_BYTES {
-            return Err(too_large());
+            return Err(too_large_error());
         }
         if self.0.len() < HEADER_LEN + length {
             return Ok(None);

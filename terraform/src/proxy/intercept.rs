@@ -13,9 +13,9 @@ use tonic::Status;
 
 use super::body::{self, Request, Response};
 use super::call::ProxiedCall;
-use super::relay::Interceptor;
+use super::service::Interceptor;
 use crate::proto::tfplugin6 as pb;
-use crate::wire6::{self, Component, ComponentKind};
+use crate::wire6::{self, ComponentKind, ComponentTypes};
 
 /// Handles a unary RPC: calls the layers and returns the response from the provider or a layer.
 macro_rules! intercept_unary {
@@ -98,7 +98,7 @@ impl Interceptor {
                 return Ok(original.unwrap_or_else(|| body::error_to_status(&error).into_http()));
             }
         };
-        let head = passing.head().unwrap_or_else(body::local_response_head);
+        let head = passing.response_head().unwrap_or_else(body::local_response_head);
         let at_end = Arc::clone(&passing);
         let events = events.map(move |event: InvokeActionEvent| Frame::data(passing.encode_event(event)));
         let end = stream::once(async move {
@@ -114,10 +114,10 @@ impl Interceptor {
 
     /// The component's types. Without a schema, layers can only return diagnostics, and nulls encode the same in every
     /// type.
-    async fn component(&self, kind: ComponentKind, type_name: &str) -> Arc<Component> {
+    async fn component(&self, kind: ComponentKind, type_name: &str) -> Arc<ComponentTypes> {
         match self.provider.client().types(&Call::new(), kind, type_name).await {
             Ok(types) => types.component,
-            Err(_) => Arc::new(Component { ty: Type::Dynamic, identity: None }),
+            Err(_) => Arc::new(ComponentTypes { ty: Type::Dynamic, identity: None }),
         }
     }
 }
@@ -131,7 +131,7 @@ struct BufferedRequest {
 /// Reads a request's message while preserving the original request.
 async fn buffer_request(request: Request) -> Result<BufferedRequest, Status> {
     let (head, body) = request.into_parts();
-    let received = body::receive(&head.headers, body).await?;
+    let received = body::read_unary(&head.headers, body).await?;
     let message = received.message.ok_or_else(|| Status::internal("the request is empty"))??;
     let passing = Arc::new(ProxiedCall::new(Request::from_parts(head, body::from_bytes(received.bytes))));
     Ok(BufferedRequest { passing, message })

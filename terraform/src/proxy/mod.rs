@@ -17,7 +17,7 @@ mod body;
 mod call;
 mod frames;
 mod intercept;
-mod relay;
+mod service;
 mod upstream;
 
 use std::sync::Arc;
@@ -28,7 +28,7 @@ use thiserror::Error;
 
 use crate::launch::{self, LaunchError, LaunchOptions, Listener, PluginConnection};
 use crate::serve::{PluginEndpoint, ServeError};
-use relay::Relay;
+use service::ProxyService;
 
 /// Inspects the calls that pass through the proxy.
 #[async_trait]
@@ -89,8 +89,12 @@ pub async fn proxy(options: ProxyOptions) -> Result<(), ProxyError> {
     }
     let PluginConnection { protocol, channel, process } = launch::connect(&launch).await?;
     let foreign = upstream::UpstreamProvider::new(launch.name, protocol, channel, process, launch.stop_grace);
-    let relay =
-        Relay::new(foreign, observer, PluginEndpoint::log_sink(&provider_type), endpoint.shutdown_token().clone());
+    let relay = ProxyService::new(
+        foreign,
+        observer,
+        PluginEndpoint::log_sink(&provider_type),
+        endpoint.shutdown_token().clone(),
+    );
     let served = endpoint.serve(protocol, relay.clone()).await;
     // Does nothing if the host already requested shutdown.
     relay.close().await;

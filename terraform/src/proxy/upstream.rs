@@ -16,7 +16,7 @@ use tonic::transport::Channel;
 
 use super::call::ProxiedCall;
 use crate::client::ForeignProvider;
-use crate::launch::Process;
+use crate::launch::ProviderProcess;
 use crate::proto::tfplugin6 as pb;
 
 /// Forwards calls that carry a [`ProxiedCall`] unchanged. Layers can also make their own calls, for example for the schema.
@@ -27,7 +27,13 @@ pub(super) struct UpstreamProvider {
 }
 
 impl UpstreamProvider {
-    pub(super) fn new(name: String, protocol: u32, channel: Channel, process: Process, stop_grace: Duration) -> Self {
+    pub(super) fn new(
+        name: String,
+        protocol: u32,
+        channel: Channel,
+        process: ProviderProcess,
+        stop_grace: Duration,
+    ) -> Self {
         let foreign = ForeignProvider::new(name, protocol, channel.clone(), Some(process), stop_grace);
         Self { foreign: Arc::new(foreign), channel }
     }

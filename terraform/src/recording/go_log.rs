@@ -29,7 +29,7 @@ pub struct Log {
 }
 
 /// RPC names that are specific to protocol 5.
-const ONLY_IN_5: [&str; 5] =
+const V5_ONLY_RPCS: [&str; 5] =
     ["GetSchema", "PrepareProviderConfig", "Configure", "ValidateResourceTypeConfig", "ValidateDataSourceConfig"];
 
 /// Maps Go bridge functions to RPCs. A log entry names the caller of the function that sent the request. For protocol
@@ -71,7 +71,7 @@ pub fn read(text: &str) -> Result<Log, String> {
     let named = |entry: &Json| entry["name"].as_str().map(|name| rpc_name(name).to_owned());
     let names: Option<Vec<String>> = raw.iter().map(named).collect();
     let names = names.ok_or("invalid Go bridge log: an entry is missing the `name` field")?;
-    let protocol = if names.iter().any(|name| ONLY_IN_5.contains(&name.as_str())) { 5 } else { 6 };
+    let protocol = if names.iter().any(|name| V5_ONLY_RPCS.contains(&name.as_str())) { 5 } else { 6 };
     let entries = raw.iter().zip(names).enumerate().map(|(index, (json, name))| {
         parse_entry(protocol, &name, json).map_err(|error| format!("entry {} ({name}): {error}", index + 1))
     });
@@ -85,13 +85,13 @@ fn parse_entry(protocol: u32, procedure: &str, json: &Json) -> Result<Entry, Str
         .map_err(|error| format!("failed to parse the request as protobuf text format: {error}"))?;
     let errors: Vec<&str> = json["error"].as_array().into_iter().flatten().filter_map(Json::as_str).collect();
     let answer = match json.get("response") {
-        Some(response) if errors.is_empty() && !response.is_null() => Ok(response_message(response, &method.output())?),
+        Some(response) if errors.is_empty() && !response.is_null() => Ok(encode_response(response, &method.output())?),
         _ => Err(errors.join("\n")),
     };
     Ok(Entry { procedure: procedure.to_owned(), request: request.encode_to_vec().into(), answer })
 }
 
-fn response_message(response: &Json, descriptor: &MessageDescriptor) -> Result<Bytes, String> {
+fn encode_response(response: &Json, descriptor: &MessageDescriptor) -> Result<Bytes, String> {
     // Older logs encode the JSON as a string.
     let response = match response {
         Json::String(text) => {

@@ -14,12 +14,12 @@ use tonic::{Request, Status};
 
 use super::codec::PassthroughCodec;
 use super::messages::unreadable_placeholder;
-use super::replay::connection;
+use super::replay::in_memory_channel;
 use super::tape::{RecordedCall, RecordedResponse, Tape};
 use crate::serve;
 
 /// RPCs that the protocol server handles without the provider.
-const HANDLED_BY_SERVER: [&str; 5] =
+const SERVER_HANDLED_RPCS: [&str; 5] =
     ["GetMetadata", "GetFunctions", "GetResourceIdentitySchemas", "StopProvider", "Stop"];
 
 /// A simulated Terraform client connected to the protocol server.
@@ -32,7 +32,7 @@ impl Host {
     /// Connects to a provider that replays the tape, using the tape's protocol version. Requires a Tokio runtime.
     #[must_use]
     pub fn new(tape: Arc<Tape>, provider: Arc<dyn Provider>) -> Self {
-        let (channel, theirs) = connection();
+        let (channel, theirs) = in_memory_channel();
         serve::serve_in_process(theirs, provider, tape.protocol());
         Self { tape, grpc: Grpc::new(channel).max_decoding_message_size(usize::MAX) }
     }
@@ -43,7 +43,7 @@ impl Host {
     /// # Errors
     /// The recorded request cannot be sent.
     pub async fn ask(&self, call: &RecordedCall) -> Result<Option<Vec<Difference>>, String> {
-        if HANDLED_BY_SERVER.contains(&call.procedure.as_str()) {
+        if SERVER_HANDLED_RPCS.contains(&call.procedure.as_str()) {
             return Ok(None);
         }
         let asked = self.send_request(call).await?;

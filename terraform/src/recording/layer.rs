@@ -15,11 +15,11 @@ use serde_json::{Value as Json, json};
 use tokio::sync::OnceCell;
 use tokio_util::sync::CancellationToken;
 
-use super::messages::{self, Secrets};
-use super::shapes::MessageContext;
+use super::messages::{self, RedactionContext};
+use super::value_schema::MessageContext;
 use crate::proto::tfplugin6 as pb;
 use crate::wire6::host::RequestTypes;
-use crate::wire6::{self, Component, ComponentKind, Components};
+use crate::wire6::{self, ComponentCache, ComponentKind, ComponentTypes};
 
 /// A provider wrapper that records all calls.
 pub struct Recording {
@@ -31,7 +31,7 @@ pub struct Recording {
 /// The provider's cached schema information.
 pub(super) struct CachedSchema {
     pub answer: GetProviderSchemaResponse,
-    pub components: Components,
+    pub components: ComponentCache,
 }
 
 pub(super) struct CallTarget<'a> {
@@ -40,7 +40,7 @@ pub(super) struct CallTarget<'a> {
 }
 
 impl CallTarget<'_> {
-    pub(super) fn component(&self) -> &Component {
+    pub(super) fn component(&self) -> &ComponentTypes {
         &self.types.component
     }
 }
@@ -75,11 +75,11 @@ impl Recording {
     }
 
     pub(super) fn record_schema(&self, answer: GetProviderSchemaResponse) -> Arc<CachedSchema> {
-        let identities = wire6::identity_schemas(&answer.schema.identities);
+        let identities = wire6::encode_identity_schemas(&answer.schema.identities);
         let identities =
             pb::get_resource_identity_schemas::Response { identity_schemas: identities, ..Default::default() };
         let messages = [
-            ("GetProviderSchema", wire6::provider_schema(&answer).encode_to_vec()),
+            ("GetProviderSchema", wire6::encode_provider_schema(&answer).encode_to_vec()),
             ("GetResourceIdentitySchemas", identities.encode_to_vec()),
         ];
         for (procedure, message) in messages {
@@ -88,7 +88,7 @@ impl Recording {
                 .and_then(|method| messages::to_json(&message, &method.output(), about, None));
             self.recorder.schema(procedure, json.unwrap_or_else(Json::String));
         }
-        Arc::new(CachedSchema { answer, components: Components::default() })
+        Arc::new(CachedSchema { answer, components: ComponentCache::default() })
     }
 
     pub(super) fn find_target<'k>(
@@ -122,7 +122,7 @@ impl Recording {
         answer: Result<Vec<Option<Vec<u8>>>, &CallError>,
     ) {
         let PendingCall { begun, procedure, name, subject, request, marked } = running;
-        let secrets = Secrets { placeholders: self.recorder.placeholders(), marked: &marked };
+        let secrets = RedactionContext { placeholders: self.recorder.placeholders(), marked: &marked };
         let said = |message: Option<&Vec<u8>>, is_request: bool| {
             let (Some(message), Some(known)) = (message, known) else { return messages::unreadable_placeholder() };
             let about =

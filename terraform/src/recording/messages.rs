@@ -17,10 +17,10 @@ use prost_reflect::{
 };
 use serde_json::{Map, Value as Json, json};
 
-use super::shapes::{MessageContext, Shape};
 use super::stored_state;
+use super::value_schema::{MessageContext, ValueSchema};
 
-static POOL: LazyLock<Result<DescriptorPool, String>> = LazyLock::new(|| {
+static DESCRIPTOR_POOL: LazyLock<Result<DescriptorPool, String>> = LazyLock::new(|| {
     let descriptors: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));
     DescriptorPool::decode(descriptors).map_err(|error| error.to_string())
 });
@@ -31,21 +31,21 @@ static POOL: LazyLock<Result<DescriptorPool, String>> = LazyLock::new(|| {
 /// The RPC does not exist.
 pub(super) fn find_method(protocol: u32, procedure: &str) -> Result<MethodDescriptor, String> {
     let service = format!("tfplugin{protocol}.Provider");
-    let service = POOL.as_ref().map_err(Clone::clone)?.get_service_by_name(&service);
+    let service = DESCRIPTOR_POOL.as_ref().map_err(Clone::clone)?.get_service_by_name(&service);
     let method = service.and_then(|service| service.methods().find(|method| method.name() == procedure));
     method.ok_or_else(|| format!("unknown RPC {procedure} in protocol {protocol}"))
 }
 
 /// The context for redacting secrets.
-pub(super) struct Secrets<'a> {
+pub(super) struct RedactionContext<'a> {
     pub placeholders: &'a Placeholders,
     /// Values of the same component that contain marks.
     pub marked: &'a [Value],
 }
 
-impl Secrets<'_> {
+impl RedactionContext<'_> {
     /// Marks the parts of a value that are secret according to the schema or the component's other values.
-    pub(super) fn apply_marks(&self, shape: &Shape<'_>, value: Value) -> Value {
+    pub(super) fn apply_marks(&self, shape: &ValueSchema<'_>, value: Value) -> Value {
         self.marked.iter().fold(shape.apply_marks(value), |value, from| recording::carry_marks(from, value))
     }
 }
@@ -58,18 +58,18 @@ pub(super) fn to_json(
     bytes: &[u8],
     descriptor: &MessageDescriptor,
     about: MessageContext<'_>,
-    secrets: Option<&Secrets<'_>>,
+    secrets: Option<&RedactionContext<'_>>,
 ) -> Result<Json, String> {
     let message = DynamicMessage::decode(descriptor.clone(), bytes).map_err(|error| error.to_string())?;
-    let mut json = plain_json(&message)?;
-    walk(descriptor, &mut json, about, &mut |leaf, json| {
-        *json = leaf_to_json(leaf, std::mem::take(json), secrets);
+    let mut json = to_protobuf_json(&message)?;
+    walk_message(descriptor, &mut json, about, &mut |leaf, json| {
+        *json = field_to_json(leaf, std::mem::take(json), secrets);
         Ok(())
     })?;
     Ok(json)
 }
 
-fn plain_json(message: &DynamicMessage) -> Result<Json, String> {
+fn to_protobuf_json(message: &DynamicMessage) -> Result<Json, String> {
     let options = SerializeOptions::new().use_proto_field_name(true).stringify_64_bit_integers(false);
     message.serialize_with_options(serde_json::value::Serializer, &options).map_err(|error| error.to_string())
 }
@@ -93,8 +93,8 @@ pub(super) fn from_json(
     descriptor: &MessageDescriptor,
     about: MessageContext<'_>,
 ) -> Result<Bytes, String> {
-    walk(descriptor, &mut json, about, &mut |leaf, json| {
-        *json = leaf_from_json(&leaf, std::mem::take(json)).map_err(|error| format!("{}: {error}", leaf.field))?;
+    walk_message(descriptor, &mut json, about, &mut |leaf, json| {
+        *json = field_from_json(&leaf, std::mem::take(json)).map_err(|error| format!("{}: {error}", leaf.field))?;
         Ok(())
     })?;
     let message = DynamicMessage::deserialize(descriptor.clone(), json).map_err(|error| error.to_string())?;
@@ -102,21 +102,21 @@ pub(super) fn from_json(
 }
 
 /// A field whose recording format differs from protobuf JSON.
-struct Leaf<'a> {
+struct SpecialField<'a> {
     field: &'a str,
-    kind: LeafKind,
-    shape: Option<Shape<'a>>,
+    kind: SpecialFieldKind,
+    shape: Option<ValueSchema<'a>>,
 }
 
-enum LeafKind {
+enum SpecialFieldKind {
     Value,
     RawState,
     Bytes,
 }
 
-type Visitor<'v> = &'v mut dyn FnMut(Leaf<'_>, &mut Json) -> Result<(), String>;
+type Visitor<'v> = &'v mut dyn FnMut(SpecialField<'_>, &mut Json) -> Result<(), String>;
 
-fn walk(
+fn walk_message(
     descriptor: &MessageDescriptor,
     json: &mut Json,
     about: MessageContext<'_>,
@@ -133,7 +133,7 @@ fn walk(
             let Kind::Message(entry) = field.kind() else { continue };
             let inside = entry.map_entry_value_field().kind();
             if let (Kind::Message(inside), Json::Object(entries)) = (inside, member) {
-                entries.values_mut().try_for_each(|entry| walk(&inside, entry, about, visit))?;
+                entries.values_mut().try_for_each(|entry| walk_message(&inside, entry, about, visit))?;
             }
         } else if let (true, Json::Array(items)) = (field.is_list(), &mut *member) {
             let mut items = items.iter_mut().enumerate();
@@ -153,19 +153,19 @@ fn walk_field(
     visit: Visitor<'_>,
 ) -> Result<(), String> {
     let kind = match field.kind() {
-        Kind::Bytes => LeafKind::Bytes,
+        Kind::Bytes => SpecialFieldKind::Bytes,
         Kind::Message(message) => match message.name() {
-            "DynamicValue" => LeafKind::Value,
-            "RawState" => LeafKind::RawState,
-            _ => return walk(&message, json, about, visit),
+            "DynamicValue" => SpecialFieldKind::Value,
+            "RawState" => SpecialFieldKind::RawState,
+            _ => return walk_message(&message, json, about, visit),
         },
         _ => return Ok(()),
     };
-    let shape = about.shape(field.name(), index);
-    visit(Leaf { field: field.name(), kind, shape }, json)
+    let shape = about.field_schema(field.name(), index);
+    visit(SpecialField { field: field.name(), kind, shape }, json)
 }
 
-fn is_private(field: &str) -> bool {
+fn is_private_field(field: &str) -> bool {
     field.ends_with("private")
 }
 
@@ -173,16 +173,16 @@ pub(super) fn decode_bytes(json: &Json) -> Bytes {
     json.as_str().and_then(|text| STANDARD.decode(text).ok()).unwrap_or_default().into()
 }
 
-fn leaf_to_json(leaf: Leaf<'_>, json: Json, secrets: Option<&Secrets<'_>>) -> Json {
+fn field_to_json(leaf: SpecialField<'_>, json: Json, secrets: Option<&RedactionContext<'_>>) -> Json {
     match leaf.kind {
-        LeafKind::Value => value_to_json(leaf.shape, &json, secrets),
-        LeafKind::RawState => stored_state::state_to_json(leaf.shape.as_ref(), json, secrets),
-        LeafKind::Bytes if leaf.field == "type" => serde_json::from_slice(&decode_bytes(&json)).unwrap_or(json),
-        LeafKind::Bytes => {
+        SpecialFieldKind::Value => value_to_json(leaf.shape, &json, secrets),
+        SpecialFieldKind::RawState => stored_state::state_to_json(leaf.shape.as_ref(), json, secrets),
+        SpecialFieldKind::Bytes if leaf.field == "type" => serde_json::from_slice(&decode_bytes(&json)).unwrap_or(json),
+        SpecialFieldKind::Bytes => {
             let bytes = decode_bytes(&json);
             match (secrets, std::str::from_utf8(&bytes)) {
                 (Some(secrets), _) => secrets.placeholders.bytes(&bytes).into(),
-                (None, Ok(text)) if is_private(leaf.field) => text.into(),
+                (None, Ok(text)) if is_private_field(leaf.field) => text.into(),
                 _ => json,
             }
         }
@@ -194,7 +194,7 @@ pub(super) fn unreadable_placeholder() -> Json {
     json!({"$unreadable": true})
 }
 
-fn value_to_json(shape: Option<Shape<'_>>, json: &Json, secrets: Option<&Secrets<'_>>) -> Json {
+fn value_to_json(shape: Option<ValueSchema<'_>>, json: &Json, secrets: Option<&RedactionContext<'_>>) -> Json {
     let Some(shape) = shape else { return unreadable_placeholder() };
     let encoded = match json.get("json") {
         Some(text) => DynamicValue::Json(decode_bytes(text)),
@@ -208,23 +208,23 @@ fn value_to_json(shape: Option<Shape<'_>>, json: &Json, secrets: Option<&Secrets
     }
 }
 
-fn leaf_from_json(leaf: &Leaf<'_>, json: Json) -> Result<Json, String> {
+fn field_from_json(leaf: &SpecialField<'_>, json: Json) -> Result<Json, String> {
     match leaf.kind {
-        LeafKind::Value => {
+        SpecialFieldKind::Value => {
             let shape = leaf.shape.as_ref().ok_or("the schema does not define a type for this value")?;
             let ty = shape.ty();
             let value = recording::from_json(&json, &ty)?;
             let bytes = msgpack::encode(&value, &ty).map_err(|error| error.to_string())?;
             Ok(json!({"msgpack": STANDARD.encode(bytes)}))
         }
-        LeafKind::RawState => {
+        SpecialFieldKind::RawState => {
             let mut members = if let Json::Object(members) = json { members } else { Map::new() };
             if let Some(state) = members.get_mut("json") {
                 *state = STANDARD.encode(state.to_string()).into();
             }
             Ok(Json::Object(members))
         }
-        LeafKind::Bytes if leaf.field == "type" => Ok(STANDARD.encode(json.to_string()).into()),
-        LeafKind::Bytes => Ok(STANDARD.encode(json.as_str().unwrap_or_default()).into()),
+        SpecialFieldKind::Bytes if leaf.field == "type" => Ok(STANDARD.encode(json.to_string()).into()),
+        SpecialFieldKind::Bytes => Ok(STANDARD.encode(json.as_str().unwrap_or_default()).into()),
     }
 }

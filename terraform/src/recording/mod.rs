@@ -9,11 +9,11 @@ pub mod go_log;
 mod host;
 mod layer;
 mod messages;
-mod procedures;
 pub mod replay;
-mod shapes;
+mod rpc;
 mod stored_state;
 mod tape;
+mod value_schema;
 
 pub use host::Host;
 pub use layer::Recording;

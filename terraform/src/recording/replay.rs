@@ -22,14 +22,14 @@ use tonic::{Request, Response, async_trait};
 use tower::service_fn;
 
 use super::codec::PassthroughCodec;
-use super::tape::{RECORDED_ERROR, Tape};
+use super::tape::{RECORDED_ERROR_PREFIX, Tape};
 use crate::client::{DEFAULT_STOP_GRACE, ForeignProvider};
 
 /// The buffer size of the in-process connection.
 const BUFFER_BYTES: usize = 1 << 20;
 
 /// Creates an in-process connection: a lazy client channel and the server's stream.
-pub(super) fn connection() -> (Channel, DuplexStream) {
+pub(super) fn in_memory_channel() -> (Channel, DuplexStream) {
     let (ours, theirs) = tokio::io::duplex(BUFFER_BYTES);
     let ours = Arc::new(Mutex::new(Some(ours)));
     let connect = service_fn(move |_| {
@@ -44,13 +44,13 @@ pub(super) fn connection() -> (Channel, DuplexStream) {
 /// Tokio runtime.
 #[must_use]
 pub fn provider(title: &str, tape: Arc<Tape>, schema: Option<GetProviderSchemaResponse>) -> Arc<dyn Provider> {
-    let (channel, theirs) = connection();
+    let (channel, theirs) = in_memory_channel();
     let protocol = tape.protocol();
     let served = stream::once(async move { Ok::<_, std::io::Error>(theirs) });
     let player = service_fn(move |request| serve_recorded(Arc::clone(&tape), request));
     tokio::spawn(Server::builder().serve_with_incoming(player, served));
     let player = ForeignProvider::new(title.to_owned(), protocol, channel, None, DEFAULT_STOP_GRACE);
-    let player: Arc<dyn Provider> = Arc::new(Surrounded(RecordedErrors(Arc::new(player))));
+    let player: Arc<dyn Provider> = Arc::new(Surrounded(RestoreErrorsLayer(Arc::new(player))));
     match schema {
         Some(schema) => Arc::new(Layered(SchemaOverride { inner: player, schema })),
         None => player,
@@ -58,9 +58,9 @@ pub fn provider(title: &str, tape: Arc<Tape>, schema: Option<GetProviderSchemaRe
 }
 
 /// Restores recorded errors without the transport's added context.
-struct RecordedErrors(Arc<dyn Provider>);
+struct RestoreErrorsLayer(Arc<dyn Provider>);
 
-impl Around for RecordedErrors {
+impl Around for RestoreErrorsLayer {
     fn inner(&self) -> &dyn Provider {
         &*self.0
     }
@@ -73,7 +73,8 @@ impl Around for RecordedErrors {
     ) -> Result<T, CallError> {
         answer.await.map_err(|error| {
             let message = error.to_string();
-            let recorded = message.split_once(RECORDED_ERROR).and_then(|(_, json)| serde_json::from_str(json).ok());
+            let recorded =
+                message.split_once(RECORDED_ERROR_PREFIX).and_then(|(_, json)| serde_json::from_str(json).ok());
             recorded.as_ref().map_or(error, error_from_json)
         })
     }

@@ -9,11 +9,15 @@ use denobridge_core::recording::{self, Placeholders};
 use denobridge_core::schema::{Attribute, AttributeType, Block};
 use serde_json::Value as Json;
 
-use super::messages::{Secrets, decode_bytes, unreadable_placeholder};
-use super::shapes::Shape;
+use super::messages::{RedactionContext, decode_bytes, unreadable_placeholder};
+use super::value_schema::ValueSchema;
 
 /// Converts stored state for a recording, from JSON or the pre-0.12 flatmap format.
-pub(super) fn state_to_json(shape: Option<&Shape<'_>>, mut json: Json, secrets: Option<&Secrets<'_>>) -> Json {
+pub(super) fn state_to_json(
+    shape: Option<&ValueSchema<'_>>,
+    mut json: Json,
+    secrets: Option<&RedactionContext<'_>>,
+) -> Json {
     let bytes = json.get("json").map(decode_bytes);
     if let (Some(bytes), Some(members)) = (&bytes, json.as_object_mut()) {
         let state = serde_json::from_slice(bytes).unwrap_or_else(|_| unreadable_placeholder());
@@ -25,38 +29,38 @@ pub(super) fn state_to_json(shape: Option<&Shape<'_>>, mut json: Json, secrets: 
         let value = secrets.apply_marks(shape, value);
         // Registers the secrets and attribute names, as for any other value.
         let _ = recording::to_json(&value, &shape.ty(), secrets.placeholders);
-        replace_marked(&mut json["json"], &value, &shape.ty(), secrets.placeholders);
+        redact_marked(&mut json["json"], &value, &shape.ty(), secrets.placeholders);
         return json;
     }
     let mut names = BTreeSet::new();
     collect_secret_names(block, &mut names);
-    replace_by_name(&mut json, &names, secrets.placeholders);
+    redact_by_name(&mut json, &names, secrets.placeholders);
     json
 }
 
 /// Replaces the parts of `stored` that are marked in `value`, its decoded form.
-fn replace_marked(stored: &mut Json, value: &Value, ty: &Type, placeholders: &Placeholders) {
+fn redact_marked(stored: &mut Json, value: &Value, ty: &Type, placeholders: &Placeholders) {
     if !value.marks().is_empty() {
-        return replace(stored, ty, placeholders);
+        return redact_value(stored, ty, placeholders);
     }
     match (ty, stored) {
         (Type::Dynamic, stored) => {
             if let Some(inner) = stored.get_mut("value") {
-                replace_marked(inner, value, &value.ty(), placeholders);
+                redact_marked(inner, value, &value.ty(), placeholders);
             }
         }
         (_, Json::Array(items)) => {
             let types: &[Type] = if let Type::Tuple(types) = ty { types } else { &[] };
             let types = types.iter().chain(ty.element().into_iter().cycle());
             for ((stored, item), ty) in items.iter_mut().zip(value.children()).zip(types) {
-                replace_marked(stored, item, ty, placeholders);
+                redact_marked(stored, item, ty, placeholders);
             }
         }
         (_, Json::Object(fields)) => {
             for (name, field) in value.as_entries().into_iter().flatten() {
                 let ty = ty.element().or_else(|| ty.as_object()?.attributes.get(name));
                 if let Some((stored, ty)) = fields.get_mut(&**name).zip(ty) {
-                    replace_marked(stored, field, ty, placeholders);
+                    redact_marked(stored, field, ty, placeholders);
                 }
             }
         }
@@ -66,31 +70,31 @@ fn replace_marked(stored: &mut Json, value: &Value, ty: &Type, placeholders: &Pl
 
 /// Collects the names of a block's secret attributes at any depth.
 fn collect_secret_names<'a>(block: &'a Block, names: &mut BTreeSet<&'a str>) {
-    collect_attributes(&block.attributes, names);
+    collect_secret_attributes(&block.attributes, names);
     block.blocks.iter().for_each(|nested| collect_secret_names(&nested.block, names));
 }
 
-fn collect_attributes<'a>(attributes: &'a [Attribute], names: &mut BTreeSet<&'a str>) {
+fn collect_secret_attributes<'a>(attributes: &'a [Attribute], names: &mut BTreeSet<&'a str>) {
     for attribute in attributes {
         if is_sensitive(attribute) {
             names.insert(&attribute.name);
         }
         if let AttributeType::Nested(nested) = &attribute.ty {
-            collect_attributes(&nested.attributes, names);
+            collect_secret_attributes(&nested.attributes, names);
         }
     }
 }
 
 /// Redacts by attribute name at any position, for states whose structure is unknown. Flatmap keys are dotted paths.
-fn replace_by_name(json: &mut Json, names: &BTreeSet<&str>, placeholders: &Placeholders) {
+fn redact_by_name(json: &mut Json, names: &BTreeSet<&str>, placeholders: &Placeholders) {
     match json {
-        Json::Array(items) => items.iter_mut().for_each(|item| replace_by_name(item, names, placeholders)),
+        Json::Array(items) => items.iter_mut().for_each(|item| redact_by_name(item, names, placeholders)),
         Json::Object(members) => {
             for (name, stored) in members {
                 if name.split('.').any(|step| names.contains(step)) {
-                    replace(stored, &Type::Dynamic, placeholders);
+                    redact_value(stored, &Type::Dynamic, placeholders);
                 } else {
-                    replace_by_name(stored, names, placeholders);
+                    redact_by_name(stored, names, placeholders);
                 }
             }
         }
@@ -99,7 +103,7 @@ fn replace_by_name(json: &mut Json, names: &BTreeSet<&str>, placeholders: &Place
 }
 
 /// Redacts a stored secret, but preserves the type annotations of dynamic values.
-fn replace(stored: &mut Json, ty: &Type, placeholders: &Placeholders) {
+fn redact_value(stored: &mut Json, ty: &Type, placeholders: &Placeholders) {
     match (ty, stored) {
         (Type::Dynamic, Json::Object(members)) if members.contains_key("type") && members.contains_key("value") => {
             let others = members.iter_mut().filter(|(name, _)| *name != "type");
@@ -107,14 +111,14 @@ fn replace(stored: &mut Json, ty: &Type, placeholders: &Placeholders) {
         }
         (Type::Object(object), Json::Object(members)) => {
             for (name, stored) in members {
-                replace(stored, object.attributes.get(name.as_str()).unwrap_or(&Type::String), placeholders);
+                redact_value(stored, object.attributes.get(name.as_str()).unwrap_or(&Type::String), placeholders);
             }
         }
         (Type::Map(element), Json::Object(members)) => {
-            members.values_mut().for_each(|stored| replace(stored, element, placeholders));
+            members.values_mut().for_each(|stored| redact_value(stored, element, placeholders));
         }
         (Type::List(element) | Type::Set(element), Json::Array(items)) => {
-            items.iter_mut().for_each(|stored| replace(stored, element, placeholders));
+            items.iter_mut().for_each(|stored| redact_value(stored, element, placeholders));
         }
         (_, stored) => placeholders.replace(stored),
     }

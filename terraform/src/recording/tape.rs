@@ -14,12 +14,12 @@ use tonic::Status;
 
 use super::go_log::Log;
 use super::messages;
-use super::shapes::MessageContext;
+use super::value_schema::MessageContext;
 use crate::proto::tfplugin6 as pb;
 use crate::wire6::{self, host};
 
 /// The status message prefix that identifies a recorded error.
-pub(super) const RECORDED_ERROR: char = '\u{1e}';
+pub(super) const RECORDED_ERROR_PREFIX: char = '\u{1e}';
 
 /// One recorded `Provider` call.
 #[derive(Clone, Debug)]
@@ -78,11 +78,11 @@ pub struct Tape {
     of_go: bool,
     schema: GetProviderSchemaResponse,
     calls: Vec<RecordedCall>,
-    state: Mutex<State>,
+    state: Mutex<ReplayState>,
 }
 
 #[derive(Default)]
-struct State {
+struct ReplayState {
     used: Vec<bool>,
     unknown: Vec<UnmatchedRequest>,
     exact: usize,
@@ -92,7 +92,7 @@ impl Tape {
     /// Recorded calls of a provider with that schema.
     #[must_use]
     pub fn new(schema: GetProviderSchemaResponse, calls: Vec<RecordedCall>) -> Self {
-        let state = State { used: vec![false; calls.len()], ..State::default() };
+        let state = ReplayState { used: vec![false; calls.len()], ..ReplayState::default() };
         Self { protocol: 6, of_go: false, schema, calls, state: Mutex::new(state) }
     }
 
@@ -159,13 +159,13 @@ impl Tape {
     pub(super) fn respond(&self, procedure: &str, request: &[u8]) -> Result<Vec<Bytes>, Status> {
         let output = messages::find_method(self.protocol, procedure).map_err(Status::unimplemented)?.output();
         match procedure {
-            "GetProviderSchema" => return Ok(vec![wire6::provider_schema(&self.schema).encode_to_vec().into()]),
+            "GetProviderSchema" => return Ok(vec![wire6::encode_provider_schema(&self.schema).encode_to_vec().into()]),
             "GetSchema" => {
-                let schema = crate::wire5::provider_schema(wire6::provider_schema(&self.schema));
+                let schema = crate::wire5::provider_schema(wire6::encode_provider_schema(&self.schema));
                 return Ok(vec![schema.encode_to_vec().into()]);
             }
             "GetResourceIdentitySchemas" => {
-                let identity_schemas = wire6::identity_schemas(&self.schema.schema.identities);
+                let identity_schemas = wire6::encode_identity_schemas(&self.schema.schema.identities);
                 let response = pb::get_resource_identity_schemas::Response { identity_schemas, ..Default::default() };
                 return Ok(vec![response.encode_to_vec().into()]);
             }
@@ -179,7 +179,7 @@ impl Tape {
         }
         let (encoded, asked) = (request, decode_request(&self.schema.schema, self.protocol, procedure, request));
         let (resource, request) = asked.map_err(Status::invalid_argument)?;
-        let answer = self.find(procedure, resource.as_deref(), &request, encoded).map_err(|unknown| {
+        let answer = self.find_call(procedure, resource.as_deref(), &request, encoded).map_err(|unknown| {
             let message = format!("no recorded response: {unknown}");
             self.state.lock().unknown.push(unknown);
             Status::failed_precondition(message)
@@ -194,7 +194,7 @@ impl Tape {
         };
         match answer {
             RecordedResponse::Encoded(bytes) => Ok(vec![bytes]),
-            RecordedResponse::Error(error) => Err(Status::internal(format!("{RECORDED_ERROR}{error}"))),
+            RecordedResponse::Error(error) => Err(Status::internal(format!("{RECORDED_ERROR_PREFIX}{error}"))),
             RecordedResponse::Readable(mut json) => match json.get_mut("events").map(Json::take) {
                 Some(Json::Array(events)) => events.into_iter().map(message).collect(),
                 _ => Ok(vec![message(json)?]),
@@ -230,7 +230,7 @@ impl Tape {
         without_asker(recorded).is_some_and(|recorded| Some(recorded) == without_asker(now))
     }
 
-    fn find(
+    fn find_call(
         &self,
         procedure: &str,
         resource: Option<&str>,
@@ -284,7 +284,7 @@ fn decode_schema(protocol: u32, answer: &[u8]) -> Result<GetProviderSchemaRespon
         }
         _ => pb::get_provider_schema::Response::decode(answer).map_err(unreadable)?,
     };
-    Ok(host::provider_schema(answer, Default::default()))
+    Ok(host::decode_provider_schema(answer, Default::default()))
 }
 
 /// Decodes the recorded responses to GetProviderSchema and GetResourceIdentitySchemas.
@@ -302,7 +302,7 @@ pub fn recorded_schema(schema: &Json, identities: Option<&Json>) -> Result<GetPr
     let identities = identities.map(|json| encoded("GetResourceIdentitySchemas", json)).transpose()?;
     let identities = pb::get_resource_identity_schemas::Response::decode(identities.unwrap_or_default());
     let identities = identities.map_err(|error| error.to_string())?.identity_schemas;
-    Ok(host::provider_schema(schema, identities))
+    Ok(host::decode_provider_schema(schema, identities))
 }
 
 /// Decodes a request into its component name and JSON.

@@ -11,13 +11,13 @@ use futures::{StreamExt as _, stream};
 use prost::Message as _;
 use serde_json::{Value as Json, json};
 
-use super::messages::{self, Secrets};
-use super::shapes::MessageContext;
+use super::messages::{self, RedactionContext};
+use super::value_schema::MessageContext;
 use super::{Host, RecordedCall, RecordedResponse, Recording, Tape, recorded_schema, replay};
 use crate::proto::tfplugin6 as pb;
 
 /// Stores and echoes its inputs, and becomes unavailable for `gone`.
-struct Vault;
+struct EchoProvider;
 
 fn schema() -> ProviderSchema {
     let attribute = |name: &str, ty: Type, secret: bool| {
@@ -41,7 +41,7 @@ fn schema() -> ProviderSchema {
     }
 }
 
-fn entry(id: Value, name: &str, note: Value) -> Value {
+fn sample_state(id: Value, name: &str, note: Value) -> Value {
     Value::object([
         ("id", id),
         ("name", Value::string(name)),
@@ -52,7 +52,7 @@ fn entry(id: Value, name: &str, note: Value) -> Value {
 }
 
 #[async_trait]
-impl Provider for Vault {
+impl Provider for EchoProvider {
     async fn get_provider_schema(
         &self,
         _: &Call,
@@ -99,7 +99,7 @@ impl Provider for Vault {
 /// Sends one request of each kind, with a secret that the schema does not declare.
 async fn send_requests(provider: &dyn Provider, secret: Value) {
     let call = Call::new();
-    let state = entry(Value::string("a1"), "visible", secret);
+    let state = sample_state(Value::string("a1"), "visible", secret);
     let config = || state.clone().into();
     let type_name = || Arc::from("vault_entry");
     let configured = ConfigureProviderRequest { config: config(), ..ConfigureProviderRequest::default() };
@@ -122,13 +122,13 @@ async fn record_requests() -> Vec<Json> {
     let lines = Arc::new(Mutex::new(Vec::new()));
     let kept = Arc::clone(&lines);
     let recorder = Recorder::new("p1".to_owned(), move |line: &str| kept.lock().unwrap().push(line.to_owned()));
-    let provider = Layered(Recording::new(Arc::new(Vault), Arc::new(recorder)));
+    let provider = Layered(Recording::new(Arc::new(EchoProvider), Arc::new(recorder)));
     send_requests(&provider, Value::string("canary-by-mark").with_marks(Marks::SECRET)).await;
     let lines = lines.lock().unwrap();
     lines.iter().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
 
-fn tape(lines: &[Json]) -> Arc<Tape> {
+fn parse_tape(lines: &[Json]) -> Arc<Tape> {
     let schema = |procedure: &str| {
         lines
             .iter()
@@ -168,7 +168,7 @@ async fn redacts_all_secrets() {
 #[tokio::test]
 async fn replay_returns_recorded_responses() {
     let lines = record_requests().await;
-    let tape = tape(&lines);
+    let tape = parse_tape(&lines);
     let provider = replay::provider("the vault", Arc::clone(&tape), None);
     // Replay only has the placeholders.
     let config = &lines.iter().find(|line| line["procedure"] == "ConfigureProvider").unwrap()["request"]["config"];
@@ -192,7 +192,7 @@ async fn replay_returns_recorded_responses() {
 
 #[tokio::test]
 async fn host_replays_requests_through_server() {
-    let tape = tape(&record_requests().await);
+    let tape = parse_tape(&record_requests().await);
     let host = Host::new(Arc::clone(&tape), replay::provider("the vault", Arc::clone(&tape), None));
     for call in tape.calls() {
         assert_eq!(host.ask(call).await, Ok(Some(Vec::new())), "{}", call.procedure);
@@ -200,7 +200,7 @@ async fn host_replays_requests_through_server() {
     assert_eq!((tape.unused(), tape.take_unknown().len()), (0, 0));
 
     // A response that differs from the recording is detected.
-    let host = Host::new(Arc::clone(&tape), Arc::new(Vault));
+    let host = Host::new(Arc::clone(&tape), Arc::new(EchoProvider));
     let mut told = Vec::new();
     for call in tape.calls() {
         let differences = host.ask(call).await.unwrap().unwrap();
@@ -217,9 +217,9 @@ async fn host_replays_requests_through_server() {
 
 #[tokio::test]
 async fn unrecorded_request_fails() {
-    let tape = tape(&record_requests().await);
+    let tape = parse_tape(&record_requests().await);
     let provider = replay::provider("the vault", Arc::clone(&tape), None);
-    let state = entry(Value::string("a1"), "other", Value::string("c"));
+    let state = sample_state(Value::string("a1"), "other", Value::string("c"));
     let read = ReadResourceRequest {
         type_name: Arc::from("vault_entry"),
         current_state: state.into(),
@@ -245,7 +245,7 @@ fn redaction_preserves_stored_state_structure() {
         };
         let (procedure, placeholders) = ("UpgradeResourceState", Placeholders::default());
         let about = MessageContext { schema: &schema, procedure, name: "vault_entry" };
-        let secrets = Secrets { placeholders: &placeholders, marked: &[] };
+        let secrets = RedactionContext { placeholders: &placeholders, marked: &[] };
         let input = messages::find_method(6, procedure).unwrap().input();
         let mut json = messages::to_json(&request.encode_to_vec(), &input, about, Some(&secrets)).unwrap();
         placeholders.mask(&mut json, &[]);
@@ -275,8 +275,8 @@ fn redacts_short_marked_state_values() {
     let state = json!({"name": "7", "tags": {"note": "7"}}).to_string();
     let raw_state = Some(pb::RawState { json: state.into_bytes().into(), ..pb::RawState::default() });
     let request = pb::upgrade_resource_state::Request { raw_state, ..Default::default() };
-    let marked = entry(Value::string("a1"), "7", Value::string("7").with_marks(Marks::SECRET));
-    let secrets = Secrets { placeholders: &Placeholders::default(), marked: &[marked] };
+    let marked = sample_state(Value::string("a1"), "7", Value::string("7").with_marks(Marks::SECRET));
+    let secrets = RedactionContext { placeholders: &Placeholders::default(), marked: &[marked] };
     let about = MessageContext { schema: &schema(), procedure: "UpgradeResourceState", name: "vault_entry" };
     let input = messages::find_method(6, about.procedure).unwrap().input();
     let json = messages::to_json(&request.encode_to_vec(), &input, about, Some(&secrets)).unwrap();

@@ -27,9 +27,9 @@ impl Connection {
 
 /// Counts open connections.
 #[derive(Clone, Default)]
-pub(super) struct OpenConnections(Arc<AtomicUsize>);
+pub(super) struct ConnectionCounter(Arc<AtomicUsize>);
 
-impl OpenConnections {
+impl ConnectionCounter {
     /// Counts `connection` until it is dropped.
     pub(super) fn track(&self, mut connection: Connection) -> Connection {
         self.0.fetch_add(1, Ordering::Relaxed);

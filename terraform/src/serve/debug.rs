@@ -9,10 +9,10 @@ use denobridge_process::shell::Shell;
 use serde_json::json;
 use tokio_util::sync::CancellationToken;
 
-use super::connection::OpenConnections;
+use super::connection::ConnectionCounter;
 use super::environment::HostEnvironment;
-use super::log::HostLog;
-use super::provider6::{ProviderService, Reconfigure};
+use super::log::HostLogSink;
+use super::provider6::{ProviderService, ReconfigurePolicy};
 use super::socket::{Address, Listener};
 use super::{ServeError, ServeOptions, ServerConfig, env_var, panic, run, shutdown};
 
@@ -31,16 +31,16 @@ pub async fn serve_debug(provider: Arc<dyn Provider>, options: ServeOptions) -> 
     shutdown::cancel_on_termination(ending.clone());
 
     // There is no handshake to negotiate the version.
-    let version = options.versions().into_iter().max().unwrap_or_default();
+    let version = options.protocol_versions().into_iter().max().unwrap_or_default();
     let reattach = reattach_config(&options.address, version, listener.address(), std::process::id());
-    let instructions = instructions(&reattach);
+    let instructions = reattach_instructions(&reattach);
     let printed = std::io::stdout().lock().write_all(instructions.as_bytes());
     printed.map_err(|error| ServeError::Handshake { message: error.to_string() })?;
 
-    let log = Arc::new(HostLog::from_environment(options.provider_type(), Some(LogLevel::Info), env_var));
-    let service = ProviderService::new(provider, log, Reconfigure::Allowed);
+    let log = Arc::new(HostLogSink::from_environment(options.provider_type(), Some(LogLevel::Info), env_var));
+    let service = ProviderService::new(provider, log, ReconfigurePolicy::Allowed);
     let served = ServerConfig { protocol: version, statuses: options.statuses, farewell: None };
-    run(service, served, listener, None, ending, OpenConnections::default()).await
+    run(service, served, listener, None, ending, ConnectionCounter::default()).await
 }
 
 /// `Test` stops Terraform from terminating the process. Without it, Terraform 1.11 also crashes on protocol 6.
@@ -51,13 +51,13 @@ fn reattach_config(provider_address: &str, version: u32, address: &Address, proc
             "ProtocolVersion": version,
             "Pid": process,
             "Test": true,
-            "Addr": { "Network": address.network(), "String": address.text() },
+            "Addr": { "Network": address.network(), "String": address.to_handshake_string() },
         }
     })
     .to_string()
 }
 
-fn instructions(reattach: &str) -> String {
+fn reattach_instructions(reattach: &str) -> String {
     let set = if cfg!(windows) {
         format!("\t$env:TF_REATTACH_PROVIDERS={}", Shell::Pwsh.quote_word(reattach))
     } else {
@@ -85,7 +85,7 @@ mod tests {
     #[cfg(unix)]
     #[test]
     fn instructions_are_shell_quoted() {
-        let text = instructions(r#"{"it's":1}"#);
+        let text = reattach_instructions(r#"{"it's":1}"#);
         assert!(text.contains(r#"TF_REATTACH_PROVIDERS="{\"it's\":1}""#), "{text}");
     }
 }

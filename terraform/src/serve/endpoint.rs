@@ -10,9 +10,9 @@ use tokio_util::sync::CancellationToken;
 use tonic::body::Body;
 use tonic::codegen::{Service, http};
 
-use super::connection::OpenConnections;
+use super::connection::ConnectionCounter;
 use super::environment::HostEnvironment;
-use super::log::HostLog;
+use super::log::HostLogSink;
 use super::socket::Listener;
 use super::{ServeError, direct_start_help, env_var, handshake, panic, server, shutdown, started_by_host, tls};
 
@@ -22,7 +22,7 @@ pub(crate) struct PluginEndpoint {
     listener: Listener,
     tls: Option<tls::ServerTls>,
     ending: CancellationToken,
-    connections: OpenConnections,
+    connections: ConnectionCounter,
 }
 
 impl PluginEndpoint {
@@ -41,7 +41,7 @@ impl PluginEndpoint {
         let environment = HostEnvironment::read(env_var)?;
         let tls = environment.client_certificate.as_deref().map(tls::configure_auto_mtls).transpose()?;
         let listener = Listener::open(&environment).await?;
-        let (ending, connections) = (CancellationToken::new(), OpenConnections::default());
+        let (ending, connections) = (CancellationToken::new(), ConnectionCounter::default());
         Ok(Self { environment, listener, tls, ending, connections })
     }
 
@@ -57,7 +57,7 @@ impl PluginEndpoint {
 
     /// The host's log sink for a provider type.
     pub(crate) fn log_sink(provider_type: &str) -> Arc<dyn LogSink> {
-        Arc::new(HostLog::from_environment(provider_type, None, env_var))
+        Arc::new(HostLogSink::from_environment(provider_type, None, env_var))
     }
 
     /// Prints the handshake line and serves requests until shutdown.

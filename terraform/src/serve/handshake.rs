@@ -9,7 +9,7 @@ use super::socket::Address;
 const CORE_PROTOCOL_VERSION: u32 = 1;
 
 /// Selects the highest common version. Falls back to the plugin's lowest, so that the host's error lists both.
-pub(super) fn negotiate(offered: &[u32], ours: &[u32]) -> u32 {
+pub(super) fn negotiate_version(offered: &[u32], ours: &[u32]) -> u32 {
     let common = ours.iter().filter(|version| offered.contains(version)).max();
     common.or_else(|| ours.iter().min()).copied().unwrap_or(CORE_PROTOCOL_VERSION)
 }
@@ -23,8 +23,11 @@ pub(super) fn format_line(
     asks_for_multiplexing: bool,
 ) -> String {
     let certificate = certificate.map(|der| STANDARD_NO_PAD.encode(der)).unwrap_or_default();
-    let mut line =
-        format!("{CORE_PROTOCOL_VERSION}|{version}|{}|{}|grpc|{certificate}", address.network(), address.text());
+    let mut line = format!(
+        "{CORE_PROTOCOL_VERSION}|{version}|{}|{}|grpc|{certificate}",
+        address.network(),
+        address.to_handshake_string()
+    );
     if asks_for_multiplexing {
         line.push_str("|false");
     }
@@ -37,11 +40,11 @@ mod tests {
 
     #[test]
     fn negotiates_highest_common_version() {
-        assert_eq!(negotiate(&[5, 6], &[6]), 6);
-        assert_eq!(negotiate(&[6, 5], &[5, 6]), 6);
-        assert_eq!(negotiate(&[5], &[5, 6]), 5);
-        assert_eq!(negotiate(&[], &[6]), 6);
-        assert_eq!(negotiate(&[4], &[5, 6]), 5);
+        assert_eq!(negotiate_version(&[5, 6], &[6]), 6);
+        assert_eq!(negotiate_version(&[6, 5], &[5, 6]), 6);
+        assert_eq!(negotiate_version(&[5], &[5, 6]), 5);
+        assert_eq!(negotiate_version(&[], &[6]), 6);
+        assert_eq!(negotiate_version(&[4], &[5, 6]), 5);
     }
 
     #[test]

@@ -9,7 +9,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use denobridge_core::call::{LogLevel, LogSink, ProgressSink};
 use serde_json::{Map, Value};
 
-use crate::log_variable;
+use crate::log_env;
 
 /// The longest line that hosts parse, including the newline.
 const MAX_LINE_BYTES: usize = 64 << 10;
@@ -18,12 +18,12 @@ const MAX_LINE_BYTES: usize = 64 << 10;
 const MAX_MESSAGE_BYTES: usize = 24 << 10;
 
 /// Writes entries at or above the user's log level to stderr.
-pub(super) struct HostLog {
+pub(super) struct HostLogSink {
     /// Least severe level that is written; `None` writes nothing.
     least: Option<LogLevel>,
 }
 
-impl HostLog {
+impl HostLogSink {
     /// Takes the level from the environment: `TF_LOG_PROVIDER_<TYPE>` for this provider, else `TF_LOG_PROVIDER`, else
     /// `TF_LOG`, else `default`. The host filters again by its own settings.
     pub(super) fn from_environment(
@@ -31,7 +31,7 @@ impl HostLog {
         default: Option<LogLevel>,
         variable: impl Fn(&str) -> Option<String>,
     ) -> Self {
-        let own = log_variable::for_provider(provider_type);
+        let own = log_env::provider_log_var(provider_type);
         let set = [own.as_str(), "TF_LOG_PROVIDER", "TF_LOG"]
             .into_iter()
             .find_map(|name| variable(name).filter(|value| !value.is_empty()));
@@ -39,7 +39,7 @@ impl HostLog {
     }
 }
 
-impl LogSink for HostLog {
+impl LogSink for HostLogSink {
     fn enabled(&self, level: LogLevel) -> bool {
         self.least.is_some_and(|least| level >= least)
     }
@@ -54,9 +54,9 @@ impl LogSink for HostLog {
 }
 
 /// Logs progress for operations whose progress hosts do not display.
-pub(super) struct LoggedProgress(pub(super) Arc<dyn LogSink>);
+pub(super) struct ProgressLogger(pub(super) Arc<dyn LogSink>);
 
-impl ProgressSink for LoggedProgress {
+impl ProgressSink for ProgressLogger {
     fn progress(&self, message: &str) {
         self.0.log(LogLevel::Info, "progress", message, &[]);
     }
@@ -74,7 +74,7 @@ fn format_line(level: LogLevel, module: &str, message: &str, fields: &[(&str, &s
     object.insert("@level".to_owned(), Value::from(level));
     object.insert("@message".to_owned(), Value::from(truncate_message(message)));
     object.insert("@module".to_owned(), Value::from(module));
-    object.insert("@timestamp".to_owned(), Value::from(timestamp(now)));
+    object.insert("@timestamp".to_owned(), Value::from(format_timestamp(now)));
     let essential = object.clone();
     for (name, value) in fields {
         if !name.starts_with('@') {
@@ -98,7 +98,7 @@ fn truncate_message(message: &str) -> String {
 }
 
 /// UTC with microseconds, such as `2026-01-02T15:04:05.000000Z`.
-fn timestamp(now: SystemTime) -> String {
+fn format_timestamp(now: SystemTime) -> String {
     humantime::format_rfc3339_micros(now.max(UNIX_EPOCH)).to_string()
 }
 
@@ -108,8 +108,8 @@ mod tests {
 
     use super::*;
 
-    fn log_with(variables: &[(&str, &str)]) -> HostLog {
-        HostLog::from_environment("my-cloud", None, |name| {
+    fn log_with(variables: &[(&str, &str)]) -> HostLogSink {
+        HostLogSink::from_environment("my-cloud", None, |name| {
             variables.iter().find(|(known, _)| *known == name).map(|(_, value)| (*value).to_owned())
         })
     }
@@ -153,7 +153,7 @@ mod tests {
 
     #[test]
     fn timestamps_handle_leap_years() {
-        let date = |days: u64| timestamp(UNIX_EPOCH + Duration::from_secs(days * 86_400));
+        let date = |days: u64| format_timestamp(UNIX_EPOCH + Duration::from_secs(days * 86_400));
         assert_eq!(date(0), "1970-01-01T00:00:00.000000Z");
         assert_eq!(date(11_016), "2000-02-29T00:00:00.000000Z");
         assert_eq!(date(11_017), "2000-03-01T00:00:00.000000Z");

@@ -32,10 +32,10 @@ use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
 use tonic::transport::Server;
 
-use self::connection::OpenConnections;
-use self::log::HostLog;
-use self::provider6::{ProviderService, Reconfigure};
-use self::server::Services;
+use self::connection::ConnectionCounter;
+use self::log::HostLogSink;
+use self::provider6::{ProviderService, ReconfigurePolicy};
+use self::server::ServiceRouter;
 use self::socket::Listener;
 
 pub use self::debug::serve_debug;
@@ -123,7 +123,7 @@ impl ServeOptions {
     }
 
     /// The numbers of the protocol versions on offer.
-    fn versions(&self) -> Vec<u32> {
+    fn protocol_versions(&self) -> Vec<u32> {
         let offered: &[Protocol] =
             if self.protocols.is_empty() { &[Protocol::V5, Protocol::V6] } else { &self.protocols };
         offered.iter().map(|protocol| protocol.number()).collect()
@@ -229,11 +229,11 @@ fn direct_start_help(program: &str) -> String {
 pub async fn serve(provider: Arc<dyn Provider>, options: impl Into<ServeOptions>) -> Result<(), ServeError> {
     let options = options.into();
     let endpoint = PluginEndpoint::open().await?;
-    let version = handshake::negotiate(endpoint.host_versions(), &options.versions());
-    let log = Arc::new(HostLog::from_environment(options.provider_type(), None, env_var));
-    let service = Arc::new(ProviderService::new(provider, log, Reconfigure::Denied));
+    let version = handshake::negotiate_version(endpoint.host_versions(), &options.protocol_versions());
+    let log = Arc::new(HostLogSink::from_environment(options.provider_type(), None, env_var));
+    let service = Arc::new(ProviderService::new(provider, log, ReconfigurePolicy::Denied));
     let served = ServerConfig { protocol: version, statuses: options.statuses, farewell: options.farewell };
-    let services = Services::new(Arc::clone(&service), served, endpoint.shutdown_token().clone());
+    let services = ServiceRouter::new(Arc::clone(&service), served, endpoint.shutdown_token().clone());
     let result = endpoint.serve(version, services).await;
     service.shutdown().await;
     result
@@ -249,8 +249,8 @@ struct ServerConfig {
 /// Serves `provider` over an in-process connection for replay, in a task that ends with the connection. There is no
 /// logging or process management. Requires a Tokio runtime.
 pub(crate) fn serve_in_process(connection: DuplexStream, provider: Arc<dyn Provider>, protocol: u32) {
-    let service = ProviderService::new(provider, Arc::clone(Call::new().log_sink()), Reconfigure::Allowed);
-    let services = Services::new(
+    let service = ProviderService::new(provider, Arc::clone(Call::new().log_sink()), ReconfigurePolicy::Allowed);
+    let services = ServiceRouter::new(
         Arc::new(service),
         ServerConfig { protocol, statuses: None, farewell: None },
         CancellationToken::new(),
@@ -265,10 +265,10 @@ async fn run(
     listener: Listener,
     acceptor: Option<TlsAcceptor>,
     ending: CancellationToken,
-    connections: OpenConnections,
+    connections: ConnectionCounter,
 ) -> Result<(), ServeError> {
     let service = Arc::new(service);
-    let services = Services::new(Arc::clone(&service), served, ending.clone());
+    let services = ServiceRouter::new(Arc::clone(&service), served, ending.clone());
     let result = server::run(listener, acceptor, services, ending, connections).await;
     service.shutdown().await;
     result

@@ -25,11 +25,11 @@ pub(super) struct PluginServices {
     pub farewell: Option<ShutdownHook>,
 }
 
-type BoxResult<T> = BoxStream<'static, Result<T, Status>>;
+type ResponseStream<T> = BoxStream<'static, Result<T, Status>>;
 
 impl PluginServices {
     /// A stream that yields `first`, then stays open until shutdown.
-    fn stream_until_shutdown<T: Send + 'static>(&self, first: Option<T>) -> BoxResult<T> {
+    fn stream_until_shutdown<T: Send + 'static>(&self, first: Option<T>) -> ResponseStream<T> {
         let ending = self.ending.clone();
         let end = stream::once(async move { ending.cancelled_owned().await }).filter_map(|()| async { None });
         stream::iter(first.map(Ok)).chain(end).boxed()
@@ -62,7 +62,7 @@ impl health_server::Health for PluginServices {
         }))
     }
 
-    type WatchStream = BoxResult<HealthCheckResponse>;
+    type WatchStream = ResponseStream<HealthCheckResponse>;
 
     async fn watch(&self, request: Request<HealthCheckRequest>) -> Result<Response<Self::WatchStream>, Status> {
         let unknown = HealthCheckResponse { status: ServingStatus::ServiceUnknown.into() };
@@ -85,7 +85,7 @@ impl grpc_controller_server::GrpcController for PluginServices {
 
 #[async_trait]
 impl grpc_stdio_server::GrpcStdio for PluginServices {
-    type StreamStdioStream = BoxResult<StdioData>;
+    type StreamStdioStream = ResponseStream<StdioData>;
 
     /// Nothing is ever sent: logs go to standard error, which the host reads anyway.
     async fn stream_stdio(&self, _: Request<()>) -> Result<Response<Self::StreamStdioStream>, Status> {

@@ -20,7 +20,7 @@ impl Provider for ProviderService {
         &self,
         _: Request<pb6::get_provider_schema::Request>,
     ) -> Result<Response<pb::get_provider_schema::Response>, Status> {
-        Ok(Response::new(self.protocol_5_schema().await))
+        Ok(Response::new(self.schema_v5().await))
     }
 
     async fn prepare_provider_config(

@@ -18,7 +18,7 @@ use tonic::{Code, Status};
 
 use denobridge_core::limits::MAX_MESSAGE_BYTES;
 
-use super::connection::{Connection, OpenConnections};
+use super::connection::{Connection, ConnectionCounter};
 use super::plugin_services::PluginServices;
 use super::provider6::ProviderService;
 use super::shutdown::DRAIN_TIMEOUT;
@@ -38,7 +38,7 @@ const ACCEPT_BACKLOG: usize = 16;
 
 /// All services behind one port.
 #[derive(Clone)]
-pub(super) struct Services {
+pub(super) struct ServiceRouter {
     /// The negotiated protocol version.
     protocol: u32,
     /// Injected gRPC errors.
@@ -51,7 +51,7 @@ pub(super) struct Services {
     broker: GrpcBrokerServer<PluginServices>,
 }
 
-impl Services {
+impl ServiceRouter {
     /// Combines one version of the provider service with go-plugin's auxiliary services.
     pub(super) fn new(provider: Arc<ProviderService>, served: ServerConfig, ending: CancellationToken) -> Self {
         let companions = PluginServices { ending, farewell: served.farewell };
@@ -79,7 +79,7 @@ impl Services {
     }
 }
 
-impl Service<http::Request<Body>> for Services {
+impl Service<http::Request<Body>> for ServiceRouter {
     type Response = http::Response<Body>;
     type Error = Infallible;
     type Future = BoxFuture<'static, Result<Self::Response, Infallible>>;
@@ -118,14 +118,14 @@ pub(super) async fn run<S>(
     acceptor: Option<TlsAcceptor>,
     services: S,
     ending: CancellationToken,
-    connections: OpenConnections,
+    connections: ConnectionCounter,
 ) -> Result<(), ServeError>
 where
     S: Service<http::Request<Body>, Response = http::Response<Body>, Error = Infallible> + Clone + Send + 'static,
     S::Future: Send,
 {
     let (queue, accepted) = mpsc::channel(ACCEPT_BACKLOG);
-    let accepting = accept_until(listener, acceptor, queue, ending.clone(), connections);
+    let accepting = accept_loop(listener, acceptor, queue, ending.clone(), connections);
     let serving = Server::builder().serve_with_incoming_shutdown(
         services,
         ReceiverStream::new(accepted),
@@ -145,12 +145,12 @@ where
 }
 
 /// Sends accepted connections to `queue`. TLS handshakes run concurrently so that none blocks another.
-async fn accept_until(
+async fn accept_loop(
     listener: Listener,
     acceptor: Option<TlsAcceptor>,
     queue: mpsc::Sender<Result<Connection, Infallible>>,
     ending: CancellationToken,
-    connections: OpenConnections,
+    connections: ConnectionCounter,
 ) {
     loop {
         let accepted = tokio::select! {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use denobridge_process::signals::Signals;
 use tokio_util::sync::CancellationToken;
 
-use super::connection::OpenConnections;
+use super::connection::ConnectionCounter;
 
 /// How often to check that the host is still running.
 #[cfg(unix)]
@@ -47,7 +47,7 @@ pub(super) fn cancel_on_termination(ending: CancellationToken) {
 
 /// Cancels `ending` when the host dies: the parent process has changed and no connection is open. Both conditions are
 /// needed, because a wrapper can start the plugin and exit.
-pub(super) fn cancel_on_host_exit(ending: CancellationToken, connections: OpenConnections) {
+pub(super) fn cancel_on_host_exit(ending: CancellationToken, connections: ConnectionCounter) {
     #[cfg(unix)]
     tokio::spawn(async move {
         let host = rustix::process::getppid();

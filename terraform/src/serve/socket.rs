@@ -33,7 +33,7 @@ impl Address {
     }
 
     /// The address itself.
-    pub(super) fn text(&self) -> String {
+    pub(super) fn to_handshake_string(&self) -> String {
         match self {
             Self::Unix(path) => path.display().to_string(),
             Self::Tcp(address) => address.to_string(),
@@ -43,14 +43,14 @@ impl Address {
 
 /// An open listener. Dropping it removes the socket from the file system.
 pub(super) struct Listener {
-    kind: Kind,
+    kind: ListenerKind,
     address: Address,
     /// The private directory of the socket, removed with everything in it.
     #[cfg(unix)]
     _directory: Option<tempfile::TempDir>,
 }
 
-enum Kind {
+enum ListenerKind {
     #[cfg(unix)]
     Unix(tokio::net::UnixListener),
     Tcp(TcpListener),
@@ -77,7 +77,7 @@ impl Listener {
         };
         let address = Address::Tcp(listener.local_addr().map_err(failed)?);
         Ok(Self {
-            kind: Kind::Tcp(listener),
+            kind: ListenerKind::Tcp(listener),
             address,
             #[cfg(unix)]
             _directory: None,
@@ -93,8 +93,8 @@ impl Listener {
     pub(super) async fn accept(&self) -> std::io::Result<Connection> {
         match &self.kind {
             #[cfg(unix)]
-            Kind::Unix(listener) => Ok(Connection::new(listener.accept().await?.0)),
-            Kind::Tcp(listener) => {
+            ListenerKind::Unix(listener) => Ok(Connection::new(listener.accept().await?.0)),
+            ListenerKind::Tcp(listener) => {
                 let (stream, _) = listener.accept().await?;
                 stream.set_nodelay(true)?;
                 Ok(Connection::new(stream))
@@ -130,7 +130,7 @@ mod unix {
     use tempfile::TempDir;
     use tokio::net::UnixListener;
 
-    use super::{Address, Kind, Listener, MAX_SOCKET_PATH_BYTES};
+    use super::{Address, Listener, ListenerKind, MAX_SOCKET_PATH_BYTES};
     use crate::serve::ServeError;
     use crate::serve::environment::HostEnvironment;
 
@@ -170,7 +170,7 @@ mod unix {
             None => set_permissions(&path, Permissions::from_mode(0o600)).map_err(failed)?,
             Some(group) => grant_group_access(&directory, &path, group)?,
         }
-        Ok(Listener { kind: Kind::Unix(listener), address: Address::Unix(path), _directory: Some(directory) })
+        Ok(Listener { kind: ListenerKind::Unix(listener), address: Address::Unix(path), _directory: Some(directory) })
     }
 
     fn grant_group_access(directory: &TempDir, socket: &Path, group: &str) -> Result<(), ServeError> {
@@ -220,7 +220,7 @@ mod unix {
         }
 
         #[tokio::test]
-        async fn skips_overlong_socket_directory() {
+        async fn skips_overlong_socket_dir() {
             let place = tempfile::tempdir().unwrap();
             let long = place.path().join("x".repeat(100));
             std::fs::create_dir(&long).unwrap();

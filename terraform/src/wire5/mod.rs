@@ -5,7 +5,7 @@ mod schema;
 mod widen;
 
 pub(crate) use schema::provider_schema;
-pub(crate) use widen::{provider_schema as widened_schema, schema as widened_type};
+pub(crate) use widen::{provider_schema as widened_schema, widen_schema as widened_type};
 
 use crate::proto::{tfplugin5 as pb, tfplugin6 as pb6};
 

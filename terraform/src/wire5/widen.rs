@@ -6,14 +6,14 @@ use crate::proto::{tfplugin5 as pb, tfplugin6 as pb6};
 
 /// The whole schema.
 pub(crate) fn provider_schema(offered: pb::get_provider_schema::Response) -> pb6::get_provider_schema::Response {
-    let action = |action: pb::ActionSchema| pb6::ActionSchema { schema: action.schema.map(schema) };
+    let action = |action: pb::ActionSchema| pb6::ActionSchema { schema: action.schema.map(widen_schema) };
     pb6::get_provider_schema::Response {
-        provider: offered.provider.map(schema),
-        provider_meta: offered.provider_meta.map(schema),
-        resource_schemas: schemas(offered.resource_schemas),
-        data_source_schemas: schemas(offered.data_source_schemas),
-        ephemeral_resource_schemas: schemas(offered.ephemeral_resource_schemas),
-        list_resource_schemas: schemas(offered.list_resource_schemas),
+        provider: offered.provider.map(widen_schema),
+        provider_meta: offered.provider_meta.map(widen_schema),
+        resource_schemas: widen_schemas(offered.resource_schemas),
+        data_source_schemas: widen_schemas(offered.data_source_schemas),
+        ephemeral_resource_schemas: widen_schemas(offered.ephemeral_resource_schemas),
+        list_resource_schemas: widen_schemas(offered.list_resource_schemas),
         state_store_schemas: BTreeMap::new(),
         action_schemas: offered.action_schemas.into_iter().map(|(name, found)| (name, action(found))).collect(),
         functions: offered.functions,
@@ -22,20 +22,20 @@ pub(crate) fn provider_schema(offered: pb::get_provider_schema::Response) -> pb6
     }
 }
 
-fn schemas(schemas: BTreeMap<String, pb::Schema>) -> BTreeMap<String, pb6::Schema> {
-    schemas.into_iter().map(|(name, found)| (name, schema(found))).collect()
+fn widen_schemas(schemas: BTreeMap<String, pb::Schema>) -> BTreeMap<String, pb6::Schema> {
+    schemas.into_iter().map(|(name, found)| (name, widen_schema(found))).collect()
 }
 
 /// The schema of one type. Strings are moved, not copied.
-pub(crate) fn schema(schema: pb::Schema) -> pb6::Schema {
-    pb6::Schema { version: schema.version, block: schema.block.map(block) }
+pub(crate) fn widen_schema(schema: pb::Schema) -> pb6::Schema {
+    pb6::Schema { version: schema.version, block: schema.block.map(widen_block) }
 }
 
-fn block(block: pb::schema::Block) -> pb6::schema::Block {
+fn widen_block(block: pb::schema::Block) -> pb6::schema::Block {
     pb6::schema::Block {
         version: block.version,
-        attributes: block.attributes.into_iter().map(attribute).collect(),
-        block_types: block.block_types.into_iter().map(nested_block).collect(),
+        attributes: block.attributes.into_iter().map(widen_attribute).collect(),
+        block_types: block.block_types.into_iter().map(widen_nested_block).collect(),
         description: block.description,
         description_kind: block.description_kind,
         deprecated: block.deprecated,
@@ -44,10 +44,10 @@ fn block(block: pb::schema::Block) -> pb6::schema::Block {
     }
 }
 
-fn nested_block(nested: pb::schema::NestedBlock) -> pb6::schema::NestedBlock {
+fn widen_nested_block(nested: pb::schema::NestedBlock) -> pb6::schema::NestedBlock {
     pb6::schema::NestedBlock {
         type_name: nested.type_name,
-        block: nested.block.map(block),
+        block: nested.block.map(widen_block),
         // The numbers are the same in both protocols.
         nesting: nested.nesting,
         min_items: nested.min_items,
@@ -55,7 +55,7 @@ fn nested_block(nested: pb::schema::NestedBlock) -> pb6::schema::NestedBlock {
     }
 }
 
-fn attribute(attribute: pb::schema::Attribute) -> pb6::schema::Attribute {
+fn widen_attribute(attribute: pb::schema::Attribute) -> pb6::schema::Attribute {
     pb6::schema::Attribute {
         name: attribute.name,
         r#type: attribute.r#type,

@@ -6,7 +6,7 @@ use denobridge_core::provider::{
 };
 
 use super::value::from_wire;
-use super::{client_capabilities, deferred, diagnostics};
+use super::{decode_capabilities, diagnostics, encode_deferred};
 use crate::proto::tfplugin6 as pb;
 use pb::invoke_action::event::{Completed, Progress, Type};
 
@@ -21,14 +21,14 @@ impl From<pb::plan_action::Request> for PlanActionRequest {
         Self {
             type_name: request.action_type.into(),
             config: from_wire(request.config),
-            client_capabilities: client_capabilities(request.client_capabilities),
+            client_capabilities: decode_capabilities(request.client_capabilities),
         }
     }
 }
 
 impl From<PlanActionResponse> for pb::plan_action::Response {
     fn from(response: PlanActionResponse) -> Self {
-        Self { diagnostics: diagnostics(response.diagnostics), deferred: deferred(response.deferred) }
+        Self { diagnostics: diagnostics(response.diagnostics), deferred: encode_deferred(response.deferred) }
     }
 }
 
@@ -37,7 +37,7 @@ impl From<pb::invoke_action::Request> for InvokeActionRequest {
         Self {
             type_name: request.action_type.into(),
             config: from_wire(request.config),
-            client_capabilities: client_capabilities(request.client_capabilities),
+            client_capabilities: decode_capabilities(request.client_capabilities),
         }
     }
 }

@@ -10,7 +10,7 @@ use parking_lot::RwLock;
 
 /// The types of one component's values.
 #[derive(Debug)]
-pub(crate) struct Component {
+pub(crate) struct ComponentTypes {
     /// Configuration and state.
     pub ty: Type,
     /// Identity, where a resource has one.
@@ -18,22 +18,22 @@ pub(crate) struct Component {
 }
 
 /// The component kind and type name in a request.
-type Key = (ComponentKind, Arc<str>);
+type ComponentKey = (ComponentKind, Arc<str>);
 
 /// Caches component types by name, because deriving a type visits every attribute.
 #[derive(Default)]
-pub(crate) struct Components {
-    known: RwLock<HashMap<Key, Arc<Component>>>,
+pub(crate) struct ComponentCache {
+    known: RwLock<HashMap<ComponentKey, Arc<ComponentTypes>>>,
 }
 
-impl Components {
+impl ComponentCache {
     /// The component of that name; `None` when the provider does not offer it.
     pub(crate) fn find(
         &self,
         offered: &ProviderSchema,
         kind: ComponentKind,
         type_name: &str,
-    ) -> Option<Arc<Component>> {
+    ) -> Option<Arc<ComponentTypes>> {
         let schema = offered.of_kind(kind).get(type_name)?;
         Some(self.get_or_derive(kind, type_name, schema, offered.identities.get(type_name)))
     }
@@ -45,13 +45,13 @@ impl Components {
         type_name: &str,
         schema: &Schema,
         identity: Option<&IdentitySchema>,
-    ) -> Arc<Component> {
+    ) -> Arc<ComponentTypes> {
         let key = (kind, Arc::from(type_name));
         if let Some(known) = self.known.read().get(&key) {
             return Arc::clone(known);
         }
         let identity = identity.filter(|_| kind == ComponentKind::Resource).map(IdentitySchema::implied_type);
-        let component = Arc::new(Component { ty: schema.implied_type(), identity });
+        let component = Arc::new(ComponentTypes { ty: schema.implied_type(), identity });
         self.known.write().insert(key, Arc::clone(&component));
         component
     }

@@ -7,7 +7,7 @@ use denobridge_core::provider::{
 };
 
 use super::value::{from_wire, to_wire};
-use super::{Component, client_capabilities, deferred, diagnostics};
+use super::{ComponentTypes, decode_capabilities, diagnostics, encode_deferred};
 use crate::proto::tfplugin6 as pb;
 
 impl From<pb::validate_ephemeral_resource_config::Request> for ValidateEphemeralResourceConfigRequest {
@@ -21,7 +21,7 @@ impl From<pb::open_ephemeral_resource::Request> for OpenEphemeralResourceRequest
         Self {
             type_name: request.type_name.into(),
             config: from_wire(request.config),
-            client_capabilities: client_capabilities(request.client_capabilities),
+            client_capabilities: decode_capabilities(request.client_capabilities),
         }
     }
 }
@@ -29,7 +29,7 @@ impl From<pb::open_ephemeral_resource::Request> for OpenEphemeralResourceRequest
 /// The opened resource.
 pub(crate) fn open_ephemeral_resource(
     mut response: OpenEphemeralResourceResponse,
-    component: &Component,
+    component: &ComponentTypes,
 ) -> pb::open_ephemeral_resource::Response {
     let result = to_wire(&response.result, &component.ty, "ephemeral result", &mut response.diagnostics);
     pb::open_ephemeral_resource::Response {
@@ -37,7 +37,7 @@ pub(crate) fn open_ephemeral_resource(
         renew_at: response.renew_at.map(Into::into),
         result,
         private: non_empty(response.private),
-        deferred: deferred(response.deferred),
+        deferred: encode_deferred(response.deferred),
     }
 }
 
@@ -50,7 +50,7 @@ impl From<pb::renew_ephemeral_resource::Request> for RenewEphemeralResourceReque
 /// Encodes a renewal response.
 pub(crate) fn renew_ephemeral_resource(
     response: RenewEphemeralResourceResponse,
-    _: &Component,
+    _: &ComponentTypes,
 ) -> pb::renew_ephemeral_resource::Response {
     pb::renew_ephemeral_resource::Response {
         diagnostics: diagnostics(response.diagnostics),

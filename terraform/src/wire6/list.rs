@@ -3,7 +3,7 @@
 use denobridge_core::provider::{ListResourceEvent, ListResourceRequest, ValidateListResourceConfigRequest};
 
 use super::value::{from_wire, identity_to_wire, to_wire};
-use super::{Component, diagnostics};
+use super::{ComponentTypes, diagnostics};
 use crate::proto::tfplugin6 as pb;
 
 impl From<pb::validate_list_resource_config::Request> for ValidateListResourceConfigRequest {
@@ -29,7 +29,7 @@ impl From<pb::list_resource::Request> for ListResourceRequest {
 }
 
 /// Encodes one list result, using the types of the managed `resource` with the same name.
-pub(crate) fn list_resource_event(mut event: ListResourceEvent, resource: &Component) -> pb::list_resource::Event {
+pub(crate) fn encode_list_event(mut event: ListResourceEvent, resource: &ComponentTypes) -> pb::list_resource::Event {
     let messages = &mut event.diagnostics;
     let identity = identity_to_wire(Some(&event.identity), resource.identity.as_ref(), messages);
     let object = event.resource_object.as_ref();

@@ -16,25 +16,25 @@ mod state_store;
 mod value;
 
 pub(crate) use action::{completed_event, invoke_action_event};
-pub(crate) use component::{Component, ComponentKind, Components};
+pub(crate) use component::{ComponentCache, ComponentKind, ComponentTypes};
 pub(crate) use data_source::read_data_source;
 pub(crate) use diagnostics::to_wire as diagnostics;
 pub(crate) use ephemeral::{open_ephemeral_resource, renew_ephemeral_resource};
 pub(crate) use function::call_function;
-pub(crate) use list::list_resource_event;
+pub(crate) use list::encode_list_event;
 pub(crate) use provider::{get_metadata, metadata_from_schema};
 pub(crate) use resource::{
     apply_resource_change, generate_resource_config, import_resource_state, move_resource_state, plan_resource_change,
     read_resource, upgrade_resource_identity, upgrade_resource_state,
 };
-pub(crate) use schema::{functions, identity_schemas, provider_schema};
-pub(crate) use state_store::{incoming_chunks, read_state_chunk};
+pub(crate) use schema::{encode_functions, encode_identity_schemas, encode_provider_schema};
+pub(crate) use state_store::{decode_state_chunks, encode_state_chunk};
 
 use denobridge_core::provider::{ClientCapabilities, Deferred, RawState, ServerCapabilities};
 
 use crate::proto::tfplugin6 as pb;
 
-fn client_capabilities(capabilities: Option<pb::ClientCapabilities>) -> ClientCapabilities {
+fn decode_capabilities(capabilities: Option<pb::ClientCapabilities>) -> ClientCapabilities {
     let capabilities = capabilities.unwrap_or_default();
     ClientCapabilities {
         deferral_allowed: capabilities.deferral_allowed,
@@ -44,7 +44,7 @@ fn client_capabilities(capabilities: Option<pb::ClientCapabilities>) -> ClientCa
     }
 }
 
-fn server_capabilities(capabilities: ServerCapabilities) -> pb::ServerCapabilities {
+fn encode_capabilities(capabilities: ServerCapabilities) -> pb::ServerCapabilities {
     pb::ServerCapabilities {
         plan_destroy: capabilities.plan_destroy,
         get_provider_schema_optional: capabilities.get_provider_schema_optional,
@@ -53,7 +53,7 @@ fn server_capabilities(capabilities: ServerCapabilities) -> pb::ServerCapabiliti
     }
 }
 
-fn deferred(deferred: Option<Deferred>) -> Option<pb::Deferred> {
+fn encode_deferred(deferred: Option<Deferred>) -> Option<pb::Deferred> {
     use pb::deferred::Reason;
     let reason = match deferred? {
         Deferred::Unknown => Reason::Unknown,
@@ -64,7 +64,7 @@ fn deferred(deferred: Option<Deferred>) -> Option<pb::Deferred> {
     Some(pb::Deferred { reason: reason.into() })
 }
 
-fn raw_state(state: Option<pb::RawState>) -> RawState {
+fn decode_raw_state(state: Option<pb::RawState>) -> RawState {
     let state = state.unwrap_or_default();
     RawState { json: state.json, flatmap: state.flatmap }
 }

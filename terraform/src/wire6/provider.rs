@@ -8,25 +8,25 @@ use denobridge_core::provider::{
 };
 
 use super::value::from_wire;
-use super::{client_capabilities, diagnostics, server_capabilities};
+use super::{decode_capabilities, diagnostics, encode_capabilities};
 use crate::proto::tfplugin6 as pb;
 
 /// Derives component names and capabilities from the schema.
 pub(crate) fn metadata_from_schema(response: &GetProviderSchemaResponse) -> GetMetadataResponse {
-    fn names<T>(components: &BTreeMap<Arc<str>, T>) -> Vec<Arc<str>> {
+    fn collect_names<T>(components: &BTreeMap<Arc<str>, T>) -> Vec<Arc<str>> {
         components.keys().cloned().collect()
     }
     let schema = &response.schema;
     GetMetadataResponse {
         server_capabilities: response.server_capabilities,
         diagnostics: response.diagnostics.clone(),
-        resources: names(&schema.resources),
-        data_sources: names(&schema.data_sources),
-        functions: names(&schema.functions),
-        ephemeral_resources: names(&schema.ephemeral_resources),
-        list_resources: names(&schema.list_resources),
-        state_stores: names(&schema.state_stores),
-        actions: names(&schema.actions),
+        resources: collect_names(&schema.resources),
+        data_sources: collect_names(&schema.data_sources),
+        functions: collect_names(&schema.functions),
+        ephemeral_resources: collect_names(&schema.ephemeral_resources),
+        list_resources: collect_names(&schema.list_resources),
+        state_stores: collect_names(&schema.state_stores),
+        actions: collect_names(&schema.actions),
     }
 }
 
@@ -37,7 +37,7 @@ pub(crate) fn get_metadata(response: GetMetadataResponse) -> pb::get_metadata::R
         names.iter().map(|name| entry(name.to_string())).collect()
     }
     message::Response {
-        server_capabilities: Some(server_capabilities(response.server_capabilities)),
+        server_capabilities: Some(encode_capabilities(response.server_capabilities)),
         diagnostics: diagnostics(response.diagnostics),
         data_sources: map_names(&response.data_sources, |type_name| message::DataSourceMetadata { type_name }),
         resources: map_names(&response.resources, |type_name| message::ResourceMetadata { type_name }),
@@ -62,7 +62,7 @@ impl From<pb::configure_provider::Request> for ConfigureProviderRequest {
         Self {
             terraform_version: request.terraform_version,
             config: from_wire(request.config),
-            client_capabilities: client_capabilities(request.client_capabilities),
+            client_capabilities: decode_capabilities(request.client_capabilities),
         }
     }
 }

@@ -11,7 +11,7 @@ use denobridge_core::{Diagnostic, Diagnostics};
 
 use super::diagnostics::encode_path;
 use super::value::{from_wire, identity_from_wire, identity_to_wire, to_wire};
-use super::{Component, client_capabilities, deferred, diagnostics, raw_state};
+use super::{ComponentTypes, decode_capabilities, decode_raw_state, diagnostics, encode_deferred};
 use crate::proto::tfplugin6 as pb;
 
 impl From<pb::validate_resource_config::Request> for ValidateResourceConfigRequest {
@@ -19,21 +19,25 @@ impl From<pb::validate_resource_config::Request> for ValidateResourceConfigReque
         Self {
             type_name: request.type_name.into(),
             config: from_wire(request.config),
-            client_capabilities: client_capabilities(request.client_capabilities),
+            client_capabilities: decode_capabilities(request.client_capabilities),
         }
     }
 }
 
 impl From<pb::upgrade_resource_state::Request> for UpgradeResourceStateRequest {
     fn from(request: pb::upgrade_resource_state::Request) -> Self {
-        Self { type_name: request.type_name.into(), version: request.version, raw_state: raw_state(request.raw_state) }
+        Self {
+            type_name: request.type_name.into(),
+            version: request.version,
+            raw_state: decode_raw_state(request.raw_state),
+        }
     }
 }
 
 /// Encodes the upgraded state.
 pub(crate) fn upgrade_resource_state(
     mut response: UpgradeResourceStateResponse,
-    component: &Component,
+    component: &ComponentTypes,
 ) -> pb::upgrade_resource_state::Response {
     let state = to_wire(&response.upgraded_state, &component.ty, "upgraded state", &mut response.diagnostics);
     pb::upgrade_resource_state::Response { upgraded_state: state, diagnostics: diagnostics(response.diagnostics) }
@@ -44,7 +48,7 @@ impl From<pb::upgrade_resource_identity::Request> for UpgradeResourceIdentityReq
         Self {
             type_name: request.type_name.into(),
             version: request.version,
-            raw_identity: raw_state(request.raw_identity),
+            raw_identity: decode_raw_state(request.raw_identity),
         }
     }
 }
@@ -52,7 +56,7 @@ impl From<pb::upgrade_resource_identity::Request> for UpgradeResourceIdentityReq
 /// Encodes the upgraded identity.
 pub(crate) fn upgrade_resource_identity(
     mut response: UpgradeResourceIdentityResponse,
-    component: &Component,
+    component: &ComponentTypes,
 ) -> pb::upgrade_resource_identity::Response {
     let identity = Some(&response.upgraded_identity);
     let upgraded_identity = identity_to_wire(identity, component.identity.as_ref(), &mut response.diagnostics);
@@ -66,14 +70,17 @@ impl From<pb::read_resource::Request> for ReadResourceRequest {
             current_state: from_wire(request.current_state),
             private: request.private,
             provider_meta: from_wire(request.provider_meta),
-            client_capabilities: client_capabilities(request.client_capabilities),
+            client_capabilities: decode_capabilities(request.client_capabilities),
             current_identity: identity_from_wire(request.current_identity),
         }
     }
 }
 
 /// Encodes the refreshed state.
-pub(crate) fn read_resource(mut response: ReadResourceResponse, component: &Component) -> pb::read_resource::Response {
+pub(crate) fn read_resource(
+    mut response: ReadResourceResponse,
+    component: &ComponentTypes,
+) -> pb::read_resource::Response {
     let messages = &mut response.diagnostics;
     let new_state = to_wire(&response.new_state, &component.ty, "refreshed state", messages);
     let new_identity = identity_to_wire(response.new_identity.as_ref(), component.identity.as_ref(), messages);
@@ -81,7 +88,7 @@ pub(crate) fn read_resource(mut response: ReadResourceResponse, component: &Comp
         new_state,
         diagnostics: diagnostics(response.diagnostics),
         private: response.private,
-        deferred: deferred(response.deferred),
+        deferred: encode_deferred(response.deferred),
         new_identity,
     }
 }
@@ -95,7 +102,7 @@ impl From<pb::plan_resource_change::Request> for PlanResourceChangeRequest {
             config: from_wire(request.config),
             prior_private: request.prior_private,
             provider_meta: from_wire(request.provider_meta),
-            client_capabilities: client_capabilities(request.client_capabilities),
+            client_capabilities: decode_capabilities(request.client_capabilities),
             prior_identity: identity_from_wire(request.prior_identity),
             planned_private: request.planned_private,
         }
@@ -105,7 +112,7 @@ impl From<pb::plan_resource_change::Request> for PlanResourceChangeRequest {
 /// Encodes the plan.
 pub(crate) fn plan_resource_change(
     mut response: PlanResourceChangeResponse,
-    component: &Component,
+    component: &ComponentTypes,
 ) -> pb::plan_resource_change::Response {
     let messages = &mut response.diagnostics;
     let planned_state = to_wire(&response.planned_state, &component.ty, "planned state", messages);
@@ -116,7 +123,7 @@ pub(crate) fn plan_resource_change(
         planned_private: response.planned_private,
         diagnostics: diagnostics(response.diagnostics),
         legacy_type_system: response.legacy_type_system,
-        deferred: deferred(response.deferred),
+        deferred: encode_deferred(response.deferred),
         planned_identity,
     }
 }
@@ -138,7 +145,7 @@ impl From<pb::apply_resource_change::Request> for ApplyResourceChangeRequest {
 /// Encodes the result of an apply.
 pub(crate) fn apply_resource_change(
     mut response: ApplyResourceChangeResponse,
-    component: &Component,
+    component: &ComponentTypes,
 ) -> pb::apply_resource_change::Response {
     let messages = &mut response.diagnostics;
     let new_state = to_wire(&response.new_state, &component.ty, "state after apply", messages);
@@ -157,7 +164,7 @@ impl From<pb::import_resource_state::Request> for ImportResourceStateRequest {
         Self {
             type_name: request.type_name.into(),
             id: request.id,
-            client_capabilities: client_capabilities(request.client_capabilities),
+            client_capabilities: decode_capabilities(request.client_capabilities),
             identity: identity_from_wire(request.identity),
         }
     }
@@ -167,13 +174,13 @@ impl From<pb::import_resource_state::Request> for ImportResourceStateRequest {
 /// Objects of unknown types are omitted with an error.
 pub(crate) fn import_resource_state(
     mut response: ImportResourceStateResponse,
-    component: impl Fn(&str) -> Option<std::sync::Arc<Component>>,
+    component: impl Fn(&str) -> Option<std::sync::Arc<ComponentTypes>>,
 ) -> pb::import_resource_state::Response {
     let mut imported_resources = Vec::with_capacity(response.imported_resources.len());
     for imported in response.imported_resources {
         match component(&imported.type_name) {
             Some(component) => {
-                imported_resources.extend(imported_resource(imported, &component, &mut response.diagnostics));
+                imported_resources.extend(encode_imported_resource(imported, &component, &mut response.diagnostics));
             }
             None => response.diagnostics.push(Diagnostic::error(
                 "Provider imported an unknown resource type",
@@ -188,13 +195,13 @@ pub(crate) fn import_resource_state(
     pb::import_resource_state::Response {
         imported_resources,
         diagnostics: diagnostics(response.diagnostics),
-        deferred: deferred(response.deferred),
+        deferred: encode_deferred(response.deferred),
     }
 }
 
-fn imported_resource(
+fn encode_imported_resource(
     imported: ImportedResource,
-    component: &Component,
+    component: &ComponentTypes,
     messages: &mut Diagnostics,
 ) -> Option<pb::import_resource_state::ImportedResource> {
     let state = to_wire(&imported.state, &component.ty, "imported state", messages)?;
@@ -215,7 +222,7 @@ impl From<pb::generate_resource_config::Request> for GenerateResourceConfigReque
 /// Configuration for an existing object.
 pub(crate) fn generate_resource_config(
     mut response: GenerateResourceConfigResponse,
-    component: &Component,
+    component: &ComponentTypes,
 ) -> pb::generate_resource_config::Response {
     let config = to_wire(&response.config, &component.ty, "generated configuration", &mut response.diagnostics);
     pb::generate_resource_config::Response { config, diagnostics: diagnostics(response.diagnostics) }
@@ -227,10 +234,10 @@ impl From<pb::move_resource_state::Request> for MoveResourceStateRequest {
             source_provider_address: request.source_provider_address,
             source_type_name: request.source_type_name,
             source_schema_version: request.source_schema_version,
-            source_state: raw_state(request.source_state),
+            source_state: decode_raw_state(request.source_state),
             target_type_name: request.target_type_name.into(),
             source_private: request.source_private,
-            source_identity: raw_state(request.source_identity),
+            source_identity: decode_raw_state(request.source_identity),
             source_identity_schema_version: request.source_identity_schema_version,
         }
     }
@@ -239,7 +246,7 @@ impl From<pb::move_resource_state::Request> for MoveResourceStateRequest {
 /// The state under its new type.
 pub(crate) fn move_resource_state(
     mut response: MoveResourceStateResponse,
-    component: &Component,
+    component: &ComponentTypes,
 ) -> pb::move_resource_state::Response {
     let messages = &mut response.diagnostics;
     let target_state = to_wire(&response.target_state, &component.ty, "moved state", messages);

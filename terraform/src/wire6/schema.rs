@@ -10,33 +10,33 @@ use denobridge_core::schema::{
     IdentitySchema, NestedBlock, NestedObject, Nesting, Schema,
 };
 
-use super::{diagnostics, server_capabilities};
+use super::{diagnostics, encode_capabilities};
 use crate::proto::tfplugin6 as pb;
 
 /// The whole schema.
-pub(crate) fn provider_schema(response: &GetProviderSchemaResponse) -> pb::get_provider_schema::Response {
+pub(crate) fn encode_provider_schema(response: &GetProviderSchemaResponse) -> pb::get_provider_schema::Response {
     let offered = &response.schema;
     let actions = offered
         .actions
         .iter()
-        .map(|(name, action)| (name.to_string(), pb::ActionSchema { schema: Some(schema(action)) }));
+        .map(|(name, action)| (name.to_string(), pb::ActionSchema { schema: Some(encode_schema(action)) }));
     pb::get_provider_schema::Response {
-        provider: Some(schema(&offered.provider)),
-        provider_meta: offered.provider_meta.as_ref().map(schema),
-        resource_schemas: schemas(&offered.resources),
-        data_source_schemas: schemas(&offered.data_sources),
-        ephemeral_resource_schemas: schemas(&offered.ephemeral_resources),
-        list_resource_schemas: schemas(&offered.list_resources),
-        state_store_schemas: schemas(&offered.state_stores),
+        provider: Some(encode_schema(&offered.provider)),
+        provider_meta: offered.provider_meta.as_ref().map(encode_schema),
+        resource_schemas: encode_schemas(&offered.resources),
+        data_source_schemas: encode_schemas(&offered.data_sources),
+        ephemeral_resource_schemas: encode_schemas(&offered.ephemeral_resources),
+        list_resource_schemas: encode_schemas(&offered.list_resources),
+        state_store_schemas: encode_schemas(&offered.state_stores),
         action_schemas: actions.collect(),
-        functions: functions(&offered.functions),
-        server_capabilities: Some(server_capabilities(response.server_capabilities)),
+        functions: encode_functions(&offered.functions),
+        server_capabilities: Some(encode_capabilities(response.server_capabilities)),
         diagnostics: diagnostics(response.diagnostics.clone()),
     }
 }
 
 /// The identities of all resources that have one.
-pub(crate) fn identity_schemas(
+pub(crate) fn encode_identity_schemas(
     identities: &BTreeMap<Arc<str>, IdentitySchema>,
 ) -> BTreeMap<String, pb::ResourceIdentitySchema> {
     use pb::resource_identity_schema::IdentityAttribute;
@@ -46,7 +46,7 @@ pub(crate) fn identity_schemas(
             .iter()
             .map(|attribute| IdentityAttribute {
                 name: attribute.name.to_string(),
-                r#type: type_bytes(&attribute.ty),
+                r#type: encode_type(&attribute.ty),
                 required_for_import: attribute.required_for_import,
                 optional_for_import: attribute.optional_for_import,
                 description: attribute.description.clone(),
@@ -64,56 +64,56 @@ pub(crate) fn identity_schemas(
 }
 
 /// The signatures of all functions.
-pub(crate) fn functions(functions: &BTreeMap<Arc<str>, FunctionSignature>) -> BTreeMap<String, pb::Function> {
-    functions.iter().map(|(name, signature)| (name.to_string(), function(signature))).collect()
+pub(crate) fn encode_functions(functions: &BTreeMap<Arc<str>, FunctionSignature>) -> BTreeMap<String, pb::Function> {
+    functions.iter().map(|(name, signature)| (name.to_string(), encode_function(signature))).collect()
 }
 
-fn function(signature: &FunctionSignature) -> pb::Function {
+fn encode_function(signature: &FunctionSignature) -> pb::Function {
     pb::Function {
-        parameters: signature.parameters.iter().map(parameter).collect(),
-        variadic_parameter: signature.variadic.as_ref().map(parameter),
-        r#return: Some(pb::function::Return { r#type: type_bytes(&signature.returns) }),
+        parameters: signature.parameters.iter().map(encode_parameter).collect(),
+        variadic_parameter: signature.variadic.as_ref().map(encode_parameter),
+        r#return: Some(pb::function::Return { r#type: encode_type(&signature.returns) }),
         summary: signature.summary.clone(),
         description: signature.description.text.clone(),
-        description_kind: description_kind(&signature.description),
-        deprecation_message: deprecation(signature.deprecation.as_ref(), "This function is deprecated."),
+        description_kind: encode_description_kind(&signature.description),
+        deprecation_message: encode_deprecation(signature.deprecation.as_ref(), "This function is deprecated."),
     }
 }
 
-fn parameter(parameter: &FunctionParameter) -> pb::function::Parameter {
+fn encode_parameter(parameter: &FunctionParameter) -> pb::function::Parameter {
     pb::function::Parameter {
         name: parameter.name.to_string(),
-        r#type: type_bytes(&parameter.ty),
+        r#type: encode_type(&parameter.ty),
         allow_null_value: parameter.allow_null,
         allow_unknown_values: parameter.allow_unknown,
         description: parameter.description.text.clone(),
-        description_kind: description_kind(&parameter.description),
+        description_kind: encode_description_kind(&parameter.description),
     }
 }
 
-fn schemas(schemas: &BTreeMap<Arc<str>, Schema>) -> BTreeMap<String, pb::Schema> {
-    schemas.iter().map(|(name, component)| (name.to_string(), schema(component))).collect()
+fn encode_schemas(schemas: &BTreeMap<Arc<str>, Schema>) -> BTreeMap<String, pb::Schema> {
+    schemas.iter().map(|(name, component)| (name.to_string(), encode_schema(component))).collect()
 }
 
-fn schema(schema: &Schema) -> pb::Schema {
-    pb::Schema { version: schema.version, block: Some(block(&schema.block)) }
+fn encode_schema(schema: &Schema) -> pb::Schema {
+    pb::Schema { version: schema.version, block: Some(encode_block(&schema.block)) }
 }
 
-fn block(block: &Block) -> pb::schema::Block {
+fn encode_block(block: &Block) -> pb::schema::Block {
     pb::schema::Block {
         // Terraform keeps the version beside the root block and ignores this one.
         version: 0,
-        attributes: block.attributes.iter().map(attribute).collect(),
-        block_types: block.blocks.iter().map(nested_block).collect(),
+        attributes: block.attributes.iter().map(encode_attribute).collect(),
+        block_types: block.blocks.iter().map(encode_nested_block).collect(),
         description: block.description.text.clone(),
-        description_kind: description_kind(&block.description),
+        description_kind: encode_description_kind(&block.description),
         deprecated: block.deprecation.is_some(),
         deprecation_message: block.deprecation.clone().unwrap_or_default(),
         computed: block.computed,
     }
 }
 
-fn nested_block(nested: &NestedBlock) -> pb::schema::NestedBlock {
+fn encode_nested_block(nested: &NestedBlock) -> pb::schema::NestedBlock {
     use pb::schema::nested_block::NestingMode;
     let nesting = match nested.nesting {
         Nesting::Single => NestingMode::Single,
@@ -124,24 +124,24 @@ fn nested_block(nested: &NestedBlock) -> pb::schema::NestedBlock {
     };
     pb::schema::NestedBlock {
         type_name: nested.name.to_string(),
-        block: Some(block(&nested.block)),
+        block: Some(encode_block(&nested.block)),
         nesting: nesting.into(),
         min_items: i64::try_from(nested.min_items).unwrap_or(i64::MAX),
         max_items: i64::try_from(nested.max_items).unwrap_or(i64::MAX),
     }
 }
 
-fn attribute(attribute: &Attribute) -> pb::schema::Attribute {
+fn encode_attribute(attribute: &Attribute) -> pb::schema::Attribute {
     let (ty, nested_type) = match &attribute.ty {
-        AttributeType::Plain(ty) => (type_bytes(ty), None),
-        AttributeType::Nested(nested) => (bytes::Bytes::new(), Some(object(nested))),
+        AttributeType::Plain(ty) => (encode_type(ty), None),
+        AttributeType::Nested(nested) => (bytes::Bytes::new(), Some(encode_object(nested))),
     };
     pb::schema::Attribute {
         name: attribute.name.to_string(),
         r#type: ty,
         nested_type,
         description: attribute.description.text.clone(),
-        description_kind: description_kind(&attribute.description),
+        description_kind: encode_description_kind(&attribute.description),
         required: attribute.required,
         optional: attribute.optional,
         computed: attribute.computed,
@@ -154,7 +154,7 @@ fn attribute(attribute: &Attribute) -> pb::schema::Attribute {
 
 // Two fields of the message are deprecated and stay empty.
 #[allow(deprecated)]
-fn object(nested: &NestedObject) -> pb::schema::Object {
+fn encode_object(nested: &NestedObject) -> pb::schema::Object {
     use pb::schema::object::NestingMode;
     let nesting = match nested.nesting {
         // Nested attributes have no group mode. Single is the closest match.
@@ -164,18 +164,18 @@ fn object(nested: &NestedObject) -> pb::schema::Object {
         Nesting::Map => NestingMode::Map,
     };
     pb::schema::Object {
-        attributes: nested.attributes.iter().map(attribute).collect(),
+        attributes: nested.attributes.iter().map(encode_attribute).collect(),
         nesting: nesting.into(),
         min_items: 0,
         max_items: 0,
     }
 }
 
-fn type_bytes(ty: &Type) -> bytes::Bytes {
+fn encode_type(ty: &Type) -> bytes::Bytes {
     type_json::encode(ty).into()
 }
 
-fn description_kind(description: &Description) -> i32 {
+fn encode_description_kind(description: &Description) -> i32 {
     match description.kind {
         DescriptionKind::Plain => pb::StringKind::Plain,
         DescriptionKind::Markdown => pb::StringKind::Markdown,
@@ -184,7 +184,7 @@ fn description_kind(description: &Description) -> i32 {
 }
 
 /// Functions have no flag: an empty message would mean that the function is not deprecated.
-fn deprecation(message: Option<&String>, default: &str) -> String {
+fn encode_deprecation(message: Option<&String>, default: &str) -> String {
     match message {
         None => String::new(),
         Some(message) if message.is_empty() => default.to_owned(),

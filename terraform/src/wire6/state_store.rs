@@ -45,7 +45,7 @@ impl From<pb::read_state_bytes::Request> for ReadStateBytesRequest {
 }
 
 /// Converts a state chunk or its error diagnostics.
-pub(crate) fn read_state_chunk(chunk: Result<StateChunk, Diagnostics>) -> pb::read_state_bytes::ResponseChunk {
+pub(crate) fn encode_state_chunk(chunk: Result<StateChunk, Diagnostics>) -> pb::read_state_bytes::ResponseChunk {
     match chunk {
         Ok(chunk) => pb::read_state_bytes::ResponseChunk {
             bytes: chunk.bytes,
@@ -60,7 +60,7 @@ pub(crate) fn read_state_chunk(chunk: Result<StateChunk, Diagnostics>) -> pb::re
 }
 
 /// The chunks that a host writes, including `first`. If the connection fails, the chunk lengths reveal the truncation.
-pub(crate) fn incoming_chunks(
+pub(crate) fn decode_state_chunks(
     first: pb::write_state_bytes::RequestChunk,
     rest: impl Stream<Item = Result<pb::write_state_bytes::RequestChunk, Status>> + Send + 'static,
 ) -> futures::stream::BoxStream<'static, StateChunk> {

@@ -7,10 +7,10 @@ use std::{env, fs};
 
 use anyhow::{Context as _, Result};
 
-use denobridge_test_support::link;
+use denobridge_test_support::link_executable;
 
 /// The variables that a case inherits, in upper or lower case. A trailing `*` matches any suffix.
-const INHERITED_VARIABLES: &[&str] = &[
+const INHERITED_ENV_VARS: &[&str] = &[
     "DENOBRIDGE_TEST_*",
     "LD_LIBRARY_PATH",
     "TMPDIR",
@@ -39,7 +39,7 @@ const INHERITED_VARIABLES: &[&str] = &[
     "RUSTUP_*",
 ];
 
-const FIXED_VARIABLES: &[(&str, &str)] = &[
+const FIXED_ENV_VARS: &[(&str, &str)] = &[
     ("AWS_EC2_METADATA_DISABLED", "true"),
     ("CHECKPOINT_DISABLE", "1"),
     ("DENO_NO_UPDATE_CHECK", "1"),
@@ -64,21 +64,21 @@ static PYTHON: LazyLock<Option<PathBuf>> = LazyLock::new(|| {
 /// Replaces the environment of `command`, and creates its home directory in `sandbox`.
 pub(super) fn isolate(command: &mut Command, sandbox: &Path, programs: &[&Path]) -> Result<()> {
     let home = sandbox.join(".home");
-    let bin = python_environment(&home.join("python"))?;
+    let bin = create_venv(&home.join("python"))?;
 
     command.env_clear();
     if let Some(real_home) = env::home_dir() {
         command.env("CARGO_HOME", real_home.join(".cargo")).env("RUSTUP_HOME", real_home.join(".rustup"));
         // Deno reads the URL of an npm mirror from this file.
         if real_home.join(".npmrc").is_file() {
-            link(&real_home.join(".npmrc"), &home.join(".npmrc"))?;
+            link_executable(&real_home.join(".npmrc"), &home.join(".npmrc"))?;
         }
     }
     let system_path = env::var_os("PATH").unwrap_or_default();
     let path = programs.iter().map(PathBuf::from).chain([bin]).chain(env::split_paths(&system_path));
     command
         .envs(env::vars_os().filter(|(name, _)| name.to_str().is_some_and(is_inherited)))
-        .envs(FIXED_VARIABLES.iter().copied())
+        .envs(FIXED_ENV_VARS.iter().copied())
         .env("PATH", env::join_paths(path)?)
         .env("HOME", home)
         .env("DENO_DIR", sandbox.join("deno-cache"));
@@ -86,19 +86,19 @@ pub(super) fn isolate(command: &mut Command, sandbox: &Path, programs: &[&Path])
 }
 
 /// Creates an empty virtual environment, which hides installed packages, and returns its `bin` directory.
-fn python_environment(prefix: &Path) -> Result<PathBuf> {
+fn create_venv(prefix: &Path) -> Result<PathBuf> {
     let python = PYTHON.as_ref().context("could not run python3")?;
     let installation = python.parent().context("python3 has no directory")?.display();
     let bin = prefix.join("bin");
     fs::create_dir_all(&bin)?;
     fs::write(prefix.join("pyvenv.cfg"), format!("home = {installation}\ninclude-system-site-packages = false\n"))?;
-    link(python, &bin.join("python3"))?;
+    link_executable(python, &bin.join("python3"))?;
     Ok(bin)
 }
 
 fn is_inherited(name: &str) -> bool {
     let name = name.to_ascii_uppercase();
-    INHERITED_VARIABLES
+    INHERITED_ENV_VARS
         .iter()
         .any(|pattern| pattern.strip_suffix('*').map_or(name == *pattern, |prefix| name.starts_with(prefix)))
 }

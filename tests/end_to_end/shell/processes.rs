@@ -28,11 +28,11 @@ fn all_pids() -> impl Iterator<Item = u32> {
 }
 
 fn belongs_to_case(pid: u32, marker: &str) -> bool {
-    iter::successors(Some(pid), |pid| parent(*pid))
+    iter::successors(Some(pid), |pid| parent_pid(*pid))
         .any(|pid| read_proc_file(pid, "environ").split('\0').any(|variable| variable == marker))
 }
 
-fn parent(pid: u32) -> Option<u32> {
+fn parent_pid(pid: u32) -> Option<u32> {
     read_proc_file(pid, "status").lines().find_map(|line| line.strip_prefix("PPid:"))?.trim().parse().ok()
 }
 

@@ -68,15 +68,15 @@ fn leftover_processes_are_killed() -> Result<()> {
 
 /// Runs itself in a child process, because changing the environment of this one would affect other tests.
 fn only_listed_variables_are_inherited() -> Result<()> {
-    const IS_CHILD: &str = "DENOBRIDGE_TEST_IS_CHILD";
-    if env::var_os(IS_CHILD).is_some() {
+    const CHILD_ENV_VAR: &str = "DENOBRIDGE_TEST_IS_CHILD";
+    if env::var_os(CHILD_ENV_VAR).is_some() {
         let script =
             r#"same "${TF_CLI_ARGS-unset} ${AWS_PROFILE-unset} $no_proxy $HOME" "unset unset 1 $SANDBOX/.home""#;
         return run(script, shell::timeout()?).map(drop);
     }
     let mut child = Command::new(env::current_exe()?);
     child.arg("only_listed_variables_are_inherited");
-    child.envs([IS_CHILD, "TF_CLI_ARGS", "AWS_PROFILE", "no_proxy"].map(|name| (name, "1")));
+    child.envs([CHILD_ENV_VAR, "TF_CLI_ARGS", "AWS_PROFILE", "no_proxy"].map(|name| (name, "1")));
     let report = String::from_utf8(child.output()?.stdout)?;
     ensure!(report.contains(" 1 passed"), "{report}");
     Ok(())

@@ -1,5 +1,5 @@
 // The terraform-plugin-framework side of the comparison in tests/real/framework.
-// Its resources must match those of tests/crates/parity-provider/src/nestings.rs. It only plans.
+// Its resources must match those of tests/crates/parity-provider/src/nested.rs. It only plans.
 package main
 
 import (

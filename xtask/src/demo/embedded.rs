@@ -6,46 +6,46 @@ use std::process::Command;
 use anyhow::{Result, bail};
 use serde_json::Value;
 
-use super::HostSetup;
-use super::lifecycle::{Change, DesiredFile, Host};
+use super::HostContext;
+use super::lifecycle::{DesiredFile, Host, PlannedAction};
 use crate::process;
 
 /// A state file of `denobridge try`.
-pub(super) struct Embedded<'stage> {
-    stage: HostSetup<'stage>,
+pub(super) struct EmbeddedHost<'stage> {
+    stage: HostContext<'stage>,
 }
 
-impl<'stage> Embedded<'stage> {
+impl<'stage> EmbeddedHost<'stage> {
     /// Starts with an empty directory.
-    pub(super) fn prepare(stage: HostSetup<'stage>) -> Self {
+    pub(super) fn prepare(stage: HostContext<'stage>) -> Self {
         Self { stage }
     }
 
     fn run(&self, arguments: &[&str]) -> Result<String> {
         let mut command = Command::new(&self.stage.binary);
-        command.current_dir(self.stage.folder()).env("PATH", self.stage.tools.path_variable(&[])?);
+        command.current_dir(self.stage.dir()).env("PATH", self.stage.tools.path_env(&[])?);
         command.arg("try").arg(&self.stage.script).args(["--state", "state.json"]);
         command.args(["--allow", "read,write"]).args(arguments);
-        let shown: Vec<String> = arguments.iter().map(|word| process::quote(word)).collect();
+        let shown: Vec<String> = arguments.iter().map(|word| process::shell_quote(word)).collect();
         println!("    $ denobridge try file.ts --state state.json --allow read,write {}", shown.join(" "));
-        let output = process::capture(&mut command)?.success()?;
-        self.stage.echo(&output);
+        let output = process::capture(&mut command)?.into_stdout()?;
+        self.stage.print_verbose(&output);
         Ok(output)
     }
 }
 
-impl Host for Embedded<'_> {
-    fn folder(&self) -> &Path {
-        self.stage.folder()
+impl Host for EmbeddedHost<'_> {
+    fn dir(&self) -> &Path {
+        self.stage.dir()
     }
 
-    fn plan(&mut self, wanted: &DesiredFile) -> Result<Change> {
+    fn plan(&mut self, wanted: &DesiredFile) -> Result<PlannedAction> {
         let output = self.run(&["--props", &wanted.props().to_string(), "--plan"])?;
         match output.lines().find_map(|line| line.strip_prefix("plan: ")) {
-            Some("no change") => Ok(Change::None),
-            Some("create") => Ok(Change::Create),
-            Some("update") => Ok(Change::Update),
-            Some("replace") => Ok(Change::Replace),
+            Some("no change") => Ok(PlannedAction::None),
+            Some("create") => Ok(PlannedAction::Create),
+            Some("update") => Ok(PlannedAction::Update),
+            Some("replace") => Ok(PlannedAction::Replace),
             other => bail!("`denobridge try` plans {other:?}:\n{output}"),
         }
     }
@@ -54,7 +54,7 @@ impl Host for Embedded<'_> {
         self.run(&["--props", &wanted.props().to_string()]).map(drop)
     }
 
-    fn forget_and_import(&mut self, wanted: &DesiredFile) -> Result<()> {
+    fn reimport(&mut self, wanted: &DesiredFile) -> Result<()> {
         std::fs::remove_file(self.stage.path("state.json"))?;
         let id = wanted.path.display().to_string();
         self.run(&["--props", &wanted.props().to_string(), "--import", &id]).map(drop)

@@ -8,7 +8,7 @@ use sha2::{Digest, Sha256};
 
 /// The action that a host plans.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Change {
+pub(super) enum PlannedAction {
     /// No change.
     None,
     /// Create the resource.
@@ -39,74 +39,74 @@ impl DesiredFile {
 /// One of the programs that can manage a script.
 pub(super) trait Host {
     /// The folder in which the managed files go.
-    fn folder(&self) -> &Path;
+    fn dir(&self) -> &Path;
     /// Refreshes the state and plans.
-    fn plan(&mut self, wanted: &DesiredFile) -> Result<Change>;
+    fn plan(&mut self, wanted: &DesiredFile) -> Result<PlannedAction>;
     /// Applies the change.
     fn apply(&mut self, wanted: &DesiredFile) -> Result<()>;
     /// The script's outputs in the host's state, if the resource exists.
     fn state(&mut self) -> Result<Option<Value>>;
     /// Removes the resource from the state without deleting the file, then imports it by ID.
-    fn forget_and_import(&mut self, wanted: &DesiredFile) -> Result<()>;
+    fn reimport(&mut self, wanted: &DesiredFile) -> Result<()>;
     /// Removes everything it manages.
     fn destroy(&mut self) -> Result<()>;
 }
 
 /// The command and its subcommands, without options or arguments.
-pub(super) fn subcommand(arguments: &[&str]) -> String {
+pub(super) fn format_subcommand(arguments: &[&str]) -> String {
     let is_word = |argument: &&&str| argument.chars().all(|c| c.is_ascii_lowercase());
     arguments.iter().take_while(is_word).copied().collect::<Vec<_>>().join(" ")
 }
 
 pub(super) fn run_lifecycle(host: &mut dyn Host) -> Result<()> {
-    let first = host.folder().join("first.txt");
+    let first = host.dir().join("first.txt");
     let mut wanted = DesiredFile { path: first.clone(), content: "hello\n".to_owned(), mode: "0644".to_owned() };
 
-    step("create");
-    change(host, &wanted, Change::Create)?;
-    expect_plan(host, &wanted, Change::None)?;
+    print_step("create");
+    apply_change(host, &wanted, PlannedAction::Create)?;
+    expect_plan(host, &wanted, PlannedAction::None)?;
 
-    step("update in place");
+    print_step("update in place");
     wanted.content = "hello again\n".to_owned();
     wanted.mode = "0600".to_owned();
-    change(host, &wanted, Change::Update)?;
+    apply_change(host, &wanted, PlannedAction::Update)?;
 
-    step("replace");
-    wanted.path = host.folder().join("second.txt");
-    change(host, &wanted, Change::Replace)?;
+    print_step("replace");
+    wanted.path = host.dir().join("second.txt");
+    apply_change(host, &wanted, PlannedAction::Replace)?;
     expect_absent(&first)?;
 
-    step("drift: the file is edited externally");
+    print_step("drift: the file is edited externally");
     std::fs::write(&wanted.path, "edited by hand\n").context("failed to edit the managed file")?;
-    change(host, &wanted, Change::Update)?;
+    apply_change(host, &wanted, PlannedAction::Update)?;
 
-    step("drift: the file is deleted externally");
+    print_step("drift: the file is deleted externally");
     std::fs::remove_file(&wanted.path).context("failed to delete the managed file")?;
-    change(host, &wanted, Change::Create)?;
+    apply_change(host, &wanted, PlannedAction::Create)?;
 
-    step("remove from state, then import by ID");
-    host.forget_and_import(&wanted)?;
+    print_step("remove from state, then import by ID");
+    host.reimport(&wanted)?;
     expect_file(host, &wanted)?;
-    expect_plan(host, &wanted, Change::None)?;
+    expect_plan(host, &wanted, PlannedAction::None)?;
 
-    step("destroy");
+    print_step("destroy");
     host.destroy()?;
     expect_absent(&wanted.path)?;
     ensure!(host.state()?.is_none(), "the file is still in the state");
     Ok(())
 }
 
-fn step(title: &str) {
+fn print_step(title: &str) {
     println!("  {title}");
 }
 
-fn change(host: &mut dyn Host, wanted: &DesiredFile, expected: Change) -> Result<()> {
+fn apply_change(host: &mut dyn Host, wanted: &DesiredFile, expected: PlannedAction) -> Result<()> {
     expect_plan(host, wanted, expected)?;
     host.apply(wanted)?;
     expect_file(host, wanted)
 }
 
-fn expect_plan(host: &mut dyn Host, wanted: &DesiredFile, expected: Change) -> Result<()> {
+fn expect_plan(host: &mut dyn Host, wanted: &DesiredFile, expected: PlannedAction) -> Result<()> {
     let planned = host.plan(wanted)?;
     ensure!(planned == expected, "planned {planned:?}, where {expected:?} is right");
     println!("    ✓ plan: {planned:?}");

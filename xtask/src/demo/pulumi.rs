@@ -6,24 +6,24 @@ use std::process::Command;
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::{Value, json};
 
-use super::HostSetup;
-use super::lifecycle::{self, Change, DesiredFile, Host};
+use super::HostContext;
+use super::lifecycle::{self, DesiredFile, Host, PlannedAction};
 use crate::process;
 use crate::project::install_binary;
 
 /// The type of a scripted resource in the generic package.
-const TOKEN: &str = "denobridge:index:Script";
+const RESOURCE_TOKEN: &str = "denobridge:index:Script";
 const URN: &str = "urn:pulumi:demo::denobridge-demo::denobridge:index:Script::note";
 
 /// A Pulumi project of one resource.
-pub(super) struct Pulumi<'stage> {
-    stage: HostSetup<'stage>,
+pub(super) struct PulumiHost<'stage> {
+    stage: HostContext<'stage>,
     pulumi: PathBuf,
 }
 
-impl<'stage> Pulumi<'stage> {
+impl<'stage> PulumiHost<'stage> {
     /// Installs the plugin and creates a stack.
-    pub(super) fn prepare(stage: HostSetup<'stage>, pulumi: &Path) -> Result<Self> {
+    pub(super) fn prepare(stage: HostContext<'stage>, pulumi: &Path) -> Result<Self> {
         install_binary(&stage.binary, &stage.path("plugin"), "pulumi-resource-denobridge")?;
         for folder in ["state", "home"] {
             std::fs::create_dir(stage.path(folder)).with_context(|| format!("failed to create the folder {folder}"))?;
@@ -37,20 +37,20 @@ impl<'stage> Pulumi<'stage> {
     fn command(&self, arguments: &[&str]) -> Result<Command> {
         let mut command = Command::new(&self.pulumi);
         xtask::pulumi::isolate(&mut command, &self.stage.path("home"), &self.stage.path("state"));
-        command.current_dir(self.stage.folder()).args(arguments).arg("--non-interactive");
-        command.env("PATH", self.stage.tools.path_variable(&[&self.stage.path("plugin")])?);
+        command.current_dir(self.stage.dir()).args(arguments).arg("--non-interactive");
+        command.env("PATH", self.stage.tools.path_env(&[&self.stage.path("plugin")])?);
         Ok(command)
     }
 
     fn run(&self, arguments: &[&str]) -> Result<String> {
-        println!("    $ pulumi {}", lifecycle::subcommand(arguments));
-        let output = process::capture(&mut self.command(arguments)?)?.success()?;
-        self.stage.echo(&output);
+        println!("    $ pulumi {}", lifecycle::format_subcommand(arguments));
+        let output = process::capture(&mut self.command(arguments)?)?.into_stdout()?;
+        self.stage.print_verbose(&output);
         Ok(output)
     }
 
     fn exported_resources(&self) -> Result<Vec<Value>> {
-        let exported = process::capture(&mut self.command(&["stack", "export"])?)?.success()?;
+        let exported = process::capture(&mut self.command(&["stack", "export"])?)?.into_stdout()?;
         let mut exported: Value = serde_json::from_str(&exported).context("the exported stack is not valid JSON")?;
         match exported["deployment"]["resources"].take() {
             Value::Array(resources) => Ok(resources),
@@ -64,7 +64,7 @@ impl<'stage> Pulumi<'stage> {
             "runtime": "yaml",
             "resources": {
                 "note": {
-                    "type": TOKEN,
+                    "type": RESOURCE_TOKEN,
                     "properties": {
                         "path": self.stage.script,
                         "props": wanted.props(),
@@ -78,12 +78,12 @@ impl<'stage> Pulumi<'stage> {
     }
 }
 
-impl Host for Pulumi<'_> {
-    fn folder(&self) -> &Path {
-        self.stage.folder()
+impl Host for PulumiHost<'_> {
+    fn dir(&self) -> &Path {
+        self.stage.dir()
     }
 
-    fn plan(&mut self, wanted: &DesiredFile) -> Result<Change> {
+    fn plan(&mut self, wanted: &DesiredFile) -> Result<PlannedAction> {
         self.write_program(wanted)?;
         let preview = self.run(&["preview", "--refresh", "--json", "--show-sames"])?;
         let preview: Value = serde_json::from_str(&preview).context("pulumi preview printed invalid JSON")?;
@@ -93,10 +93,10 @@ impl Host for Pulumi<'_> {
         let mut operations: Vec<&str> = ours.filter(|operation| *operation != "refresh").collect();
         operations.sort_unstable();
         match operations.as_slice() {
-            ["same"] => Ok(Change::None),
-            ["create"] => Ok(Change::Create),
-            ["update"] => Ok(Change::Update),
-            several if several.contains(&"replace") => Ok(Change::Replace),
+            ["same"] => Ok(PlannedAction::None),
+            ["create"] => Ok(PlannedAction::Create),
+            ["update"] => Ok(PlannedAction::Update),
+            several if several.contains(&"replace") => Ok(PlannedAction::Replace),
             other => bail!("unexpected Pulumi plan: {other:?}"),
         }
     }
@@ -106,7 +106,7 @@ impl Host for Pulumi<'_> {
         self.run(&["up", "--yes", "--refresh", "--skip-preview"]).map(drop)
     }
 
-    fn forget_and_import(&mut self, wanted: &DesiredFile) -> Result<()> {
+    fn reimport(&mut self, wanted: &DesiredFile) -> Result<()> {
         self.run(&["state", "delete", URN, "--yes"])?;
         let id = json!({
             "id": wanted.path,
@@ -115,8 +115,16 @@ impl Host for Pulumi<'_> {
             "permissions": { "allow": ["read", "write"] },
         });
         let id = id.to_string();
-        let import =
-            ["import", TOKEN, "note", &id, "--yes", "--protect=false", "--generate-code=false", "--skip-preview"];
+        let import = [
+            "import",
+            RESOURCE_TOKEN,
+            "note",
+            &id,
+            "--yes",
+            "--protect=false",
+            "--generate-code=false",
+            "--skip-preview",
+        ];
         self.run(&import).map(drop)
     }
 

@@ -27,11 +27,11 @@ pub(super) fn third_party_licences(project: &Project) -> Result<String> {
     let packages = dependencies::packages(project, &["--package", "denobridge", "--edges", "normal,no-proc-macro"])?;
     for package in packages.iter().filter(|package| !package["source"].is_null()) {
         for text in licence_texts(package)? {
-            components_by_text.entry(text).or_default().push(dependencies::label(package));
+            components_by_text.entry(text).or_default().push(dependencies::package_label(package));
         }
     }
     for (name, licence) in SYSTEM_LIBRARIES {
-        for text in standard_texts(licence)? {
+        for text in spdx_licence_texts(licence)? {
             components_by_text.entry(text).or_default().push(name.to_owned());
         }
     }
@@ -55,10 +55,10 @@ fn licence_texts(package: &Value) -> Result<Vec<String>> {
             texts.push(String::from_utf8_lossy(&fs::read(entry.path())?).trim().replace("\r\n", "\n"));
         }
     }
-    if texts.is_empty() { standard_texts(package["license"].as_str().unwrap_or_default()) } else { Ok(texts) }
+    if texts.is_empty() { spdx_licence_texts(package["license"].as_str().unwrap_or_default()) } else { Ok(texts) }
 }
 
-fn standard_texts(expression: &str) -> Result<Vec<String>> {
+fn spdx_licence_texts(expression: &str) -> Result<Vec<String>> {
     let expression = Expression::parse_mode(expression, ParseMode::LAX)?;
     let licences = expression.requirements().filter_map(|requirement| requirement.req.license.id());
     Ok(licences.map(|licence| licence.text().trim().to_owned()).collect())

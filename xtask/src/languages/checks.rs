@@ -15,7 +15,7 @@ use super::{Language, Workspace};
 
 /// The result for one SDK.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Outcome {
+pub(super) enum CheckOutcome {
     /// It compiles.
     Compiles,
     /// It was generated, and no further check is available.
@@ -28,41 +28,41 @@ pub(super) enum Outcome {
 
 pub(super) struct PackageResults<'a> {
     pub package: &'a Package,
-    pub outcomes: BTreeMap<Language, Outcome>,
+    pub outcomes: BTreeMap<Language, CheckOutcome>,
 }
 
 /// Lines of a checker's errors, by package.
-type Errors = BTreeMap<String, Vec<String>>;
+type ErrorsByPackage = BTreeMap<String, Vec<String>>;
 
 /// Checks every generated SDK.
 pub(super) fn check<'a>(workshop: &Workspace<'_>, packages: &'a [Package]) -> Result<Vec<PackageResults<'a>>> {
-    let mut found: BTreeMap<Language, Errors> = BTreeMap::new();
+    let mut found: BTreeMap<Language, ErrorsByPackage> = BTreeMap::new();
     let made = |language| packages.iter().filter(move |package| package.has_sdk(language));
     found.insert(Language::Nodejs, typescript::check(workshop, made(Language::Nodejs))?);
     found.insert(Language::Python, python::check(workshop, made(Language::Python))?);
     found.insert(Language::Go, golang::check(workshop, made(Language::Go))?);
     found.insert(Language::Java, java::check(workshop, made(Language::Java))?);
     let checked = packages.iter().map(|package| {
-        let outcome = |language: Language| (language, outcome(package, language, found.get(&language)));
+        let outcome = |language: Language| (language, sdk_outcome(package, language, found.get(&language)));
         PackageResults { package, outcomes: Language::ALL.into_iter().map(outcome).collect() }
     });
     Ok(checked.collect())
 }
 
-fn outcome(package: &Package, language: Language, found: Option<&Errors>) -> Outcome {
+fn sdk_outcome(package: &Package, language: Language, found: Option<&ErrorsByPackage>) -> CheckOutcome {
     if let Some((_, words)) = package.refused.iter().find(|(refused, _)| *refused == language) {
-        return Outcome::Rejected(words.clone());
+        return CheckOutcome::Rejected(words.clone());
     }
     match found.and_then(|found| found.get(&package.name)) {
-        Some(errors) => Outcome::Errors(errors.clone()),
+        Some(errors) => CheckOutcome::Errors(errors.clone()),
         // The table must not depend on whether a Java compiler is installed.
-        None if matches!(language, Language::Yaml | Language::Java) => Outcome::Generated,
-        None => Outcome::Compiles,
+        None if matches!(language, Language::Yaml | Language::Java) => CheckOutcome::Generated,
+        None => CheckOutcome::Compiles,
     }
 }
 
 /// Assigns an error to the package whose SDK contains it.
-fn assign_error(errors: &mut Errors, sdks: &Path, path: &Path, error: String) {
+fn assign_error(errors: &mut ErrorsByPackage, sdks: &Path, path: &Path, error: String) {
     let inside = path.strip_prefix(sdks).ok().and_then(|inside| inside.components().next());
     let package =
         inside.map_or_else(|| "(elsewhere)".to_owned(), |name| name.as_os_str().to_string_lossy().into_owned());

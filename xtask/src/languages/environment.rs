@@ -6,7 +6,7 @@ use std::process::Command;
 use anyhow::{Context, Result};
 
 use crate::process;
-use crate::tools::{Paths, Tool};
+use crate::tools::{Tool, ToolPaths};
 
 /// The installed packages.
 pub(super) struct Environment {
@@ -14,12 +14,12 @@ pub(super) struct Environment {
 }
 
 impl Environment {
-    pub(super) fn new(tools: &Paths) -> Result<Self> {
+    pub(super) fn new(tools: &ToolPaths) -> Result<Self> {
         Ok(Self { folder: tools.get(Tool::LanguagePackages)?.to_owned() })
     }
 
     /// The directory that contains `node_modules`.
-    pub(super) fn folder(&self) -> &Path {
+    pub(super) fn dir(&self) -> &Path {
         &self.folder
     }
 
@@ -30,7 +30,7 @@ impl Environment {
     }
 
     /// A command that runs an npm executable with Node.
-    pub(super) fn node(&self, script: &str) -> Result<Command> {
+    pub(super) fn node_command(&self, script: &str) -> Result<Command> {
         let node = process::find_on_path("node").context("node is not on PATH: install Node.js 20 or newer")?;
         let mut command = Command::new(node);
         command.arg(self.folder.join("node_modules").join(script));

@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 
 /// Copies a directory recursively.
-pub(super) fn copy(from: &Path, to: &Path) -> Result<()> {
+pub(super) fn copy_dir(from: &Path, to: &Path) -> Result<()> {
     std::fs::create_dir_all(to).with_context(|| format!("failed to create {}", to.display()))?;
     for path in sorted_entries(from)? {
         let target = to.join(path.file_name().unwrap_or_default());
         if path.is_dir() {
-            copy(&path, &target)?;
+            copy_dir(&path, &target)?;
         } else {
             std::fs::copy(&path, &target).with_context(|| format!("failed to copy {}", path.display()))?;
         }

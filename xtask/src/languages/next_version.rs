@@ -6,35 +6,35 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 
-use super::packages::{Package, SCRIPTS};
+use super::packages::{Package, SCRIPT_PACKAGE};
 use super::{Language, Workspace, files};
 
 /// The name of its SDKs.
-pub(super) const NAME: &str = "infra-newer";
+pub(super) const SDK_NAME: &str = "infra-newer";
 
 const VERSION: &str = "2.0.0";
 
 /// The additional resource, which imports neighbouring files in `tests/`.
-const ADDED_RESOURCE: &str = "tests/languages/newer";
+const ADDED_RESOURCE_DIR: &str = "tests/languages/newer";
 
 /// The Python module names of the two versions.
-const MODULES: [&str; 2] = ["pulumi_infra", "pulumi_infra_newer"];
+const PYTHON_MODULES: [&str; 2] = ["pulumi_infra", "pulumi_infra_newer"];
 
 /// Generates its SDKs.
 pub(super) fn generate(workshop: &Workspace<'_>) -> Result<Package> {
-    println!("generating {SCRIPTS} {VERSION} …");
+    println!("generating {SCRIPT_PACKAGE} {VERSION} …");
     let folder = workshop.path("examples/newer");
-    files::copy(&workshop.path("examples").join(SCRIPTS), &folder)?;
-    files::copy(&workshop.project.path(ADDED_RESOURCE), &folder)?;
-    files::copy(&workshop.project.path("tests/scripts"), &workshop.path("scripts"))?;
+    files::copy_dir(&workshop.path("examples").join(SCRIPT_PACKAGE), &folder)?;
+    files::copy_dir(&workshop.project.path(ADDED_RESOURCE_DIR), &folder)?;
+    files::copy_dir(&workshop.project.path("tests/scripts"), &workshop.path("scripts"))?;
     set_version(&folder.join("denobridge.json"))?;
-    let mut package = Package::from_scripts(workshop, NAME, &folder);
+    let mut package = Package::from_scripts(workshop, SDK_NAME, &folder);
     for language in [Language::Nodejs, Language::Python] {
-        package.generate(workshop, language)?;
-        ensure!(package.has_sdk(language), "failed to generate the SDKs of {NAME}: {:?}", package.refused);
+        package.generate_sdk(workshop, language)?;
+        ensure!(package.has_sdk(language), "failed to generate the SDKs of {SDK_NAME}: {:?}", package.refused);
     }
-    let sdk = package.sdk(workshop, Language::Python);
-    let [module, newer] = MODULES.map(|module| sdk.join(module));
+    let sdk = package.sdk_dir(workshop, Language::Python);
+    let [module, newer] = PYTHON_MODULES.map(|module| sdk.join(module));
     std::fs::rename(module, newer).context("the Python SDK has no module")?;
     rename_module(&sdk)?;
     Ok(package)
@@ -54,7 +54,7 @@ fn rename_module(folder: &Path) -> Result<()> {
             rename_module(&path)?;
         } else if path.extension().is_some_and(|extension| extension == "py" || extension == "toml") {
             let text = std::fs::read_to_string(&path).with_context(|| format!("failed to read {}", path.display()))?;
-            let [module, newer] = MODULES;
+            let [module, newer] = PYTHON_MODULES;
             std::fs::write(&path, text.replace(module, newer)).context("failed to write an SDK")?;
         }
     }

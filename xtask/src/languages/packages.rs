@@ -11,16 +11,16 @@ use crate::process;
 use crate::project::Profile;
 
 /// The generic package, which the plugin describes itself.
-const GENERIC: &str = "denobridge";
+const GENERIC_PACKAGE: &str = "denobridge";
 
 /// Packages that take minutes to generate.
 const LARGE_PACKAGES: [&str; 1] = ["aws"];
 
 /// The example script package.
-pub(super) const SCRIPTS: &str = "infra";
+pub(super) const SCRIPT_PACKAGE: &str = "infra";
 
 /// Where a package comes from.
-struct Source {
+struct PackageSource {
     /// The plugin or the schema that `gen-sdk` reads.
     file: PathBuf,
     /// The parameterization arguments.
@@ -30,7 +30,7 @@ struct Source {
 /// A package and its SDKs, which are in the folders `sdks/NAME/LANGUAGE`.
 pub(super) struct Package {
     pub name: String,
-    source: Source,
+    source: PackageSource,
     /// A summary of its contents.
     pub resources: usize,
     pub functions: usize,
@@ -44,16 +44,16 @@ pub(super) fn generate(workshop: &Workspace<'_>, options: &Options) -> Result<Ve
     write_schemas(workshop)?;
     copy_scripts(workshop)?;
     let mut packages = Vec::new();
-    for (name, source) in sources(workshop)? {
+    for (name, source) in package_sources(workshop)? {
         let is_left_out = options.names.is_empty() && !options.large && LARGE_PACKAGES.contains(&name.as_str());
         if is_left_out || !options.includes(&name) {
             continue;
         }
         println!("generating {name} …");
         let mut package = Package::new(name, source);
-        package.count(workshop)?;
+        package.count_components(workshop)?;
         for language in Language::ALL {
-            package.generate(workshop, language)?;
+            package.generate_sdk(workshop, language)?;
         }
         packages.push(package);
     }
@@ -69,26 +69,26 @@ fn write_schemas(workshop: &Workspace<'_>) -> Result<()> {
 /// Copies the examples and their library to an empty directory.
 fn copy_scripts(workshop: &Workspace<'_>) -> Result<()> {
     for folder in ["examples", "script-sdk"] {
-        files::copy(&workshop.project.path(folder), &workshop.path(folder))?;
+        files::copy_dir(&workshop.project.path(folder), &workshop.path(folder))?;
     }
     Ok(())
 }
 
-fn sources(workshop: &Workspace<'_>) -> Result<Vec<(String, Source)>> {
+fn package_sources(workshop: &Workspace<'_>) -> Result<Vec<(String, PackageSource)>> {
     let folder = workshop.path("schemas");
-    let generic = Source { file: workshop.plugin.clone(), parameters: Vec::new() };
-    let scripts = Source::from_scripts(workshop, &workshop.path("examples").join(SCRIPTS));
-    let mut sources = vec![(GENERIC.to_owned(), generic), (SCRIPTS.to_owned(), scripts)];
+    let generic = PackageSource { file: workshop.plugin.clone(), parameters: Vec::new() };
+    let scripts = PackageSource::from_scripts(workshop, &workshop.path("examples").join(SCRIPT_PACKAGE));
+    let mut sources = vec![(GENERIC_PACKAGE.to_owned(), generic), (SCRIPT_PACKAGE.to_owned(), scripts)];
     for entry in std::fs::read_dir(&folder).with_context(|| format!("failed to read {}", folder.display()))? {
         let path = entry?.path();
         let name = path.file_stem().context("the schema file has no name")?.to_string_lossy().into_owned();
-        sources.push((name, Source { file: path, parameters: Vec::new() }));
+        sources.push((name, PackageSource { file: path, parameters: Vec::new() }));
     }
     sources.sort_by(|(left, _), (right, _)| left.cmp(right));
     Ok(sources)
 }
 
-impl Source {
+impl PackageSource {
     /// A script directory. The path is absolute, so that programs can run anywhere.
     fn from_scripts(workshop: &Workspace<'_>, folder: &Path) -> Self {
         Self { file: workshop.plugin.clone(), parameters: vec![folder.display().to_string()] }
@@ -102,17 +102,17 @@ impl Source {
 }
 
 impl Package {
-    fn new(name: String, source: Source) -> Self {
+    fn new(name: String, source: PackageSource) -> Self {
         Self { name, source, resources: 0, functions: 0, types: 0, refused: Vec::new() }
     }
 
     /// A script package with no SDKs or component counts yet.
     pub(super) fn from_scripts(workshop: &Workspace<'_>, name: &str, folder: &Path) -> Self {
-        Self::new(name.to_owned(), Source::from_scripts(workshop, folder))
+        Self::new(name.to_owned(), PackageSource::from_scripts(workshop, folder))
     }
 
     /// The SDK directory for a language.
-    pub(super) fn sdk(&self, workshop: &Workspace<'_>, language: Language) -> PathBuf {
+    pub(super) fn sdk_dir(&self, workshop: &Workspace<'_>, language: Language) -> PathBuf {
         workshop.path("sdks").join(&self.name).join(language.name())
     }
 
@@ -121,24 +121,24 @@ impl Package {
     }
 
     /// Generates the SDK for a language, or records the error.
-    pub(super) fn generate(&mut self, workshop: &Workspace<'_>, language: Language) -> Result<()> {
+    pub(super) fn generate_sdk(&mut self, workshop: &Workspace<'_>, language: Language) -> Result<()> {
         let mut generate = workshop.command(workshop.tools.get(crate::tools::Tool::Pulumi)?)?;
         generate.args(["package", "gen-sdk"]).arg(&self.source.file).args(["--language", language.name(), "--local"]);
         generate.arg("--out").arg(workshop.path("sdks").join(&self.name)).args(self.source.arguments());
         let ended = process::capture(generate.stderr(std::process::Stdio::piped()))?;
         if !ended.status.success() {
-            self.refused.push((language, ended.report()));
-        } else if !self.sdk(workshop, language).is_dir() {
+            self.refused.push((language, ended.format_report()));
+        } else if !self.sdk_dir(workshop, language).is_dir() {
             bail!("gen-sdk succeeded but wrote no SDK of {} for {}", self.name, language.name());
         }
         Ok(())
     }
 
-    fn count(&mut self, workshop: &Workspace<'_>) -> Result<()> {
+    fn count_components(&mut self, workshop: &Workspace<'_>) -> Result<()> {
         let mut ask = workshop.command(workshop.tools.get(crate::tools::Tool::Pulumi)?)?;
         let schema =
             process::capture(ask.args(["package", "get-schema"]).arg(&self.source.file).args(self.source.arguments()))?;
-        let schema = schema.success()?;
+        let schema = schema.into_stdout()?;
         let schema: Value =
             serde_json::from_str(&schema).with_context(|| format!("invalid schema for {}", self.name))?;
         let count = |part: &str| schema[part].as_object().map_or(0, serde_json::Map::len);

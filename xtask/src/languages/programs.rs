@@ -8,13 +8,13 @@ use anyhow::{Context, Result, bail, ensure};
 
 use super::checks::typescript;
 use super::packages::Package;
-use super::{Language, Options, Workspace, effects, files, next_version, types};
+use super::{Language, Options, Workspace, disk_snapshots, files, next_version, type_checks};
 use crate::process;
 
-const SOURCES: &str = "tests/languages/programs";
+const PROGRAMS_DIR: &str = "tests/languages/programs";
 
 /// The subdirectory for programs that are only compiled.
-const TYPES: &str = "types";
+const TYPES_DIR: &str = "types";
 
 /// The packages of the table that programs use.
 const USED_PACKAGES: [&str; 3] = ["denobridge", "infra", "values"];
@@ -29,17 +29,17 @@ pub(super) fn run(workshop: &Workspace<'_>, packages: &[Package], options: &Opti
     let newer = next_version::generate(workshop)?;
     used.push(&newer);
     let folder = workshop.path("programs");
-    files::copy(&workshop.project.path(SOURCES), &folder)?;
+    files::copy_dir(&workshop.project.path(PROGRAMS_DIR), &folder)?;
     // Separate from the installed packages, because some names collide.
-    files::copy(&workshop.project.path(types::SOURCES), &folder.join(TYPES))?;
+    files::copy_dir(&workshop.project.path(type_checks::PROGRAMS_DIR), &folder.join(TYPES_DIR))?;
     compile(workshop, &folder, &used)?;
-    for name in names(&workshop.project.path(SOURCES))? {
+    for name in program_names(&workshop.project.path(PROGRAMS_DIR))? {
         for language in [Language::Nodejs, Language::Python] {
             println!("running {name} in {} …", language.name());
             run_program(workshop, &name, language, options)?;
         }
     }
-    effects::compare(workshop)
+    disk_snapshots::compare(workshop)
 }
 
 fn compile(workshop: &Workspace<'_>, folder: &Path, used: &[&Package]) -> Result<()> {
@@ -48,20 +48,20 @@ fn compile(workshop: &Workspace<'_>, folder: &Path, used: &[&Package]) -> Result
         install_for_node(workshop, folder, package)?;
         install_for_python(workshop, package)?;
     }
-    types::compile_typescript(workshop, folder)?;
-    types::type_check_python(workshop, folder, &python_path(workshop))?;
-    let types = folder.join(TYPES);
-    types::check_typescript(workshop, &types)?;
-    types::check_python(workshop, &types, &python_path(workshop))?;
-    types::check_go(workshop, &types.join("go"))
+    type_checks::compile_typescript(workshop, folder)?;
+    type_checks::type_check_python(workshop, folder, &python_path(workshop))?;
+    let types = folder.join(TYPES_DIR);
+    type_checks::check_typescript(workshop, &types)?;
+    type_checks::check_python(workshop, &types, &python_path(workshop))?;
+    type_checks::check_go(workshop, &types.join("go"))
 }
 
 /// Installs an SDK for Node and compiles it as for publishing.
 fn install_for_node(workshop: &Workspace<'_>, folder: &Path, package: &Package) -> Result<()> {
     let installed = folder.join("node_modules/@pulumi").join(&package.name);
-    files::copy(&package.sdk(workshop, Language::Nodejs), &installed)?;
-    let mut compile = workshop.environment.node(typescript::COMPILER)?;
-    process::capture(compile.args(["--pretty", "false", "-p", "."]).current_dir(&installed))?.success()?;
+    files::copy_dir(&package.sdk_dir(workshop, Language::Nodejs), &installed)?;
+    let mut compile = workshop.environment.node_command(typescript::TSC_PATH)?;
+    process::capture(compile.args(["--pretty", "false", "-p", "."]).current_dir(&installed))?.into_stdout()?;
     // The compiled SDK reads this file from its own directory. Normally an npm install script copies it.
     std::fs::copy(installed.join("package.json"), installed.join("bin/package.json"))
         .map(drop)
@@ -70,7 +70,7 @@ fn install_for_node(workshop: &Workspace<'_>, folder: &Path, package: &Package) 
 
 /// Writes the metadata that pip would install. SDKs read their version from it.
 fn install_for_python(workshop: &Workspace<'_>, package: &Package) -> Result<()> {
-    let sdk = package.sdk(workshop, Language::Python);
+    let sdk = package.sdk_dir(workshop, Language::Python);
     let project = std::fs::read_to_string(sdk.join("pyproject.toml")).context("the Python SDK has no project file")?;
     let project: toml::Table = project.parse().context("invalid project file in the Python SDK")?;
     let said = |key: &str| {
@@ -84,7 +84,7 @@ fn install_for_python(workshop: &Workspace<'_>, package: &Package) -> Result<()>
 }
 
 /// The programs that have an expected output.
-fn names(folder: &Path) -> Result<Vec<String>> {
+fn program_names(folder: &Path) -> Result<Vec<String>> {
     let files = files::sorted_entries(folder)?;
     let programs = files.iter().filter_map(|file| file.file_name()?.to_str()?.strip_suffix(".expected.txt"));
     Ok(programs.map(str::to_owned).collect())
@@ -92,18 +92,18 @@ fn names(folder: &Path) -> Result<Vec<String>> {
 
 fn run_program(workshop: &Workspace<'_>, name: &str, language: Language, options: &Options) -> Result<()> {
     let sandbox = workshop.path("run").join(format!("{name}-{}", language.name()));
-    files::copy(&workshop.project.path("tests/scripts"), &sandbox)?;
+    files::copy_dir(&workshop.project.path("tests/scripts"), &sandbox)?;
     std::fs::create_dir_all(sandbox.join("state")).context("failed to create a backend")?;
     let programs = workshop.path("programs");
-    let mut run = program(workshop, name, language)?;
+    let mut run = program_command(workshop, name, language)?;
     run.env("PULUMI_BACKEND_URL", format!("file://{}", sandbox.join("state").display()));
     run.current_dir(&sandbox).stderr(Stdio::piped());
     let ended = process::capture(&mut run)?;
     let printed = ended.stdout.clone();
-    let expected_file = workshop.project.path(SOURCES).join(format!("{name}.expected.txt"));
+    let expected_file = workshop.project.path(PROGRAMS_DIR).join(format!("{name}.expected.txt"));
     let expected = std::fs::read_to_string(&expected_file).context("failed to read the expected output")?;
     if !ended.status.success() {
-        bail!("{}", ended.report());
+        bail!("{}", ended.format_report());
     }
     if options.update && language == Language::Nodejs {
         return std::fs::write(&expected_file, printed).context("failed to write the expected output");
@@ -118,7 +118,7 @@ fn run_program(workshop: &Workspace<'_>, name: &str, language: Language, options
     Ok(())
 }
 
-fn program(workshop: &Workspace<'_>, name: &str, language: Language) -> Result<Command> {
+fn program_command(workshop: &Workspace<'_>, name: &str, language: Language) -> Result<Command> {
     let file = |extension| workshop.path("programs").join(format!("{name}.{extension}"));
     if language == Language::Nodejs {
         let mut run = workshop.command(&process::find_on_path("node").context("node is not on PATH")?)?;
@@ -135,6 +135,6 @@ fn program(workshop: &Workspace<'_>, name: &str, language: Language) -> Result<C
 
 /// Where Python finds the SDKs.
 fn python_path(workshop: &Workspace<'_>) -> Vec<PathBuf> {
-    let used = USED_PACKAGES.into_iter().chain([next_version::NAME]);
+    let used = USED_PACKAGES.into_iter().chain([next_version::SDK_NAME]);
     used.map(|package| workshop.path("sdks").join(package).join(Language::Python.name())).collect()
 }

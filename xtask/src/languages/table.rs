@@ -5,13 +5,13 @@ use std::fmt::Write as _;
 use anyhow::{Context, Result, bail};
 
 use super::Language;
-use super::checks::{Outcome, PackageResults};
+use super::checks::{CheckOutcome, PackageResults};
 use crate::project::Project;
 
-const DOCUMENT: &str = "docs/reference/languages.md";
+const DOC_PATH: &str = "docs/reference/languages.md";
 /// The table is between these lines.
-const BEGIN: &str = "<!-- Written by `cargo xtask languages --update`. -->\n";
-const END: &str = "<!-- End of what is written. -->\n";
+const BEGIN_MARKER: &str = "<!-- Written by `cargo xtask languages --update`. -->\n";
+const END_MARKER: &str = "<!-- End of what is written. -->\n";
 
 /// Shows the table.
 pub(super) fn print(results: &[PackageResults<'_>]) -> Result<()> {
@@ -22,17 +22,18 @@ pub(super) fn print(results: &[PackageResults<'_>]) -> Result<()> {
 /// Compares the results with the documented table, or updates the table.
 pub(super) fn check_or_update(project: &Project, results: &[PackageResults<'_>], update: bool) -> Result<()> {
     print(results)?;
-    let path = project.path(DOCUMENT);
-    let document = std::fs::read_to_string(&path).with_context(|| format!("failed to read {DOCUMENT}"))?;
+    let path = project.path(DOC_PATH);
+    let document = std::fs::read_to_string(&path).with_context(|| format!("failed to read {DOC_PATH}"))?;
     let (head, rest) =
-        document.split_once(BEGIN).with_context(|| format!("{DOCUMENT} is missing the table's start marker"))?;
-    let (_, tail) = rest.split_once(END).with_context(|| format!("{DOCUMENT} is missing the table's end marker"))?;
-    let wanted = format!("{head}{BEGIN}\n{}\n{END}{tail}", render(results));
+        document.split_once(BEGIN_MARKER).with_context(|| format!("{DOC_PATH} is missing the table's start marker"))?;
+    let (_, tail) =
+        rest.split_once(END_MARKER).with_context(|| format!("{DOC_PATH} is missing the table's end marker"))?;
+    let wanted = format!("{head}{BEGIN_MARKER}\n{}\n{END_MARKER}{tail}", render(results));
     if update {
-        return std::fs::write(&path, wanted).with_context(|| format!("failed to write {DOCUMENT}"));
+        return std::fs::write(&path, wanted).with_context(|| format!("failed to write {DOC_PATH}"));
     }
     if wanted != document {
-        bail!("the table in {DOCUMENT} is out of date\nhint: run `cargo xtask languages --update`");
+        bail!("the table in {DOC_PATH} is out of date\nhint: run `cargo xtask languages --update`");
     }
     Ok(())
 }
@@ -42,7 +43,8 @@ fn render(results: &[PackageResults<'_>]) -> String {
                      |---|---|---|---|---|---|---|---|---|\n"
         .to_owned();
     for PackageResults { package, outcomes } in results {
-        let cells: Vec<String> = Language::ALL.iter().filter_map(|language| outcomes.get(language).map(cell)).collect();
+        let cells: Vec<String> =
+            Language::ALL.iter().filter_map(|language| outcomes.get(language).map(format_cell)).collect();
         let (resources, functions, types) = (package.resources, package.functions, package.types);
         let cells = cells.join(" | ");
         let _ = writeln!(table, "| `{}` | {resources} | {functions} | {types} | {cells} |", package.name);
@@ -50,12 +52,12 @@ fn render(results: &[PackageResults<'_>]) -> String {
     table
 }
 
-fn cell(outcome: &Outcome) -> String {
+fn format_cell(outcome: &CheckOutcome) -> String {
     match outcome {
-        Outcome::Compiles => "compiles".to_owned(),
-        Outcome::Generated => "written".to_owned(),
-        Outcome::Rejected(_) => "**refused**".to_owned(),
-        Outcome::Errors(errors) => format!("**{} errors**", errors.len()),
+        CheckOutcome::Compiles => "compiles".to_owned(),
+        CheckOutcome::Generated => "written".to_owned(),
+        CheckOutcome::Rejected(_) => "**refused**".to_owned(),
+        CheckOutcome::Errors(errors) => format!("**{} errors**", errors.len()),
     }
 }
 
@@ -65,9 +67,9 @@ fn print_failures(results: &[PackageResults<'_>]) -> Result<()> {
     for PackageResults { package, outcomes } in results {
         for (language, outcome) in outcomes {
             let lines = match outcome {
-                Outcome::Rejected(words) => vec![words.clone()],
-                Outcome::Errors(errors) => errors.iter().take(20).cloned().collect(),
-                Outcome::Compiles | Outcome::Generated => continue,
+                CheckOutcome::Rejected(words) => vec![words.clone()],
+                CheckOutcome::Errors(errors) => errors.iter().take(20).cloned().collect(),
+                CheckOutcome::Compiles | CheckOutcome::Generated => continue,
             };
             wrong += 1;
             println!("\n== {} in {}\n{}", package.name, language.name(), lines.join("\n"));

@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use crate::process;
 
 /// Most suites already start one thread per core, so more workers would only add contention.
-const WORKERS: usize = 2;
+const WORKER_COUNT: usize = 2;
 
 /// A test suite to run.
 pub(super) struct Job {
@@ -60,7 +60,8 @@ pub(super) fn run(jobs: Vec<Job>) -> Vec<FinishedJob> {
     let queue = Mutex::new(jobs.into_iter());
     let next = || queue.lock().next();
     thread::scope(|scope| {
-        let workers = [(); WORKERS].map(|()| scope.spawn(|| iter::from_fn(next).map(Job::run).collect::<Vec<_>>()));
+        let workers =
+            [(); WORKER_COUNT].map(|()| scope.spawn(|| iter::from_fn(next).map(Job::run).collect::<Vec<_>>()));
         workers
             .into_iter()
             .flat_map(|worker| worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))

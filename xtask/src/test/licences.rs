@@ -11,7 +11,7 @@ use crate::dependencies;
 use crate::project::Project;
 
 /// The supported subset of `deny.toml`.
-struct Policy {
+struct DenyConfig {
     licences: Vec<String>,
     /// Additional licences allowed for individual packages.
     exceptions: Vec<(String, String)>,
@@ -23,9 +23,9 @@ struct Policy {
 pub(super) fn check(project: &Project) -> Result<()> {
     let path = project.path("deny.toml");
     let text = std::fs::read_to_string(&path).with_context(|| format!("failed to read {}", path.display()))?;
-    let policy = Policy::parse(&text).with_context(|| path.display().to_string())?;
+    let policy = DenyConfig::parse(&text).with_context(|| path.display().to_string())?;
     let packages = dependencies::packages(project, &["--workspace", "--edges", "normal,build,dev"])?;
-    let offences: BTreeSet<String> = packages.iter().flat_map(|package| violations(&policy, package)).collect();
+    let offences: BTreeSet<String> = packages.iter().flat_map(|package| find_violations(&policy, package)).collect();
     if !offences.is_empty() {
         let list: Vec<String> = offences.into_iter().collect();
         bail!("against deny.toml:\n  {}", list.join("\n  "));
@@ -34,7 +34,7 @@ pub(super) fn check(project: &Project) -> Result<()> {
     Ok(())
 }
 
-impl Policy {
+impl DenyConfig {
     fn parse(text: &str) -> Result<Self> {
         let document: toml::Table = text.parse()?;
         let strings = |section: &str, key: &str| -> Vec<String> {
@@ -68,7 +68,7 @@ impl Policy {
     }
 }
 
-fn violations(policy: &Policy, package: &Value) -> Vec<String> {
+fn find_violations(policy: &DenyConfig, package: &Value) -> Vec<String> {
     let text = |key: &str| package[key].as_str().unwrap_or_default();
     let (name, version, licence) = (text("name"), text("version"), text("license"));
     let mut found = Vec::new();
@@ -97,7 +97,7 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    fn policy() -> Policy {
+    fn test_config() -> DenyConfig {
         let text = r#"
             [licenses]
             allow = ["MIT", "Apache-2.0", "Apache-2.0 WITH LLVM-exception"]
@@ -107,11 +107,14 @@ mod tests {
             [sources]
             allow-registry = ["https://registry.example/index"]
         "#;
-        Policy::parse(text).unwrap()
+        DenyConfig::parse(text).unwrap()
     }
 
     fn violations_for(name: &str, licence: &str, source: Option<&str>) -> Vec<String> {
-        violations(&policy(), &json!({ "name": name, "version": "1.0.0", "license": licence, "source": source }))
+        find_violations(
+            &test_config(),
+            &json!({ "name": name, "version": "1.0.0", "license": licence, "source": source }),
+        )
     }
 
     #[test]

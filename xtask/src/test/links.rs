@@ -15,7 +15,7 @@ pub(super) fn check(project: &Project) -> Result<()> {
     let mut count = 0;
     for page in &pages {
         let text = read(page)?;
-        for link in links(&text).into_iter().filter(|link| is_internal(link)) {
+        for link in extract_links(&text).into_iter().filter(|link| is_internal(link)) {
             count += 1;
             if let Some(reason) = link_error(page, &text, &link)? {
                 let page = page.strip_prefix(project.root()).unwrap_or(page);
@@ -52,12 +52,12 @@ fn link_error(page: &Path, text: &str, link: &str) -> Result<Option<String>> {
     if anchor.is_empty() || target.extension().is_none_or(|extension| extension != "md") {
         return Ok(None);
     }
-    let known = if file.is_empty() { anchors(text) } else { anchors(&read(&target)?) };
+    let known = if file.is_empty() { extract_anchors(text) } else { extract_anchors(&read(&target)?) };
     Ok((!known.contains(anchor)).then(|| "heading not found".to_owned()))
 }
 
 /// The lines of a page outside of code blocks.
-fn prose(text: &str) -> impl Iterator<Item = &str> {
+fn prose_lines(text: &str) -> impl Iterator<Item = &str> {
     let mut in_code = false;
     text.lines().filter(move |line| {
         let is_fence = line.trim_start().starts_with("```");
@@ -67,9 +67,9 @@ fn prose(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// The targets of all links, outside of code.
-fn links(text: &str) -> Vec<String> {
+fn extract_links(text: &str) -> Vec<String> {
     let mut links = Vec::new();
-    for line in prose(text) {
+    for line in prose_lines(text) {
         // Every second segment between backticks is inline code.
         let words: String =
             line.split('`').enumerate().map(|(index, part)| if index % 2 == 0 { part } else { "" }).collect();
@@ -82,11 +82,11 @@ fn links(text: &str) -> Vec<String> {
 }
 
 /// The fragments of a page: GitHub-style heading slugs and explicit anchors.
-fn anchors(text: &str) -> BTreeSet<String> {
+fn extract_anchors(text: &str) -> BTreeSet<String> {
     let mut anchors = BTreeSet::new();
-    for line in prose(text) {
+    for line in prose_lines(text) {
         if let Some(heading) = line.strip_prefix('#') {
-            anchors.insert(slug(heading.trim_start_matches('#').trim()));
+            anchors.insert(slugify(heading.trim_start_matches('#').trim()));
         }
         let ids = line.split("<a id=\"").skip(1).filter_map(|after| after.split_once('"'));
         anchors.extend(ids.map(|(id, _)| id.to_owned()));
@@ -94,7 +94,7 @@ fn anchors(text: &str) -> BTreeSet<String> {
     anchors
 }
 
-fn slug(heading: &str) -> String {
+fn slugify(heading: &str) -> String {
     let kept = heading.chars().filter(|c| c.is_alphanumeric() || matches!(c, ' ' | '-' | '_'));
     kept.flat_map(char::to_lowercase).map(|c| if c == ' ' { '-' } else { c }).collect()
 }
@@ -106,13 +106,13 @@ mod tests {
     #[test]
     fn ignores_links_in_code() {
         let text = "[a](b.md) and `[c](d.md)` and ![e](f.png \"title\")\n```\n[g](h)\n```\n[i](#j)\n";
-        assert_eq!(links(text), ["b.md", "f.png", "#j"]);
+        assert_eq!(extract_links(text), ["b.md", "f.png", "#j"]);
     }
 
     #[test]
     fn collects_headings_and_anchors() {
         let text = "# One two\n## `code_x`: it's (this)\n<a id=\"nested--a\"></a>\n```\n# not one\n```\n";
-        assert_eq!(anchors(text), ["code_x-its-this", "nested--a", "one-two"].map(str::to_owned).into());
+        assert_eq!(extract_anchors(text), ["code_x-its-this", "nested--a", "one-two"].map(str::to_owned).into());
     }
 
     #[test]

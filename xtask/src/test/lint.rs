@@ -8,25 +8,25 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 
 use crate::project::Project;
-use crate::tools::{Paths, Tool};
+use crate::tools::{Tool, ToolPaths};
 use crate::{files, process};
 
 const IGNORE_FILE: &str = ".lintignore";
-const SUFFIXES: [&str; 3] = [".py", ".sh", ".go"];
+const LINTED_SUFFIXES: [&str; 3] = [".py", ".sh", ".go"];
 
 /// Runs the linters and the type checker.
-pub(super) fn check(project: &Project, tools: &Paths) -> Result<()> {
+pub(super) fn check(project: &Project, tools: &ToolPaths) -> Result<()> {
     let run = |program: &Path, arguments: &[&str], files: &[PathBuf]| {
         process::run(Command::new(program).current_dir(project.root()).args(arguments).args(files))
     };
     let linted = linted_files(project)?;
-    let [python, shell, go] = SUFFIXES.map(|suffix| {
+    let [python, shell, go] = LINTED_SUFFIXES.map(|suffix| {
         linted.iter().filter(|file| file.to_string_lossy().ends_with(suffix)).cloned().collect::<Vec<_>>()
     });
     let interpreter = tools.get(Tool::Python)?;
     run(interpreter, &["-m", "ruff", "format", "--check"], &python)?;
     run(interpreter, &["-m", "ruff", "check"], &python)?;
-    for sources in sources_by_directory(&python).values() {
+    for sources in group_by_dir(&python).values() {
         run(interpreter, &["-m", "mypy"], sources)?;
     }
     let shellcheck = tools.get(Tool::CondaEnvironment)?.join("shellcheck");
@@ -42,14 +42,14 @@ pub(super) fn check(project: &Project, tools: &Paths) -> Result<()> {
 fn go_vet(files: &[PathBuf]) -> Result<()> {
     for package in files.iter().filter_map(|file| file.parent()).collect::<BTreeSet<_>>() {
         process::capture(Command::new("go").args(["vet", "."]).current_dir(package))?
-            .success()
+            .into_stdout()
             .with_context(|| format!("failed to vet {}", package.display()))?;
     }
     Ok(())
 }
 
 fn linted_files(project: &Project) -> Result<BTreeSet<PathBuf>> {
-    let all = files::find(project.root(), &|name| SUFFIXES.iter().any(|suffix| name.ends_with(suffix)))?;
+    let all = files::find(project.root(), &|name| LINTED_SUFFIXES.iter().any(|suffix| name.ends_with(suffix)))?;
     let mut linted = BTreeSet::from_iter(all);
     let ignored =
         std::fs::read_to_string(project.path(IGNORE_FILE)).with_context(|| format!("cannot read {IGNORE_FILE}"))?;
@@ -63,7 +63,7 @@ fn linted_files(project: &Project) -> Result<BTreeSet<PathBuf>> {
 }
 
 /// Groups the files other than tests. One mypy run rejects two modules with the same name.
-fn sources_by_directory(files: &[PathBuf]) -> BTreeMap<Option<&Path>, Vec<PathBuf>> {
+fn group_by_dir(files: &[PathBuf]) -> BTreeMap<Option<&Path>, Vec<PathBuf>> {
     let mut groups = BTreeMap::<_, Vec<_>>::new();
     for file in files {
         let name = file.file_name().unwrap_or_default().to_string_lossy();

@@ -9,7 +9,7 @@ use crate::project::Project;
 use crate::{files, process};
 
 /// The Deno projects that have their own import maps.
-const PROJECTS: [&str; 2] = ["script-sdk", "examples"];
+const DENO_PROJECTS: [&str; 2] = ["script-sdk", "examples"];
 
 /// Node programs. Deno checks only their formatting; the tests that run them also compile them.
 const NODE_PROGRAMS: [&str; 4] = [
@@ -26,7 +26,7 @@ const INVALID_SCRIPT_SUFFIX: &str = ".wrong.ts";
 pub(super) fn check(project: &Project, deno: &Path) -> Result<()> {
     let mut scripts =
         files::find(project.root(), &|name| name.ends_with(".ts") && !name.ends_with(INVALID_SCRIPT_SUFFIX))?;
-    scripts.retain(|script| PROJECTS.iter().all(|folder| !script.starts_with(project.path(folder))));
+    scripts.retain(|script| DENO_PROJECTS.iter().all(|folder| !script.starts_with(project.path(folder))));
     for check in [&["fmt", "--check"][..], &["lint"], &["check"]] {
         let for_deno = |script: &&PathBuf| {
             check.first() == Some(&"fmt") || NODE_PROGRAMS.iter().all(|path| !script.starts_with(project.path(path)))
@@ -44,11 +44,11 @@ pub(super) fn check(project: &Project, deno: &Path) -> Result<()> {
         }
     }
     println!("{} scripts are formatted, pass the lints and type-check", scripts.len());
-    PROJECTS.iter().try_for_each(|folder| check_folder(project, deno, folder))
+    DENO_PROJECTS.iter().try_for_each(|folder| run_check_task(project, deno, folder))
 }
 
 /// Runs the `check` task in a directory's `deno.json`.
-fn check_folder(project: &Project, deno: &Path, folder: &str) -> Result<()> {
+fn run_check_task(project: &Project, deno: &Path, folder: &str) -> Result<()> {
     let mut command = Command::new(deno);
     command.current_dir(project.path(folder)).args(["task", "check"]).env("NO_COLOR", "1").env_remove("RUST_BACKTRACE");
     process::run(&mut command)

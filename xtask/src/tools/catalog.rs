@@ -19,7 +19,7 @@ const PROVIDERS: [(&str, &str); 10] = [
 ];
 
 /// The servers and ShellCheck.
-const SERVERS: CondaEnvironment = CondaEnvironment {
+const SERVERS_ENV: CondaEnvironment = CondaEnvironment {
     folder: "conda",
     packages: &[
         "etcd==3.4.16",
@@ -32,10 +32,10 @@ const SERVERS: CondaEnvironment = CondaEnvironment {
 };
 
 /// Gitea and the Git that it runs, which stays off PATH.
-const GITEA: CondaEnvironment = CondaEnvironment { folder: "gitea", packages: &["gitea==1.25.5"] };
+const GITEA_ENV: CondaEnvironment = CondaEnvironment { folder: "gitea", packages: &["gitea==1.25.5"] };
 
 /// Pulumi's language host for Python. The environment also has an older CLI, so it stays off PATH.
-const PYTHON_HOST: CondaEnvironment =
+const PYTHON_HOST_ENV: CondaEnvironment =
     CondaEnvironment { folder: "python-host", packages: &["pulumi-sdk-python==3.125.0"] };
 
 /// Rust with the standard libraries of other platforms.
@@ -106,13 +106,13 @@ pub enum Tool {
 }
 
 /// How a tool is installed.
-pub(super) enum Source {
+pub(super) enum ToolSource {
     Deno,
     OldestDeno,
     Go,
     CondaProgram(CondaProgram),
     CondaEnvironment(CondaEnvironment),
-    Python(python::Environment),
+    Python(python::VirtualEnv),
     LanguagePackages,
 }
 
@@ -142,13 +142,13 @@ impl Tool {
     }
 
     /// Third-party providers and the servers that they manage. These take several gigabytes.
-    pub fn real_infrastructure() -> impl Iterator<Item = Self> {
+    pub fn for_real_providers() -> impl Iterator<Item = Self> {
         [Self::Python, Self::CondaEnvironment].into_iter().chain(PROVIDERS.map(|(name, _)| Self::Provider(name)))
     }
 
     /// The tools that `cargo xtask test` needs. Downloads come first, while the CPU is busy with other builds.
     pub fn for_all_suites() -> impl Iterator<Item = Self> {
-        Self::real_infrastructure()
+        Self::for_real_providers()
             .chain([Self::Actionlint, Self::PulumiPython, Self::Gitea, Self::LanguagePackages])
             .chain(Self::for_tests())
             .chain([Self::ParityProvider, Self::LanguageHosts, Self::GoBridge])
@@ -189,10 +189,10 @@ impl Tool {
         name.to_owned()
     }
 
-    pub(super) fn source(self) -> Result<Source> {
+    pub(super) fn source(self) -> Result<ToolSource> {
         let conda = |package: &str, version, executable: &str, folder| {
             let (package, executable) = (package.to_owned(), executable.to_owned());
-            Source::CondaProgram(CondaProgram { package, version, executable, folder })
+            ToolSource::CondaProgram(CondaProgram { package, version, executable, folder })
         };
         let provider = |name, version, folder| {
             let package = Self::Provider(name).name();
@@ -210,15 +210,15 @@ impl Tool {
                 let version = PROVIDERS.into_iter().find_map(|(pinned, version)| (pinned == name).then_some(version));
                 provider(name, version.with_context(|| format!("provider {name} has no pinned version"))?, "providers")
             }
-            Self::Deno => Source::Deno,
-            Self::OldestDeno => Source::OldestDeno,
-            Self::CondaEnvironment => Source::CondaEnvironment(SERVERS),
-            Self::CrossToolchain => Source::CondaEnvironment(CROSS_TOOLCHAIN),
-            Self::PulumiPython => Source::CondaEnvironment(PYTHON_HOST),
-            Self::Gitea => Source::CondaEnvironment(GITEA),
-            Self::LanguagePackages => Source::LanguagePackages,
+            Self::Deno => ToolSource::Deno,
+            Self::OldestDeno => ToolSource::OldestDeno,
+            Self::CondaEnvironment => ToolSource::CondaEnvironment(SERVERS_ENV),
+            Self::CrossToolchain => ToolSource::CondaEnvironment(CROSS_TOOLCHAIN),
+            Self::PulumiPython => ToolSource::CondaEnvironment(PYTHON_HOST_ENV),
+            Self::Gitea => ToolSource::CondaEnvironment(GITEA_ENV),
+            Self::LanguagePackages => ToolSource::LanguagePackages,
             Self::Actionlint => conda("actionlint", "1.7.12", "actionlint", "bin"),
-            Self::Python => Source::Python(python::TESTS),
+            Self::Python => ToolSource::Python(python::TEST_ENV),
             Self::Pulumi
             | Self::PulumiYaml
             | Self::LanguageHosts
@@ -229,7 +229,7 @@ impl Tool {
             | Self::BenchProvider
             | Self::ParityProvider
             | Self::OpenTofuFromSource
-            | Self::GoBridge => Source::Go,
+            | Self::GoBridge => ToolSource::Go,
         })
     }
 }

@@ -6,50 +6,50 @@ use std::process::Command;
 use anyhow::{Context, Result};
 
 use super::catalog::{CondaEnvironment, CondaProgram};
-use super::store::{self, Recipe, Store};
+use super::store::{self, InstallSpec, ToolStore};
 use super::{Tool, python};
 use crate::project::Project;
 use crate::{files, process};
 
 impl CondaProgram {
-    pub(super) fn recipe(&self, tool: Tool) -> Recipe {
-        Recipe {
+    pub(super) fn install_spec(&self, tool: Tool) -> InstallSpec {
+        InstallSpec {
             name: tool.name(),
-            path: store::executable(self.folder, &self.executable),
+            path: store::executable_path(self.folder, &self.executable),
             version: self.version.to_owned(),
-            fingerprint: self.spec(),
+            fingerprint: self.match_spec(),
         }
     }
 
     /// Installs the package into a temporary directory and keeps only the executable.
-    pub(super) fn install(&self, project: &Project, store: &Store, recipe: &Recipe) -> Result<PathBuf> {
-        let prefix = store.work_folder()?;
-        install_packages(project, store, prefix.path(), &[&self.spec()])?;
+    pub(super) fn install(&self, project: &Project, store: &ToolStore, recipe: &InstallSpec) -> Result<PathBuf> {
+        let prefix = store.temp_dir()?;
+        install_packages(project, store, prefix.path(), &[&self.match_spec()])?;
         // Providers have a version suffix. Their directory depends on the age of the package.
         let plain = format!("{}{}", self.executable, std::env::consts::EXE_SUFFIX);
         let versioned = format!("{}_v{}", self.executable, self.version);
         let found = files::find(prefix.path(), &|name| name == plain || name.starts_with(&versioned))?;
-        store.commit(recipe, found.first().with_context(|| format!("{} does not contain {plain}", self.spec()))?)
+        store.commit(recipe, found.first().with_context(|| format!("{} does not contain {plain}", self.match_spec()))?)
     }
 
-    fn spec(&self) -> String {
+    fn match_spec(&self) -> String {
         format!("{}=={}", self.package, self.version)
     }
 }
 
 impl CondaEnvironment {
-    pub(super) fn recipe(&self, store: &Store) -> Recipe {
-        store.environment_recipe(self.folder, Path::new(self.folder).join("bin"), &self.packages.join("\n"))
+    pub(super) fn install_spec(&self, store: &ToolStore) -> InstallSpec {
+        store.environment_spec(self.folder, Path::new(self.folder).join("bin"), &self.packages.join("\n"))
     }
 
     /// Creates the environment and returns its `bin` directory.
-    pub(super) fn install(&self, project: &Project, store: &Store, recipe: &Recipe) -> Result<PathBuf> {
+    pub(super) fn install(&self, project: &Project, store: &ToolStore, recipe: &InstallSpec) -> Result<PathBuf> {
         store.create_environment(recipe, self.folder, |prefix| install_packages(project, store, prefix, self.packages))
     }
 }
 
-fn install_packages(project: &Project, store: &Store, prefix: &Path, specs: &[&str]) -> Result<()> {
-    let mut install = Command::new(python::INSTALLER.install(project, store)?);
+fn install_packages(project: &Project, store: &ToolStore, prefix: &Path, specs: &[&str]) -> Result<()> {
+    let mut install = Command::new(python::INSTALLER_ENV.install(project, store)?);
     install.arg(project.path("tests/tools/conda/install.py")).arg(prefix).args(specs);
-    process::capture(&mut install)?.success().map(drop)
+    process::capture(&mut install)?.into_stdout().map(drop)
 }

@@ -5,62 +5,62 @@ use std::process::Command;
 
 use anyhow::{Context, Result, anyhow, bail};
 
-use super::store::{self, Recipe, Store};
-use super::{is_at_least, python};
+use super::store::{self, InstallSpec, ToolStore};
+use super::{is_version_at_least, python};
 use crate::process;
 
-const VERSION_ON_PYPI: &str = "2.9.8";
-const VERSION_ON_NPM: &str = "2.9.6";
+const PYPI_VERSION: &str = "2.9.8";
+const NPM_VERSION: &str = "2.9.6";
 /// The oldest supported version.
 const OLDEST_VERSION: &str = "2.0.0";
 
 /// Downloads the Deno binary into a directory.
-type Fetch = fn(&Path) -> Result<PathBuf>;
+type FetchFn = fn(&Path) -> Result<PathBuf>;
 
-const SOURCES: [(&str, Fetch); 2] =
-    [("downloaded from PyPI", from_pypi), ("downloaded from npm", |work| from_npm(work, VERSION_ON_NPM))];
+const SOURCES: [(&str, FetchFn); 2] =
+    [("downloaded from PyPI", fetch_from_pypi), ("downloaded from npm", |work| fetch_from_npm(work, NPM_VERSION))];
 
 /// Finds Deno 2 on PATH and resolves its real path. A version manager's shim adds 0.2 s to every start.
-pub(super) fn system_deno() -> Option<(PathBuf, String)> {
+pub(super) fn find_system_deno() -> Option<(PathBuf, String)> {
     let shim = process::find_on_path("deno")?;
     let mut ask = Command::new(shim);
     ask.args(["eval", "--no-config", "console.log(Deno.execPath()); console.log(Deno.version.deno)"]);
-    let answer = process::capture(&mut ask).ok()?.success().ok()?;
+    let answer = process::capture(&mut ask).ok()?.into_stdout().ok()?;
     let (path, version) = answer.trim().split_once('\n')?;
-    is_at_least(version, (2, 0)).then(|| (PathBuf::from(path), version.to_owned()))
+    is_version_at_least(version, (2, 0)).then(|| (PathBuf::from(path), version.to_owned()))
 }
 
-pub(super) fn recipe() -> Recipe {
-    Recipe {
+pub(super) fn install_spec() -> InstallSpec {
+    InstallSpec {
         name: "deno".to_owned(),
-        path: store::executable("bin", "deno"),
-        version: VERSION_ON_PYPI.to_owned(),
-        fingerprint: format!("PyPI {VERSION_ON_PYPI}, npm {VERSION_ON_NPM}"),
+        path: store::executable_path("bin", "deno"),
+        version: PYPI_VERSION.to_owned(),
+        fingerprint: format!("PyPI {PYPI_VERSION}, npm {NPM_VERSION}"),
     }
 }
 
-pub(super) fn oldest_recipe() -> Recipe {
-    Recipe {
+pub(super) fn oldest_install_spec() -> InstallSpec {
+    InstallSpec {
         name: "deno-oldest".to_owned(),
-        path: store::executable("bin", "deno-oldest"),
+        path: store::executable_path("bin", "deno-oldest"),
         version: OLDEST_VERSION.to_owned(),
         fingerprint: format!("npm {OLDEST_VERSION}"),
     }
 }
 
-pub(super) fn download_oldest(store: &Store, recipe: &Recipe) -> Result<PathBuf> {
-    let work = store.work_folder()?;
-    let binary = from_npm(work.path(), OLDEST_VERSION)?;
-    check(&binary)?;
+pub(super) fn download_oldest(store: &ToolStore, recipe: &InstallSpec) -> Result<PathBuf> {
+    let work = store.temp_dir()?;
+    let binary = fetch_from_npm(work.path(), OLDEST_VERSION)?;
+    ensure_runs(&binary)?;
     store.commit(recipe, &binary)
 }
 
 /// Downloads Deno with pip or npm, and returns the source.
-pub(super) fn download(store: &Store, recipe: &Recipe) -> Result<(&'static str, PathBuf)> {
+pub(super) fn download(store: &ToolStore, recipe: &InstallSpec) -> Result<(&'static str, PathBuf)> {
     let mut failures = Vec::new();
     for (how, fetch) in SOURCES {
-        let work = store.work_folder()?;
-        match fetch(work.path()).and_then(|binary| check(&binary).map(|()| binary)) {
+        let work = store.temp_dir()?;
+        match fetch(work.path()).and_then(|binary| ensure_runs(&binary).map(|()| binary)) {
             Ok(binary) => return Ok((how, store.commit(recipe, &binary)?)),
             Err(failure) => failures.push(format!("{how}: no: {failure:#}")),
         }
@@ -69,42 +69,43 @@ pub(super) fn download(store: &Store, recipe: &Recipe) -> Result<(&'static str, 
 }
 
 /// The wheel contains the binary as a script. Python unpacks it, so no other tool is needed.
-fn from_pypi(work: &Path) -> Result<PathBuf> {
+fn fetch_from_pypi(work: &Path) -> Result<PathBuf> {
     let python = python::system_interpreter()?;
     let mut download = Command::new(&python);
     download.args(["-m", "pip", "download", "--quiet", "--no-deps", "--only-binary", ":all:", "--dest"]);
-    process::capture(download.arg(work).arg(format!("deno=={VERSION_ON_PYPI}")))?.success()?;
-    let wheel =
-        files(work)?.find(|file| file.extension().is_some_and(|e| e == "whl")).context("pip downloaded no wheel")?;
+    process::capture(download.arg(work).arg(format!("deno=={PYPI_VERSION}")))?.into_stdout()?;
+    let wheel = list_files(work)?
+        .find(|file| file.extension().is_some_and(|e| e == "whl"))
+        .context("pip downloaded no wheel")?;
     let mut unpack = Command::new(&python);
-    process::capture(unpack.args(["-m", "zipfile", "-e"]).arg(wheel).arg(work))?.success()?;
-    let scripts = work.join(format!("deno-{VERSION_ON_PYPI}.data")).join("scripts");
+    process::capture(unpack.args(["-m", "zipfile", "-e"]).arg(wheel).arg(work))?.into_stdout()?;
+    let scripts = work.join(format!("deno-{PYPI_VERSION}.data")).join("scripts");
     ensure_exists(scripts.join(format!("deno{}", std::env::consts::EXE_SUFFIX)))
 }
 
 /// The package `deno` is a shim in JavaScript; npm picks the optional package with this platform's binary beside it.
-fn from_npm(work: &Path, version: &str) -> Result<PathBuf> {
+fn fetch_from_npm(work: &Path, version: &str) -> Result<PathBuf> {
     let npm = if cfg!(windows) { "npm.cmd" } else { "npm" };
     let mut install = Command::new(npm);
     install.args(["install", "--no-save", "--ignore-scripts", "--no-audit", "--no-fund", "--silent", "--prefix"]);
-    process::capture(install.arg(work).arg(format!("deno@{version}")))?.success()?;
+    process::capture(install.arg(work).arg(format!("deno@{version}")))?.into_stdout()?;
     let file_name = format!("deno{}", std::env::consts::EXE_SUFFIX);
-    let platforms = files(&work.join("node_modules").join("@deno"))?;
+    let platforms = list_files(&work.join("node_modules").join("@deno"))?;
     let mut binaries = platforms.map(|package| package.join(&file_name)).filter(|binary| binary.is_file());
     binaries.next().ok_or_else(|| anyhow!("the npm package has no binary for this platform"))
 }
 
 /// A wheel for another C library installs but does not start, so run the binary once.
-fn check(binary: &Path) -> Result<()> {
+fn ensure_runs(binary: &Path) -> Result<()> {
     #[cfg(unix)]
     {
         use std::os::unix::fs::PermissionsExt;
         std::fs::set_permissions(binary, std::fs::Permissions::from_mode(0o755))?;
     }
-    process::capture(Command::new(binary).arg("--version"))?.success().map(drop)
+    process::capture(Command::new(binary).arg("--version"))?.into_stdout().map(drop)
 }
 
-fn files(folder: &Path) -> Result<impl Iterator<Item = PathBuf> + use<>> {
+fn list_files(folder: &Path) -> Result<impl Iterator<Item = PathBuf> + use<>> {
     let entries = std::fs::read_dir(folder).with_context(|| format!("failed to read {}", folder.display()))?;
     Ok(entries.filter_map(|entry| entry.ok().map(|entry| entry.path())))
 }

@@ -8,7 +8,7 @@ use anyhow::{Context, Result, bail};
 use sha2::{Digest, Sha256};
 
 use super::Tool;
-use super::store::{self, Recipe, Store};
+use super::store::{self, InstallSpec, ToolStore};
 use crate::process;
 use crate::project::Project;
 
@@ -27,13 +27,13 @@ struct GoProgram {
 }
 
 /// The package path of a program whose source is in this repository.
-const OWN_PACKAGE: &str = ".";
+const LOCAL_PACKAGE: &str = ".";
 
 /// Disables inlining and debug information outside the standard library, which saves about a third of the compile time.
 /// Programs that the benchmarks measure must not use these flags.
-const FAST_COMPILATION: [&str; 2] = ["-gcflags=all=-l -dwarf=false", "-gcflags=std="];
+const FAST_BUILD_FLAGS: [&str; 2] = ["-gcflags=all=-l -dwarf=false", "-gcflags=std="];
 
-fn program(tool: Tool) -> Result<GoProgram> {
+fn go_program(tool: Tool) -> Result<GoProgram> {
     Ok(match tool {
         Tool::Pulumi => GoProgram {
             pin: "tests/tools/pulumi",
@@ -52,7 +52,7 @@ fn program(tool: Tool) -> Result<GoProgram> {
         Tool::LanguageHosts => GoProgram {
             pin: "tests/tools/languages",
             module: "github.com/pulumi/pulumi/pkg/v3",
-            package: OWN_PACKAGE,
+            package: LOCAL_PACKAGE,
             version_variable: None,
             folder: "peers",
         },
@@ -73,14 +73,14 @@ fn program(tool: Tool) -> Result<GoProgram> {
         Tool::EverythingProvider => GoProgram {
             pin: "tests/providers/everything",
             module: "github.com/hashicorp/terraform-plugin-framework",
-            package: OWN_PACKAGE,
+            package: LOCAL_PACKAGE,
             version_variable: None,
             folder: "bin",
         },
         Tool::ClassicProvider => GoProgram {
             pin: "tests/providers/classic",
             module: "github.com/hashicorp/terraform-plugin-sdk/v2",
-            package: OWN_PACKAGE,
+            package: LOCAL_PACKAGE,
             version_variable: None,
             folder: "bin",
         },
@@ -101,14 +101,14 @@ fn program(tool: Tool) -> Result<GoProgram> {
         Tool::BenchProvider => GoProgram {
             pin: "tests/tools/bench-provider",
             module: "github.com/hashicorp/terraform-plugin-framework",
-            package: OWN_PACKAGE,
+            package: LOCAL_PACKAGE,
             version_variable: None,
             folder: "peers",
         },
         Tool::ParityProvider => GoProgram {
             pin: "tests/tools/parity-provider",
             module: "github.com/hashicorp/terraform-plugin-framework",
-            package: OWN_PACKAGE,
+            package: LOCAL_PACKAGE,
             version_variable: None,
             folder: "peers",
         },
@@ -117,8 +117,8 @@ fn program(tool: Tool) -> Result<GoProgram> {
 }
 
 /// The recipe for the tool's current sources.
-pub(super) fn recipe(project: &Project, tool: Tool) -> Result<Recipe> {
-    let program = program(tool)?;
+pub(super) fn install_spec(project: &Project, tool: Tool) -> Result<InstallSpec> {
+    let program = go_program(tool)?;
     let pin = project.path(program.pin);
     let read = |name: &str| {
         let path = pin.join(name);
@@ -127,7 +127,7 @@ pub(super) fn recipe(project: &Project, tool: Tool) -> Result<Recipe> {
     let (go_mod, go_sum) = (read("go.mod")?, read("go.sum")?);
     let version = required_version(&go_mod, program.module)
         .with_context(|| format!("{} does not require {}", pin.join("go.mod").display(), program.module))?;
-    let source = if program.package == OWN_PACKAGE { sources(&pin)? } else { Vec::new() };
+    let source = if program.package == LOCAL_PACKAGE { read_sources(&pin)? } else { Vec::new() };
     let mut digest = Sha256::new();
     let pinned = [go_mod.as_str(), &go_sum, program.package, program.version_variable.unwrap_or_default()];
     for part in pinned.into_iter().chain(source.iter().map(String::as_str)) {
@@ -135,12 +135,12 @@ pub(super) fn recipe(project: &Project, tool: Tool) -> Result<Recipe> {
         digest.update([0]);
     }
     let fingerprint = hex::encode(digest.finalize());
-    let path = store::executable(program.folder, &tool.name());
-    Ok(Recipe { name: tool.name(), path, version: version.to_owned(), fingerprint })
+    let path = store::executable_path(program.folder, &tool.name());
+    Ok(InstallSpec { name: tool.name(), path, version: version.to_owned(), fingerprint })
 }
 
 /// The contents of a local package's Go files, in a stable order.
-fn sources(folder: &Path) -> Result<Vec<String>> {
+fn read_sources(folder: &Path) -> Result<Vec<String>> {
     let entries = std::fs::read_dir(folder).with_context(|| format!("failed to read {}", folder.display()))?;
     let files = entries.filter_map(|entry| entry.ok().map(|entry| entry.path()));
     let mut files: Vec<PathBuf> = files.filter(|file| file.extension().is_some_and(|end| end == "go")).collect();
@@ -151,13 +151,13 @@ fn sources(folder: &Path) -> Result<Vec<String>> {
 }
 
 /// Builds the tool in a temporary directory and installs it atomically.
-pub(super) fn build(project: &Project, store: &Store, tool: Tool, recipe: &Recipe) -> Result<PathBuf> {
+pub(super) fn build(project: &Project, store: &ToolStore, tool: Tool, recipe: &InstallSpec) -> Result<PathBuf> {
     if process::find_on_path("go").is_none() {
         bail!("go is not on PATH\nhint: install Go 1.26.8 or newer from https://go.dev/dl/");
     }
-    let program = program(tool)?;
+    let program = go_program(tool)?;
     println!("{:<36} {:<10} building from Go modules …", tool.name(), recipe.version);
-    let work = store.work_folder()?;
+    let work = store.temp_dir()?;
     let binary = work.path().join(tool.name());
     // The symbol tables are a third of the size and serve no test.
     let mut linker_flags = "-s -w".to_owned();
@@ -168,7 +168,7 @@ pub(super) fn build(project: &Project, store: &Store, tool: Tool, recipe: &Recip
     build.current_dir(project.path(program.pin));
     build.arg("build").env("GOGC", "400");
     if matches!(tool, Tool::Pulumi | Tool::PulumiYaml | Tool::LanguageHosts) {
-        build.args(FAST_COMPILATION);
+        build.args(FAST_BUILD_FLAGS);
     }
     // Fail if the modules do not match the committed checksums.
     build.args(["-mod=readonly", "-ldflags", &linker_flags, "-o"]).arg(&binary).arg(program.package);

@@ -9,7 +9,7 @@ use tempfile::TempDir;
 use crate::project::Project;
 
 /// The name, destination and build inputs of a tool.
-pub(super) struct Recipe {
+pub(super) struct InstallSpec {
     /// The unique name of the stamp.
     pub name: String,
     /// The installed path, relative to `.tools/`.
@@ -21,31 +21,31 @@ pub(super) struct Recipe {
 }
 
 /// The path of an executable in `folder`, with the platform's suffix.
-pub(super) fn executable(folder: &str, name: &str) -> PathBuf {
+pub(super) fn executable_path(folder: &str, name: &str) -> PathBuf {
     Path::new(folder).join(format!("{name}{}", std::env::consts::EXE_SUFFIX))
 }
 
 /// The folder of installed tools.
-pub(super) struct Store {
+pub(super) struct ToolStore {
     root: PathBuf,
 }
 
-impl Store {
+impl ToolStore {
     /// Opens the folder, creating it when absent.
     pub(super) fn open(project: &Project) -> Result<Self> {
         let store = Self { root: project.path(".tools") };
-        for folder in [store.bin(), store.stamps(), store.staging_dir()] {
+        for folder in [store.bin_dir(), store.stamps_dir(), store.staging_dir()] {
             std::fs::create_dir_all(&folder).with_context(|| format!("failed to create {}", folder.display()))?;
         }
         Ok(store)
     }
 
     /// Where the tools that belong on PATH are.
-    pub(super) fn bin(&self) -> PathBuf {
+    pub(super) fn bin_dir(&self) -> PathBuf {
         self.root.join("bin")
     }
 
-    fn stamps(&self) -> PathBuf {
+    fn stamps_dir(&self) -> PathBuf {
         self.root.join("stamps")
     }
 
@@ -69,20 +69,20 @@ impl Store {
     }
 
     /// The installed program, if it matches the recipe.
-    pub(super) fn cached(&self, recipe: &Recipe) -> Option<PathBuf> {
+    pub(super) fn cached(&self, recipe: &InstallSpec) -> Option<PathBuf> {
         let program = self.destination(recipe);
-        let stamp = std::fs::read_to_string(self.stamp(recipe)).ok()?;
+        let stamp = std::fs::read_to_string(self.stamp_path(recipe)).ok()?;
         (stamp == recipe.fingerprint && program.exists()).then_some(program)
     }
 
     /// A temporary staging directory.
-    pub(super) fn work_folder(&self) -> Result<TempDir> {
+    pub(super) fn temp_dir(&self) -> Result<TempDir> {
         tempfile::tempdir_in(self.staging_dir())
             .with_context(|| format!("failed to create a folder in {}", self.staging_dir().display()))
     }
 
     /// Moves a finished program to its destination.
-    pub(super) fn commit(&self, recipe: &Recipe, finished: &Path) -> Result<PathBuf> {
+    pub(super) fn commit(&self, recipe: &InstallSpec, finished: &Path) -> Result<PathBuf> {
         self.install_with_stamp(recipe, || {
             let program = self.destination(recipe);
             make_executable(finished)?;
@@ -92,15 +92,15 @@ impl Store {
     }
 
     /// The recipe of an environment in `folder`. Environments contain absolute paths, so moving the project invalidates them.
-    pub(super) fn environment_recipe(&self, folder: &str, path: PathBuf, pins: &str) -> Recipe {
+    pub(super) fn environment_spec(&self, folder: &str, path: PathBuf, pins: &str) -> InstallSpec {
         let fingerprint = format!("{}\n{pins}", self.root.display());
-        Recipe { name: format!("{folder}-environment"), path, version: String::new(), fingerprint }
+        InstallSpec { name: format!("{folder}-environment"), path, version: String::new(), fingerprint }
     }
 
     /// Deletes `folder` and calls `create` with its absolute path.
     pub(super) fn create_environment(
         &self,
-        recipe: &Recipe,
+        recipe: &InstallSpec,
         folder: &str,
         create: impl FnOnce(&Path) -> Result<()>,
     ) -> Result<PathBuf> {
@@ -114,8 +114,8 @@ impl Store {
     }
 
     /// Clears the stamp first and writes it last, so an interrupted installation never counts as complete.
-    fn install_with_stamp(&self, recipe: &Recipe, install: impl FnOnce() -> Result<()>) -> Result<PathBuf> {
-        let (destination, stamp) = (self.destination(recipe), self.stamp(recipe));
+    fn install_with_stamp(&self, recipe: &InstallSpec, install: impl FnOnce() -> Result<()>) -> Result<PathBuf> {
+        let (destination, stamp) = (self.destination(recipe), self.stamp_path(recipe));
         let write =
             |text: &str| std::fs::write(&stamp, text).with_context(|| format!("failed to write {}", stamp.display()));
         write("")?;
@@ -125,12 +125,12 @@ impl Store {
     }
 
     /// The absolute path of the installed tool.
-    pub(super) fn destination(&self, recipe: &Recipe) -> PathBuf {
+    pub(super) fn destination(&self, recipe: &InstallSpec) -> PathBuf {
         self.root.join(&recipe.path)
     }
 
-    fn stamp(&self, recipe: &Recipe) -> PathBuf {
-        self.stamps().join(&recipe.name)
+    fn stamp_path(&self, recipe: &InstallSpec) -> PathBuf {
+        self.stamps_dir().join(&recipe.name)
     }
 }
 
@@ -149,37 +149,37 @@ fn make_executable(_file: &Path) -> std::io::Result<()> {
 mod tests {
     use super::*;
 
-    fn recipe(fingerprint: &str) -> Recipe {
-        Recipe {
+    fn test_spec(fingerprint: &str) -> InstallSpec {
+        InstallSpec {
             name: "tool".to_owned(),
-            path: executable("bin", "tool"),
+            path: executable_path("bin", "tool"),
             version: "1".to_owned(),
             fingerprint: fingerprint.to_owned(),
         }
     }
 
     #[test]
-    fn caches_program_until_recipe_changes() {
+    fn caches_program_until_spec_changes() {
         let folder = tempfile::tempdir().unwrap();
-        let store = Store::open(&Project::with_root(folder.path())).unwrap();
-        assert!(store.cached(&recipe("a")).is_none());
+        let store = ToolStore::open(&Project::with_root(folder.path())).unwrap();
+        assert!(store.cached(&test_spec("a")).is_none());
         for fingerprint in ["a", "b"] {
-            let work = store.work_folder().unwrap();
+            let work = store.temp_dir().unwrap();
             std::fs::write(work.path().join("tool"), fingerprint).unwrap();
-            store.commit(&recipe(fingerprint), &work.path().join("tool")).unwrap();
-            let kept = store.cached(&recipe(fingerprint)).unwrap();
+            store.commit(&test_spec(fingerprint), &work.path().join("tool")).unwrap();
+            let kept = store.cached(&test_spec(fingerprint)).unwrap();
             assert_eq!(std::fs::read_to_string(kept).unwrap(), fingerprint);
         }
-        assert!(store.cached(&recipe("a")).is_none());
-        std::fs::remove_file(store.destination(&recipe("b"))).unwrap();
-        assert!(store.cached(&recipe("b")).is_none(), "a stamp alone is not enough");
+        assert!(store.cached(&test_spec("a")).is_none());
+        std::fs::remove_file(store.destination(&test_spec("b"))).unwrap();
+        assert!(store.cached(&test_spec("b")).is_none(), "a stamp alone is not enough");
     }
 
     #[test]
     fn failed_installation_invalidates_environment() {
         let folder = tempfile::tempdir().unwrap();
-        let store = Store::open(&Project::with_root(folder.path())).unwrap();
-        let recipe = store.environment_recipe("env", "env".into(), "pins");
+        let store = ToolStore::open(&Project::with_root(folder.path())).unwrap();
+        let recipe = store.environment_spec("env", "env".into(), "pins");
         let create = |prefix: &Path| Ok(std::fs::create_dir(prefix)?);
         let installed = store.create_environment(&recipe, "env", create).unwrap();
         assert_eq!(store.cached(&recipe), Some(installed));

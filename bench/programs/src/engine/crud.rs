@@ -8,7 +8,7 @@ use prost_types::Struct;
 use serde_json::{Value, json};
 
 use crate::plugin::{Client, Plugin};
-use crate::properties::properties;
+use crate::properties::to_property_map;
 use crate::wire::diff_response::DiffChanges;
 use crate::wire::{CheckRequest, CreateRequest, DeleteRequest, DiffRequest, ReadRequest, UpdateRequest};
 
@@ -19,16 +19,16 @@ const PARALLEL: usize = 10;
 
 /// Returns the plugin's CPU microseconds for each kind of call, and their sum as `cycle`.
 pub(crate) async fn measure(plugin: &mut Plugin, provider: &str, count: usize) -> Result<Value> {
-    plugin.load(provider).await?;
+    plugin.load_provider(provider).await?;
     plugin.configure().await?;
-    let _warm_up = lifecycle(plugin, count.div_ceil(10)).await?;
-    let calls = lifecycle(plugin, count).await?;
+    let _warm_up = measure_lifecycle(plugin, count.div_ceil(10)).await?;
+    let calls = measure_lifecycle(plugin, count).await?;
     let cycle: f64 = calls.iter().map(|(_, cpu)| cpu).sum();
     Ok(calls.into_iter().chain([("cycle", cycle)]).collect())
 }
 
-async fn lifecycle(plugin: &Plugin, count: usize) -> Result<[(&'static str, f64); 6]> {
-    let resources: Arc<[Resource]> = (0..count).map(Resource::new).collect();
+async fn measure_lifecycle(plugin: &Plugin, count: usize) -> Result<[(&'static str, f64); 6]> {
+    let resources: Arc<[OffsetResource]> = (0..count).map(OffsetResource::new).collect();
     let shared = (plugin.client.clone(), resources);
     macro_rules! run {
         ($method:ident) => {{
@@ -42,7 +42,7 @@ async fn lifecycle(plugin: &Plugin, count: usize) -> Result<[(&'static str, f64)
     Ok([run!(check), run!(create), run!(diff), run!(read), run!(update), run!(delete)])
 }
 
-struct Resource {
+struct OffsetResource {
     name: String,
     urn: String,
     /// The ID and outputs that Create returned.
@@ -62,7 +62,7 @@ macro_rules! request {
     };
 }
 
-impl Resource {
+impl OffsetResource {
     fn new(number: usize) -> Self {
         let name = format!("r{number}");
         let urn = format!("urn:pulumi:dev::bench::{TOKEN}::{name}");
@@ -74,14 +74,14 @@ impl Resource {
     }
 
     async fn check(&self, mut client: Client) -> Result<()> {
-        let request = request!(self, CheckRequest { news: inputs(7), random_seed: vec![7; 32] });
+        let request = request!(self, CheckRequest { news: offset_inputs(7), random_seed: vec![7; 32] });
         let response = client.check(request).await?.into_inner();
         ensure!(response.failures.is_empty(), "{:?}", response.failures);
         Ok(())
     }
 
     async fn create(&self, mut client: Client) -> Result<()> {
-        let request = request!(self, CreateRequest { properties: inputs(7) });
+        let request = request!(self, CreateRequest { properties: offset_inputs(7) });
         let response = client.create(request).await?.into_inner();
         let outputs = response.properties.context("Create returned no outputs")?;
         ensure!(outputs.fields.contains_key("rfc3339"), "rfc3339 is missing from {outputs:?}");
@@ -91,7 +91,8 @@ impl Resource {
 
     async fn diff(&self, mut client: Client) -> Result<()> {
         let (id, olds) = self.created_state()?;
-        let request = request!(self, DiffRequest { id, olds: Some(olds), news: inputs(8), old_inputs: inputs(7) });
+        let request =
+            request!(self, DiffRequest { id, olds: Some(olds), news: offset_inputs(8), old_inputs: offset_inputs(7) });
         let response = client.diff(request).await?.into_inner();
         ensure!(response.changes() == DiffChanges::DiffSome, "Diff reported no changes");
         Ok(())
@@ -99,7 +100,7 @@ impl Resource {
 
     async fn read(&self, mut client: Client) -> Result<()> {
         let (id, outputs) = self.created_state()?;
-        let request = request!(self, ReadRequest { id, properties: Some(outputs), inputs: inputs(7) });
+        let request = request!(self, ReadRequest { id, properties: Some(outputs), inputs: offset_inputs(7) });
         let response = client.read(request).await?.into_inner();
         ensure!(!response.id.is_empty(), "the resource was not found");
         Ok(())
@@ -107,7 +108,10 @@ impl Resource {
 
     async fn update(&self, mut client: Client) -> Result<()> {
         let (id, olds) = self.created_state()?;
-        let request = request!(self, UpdateRequest { id, olds: Some(olds), news: inputs(8), old_inputs: inputs(7) });
+        let request = request!(
+            self,
+            UpdateRequest { id, olds: Some(olds), news: offset_inputs(8), old_inputs: offset_inputs(7) }
+        );
         let outputs = client.update(request).await?.into_inner().properties.unwrap_or_default();
         ensure!(outputs.fields.get("day") == Some(&9.0_f64.into()), "the offset was not updated: {outputs:?}");
         Ok(())
@@ -115,13 +119,15 @@ impl Resource {
 
     async fn delete(&self, mut client: Client) -> Result<()> {
         let (id, outputs) = self.created_state()?;
-        let request = request!(self, DeleteRequest { id, properties: Some(outputs), old_inputs: inputs(7) });
+        let request = request!(self, DeleteRequest { id, properties: Some(outputs), old_inputs: offset_inputs(7) });
         client.delete(request).await?;
         Ok(())
     }
 }
 
 /// Changing `days` updates the resource in place.
-fn inputs(days: u32) -> Option<Struct> {
-    properties(&json!({ "baseRfc3339": "2026-01-01T00:00:00Z", "offsetDays": days, "triggers": { "release": "a" } }))
+fn offset_inputs(days: u32) -> Option<Struct> {
+    to_property_map(
+        &json!({ "baseRfc3339": "2026-01-01T00:00:00Z", "offsetDays": days, "triggers": { "release": "a" } }),
+    )
 }

@@ -1,7 +1,7 @@
 //! A minimal Pulumi engine. It starts one plugin, runs one workload and prints the measurements as JSON.
 
 mod crud;
-mod engine;
+mod null_engine;
 mod plugin;
 mod properties;
 mod scaling;
@@ -21,7 +21,7 @@ use clap::{Parser, Subcommand};
 use crate::plugin::Plugin;
 
 #[derive(Parser)]
-struct Arguments {
+struct Args {
     plugin: PathBuf,
     #[command(subcommand)]
     workload: Workload,
@@ -46,15 +46,15 @@ enum Workload {
 
 #[tokio::main]
 async fn main() -> Result<()> {
-    let arguments = Arguments::parse();
-    let plugin = &mut Plugin::start(&arguments.plugin, &engine::listen().await?).await?;
+    let arguments = Args::parse();
+    let plugin = &mut Plugin::start(&arguments.plugin, &null_engine::spawn_server().await?).await?;
     let measured = match arguments.workload {
-        Workload::Start => startup::idle(plugin).await,
-        Workload::Parameterize { provider } => startup::parameterize(plugin, &provider).await,
-        Workload::GetSchema { provider } => startup::get_schema(plugin, &provider).await,
+        Workload::Start => startup::measure_idle(plugin).await,
+        Workload::Parameterize { provider } => startup::measure_parameterize(plugin, &provider).await,
+        Workload::GetSchema { provider } => startup::measure_get_schema(plugin, &provider).await,
         Workload::Crud { provider, count } => crud::measure(plugin, &provider, count).await,
-        Workload::SetDiff { provider, count } => scaling::set_diff(plugin, &provider, count).await,
-        Workload::Secrets { script, count } => scaling::secrets(plugin, &script, count).await,
+        Workload::SetDiff { provider, count } => scaling::measure_set_diff(plugin, &provider, count).await,
+        Workload::Secrets { script, count } => scaling::measure_secrets(plugin, &script, count).await,
     };
     plugin.kill().await?;
     println!("{}", measured?);

@@ -59,7 +59,7 @@ impl Plugin {
     }
 
     /// Calls Parameterize with a provider's path as the command-line argument.
-    pub(crate) async fn load(&mut self, provider: &str) -> Result<String> {
+    pub(crate) async fn load_provider(&mut self, provider: &str) -> Result<String> {
         self.parameterize(Parameters::Args(ParametersArgs { args: vec![provider.to_owned()] })).await
     }
 
@@ -77,14 +77,14 @@ impl Plugin {
     }
 
     /// The process of the bridged provider.
-    pub(crate) fn provider(&self) -> Option<Process> {
+    pub(crate) fn provider_process(&self) -> Option<Process> {
         self.process.children().into_iter().find(|child| child.is_terraform_provider())
     }
 
     /// Kills the plugin and its provider, which would outlive the Go bridge.
     pub(crate) async fn kill(&mut self) -> Result<()> {
         #[cfg(target_os = "linux")]
-        if let Some(Process(id)) = self.provider() {
+        if let Some(Process(id)) = self.provider_process() {
             nix::sys::signal::kill(nix::unistd::Pid::from_raw(id.try_into()?), nix::sys::signal::SIGKILL)?;
         }
         self.child.kill().await.context("failed to kill the plugin")

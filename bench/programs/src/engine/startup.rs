@@ -13,13 +13,13 @@ use crate::wire::parameterize_request::{Parameters, ParametersValue};
 /// The wait before a measurement, so that it includes background work such as writing a cache.
 const SETTLE_DELAY: Duration = Duration::from_millis(300);
 
-pub(crate) async fn idle(plugin: &Plugin) -> Result<Value> {
+pub(crate) async fn measure_idle(plugin: &Plugin) -> Result<Value> {
     tokio::time::sleep(SETTLE_DELAY).await;
-    let memory = plugin.process.tree().into_iter().map(Process::resident_mib).sum::<Result<f64>>()?;
+    let memory = plugin.process.self_and_descendants().into_iter().map(Process::rss_mib).sum::<Result<f64>>()?;
     Ok(json!({ "elapsed_ms": plugin.startup.as_secs_f64() * 1e3, "resident_mib": memory }))
 }
 
-pub(crate) async fn parameterize(plugin: &mut Plugin, provider: &str) -> Result<Value> {
+pub(crate) async fn measure_parameterize(plugin: &mut Plugin, provider: &str) -> Result<Value> {
     let (_, name) = provider.rsplit_once("terraform-provider-").context("invalid provider file name")?;
     // Both bridges read this format. Without a `repairs` field, denobridge applies its default repairs.
     let value = json!({ "local": { "path": provider } }).to_string().into_bytes();
@@ -27,25 +27,26 @@ pub(crate) async fn parameterize(plugin: &mut Plugin, provider: &str) -> Result<
     let started = Instant::now();
     let package = plugin.parameterize(Parameters::Value(parameters)).await?;
     ensure!(package == name, "expected the package {name}, got {package}");
-    usage(plugin, started.elapsed()).await
+    sample_usage(plugin, started.elapsed()).await
 }
 
-pub(crate) async fn get_schema(plugin: &mut Plugin, provider: &str) -> Result<Value> {
+pub(crate) async fn measure_get_schema(plugin: &mut Plugin, provider: &str) -> Result<Value> {
     let started = Instant::now();
-    let request = GetSchemaRequest { subpackage_name: plugin.load(provider).await?, ..GetSchemaRequest::default() };
+    let request =
+        GetSchemaRequest { subpackage_name: plugin.load_provider(provider).await?, ..GetSchemaRequest::default() };
     let response = plugin.client.get_schema(request).await.context("GetSchema failed")?.into_inner();
-    let mut measured = usage(plugin, started.elapsed()).await?;
+    let mut measured = sample_usage(plugin, started.elapsed()).await?;
     let schema: Value = response.schema.parse().context("the schema is not valid JSON")?;
     measured["resources"] = json!(schema["resources"].as_object().context("the schema has no resources")?.len());
     Ok(measured)
 }
 
 /// The usage of the plugin and of its provider since they started.
-async fn usage(plugin: &Plugin, elapsed: Duration) -> Result<Value> {
+async fn sample_usage(plugin: &Plugin, elapsed: Duration) -> Result<Value> {
     tokio::time::sleep(SETTLE_DELAY).await;
     let read = |process: Process| {
-        anyhow::Ok(json!({ "cpu_s": process.cpu()?.as_secs_f64(), "peak_mib": process.peak_mib()? }))
+        anyhow::Ok(json!({ "cpu_s": process.cpu_time()?.as_secs_f64(), "peak_mib": process.peak_rss_mib()? }))
     };
-    let provider = plugin.provider().context("the provider is not running")?;
+    let provider = plugin.provider_process().context("the provider is not running")?;
     Ok(json!({ "elapsed_s": elapsed.as_secs_f64(), "plugin": read(plugin.process)?, "provider": read(provider)? }))
 }

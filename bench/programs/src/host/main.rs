@@ -27,7 +27,7 @@ const PARALLEL_READS: usize = 1_000;
 const PARALLEL_CHANGES: usize = 10;
 
 #[derive(Parser)]
-struct Arguments {
+struct Args {
     /// The number of calls of each kind.
     calls: usize,
     rust_provider: PathBuf,
@@ -36,10 +36,10 @@ struct Arguments {
 
 #[tokio::main]
 async fn main() -> Result<()> {
-    let Arguments { calls, rust_provider, go_provider } = Arguments::parse();
+    let Args { calls, rust_provider, go_provider } = Args::parse();
     let (rust, rust_schema) = measure(&rust_provider, calls).await.context("failed to measure the Rust provider")?;
     let (go, go_schema) = measure(&go_provider, calls).await.context("failed to measure the Go provider")?;
-    if let Some(difference) = requests::difference(&rust_schema, &go_schema) {
+    if let Some(difference) = requests::first_difference(&rust_schema, &go_schema) {
         bail!("the providers have different schemas: {difference}");
     }
     let metrics = rust.into_iter().zip(go).map(|((name, rust), (_, go))| (name, json!({ "rust": rust, "go": go })));
@@ -50,25 +50,25 @@ async fn main() -> Result<()> {
 /// Returns a provider's metrics and its normalized schema.
 async fn measure(provider: &Path, calls: usize) -> Result<(Vec<(String, f64)>, ProviderSchema)> {
     let mut plugin = Plugin::start(provider).await?;
-    let schema = plugin.schema().await?;
+    let schema = plugin.get_schema().await?;
     let mut metrics = vec![
         ("time to schema, ms".to_owned(), plugin.started.elapsed().as_secs_f64() * 1e3),
-        ("CPU to schema, ms".to_owned(), plugin.process.cpu()?.as_secs_f64() * 1e3),
-        ("memory after schema, MiB".to_owned(), plugin.process.resident_mib()?),
+        ("CPU to schema, ms".to_owned(), plugin.process.cpu_time()?.as_secs_f64() * 1e3),
+        ("memory after schema, MiB".to_owned(), plugin.process.rss_mib()?),
     ];
     plugin.configure().await?;
-    let _warm_up = call(&plugin, calls.div_ceil(10)).await?;
-    for (kind, measured) in call(&plugin, calls).await? {
+    let _warm_up = measure_calls(&plugin, calls.div_ceil(10)).await?;
+    for (kind, measured) in measure_calls(&plugin, calls).await? {
         metrics.push((format!("CPU per {kind}, µs"), measured.cpu_us));
         metrics.push((format!("time per {kind}, µs"), measured.elapsed_us));
         metrics.push((format!("p99 {kind} latency, µs"), measured.p99_us));
     }
-    metrics.push(("final memory, MiB".to_owned(), plugin.process.resident_mib()?));
+    metrics.push(("final memory, MiB".to_owned(), plugin.process.rss_mib()?));
     plugin.kill().await?;
-    Ok((metrics, requests::normalize(schema)))
+    Ok((metrics, requests::normalize_schema(schema)))
 }
 
-async fn call(plugin: &Plugin, calls: usize) -> Result<[(&'static str, Measurement); 3]> {
+async fn measure_calls(plugin: &Plugin, calls: usize) -> Result<[(&'static str, Measurement); 3]> {
     let Plugin { process, client, .. } = plugin;
     Ok([
         ("read", load::run(*process, client, calls, PARALLEL_READS, requests::read).await?),

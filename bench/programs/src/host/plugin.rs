@@ -20,7 +20,7 @@ use crate::wire::provider_client::ProviderClient;
 pub(crate) type Client = ProviderClient<Channel>;
 
 /// The environment variable by which a provider detects that a host started it.
-const COOKIE: (&str, &str) =
+const MAGIC_COOKIE: (&str, &str) =
     ("TF_PLUGIN_MAGIC_COOKIE", "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2");
 
 /// Terraform reads schemas up to this size, in bytes.
@@ -41,7 +41,10 @@ impl Plugin {
     pub(crate) async fn start(program: &Path) -> Result<Self> {
         let started = Instant::now();
         let mut command = Command::new(program);
-        command.env(COOKIE.0, COOKIE.1).env("PLUGIN_PROTOCOL_VERSIONS", "6").env_remove("PLUGIN_CLIENT_CERT");
+        command
+            .env(MAGIC_COOKIE.0, MAGIC_COOKIE.1)
+            .env("PLUGIN_PROTOCOL_VERSIONS", "6")
+            .env_remove("PLUGIN_CLIENT_CERT");
         command.env_remove("TF_LOG").stdout(Stdio::piped()).stderr(Stdio::null()).kill_on_drop(true);
         let mut child = command.spawn().context("failed to start the provider")?;
         let process = Process(child.id().context("the provider exited immediately")?);
@@ -56,7 +59,7 @@ impl Plugin {
         Ok(Self { child, process, started, client })
     }
 
-    pub(crate) async fn schema(&mut self) -> Result<Response> {
+    pub(crate) async fn get_schema(&mut self) -> Result<Response> {
         let schema = self.client.get_provider_schema(Request {}).await?.into_inner();
         requests::ensure_no_errors(&schema.diagnostics)?;
         Ok(schema)
@@ -64,7 +67,7 @@ impl Plugin {
 
     /// Sends an empty configuration.
     pub(crate) async fn configure(&mut self) -> Result<()> {
-        let response = self.client.configure_provider(requests::configure()).await?.into_inner();
+        let response = self.client.configure_provider(requests::configure_request()).await?.into_inner();
         requests::ensure_no_errors(&response.diagnostics)
     }
 

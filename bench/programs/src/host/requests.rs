@@ -11,13 +11,13 @@ use crate::wire::{
 };
 
 /// An object without attributes, and null, in MessagePack.
-const EMPTY: &[u8] = &[0x80];
-const NULL: &[u8] = &[0xc0];
+const MSGPACK_EMPTY_MAP: &[u8] = &[0x80];
+const MSGPACK_NIL: &[u8] = &[0xc0];
 
 /// The number of `bench_thing_*` resource types.
-const THING_TYPES: usize = 500;
+const RESOURCE_TYPE_COUNT: usize = 500;
 
-fn value(encoded: &[u8]) -> Option<DynamicValue> {
+fn dynamic_value(encoded: &[u8]) -> Option<DynamicValue> {
     Some(DynamicValue { msgpack: encoded.to_vec(), json: Vec::new() })
 }
 
@@ -31,10 +31,10 @@ pub(crate) fn ensure_no_errors(diagnostics: &[Diagnostic]) -> Result<()> {
 }
 
 /// A provider's configuration without settings.
-pub(crate) fn configure() -> configure_provider::Request {
+pub(crate) fn configure_request() -> configure_provider::Request {
     configure_provider::Request {
         terraform_version: "1.14.0".to_owned(),
-        config: value(EMPTY),
+        config: dynamic_value(MSGPACK_EMPTY_MAP),
         client_capabilities: None,
     }
 }
@@ -43,14 +43,18 @@ pub(crate) fn configure() -> configure_provider::Request {
 pub(crate) async fn plan(mut client: Client, _: usize) -> Result<()> {
     let request = plan_resource_change::Request {
         type_name: "bench_empty".to_owned(),
-        prior_state: value(NULL),
-        proposed_new_state: value(EMPTY),
-        config: value(EMPTY),
+        prior_state: dynamic_value(MSGPACK_NIL),
+        proposed_new_state: dynamic_value(MSGPACK_EMPTY_MAP),
+        config: dynamic_value(MSGPACK_EMPTY_MAP),
         ..Default::default()
     };
     let response = client.plan_resource_change(request).await?.into_inner();
     ensure_no_errors(&response.diagnostics)?;
-    ensure!(response.planned_state == value(EMPTY), "unexpected plan: {:?}", response.planned_state);
+    ensure!(
+        response.planned_state == dynamic_value(MSGPACK_EMPTY_MAP),
+        "unexpected plan: {:?}",
+        response.planned_state
+    );
     Ok(())
 }
 
@@ -58,22 +62,26 @@ pub(crate) async fn plan(mut client: Client, _: usize) -> Result<()> {
 pub(crate) async fn apply(mut client: Client, _: usize) -> Result<()> {
     let request = apply_resource_change::Request {
         type_name: "bench_empty".to_owned(),
-        prior_state: value(NULL),
-        planned_state: value(EMPTY),
-        config: value(EMPTY),
+        prior_state: dynamic_value(MSGPACK_NIL),
+        planned_state: dynamic_value(MSGPACK_EMPTY_MAP),
+        config: dynamic_value(MSGPACK_EMPTY_MAP),
         ..Default::default()
     };
     let response = client.apply_resource_change(request).await?.into_inner();
     ensure_no_errors(&response.diagnostics)?;
-    ensure!(response.new_state == value(EMPTY), "unexpected state after apply: {:?}", response.new_state);
+    ensure!(
+        response.new_state == dynamic_value(MSGPACK_EMPTY_MAP),
+        "unexpected state after apply: {:?}",
+        response.new_state
+    );
     Ok(())
 }
 
 /// Reads a resource whose name and type depend on `number`.
 pub(crate) async fn read(mut client: Client, number: usize) -> Result<()> {
-    let state = value(&encode_thing(&format!("thing-{number}")));
+    let state = dynamic_value(&encode_state(&format!("thing-{number}")));
     let request = read_resource::Request {
-        type_name: format!("bench_thing_{:03}", number % THING_TYPES),
+        type_name: format!("bench_thing_{:03}", number % RESOURCE_TYPE_COUNT),
         current_state: state.clone(),
         ..Default::default()
     };
@@ -84,7 +92,7 @@ pub(crate) async fn read(mut client: Client, number: usize) -> Result<()> {
 }
 
 /// Encodes the state of a `bench_thing_*` resource in MessagePack, with sorted attributes.
-fn encode_thing(name: &str) -> Vec<u8> {
+fn encode_state(name: &str) -> Vec<u8> {
     let mut out = vec![0x80 | 9];
     let text = |out: &mut Vec<u8>, text: &str| {
         // The fixstr format holds up to 31 bytes, which is enough here.
@@ -122,7 +130,7 @@ fn encode_thing(name: &str) -> Vec<u8> {
 }
 
 /// Removes irrelevant differences between schemas, such as attribute order and capabilities.
-pub(crate) fn normalize(mut provider: ProviderSchema) -> ProviderSchema {
+pub(crate) fn normalize_schema(mut provider: ProviderSchema) -> ProviderSchema {
     provider.server_capabilities = None;
     provider.provider_meta = None;
     for schema in provider.resource_schemas.values_mut().chain(&mut provider.provider) {
@@ -132,22 +140,22 @@ pub(crate) fn normalize(mut provider: ProviderSchema) -> ProviderSchema {
 }
 
 fn normalize_block(block: &mut Block) {
-    sort(&mut block.attributes);
+    normalize_attributes(&mut block.attributes);
     block.description_kind = schema::Block::default().description_kind;
     block.description.clear();
 }
 
-fn sort(attributes: &mut [Attribute]) {
+fn normalize_attributes(attributes: &mut [Attribute]) {
     attributes.sort_by(|one, other| one.name.cmp(&other.name));
     // The descriptions contain no markup, so plain text and Markdown are equivalent.
     attributes.iter_mut().for_each(|attribute| attribute.description_kind = 0);
     for nested in attributes.iter_mut().filter_map(|attribute| attribute.nested_type.as_mut()) {
-        sort(&mut nested.attributes);
+        normalize_attributes(&mut nested.attributes);
     }
 }
 
 /// Describes the first difference between two schemas.
-pub(crate) fn difference(one: &ProviderSchema, other: &ProviderSchema) -> Option<String> {
+pub(crate) fn first_difference(one: &ProviderSchema, other: &ProviderSchema) -> Option<String> {
     let count = |schema: &ProviderSchema| schema.resource_schemas.len();
     if count(one) != count(other) {
         return Some(format!("{} and {} resource types", count(one), count(other)));

@@ -3,23 +3,28 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::{Mode, convert, dynamic, element_type, is_convertible, mismatch, primitive};
+use super::{ConversionMode, convert, is_convertible, mismatch, null_unknown, primitive, target_element_type};
 use crate::cty::error::TraversalError;
 use crate::cty::{ObjectType, PathStep, Type, Value, ValueKind, unify};
 
 /// Converts a value to `wanted`. `given` is its declared type, which is dynamic for elements of a dynamic collection.
-pub(super) fn apply(value: &Value, given: &Type, wanted: &Type, mode: Mode) -> Result<Value, TraversalError> {
+pub(super) fn apply_conversion(
+    value: &Value,
+    given: &Type,
+    wanted: &Type,
+    mode: ConversionMode,
+) -> Result<Value, TraversalError> {
     if given == wanted || *wanted == Type::Dynamic {
         return Ok(value.clone());
     }
-    let converted = match dynamic::convert(value, wanted) {
+    let converted = match null_unknown::convert_null_or_unknown(value, wanted) {
         Some(converted) => converted,
         None => convert_known(value, given, wanted, mode)?,
     };
     Ok(converted.with_marks(value.marks()))
 }
 
-fn convert_known(value: &Value, given: &Type, wanted: &Type, mode: Mode) -> Result<Value, TraversalError> {
+fn convert_known(value: &Value, given: &Type, wanted: &Type, mode: ConversionMode) -> Result<Value, TraversalError> {
     match (value.kind(), given, wanted) {
         // The concrete type is only available from the value.
         (_, Type::Dynamic, _) => convert(value, wanted).map_err(|error| {
@@ -32,7 +37,7 @@ fn convert_known(value: &Value, given: &Type, wanted: &Type, mode: Mode) -> Resu
         (ValueKind::Tuple(items), Type::Tuple(given), Type::Tuple(wanted)) => {
             let pairs = given.iter().zip(wanted.iter());
             Ok(Value::tuple(convert_each(items.iter().zip(pairs), |item, (given, wanted)| {
-                apply(item, given, wanted, mode)
+                apply_conversion(item, given, wanted, mode)
             })?))
         }
         (ValueKind::Tuple(items), Type::Tuple(types), Type::List(_) | Type::Set(_)) => {
@@ -65,12 +70,12 @@ fn object_to_object(
     attributes: &BTreeMap<Arc<str>, Value>,
     given: &ObjectType,
     wanted: &ObjectType,
-    mode: Mode,
+    mode: ConversionMode,
 ) -> Result<Value, TraversalError> {
     let mut converted = BTreeMap::new();
     for (name, wanted) in &wanted.attributes {
         let value = match (attributes.get(name), given.attributes.get(name)) {
-            (Some(value), Some(given)) => apply(value, given, wanted, mode)
+            (Some(value), Some(given)) => apply_conversion(value, given, wanted, mode)
                 .map_err(|failure| failure.with_parent(PathStep::Attribute(Arc::clone(name))))?,
             // Only optional attributes may be absent.
             _ => Value::null(wanted.without_optional()),
@@ -80,17 +85,22 @@ fn object_to_object(
     Ok(ValueKind::Object(Arc::new(converted)).into())
 }
 
-fn tuple_to_collection(items: &[Value], types: &[Type], wanted: &Type, mode: Mode) -> Result<Value, TraversalError> {
+fn tuple_to_collection(
+    items: &[Value],
+    types: &[Type],
+    wanted: &Type,
+    mode: ConversionMode,
+) -> Result<Value, TraversalError> {
     let is_set = matches!(wanted, Type::Set(_));
     let wanted = wanted.element().unwrap_or(&Type::Dynamic);
     if types.is_empty() {
         return Ok(new_collection(is_set, wanted.without_optional(), Vec::new()));
     }
-    let element = element_type(types.iter(), wanted, mode, true)
+    let element = target_element_type(types.iter(), wanted, mode, true)
         .ok_or_else(|| TraversalError::new("cannot find a common base type for all elements"))?;
-    let mut items = convert_each(items.iter().zip(types), |item, given| apply(item, given, &element, mode))?;
+    let mut items = convert_each(items.iter().zip(types), |item, given| apply_conversion(item, given, &element, mode))?;
     if !is_set {
-        unify_parts(items.iter_mut(), mode)?;
+        unify_elements(items.iter_mut(), mode)?;
     }
     build_collection(is_set, items)
 }
@@ -99,7 +109,7 @@ fn collection_to_collection(
     value: &Value,
     items: &[Value],
     wanted: &Type,
-    mode: Mode,
+    mode: ConversionMode,
 ) -> Result<Value, TraversalError> {
     let is_set = matches!(wanted, Type::Set(_));
     let wanted = wanted.element().unwrap_or(&Type::Dynamic);
@@ -118,7 +128,9 @@ fn collection_to_collection(
     }
     build_collection(
         is_set,
-        convert_each(items.iter().zip(std::iter::repeat(given)), |item, given| apply(item, given, wanted, mode))?,
+        convert_each(items.iter().zip(std::iter::repeat(given)), |item, given| {
+            apply_conversion(item, given, wanted, mode)
+        })?,
     )
 }
 
@@ -129,13 +141,13 @@ fn new_collection(is_set: bool, element: Type, items: Vec<Value>) -> Value {
 /// Builds a non-empty list or set. The element types must match.
 fn build_collection(is_set: bool, mut items: Vec<Value>) -> Result<Value, TraversalError> {
     let kind = if is_set { "set" } else { "list" };
-    let element = common_type(items.iter_mut())
+    let element = resolve_common_type(items.iter_mut())
         .ok_or_else(|| TraversalError::new(format!("element types must all match for conversion to {kind}")))?;
     Ok(new_collection(is_set, element, items))
 }
 
 /// Finds the common type and assigns it to untyped elements. Returns `None` if the types differ.
-fn common_type<'v>(parts: impl Iterator<Item = &'v mut Value>) -> Option<Type> {
+fn resolve_common_type<'v>(parts: impl Iterator<Item = &'v mut Value>) -> Option<Type> {
     let mut common = Type::Dynamic;
     let mut untyped = Vec::new();
     for part in parts {
@@ -156,20 +168,20 @@ fn common_type<'v>(parts: impl Iterator<Item = &'v mut Value>) -> Option<Type> {
 }
 
 /// Converts parts to the most general type among them.
-fn unify_parts<'v>(parts: impl Iterator<Item = &'v mut Value>, mode: Mode) -> Result<(), TraversalError> {
+fn unify_elements<'v>(parts: impl Iterator<Item = &'v mut Value>, mode: ConversionMode) -> Result<(), TraversalError> {
     let parts: Vec<&mut Value> = parts.collect();
     let types: Vec<Type> = parts.iter().map(|part| part.ty()).collect();
     let unified = unify::unify_iter(types.iter(), mode)
         .ok_or_else(|| TraversalError::new("cannot find a common base type for all elements"))?;
     for (index, (part, ty)) in parts.into_iter().zip(&types).enumerate() {
         if *ty != unified {
-            *part = apply(part, ty, &unified, mode).map_err(|failure| failure.at_index(index))?;
+            *part = apply_conversion(part, ty, &unified, mode).map_err(|failure| failure.at_index(index))?;
         }
     }
     Ok(())
 }
 
-fn is_structured(ty: &Type) -> bool {
+fn is_collection_or_object(ty: &Type) -> bool {
     ty.is_collection() || matches!(ty, Type::Object(_))
 }
 
@@ -177,7 +189,7 @@ fn map_to_map(
     entries: &BTreeMap<Arc<str>, Value>,
     given: &Type,
     wanted: &Type,
-    mode: Mode,
+    mode: ConversionMode,
 ) -> Result<Value, TraversalError> {
     if entries.is_empty() {
         let element = if *wanted == Type::Dynamic { given.clone() } else { wanted.without_optional() };
@@ -185,12 +197,12 @@ fn map_to_map(
     }
     let mut converted = BTreeMap::new();
     for (key, value) in entries {
-        let value =
-            apply(value, given, wanted, mode).map_err(|failure| failure.with_parent(PathStep::Key(Arc::clone(key))))?;
+        let value = apply_conversion(value, given, wanted, mode)
+            .map_err(|failure| failure.with_parent(PathStep::Key(Arc::clone(key))))?;
         converted.insert(Arc::clone(key), value);
     }
-    if is_structured(wanted) {
-        unify_parts(converted.values_mut(), Mode::Safe)?;
+    if is_collection_or_object(wanted) {
+        unify_elements(converted.values_mut(), ConversionMode::Safe)?;
     }
     build_map(converted, "element")
 }
@@ -199,28 +211,28 @@ fn object_to_map(
     attributes: &BTreeMap<Arc<str>, Value>,
     given: &ObjectType,
     wanted: &Type,
-    mode: Mode,
+    mode: ConversionMode,
 ) -> Result<Value, TraversalError> {
     if attributes.is_empty() {
         return Ok(ValueKind::Map(wanted.without_optional(), Arc::default()).into());
     }
-    let element = element_type(given.attributes.values(), wanted, mode, false)
+    let element = target_element_type(given.attributes.values(), wanted, mode, false)
         .ok_or_else(|| TraversalError::new("cannot find a common base type for all elements"))?;
     let mut converted = BTreeMap::new();
     for ((name, value), given) in attributes.iter().zip(given.attributes.values()) {
-        let value = apply(value, given, &element, mode)
+        let value = apply_conversion(value, given, &element, mode)
             .map_err(|failure| failure.with_parent(PathStep::Key(Arc::clone(name))))?;
         converted.insert(Arc::clone(name), value);
     }
-    if is_structured(&element) {
-        unify_parts(converted.values_mut(), mode)?;
+    if is_collection_or_object(&element) {
+        unify_elements(converted.values_mut(), mode)?;
     }
     build_map(converted, "attribute")
 }
 
 /// Builds a non-empty map. The element types must match.
 fn build_map(mut entries: BTreeMap<Arc<str>, Value>, part: &str) -> Result<Value, TraversalError> {
-    let element = common_type(entries.values_mut())
+    let element = resolve_common_type(entries.values_mut())
         .ok_or_else(|| TraversalError::new(format!("{part} types must all match for conversion to map")))?;
     Ok(ValueKind::Map(element, Arc::new(entries)).into())
 }
@@ -229,19 +241,19 @@ fn map_to_object(
     entries: &BTreeMap<Arc<str>, Value>,
     given: &Type,
     wanted: &ObjectType,
-    mode: Mode,
+    mode: ConversionMode,
 ) -> Result<Value, TraversalError> {
     let mut attributes = BTreeMap::new();
     for (key, value) in entries {
         let Some(ty) = wanted.attributes.get(key) else { continue };
         if !is_convertible(given, ty, mode) {
-            let reason = mismatch::message(&value.ty(), ty);
+            let reason = mismatch::mismatch_message(&value.ty(), ty);
             return Err(TraversalError::new(format!(
                 "map element type is incompatible with attribute {key:?}: {reason}"
             )));
         }
-        let value =
-            apply(value, given, ty, mode).map_err(|failure| failure.with_parent(PathStep::Key(Arc::clone(key))))?;
+        let value = apply_conversion(value, given, ty, mode)
+            .map_err(|failure| failure.with_parent(PathStep::Key(Arc::clone(key))))?;
         attributes.insert(Arc::clone(key), value);
     }
     for (name, ty) in &wanted.attributes {

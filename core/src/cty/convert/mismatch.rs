@@ -1,10 +1,10 @@
 //! Explains impossible conversions with the same messages as Terraform.
 
-use super::{Mode, is_convertible};
+use super::{ConversionMode, is_convertible};
 use crate::cty::{ObjectType, Type};
 
 /// The reason. Only meaningful for types without a conversion.
-pub(super) fn message(given: &Type, wanted: &Type) -> String {
+pub(super) fn mismatch_message(given: &Type, wanted: &Type) -> String {
     match (given, wanted) {
         (Type::Object(given), Type::Object(wanted)) => object_mismatch(given, wanted),
         (Type::Tuple(_), Type::List(element)) if **element == Type::Dynamic => {
@@ -25,20 +25,22 @@ pub(super) fn message(given: &Type, wanted: &Type) -> String {
             element_mismatch(parts, element)
         }
         (Type::List(given) | Type::Set(given), Type::List(wanted)) => {
-            format!("incorrect list element type: {}", message(given, wanted))
+            format!("incorrect list element type: {}", mismatch_message(given, wanted))
         }
         (Type::List(given) | Type::Set(given), Type::Set(wanted)) => {
-            format!("incorrect set element type: {}", message(given, wanted))
+            format!("incorrect set element type: {}", mismatch_message(given, wanted))
         }
-        (Type::Map(given), Type::Map(wanted)) => format!("incorrect map element type: {}", message(given, wanted)),
-        (given, wanted) if should_name_both(given, wanted) => {
+        (Type::Map(given), Type::Map(wanted)) => {
+            format!("incorrect map element type: {}", mismatch_message(given, wanted))
+        }
+        (given, wanted) if should_show_actual_type(given, wanted) => {
             format!(
                 "{} required, but have {}",
-                friendly_name(wanted, NameContext::Type),
-                friendly_name(given, NameContext::Type)
+                friendly_name(wanted, FriendlyNameMode::Type),
+                friendly_name(given, FriendlyNameMode::Type)
             )
         }
-        (_, wanted) => format!("{} required", friendly_name(wanted, NameContext::Constraint)),
+        (_, wanted) => format!("{} required", friendly_name(wanted, FriendlyNameMode::Constraint)),
     }
 }
 
@@ -56,26 +58,27 @@ fn object_mismatch(given: &ObjectType, wanted: &ObjectType) -> String {
         [first, second] => return format!("attributes {first} and {second} are required"),
         [names @ .., last] => return format!("attributes {}, and {last} are required", names.join(", ")),
     }
-    let first_without = |mode: Mode| {
+    let first_without = |mode: ConversionMode| {
         wanted.attributes.iter().find_map(|(name, wanted)| {
             let given = given.attributes.get(name)?;
-            (!is_convertible(given, wanted, mode)).then(|| format!("attribute {name:?}: {}", message(given, wanted)))
+            (!is_convertible(given, wanted, mode))
+                .then(|| format!("attribute {name:?}: {}", mismatch_message(given, wanted)))
         })
     };
-    first_without(Mode::Unsafe)
-        .or_else(|| first_without(Mode::Safe))
+    first_without(ConversionMode::Unsafe)
+        .or_else(|| first_without(ConversionMode::Safe))
         .unwrap_or_else(|| "incorrect object attributes".to_owned())
 }
 
 fn element_mismatch<'t>(mut parts: impl Iterator<Item = (String, &'t Type)>, element: &Type) -> String {
-    match parts.find(|(_, part)| !is_convertible(part, element, Mode::Unsafe)) {
-        Some((place, part)) => format!("element {place}: {}", message(part, element)),
-        None => format!("all elements must be {}", friendly_name(element, NameContext::Constraint)),
+    match parts.find(|(_, part)| !is_convertible(part, element, ConversionMode::Unsafe)) {
+        Some((place, part)) => format!("element {place}: {}", mismatch_message(part, element)),
+        None => format!("all elements must be {}", friendly_name(element, FriendlyNameMode::Constraint)),
     }
 }
 
 /// Whether to name the actual type. It is omitted if another value of that type could convert.
-fn should_name_both(given: &Type, wanted: &Type) -> bool {
+fn should_show_actual_type(given: &Type, wanted: &Type) -> bool {
     if given.is_collection() && wanted.is_collection() {
         return false;
     }
@@ -87,21 +90,21 @@ fn should_name_both(given: &Type, wanted: &Type) -> bool {
 
 /// Whether a name describes an actual type or a constraint.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum NameContext {
+enum FriendlyNameMode {
     Type,
     Constraint,
 }
 
-fn friendly_name(ty: &Type, used: NameContext) -> String {
+fn friendly_name(ty: &Type, used: FriendlyNameMode) -> String {
     let element_name = |element: &Type| match (element, used) {
-        (Type::Dynamic, NameContext::Constraint) => "any single type".to_owned(),
+        (Type::Dynamic, FriendlyNameMode::Constraint) => "any single type".to_owned(),
         (element, used) => friendly_name(element, used),
     };
     match ty {
         Type::String => "string".to_owned(),
         Type::Number => "number".to_owned(),
         Type::Bool => "bool".to_owned(),
-        Type::Dynamic if used == NameContext::Constraint => "any type".to_owned(),
+        Type::Dynamic if used == FriendlyNameMode::Constraint => "any type".to_owned(),
         Type::Dynamic => "dynamic".to_owned(),
         Type::List(element) => format!("list of {}", element_name(element)),
         Type::Set(element) => format!("set of {}", element_name(element)),

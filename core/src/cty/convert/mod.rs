@@ -8,8 +8,8 @@ use thiserror::Error;
 use super::{Path, Type, Value};
 
 mod apply;
-mod dynamic;
 mod mismatch;
+mod null_unknown;
 mod primitive;
 
 pub(super) use primitive::parse_bool;
@@ -26,7 +26,7 @@ pub struct ConvertError {
 
 /// The permitted conversions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Mode {
+pub(super) enum ConversionMode {
     /// Conversions that succeed for every value.
     Safe,
     /// Also conversions that can fail or lose information.
@@ -43,21 +43,21 @@ pub fn convert(value: &Value, ty: &Type) -> Result<Value, ConvertError> {
     if given == *ty.to_value_type() {
         return Ok(value.clone());
     }
-    if !is_convertible(&given, ty, Mode::Unsafe) {
-        return Err(ConvertError { path: Path::root(), message: mismatch::message(&given, ty) });
+    if !is_convertible(&given, ty, ConversionMode::Unsafe) {
+        return Err(ConvertError { path: Path::root(), message: mismatch::mismatch_message(&given, ty) });
     }
-    apply::apply(value, &given, ty, Mode::Unsafe).map_err(|failure| {
+    apply::apply_conversion(value, &given, ty, ConversionMode::Unsafe).map_err(|failure| {
         let (path, message) = failure.into_parts();
         ConvertError { path, message }
     })
 }
 
 /// Whether values of `given` convert to `wanted`; a type converts to itself.
-pub(super) fn is_convertible(given: &Type, wanted: &Type, mode: Mode) -> bool {
+pub(super) fn is_convertible(given: &Type, wanted: &Type, mode: ConversionMode) -> bool {
     if given == wanted {
         return true;
     }
-    let is_unsafe = mode == Mode::Unsafe;
+    let is_unsafe = mode == ConversionMode::Unsafe;
     match (given, wanted) {
         (_, Type::Dynamic) => true,
         // The concrete type is only available from the value.
@@ -80,10 +80,10 @@ pub(super) fn is_convertible(given: &Type, wanted: &Type, mode: Mode) -> bool {
         // A set loses the order of a list.
         (Type::List(given), Type::Set(wanted)) => is_unsafe && is_convertible(given, wanted, mode),
         (Type::Tuple(given), Type::List(wanted) | Type::Set(wanted)) => {
-            given.is_empty() || element_type(given.iter(), wanted, mode, true).is_some()
+            given.is_empty() || target_element_type(given.iter(), wanted, mode, true).is_some()
         }
         (Type::Object(given), Type::Map(wanted)) => {
-            given.attributes.is_empty() || element_type(given.attributes.values(), wanted, mode, false).is_some()
+            given.attributes.is_empty() || target_element_type(given.attributes.values(), wanted, mode, false).is_some()
         }
         // A map may lack attributes. Optional attributes are checked only if the map has them.
         (Type::Map(given), Type::Object(wanted)) => {
@@ -99,10 +99,10 @@ pub(super) fn is_convertible(given: &Type, wanted: &Type, mode: Mode) -> bool {
 
 /// The element type that the parts of a structure convert to: the wanted one, or if that is dynamic the most general of
 /// the parts. `None` if there is no such type. With `settled` a dynamic result counts only if all parts are dynamic.
-fn element_type<'t>(
+fn target_element_type<'t>(
     parts: impl Iterator<Item = &'t Type> + Clone,
     wanted: &Type,
-    mode: Mode,
+    mode: ConversionMode,
     settled: bool,
 ) -> Option<Type> {
     let element = match wanted {

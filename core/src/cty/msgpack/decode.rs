@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::read::{RawNumber, Reader};
+use super::reader::{RawNumber, Reader};
 use super::refinement;
-use crate::cty::error::{TraversalError, too_deep};
+use crate::cty::error::{TraversalError, depth_limit_error};
 use crate::cty::value::normalize;
 use crate::cty::{Number, NumberError, ObjectType, PathStep, Type, Value, ValueKind, canonical, type_json, utf8};
 use crate::limits::MAX_DEPTH;
@@ -40,7 +40,7 @@ fn read_value(reader: &mut Reader<'_>, ty: &Type, depth: usize) -> Result<Value,
     if let Some(extension) = reader.read_extension()? {
         return refinement::decode(&extension, ty);
     }
-    if reader.take_nil() {
+    if reader.eat_nil() {
         return Ok(Value::null(ty.clone()));
     }
     match ty {
@@ -49,15 +49,15 @@ fn read_value(reader: &mut Reader<'_>, ty: &Type, depth: usize) -> Result<Value,
         Type::String => return reader.read_bytes("a string is required").map(utf8::decode_lossy).map(Value::string),
         _ => {}
     }
-    let depth = depth.checked_sub(1).ok_or_else(too_deep)?;
+    let depth = depth.checked_sub(1).ok_or_else(depth_limit_error)?;
     match ty {
         Type::List(element) => {
             let items = read_elements(reader, element, "a list is required", depth)?;
-            Ok(canonical::list(element, items))
+            Ok(canonical::build_list(element, items))
         }
         Type::Set(element) => {
             let items = read_elements(reader, element, "a set is required", depth)?;
-            Ok(canonical::set(element, items))
+            Ok(canonical::build_set(element, items))
         }
         Type::Map(element) => read_map(reader, element, depth),
         Type::Object(object) => read_attributes(reader, object, depth),
@@ -113,7 +113,7 @@ fn read_map(reader: &mut Reader<'_>, element: &Type, depth: usize) -> Result<Val
             Err(failure) => return Err(failure.with_parent(PathStep::Key(key))),
         }
     }
-    Ok(canonical::map(element, entries))
+    Ok(canonical::build_map(element, entries))
 }
 
 fn read_attributes(reader: &mut Reader<'_>, object: &ObjectType, depth: usize) -> Result<Value, TraversalError> {
@@ -141,11 +141,11 @@ fn read_attributes(reader: &mut Reader<'_>, object: &ObjectType, depth: usize) -
 
 /// Reads a dynamic value: an array of its JSON-encoded type and the value.
 fn read_dynamic(reader: &mut Reader<'_>, depth: usize) -> Result<Value, TraversalError> {
-    const REQUIRED: &str = "invalid dynamic value: expected a [type, value] pair";
-    if reader.read_array_len(REQUIRED)? != 2 {
-        return Err(TraversalError::new(REQUIRED));
+    const INVALID_DYNAMIC_MESSAGE: &str = "invalid dynamic value: expected a [type, value] pair";
+    if reader.read_array_len(INVALID_DYNAMIC_MESSAGE)? != 2 {
+        return Err(TraversalError::new(INVALID_DYNAMIC_MESSAGE));
     }
-    let ty = type_json::decode_with_depth(reader.read_bytes(REQUIRED)?, depth)
+    let ty = type_json::decode_with_depth(reader.read_bytes(INVALID_DYNAMIC_MESSAGE)?, depth)
         .map_err(|error| TraversalError::new(error.to_string()))?;
     read_value(reader, &ty.to_value_type(), depth)
 }

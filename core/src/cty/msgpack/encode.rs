@@ -4,15 +4,15 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::refinement;
-use super::write::Writer;
-use crate::cty::conform::{attribute_mismatch, kind_mismatch};
-use crate::cty::error::{TraversalError, too_deep};
+use super::writer::Writer;
+use crate::cty::conformance::{attribute_mismatch, type_mismatch};
+use crate::cty::error::{TraversalError, depth_limit_error};
 use crate::cty::{Number, ObjectType, PathStep, Type, Value, ValueKind, type_json};
 use crate::limits::MAX_DEPTH;
 
 pub(super) fn encode(value: &Value, ty: &Type) -> Result<Vec<u8>, TraversalError> {
     let mut out = Writer::default();
-    write(value, ty, MAX_DEPTH, &mut out)?;
+    write_value(value, ty, MAX_DEPTH, &mut out)?;
     // Lengths have at most 32 bits. If the total fits, every length does.
     if u32::try_from(out.bytes.as_slice().len()).is_err() {
         return Err(TraversalError::new("the encoded value exceeds the 4 GiB limit"));
@@ -21,7 +21,7 @@ pub(super) fn encode(value: &Value, ty: &Type) -> Result<Vec<u8>, TraversalError
 }
 
 /// Writes one value that nests at most `depth` levels.
-fn write(value: &Value, ty: &Type, depth: usize, out: &mut Writer) -> Result<(), TraversalError> {
+fn write_value(value: &Value, ty: &Type, depth: usize, out: &mut Writer) -> Result<(), TraversalError> {
     if *ty == Type::Dynamic {
         return write_dynamic(value, depth, out);
     }
@@ -30,7 +30,7 @@ fn write(value: &Value, ty: &Type, depth: usize, out: &mut Writer) -> Result<(),
         (ValueKind::Null(_), _) => out.write_nil(),
         (ValueKind::Unknown(unknown, bounds), ty) => {
             if *unknown != Type::Dynamic && !unknown.conforms_to(ty) {
-                return Err(kind_mismatch(value, ty));
+                return Err(type_mismatch(value, ty));
             }
             refinement::encode(bounds.as_deref(), out);
         }
@@ -38,32 +38,32 @@ fn write(value: &Value, ty: &Type, depth: usize, out: &mut Writer) -> Result<(),
         (ValueKind::Number(value), Type::Number) => write_number(value, out),
         (ValueKind::String(text), Type::String) => out.write_str(text),
         (ValueKind::List(_, items), Type::List(element)) | (ValueKind::Set(_, items), Type::Set(element)) => {
-            let depth = depth.checked_sub(1).ok_or_else(too_deep)?;
+            let depth = depth.checked_sub(1).ok_or_else(depth_limit_error)?;
             out.write_array_len(items.len());
             for (index, item) in items.iter().enumerate() {
-                write(item, element, depth, out).map_err(|failure| failure.at_index(index))?;
+                write_value(item, element, depth, out).map_err(|failure| failure.at_index(index))?;
             }
         }
         (ValueKind::Map(_, entries), Type::Map(element)) => {
-            let depth = depth.checked_sub(1).ok_or_else(too_deep)?;
+            let depth = depth.checked_sub(1).ok_or_else(depth_limit_error)?;
             out.write_map_len(entries.len());
             for (key, item) in entries.iter() {
                 out.write_str(key);
-                write(item, element, depth, out)
+                write_value(item, element, depth, out)
                     .map_err(|failure| failure.with_parent(PathStep::Key(Arc::clone(key))))?;
             }
         }
         (ValueKind::Object(attributes), Type::Object(object)) => {
-            write_attributes(attributes, object, depth.checked_sub(1).ok_or_else(too_deep)?, out)?;
+            write_attributes(attributes, object, depth.checked_sub(1).ok_or_else(depth_limit_error)?, out)?;
         }
         (ValueKind::Tuple(items), Type::Tuple(types)) if items.len() == types.len() => {
-            let depth = depth.checked_sub(1).ok_or_else(too_deep)?;
+            let depth = depth.checked_sub(1).ok_or_else(depth_limit_error)?;
             out.write_array_len(items.len());
             for (index, (item, ty)) in items.iter().zip(types.iter()).enumerate() {
-                write(item, ty, depth, out).map_err(|failure| failure.at_index(index))?;
+                write_value(item, ty, depth, out).map_err(|failure| failure.at_index(index))?;
             }
         }
-        _ => return Err(kind_mismatch(value, ty)),
+        _ => return Err(type_mismatch(value, ty)),
     }
     Ok(())
 }
@@ -92,7 +92,7 @@ fn write_attributes(
         match given.next() {
             Some((given, value)) if given == name => {
                 out.write_str(name);
-                write(value, ty, depth, out)
+                write_value(value, ty, depth, out)
                     .map_err(|failure| failure.with_parent(PathStep::Attribute(Arc::clone(name))))?;
             }
             _ => return Err(attribute_mismatch(attributes, object)),
@@ -112,8 +112,8 @@ fn write_dynamic(value: &Value, depth: usize, out: &mut Writer) -> Result<(), Tr
         }
         return Ok(());
     }
-    let depth = depth.checked_sub(1).filter(|depth| ty.depth() <= *depth).ok_or_else(too_deep)?;
+    let depth = depth.checked_sub(1).filter(|depth| ty.depth() <= *depth).ok_or_else(depth_limit_error)?;
     out.write_array_len(2);
     out.write_bytes(&type_json::encode(&ty));
-    write(value, &ty, depth, out)
+    write_value(value, &ty, depth, out)
 }

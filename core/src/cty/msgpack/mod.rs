@@ -10,11 +10,11 @@ use super::{Path, Type, Value, json};
 
 mod decode;
 mod encode;
-mod read;
+mod reader;
 mod refinement;
 #[cfg(test)]
 mod tests;
-mod write;
+mod writer;
 
 pub(crate) use decode::decode_valid_attributes;
 

@@ -1,8 +1,8 @@
 //! Encodes unknown values as extensions, with refinements in the body.
 
 use super::decode::read_number;
-use super::read::{Extension, Reader};
-use super::write::Writer;
+use super::reader::{Extension, Reader};
+use super::writer::Writer;
 use crate::cty::error::TraversalError;
 use crate::cty::value::normalize;
 use crate::cty::{Number, Refinement, Type, Value};
@@ -37,12 +37,12 @@ pub(super) fn decode(extension: &Extension<'_>, ty: &Type) -> Result<Value, Trav
     let mut reader = Reader::new(extension.body);
     let mut refinement = Refinement::default();
     let mut is_null = false;
-    for _ in 0..reader.read_map_len(REQUIRED)? {
+    for _ in 0..reader.read_map_len(INVALID_REFINEMENT_MESSAGE)? {
         match read_integer(&mut reader)? {
             key::NULLNESS if reader.read_bool().map_err(invalid_refinement)? => is_null = true,
             key::NULLNESS => refinement.not_null = true,
             key::STRING_PREFIX if *ty == Type::String => {
-                refinement.string_prefix = Some(normalize(reader.read_str(REQUIRED)?));
+                refinement.string_prefix = Some(normalize(reader.read_str(INVALID_REFINEMENT_MESSAGE)?));
             }
             key::NUMBER_MIN if *ty == Type::Number => refinement.number_min = Some(read_bound(&mut reader)?),
             key::NUMBER_MAX if *ty == Type::Number => refinement.number_max = Some(read_bound(&mut reader)?),
@@ -63,10 +63,10 @@ pub(super) fn decode(extension: &Extension<'_>, ty: &Type) -> Result<Value, Trav
     }
 }
 
-const REQUIRED: &str = "the refinement of an unknown value is invalid";
+const INVALID_REFINEMENT_MESSAGE: &str = "the refinement of an unknown value is invalid";
 
 fn invalid_refinement(_: TraversalError) -> TraversalError {
-    TraversalError::new(REQUIRED)
+    TraversalError::new(INVALID_REFINEMENT_MESSAGE)
 }
 
 fn contradictory_refinement() -> TraversalError {
@@ -75,12 +75,15 @@ fn contradictory_refinement() -> TraversalError {
 
 fn read_integer(reader: &mut Reader<'_>) -> Result<u64, TraversalError> {
     let integer = read_number(reader).map_err(invalid_refinement)?;
-    integer.to_i64().and_then(|integer| u64::try_from(integer).ok()).ok_or_else(|| TraversalError::new(REQUIRED))
+    integer
+        .to_i64()
+        .and_then(|integer| u64::try_from(integer).ok())
+        .ok_or_else(|| TraversalError::new(INVALID_REFINEMENT_MESSAGE))
 }
 
 fn read_bound(reader: &mut Reader<'_>) -> Result<(Number, bool), TraversalError> {
-    if reader.read_array_len(REQUIRED)? != 2 {
-        return Err(TraversalError::new(REQUIRED));
+    if reader.read_array_len(INVALID_REFINEMENT_MESSAGE)? != 2 {
+        return Err(TraversalError::new(INVALID_REFINEMENT_MESSAGE));
     }
     Ok((read_number(reader).map_err(invalid_refinement)?, reader.read_bool().map_err(invalid_refinement)?))
 }

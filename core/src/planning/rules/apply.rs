@@ -3,10 +3,10 @@
 use super::{Rule, Violation, ViolationCollector};
 use crate::cty::{PathStep, Refinement, Type, Value, ValueKind};
 use crate::planning::Action;
-use crate::planning::compare::{elements, get_field, same_value};
+use crate::planning::compare::{get_field, keyed_elements, same_value};
 use crate::planning::conformance::type_conforms;
 use crate::planning::sensitive::{is_sensitive, mark_sensitive};
-use crate::planning::set_index::applied_candidates;
+use crate::planning::set_index::compatible_candidates;
 use crate::schema::{Block, NestedBlock, Nesting};
 
 /// Checks the new state against the plan. Known values must match, and unknown values must satisfy their type and
@@ -105,18 +105,22 @@ impl CompatibilityChecker {
         match nested.nesting {
             Nesting::Set => {
                 self.check_set(Some(&nested.block), planned, actual);
-                if length(planned) < length(actual) {
-                    self.add(format!("block set length changed from {} to {}", length(planned), length(actual)));
+                if element_count(planned) < element_count(actual) {
+                    self.add(format!(
+                        "block set length changed from {} to {}",
+                        element_count(planned),
+                        element_count(actual)
+                    ));
                 }
             }
             Nesting::Map if matches!(planned.kind(), ValueKind::Object(_)) => {
                 self.check_keyed_blocks(nested, planned, actual)
             }
-            _ if length(planned) != length(actual) => {
-                self.add(format!("block count changed from {} to {}", length(planned), length(actual)));
+            _ if element_count(planned) != element_count(actual) => {
+                self.add(format!("block count changed from {} to {}", element_count(planned), element_count(actual)));
             }
             _ => {
-                for (step, planned) in elements(planned) {
+                for (step, planned) in keyed_elements(planned) {
                     if let Some(actual) = actual.step(&step).cloned() {
                         self.with_step(step, |found| found.check_block(&nested.block, planned, &actual));
                     }
@@ -127,13 +131,13 @@ impl CompatibilityChecker {
 
     /// Checks map blocks with dynamic attributes, which are represented as objects.
     fn check_keyed_blocks(&mut self, nested: &NestedBlock, planned: &Value, actual: &Value) {
-        for (step, planned) in elements(planned) {
+        for (step, planned) in keyed_elements(planned) {
             match actual.step(&step).cloned() {
                 Some(actual) => self.with_step(step, |found| found.check_block(&nested.block, planned, &actual)),
                 None => self.add(format!("block key {} has vanished", format_step(&step))),
             }
         }
-        for (step, _) in elements(actual) {
+        for (step, _) in keyed_elements(actual) {
             if planned.step(&step).is_none() {
                 self.add(format!("new block key {} has appeared", format_step(&step)));
             }
@@ -169,8 +173,8 @@ impl CompatibilityChecker {
             }
             ValueKind::Set(..) => {
                 self.check_set(None, planned, actual);
-                if length(planned) < length(actual) {
-                    self.add(format!("length changed from {} to {}", length(planned), length(actual)));
+                if element_count(planned) < element_count(actual) {
+                    self.add(format!("length changed from {} to {}", element_count(planned), element_count(actual)));
                 }
             }
             _ if same_value(planned, actual) => {}
@@ -179,13 +183,13 @@ impl CompatibilityChecker {
     }
 
     fn check_entries(&mut self, planned: &Value, actual: &Value) {
-        for (step, planned) in elements(planned) {
+        for (step, planned) in keyed_elements(planned) {
             match actual.step(&step).cloned() {
                 Some(actual) => self.with_step(step, |found| found.check_value(planned, &actual)),
                 None => self.add(format!("element {} has vanished", format_step(&step))),
             }
         }
-        for (step, _) in elements(actual) {
+        for (step, _) in keyed_elements(actual) {
             if planned.step(&step).is_none() {
                 self.add(format!("new element {} has appeared", format_step(&step)));
             }
@@ -202,7 +206,7 @@ impl CompatibilityChecker {
         }
         let is_displaced = |(index, _): &(usize, _)| in_place.get(*index) != Some(&true);
         let hide = |element: &Value| block.map_or_else(|| element.clone(), |block| mark_sensitive(block, element));
-        let candidates = applied_candidates(block, &planned, &actual);
+        let candidates = compatible_candidates(block, &planned, &actual);
         let before = self.found.violations.len();
         for (index, element) in planned.iter().enumerate().filter(is_displaced) {
             if !candidates.of(index).any(|at| self.is_compatible(block, element, actual[at])) {
@@ -234,7 +238,7 @@ impl CompatibilityChecker {
     }
 }
 
-fn length(value: &Value) -> usize {
+fn element_count(value: &Value) -> usize {
     value.children().count()
 }
 
@@ -273,7 +277,7 @@ fn satisfies_length_bounds(refinement: &Refinement, actual: &Value) -> bool {
     if !matches!(actual.kind(), ValueKind::List(..) | ValueKind::Set(..) | ValueKind::Map(..)) {
         return true;
     }
-    let most = length(actual) as u64;
+    let most = element_count(actual) as u64;
     // Unknown elements of a set may still turn out to be equal.
     let certain = !matches!(actual.kind(), ValueKind::Set(..)) || actual.is_wholly_known();
     let least = if certain { most } else { most.min(1) };

@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use super::{Rule, Violation, ViolationCollector};
 use crate::cty::{PathStep, Value, ValueKind};
-use crate::planning::compare::{elements, get_field, same_value};
+use crate::planning::compare::{get_field, keyed_elements, same_value};
 use crate::planning::sensitive::{is_sensitive, mark_sensitive};
 use crate::schema::{Attribute, AttributeType, Block, NestedBlock, NestedObject, Nesting};
 
-const BLOCK_UNKNOWN: &str =
+const UNKNOWN_BLOCK_MESSAGE: &str =
     "element representing nested block must not be unknown itself; set nested attribute values to unknown instead";
 
 /// Checks the planned state of `block` against the prior state and configuration.
@@ -103,7 +103,7 @@ impl ViolationCollector {
             Nesting::Single | Nesting::Group => self.check_attributes(&nested.attributes, prior, config, planned),
             Nesting::List => {
                 if self.check_count(RULE, config, planned) {
-                    for (step, planned) in elements(planned) {
+                    for (step, planned) in keyed_elements(planned) {
                         let (prior, config) = (matching_element(prior, &step), matching_element(config, &step));
                         self.with_step(step, |found| {
                             found.check_attributes(&nested.attributes, &prior, &config, planned);
@@ -113,7 +113,7 @@ impl ViolationCollector {
             }
             Nesting::Map => {
                 if self.check_count(RULE, config, planned) && self.check_keys("map key", RULE, config, planned) {
-                    for (step, planned) in elements(planned) {
+                    for (step, planned) in keyed_elements(planned) {
                         let (prior, config) = (matching_element(prior, &step), matching_element(config, &step));
                         self.with_step(step, |found| {
                             found.check_attributes(&nested.attributes, &prior, &config, planned);
@@ -134,7 +134,7 @@ impl ViolationCollector {
     }
 
     fn check_count(&mut self, rule: Rule, config: &Value, planned: &Value) -> bool {
-        let same = config.is_known() && length(config) == length(planned);
+        let same = config.is_known() && element_count(config) == element_count(planned);
         if !same {
             self.report_count_mismatch(rule, config, planned);
         }
@@ -142,7 +142,8 @@ impl ViolationCollector {
     }
 
     fn report_count_mismatch(&mut self, rule: Rule, config: &Value, planned: &Value) {
-        let shown = |value: &Value| if value.is_known() { length(value).to_string() } else { "unknown".to_owned() };
+        let shown =
+            |value: &Value| if value.is_known() { element_count(value).to_string() } else { "unknown".to_owned() };
         let (planned, config) = (shown(planned), shown(config));
         let what = if rule == Rule::PlanBlock { "block count" } else { "count" };
         self.add(rule, format!("{what} in plan ({planned}) disagrees with count in config ({config})"));
@@ -192,11 +193,11 @@ impl ViolationCollector {
             Nesting::Map => self.check_keys("block key", RULE, config, planned),
             Nesting::Set => false,
         };
-        for (step, planned) in elements(planned) {
+        for (step, planned) in keyed_elements(planned) {
             let counterparts = comparable.then(|| (matching_element(prior, &step), matching_element(config, &step)));
             self.with_step(step, |found| {
                 if !planned.is_known() {
-                    found.add(RULE, BLOCK_UNKNOWN);
+                    found.add(RULE, UNKNOWN_BLOCK_MESSAGE);
                 } else if let Some((prior, config)) = counterparts {
                     found.check_block(&nested.block, &prior, &config, planned);
                 }
@@ -222,13 +223,13 @@ fn nesting_name(nesting: Nesting) -> &'static str {
     }
 }
 
-fn length(value: &Value) -> usize {
+fn element_count(value: &Value) -> usize {
     value.children().count()
 }
 
 /// The minimum and maximum final length of a set, whose unknown elements may merge.
 fn length_bounds(set: &Value) -> (usize, usize) {
-    let most = length(set);
+    let most = element_count(set);
     if set.is_wholly_known() { (most, most) } else { (most.min(1), most) }
 }
 

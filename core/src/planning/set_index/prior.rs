@@ -5,9 +5,9 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::{Digest, children};
+use super::{ContentKey, children_with_positions};
 use crate::cty::Value;
-use crate::matching::{Candidates, Features, Group, Position, group_by_features};
+use crate::matching::{Candidates, Features, MatchGroup, Position, group_by_features};
 use crate::planning::proposed_new_state::{ElementSchema, is_set};
 use crate::schema::{AttributeType, Nesting};
 
@@ -15,11 +15,11 @@ use crate::schema::{AttributeType, Nesting};
 struct Leaf<'v> {
     position: Position,
     value: &'v Value,
-    kind: Kind,
+    kind: LeafKind,
 }
 
 #[derive(Clone, Copy)]
-enum Kind {
+enum LeafKind {
     Configured,
     Computed,
     NestedSet,
@@ -48,16 +48,16 @@ fn coarse_features(leaves: &[Leaf<'_>]) -> Features {
     let mut features = Features::default();
     for leaf in leaves.iter().filter(|leaf| leaf.value.is_known()) {
         match leaf.kind {
-            Kind::Configured => features.add(leaf.position, Digest(leaf.value)),
-            Kind::Computed => features.add(leaf.position, ()),
-            Kind::NestedSet => {}
+            LeafKind::Configured => features.add(leaf.position, ContentKey(leaf.value)),
+            LeafKind::Computed => features.add(leaf.position, ()),
+            LeafKind::NestedSet => {}
         }
     }
     features
 }
 
 /// Splits a group of prior elements and their candidates by the values that the configuration sets.
-fn refine_group(coarse: &Group, config: &[Vec<Leaf<'_>>], prior: &[Vec<Leaf<'_>>]) -> Vec<Group> {
+fn refine_group(coarse: &MatchGroup, config: &[Vec<Leaf<'_>>], prior: &[Vec<Leaf<'_>>]) -> Vec<MatchGroup> {
     let mut by_positions = FxHashMap::<Vec<Position>, Vec<usize>>::default();
     for index in &coarse.patterns {
         by_positions.entry(prior[*index].iter().map(|leaf| leaf.position).collect()).or_default().push(*index);
@@ -68,14 +68,14 @@ fn refine_group(coarse: &Group, config: &[Vec<Leaf<'_>>], prior: &[Vec<Leaf<'_>>
         let is_compared = |leaf: &&Leaf<'_>| {
             positions.contains(&leaf.position)
                 && match leaf.kind {
-                    Kind::Configured => true,
-                    Kind::Computed => !leaf.value.is_null() || is_set(leaf.value),
-                    Kind::NestedSet => is_set(leaf.value),
+                    LeafKind::Configured => true,
+                    LeafKind::Computed => !leaf.value.is_null() || is_set(leaf.value),
+                    LeafKind::NestedSet => is_set(leaf.value),
                 }
         };
-        let patterns = coarse.subjects.iter().map(|index| values(config[*index].iter().filter(is_compared)));
-        let subjects = members.iter().map(|index| values(prior[*index].iter()));
-        refined.extend(group_by_features(patterns, subjects).into_iter().map(|group| Group {
+        let patterns = coarse.subjects.iter().map(|index| value_features(config[*index].iter().filter(is_compared)));
+        let subjects = members.iter().map(|index| value_features(prior[*index].iter()));
+        refined.extend(group_by_features(patterns, subjects).into_iter().map(|group| MatchGroup {
             patterns: group.patterns.into_iter().map(|at| coarse.subjects[at]).collect(),
             subjects: group.subjects.into_iter().map(|at| members[at]).collect(),
         }));
@@ -83,37 +83,43 @@ fn refine_group(coarse: &Group, config: &[Vec<Leaf<'_>>], prior: &[Vec<Leaf<'_>>
     refined
 }
 
-fn values<'v>(leaves: impl Iterator<Item = &'v Leaf<'v>>) -> Features {
-    Features::of(|features| leaves.for_each(|leaf| features.add(leaf.position, Digest(leaf.value))))
+fn value_features<'v>(leaves: impl Iterator<Item = &'v Leaf<'v>>) -> Features {
+    Features::of(|features| leaves.for_each(|leaf| features.add(leaf.position, ContentKey(leaf.value))))
 }
 
 fn collect_leaves<'v>(content: ElementSchema<'_>, element: &'v Value) -> Vec<Leaf<'v>> {
     let mut leaves = Vec::new();
-    add_object(content, element, Position::ROOT, &mut leaves);
+    collect_object_leaves(content, element, Position::ROOT, &mut leaves);
     leaves
 }
 
-fn add_object<'v>(content: ElementSchema<'_>, object: &'v Value, at: Position, leaves: &mut Vec<Leaf<'v>>) {
+fn collect_object_leaves<'v>(content: ElementSchema<'_>, object: &'v Value, at: Position, leaves: &mut Vec<Leaf<'v>>) {
     for attribute in content.attributes() {
         let Some(value) = object.attribute(&attribute.name) else { continue };
         let position = at.child(&attribute.name);
         match &attribute.ty {
             AttributeType::Nested(inner) => {
-                add_nested(inner.nesting, ElementSchema::Object(inner), value, position, leaves)
+                collect_nested_leaves(inner.nesting, ElementSchema::Object(inner), value, position, leaves)
             }
             AttributeType::Plain(_) => {
-                let kind = if attribute.computed { Kind::Computed } else { Kind::Configured };
+                let kind = if attribute.computed { LeafKind::Computed } else { LeafKind::Configured };
                 leaves.push(Leaf { position, value, kind });
             }
         }
     }
     for nested in content.blocks() {
         let Some(value) = object.attribute(&nested.name) else { continue };
-        add_nested(nested.nesting, ElementSchema::Block(&nested.block), value, at.child(&nested.name), leaves);
+        collect_nested_leaves(
+            nested.nesting,
+            ElementSchema::Block(&nested.block),
+            value,
+            at.child(&nested.name),
+            leaves,
+        );
     }
 }
 
-fn add_nested<'v>(
+fn collect_nested_leaves<'v>(
     nesting: Nesting,
     content: ElementSchema<'_>,
     value: &'v Value,
@@ -121,10 +127,11 @@ fn add_nested<'v>(
     leaves: &mut Vec<Leaf<'v>>,
 ) {
     match nesting {
-        Nesting::Single | Nesting::Group => add_object(content, value, at, leaves),
+        Nesting::Single | Nesting::Group => collect_object_leaves(content, value, at, leaves),
         Nesting::List | Nesting::Map => {
-            children(value, at).for_each(|(at, object)| add_object(content, object, at, leaves));
+            children_with_positions(value, at)
+                .for_each(|(at, object)| collect_object_leaves(content, object, at, leaves));
         }
-        Nesting::Set => leaves.push(Leaf { position: at, value, kind: Kind::NestedSet }),
+        Nesting::Set => leaves.push(Leaf { position: at, value, kind: LeafKind::NestedSet }),
     }
 }

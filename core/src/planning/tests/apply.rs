@@ -30,39 +30,43 @@ fn rejects_changed_existence() {
 fn rejects_changed_values() {
     let list = |items: Vec<Value>| Value::list(Type::String, items);
     let set = |items: Vec<Value>| Value::set(Type::String, items);
-    let map = |key| Value::map(Type::String, [(key, text("v"))]);
+    let map = |key| Value::map(Type::String, [(key, string("v"))]);
     let cases = [
-        (text("a"), text("a"), vec![]),
-        (text("a"), text("b"), vec![r#"R11 x: was "a", but now "b""#]),
-        (text("a"), null_string(), vec![r#"R11 x: was "a", but now null"#]),
-        (null_string(), text("a"), vec![r#"R11 x: was null, but now "a""#]),
+        (string("a"), string("a"), vec![]),
+        (string("a"), string("b"), vec![r#"R11 x: was "a", but now "b""#]),
+        (string("a"), null_string(), vec![r#"R11 x: was "a", but now null"#]),
+        (null_string(), string("a"), vec![r#"R11 x: was null, but now "a""#]),
         (null_string(), null_string(), vec![]),
-        (text("a"), unknown(), vec!["R11 x: was known, but now unknown"]),
-        (unknown(), text("a"), vec![]),
-        (unknown(), null_string(), vec![]),
-        (unknown(), Value::bool(true), vec!["R11 x: wrong final value type: string is required, but received bool"]),
+        (string("a"), unknown_string(), vec!["R11 x: was known, but now unknown"]),
+        (unknown_string(), string("a"), vec![]),
+        (unknown_string(), null_string(), vec![]),
+        (
+            unknown_string(),
+            Value::bool(true),
+            vec!["R11 x: wrong final value type: string is required, but received bool"],
+        ),
         (Value::unknown(Type::Dynamic), Value::bool(true), vec![]),
         (Value::null(Type::Dynamic), Value::bool(true), vec![]),
-        (list(vec![text("a"), unknown()]), list(vec![text("a"), text("b")]), vec![]),
-        (list(vec![text("a")]), list(vec![]), vec!["R11 x: element 0 has vanished"]),
-        (list(vec![]), list(vec![text("a")]), vec!["R11 x: new element 0 has appeared"]),
-        (list(vec![text("a")]), list(vec![text("b")]), vec![r#"R11 x[0]: was "a", but now "b""#]),
+        (list(vec![string("a"), unknown_string()]), list(vec![string("a"), string("b")]), vec![]),
+        (list(vec![string("a")]), list(vec![]), vec!["R11 x: element 0 has vanished"]),
+        (list(vec![]), list(vec![string("a")]), vec!["R11 x: new element 0 has appeared"]),
+        (list(vec![string("a")]), list(vec![string("b")]), vec![r#"R11 x[0]: was "a", but now "b""#]),
         (map("k"), map("l"), vec![r#"R11 x: element "k" has vanished"#, r#"R11 x: new element "l" has appeared"#]),
         (
-            set(vec![text("a")]),
-            set(vec![text("b")]),
+            set(vec![string("a")]),
+            set(vec![string("b")]),
             vec![r#"R11 x: planned set element "a" does not correlate with any element in actual"#],
         ),
         (
-            set(vec![text("a")]),
-            set(vec![text("a"), text("b")]),
+            set(vec![string("a")]),
+            set(vec![string("a"), string("b")]),
             vec![
                 r#"R11 x: actual set element "b" does not correlate with any element in plan"#,
                 "R11 x: length changed from 1 to 2",
             ],
         ),
         // An unknown element may become equal to another one.
-        (set(vec![text("a"), unknown()]), set(vec![text("a")]), vec![]),
+        (set(vec![string("a"), unknown_string()]), set(vec![string("a")]), vec![]),
     ];
     for (planned, actual, wrong) in cases {
         assert_eq!(check_value(&planned, &actual), wrong, "{planned:?} became {actual:?}");
@@ -78,10 +82,10 @@ fn enforces_refinements() {
         ..Refinement::default()
     };
     let lengths = Refinement { length_min: Some(1), length_max: Some(2), ..Refinement::default() };
-    let list = |count: usize| Value::list(Type::String, vec![text("a"); count]);
+    let list = |count: usize| Value::list(Type::String, vec![string("a"); count]);
     let cases = [
-        (Type::String, prefix("b-"), text("b-1"), true),
-        (Type::String, prefix("b-"), text("c-1"), false),
+        (Type::String, prefix("b-"), string("b-1"), true),
+        (Type::String, prefix("b-"), string("c-1"), false),
         (Type::String, prefix("b-"), null_string(), false),
         (Type::Number, between.clone(), Value::number(1), true),
         (Type::Number, between.clone(), Value::number(2), false),
@@ -102,11 +106,11 @@ fn enforces_refinements() {
 fn violations_hide_sensitive_values() {
     let vague = ["R11 x: inconsistent values for sensitive attribute"];
     let schema = block(vec![attribute("x", Type::String, "os")], Vec::new());
-    assert_eq!(check(&schema, &wrap_value(&text("hunter2")), &wrap_value(&text("b"))), vague);
-    assert_eq!(check_value(&text("hunter2").with_marks(Marks::SENSITIVE), &text("b")), vague);
+    assert_eq!(check(&schema, &wrap_value(&string("hunter2")), &wrap_value(&string("b"))), vague);
+    assert_eq!(check_value(&string("hunter2").with_marks(Marks::SENSITIVE), &string("b")), vague);
     let inner = vec![attribute("pin", Type::String, "os")];
     let schema = block(Vec::new(), vec![nested_block("x", Nesting::Set, inner)]);
-    let pins = |pin| wrap_value(&Value::set(Type::object([("pin", Type::String)]), [object([("pin", text(pin))])]));
+    let pins = |pin| wrap_value(&Value::set(Type::object([("pin", Type::String)]), [object([("pin", string(pin))])]));
     let found = check(&schema, &pins("hunter2"), &pins("hunter3"));
     assert!(found.len() == 1 && !found[0].contains("hunter"), "{found:?}");
 }
@@ -115,11 +119,11 @@ fn violations_hide_sensitive_values() {
 fn checks_nested_blocks() {
     let schema = |nesting| block(Vec::new(), vec![nested_block("x", nesting, item_attributes())]);
     for nesting in [Nesting::List, Nesting::Set, Nesting::Map] {
-        let planned = wrap_value(&items(nesting, [item(text("a"), unknown())]));
-        let filled = wrap_value(&items(nesting, [item(text("a"), text("1"))]));
+        let planned = wrap_value(&items(nesting, [item(string("a"), unknown_string())]));
+        let filled = wrap_value(&items(nesting, [item(string("a"), string("1"))]));
         let schema = schema(nesting);
         assert_eq!(check(&schema, &planned, &filled), [""; 0], "{nesting:?}");
-        let more = wrap_value(&items(nesting, [item(text("a"), text("1")), item(text("b"), text("2"))]));
+        let more = wrap_value(&items(nesting, [item(string("a"), string("1")), item(string("b"), string("2"))]));
         assert!(!check(&schema, &planned, &more).is_empty(), "{nesting:?}");
         let unknown = wrap_value(&Value::unknown(nesting.wrap(item_type())));
         assert_eq!(check(&schema, &unknown, &more), [""; 0], "{nesting:?}");
@@ -130,7 +134,7 @@ fn checks_nested_blocks() {
     );
     assert_eq!(check(&schema(Nesting::List), &two, &one_left), ["R11 x: block count changed from 2 to 1"]);
     let gone = wrap_value(&Value::null(item_type()));
-    let there = wrap_value(&item(text("a"), null_string()));
+    let there = wrap_value(&item(string("a"), null_string()));
     assert_eq!(check(&schema(Nesting::Single), &there, &gone), ["R11 x: was present, but now absent"]);
     assert_eq!(check(&schema(Nesting::Single), &wrap_value(&Value::unknown(item_type())), &gone), [""; 0]);
 }
@@ -152,13 +156,16 @@ fn rejects_null_computed_blocks() {
 #[test]
 fn checks_final_plan_consistency() {
     let schema = block(item_attributes(), Vec::new());
-    let first = item(text("a"), unknown());
+    let first = item(string("a"), unknown_string());
     let last = |first_action, last_action, last: &Value| {
         format_violations(&final_plan(&schema, (first_action, &first), (last_action, last)))
     };
-    let same = item(text("a"), text("1"));
+    let same = item(string("a"), string("1"));
     assert_eq!(last(Action::Update, Action::Update, &same), [""; 0]);
     assert_eq!(last(Action::Update, Action::NoOp, &same), [""; 0]);
     assert_eq!(last(Action::Update, Action::Replace, &same), ["R9 the planned action changed from update to replace"]);
-    assert_eq!(last(Action::Create, Action::Create, &item(text("b"), unknown())), [r#"R9 name: was "a", but now "b""#]);
+    assert_eq!(
+        last(Action::Create, Action::Create, &item(string("b"), unknown_string())),
+        [r#"R9 name: was "a", but now "b""#]
+    );
 }

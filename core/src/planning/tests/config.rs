@@ -1,12 +1,12 @@
 use super::*;
 use crate::planning::conform_config;
 
-fn problems(schema: &Block, value: &Value) -> Vec<String> {
+fn config_errors(schema: &Block, value: &Value) -> Vec<String> {
     conform_config(schema, value).unwrap_err().iter().map(ToString::to_string).collect()
 }
 
 #[test]
-fn nulls_missing_attributes_and_converts_values() {
+fn fills_missing_attributes_and_converts_values() {
     let schema = block(
         vec![
             attribute("name", Type::String, "r"),
@@ -17,20 +17,20 @@ fn nulls_missing_attributes_and_converts_values() {
         ],
         vec![nested_block("list", Nesting::List, item_attributes())],
     );
-    let any = object([("k", Value::tuple([Value::number(1), text("x")]))]);
+    let any = object([("k", Value::tuple([Value::number(1), string("x")]))]);
     let written = object([
         ("name", Value::number(5)),
-        ("tags", Value::tuple([text("a"), Value::bool(true)])),
+        ("tags", Value::tuple([string("a"), Value::bool(true)])),
         ("any", any.clone()),
-        ("list", Value::tuple([object([("name", text("n"))])])),
+        ("list", Value::tuple([object([("name", string("n"))])])),
     ]);
     let expected = object([
-        ("name", text("5")),
+        ("name", string("5")),
         ("count", Value::null(Type::Number)),
-        ("tags", Value::list(Type::String, [text("a"), text("true")])),
+        ("tags", Value::list(Type::String, [string("a"), string("true")])),
         ("id", null_string()),
         ("any", any),
-        ("list", items(Nesting::List, [item(text("n"), null_string())])),
+        ("list", items(Nesting::List, [item(string("n"), null_string())])),
     ]);
     let config = conform_config(&schema, &written).unwrap();
     assert_eq!(config, expected);
@@ -46,18 +46,18 @@ fn reports_all_errors_with_paths() {
         vec![
             attribute("path", Type::String, "r"),
             attribute("id", Type::String, "c"),
-            nested("permissions", Nesting::Single, "o", vec![attribute("all", Type::Bool, "o")]),
+            nested_attribute("permissions", Nesting::Single, "o", vec![attribute("all", Type::Bool, "o")]),
         ],
         vec![many],
     );
     let nic = |port: Value| object([("port", port)]);
     let written = object([
-        ("id", text("x")),
-        ("permissions", object([("all", text("maybe")), ("alow", Value::bool(true))])),
-        ("nic", Value::tuple([nic(Value::number(1)), nic(text("http")), object([])])),
-        ("props", text("p")),
+        ("id", string("x")),
+        ("permissions", object([("all", string("maybe")), ("alow", Value::bool(true))])),
+        ("nic", Value::tuple([nic(Value::number(1)), nic(string("http")), object([])])),
+        ("props", string("p")),
     ]);
-    let found = problems(&schema, &written);
+    let found = config_errors(&schema, &written);
     let expected = [
         r#"path: the argument "path" is required, but it is not set"#,
         r#"id: "id" is computed by the provider and cannot be set"#,
@@ -72,26 +72,28 @@ fn reports_all_errors_with_paths() {
     for (found, expected) in found.iter().zip(expected) {
         assert!(found.starts_with(expected), "{found} does not start with {expected}");
     }
-    assert!(problems(&schema, &object([("path", text("p"))]))[0].contains("at least 1 \"nic\" blocks are required"));
+    assert!(
+        config_errors(&schema, &object([("path", string("p"))]))[0].contains("at least 1 \"nic\" blocks are required")
+    );
 }
 
 #[test]
 fn rejects_required_nulls_and_invalid_shapes() {
     let schema = block(vec![attribute("path", Type::String, "r")], Vec::new());
-    assert_eq!(problems(&schema, &object([("path", null_string())])).len(), 1);
-    assert_eq!(problems(&schema, &text("x")), ["expected an object, found a string"]);
+    assert_eq!(config_errors(&schema, &object([("path", null_string())])).len(), 1);
+    assert_eq!(config_errors(&schema, &string("x")), ["expected an object, found a string"]);
     let blocks = block(Vec::new(), vec![nested_block("x", Nesting::Map, item_attributes())]);
-    let found = problems(&blocks, &object([("x", text("y"))]));
+    let found = config_errors(&blocks, &object([("x", string("y"))]));
     assert_eq!(found, [r#"x: inappropriate value for "x": a map is required, not a string"#]);
 }
 
 #[test]
 fn preserves_unknown_values_and_marks() {
     let schema = block(
-        vec![attribute("path", Type::String, "r"), nested("n", Nesting::List, "o", item_attributes())],
+        vec![attribute("path", Type::String, "r"), nested_attribute("n", Nesting::List, "o", item_attributes())],
         Vec::new(),
     );
-    let secret = text("s").with_marks(crate::cty::Marks::SECRET);
+    let secret = string("s").with_marks(crate::cty::Marks::SECRET);
     let written = object([("path", secret.clone()), ("n", Value::unknown(Type::Dynamic))]);
     let config = conform_config(&schema, &written).unwrap();
     assert_eq!(config, object([("path", secret), ("n", Value::unknown(Type::list(item_type())))]));

@@ -5,7 +5,7 @@ mod apply;
 mod config;
 mod plan;
 mod properties;
-mod proposed;
+mod proposed_state;
 mod results;
 pub(super) mod sets;
 
@@ -17,7 +17,7 @@ fn attribute(name: &str, ty: Type, flags: &str) -> Attribute {
     with_flags(Attribute::new(name, ty), flags)
 }
 
-fn nested(name: &str, nesting: Nesting, flags: &str, attributes: Vec<Attribute>) -> Attribute {
+fn nested_attribute(name: &str, nesting: Nesting, flags: &str, attributes: Vec<Attribute>) -> Attribute {
     with_flags(Attribute::nested(name, nesting, attributes), flags)
 }
 
@@ -43,7 +43,7 @@ fn item_attributes() -> Vec<Attribute> {
     vec![attribute("name", Type::String, "o"), attribute("id", Type::String, "oc")]
 }
 
-fn text(text: &str) -> Value {
+fn string(text: &str) -> Value {
     Value::string(text)
 }
 
@@ -51,7 +51,7 @@ fn null_string() -> Value {
     Value::null(Type::String)
 }
 
-fn unknown() -> Value {
+fn unknown_string() -> Value {
     Value::unknown(Type::String)
 }
 

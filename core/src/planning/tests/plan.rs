@@ -14,7 +14,7 @@ fn wrap_value(value: &Value) -> Value {
 fn existence_must_match_config() {
     let schema = block(item_attributes(), Vec::new());
     let null = Value::null(schema.implied_type());
-    let some = item(text("a"), null_string());
+    let some = item(string("a"), null_string());
     assert_eq!(check(&schema, &null, &some, &null), ["R2 planned for absence but config wants existence"]);
     assert_eq!(check(&schema, &some, &null, &some), ["R2 planned for existence but config wants absence"]);
     assert_eq!(check(&schema, &some, &null, &null), [""; 0]);
@@ -23,8 +23,8 @@ fn existence_must_match_config() {
 
 #[test]
 fn attributes_must_match_config() {
-    let (a, b, c) = (&text("a"), &text("b"), &text("c"));
-    let (null, open) = (&null_string(), &unknown());
+    let (a, b, c) = (&string("a"), &string("b"), &string("c"));
+    let (null, open) = (&null_string(), &unknown_string());
     let refined = &Value::unknown_refined(Type::String, crate::cty::Refinement::not_null());
     // flags, prior, config, planned, what is wrong
     let cases: &[(&str, &Value, &Value, &Value, &str)] = &[
@@ -61,21 +61,21 @@ fn attributes_must_match_config() {
 #[test]
 fn violations_hide_marked_values() {
     let schema = block(vec![attribute("x", Type::String, "o")], Vec::new());
-    let config = wrap_value(&text("hunter2").with_marks(Marks::SECRET));
-    let found = check(&schema, &wrap_value(&null_string()), &config, &wrap_value(&text("other")));
+    let config = wrap_value(&string("hunter2").with_marks(Marks::SECRET));
+    let found = check(&schema, &wrap_value(&null_string()), &config, &wrap_value(&string("other")));
     assert_eq!(found, ["R3 x: sensitive planned value does not match config value"]);
 }
 
 #[test]
 fn checks_nested_attributes() {
-    let one_item = |nesting, name| wrap_value(&items(nesting, [item(text(name), null_string())]));
+    let one_item = |nesting, name| wrap_value(&items(nesting, [item(string(name), null_string())]));
     let two_items =
-        |nesting| wrap_value(&items(nesting, [item(text("a"), null_string()), item(text("b"), null_string())]));
+        |nesting| wrap_value(&items(nesting, [item(string("a"), null_string()), item(string("b"), null_string())]));
     for (nesting, place) in [(Nesting::List, "x[0]"), (Nesting::Map, "x[\"a\"]"), (Nesting::Single, "x")] {
-        let schema = block(vec![nested("x", nesting, "o", item_attributes())], Vec::new());
+        let schema = block(vec![nested_attribute("x", nesting, "o", item_attributes())], Vec::new());
         let prior = wrap_value(&Value::null(nesting.wrap(item_type())));
         let config = one_item(nesting, "a");
-        let computed = wrap_value(&items(nesting, [item(text("a"), unknown())]));
+        let computed = wrap_value(&items(nesting, [item(string("a"), unknown_string())]));
         assert_eq!(check(&schema, &prior, &config, &computed), [""; 0], "{nesting:?}");
         let wrong = check(&schema, &prior, &config, &one_item(nesting, "z"));
         assert_eq!(wrong, [format!("R3 {place}.name: planned value \"z\" does not match config value \"a\"")]);
@@ -91,19 +91,19 @@ fn checks_nested_attributes() {
 
 #[test]
 fn checks_set_length_bounds() {
-    let schema = block(vec![nested("x", Nesting::Set, "o", item_attributes())], Vec::new());
+    let schema = block(vec![nested_attribute("x", Nesting::Set, "o", item_attributes())], Vec::new());
     let set = |items: Vec<Value>| wrap_value(&Value::set(item_type(), items));
-    let config = set(vec![item(text("a"), null_string()), item(text("b"), null_string())]);
+    let config = set(vec![item(string("a"), null_string()), item(string("b"), null_string())]);
     let prior = wrap_value(&Value::null(Type::set(item_type())));
-    let open = set(vec![item(text("a"), unknown()), item(text("b"), unknown())]);
+    let open = set(vec![item(string("a"), unknown_string()), item(string("b"), unknown_string())]);
     assert_eq!(check(&schema, &prior, &config, &open), [""; 0]);
-    let fewer = set(vec![item(text("a"), null_string())]);
+    let fewer = set(vec![item(string("a"), null_string())]);
     assert_eq!(check(&schema, &prior, &config, &fewer), ["R4 x: count in plan (1) disagrees with count in config (2)"]);
 }
 
 #[test]
 fn map_keys_must_match_config() {
-    let schema = block(vec![nested("x", Nesting::Map, "o", item_attributes())], Vec::new());
+    let schema = block(vec![nested_attribute("x", Nesting::Map, "o", item_attributes())], Vec::new());
     let map = |key| wrap_value(&Value::map(item_type(), [(key, item(null_string(), null_string()))]));
     assert_eq!(
         check(&schema, &map("a"), &map("a"), &map("b")),
@@ -119,7 +119,7 @@ fn checks_nested_blocks() {
     for (nesting, name) in [(Nesting::List, "list"), (Nesting::Set, "set"), (Nesting::Map, "map")] {
         let schema = block(Vec::new(), vec![nested_block("x", nesting, item_attributes())]);
         let ty = nesting.wrap(item_type());
-        let config = wrap_value(&items(nesting, [item(text("a"), null_string())]));
+        let config = wrap_value(&items(nesting, [item(string("a"), null_string())]));
         let prior = wrap_value(&items(nesting, []));
         let null = wrap_value(&Value::null(ty.clone()));
         let must = format!(
@@ -134,7 +134,7 @@ fn checks_nested_blocks() {
         let found = check(&schema, &prior, &config, &element);
         assert_eq!(found.len(), 1);
         assert!(found[0].contains("element representing nested block must not be unknown itself"), "{found:?}");
-        let computed = wrap_value(&items(nesting, [item(text("a"), unknown())]));
+        let computed = wrap_value(&items(nesting, [item(string("a"), unknown_string())]));
         assert_eq!(check(&schema, &prior, &config, &computed), [""; 0]);
     }
     let schema = block(Vec::new(), vec![nested_block("x", Nesting::List, item_attributes())]);
@@ -164,7 +164,7 @@ fn omitted_computed_blocks_accept_any_plan() {
     let schema = block(Vec::new(), vec![blocks]);
     let (null, open) =
         (wrap_value(&Value::null(Type::list(item_type()))), wrap_value(&Value::unknown(Type::list(item_type()))));
-    let filled = wrap_value(&items(Nesting::List, [item(text("a"), null_string())]));
+    let filled = wrap_value(&items(Nesting::List, [item(string("a"), null_string())]));
     assert_eq!(check(&schema, &null, &null, &filled), [""; 0]);
     assert_eq!(check(&schema, &null, &null, &open), [""; 0]);
     assert_eq!(check(&schema, &null, &filled, &open), ["R5 x: planned unknown value for configured block"]);
@@ -174,7 +174,7 @@ fn omitted_computed_blocks_accept_any_plan() {
 fn violations_hide_sensitive_block_attributes() {
     let schema = block(Vec::new(), vec![nested_block("x", Nesting::List, vec![attribute("pin", Type::String, "os")])]);
     let ty = Type::object([("pin", Type::String)]);
-    let planned = wrap_value(&Value::list(ty.clone(), [object([("pin", text("hunter2"))])]));
+    let planned = wrap_value(&Value::list(ty.clone(), [object([("pin", string("hunter2"))])]));
     let config = wrap_value(&Value::unknown(Type::list(ty)));
     let found = check(&schema, &config, &config, &planned);
     assert!(found.len() == 1 && !found[0].contains("hunter2") && found[0].contains("(sensitive)"), "{found:?}");

@@ -7,11 +7,11 @@ use crate::planning::rules::{apply_result, final_plan, object_conforms, plan_res
 use crate::planning::{Action, decide_action, proposed_new_state, write_only_nulled};
 use crate::schema::AttributeType;
 
-fn flags() -> impl Strategy<Value = &'static str> {
+fn any_flags() -> impl Strategy<Value = &'static str> {
     prop_oneof![Just("o"), Just("r"), Just("oc"), Just("c"), Just("os")]
 }
 
-fn leaf_type() -> impl Strategy<Value = Type> {
+fn any_leaf_type() -> impl Strategy<Value = Type> {
     prop_oneof![
         Just(Type::String),
         Just(Type::Bool),
@@ -21,17 +21,17 @@ fn leaf_type() -> impl Strategy<Value = Type> {
     ]
 }
 
-fn nesting() -> impl Strategy<Value = Nesting> {
+fn any_nesting() -> impl Strategy<Value = Nesting> {
     prop_oneof![Just(Nesting::Single), Just(Nesting::List), Just(Nesting::Set), Just(Nesting::Map)]
 }
 
-fn attributes(depth: u32) -> BoxedStrategy<Vec<Attribute>> {
-    let leaf = (leaf_type(), flags()).prop_map(|(ty, flags)| attribute("", ty, flags));
+fn any_attributes(depth: u32) -> BoxedStrategy<Vec<Attribute>> {
+    let leaf = (any_leaf_type(), any_flags()).prop_map(|(ty, flags)| attribute("", ty, flags));
     let any = if depth == 0 {
         leaf.boxed()
     } else {
-        let inner = (nesting(), flags(), attributes(depth - 1));
-        prop_oneof![3 => leaf, 1 => inner.prop_map(|(nesting, flags, inner)| nested("", nesting, flags, inner))].boxed()
+        let inner = (any_nesting(), any_flags(), any_attributes(depth - 1));
+        prop_oneof![3 => leaf, 1 => inner.prop_map(|(nesting, flags, inner)| nested_attribute("", nesting, flags, inner))].boxed()
     };
     prop::collection::vec(any, 1..4)
         .prop_map(|mut attributes| {
@@ -43,11 +43,11 @@ fn attributes(depth: u32) -> BoxedStrategy<Vec<Attribute>> {
         .boxed()
 }
 
-pub(super) fn schema(depth: u32) -> BoxedStrategy<Block> {
+pub(super) fn any_schema(depth: u32) -> BoxedStrategy<Block> {
     let blocks = if depth == 0 {
         Just(Vec::new()).boxed()
     } else {
-        prop::collection::vec((prop_oneof![nesting(), Just(Nesting::Group)], schema(depth - 1)), 0..3)
+        prop::collection::vec((prop_oneof![any_nesting(), Just(Nesting::Group)], any_schema(depth - 1)), 0..3)
             .prop_map(|blocks| {
                 let named = blocks.into_iter().enumerate().map(|(index, (nesting, block))| NestedBlock {
                     name: format!("b{index}").into(),
@@ -60,13 +60,13 @@ pub(super) fn schema(depth: u32) -> BoxedStrategy<Block> {
             })
             .boxed()
     };
-    (attributes(1), blocks).prop_map(|(attributes, blocks)| block(attributes, blocks)).boxed()
+    (any_attributes(1), blocks).prop_map(|(attributes, blocks)| block(attributes, blocks)).boxed()
 }
 
 /// Which values may be made: a configuration has nulls for computed-only attributes and may have unknowns, a state has
 /// neither.
 #[derive(Clone, Copy, PartialEq)]
-pub(super) enum Role {
+pub(super) enum ValueSource {
     Config,
     State,
 }
@@ -93,30 +93,30 @@ fn any_value(ty: &Type) -> BoxedStrategy<Value> {
     }
 }
 
-fn attribute_value(attribute: &Attribute, role: Role) -> BoxedStrategy<Value> {
+fn any_attribute_value(attribute: &Attribute, role: ValueSource) -> BoxedStrategy<Value> {
     let ty = attribute.implied_type();
     let null = Just(Value::null(ty.clone()));
-    if role == Role::Config && attribute.computed && !attribute.optional {
+    if role == ValueSource::Config && attribute.computed && !attribute.optional {
         return null.boxed();
     }
     let some = match &attribute.ty {
         AttributeType::Plain(ty) => any_value(ty),
         AttributeType::Nested(nested) => {
-            objects(nested.nesting, nested.object_type(), any_object(&nested.attributes, role))
+            any_nested_value(nested.nesting, nested.object_type(), any_object(&nested.attributes, role))
         }
     };
-    let unknown = if role == Role::Config { 1 } else { 0 };
+    let unknown = if role == ValueSource::Config { 1 } else { 0 };
     let nulls = if attribute.required { 0 } else { 1 };
     prop_oneof![4 => some, nulls => null, unknown => Just(Value::unknown(ty))].boxed()
 }
 
-fn any_object(attributes: &[Attribute], role: Role) -> BoxedStrategy<Value> {
+fn any_object(attributes: &[Attribute], role: ValueSource) -> BoxedStrategy<Value> {
     let names: Vec<_> = attributes.iter().map(|attribute| attribute.name.clone()).collect();
-    let values: Vec<_> = attributes.iter().map(|attribute| attribute_value(attribute, role)).collect();
+    let values: Vec<_> = attributes.iter().map(|attribute| any_attribute_value(attribute, role)).collect();
     values.prop_map(move |values| Value::object(names.iter().cloned().zip(values))).boxed()
 }
 
-fn objects(nesting: Nesting, ty: Type, object: BoxedStrategy<Value>) -> BoxedStrategy<Value> {
+fn any_nested_value(nesting: Nesting, ty: Type, object: BoxedStrategy<Value>) -> BoxedStrategy<Value> {
     match nesting {
         Nesting::Single | Nesting::Group => object,
         Nesting::Map => prop::collection::btree_map("[ab]", object, 0..3)
@@ -131,14 +131,14 @@ fn objects(nesting: Nesting, ty: Type, object: BoxedStrategy<Value>) -> BoxedStr
     }
 }
 
-pub(super) fn block_value(schema: &Block, role: Role) -> BoxedStrategy<Value> {
+pub(super) fn any_block_value(schema: &Block, role: ValueSource) -> BoxedStrategy<Value> {
     let names: Vec<_> = schema.blocks.iter().map(|nested| nested.name.clone()).collect();
     let blocks: Vec<_> = schema
         .blocks
         .iter()
         .map(|nested| {
             let ty = nested.block.implied_type();
-            let some = objects(nested.nesting, ty.clone(), block_value(&nested.block, role));
+            let some = any_nested_value(nested.nesting, ty.clone(), any_block_value(&nested.block, role));
             if nested.nesting == Nesting::Single {
                 prop_oneof![2 => some, 1 => Just(Value::null(ty))].boxed()
             } else {
@@ -154,12 +154,12 @@ pub(super) fn block_value(schema: &Block, role: Role) -> BoxedStrategy<Value> {
 }
 
 fn any_change() -> impl Strategy<Value = (Block, Value, Value)> {
-    schema(2).prop_flat_map(|mut schema| {
+    any_schema(2).prop_flat_map(|mut schema| {
         // At the root only: write-only attributes are not allowed in sets, whose elements would fall together without.
         schema.attributes.push(attribute("secret", Type::String, "ow"));
         let null = Value::null(schema.implied_type());
-        let prior = prop_oneof![3 => block_value(&schema, Role::State), 1 => Just(null)];
-        let config = block_value(&schema, Role::Config);
+        let prior = prop_oneof![3 => any_block_value(&schema, ValueSource::State), 1 => Just(null)];
+        let config = any_block_value(&schema, ValueSource::Config);
         (Just(schema), prior, config)
     })
 }

@@ -15,9 +15,9 @@ fn value(name: Value, key: Value) -> Value {
 #[test]
 fn checks_type_conformance() {
     let cases = [
-        (value(text("a"), null_string()), vec![]),
+        (value(string("a"), null_string()), vec![]),
         (Value::null(Type::Dynamic), vec![]),
-        (text("a"), vec!["R1 an object is required, but received string"]),
+        (string("a"), vec!["R1 an object is required, but received string"]),
         (object([("name", null_string())]), vec![r#"R1 missing attribute "key""#]),
         (value(Value::bool(true), null_string()), vec!["R1 name: string is required, but received bool"]),
         (value(Value::null(Type::Number), null_string()), vec!["R1 name: string is required, but received number"]),
@@ -30,7 +30,7 @@ fn checks_type_conformance() {
         assert_eq!(format_violations(&object_conforms(&schema(), &value)), wrong, "{value:?}");
     }
     let deep = block(vec![attribute("x", Type::list(Type::object([("n", Type::Number)])), "o")], Vec::new());
-    let wrong = object([("x", Value::list(Type::Dynamic, [object([("n", text("1"))])]))]);
+    let wrong = object([("x", Value::list(Type::Dynamic, [object([("n", string("1"))])]))]);
     assert_eq!(
         format_violations(&object_conforms(&deep, &wrong)),
         ["R1 x[0].n: number is required, but received string"]
@@ -44,40 +44,40 @@ fn checks_nested_block_types() {
     assert_eq!(format_violations(&object_conforms(&with(Nesting::List, item_attributes()), &good)), [""; 0]);
     assert_eq!(object_conforms(&with(Nesting::Set, item_attributes()), &good).len(), 1);
     let dynamic = vec![attribute("any", Type::Dynamic, "o")];
-    let tuple = object([("x", Value::tuple([object([("any", text("a"))]), object([("any", Value::bool(true))])]))]);
+    let tuple = object([("x", Value::tuple([object([("any", string("a"))]), object([("any", Value::bool(true))])]))]);
     assert_eq!(format_violations(&object_conforms(&with(Nesting::List, dynamic.clone()), &tuple)), [""; 0]);
-    let wrong = object([("x", Value::tuple([object([("other", text("a"))])]))]);
+    let wrong = object([("x", Value::tuple([object([("other", string("a"))])]))]);
     assert_eq!(object_conforms(&with(Nesting::List, dynamic), &wrong).len(), 2);
 }
 
 #[test]
 fn write_only_values_must_be_null() {
-    assert_eq!(format_violations(&write_only_null(&schema(), &value(text("a"), null_string()))), [""; 0]);
-    let broken = value(text("a"), text("hunter2"));
+    assert_eq!(format_violations(&write_only_null(&schema(), &value(string("a"), null_string()))), [""; 0]);
+    let broken = value(string("a"), string("hunter2"));
     let found = format_violations(&write_only_null(&schema(), &broken));
     assert_eq!(found, ["R6 key: write-only attributes must be null in every response"]);
-    assert_eq!(write_only_nulled(&schema(), &broken), value(text("a"), null_string()));
+    assert_eq!(write_only_nulled(&schema(), &broken), value(string("a"), null_string()));
     let inside = block(
-        vec![nested("n", Nesting::List, "o", vec![attribute("key", Type::String, "ow")])],
+        vec![nested_attribute("n", Nesting::List, "o", vec![attribute("key", Type::String, "ow")])],
         vec![nested_block("b", Nesting::Map, vec![attribute("key", Type::String, "ow")])],
     );
     let key = |key| object([("key", key)]);
     let ty = Type::object([("key", Type::String)]);
     let deep =
-        object([("n", Value::list(ty.clone(), [key(text("s"))])), ("b", Value::map(ty, [("k", key(text("s")))]))]);
+        object([("n", Value::list(ty.clone(), [key(string("s"))])), ("b", Value::map(ty, [("k", key(string("s")))]))]);
     let places: Vec<_> = write_only_null(&inside, &deep).iter().map(|found| found.path.to_string()).collect();
     assert_eq!(places, ["n[0].key", "b[\"k\"].key"]);
     assert!(write_only_null(&inside, &write_only_nulled(&inside, &deep)).is_empty());
 }
 
 #[test]
-fn write_only_null_preserves_type() {
+fn clearing_write_only_preserves_existing_nulls() {
     let any = block(vec![attribute("any", Type::Dynamic, "ow")], Vec::new());
     for (configured, stored) in [
         (null_string(), null_string()),
         (Value::null(Type::Dynamic), Value::null(Type::Dynamic)),
-        (text("hunter2"), Value::null(Type::Dynamic)),
-        (unknown(), Value::null(Type::Dynamic)),
+        (string("hunter2"), Value::null(Type::Dynamic)),
+        (unknown_string(), Value::null(Type::Dynamic)),
     ] {
         assert_eq!(write_only_nulled(&any, &object([("any", configured)])), object([("any", stored)]));
     }
@@ -85,7 +85,7 @@ fn write_only_null_preserves_type() {
 
 #[test]
 fn rejects_unknowns_after_apply() {
-    let open = value(unknown(), null_string());
+    let open = value(unknown_string(), null_string());
     let found = known_after_apply(Action::Update, &open);
     assert_eq!((found.len(), found[0].path.to_string()), (1, "name".to_owned()));
     assert_eq!(unknowns_as_null(&open), value(null_string(), null_string()));
@@ -105,10 +105,10 @@ fn rejects_unknowns_after_apply() {
 #[test]
 fn validates_refreshed_and_upgraded_state() {
     let null = Value::null(schema().implied_type());
-    let broken = value(unknown(), text("s"));
+    let broken = value(unknown_string(), string("s"));
     for check in [read_result, upgraded_state] {
         assert_eq!(format_violations(&check(&schema(), &null)), [""; 0]);
-        assert_eq!(format_violations(&check(&schema(), &value(text("a"), null_string()))), [""; 0]);
+        assert_eq!(format_violations(&check(&schema(), &value(string("a"), null_string()))), [""; 0]);
         assert_eq!(check(&schema(), &broken).len(), 2, "an unknown and a write-only value");
     }
 }
@@ -116,7 +116,7 @@ fn validates_refreshed_and_upgraded_state() {
 #[test]
 fn validates_import_results() {
     let found = |name: &str| ImportedResource { type_name: name.into(), ..Default::default() };
-    let there = value(text("a"), null_string());
+    let there = value(string("a"), null_string());
     let check = |found: &[ImportedResource], state: &Value, by_identity| {
         format_violations(&imported(&schema(), found, state, true, by_identity))
     };
@@ -130,17 +130,17 @@ fn validates_import_results() {
 
 #[test]
 fn validates_data_and_ephemeral_results() {
-    assert_eq!(format_violations(&data_result(&schema(), &value(text("a"), null_string()))), [""; 0]);
+    assert_eq!(format_violations(&data_result(&schema(), &value(string("a"), null_string()))), [""; 0]);
     assert_eq!(
         format_violations(&data_result(&schema(), &Value::null(schema().implied_type()))),
         ["R15 the provider returned a null object"]
     );
-    assert_eq!(data_result(&schema(), &value(unknown(), null_string())).len(), 1);
+    assert_eq!(data_result(&schema(), &value(unknown_string(), null_string())).len(), 1);
     let computed = block(item_attributes(), Vec::new());
-    let config = item(text("a"), null_string());
-    assert_eq!(format_violations(&ephemeral_result(&computed, &config, &item(text("a"), unknown()))), [""; 0]);
+    let config = item(string("a"), null_string());
+    assert_eq!(format_violations(&ephemeral_result(&computed, &config, &item(string("a"), unknown_string()))), [""; 0]);
     assert_eq!(
-        format_violations(&ephemeral_result(&computed, &config, &item(text("b"), null_string()))),
+        format_violations(&ephemeral_result(&computed, &config, &item(string("b"), null_string()))),
         [r#"R15 name: planned value "b" does not match config value "a""#]
     );
 }
@@ -156,12 +156,12 @@ fn validates_identity_results() {
     };
     let identity = IdentitySchema { version: 0, attributes: vec![attribute] };
     let check = |value: &Value, may_be_unknown| format_violations(&identity_result(&identity, value, may_be_unknown));
-    assert_eq!(check(&object([("id", text("1"))]), false), [""; 0]);
+    assert_eq!(check(&object([("id", string("1"))]), false), [""; 0]);
     assert_eq!(check(&Value::null(Type::Dynamic), false), [""; 0]);
-    assert_eq!(check(&object([("id", unknown())]), true), [""; 0]);
-    assert_eq!(check(&object([("id", unknown())]), false), ["R16 id: the identity contains an unknown value"]);
+    assert_eq!(check(&object([("id", unknown_string())]), true), [""; 0]);
+    assert_eq!(check(&object([("id", unknown_string())]), false), ["R16 id: the identity contains an unknown value"]);
     assert_eq!(check(&object([("id", Value::bool(true))]), false), ["R16 id: string is required, but received bool"]);
-    let secret = object([("id", text("1").with_marks(crate::cty::Marks::SECRET))]);
+    let secret = object([("id", string("1").with_marks(crate::cty::Marks::SECRET))]);
     assert_eq!(check(&secret, false), ["R16 an identity cannot be sensitive"]);
 }
 
@@ -174,7 +174,7 @@ fn rejects_unrequested_deferral() {
 
 #[test]
 fn diagnostic_includes_resource_path_and_rule() {
-    let found = known_after_apply(Action::Create, &value(unknown(), null_string()));
+    let found = known_after_apply(Action::Create, &value(unknown_string(), null_string()));
     let diagnostic = found[0].to_diagnostic("denobridge_resource.x");
     assert_eq!(diagnostic.summary, "Provider returned invalid result object after apply");
     assert_eq!(diagnostic.attribute.to_string(), "name");

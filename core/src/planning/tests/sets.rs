@@ -4,11 +4,11 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
-use super::properties::{Role, block_value, schema};
+use super::properties::{ValueSource, any_block_value, any_schema};
 use super::*;
 use crate::planning::proposed_new_state::{ElementSchema, matches_prior};
 use crate::planning::rules::apply_result;
-use crate::planning::set_index::{applied_candidates, prior_candidates};
+use crate::planning::set_index::{compatible_candidates, prior_candidates};
 use crate::planning::{proposed_new_state, unknowns_as_null, with_elements};
 
 thread_local! {
@@ -21,23 +21,24 @@ pub(in crate::planning) fn count_comparison() {
 }
 
 /// Makes some parts null or unknown, and shortens some collections.
-fn randomly_degrade(value: &Value, dice: &mut impl Iterator<Item = u8>) -> Value {
+fn mutate_value(value: &Value, dice: &mut impl Iterator<Item = u8>) -> Value {
     let kept = match dice.next() {
         Some(0) => return Value::null(value.ty()),
         Some(1) => return Value::unknown(value.ty()),
         Some(2) if value.ty().element().is_some() => 1,
         _ => usize::MAX,
     };
-    with_elements(value, value.children().take(kept).map(|child| randomly_degrade(child, dice)).collect())
+    with_elements(value, value.children().take(kept).map(|child| mutate_value(child, dice)).collect())
 }
 
 /// A schema and two collections of its values, many of which nearly match.
-fn elements() -> impl Strategy<Value = (Block, [Vec<Value>; 2])> {
-    let seeds =
-        schema(1).prop_flat_map(|schema| (vec(block_value(&schema, Role::State), 2), vec(0..24_u8, 199), Just(schema)));
+fn any_element_sets() -> impl Strategy<Value = (Block, [Vec<Value>; 2])> {
+    let seeds = any_schema(1).prop_flat_map(|schema| {
+        (vec(any_block_value(&schema, ValueSource::State), 2), vec(0..24_u8, 199), Just(schema))
+    });
     seeds.prop_map(|(seeds, dice, schema)| {
         let mut dice = dice.into_iter().cycle();
-        (schema, [(); 2].map(|()| seeds.iter().cycle().take(8).map(|seed| randomly_degrade(seed, &mut dice)).collect()))
+        (schema, [(); 2].map(|()| seeds.iter().cycle().take(8).map(|seed| mutate_value(seed, &mut dice)).collect()))
     })
 }
 
@@ -45,7 +46,7 @@ proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::with_cases(96) })]
 
     #[test]
-    fn prior_pairing_matches_linear_search((schema, sides) in elements()) {
+    fn prior_pairing_matches_linear_search((schema, sides) in any_element_sets()) {
         let [config, prior] = sides.each_ref().map(|side| side.iter().collect::<Vec<_>>());
         let content = ElementSchema::Block(&schema);
         let mut candidates = prior_candidates(content, &config, &prior);
@@ -58,10 +59,10 @@ proptest! {
     }
 
     #[test]
-    fn candidates_include_all_compatible_elements((schema, sides) in elements()) {
+    fn candidates_include_all_compatible_elements((schema, sides) in any_element_sets()) {
         let [planned, actual] = sides.each_ref().map(|side| side.iter().collect::<Vec<_>>());
-        let as_blocks = applied_candidates(Some(&schema), &planned, &actual);
-        let as_values = applied_candidates(None, &planned, &actual);
+        let as_blocks = compatible_candidates(Some(&schema), &planned, &actual);
+        let as_values = compatible_candidates(None, &planned, &actual);
         let wrapper = block(vec![attribute("value", schema.implied_type(), "o")], Vec::new());
         let wrapped = |value: &Value| object([("value", value.clone())]);
         for (index, planned) in planned.iter().enumerate() {
@@ -80,11 +81,11 @@ fn comparison_count_grows_linearly() {
     const COUNT: usize = 100;
     type Item = fn(usize) -> Value;
     let shapes: [(&str, Item); 5] = [
-        ("configured", |at| item(text(&at.to_string()), null_string())),
-        ("optional and computed", |at| item(null_string(), text(&at.to_string()))),
-        ("no rare value", |at| item(text(&(at % 10).to_string()), text(&(at / 10).to_string()))),
-        ("partly unknown", |at| item(text(&at.to_string()), unknown())),
-        ("unknown", |_| item(unknown(), unknown())),
+        ("configured", |at| item(string(&at.to_string()), null_string())),
+        ("optional and computed", |at| item(null_string(), string(&at.to_string()))),
+        ("no rare value", |at| item(string(&(at % 10).to_string()), string(&(at / 10).to_string()))),
+        ("partly unknown", |at| item(string(&at.to_string()), unknown_string())),
+        ("unknown", |_| item(unknown_string(), unknown_string())),
     ];
     for nesting in [Nesting::Single, Nesting::List, Nesting::Set] {
         let mut rule = nested_block("rule", Nesting::Set, vec![attribute("arn", Type::String, "c")]);
@@ -97,11 +98,11 @@ fn comparison_count_grows_linearly() {
                 object([("rule", Value::set(ty.clone(), (first..first + COUNT).map(rule)))])
             };
             // The computed attribute gives the state another order than the configuration.
-            let state = unknowns_as_null(&rules(0, |at| text(&(at * 37 % COUNT).to_string())));
+            let state = unknowns_as_null(&rules(0, |at| string(&(at * 37 % COUNT).to_string())));
             for first in [0, COUNT] {
                 COMPARISONS.set(0);
                 let _ = proposed_new_state(&schema, &state, &rules(first, |_| null_string()));
-                let violations = apply_result(&schema, &rules(first, |_| unknown()), &state);
+                let violations = apply_result(&schema, &rules(first, |_| unknown_string()), &state);
                 assert_eq!(violations.is_empty(), first == 0 || name == "unknown");
                 let count = COMPARISONS.get();
                 assert!((COUNT..=12 * COUNT).contains(&count), "{name} in {nesting:?} from {first}: {count}");

@@ -6,7 +6,7 @@ use std::time::Instant;
 const RESERVE_DIVISOR: usize = 6;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Status {
+pub(super) enum ProcessStatus {
     /// Without calls since the given time.
     Idle(Instant),
     /// Expected to be idle soon.
@@ -16,7 +16,7 @@ pub(super) enum Status {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Decision {
+pub(super) enum StartDecision {
     /// Stop the process at this index.
     Replace(usize),
     Exceed,
@@ -24,12 +24,12 @@ pub(super) enum Decision {
 }
 
 /// Decides for one start. `last_used` is set if the script ran before and has no process now.
-pub(super) fn decide_at_limit(limit: usize, processes: &[Status], last_used: Option<Instant>) -> Decision {
-    let unblocked = processes.iter().filter(|status| **status != Status::Blocked).count();
+pub(super) fn decide_at_limit(limit: usize, processes: &[ProcessStatus], last_used: Option<Instant>) -> StartDecision {
+    let unblocked = processes.iter().filter(|status| **status != ProcessStatus::Blocked).count();
     match select_victim(processes, last_used) {
-        Some(index) if unblocked >= limit / RESERVE_DIVISOR => Decision::Replace(index),
-        _ if unblocked < limit => Decision::Exceed,
-        _ => Decision::Wait,
+        Some(index) if unblocked >= limit / RESERVE_DIVISOR => StartDecision::Replace(index),
+        _ if unblocked < limit => StartDecision::Exceed,
+        _ => StartDecision::Wait,
     }
 }
 
@@ -37,10 +37,10 @@ pub(super) fn decide_at_limit(limit: usize, processes: &[Status], last_used: Opt
 ///
 /// In a cycle, every process has been used since the returning script was. The least recently used one is then needed
 /// next, and stopping it would make every call restart its script. The most recently used one is needed last.
-fn select_victim(processes: &[Status], last_used: Option<Instant>) -> Option<usize> {
+fn select_victim(processes: &[ProcessStatus], last_used: Option<Instant>) -> Option<usize> {
     let idle = processes.iter().enumerate().filter_map(|(index, status)| match status {
-        Status::Idle(since) => Some((*since, index)),
-        Status::Working | Status::Blocked => None,
+        ProcessStatus::Idle(since) => Some((*since, index)),
+        ProcessStatus::Working | ProcessStatus::Blocked => None,
     });
     let ((oldest_use, oldest), (_, newest)) = (idle.clone().min()?, idle.max()?);
     Some(if last_used.is_some_and(|used| used < oldest_use) { newest } else { oldest })
@@ -48,7 +48,7 @@ fn select_victim(processes: &[Status], last_used: Option<Instant>) -> Option<usi
 
 #[cfg(test)]
 mod tests {
-    use super::Status::{Blocked, Idle, Working};
+    use super::ProcessStatus::{Blocked, Idle, Working};
     use super::*;
     use std::collections::HashMap;
     use std::time::Duration;
@@ -89,10 +89,10 @@ mod tests {
     #[test]
     fn only_blocked_processes_raise_the_limit() {
         let idle = Idle(Instant::now());
-        assert_eq!(decide_at_limit(2, &[Working, Working], None), Decision::Wait);
-        assert_eq!(decide_at_limit(2, &[Working, Blocked], None), Decision::Exceed);
-        assert_eq!(decide_at_limit(2, &[Working, Blocked, Working], None), Decision::Wait);
-        assert_eq!(decide_at_limit(2, &[Blocked, idle], None), Decision::Replace(1));
-        assert_eq!(decide_at_limit(24, &[vec![Blocked; 100], vec![idle]].concat(), None), Decision::Exceed);
+        assert_eq!(decide_at_limit(2, &[Working, Working], None), StartDecision::Wait);
+        assert_eq!(decide_at_limit(2, &[Working, Blocked], None), StartDecision::Exceed);
+        assert_eq!(decide_at_limit(2, &[Working, Blocked, Working], None), StartDecision::Wait);
+        assert_eq!(decide_at_limit(2, &[Blocked, idle], None), StartDecision::Replace(1));
+        assert_eq!(decide_at_limit(24, &[vec![Blocked; 100], vec![idle]].concat(), None), StartDecision::Exceed);
     }
 }

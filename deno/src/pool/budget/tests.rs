@@ -1,15 +1,15 @@
 //! The process limit with real scripts.
 
-use super::{Budget, CORES, DEFAULT_LIMIT, parse_limit};
-use crate::pool::tests::{barrier_script, call, count_distinct_pids, pid};
-use crate::tests::{PoolFixture, RecordingLog, eventually};
+use super::{CPU_COUNT, DEFAULT_LIMIT, ProcessBudget, parse_limit};
+use crate::pool::tests::{barrier_script, call, count_distinct_pids, query_pid};
+use crate::tests::{PoolFixture, RecordingLog, wait_until};
 use crate::{CallOptions, Limits, LogLevel, Pool, PoolOptions, ScriptErrorKind, ScriptSpec, Transport};
 use futures::future::join_all;
 use serde_json::json;
 use std::sync::Arc;
 use std::time::Instant;
 
-fn budget_fixture(budget: &Arc<Budget>) -> PoolFixture {
+fn budget_fixture(budget: &Arc<ProcessBudget>) -> PoolFixture {
     let mut bench = PoolFixture::new(Limits::default());
     bench.pool = Pool::with_budget(bench.pool.shared.options.clone(), Arc::clone(budget));
     bench
@@ -24,7 +24,7 @@ fn spec_variants<const N: usize>(spec: &ScriptSpec) -> [ScriptSpec; N] {
     })
 }
 
-fn count_events(bench: &PoolFixture, text: &str) -> usize {
+fn count_debug_lines(bench: &PoolFixture, text: &str) -> usize {
     bench.log.lines_at(LogLevel::Debug).iter().filter(|line| line.contains(text)).count()
 }
 
@@ -43,85 +43,85 @@ fn reports_and_ignores_invalid_limit() {
 
 #[tokio::test]
 async fn evicts_least_recently_used_process() {
-    let bench = budget_fixture(&Budget::new(2));
-    let [hot, cold, new] = spec_variants(&bench.script(""));
-    let (hot_pid, cold_pid) = (pid(&bench, &hot).await, pid(&bench, &cold).await);
-    pid(&bench, &hot).await;
-    pid(&bench, &new).await;
+    let bench = budget_fixture(&ProcessBudget::new(2));
+    let [hot, cold, new] = spec_variants(&bench.write_script(""));
+    let (hot_pid, cold_pid) = (query_pid(&bench, &hot).await, query_pid(&bench, &cold).await);
+    query_pid(&bench, &hot).await;
+    query_pid(&bench, &new).await;
     assert_eq!(bench.pool.process_count(), 2);
     bench.log.wait_for("exited").await;
-    assert_eq!(pid(&bench, &hot).await, hot_pid);
-    assert_ne!(pid(&bench, &cold).await, cold_pid);
+    assert_eq!(query_pid(&bench, &hot).await, hot_pid);
+    assert_ne!(query_pid(&bench, &cold).await, cold_pid);
     bench.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn counts_all_process_kinds() {
-    let budget = Budget::new(1);
+    let budget = ProcessBudget::new(1);
     let (stdio, http) = (budget_fixture(&budget), budget_fixture(&budget));
-    let spec = stdio.script("");
-    let served = http.raw_script(include_str!("../../tests/testdata/served.ts"));
-    pid(&stdio, &spec).await;
+    let spec = stdio.write_script("");
+    let served = http.write_raw_script(include_str!("../../tests/testdata/served.ts"));
+    query_pid(&stdio, &spec).await;
     call(&http, &ScriptSpec { transport: Transport::Http, ..served }, "create", json!({ "props": { "key": "a" } }))
         .await;
     assert_eq!((stdio.pool.process_count(), http.pool.process_count()), (0, 1));
-    pid(&stdio, &ScriptSpec { fresh: true, ..spec }).await;
+    query_pid(&stdio, &ScriptSpec { fresh: true, ..spec }).await;
     assert_eq!(http.pool.process_count(), 0);
     tokio::join!(stdio.pool.shutdown(), http.pool.shutdown());
 }
 
 #[tokio::test]
 async fn interdependent_calls_temporarily_exceed_limit() {
-    let bench = budget_fixture(&Budget::new(2));
+    let bench = budget_fixture(&ProcessBudget::new(2));
     let specs: [_; 3] = spec_variants(&barrier_script(&bench));
     let calls = specs.iter().chain(&specs).map(|spec| call(&bench, spec, "meet", json!({ "count": 6 })));
     assert_eq!(count_distinct_pids(&join_all(calls).await), 6);
-    eventually("the limit holds again", || bench.pool.process_count() == 2).await;
+    wait_until("the limit holds again", || bench.pool.process_count() == 2).await;
     bench.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn pinned_script_is_exempt_from_limit() {
-    let bench = budget_fixture(&Budget::new(1));
-    let [pinned, one, two] = spec_variants(&bench.script(""));
+    let bench = budget_fixture(&ProcessBudget::new(1));
+    let [pinned, one, two] = spec_variants(&bench.write_script(""));
     let pin = bench.pool.pin(&pinned);
-    let first = pid(&bench, &pinned).await;
-    pid(&bench, &one).await;
-    pid(&bench, &two).await;
-    assert_eq!((pid(&bench, &pinned).await, bench.pool.process_count()), (first, 2));
+    let first = query_pid(&bench, &pinned).await;
+    query_pid(&bench, &one).await;
+    query_pid(&bench, &two).await;
+    assert_eq!((query_pid(&bench, &pinned).await, bench.pool.process_count()), (first, 2));
     drop(pin);
-    eventually("the limit holds again", || bench.pool.process_count() == 1).await;
+    wait_until("the limit holds again", || bench.pool.process_count() == 1).await;
     bench.pool.shutdown().await;
 }
 
 #[tokio::test]
-async fn cancellations_and_failed_starts_release_reservations() {
-    let budget = Budget::new(1);
+async fn aborted_starts_release_reservations() {
+    let budget = ProcessBudget::new(1);
     let bench = budget_fixture(&budget);
-    let [holder, spec] = spec_variants(&bench.raw_script("throw new Error(\"no\");"));
+    let [holder, spec] = spec_variants(&bench.write_raw_script("throw new Error(\"no\");"));
     let reserved = budget.reserve(&bench.pool.entry(&holder).unwrap()).await;
     let (params, options) = (json!({}), CallOptions::default());
     let (queued, ()) = tokio::join!(bench.pool.call(&spec, "pid", &params, &options), async {
-        eventually("the start is queued", || budget.queue.try_lock().is_err()).await;
+        wait_until("the start is queued", || budget.queue.try_lock().is_err()).await;
         options.cancel.cancel();
     });
     assert!(queued.unwrap_err().is_cancelled());
-    eventually("the start is abandoned", || bench.pool.process_count() == 0).await;
-    assert_eq!(count_events(&bench, ": starting "), 0);
+    wait_until("the start is abandoned", || bench.pool.process_count() == 0).await;
+    assert_eq!(count_debug_lines(&bench, ": starting "), 0);
 
     drop(reserved);
     let failed = bench.pool.call(&spec, "pid", &params, &CallOptions::default()).await;
     assert!(matches!(failed.unwrap_err().kind, ScriptErrorKind::EndedAtStart { .. }));
-    assert!(budget.members().is_empty());
+    assert!(budget.lock_processes().is_empty());
 }
 
 #[tokio::test]
 async fn one_busy_process_per_core_saturates_cpu() {
-    let budget = Budget::new(usize::MAX);
+    let budget = ProcessBudget::new(usize::MAX);
     let bench = budget_fixture(&budget);
     let entry = bench.pool.entry(&bench.spec()).unwrap();
-    let mut starting = join_all((0..*CORES).map(|_| budget.reserve(&entry))).await;
-    assert!(budget.cpu_is_saturated(Instant::now()));
+    let mut starting = join_all((0..*CPU_COUNT).map(|_| budget.reserve(&entry))).await;
+    assert!(budget.is_cpu_saturated(Instant::now()));
     starting.pop();
-    assert!(!budget.cpu_is_saturated(Instant::now()));
+    assert!(!budget.is_cpu_saturated(Instant::now()));
 }

@@ -1,8 +1,8 @@
 //! The operations that the process budget performs on an entry.
 
-use super::Entry;
+use super::ScriptEntry;
 use crate::log::LogLevel;
-use crate::process::Activity;
+use crate::process::ProcessActivity;
 use std::sync::Arc;
 use std::time::Instant;
 use tokio::task::JoinHandle;
@@ -13,7 +13,7 @@ pub struct PinGuard {
     _count: Arc<()>,
 }
 
-impl Entry {
+impl ScriptEntry {
     pub(in crate::pool) fn pin(&self) -> PinGuard {
         PinGuard { _count: Arc::clone(&self.pins) }
     }
@@ -35,14 +35,14 @@ impl Entry {
     }
 
     /// Stops the process with this activity, unless it is needed. The returned task ends when the process has exited.
-    pub(in crate::pool) fn evict(&self, activity: &Arc<Activity>) -> Option<JoinHandle<()>> {
+    pub(in crate::pool) fn evict(&self, activity: &Arc<ProcessActivity>) -> Option<JoinHandle<()>> {
         let mut state = self.state.lock();
         let index = state.slots.iter().position(|slot| Arc::ptr_eq(&slot.process.activity, activity))?;
         if state.slots[index].calls > 0 || !state.waiters.is_empty() || self.is_pinned() {
             return None;
         }
         // Register the task under the lock, so a concurrent shutdown waits for it.
-        let exit = self.stop(state.slots.remove(index).process);
+        let exit = self.stop_process(state.slots.remove(index).process);
         drop(state);
         self.pool.options.log.log(
             LogLevel::Debug,

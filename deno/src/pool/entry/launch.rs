@@ -1,6 +1,6 @@
 //! Starts a script's process with the transport that the script needs.
 
-use super::Entry;
+use super::ScriptEntry;
 use crate::command::{Mode, arguments_with_flags};
 use crate::error::ScriptErrorKind;
 use crate::http::Transport;
@@ -8,8 +8,8 @@ use crate::imports::script_arguments;
 use crate::install::cache_folder;
 use crate::log::{LogLevel, LogSink};
 use crate::pool::PoolOptions;
-use crate::process::{Activity, LaunchSpec, Process};
-use crate::release::ReleaseFolder;
+use crate::process::{LaunchSpec, ProcessActivity, ScriptProcess};
+use crate::release::ReleaseDir;
 use crate::script_log::ScriptLog;
 use denobridge_core::call::ProgressSink;
 use denobridge_download::progress;
@@ -19,24 +19,24 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// Logs the progress of Deno's download for the script that waits for it.
-struct DownloadLog {
+struct DownloadReporter {
     log: Arc<dyn LogSink>,
     script: String,
 }
 
-impl ProgressSink for DownloadLog {
+impl ProgressSink for DownloadReporter {
     fn progress(&self, message: &str) {
         self.log.log(LogLevel::Info, &self.script, message);
     }
 }
 
-impl Entry {
+impl ScriptEntry {
     /// Starts a process and logs its startup to `starter`.
     pub(super) async fn launch(
         &self,
         starter: Option<&Arc<dyn LogSink>>,
-        activity: &Arc<Activity>,
-    ) -> Result<Process, ScriptErrorKind> {
+        activity: &Arc<ProcessActivity>,
+    ) -> Result<ScriptProcess, ScriptErrorKind> {
         let speaks_http = match self.spec.transport {
             Transport::Http => true,
             Transport::JsonRpc => false,
@@ -47,7 +47,7 @@ impl Entry {
         let log = || ScriptLog::new(&self.spec.script, Arc::clone(log), starter.cloned());
         let watcher = || Arc::clone(watcher);
         if speaks_http {
-            return Process::serve(
+            return ScriptProcess::start_http(
                 self.prepare_launch(Mode::Serve, starting, activity).await?,
                 limits,
                 log(),
@@ -55,8 +55,9 @@ impl Entry {
             )
             .await;
         }
-        let version = self.stamp().ok();
-        match Process::start(self.prepare_launch(Mode::Run, starting, activity).await?, limits, log(), watcher()).await
+        let version = self.current_stamp().ok();
+        match ScriptProcess::start(self.prepare_launch(Mode::Run, starting, activity).await?, limits, log(), watcher())
+            .await
         {
             Err(kind) if self.spec.transport == Transport::Auto && kind.is_http_script() => {
                 starting.log(
@@ -65,8 +66,13 @@ impl Entry {
                     "detected an HTTP script; restarting with `deno serve`",
                 );
                 *self.served.lock() = version;
-                Process::serve(self.prepare_launch(Mode::Serve, starting, activity).await?, limits, log(), watcher())
-                    .await
+                ScriptProcess::start_http(
+                    self.prepare_launch(Mode::Serve, starting, activity).await?,
+                    limits,
+                    log(),
+                    watcher(),
+                )
+                .await
             }
             started => started,
         }
@@ -75,16 +81,16 @@ impl Entry {
     /// Whether the current version of the script is known to need `deno serve`.
     fn needs_deno_serve(&self) -> bool {
         let served = self.served.lock();
-        served.is_some() && *served == self.stamp().ok()
+        served.is_some() && *served == self.current_stamp().ok()
     }
 
     async fn prepare_launch(
         &self,
         mode: Mode,
         log: &Arc<dyn LogSink>,
-        activity: &Arc<Activity>,
+        activity: &Arc<ProcessActivity>,
     ) -> Result<LaunchSpec, ScriptErrorKind> {
-        let program = self.program(log).await?;
+        let program = self.locate_deno(log).await?;
         let command_line = self.command_line(mode, &program).await;
         let (arguments, environment) =
             command_line.map_err(|error| ScriptErrorKind::UnusablePath { reason: error.to_string() })?;
@@ -103,7 +109,7 @@ impl Entry {
     /// Deno's arguments, and the environment variables that they need.
     async fn command_line(&self, mode: Mode, deno: &Path) -> io::Result<(Vec<OsString>, &[(OsString, OsString)])> {
         let Self { location, configuration, working_directory: directory, spec, .. } = self;
-        let Some(release) = location.file().and_then(ReleaseFolder::containing) else {
+        let Some(release) = location.file().and_then(ReleaseDir::containing) else {
             return Ok((script_arguments(mode, location, configuration, &spec.permissions, directory)?, &[]));
         };
         let prepare = || release.prepare(deno, configuration, std::slice::from_ref(location), cache_folder());
@@ -113,8 +119,8 @@ impl Entry {
     }
 
     /// The Deno to start, which may have to be downloaded first.
-    async fn program(&self, log: &Arc<dyn LogSink>) -> Result<PathBuf, ScriptErrorKind> {
-        let log = Arc::new(DownloadLog { log: Arc::clone(log), script: self.spec.script.clone() });
+    async fn locate_deno(&self, log: &Arc<dyn LogSink>) -> Result<PathBuf, ScriptErrorKind> {
+        let log = Arc::new(DownloadReporter { log: Arc::clone(log), script: self.spec.script.clone() });
         let outcome = progress::report_to(log, self.spec.deno.locate()).await;
         outcome.map_err(|error| ScriptErrorKind::Deno(Box::new(error)))
     }

@@ -8,9 +8,9 @@ use futures::future::join_all;
 #[tokio::test]
 async fn cpu_bound_script_gets_no_extra_process() {
     let bench = PoolFixture::new(Limits::default());
-    let budget = Budget::new(usize::MAX);
-    let shared = PoolShared { budget: Arc::clone(&budget), ..bench.pool.shared.clone() };
-    let entry = Arc::new(Entry::new(&bench.script(""), shared).unwrap());
+    let budget = ProcessBudget::new(usize::MAX);
+    let shared = PoolContext { budget: Arc::clone(&budget), ..bench.pool.shared.clone() };
+    let entry = Arc::new(ScriptEntry::new(&bench.write_script(""), shared).unwrap());
     let lease = entry.acquire(None).await.unwrap();
     let (reply, _queued) = oneshot::channel();
     entry.state.lock().waiters.push_back(Waiter { since: Instant::now(), log: None, reply });
@@ -20,7 +20,7 @@ async fn cpu_bound_script_gets_no_extra_process() {
     let later = Instant::now() + Duration::from_secs(3600);
     let wanted_if_process_is = |pid| {
         lease.process().activity.set_pid(pid);
-        lease.process().activity.enter(Phase::Busy, later);
+        lease.process().activity.set_phase(ProcessPhase::Busy, later);
         entry.processes_to_start(&entry.state.lock(), |_| true, later)
     };
     let (running, not_running) = (std::process::id(), u32::MAX);

@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 
 /// Manages organizations, repositories and labels in Gitea.
 #[derive(Model)]
-pub(crate) struct Settings {
+pub(crate) struct ProviderConfig {
     /// The server's URL.
     #[tf(required, env = "GITEA_URL", validate = validators::regex("^https?://"))]
     url: String,
@@ -24,7 +24,7 @@ pub(crate) struct Client {
 }
 
 /// Creates the client that every resource gets from `Context::data`.
-pub(crate) async fn configure(request: ConfigureRequest<Settings>) -> Result<Client, Failure> {
+pub(crate) async fn configure(request: ConfigureRequest<ProviderConfig>) -> Result<Client, Failure> {
     // This fails only if a provider instance has installed it already.
     let _ = rustls::crypto::ring::default_provider().install_default();
     // Gitea redirects the old path of a renamed object, which is no longer the object that the configuration names.

@@ -29,7 +29,7 @@ pub(crate) struct Label {
 }
 
 #[derive(Deserialize)]
-struct Response {
+struct LabelResponse {
     id: u32,
     name: String,
     color: CaseInsensitive,
@@ -37,26 +37,26 @@ struct Response {
 
 impl Label {
     /// The path of the collection, or of one label in it.
-    fn path<'a>(&'a self, number: Option<&'a str>) -> Vec<&'a str> {
+    fn api_path<'a>(&'a self, number: Option<&'a str>) -> Vec<&'a str> {
         ["repos", &self.owner, &self.repository, "labels"].into_iter().chain(number).collect()
     }
 
-    fn with_response(self, response: Response) -> Self {
+    fn with_response(self, response: LabelResponse) -> Self {
         Self { number: response.id.into(), name: response.name, color: response.color, ..self }
     }
 
     async fn save(self, context: &Context, method: Method, number: Option<&str>) -> Outcome<Self> {
         let body = json!({"name": self.name, "color": self.color});
-        let response = context.data::<Client>()?.send(method, &self.path(number), body).await?;
+        let response = context.data::<Client>()?.send(method, &self.api_path(number), body).await?;
         Ok(self.with_response(response))
     }
 }
 
 /// The resource type.
-pub(crate) struct Labels;
+pub(crate) struct LabelResource;
 
 #[resource]
-impl Resource for Labels {
+impl Resource for LabelResource {
     type Model = Label;
 
     async fn create(&self, context: &Context, request: CreateRequest<'_, Self>) -> Outcome<Label> {
@@ -65,7 +65,7 @@ impl Resource for Labels {
 
     async fn read(&self, context: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Label>, Failure> {
         let number = request.state.number.require()?.to_string();
-        let response = context.data::<Client>()?.get(&request.state.path(Some(&number))).await?;
+        let response = context.data::<Client>()?.get(&request.state.api_path(Some(&number))).await?;
         Ok(response.map(|response| request.state.with_response(response)))
     }
 
@@ -76,7 +76,7 @@ impl Resource for Labels {
 
     async fn delete(&self, context: &Context, request: DeleteRequest<'_, Self>) -> Result<(), Failure> {
         let number = request.prior.number.require()?.to_string();
-        context.data::<Client>()?.delete(&request.prior.path(Some(&number))).await
+        context.data::<Client>()?.delete(&request.prior.api_path(Some(&number))).await
     }
 
     async fn import(&self, _: &Context, request: ImportRequest<'_, Self>) -> Result<Label, Failure> {

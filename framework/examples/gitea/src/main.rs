@@ -13,9 +13,9 @@ use denobridge_plugin::{Plugin, SdkNames, serve};
 fn provider() -> ProviderBuilder {
     ProviderBuilder::new("gitea")
         .configured_by(client::configure)
-        .add_resource("gitea_organization", organization::Organizations)
-        .add_resource("gitea_repository", repository::Repositories)
-        .add_resource("gitea_label", label::Labels)
+        .add_resource("gitea_organization", organization::OrganizationResource)
+        .add_resource("gitea_repository", repository::RepositoryResource)
+        .add_resource("gitea_label", label::LabelResource)
 }
 
 fn main() -> ExitCode {

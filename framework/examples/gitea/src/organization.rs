@@ -32,13 +32,13 @@ enum Visibility {
 }
 
 #[derive(Deserialize)]
-struct Response {
+struct OrganizationResponse {
     username: String,
     description: String,
     visibility: String,
 }
 
-impl Response {
+impl OrganizationResponse {
     fn into_model(self) -> Result<Organization, Failure> {
         let (name, visibility) = (Tf::from(self.username), Visibility::parse(&self.visibility)?);
         Ok(Organization { id: name.clone(), name, description: self.description, visibility })
@@ -48,14 +48,14 @@ impl Response {
 async fn save(context: &Context, method: Method, path: &[&str], plan: &Organization) -> Outcome<Organization> {
     let (name, visibility) = (plan.name.require()?, plan.visibility.as_str());
     let body = json!({"username": name, "description": plan.description, "visibility": visibility});
-    Ok(context.data::<Client>()?.send::<Response>(method, path, body).await?.into_model()?)
+    Ok(context.data::<Client>()?.send::<OrganizationResponse>(method, path, body).await?.into_model()?)
 }
 
 /// The resource type.
-pub(crate) struct Organizations;
+pub(crate) struct OrganizationResource;
 
 #[resource]
-impl Resource for Organizations {
+impl Resource for OrganizationResource {
     type Model = Organization;
 
     async fn create(&self, context: &Context, request: CreateRequest<'_, Self>) -> Outcome<Organization> {
@@ -64,7 +64,7 @@ impl Resource for Organizations {
 
     async fn read(&self, context: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Organization>, Failure> {
         let response = context.data::<Client>()?.get(&["orgs", request.state.id.require()?]).await?;
-        response.map(Response::into_model).transpose()
+        response.map(OrganizationResponse::into_model).transpose()
     }
 
     async fn update(&self, context: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Organization> {

@@ -33,31 +33,31 @@ pub(crate) struct Repository {
 }
 
 #[derive(Deserialize)]
-struct Response {
+struct RepositoryResponse {
     private: bool,
     has_wiki: bool,
     clone_url: String,
 }
 
 impl Repository {
-    fn path(&self) -> [&str; 3] {
+    fn api_path(&self) -> [&str; 3] {
         ["repos", &self.owner, &self.name]
     }
 
-    fn with_response(self, Response { private, has_wiki, clone_url }: Response) -> Self {
+    fn with_response(self, RepositoryResponse { private, has_wiki, clone_url }: RepositoryResponse) -> Self {
         Self { private, has_wiki, clone_url: clone_url.into(), ..self }
     }
 
-    async fn save(&self, client: &Client) -> Result<Response, Failure> {
-        client.send(Method::PATCH, &self.path(), json!({"private": self.private, "has_wiki": self.has_wiki})).await
+    async fn save(&self, client: &Client) -> Result<RepositoryResponse, Failure> {
+        client.send(Method::PATCH, &self.api_path(), json!({"private": self.private, "has_wiki": self.has_wiki})).await
     }
 }
 
 /// The resource type.
-pub(crate) struct Repositories;
+pub(crate) struct RepositoryResource;
 
 #[resource]
-impl Resource for Repositories {
+impl Resource for RepositoryResource {
     type Model = Repository;
 
     const TIMEOUT: Option<Duration> = Some(Duration::from_secs(300));
@@ -74,7 +74,7 @@ impl Resource for Repositories {
     }
 
     async fn read(&self, context: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Repository>, Failure> {
-        let response = context.data::<Client>()?.get(&request.state.path()).await?;
+        let response = context.data::<Client>()?.get(&request.state.api_path()).await?;
         Ok(response.map(|response| request.state.with_response(response)))
     }
 
@@ -84,7 +84,7 @@ impl Resource for Repositories {
     }
 
     async fn delete(&self, context: &Context, request: DeleteRequest<'_, Self>) -> Result<(), Failure> {
-        context.data::<Client>()?.delete(&request.prior.path()).await
+        context.data::<Client>()?.delete(&request.prior.api_path()).await
     }
 
     async fn import(&self, _: &Context, request: ImportRequest<'_, Self>) -> Result<Repository, Failure> {

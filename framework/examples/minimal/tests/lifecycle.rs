@@ -25,7 +25,7 @@ async fn start_host(directory: &std::path::Path) -> Host {
     Host::start(provider, HostOptions::default()).await.unwrap()
 }
 
-fn note(title: &str, text: Option<&str>) -> Value {
+fn note_config(title: &str, text: Option<&str>) -> Value {
     let text = text.map(|text| ("text", Value::string(text)));
     Value::object([("title", Value::string(title))].into_iter().chain(text))
 }
@@ -42,22 +42,25 @@ async fn manages_note_lifecycle() {
     let host = start_host(&directory).await;
     let note_host = host.resource("minimal_note", "one").unwrap();
 
-    let (action, state) = expect_converged(note_host.converge(&note("first", None), None).await);
+    let (action, state) = expect_converged(note_host.converge(&note_config("first", None), None).await);
     assert_eq!(action, Action::Create);
     assert_eq!(state.value.attribute("text"), Some(&Value::string("")), "the default");
     assert_eq!(fs::read_to_string(directory.join("first")).unwrap(), "");
 
-    let (action, state) = expect_converged(note_host.converge(&note("first", Some("hello")), Some(&state)).await);
+    let (action, state) =
+        expect_converged(note_host.converge(&note_config("first", Some("hello")), Some(&state)).await);
     assert_eq!(action, Action::Update);
     assert_eq!(fs::read_to_string(directory.join("first")).unwrap(), "hello");
-    let (action, state) = expect_converged(note_host.converge(&note("first", Some("hello")), Some(&state)).await);
+    let (action, state) =
+        expect_converged(note_host.converge(&note_config("first", Some("hello")), Some(&state)).await);
     assert_eq!(action, Action::NoOp);
 
     // Out of the configuration again: back to the default.
-    let (action, state) = expect_converged(note_host.converge(&note("first", None), Some(&state)).await);
+    let (action, state) = expect_converged(note_host.converge(&note_config("first", None), Some(&state)).await);
     assert_eq!((action, state.value.attribute("text")), (Action::Update, Some(&Value::string(""))));
 
-    let (action, state) = expect_converged(note_host.converge(&note("second", Some("hello")), Some(&state)).await);
+    let (action, state) =
+        expect_converged(note_host.converge(&note_config("second", Some("hello")), Some(&state)).await);
     assert_eq!(action, Action::Replace);
     assert!(!directory.join("first").exists());
 
@@ -79,13 +82,13 @@ async fn errors_include_path_and_cause() {
     let directory = temp_directory("failures");
     let host = start_host(&directory).await;
     let note_host = host.resource("minimal_note", "one").unwrap();
-    let config = note_host.config(&note("not plain", None)).unwrap();
+    let config = note_host.config(&note_config("not plain", None)).unwrap();
     let report = note_host.validate(&config).await.report;
     let refusal = report.diagnostics.errors().next().unwrap();
     assert_eq!(refusal.attribute.to_string(), "title");
     assert_eq!(refusal.detail, "\"title\" must contain only letters and digits.");
 
-    let config = note_host.config(&note("first", None)).unwrap();
+    let config = note_host.config(&note_config("first", None)).unwrap();
     let plan = note_host.plan(&config, None).await.expect_some();
     // The provider makes its directory anew, unless a file is in its place.
     fs::remove_dir_all(&directory).unwrap();

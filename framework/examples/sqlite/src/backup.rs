@@ -19,10 +19,10 @@ pub(crate) struct BackupConfig {
 }
 
 /// The action `sqlite_backup`.
-pub(crate) struct Backups;
+pub(crate) struct BackupAction;
 
 #[action]
-impl Action for Backups {
+impl Action for BackupAction {
     type Config = BackupConfig;
 
     async fn invoke(&self, context: &Context, request: InvokeRequest<'_, BackupConfig>) -> Result<(), Failure> {

@@ -21,7 +21,7 @@ pub(crate) struct Database {
 
 /// The `provider_meta` block of a module.
 #[derive(Model)]
-pub(crate) struct Module {
+pub(crate) struct ProviderMeta {
     /// Author of the module. If set, the module's changes are recorded in the `_changes` table.
     author: Option<String>,
 }
@@ -62,11 +62,11 @@ impl Database {
 }
 
 /// Runs `work` in a single transaction on a blocking thread.
-pub(crate) async fn transaction<T: Send + 'static>(
+pub(crate) async fn with_transaction<T: Send + 'static>(
     context: &Context,
     work: impl FnOnce(&Connection) -> Result<T, DatabaseError> + Send + 'static,
 ) -> Result<T, Failure> {
-    let author = context.meta::<Module>()?.and_then(|module| module.author);
+    let author = context.meta::<ProviderMeta>()?.and_then(|module| module.author);
     let component = context.type_name().to_owned();
     with_connection(context, move |connection| {
         let transaction = Transaction::new(connection, TransactionBehavior::Immediate)?;

@@ -4,11 +4,11 @@ use denobridge_framework::prelude::*;
 use rusqlite::Connection;
 
 use crate::database::{DatabaseError, quote_name, with_connection};
-use crate::row::{Row, RowIdentity, Rows};
+use crate::row::{Row, RowIdentity, RowResource};
 
 /// Lists the rows of a table.
 #[derive(Model, Clone)]
-pub(crate) struct RowSearch {
+pub(crate) struct RowListConfig {
     /// Name of the table.
     #[tf(required)]
     table: String,
@@ -17,14 +17,18 @@ pub(crate) struct RowSearch {
 }
 
 /// The list resource `sqlite_row`.
-pub(crate) struct RowList;
+pub(crate) struct RowListResource;
 
 #[list_resource]
-impl ListResource for RowList {
-    type Config = RowSearch;
-    type Resource = Rows;
+impl ListResource for RowListResource {
+    type Config = RowListConfig;
+    type Resource = RowResource;
 
-    async fn list(&self, context: &Context, request: ListRequest<'_, RowSearch, Rows>) -> Result<(), Failure> {
+    async fn list(
+        &self,
+        context: &Context,
+        request: ListRequest<'_, RowListConfig, RowResource>,
+    ) -> Result<(), Failure> {
         let (config, limit) = (request.config.clone(), request.limit);
         for (number, row) in with_connection(context, move |database| list_rows(database, &config, limit)).await? {
             let table = request.config.table.clone();
@@ -38,7 +42,7 @@ impl ListResource for RowList {
     }
 }
 
-fn list_rows(database: &Connection, search: &RowSearch, limit: i64) -> Result<Vec<(i64, Row)>, DatabaseError> {
+fn list_rows(database: &Connection, search: &RowListConfig, limit: i64) -> Result<Vec<(i64, Row)>, DatabaseError> {
     let columns = search.columns.as_deref().unwrap_or_default();
     let mut numbers =
         database.prepare(&format!("SELECT id FROM {} ORDER BY id LIMIT ?1", quote_name(&search.table)))?;

@@ -9,7 +9,7 @@ mod list;
 mod provider;
 mod query;
 mod row;
-mod states;
+mod state_store;
 mod table;
 #[cfg(test)]
 mod tests;

@@ -5,13 +5,13 @@ use std::time::Duration;
 use denobridge_framework::hub::Component;
 use denobridge_framework::prelude::*;
 
-use crate::database::{Database, Module};
+use crate::database::{Database, ProviderMeta};
 use crate::functions::{parse_literal, quote_identifier, select};
-use crate::{backup, list, query, row, states, table, token};
+use crate::{backup, list, query, row, state_store, table, token};
 
 /// Database connection settings.
 #[derive(Model)]
-struct Settings {
+struct ProviderConfig {
     /// Path of the database file. The file is created on first use.
     #[tf(required)]
     file: String,
@@ -27,10 +27,10 @@ struct TokenSettings {
 }
 
 /// Enables tokens when `token_lifetime` is set.
-struct Tokens;
+struct TokenCapability;
 
 #[capability]
-impl Capability for Tokens {
+impl Capability for TokenCapability {
     type Settings = TokenSettings;
 }
 
@@ -38,23 +38,23 @@ impl Capability for Tokens {
 pub(crate) fn provider() -> ProviderBuilder {
     ProviderBuilder::new("sqlite")
         .configured_by(configure_database)
-        .meta::<Module>()
-        .add_capability("tokens", Tokens)
-        .add_resource("sqlite_table", table::Tables)
-        .add_resource("sqlite_row", row::Rows)
-        .add_list_resource("sqlite_row", list::RowList)
-        .add_data_source("sqlite_query", query::Queries)
-        .component_of("tokens", "sqlite_token", Component::ephemeral_resource(token::Tokens))
-        .add_action("sqlite_backup", backup::Backups)
-        .add_state_store::<states::States>("sqlite_states")
+        .meta::<ProviderMeta>()
+        .add_capability("tokens", TokenCapability)
+        .add_resource("sqlite_table", table::TableResource)
+        .add_resource("sqlite_row", row::RowResource)
+        .add_list_resource("sqlite_row", list::RowListResource)
+        .add_data_source("sqlite_query", query::QueryDataSource)
+        .component_of("tokens", "sqlite_token", Component::ephemeral_resource(token::TokenResource))
+        .add_action("sqlite_backup", backup::BackupAction)
+        .add_state_store::<state_store::SqliteStateStore>("sqlite_states")
         .add_function::<quote_identifier>()
         .add_function::<select>()
         .add_function::<parse_literal>()
 }
 
-async fn configure_database(request: ConfigureRequest<Settings>) -> Result<Database, Failure> {
-    let tokens = request.settings::<Tokens>()?;
-    let Settings { file, busy_timeout } = request.config;
+async fn configure_database(request: ConfigureRequest<ProviderConfig>) -> Result<Database, Failure> {
+    let tokens = request.settings::<TokenCapability>()?;
+    let ProviderConfig { file, busy_timeout } = request.config;
     Ok(Database {
         file: file.into(),
         busy_timeout: Duration::from_millis(busy_timeout.unwrap_or(5000).into()),

@@ -20,10 +20,10 @@ pub(crate) struct Query {
 }
 
 /// The data source `sqlite_query`.
-pub(crate) struct Queries;
+pub(crate) struct QueryDataSource;
 
 #[data_source]
-impl DataSource for Queries {
+impl DataSource for QueryDataSource {
     type Model = Query;
 
     async fn read(&self, context: &Context, request: ConfigRequest<'_, Query>) -> Result<Query, Failure> {

@@ -8,7 +8,7 @@ use rusqlite::types::Value as Cell;
 use rusqlite::{Connection, OptionalExtension as _, params_from_iter};
 
 use crate::cells;
-use crate::database::{DatabaseError, has_table, quote_name, transaction, with_connection};
+use crate::database::{DatabaseError, has_table, quote_name, with_connection, with_transaction};
 
 /// Manages a table row. Import it as `TABLE/NUMBER`, or as `TABLE/NUMBER:COLUMN,COLUMN` to include column values. Other
 /// columns are not imported because they may contain secrets.
@@ -47,16 +47,16 @@ pub(crate) struct RowIdentity {
 }
 
 /// The resource `sqlite_row`.
-pub(crate) struct Rows;
+pub(crate) struct RowResource;
 
 #[resource]
-impl Resource for Rows {
+impl Resource for RowResource {
     type Model = Row;
     type Identity = RowIdentity;
 
     async fn create(&self, context: &Context, request: CreateRequest<'_, Self>) -> Outcome<Row> {
         let table = request.plan.table.require()?.clone();
-        let (columns, cells): (Vec<String>, Vec<Cell>) = request.config.cells()?.into_iter().unzip();
+        let (columns, cells): (Vec<String>, Vec<Cell>) = request.config.to_cells()?.into_iter().unzip();
         let statement = if columns.is_empty() {
             format!("INSERT INTO {} DEFAULT VALUES", quote_name(&table))
         } else {
@@ -64,7 +64,7 @@ impl Resource for Rows {
             let places = vec!["?"; columns.len()].join(", ");
             format!("INSERT INTO {} ({}) VALUES ({places})", quote_name(&table), names.join(", "))
         };
-        let number = transaction(context, move |database| {
+        let number = with_transaction(context, move |database| {
             database.execute(&statement, params_from_iter(cells))?;
             Ok(database.last_insert_rowid())
         });
@@ -73,7 +73,7 @@ impl Resource for Rows {
     }
 
     async fn read(&self, context: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Row>, Failure> {
-        let (table, number) = request.state.table_and_number()?;
+        let (table, number) = request.state.row_key()?;
         let found = with_connection(context, move |database| read_cells(database, &table, number)).await?;
         let Some(found) = found else { return Ok(None) };
         let written = request.state.values.as_entries().into_iter().flatten();
@@ -94,31 +94,32 @@ impl Resource for Rows {
     }
 
     async fn update(&self, context: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Row> {
-        let (table, number) = request.prior.table_and_number()?;
-        let mut cells = request.config.cells()?;
+        let (table, number) = request.prior.row_key()?;
+        let mut cells = request.config.to_cells()?;
         // Reset columns that were removed from the configuration.
-        for column in request.prior.cells()?.into_keys() {
+        for column in request.prior.to_cells()?.into_keys() {
             cells.entry(column).or_insert(Cell::Null);
         }
         let (columns, cells): (Vec<String>, Vec<Cell>) = cells.into_iter().unzip();
         let changes: Vec<String> = columns.iter().map(|column| format!("{} = ?", quote_name(column))).collect();
         if !changes.is_empty() {
             let statement = format!("UPDATE {} SET {} WHERE id = {number}", quote_name(&table), changes.join(", "));
-            let changed =
-                transaction(context, move |database| match database.execute(&statement, params_from_iter(cells))? {
+            let changed = with_transaction(context, move |database| {
+                match database.execute(&statement, params_from_iter(cells))? {
                     0 => Err(DatabaseError::Refused(format!(
                         "row {number} no longer exists in {table}; refresh and plan again"
                     ))),
                     _ => Ok(()),
-                });
+                }
+            });
             changed.await?;
         }
         Ok(request.plan)
     }
 
     async fn delete(&self, context: &Context, request: DeleteRequest<'_, Self>) -> Result<(), Failure> {
-        let (table, number) = request.prior.table_and_number()?;
-        let deleted = transaction(context, move |database| {
+        let (table, number) = request.prior.row_key()?;
+        let deleted = with_transaction(context, move |database| {
             if has_table(database, &table)? {
                 database.execute(&format!("DELETE FROM {} WHERE id = ?1", quote_name(&table)), [number])?;
             }
@@ -169,12 +170,12 @@ impl Row {
         }))
     }
 
-    fn table_and_number(&self) -> Result<(String, i64), Failure> {
+    fn row_key(&self) -> Result<(String, i64), Failure> {
         Ok((self.table.require()?.clone(), *self.number.require()?))
     }
 
     /// The cells to write, by column.
-    fn cells(&self) -> Result<BTreeMap<String, Cell>, DatabaseError> {
+    fn to_cells(&self) -> Result<BTreeMap<String, Cell>, DatabaseError> {
         let mut cells = BTreeMap::new();
         for (column, value) in self.values.as_entries().into_iter().flatten() {
             cells.insert(column.to_string(), cells::to_cell(column, value)?);

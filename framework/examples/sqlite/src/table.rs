@@ -6,7 +6,7 @@ use denobridge_framework::erased::MoveSource;
 use denobridge_framework::prelude::*;
 use rusqlite::Connection;
 
-use crate::database::{DatabaseError, has_table, quote_name, transaction, with_connection};
+use crate::database::{DatabaseError, has_table, quote_name, with_connection, with_transaction};
 
 /// Manages a table. Every table also has an integer primary key named `id`.
 #[derive(Model)]
@@ -56,10 +56,10 @@ fn validate_table_name(name: &str) -> Result<(), &'static str> {
 }
 
 /// The resource `sqlite_table`.
-pub(crate) struct Tables;
+pub(crate) struct TableResource;
 
 #[resource]
-impl Resource for Tables {
+impl Resource for TableResource {
     type Model = Table;
 
     const VERSION: i64 = 1;
@@ -85,7 +85,7 @@ impl Resource for Tables {
             parts.push(column_definition(column, definition)?);
         }
         let statement = format!("CREATE TABLE {} ({})", quote_name(&name), parts.join(", "));
-        transaction(context, move |database| Ok(database.execute_batch(&statement)?)).await?;
+        with_transaction(context, move |database| Ok(database.execute_batch(&statement)?)).await?;
         Ok(Table { id: name.into(), ..request.plan })
     }
 
@@ -115,13 +115,13 @@ impl Resource for Tables {
                 column_definition(column, definition)?
             ));
         }
-        transaction(context, move |database| Ok(database.execute_batch(&statements.join(";"))?)).await?;
+        with_transaction(context, move |database| Ok(database.execute_batch(&statements.join(";"))?)).await?;
         Ok(Table { id: name.into(), ..request.plan })
     }
 
     async fn delete(&self, context: &Context, request: DeleteRequest<'_, Self>) -> Result<(), Failure> {
         let statement = format!("DROP TABLE IF EXISTS {}", quote_name(request.prior.name.require()?));
-        transaction(context, move |database| Ok(database.execute_batch(&statement)?)).await
+        with_transaction(context, move |database| Ok(database.execute_batch(&statement)?)).await
     }
 
     fn moves(&self) -> Moves<Table> {

@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime};
 
 use denobridge_framework::prelude::*;
 
-use crate::database::{Database, DatabaseError, transaction};
+use crate::database::{Database, DatabaseError, with_transaction};
 
 /// Creates a temporary database token.
 #[derive(Model)]
@@ -18,10 +18,10 @@ pub(crate) struct Token {
 }
 
 /// The ephemeral resource `sqlite_token`.
-pub(crate) struct Tokens;
+pub(crate) struct TokenResource;
 
 #[ephemeral_resource]
-impl EphemeralResource for Tokens {
+impl EphemeralResource for TokenResource {
     type Model = Token;
     /// The row number of the token.
     type Private = i64;
@@ -29,7 +29,7 @@ impl EphemeralResource for Tokens {
     async fn open(&self, context: &Context, request: OpenRequest<'_, Self>) -> Result<Token, Failure> {
         let lifetime = context.data::<Database>()?.token_lifetime;
         let purpose = request.config.purpose.clone();
-        let made = transaction(context, move |database| {
+        let made = with_transaction(context, move |database| {
             database.execute_batch(
                 "CREATE TABLE IF NOT EXISTS _tokens (id INTEGER PRIMARY KEY, value TEXT, purpose TEXT, expires INTEGER)",
             )?;
@@ -46,7 +46,7 @@ impl EphemeralResource for Tokens {
     async fn renew(&self, context: &Context, request: RenewRequest<'_, Self>) -> Result<(), Failure> {
         let (row, lifetime) = (*request.private, context.data::<Database>()?.token_lifetime);
         let update = "UPDATE _tokens SET expires = unixepoch() + ?2 WHERE id = ?1";
-        let renewed = transaction(context, move |database| match database.execute(update, (row, lifetime))? {
+        let renewed = with_transaction(context, move |database| match database.execute(update, (row, lifetime))? {
             0 => Err(DatabaseError::Refused("the token no longer exists".to_owned())),
             _ => Ok(()),
         });
@@ -58,7 +58,7 @@ impl EphemeralResource for Tokens {
     async fn close(&self, context: &Context, request: CloseRequest<'_, Self>) -> Result<(), Failure> {
         let row = *request.private;
         let delete = "DELETE FROM _tokens WHERE id = ?1";
-        transaction(context, move |database| Ok(database.execute(delete, [row]).map(drop)?)).await
+        with_transaction(context, move |database| Ok(database.execute(delete, [row]).map(drop)?)).await
     }
 }
 

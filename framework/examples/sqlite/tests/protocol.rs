@@ -6,11 +6,11 @@
 use std::path::Path;
 
 use denobridge_core::cty::Value;
-use denobridge_raw_client::{CallPlan, CallResults, Plugin, call_every_procedure, go_host};
+use denobridge_raw_client::{CallInputs, CallResults, PluginProcess, call_every_procedure, go_host};
 use rusqlite::Connection;
 use serde_json::{Value as Json, json};
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_terraform-provider-sqlite");
+const PROVIDER_BIN: &str = env!("CARGO_BIN_EXE_terraform-provider-sqlite");
 
 /// A database with a table whose column `pin` holds a secret.
 fn create_database(folder: &Path) -> Connection {
@@ -19,10 +19,10 @@ fn create_database(folder: &Path) -> Connection {
     database
 }
 
-fn script(folder: &Path) -> CallPlan {
+fn call_plan(folder: &Path) -> CallInputs {
     let path = |name: &str| folder.join(name).to_string_lossy().into_owned();
     let values = json!({ "type": ["object", { "title": "string" }], "value": { "title": "One" } });
-    CallPlan {
+    CallInputs {
         provider: json!({ "file": path("library.db"), "token_lifetime": 600 }),
         resource: Some(("sqlite_row", json!({ "table": "books", "values": values, "secrets": { "pin": "canary" } }))),
         import_id: "books/1:title",
@@ -52,8 +52,8 @@ async fn serves_component_rpcs() {
     let database = create_database(folder.path());
     // For a row to be there still when rows are listed.
     database.execute_batch("INSERT INTO books (id, title, pin) VALUES (7, 'Seven', 'canary')").unwrap();
-    let plugin = Plugin::start(PROGRAM).await;
-    let script = CallPlan { import_id: "books/7:title", ..script(folder.path()) };
+    let plugin = PluginProcess::start(PROVIDER_BIN).await;
+    let script = CallInputs { import_id: "books/7:title", ..call_plan(folder.path()) };
     let answers = call_every_procedure(&plugin, &script).await;
     for (name, answer) in &answers {
         let answer = answer.as_ref().unwrap_or_else(|status| panic!("{name}: {status}"));
@@ -96,15 +96,15 @@ async fn serves_component_rpcs() {
 async fn serves_table_move_and_upgrade_rpcs() {
     let folder = tempfile::tempdir().unwrap();
     drop(create_database(folder.path()));
-    let plugin = Plugin::start(PROGRAM).await;
+    let plugin = PluginProcess::start(PROVIDER_BIN).await;
     let column = json!({ "type": "text", "required": null, "default": null });
     let input = json!({ "type": "string", "value": "books" });
-    let script = CallPlan {
-        provider: script(folder.path()).provider,
+    let script = CallInputs {
+        provider: call_plan(folder.path()).provider,
         resource: Some(("sqlite_table", json!({ "name": "others", "columns": { "title": column } }))),
         import_id: "books",
         moved: Some(("terraform_data", json!({ "id": "8a0e", "input": input }))),
-        ..CallPlan::default()
+        ..CallInputs::default()
     };
     let answers = call_every_procedure(&plugin, &script).await;
     for name in [
@@ -147,13 +147,13 @@ async fn go_host_responses_match_snapshot() {
     let folder = tempfile::tempdir().unwrap();
     drop(create_database(folder.path()));
     let build = Path::new(env!("CARGO_TARGET_TMPDIR")).join("go-host-of-sqlite");
-    let arguments = ["-plugin", PROGRAM, "-provider", "sqlite", "-protocol", "6"];
+    let arguments = ["-plugin", PROVIDER_BIN, "-provider", "sqlite", "-protocol", "6"];
     let answers = normalize_responses(go_host::collect_responses(&build, &arguments, folder.path()).await);
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/go_host_answers.json");
     if std::env::var_os("UPDATE_EXPECT").is_some() {
         std::fs::write(&file, serde_json::to_string_pretty(&answers).unwrap() + "\n").unwrap();
     }
     let expected = serde_json::from_str(&std::fs::read_to_string(file).unwrap()).unwrap();
-    let differences = go_host::differences(&answers, &expected);
+    let differences = go_host::mismatched_procedures(&answers, &expected);
     assert!(differences.is_empty(), "{differences:#?}");
 }

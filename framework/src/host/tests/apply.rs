@@ -17,7 +17,7 @@ async fn apply(
 async fn replans_create_before_apply() {
     let (step, asked) = apply(FakeProvider::default(), "a", None).await;
     let created = step.value.unwrap();
-    assert_eq!(created.value, thing("a", Value::string("1")));
+    assert_eq!(created.value, thing_value("a", Value::string("1")));
     assert_eq!((created.private, created.tainted), (Bytes::from_static(b"stored"), false));
     let twice = [r#"validate "a""#, r#"plan nothing to "a""#];
     let expected: Vec<&str> = twice.into_iter().chain(twice).chain([r#"apply nothing to "a" with "+""#]).collect();
@@ -35,7 +35,7 @@ async fn no_op_sends_no_apply_request() {
 async fn replacement_deletes_before_creating() {
     let (step, asked) = apply(replacing_provider(), "b", Some(state("a", "9"))).await;
     assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
-    assert_eq!(step.value.unwrap().value, thing("b", Value::string("1")));
+    assert_eq!(step.value.unwrap().value, thing_value("b", Value::string("1")));
     let applies: Vec<_> = asked.iter().filter(|line| line.starts_with("apply")).collect();
     assert_eq!(applies, [r#"apply "a" to nothing with "p++""#, r#"apply nothing to "b" with "+""#]);
 }
@@ -46,7 +46,7 @@ async fn rejects_inconsistent_final_plan() {
     let fake = FakeProvider {
         plan: Box::new(move |_, response| {
             let id = if first.swap(false, std::sync::atomic::Ordering::SeqCst) { "1" } else { "2" };
-            PlanResourceChangeResponse { planned_state: thing("a", Value::string(id)).into(), ..response }
+            PlanResourceChangeResponse { planned_state: thing_value("a", Value::string(id)).into(), ..response }
         }),
         ..FakeProvider::default()
     };
@@ -58,14 +58,17 @@ async fn rejects_inconsistent_final_plan() {
 #[tokio::test]
 async fn partial_create_is_tainted() {
     let fake = FakeProvider {
-        apply: Box::new(|_, response| ApplyResourceChangeResponse { diagnostics: error("half done"), ..response }),
+        apply: Box::new(|_, response| ApplyResourceChangeResponse {
+            diagnostics: error_diagnostics("half done"),
+            ..response
+        }),
         ..FakeProvider::default()
     };
     let (step, _) = apply(fake, "a", None).await;
     assert!(step.report.failed());
     let left = step.value.unwrap();
     assert!(left.tainted);
-    assert_eq!(left.value, thing("a", Value::string("1")));
+    assert_eq!(left.value, thing_value("a", Value::string("1")));
 }
 
 #[tokio::test]
@@ -73,15 +76,15 @@ async fn failed_update_keeps_returned_or_prior_state() {
     for (answer, expected) in [(Some("half"), "half"), (None, "a")] {
         let fake = FakeProvider {
             apply: Box::new(move |_, response| ApplyResourceChangeResponse {
-                new_state: answer.map(|name| thing(name, Value::string("1")).into()).unwrap_or_default(),
-                diagnostics: error("no"),
+                new_state: answer.map(|name| thing_value(name, Value::string("1")).into()).unwrap_or_default(),
+                diagnostics: error_diagnostics("no"),
                 ..response
             }),
             ..FakeProvider::default()
         };
         let (step, _) = apply(fake, "b", Some(state("a", "1"))).await;
         let left = step.value.unwrap();
-        assert_eq!((left.value, left.tainted), (thing(expected, Value::string("1")), false));
+        assert_eq!((left.value, left.tainted), (thing_value(expected, Value::string("1")), false));
     }
 }
 
@@ -90,7 +93,7 @@ async fn failed_delete_keeps_state() {
     let fake = FakeProvider {
         apply: Box::new(|request, response| ApplyResourceChangeResponse {
             new_state: request.prior_state.clone(),
-            diagnostics: error("in use"),
+            diagnostics: error_diagnostics("in use"),
             ..response
         }),
         ..FakeProvider::default()
@@ -103,13 +106,17 @@ async fn failed_delete_keeps_state() {
 #[tokio::test]
 async fn invalid_results_fail_and_keep_known_values() {
     let cases = [
-        (thing("z", Value::string("1")), Rule::AppliedAsPlanned, Some(thing("z", Value::string("1")))),
-        (thing("a", Value::unknown(Type::String)), Rule::KnownAfterApply, Some(thing("a", Value::null(Type::String)))),
+        (thing_value("z", Value::string("1")), Rule::AppliedAsPlanned, Some(thing_value("z", Value::string("1")))),
+        (
+            thing_value("a", Value::unknown(Type::String)),
+            Rule::KnownAfterApply,
+            Some(thing_value("a", Value::null(Type::String))),
+        ),
         (Value::null(schema().implied_type()), Rule::KnownAfterApply, None),
         (
-            thing("a", Value::string("1")).with_attribute("key", Value::string("s")),
+            thing_value("a", Value::string("1")).with_attribute("key", Value::string("s")),
             Rule::WriteOnly,
-            Some(thing("a", Value::string("1"))),
+            Some(thing_value("a", Value::string("1"))),
         ),
     ];
     for (answer, rule, kept) in cases {
@@ -147,5 +154,5 @@ async fn unknown_values_may_become_known() {
         resource.apply(&plan, &config("a")).await
     })
     .await;
-    assert_eq!(step.value.unwrap().value, thing("a", Value::string("1")));
+    assert_eq!(step.value.unwrap().value, thing_value("a", Value::string("1")));
 }

@@ -15,9 +15,9 @@ use denobridge_core::schema::{Attribute, Block, ProviderSchema, Schema};
 use super::*;
 
 mod apply;
-mod kinds;
+mod components;
+mod lifecycle;
 mod mutating_provider;
-mod objects;
 mod plan;
 mod state;
 
@@ -60,18 +60,18 @@ fn schema() -> Schema {
     Schema { version: 2, block: Block { attributes, ..Block::default() } }
 }
 
-fn thing(name: &str, id: Value) -> Value {
+fn thing_value(name: &str, id: Value) -> Value {
     let null = || Value::null(Type::String);
     Value::object([("name", Value::string(name)), ("id", id), ("pin", null()), ("key", null())])
 }
 
 fn config(name: &str) -> Value {
-    thing(name, Value::null(Type::String))
+    thing_value(name, Value::null(Type::String))
 }
 
 fn state(name: &str, id: &str) -> ResourceState {
     ResourceState {
-        value: thing(name, Value::string(id)),
+        value: thing_value(name, Value::string(id)),
         private: Bytes::from_static(b"p"),
         identity: None,
         tainted: false,
@@ -87,7 +87,7 @@ fn format_name(value: &denobridge_core::DynamicValue) -> String {
     if value.is_null() { "nothing".to_owned() } else { format!("{:?}", value.attribute("name").unwrap()) }
 }
 
-fn error(summary: &str) -> Diagnostics {
+fn error_diagnostics(summary: &str) -> Diagnostics {
     Diagnostic::error(summary, "").into()
 }
 

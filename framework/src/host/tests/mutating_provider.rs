@@ -128,6 +128,6 @@ pub(super) fn user_config(does: &str) -> Value {
     Value::object([("does", Value::string(does)), ("secret", Value::string(CANARY))])
 }
 
-pub(super) fn id(value: &Value) -> Option<&str> {
+pub(super) fn id_attribute(value: &Value) -> Option<&str> {
     value.attribute("id").and_then(Value::as_str)
 }

@@ -5,7 +5,7 @@ async fn validates_and_plans_create() {
     let (step, asked) =
         with_host(FakeProvider::default(), async |resource| resource.plan(&config("a"), None).await).await;
     let plan = step.value.unwrap();
-    assert_eq!((plan.action, plan.after), (Action::Create, thing("a", Value::unknown(Type::String))));
+    assert_eq!((plan.action, plan.after), (Action::Create, thing_value("a", Value::unknown(Type::String))));
     assert_eq!(asked, [r#"validate "a""#, r#"plan nothing to "a""#]);
 }
 
@@ -29,7 +29,7 @@ async fn replacement_is_planned_twice() {
             .await;
     let plan = step.value.unwrap();
     assert_eq!(plan.action, Action::Replace);
-    assert_eq!(plan.after, thing("b", Value::unknown(Type::String)), "the new object's id is not the old one's");
+    assert_eq!(plan.after, thing_value("b", Value::unknown(Type::String)), "the new object's id is not the old one's");
     assert_eq!(plan.private, Bytes::from_static(b"p++"), "private data of the first leg goes into the second");
     assert_eq!(asked, [r#"validate "b""#, r#"plan "a" to "b""#, r#"plan nothing to "b""#]);
 }
@@ -48,7 +48,7 @@ async fn invalid_plan_reports_violated_rule() {
     type ResponseMutator = fn(PlanResourceChangeResponse) -> PlanResourceChangeResponse;
     let cases: [(ResponseMutator, Rule); 6] = [
         (
-            |r| PlanResourceChangeResponse { planned_state: thing("z", Value::null(Type::String)).into(), ..r },
+            |r| PlanResourceChangeResponse { planned_state: thing_value("z", Value::null(Type::String)).into(), ..r },
             Rule::PlanAttribute,
         ),
         (|r| PlanResourceChangeResponse { planned_state: Value::null(Type::Dynamic).into(), ..r }, Rule::PlanExistence),
@@ -82,7 +82,9 @@ async fn invalid_plan_reports_violated_rule() {
 async fn report_shows_violation_without_secrets() {
     let fake = FakeProvider {
         plan: Box::new(|_, response| PlanResourceChangeResponse {
-            planned_state: thing("z", Value::null(Type::String)).with_attribute("pin", Value::string("1234")).into(),
+            planned_state: thing_value("z", Value::null(Type::String))
+                .with_attribute("pin", Value::string("1234"))
+                .into(),
             ..response
         }),
         ..FakeProvider::default()
@@ -135,7 +137,7 @@ async fn assertions_panic_on_unexpected_outcome() {
 async fn tolerates_legacy_type_system() {
     let fake = FakeProvider {
         plan: Box::new(|_, response| PlanResourceChangeResponse {
-            planned_state: thing("z", Value::null(Type::String)).into(),
+            planned_state: thing_value("z", Value::null(Type::String)).into(),
             legacy_type_system: true,
             ..response
         }),

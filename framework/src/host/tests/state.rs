@@ -4,9 +4,9 @@ use super::*;
 async fn validates_read_results() {
     type StateFactory = fn() -> Value;
     let cases: [(StateFactory, Option<&str>, Vec<Rule>); 4] = [
-        (|| thing("drifted", Value::string("1")), Some("drifted"), vec![]),
+        (|| thing_value("drifted", Value::string("1")), Some("drifted"), vec![]),
         (|| Value::null(schema().implied_type()), None, vec![]),
-        (|| thing("a", Value::unknown(Type::String)), Some("a"), vec![Rule::ReadResult]),
+        (|| thing_value("a", Value::unknown(Type::String)), Some("a"), vec![Rule::ReadResult]),
         (|| Value::string("x"), Some("a"), vec![Rule::Conformance]),
     ];
     for (answer, expected, broken) in cases {
@@ -31,13 +31,13 @@ async fn import_reads_object_immediately() {
         }],
         ..ImportResourceStateResponse::default()
     };
-    let fake = FakeProvider { import: imported(thing("a", Value::string("7"))), ..FakeProvider::default() };
+    let fake = FakeProvider { import: imported(thing_value("a", Value::string("7"))), ..FakeProvider::default() };
     let (step, asked) = with_host(fake, async |resource| resource.import("7").await).await;
-    assert_eq!(step.value.unwrap().value, thing("a", Value::string("7")));
+    assert_eq!(step.value.unwrap().value, thing_value("a", Value::string("7")));
     assert_eq!(asked, ["import 7", r#"read "a""#]);
 
     let fake = FakeProvider {
-        import: imported(thing("a", Value::string("7"))),
+        import: imported(thing_value("a", Value::string("7"))),
         read: Box::new(|_, response| ReadResourceResponse { new_state: Default::default(), ..response }),
         ..FakeProvider::default()
     };

@@ -7,12 +7,12 @@ use denobridge_core::{Call, Diagnostics, DynamicValue};
 use super::{ResourceEntry, Server, decode, decode_private, finalize_state, identity};
 use crate::context::Context;
 use crate::erased::{Create, Delete, Outcome, Update};
-use crate::guard::HandlerLabel;
 use crate::instances::{Instance, Phase};
 use crate::mask::Secrets;
-use crate::plan::traversal::map_parts;
-use crate::plan::with_requested_spelling;
-use crate::private::{PrivateData, UNFINISHED_KEY};
+use crate::panic_guard::HandlerLabel;
+use crate::plan::normalize_to_request;
+use crate::plan::traversal::map_children;
+use crate::private::{PARTIAL_CREATE_KEY, PrivateData};
 use crate::server::timeouts;
 
 pub(in crate::server) async fn apply(
@@ -38,7 +38,7 @@ pub(in crate::server) async fn apply(
 }
 
 /// The inputs of an apply.
-struct Change<'r> {
+struct ApplyOperation<'r> {
     server: &'r Server,
     call: &'r Call,
     entry: &'r ResourceEntry,
@@ -61,11 +61,11 @@ async fn try_apply(
     let planned = decode(entry, &request.planned_state, "planned state", type_name)?;
     let config = decode(entry, &request.config, "configuration", type_name)?;
     let private = decode_private(&request.planned_private, type_name)?;
-    let identity = identity::decode_optional(entry, request.planned_identity.as_ref(), type_name)?;
+    let identity = identity::decode_identity(entry, request.planned_identity.as_ref(), type_name)?;
     server.ensure_configured(type_name, entry.capability.as_ref())?;
-    let meta = server.meta(&request.provider_meta)?;
+    let meta = server.decode_provider_meta(&request.provider_meta)?;
     let context = |call| {
-        let context = server.context(call, type_name).with_meta(meta.clone()).with_identity(identity.clone());
+        let context = server.context(call, type_name).with_provider_meta(meta.clone()).with_identity(identity.clone());
         context.with_capability(entry.capability.clone())
     };
     let mut secrets = Secrets::of(&entry.schema.block, &config);
@@ -81,7 +81,8 @@ async fn try_apply(
     let instance = Instance::of(type_name, identity.as_ref(), &prior);
     let _turn = server.0.turns.acquire(instance.as_ref()).await;
     server.0.lifecycle.transition(call, type_name, instance.as_ref(), name, phase, None);
-    let mut change = Change { server, call, entry, operation, prior, private, identity: identity.clone(), secrets };
+    let mut change =
+        ApplyOperation { server, call, entry, operation, prior, private, identity: identity.clone(), secrets };
     let response = match phase {
         Phase::Deleting => change.delete(&context).await,
         _ => change.create_or_update(phase, config, planned, &context).await,
@@ -99,25 +100,25 @@ async fn try_apply(
 }
 
 /// Replaces the unknown values of a partial state with the prior ones, or else with null.
-fn without_unknowns(value: &Value, prior: Option<&Value>) -> Value {
+fn replace_unknowns(value: &Value, prior: Option<&Value>) -> Value {
     if !value.is_known() {
         return prior.cloned().unwrap_or_else(|| Value::null(value.ty()));
     }
-    map_parts(value, |step, part| {
+    map_children(value, |step, part| {
         // The element at an index may now be another object.
-        without_unknowns(part, prior.filter(|_| !matches!(step, PathStep::Index(_))).and_then(|prior| prior.step(step)))
+        replace_unknowns(part, prior.filter(|_| !matches!(step, PathStep::Index(_))).and_then(|prior| prior.step(step)))
     })
 }
 
-impl Change<'_> {
+impl ApplyOperation<'_> {
     async fn delete(&mut self, context: &impl Fn(Call) -> Context) -> ApplyResourceChangeResponse {
         let kept = self.private.clone();
         let request = Delete { prior: self.prior.clone(), private: &kept };
         let handler = |call| async { self.entry.resource.delete(&context(call), request).await };
-        let limit = timeouts::limit(&self.entry.rules.fields, &self.prior, "delete");
+        let limit = timeouts::operation_timeout(&self.entry.rules.fields, &self.prior, "delete");
         let deleted = self.server.run_with_timeout(limit, self.call, self.operation, &self.secrets, handler).await;
         let diagnostics = deleted.unwrap_or_else(Into::into);
-        let diagnostics = self.server.finalize(self.operation, &self.secrets, diagnostics);
+        let diagnostics = self.server.finalize_diagnostics(self.operation, &self.secrets, diagnostics);
         if diagnostics.has_errors() {
             return ApplyResourceChangeResponse {
                 new_state: self.prior.clone().into(),
@@ -143,12 +144,12 @@ impl Change<'_> {
     ) -> ApplyResourceChangeResponse {
         let (resource, prior, private) = (&self.entry.resource, self.prior.clone(), &mut self.private);
         let rules = &self.entry.rules;
-        let limit = timeouts::limit(&rules.fields, &planned, self.operation.verb);
+        let limit = timeouts::operation_timeout(&rules.fields, &planned, self.operation.verb);
         let outcome = if phase == Phase::Creating {
             let request = Create { config, planned: planned.clone(), private };
             let handler = |call| async { resource.create(&context(call), request).await };
             self.server.run_with_timeout(limit, self.call, self.operation, &self.secrets, handler).await
-        } else if rules.changes_only_timeouts(&prior, &planned) && !private.contains(UNFINISHED_KEY) {
+        } else if rules.changes_only_timeouts(&prior, &planned) && !private.contains(PARTIAL_CREATE_KEY) {
             Ok(Outcome::of(planned.clone()))
         } else {
             let request = Update { config, prior, planned: planned.clone(), private };
@@ -157,21 +158,21 @@ impl Change<'_> {
         };
         let Outcome { state, mut diagnostics } = outcome.unwrap_or_else(Outcome::failed);
         if !diagnostics.has_errors() {
-            self.private.remove(UNFINISHED_KEY);
+            self.private.remove(PARTIAL_CREATE_KEY);
         }
         let before = self.identity.clone().filter(|identity| phase == Phase::Updating && identity.is_wholly_known());
         let mut new_identity = before.clone().map(DynamicValue::from);
         let new_state = match state.filter(|state| !state.is_null()) {
             Some(state) => {
                 self.secrets.add(&self.entry.schema.block, &state);
-                let mut state = with_requested_spelling(&rules.fields, &state, &planned);
+                let mut state = normalize_to_request(&rules.fields, &state, &planned);
                 if diagnostics.has_errors() {
-                    state = without_unknowns(&state, Some(&self.prior));
+                    state = replace_unknowns(&state, Some(&self.prior));
                 }
-                let rules = identity::Rules { before: before.as_ref(), planned: false };
+                let rules = identity::IdentityConstraints { before: before.as_ref(), planned: false };
                 let context = context(self.call.clone());
                 let identity =
-                    identity::derive_checked(self.entry, self.operation, &context, &state, rules, &mut diagnostics)
+                    identity::derive_identity(self.entry, self.operation, &context, &state, rules, &mut diagnostics)
                         .await;
                 // A stored identity cannot change, so that of a partly created object must be complete.
                 let identity = identity.filter(|it| !diagnostics.has_errors() || !it.children().any(Value::is_null));
@@ -180,7 +181,8 @@ impl Change<'_> {
             }
             None => {
                 if !diagnostics.has_errors() {
-                    diagnostics.push(self.operation.error("The provider returned neither an object nor an error."));
+                    diagnostics
+                        .push(self.operation.internal_error("The provider returned neither an object nor an error."));
                 }
                 DynamicValue::from(self.prior.clone())
             }
@@ -188,7 +190,7 @@ impl Change<'_> {
         ApplyResourceChangeResponse {
             new_state,
             private: self.private.encode(),
-            diagnostics: self.server.finalize(self.operation, &self.secrets, diagnostics),
+            diagnostics: self.server.finalize_diagnostics(self.operation, &self.secrets, diagnostics),
             new_identity,
             ..Default::default()
         }

@@ -8,12 +8,12 @@ use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue};
 use super::{ResourceEntry, Server};
 use crate::context::Context;
 use crate::erased::UpgradeIdentity;
-use crate::guard::{HandlerLabel, run_guarded};
 use crate::mask::Secrets;
-use crate::server::catalog::Identity;
+use crate::panic_guard::{HandlerLabel, catch_handler_panic};
+use crate::server::catalog::IdentityEntry;
 
 /// Decodes the request's identity, if it is declared and set.
-pub(super) fn decode_optional(
+pub(super) fn decode_identity(
     entry: &ResourceEntry,
     identity: Option<&DynamicValue>,
     type_name: &str,
@@ -25,7 +25,7 @@ pub(super) fn decode_optional(
 
 /// Constraints on an identity.
 #[derive(Clone, Copy)]
-pub(super) struct Rules<'r> {
+pub(super) struct IdentityConstraints<'r> {
     /// The existing identity, which must not change.
     pub before: Option<&'r Value>,
     /// The object is only planned, and may be a new one.
@@ -33,19 +33,19 @@ pub(super) struct Rules<'r> {
 }
 
 /// Derives and validates the identity of a state. An invalid identity is reported and omitted.
-pub(super) async fn derive_checked(
+pub(super) async fn derive_identity(
     entry: &ResourceEntry,
     operation: HandlerLabel<'_>,
     context: &Context,
     state: &Value,
-    rules: Rules<'_>,
+    rules: IdentityConstraints<'_>,
     diagnostics: &mut Diagnostics,
 ) -> Option<Value> {
     let schema = entry.identity.as_ref()?;
     if state.is_null() {
         return None;
     }
-    let told = run_guarded(operation, async { entry.resource.identity(context, state) }).await;
+    let told = catch_handler_panic(operation, async { entry.resource.identity(context, state) }).await;
     let identity = match told {
         Ok(Some(identity)) => identity,
         Ok(None) => from_state(schema, state),
@@ -56,15 +56,14 @@ pub(super) async fn derive_checked(
     };
     let mut broken: Diagnostics = rules::identity_result(&schema.schema, &identity, rules.planned)
         .into_iter()
-        .map(|violation| operation.violation(violation))
+        .map(|violation| operation.violation_error(violation))
         .collect();
     // The identity may change in a plan, because the host may decide to replace the object.
     let changed = rules.before.is_some_and(|before| !rules.planned && *before != identity);
     if changed && broken.is_empty() {
-        broken.push(
-            operation
-                .error("The provider changed the identity of an existing object. Resource identities are immutable."),
-        );
+        broken.push(operation.internal_error(
+            "The provider changed the identity of an existing object. Resource identities are immutable.",
+        ));
     }
     let fine = broken.is_empty();
     diagnostics.extend(broken);
@@ -72,7 +71,7 @@ pub(super) async fn derive_checked(
 }
 
 /// Copies the state attributes that have the same names as the identity attributes.
-fn from_state(identity: &Identity, state: &Value) -> Value {
+fn from_state(identity: &IdentityEntry, state: &Value) -> Value {
     let attributes = identity.schema.attributes.iter().map(|attribute| {
         let value = state.attribute(&attribute.name).cloned().unwrap_or_else(|| Value::null(attribute.ty.clone()));
         (attribute.name.clone(), value.without_marks_deep())
@@ -90,7 +89,7 @@ pub(in crate::server) async fn upgrade(
     match try_upgrade(server, call, operation, &request).await {
         Ok(identity) => UpgradeResourceIdentityResponse { upgraded_identity: identity.into(), ..Default::default() },
         Err(diagnostics) => UpgradeResourceIdentityResponse {
-            diagnostics: server.finalize(operation, &Secrets::default(), diagnostics),
+            diagnostics: server.finalize_diagnostics(operation, &Secrets::default(), diagnostics),
             ..Default::default()
         },
     }
@@ -131,12 +130,12 @@ async fn try_upgrade(
             let upgrade = UpgradeIdentity { version: request.version, identity: stored };
             let context = |call| server.context(call, type_name).with_capability(entry.capability.clone());
             let handler = |call| async { entry.resource.upgrade_identity(&context(call), upgrade).await };
-            server.run(call, operation, &Secrets::default(), handler).await??
+            server.run_handler(call, operation, &Secrets::default(), handler).await??
         }
     };
     let broken = rules::identity_result(&schema.schema, &identity, false);
     if !broken.is_empty() {
-        return Err(broken.into_iter().map(|violation| operation.violation(violation)).collect());
+        return Err(broken.into_iter().map(|violation| operation.violation_error(violation)).collect());
     }
     Ok(identity)
 }

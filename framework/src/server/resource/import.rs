@@ -6,8 +6,8 @@ use denobridge_core::{Call, Diagnostic, Diagnostics};
 
 use super::{Server, finalize_state, identity};
 use crate::erased::{Import, ImportIdentity, ImportTarget};
-use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
+use crate::panic_guard::HandlerLabel;
 use crate::private::PrivateData;
 
 pub(in crate::server) async fn import(
@@ -33,17 +33,17 @@ async fn try_import(
         let detail = format!("Resource type {type_name} has no identity schema. Import by ID instead.");
         return Err(Diagnostic::error("Import by identity is not supported", detail).into());
     }
-    let given = identity::decode_optional(entry, request.identity.as_ref(), type_name)?;
+    let given = identity::decode_identity(entry, request.identity.as_ref(), type_name)?;
     let operation = HandlerLabel { verb: "import", component: type_name };
     let context = |call| {
-        let context = server.context(call, type_name).with_capabilities(client).with_identity(given.clone());
+        let context = server.context(call, type_name).with_client_capabilities(client).with_identity(given.clone());
         context.with_capability(entry.capability.clone())
     };
-    let finalize = |panic: Diagnostic| server.finalize(operation, &Secrets::default(), panic.into());
-    let mut deferred = server.deferral(client);
+    let finalize = |panic: Diagnostic| server.finalize_diagnostics(operation, &Secrets::default(), panic.into());
+    let mut deferred = server.deferral_reason(client);
     if deferred.is_none() && client.deferral_allowed {
         let defer = |call| async { entry.resource.defer(&context(call), None).await };
-        deferred = server.run(call, operation, &Secrets::default(), defer).await.map_err(finalize)?;
+        deferred = server.run_handler(call, operation, &Secrets::default(), defer).await.map_err(finalize)?;
     }
     if deferred.is_some() {
         let unknown = ImportedResource {
@@ -63,12 +63,12 @@ async fn try_import(
                 private: &mut private,
             };
             let handler = |call| async { entry.resource.import_by_identity(&context(call), request).await };
-            server.run(call, operation, &Secrets::default(), handler).await
+            server.run_handler(call, operation, &Secrets::default(), handler).await
         }
         _ => {
             let import = Import { target: ImportTarget::Id(&request.id), private: &mut private };
             server
-                .run(call, operation, &Secrets::default(), |call| async {
+                .run_handler(call, operation, &Secrets::default(), |call| async {
                     entry.resource.import(&context(call), import).await
                 })
                 .await
@@ -84,8 +84,8 @@ async fn try_import(
             let asked = context(call.clone());
             // After an import by ID, the identity may be incomplete until the following read.
             let mut found = Diagnostics::new();
-            let rules = identity::Rules { before: None, planned: false };
-            let identity = identity::derive_checked(entry, operation, &asked, &state, rules, &mut found).await;
+            let rules = identity::IdentityConstraints { before: None, planned: false };
+            let identity = identity::derive_identity(entry, operation, &asked, &state, rules, &mut found).await;
             let complete = identity.filter(|identity| !by_identity || !identity.children().any(Value::is_null));
             vec![ImportedResource {
                 type_name: request.type_name.clone(),
@@ -95,11 +95,11 @@ async fn try_import(
             }]
         }
         None => {
-            diagnostics.push(operation.error("The provider returned neither an object nor an error."));
+            diagnostics.push(operation.internal_error("The provider returned neither an object nor an error."));
             Vec::new()
         }
     };
-    let diagnostics = server.finalize(operation, &secrets, diagnostics);
+    let diagnostics = server.finalize_diagnostics(operation, &secrets, diagnostics);
     Ok(ImportResourceStateResponse { imported_resources, diagnostics, deferred: None })
 }
 

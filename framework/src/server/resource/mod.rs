@@ -1,7 +1,7 @@
 //! Managed resource RPCs.
 
 mod apply;
-mod generate;
+mod generate_config;
 mod identity;
 mod import;
 mod move_state;
@@ -17,11 +17,11 @@ use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue};
 
 use super::{ResourceEntry, Server};
 use crate::context::Context;
-use crate::guard::HandlerLabel;
+use crate::panic_guard::HandlerLabel;
 use crate::private::PrivateData;
 
 pub(super) use apply::apply;
-pub(super) use generate::generate;
+pub(super) use generate_config::generate;
 pub(super) use identity::upgrade as upgrade_identity;
 pub(super) use import::import;
 pub(super) use move_state::move_state;
@@ -40,7 +40,7 @@ pub(super) async fn validate(
         let entry = server.resource(type_name)?;
         let config = decode(entry, &request.config, "configuration", type_name)?;
         let capabilities = request.client_capabilities;
-        let context = |call| server.context(call, type_name).with_capabilities(capabilities);
+        let context = |call| server.context(call, type_name).with_client_capabilities(capabilities);
         Ok::<_, Diagnostic>(validate_config(server, call, entry, type_name, &config, context).await)
     };
     ValidateResourceConfigResponse { diagnostics: diagnostics.await.unwrap_or_else(Into::into) }
@@ -82,7 +82,7 @@ fn finalize_state(
         let text = format!(
             "The provider returned an unknown value for {path}. All values must be known after this operation."
         );
-        diagnostics.push(operation.error(text).at(path));
+        diagnostics.push(operation.internal_error(text).at(path));
     }
     protect_secrets(entry, &unknowns_as_null(state))
 }

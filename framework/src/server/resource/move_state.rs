@@ -6,8 +6,8 @@ use denobridge_core::{Call, Diagnostic, Diagnostics};
 use super::upgrade::parse_json;
 use super::{Server, finalize_state, identity};
 use crate::erased::Move;
-use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
+use crate::panic_guard::HandlerLabel;
 use crate::private::PrivateData;
 
 pub(in crate::server) async fn move_state(
@@ -58,9 +58,9 @@ async fn try_move(
             private: &mut private,
         };
         let handler = |call| async { entry.resource.take_over(&context(call), request).await };
-        server.run(call, operation, &secrets, handler).await
+        server.run_handler(call, operation, &secrets, handler).await
     };
-    let outcome = outcome.map_err(|panic| server.finalize(operation, &secrets, panic.into()))?;
+    let outcome = outcome.map_err(|panic| server.finalize_diagnostics(operation, &secrets, panic.into()))?;
     let mut diagnostics = outcome.diagnostics;
     let (mut target_state, mut target_identity) = Default::default();
     match outcome.state.filter(|state| !state.is_null()) {
@@ -68,16 +68,16 @@ async fn try_move(
         Some(state) => {
             secrets.add(&entry.schema.block, &state);
             target_state = finalize_state(entry, operation, &state, &mut diagnostics);
-            let rules = identity::Rules { before: None, planned: false };
+            let rules = identity::IdentityConstraints { before: None, planned: false };
             target_identity =
-                identity::derive_checked(entry, operation, &context(call.clone()), &state, rules, &mut diagnostics)
+                identity::derive_identity(entry, operation, &context(call.clone()), &state, rules, &mut diagnostics)
                     .await;
         }
-        None => diagnostics.push(operation.error("The provider returned neither an object nor an error.")),
+        None => diagnostics.push(operation.internal_error("The provider returned neither an object nor an error.")),
     }
     Ok(MoveResourceStateResponse {
         target_state,
-        diagnostics: server.finalize(operation, &secrets, diagnostics),
+        diagnostics: server.finalize_diagnostics(operation, &secrets, diagnostics),
         target_private: private.encode(),
         target_identity: target_identity.map(Into::into),
     })

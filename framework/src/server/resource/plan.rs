@@ -5,11 +5,11 @@ use denobridge_core::provider::{PlanResourceChangeRequest, PlanResourceChangeRes
 use denobridge_core::{Call, Diagnostics, DynamicValue};
 
 use super::{Server, decode, decode_private, identity, protect_secrets, validate_config};
-use crate::guard::HandlerLabel;
 use crate::instances::{Instance, Phase};
 use crate::mask::Secrets;
+use crate::panic_guard::HandlerLabel;
 use crate::plan::{PlanEdit, PlanInput, PlanKind};
-use crate::server::deprecations;
+use crate::server::deprecation_warnings;
 
 pub(in crate::server) async fn plan(
     server: &Server,
@@ -35,10 +35,10 @@ async fn try_plan(
         proposed: decode(entry, &request.proposed_new_state, "proposed new state", type_name)?,
         private: decode_private(&request.prior_private, type_name)?,
     };
-    let known = identity::decode_optional(entry, request.prior_identity.as_ref(), type_name)?;
-    let meta = server.meta(&request.provider_meta)?;
+    let known = identity::decode_identity(entry, request.prior_identity.as_ref(), type_name)?;
+    let meta = server.decode_provider_meta(&request.provider_meta)?;
     let context = |call| {
-        let context = server.context(call, type_name).with_capabilities(client).with_meta(meta.clone());
+        let context = server.context(call, type_name).with_client_capabilities(client).with_provider_meta(meta.clone());
         context.with_identity(known.clone()).with_capability(entry.capability.clone())
     };
     let mut diagnostics = Diagnostics::new();
@@ -49,26 +49,26 @@ async fn try_plan(
             return Err(diagnostics);
         }
         // The host has shown these warnings during validation.
-        let repeated = deprecations(&entry.schema.block, &entry.rules.fields, &input.config);
+        let repeated = deprecation_warnings(&entry.schema.block, &entry.rules.fields, &input.config);
         diagnostics = diagnostics.into_iter().skip(repeated.len()).collect();
     }
     let operation = HandlerLabel { verb: "plan", component: type_name };
     let block = &entry.schema.block;
     let mut secrets = Secrets::of(block, &input.config);
     secrets.add(block, &input.prior);
-    let finalize = |panic: denobridge_core::Diagnostic| server.finalize(operation, &secrets, panic.into());
-    let mut deferred = server.deferral(client);
+    let finalize = |panic: denobridge_core::Diagnostic| server.finalize_diagnostics(operation, &secrets, panic.into());
+    let mut deferred = server.deferral_reason(client);
     if deferred.is_none() && client.deferral_allowed {
         let config = &input.config;
         let defer = |call| async { entry.resource.defer(&context(call), Some(config)).await };
-        deferred = server.run(call, operation, &secrets, defer).await.map_err(finalize)?;
+        deferred = server.run_handler(call, operation, &secrets, defer).await.map_err(finalize)?;
     }
     if deferred.is_none() {
         server.ensure_configured(type_name, entry.capability.as_ref())?;
     }
     let prior = input.prior.clone();
     let (edit, more) = server
-        .run(call, operation, &secrets, |call| async {
+        .run_handler(call, operation, &secrets, |call| async {
             let mut edit = PlanEdit::start(&entry.rules, input);
             // A deferred change only needs the framework's plan.
             let more = match deferred {
@@ -79,25 +79,25 @@ async fn try_plan(
         })
         .await
         .map_err(finalize)?;
-    diagnostics.extend(server.finalize(operation, &secrets, more));
+    diagnostics.extend(server.finalize_diagnostics(operation, &secrets, more));
     if diagnostics.has_errors() {
         return Err(diagnostics);
     }
     let (kind, changes) = (edit.kind(), edit.has_changes());
     let (planned, requires_replace, private) = edit.finish();
     // For a replacement, this is still the old object. The host plans the new one separately.
-    let rules = identity::Rules { before: known.as_ref(), planned: true };
+    let rules = identity::IdentityConstraints { before: known.as_ref(), planned: true };
     let asked = context(call.clone());
     let planned_identity = match (kind, &known) {
         (PlanKind::Create, _) => {
             // Omit a partially unknown identity, as the Go framework does, because OpenTofu cannot store it.
-            let told = identity::derive_checked(entry, operation, &asked, &planned, rules, &mut diagnostics).await;
+            let told = identity::derive_identity(entry, operation, &asked, &planned, rules, &mut diagnostics).await;
             told.filter(Value::is_wholly_known).map(Into::into)
         }
         (_, Some(_)) => request.prior_identity.clone(),
         (PlanKind::Delete, None) => None,
         (PlanKind::Update, None) => {
-            identity::derive_checked(entry, operation, &asked, &prior, rules, &mut diagnostics).await.map(Into::into)
+            identity::derive_identity(entry, operation, &asked, &prior, rules, &mut diagnostics).await.map(Into::into)
         }
     };
     if changes && deferred.is_none() {

@@ -6,10 +6,10 @@ use denobridge_core::{Call, Diagnostics, DynamicValue};
 
 use super::{Server, decode, decode_private, finalize_state, identity};
 use crate::erased::Read;
-use crate::guard::HandlerLabel;
 use crate::instances::{Instance, Phase};
 use crate::mask::Secrets;
-use crate::plan::with_requested_spelling;
+use crate::panic_guard::HandlerLabel;
+use crate::plan::normalize_to_request;
 use crate::server::timeouts;
 
 pub(in crate::server) async fn read(
@@ -41,7 +41,7 @@ async fn try_read(
     let entry = server.resource(type_name)?;
     let current = decode(entry, &request.current_state, "state", type_name)?;
     let mut private = decode_private(&request.private, type_name)?;
-    let known = identity::decode_optional(entry, request.current_identity.as_ref(), type_name)?;
+    let known = identity::decode_identity(entry, request.current_identity.as_ref(), type_name)?;
     let unchanged = |deferred| ReadResourceResponse {
         new_state: current.clone().into(),
         private: request.private.clone(),
@@ -52,23 +52,23 @@ async fn try_read(
     if current.is_null() {
         return Ok(unchanged(None));
     }
-    if let Some(deferred) = server.deferral(client) {
+    if let Some(deferred) = server.deferral_reason(client) {
         return Ok(unchanged(Some(deferred)));
     }
     server.ensure_configured(type_name, entry.capability.as_ref())?;
-    let meta = server.meta(&request.provider_meta)?;
+    let meta = server.decode_provider_meta(&request.provider_meta)?;
     let operation = HandlerLabel { verb: "read", component: type_name };
     let mut secrets = Secrets::of(&entry.schema.block, &current);
     let context = |call| {
-        let context = server.context(call, type_name).with_capabilities(client).with_meta(meta.clone());
+        let context = server.context(call, type_name).with_client_capabilities(client).with_provider_meta(meta.clone());
         context.with_identity(known.clone()).with_capability(entry.capability.clone())
     };
     let instance = Instance::of(type_name, known.as_ref(), &current);
     let _turn = server.0.turns.acquire(instance.as_ref()).await;
     if client.deferral_allowed {
         let defer = |call| async { entry.resource.defer(&context(call), Some(&current)).await };
-        let deferred = server.run(call, operation, &secrets, defer).await;
-        let deferred = deferred.map_err(|panic| server.finalize(operation, &secrets, panic.into()))?;
+        let deferred = server.run_handler(call, operation, &secrets, defer).await;
+        let deferred = deferred.map_err(|panic| server.finalize_diagnostics(operation, &secrets, panic.into()))?;
         if deferred.is_some() {
             return Ok(unchanged(deferred));
         }
@@ -78,7 +78,7 @@ async fn try_read(
         let handler = |call| async { entry.resource.read(&context(call), read).await };
         server
             .run_with_timeout(
-                timeouts::limit(&entry.rules.fields, &current, "read"),
+                timeouts::operation_timeout(&entry.rules.fields, &current, "read"),
                 call,
                 operation,
                 &secrets,
@@ -86,7 +86,7 @@ async fn try_read(
             )
             .await
     };
-    let outcome = outcome.map_err(|panic| server.finalize(operation, &secrets, panic.into()));
+    let outcome = outcome.map_err(|panic| server.finalize_diagnostics(operation, &secrets, panic.into()));
     if let Err(diagnostics) = &outcome {
         server.0.lifecycle.finish(call, type_name, instance.as_ref(), "read", Phase::Created, diagnostics);
     }
@@ -96,10 +96,10 @@ async fn try_read(
     let new_state = match outcome.state.filter(|state| !state.is_null()) {
         Some(state) => {
             secrets.add(&entry.schema.block, &state);
-            let state = with_requested_spelling(&entry.rules.fields, &state, &current);
-            let rules = identity::Rules { before: known.as_ref(), planned: false };
+            let state = normalize_to_request(&entry.rules.fields, &state, &current);
+            let rules = identity::IdentityConstraints { before: known.as_ref(), planned: false };
             let context = context(call.clone());
-            let found = identity::derive_checked(entry, operation, &context, &state, rules, &mut diagnostics).await;
+            let found = identity::derive_identity(entry, operation, &context, &state, rules, &mut diagnostics).await;
             new_identity = found.map(DynamicValue::from).or(new_identity);
             finalize_state(entry, operation, &state, &mut diagnostics)
         }
@@ -110,7 +110,7 @@ async fn try_read(
             DynamicValue::from(Value::null(entry.ty.clone()))
         }
     };
-    let diagnostics = server.finalize(operation, &secrets, diagnostics);
+    let diagnostics = server.finalize_diagnostics(operation, &secrets, diagnostics);
     server.0.lifecycle.finish(call, type_name, instance.as_ref(), "read", phase, &diagnostics);
     Ok(ReadResourceResponse { new_state, private: private.encode(), diagnostics, deferred: None, new_identity })
 }

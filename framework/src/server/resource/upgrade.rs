@@ -7,8 +7,8 @@ use serde_json::Value as Json;
 
 use super::{ResourceEntry, Server, finalize_state};
 use crate::erased::{Outcome, Upgrade, UpgradeStep};
-use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
+use crate::panic_guard::HandlerLabel;
 
 pub(in crate::server) async fn upgrade(
     server: &Server,
@@ -35,10 +35,10 @@ async fn try_upgrade(
     secrets.add_stored(&entry.schema.block, &stored);
     let needs_repair = || {
         entry.resource.tolerates_invalid_state()
-            && read_current_version(entry, stored.clone(), type_name).state.is_none()
+            && decode_current_state(entry, stored.clone(), type_name).state.is_none()
     };
     let outcome = match request.version.cmp(&current) {
-        std::cmp::Ordering::Equal if !needs_repair() => read_current_version(entry, stored, type_name),
+        std::cmp::Ordering::Equal if !needs_repair() => decode_current_state(entry, stored, type_name),
         std::cmp::Ordering::Greater => Outcome::failed(Diagnostic::error(
             "State was written by a newer provider version",
             format!(
@@ -58,8 +58,8 @@ async fn try_upgrade(
                     }
                 }
             };
-            let outcome = server.run(call, operation, &secrets, handler).await;
-            outcome.map_err(|panic| server.finalize(operation, &secrets, panic.into()))?
+            let outcome = server.run_handler(call, operation, &secrets, handler).await;
+            outcome.map_err(|panic| server.finalize_diagnostics(operation, &secrets, panic.into()))?
         }
     };
     let mut diagnostics = outcome.diagnostics;
@@ -69,14 +69,17 @@ async fn try_upgrade(
             finalize_state(entry, operation, &state, &mut diagnostics)
         }
         None if diagnostics.has_errors() => DynamicValue::Absent,
-        None => return Err(operation.error("The provider returned neither a state nor an error.").into()),
+        None => return Err(operation.internal_error("The provider returned neither a state nor an error.").into()),
     };
-    Ok(UpgradeResourceStateResponse { upgraded_state, diagnostics: server.finalize(operation, &secrets, diagnostics) })
+    Ok(UpgradeResourceStateResponse {
+        upgraded_state,
+        diagnostics: server.finalize_diagnostics(operation, &secrets, diagnostics),
+    })
 }
 
 fn apply_steps(entry: &ResourceEntry, steps: Vec<UpgradeStep>, stored: Json, type_name: &str) -> Outcome {
     match steps.into_iter().try_fold(stored, |state, step| step(state)) {
-        Ok(state) => read_current_version(entry, state, type_name),
+        Ok(state) => decode_current_state(entry, state, type_name),
         Err(diagnostics) => Outcome::failed(diagnostics),
     }
 }
@@ -100,7 +103,7 @@ pub(super) fn parse_json(raw: &RawState, what: &str) -> Result<Json, Diagnostic>
 
 /// Reads state at the current version. Another release or provider may have written different attributes, so missing
 /// attributes become null and undeclared ones are dropped.
-fn read_current_version(entry: &ResourceEntry, stored: Json, type_name: &str) -> Outcome {
+fn decode_current_state(entry: &ResourceEntry, stored: Json, type_name: &str) -> Outcome {
     match json::from_json(&conform_json(stored, &entry.ty), &entry.ty) {
         Ok(state) => Outcome::of(state),
         Err(error) => Outcome::failed(Diagnostics::from(

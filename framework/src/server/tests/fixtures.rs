@@ -36,10 +36,10 @@ pub(crate) fn schema() -> Schema {
 }
 
 pub(crate) fn config(does: &str) -> Value {
-    object(does, Value::null(Type::String))
+    object_value(does, Value::null(Type::String))
 }
 
-pub(crate) fn object(does: &str, id: Value) -> Value {
+pub(crate) fn object_value(does: &str, id: Value) -> Value {
     Value::object([("does", Value::string(does)), ("secret", Value::string(CANARY)), ("id", id)])
 }
 
@@ -68,10 +68,10 @@ pub(crate) fn validate_config(config: &Value) -> Diagnostics {
     }
 }
 
-pub(crate) struct Lookup;
+pub(crate) struct TestDataSource;
 
 #[async_trait]
-impl ErasedDataSource for Lookup {
+impl ErasedDataSource for TestDataSource {
     fn schema(&self) -> Schema {
         schema()
     }
@@ -94,10 +94,10 @@ impl ErasedDataSource for Lookup {
     }
 }
 
-pub(crate) struct Token;
+pub(crate) struct TestEphemeralResource;
 
 #[async_trait]
-impl ErasedEphemeralResource for Token {
+impl ErasedEphemeralResource for TestEphemeralResource {
     fn schema(&self) -> Schema {
         schema()
     }
@@ -130,10 +130,10 @@ impl ErasedEphemeralResource for Token {
     }
 }
 
-pub(crate) struct Reboot;
+pub(crate) struct TestAction;
 
 #[async_trait]
-impl ErasedAction for Reboot {
+impl ErasedAction for TestAction {
     fn schema(&self) -> Schema {
         schema()
     }
@@ -163,10 +163,10 @@ impl ErasedAction for Reboot {
     }
 }
 
-pub(crate) struct Things;
+pub(crate) struct TestListResource;
 
 #[async_trait]
-impl ErasedListResource for Things {
+impl ErasedListResource for TestListResource {
     fn schema(&self) -> Schema {
         let attributes = vec![attribute("does", |a| a.required = true)];
         Schema { version: 0, block: Block { attributes, ..Block::default() } }
@@ -181,7 +181,7 @@ impl ErasedListResource for Things {
             let identity = Value::object([("id", Value::string(number.to_string()))]);
             let identity =
                 if behavior_of(&query.config) == "no identity" { Value::null(identity.ty()) } else { identity };
-            let object = query.include_object.then(|| object("x", Value::string(number.to_string())));
+            let object = query.include_object.then(|| object_value("x", Value::string(number.to_string())));
             let display_name = format!("thing {number}");
             let listed = Listed { identity, display_name, object, diagnostics: Diagnostics::new() };
             if !found.push(listed).await {
@@ -193,12 +193,12 @@ impl ErasedListResource for Things {
 }
 
 #[derive(Default)]
-pub(crate) struct Store {
+pub(crate) struct TestStateStore {
     pub(crate) word: Mutex<String>,
     pub(crate) states: Mutex<BTreeMap<String, Bytes>>,
 }
 
-impl Store {
+impl TestStateStore {
     fn inject_failure(&self) -> Diagnostics {
         let word = self.word.lock().unwrap().clone();
         inject_failure(word.trim_start_matches("later "))
@@ -211,7 +211,7 @@ impl Store {
 }
 
 #[async_trait]
-impl ErasedStateStore for Store {
+impl ErasedStateStore for TestStateStore {
     fn schema(&self) -> Schema {
         schema()
     }
@@ -256,12 +256,12 @@ impl ErasedStateStore for Store {
 
 /// A resource with an identity that reads as it is.
 #[derive(Default)]
-pub(crate) struct Object {
+pub(crate) struct TestResource {
     pub(crate) identity: bool,
 }
 
 #[async_trait]
-impl ErasedResource for Object {
+impl ErasedResource for TestResource {
     fn schema(&self) -> Schema {
         schema()
     }
@@ -312,12 +312,12 @@ impl ErasedResource for Object {
 
     async fn import(&self, _: &Context, request: Import<'_>) -> Outcome {
         let ImportTarget::Id(id) = request.target;
-        Outcome { diagnostics: inject_failure(id), state: Some(object("x", Value::string(id))) }
+        Outcome { diagnostics: inject_failure(id), state: Some(object_value("x", Value::string(id))) }
     }
 
     async fn import_by_identity(&self, _: &Context, request: ImportIdentity<'_>) -> Outcome {
         let id = request.identity.attribute("id").unwrap().clone();
-        Outcome { diagnostics: inject_failure(id.as_str().unwrap()), state: Some(object("x", id)) }
+        Outcome { diagnostics: inject_failure(id.as_str().unwrap()), state: Some(object_value("x", id)) }
     }
 
     async fn upgrade_identity(&self, _: &Context, request: UpgradeIdentity) -> Result<Value, Diagnostics> {
@@ -338,7 +338,7 @@ impl ErasedResource for Object {
     async fn take_over(&self, _: &Context, request: Move<'_>) -> Outcome {
         inject_failure(request.type_name);
         request.private.set("from", &request.type_name).unwrap();
-        Outcome::of(object("moved", Value::string(request.state["name"].as_str().unwrap())))
+        Outcome::of(object_value("moved", Value::string(request.state["name"].as_str().unwrap())))
     }
 
     async fn generate_config(&self, _: &Context, state: Value) -> Outcome {
@@ -365,7 +365,7 @@ fn parameter(name: &str, ty: Type) -> FunctionParameter {
 }
 
 /// `repeat(text, count, rest...)`.
-pub(crate) fn signature() -> FunctionSignature {
+pub(crate) fn repeat_signature() -> FunctionSignature {
     FunctionSignature {
         parameters: vec![parameter("text", Type::String), parameter("count", Type::Number)],
         variadic: Some(parameter("rest", Type::String)),
@@ -394,21 +394,21 @@ pub(crate) fn builder() -> ProviderBuilder {
     let meta = Schema { version: 0, block: Block { attributes: vec![team], ..Block::default() } };
     ProviderBuilder::new("test")
         .meta_schema(meta)
-        .resource("test_object", Box::new(Object { identity: true }))
-        .resource("test_plain", Box::new(Object::default()))
-        .data_source("test_lookup", Box::new(Lookup))
-        .ephemeral_resource("test_token", Box::new(Token))
-        .action("test_reboot", Box::new(Reboot))
-        .list_resource("test_object", Box::new(Things))
-        .state_store("test_store", Box::<Store>::default())
-        .function("repeat", function(signature(), repeat))
-        .function("repeat_later", async_function(signature(), async |arguments| repeat(arguments)))
+        .resource("test_object", Box::new(TestResource { identity: true }))
+        .resource("test_plain", Box::new(TestResource::default()))
+        .data_source("test_lookup", Box::new(TestDataSource))
+        .ephemeral_resource("test_token", Box::new(TestEphemeralResource))
+        .action("test_reboot", Box::new(TestAction))
+        .list_resource("test_object", Box::new(TestListResource))
+        .state_store("test_store", Box::<TestStateStore>::default())
+        .function("repeat", function(repeat_signature(), repeat))
+        .function("repeat_later", async_function(repeat_signature(), async |arguments| repeat(arguments)))
 }
 
 pub(crate) fn provider() -> impl denobridge_core::Provider {
     builder().build().unwrap()
 }
 
-pub(crate) fn details(diagnostics: &Diagnostics) -> String {
+pub(crate) fn format_diagnostics(diagnostics: &Diagnostics) -> String {
     diagnostics.iter().map(|diagnostic| format!("{}: {}\n", diagnostic.summary, diagnostic.detail)).collect()
 }

@@ -13,8 +13,8 @@ use crate::erased::{DataRead, ErasedCapability, ErasedDataSource, function};
 use crate::hub::{Component, ComponentKind, Hub, HubError, Registered};
 use crate::{BuildError, Context, ProviderBuilder};
 
-fn lookup() -> Arc<dyn ErasedDataSource> {
-    Arc::new(Lookup)
+fn data_source() -> Arc<dyn ErasedDataSource> {
+    Arc::new(TestDataSource)
 }
 
 #[test]
@@ -23,18 +23,18 @@ fn handles_duplicate_registrations() {
         (Hub::new(), Ok(Registered::Replaced)),
         (Hub::strict(), Err(HubError::Taken { kind: ComponentKind::DataSource, name: "a".into() })),
     ] {
-        let first = lookup();
+        let first = data_source();
         assert_eq!(hub.register("a", first.clone()), Ok(Registered::Added));
         assert_eq!(hub.register("a", first), Ok(Registered::Unchanged));
-        assert_eq!(hub.register("a", lookup()), expected);
+        assert_eq!(hub.register("a", data_source()), expected);
     }
 }
 
 #[tokio::test]
 async fn warns_about_replaced_component() {
     let hub = Arc::new(Hub::new());
-    hub.register("test_a", lookup()).unwrap();
-    hub.register("test_a", lookup()).unwrap();
+    hub.register("test_a", data_source()).unwrap();
+    hub.register("test_a", data_source()).unwrap();
     let provider = ProviderBuilder::new("test").hub(hub).build().unwrap();
     let schema = provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await.unwrap();
     assert_eq!(summaries(&schema.diagnostics), ["Duplicate component registration"]);
@@ -44,8 +44,8 @@ async fn warns_about_replaced_component() {
 #[test]
 fn finds_components_by_kind_and_name() {
     let hub = Hub::new();
-    hub.register("a", lookup()).unwrap();
-    hub.register("f", function(signature(), repeat)).unwrap();
+    hub.register("a", data_source()).unwrap();
+    hub.register("f", function(repeat_signature(), repeat)).unwrap();
     assert!(hub.get(ComponentKind::DataSource, "a").is_some());
     assert!(hub.get(ComponentKind::Resource, "a").is_none());
     assert_eq!(hub.list(None).len(), 2);
@@ -56,27 +56,27 @@ fn finds_components_by_kind_and_name() {
 #[test]
 fn private_hubs_are_isolated() {
     let (one, other) = (Hub::new(), Hub::new());
-    one.register("a", lookup()).unwrap();
+    one.register("a", data_source()).unwrap();
     assert!(other.list(None).is_empty());
     assert!(Arc::ptr_eq(Hub::process(), Hub::process()));
     assert!(Hub::process().get(ComponentKind::DataSource, "a").is_none());
 }
 
 /// Three settings, two of which must be there.
-struct Metrics;
+struct MetricsCapability;
 
-impl ErasedCapability for Metrics {
+impl ErasedCapability for MetricsCapability {
     fn settings(&self) -> Block {
         let attributes = ["endpoint", "key"].map(|name| attribute(name, |a| a.optional = true));
         Block { attributes: attributes.into(), ..Block::default() }
     }
 }
 
-fn with_metrics() -> ProviderBuilder {
+fn builder_with_metrics() -> ProviderBuilder {
     let region = attribute("region", |a| a.optional = true);
     let schema = Schema { version: 0, block: Block { attributes: vec![region], ..Block::default() } };
-    let lookup: Box<dyn ErasedDataSource> = Box::new(Owner);
-    ProviderBuilder::new("test").config_schema(schema).capability("metrics", Box::new(Metrics)).component_of(
+    let lookup: Box<dyn ErasedDataSource> = Box::new(CapabilityDataSource);
+    ProviderBuilder::new("test").config_schema(schema).capability("metrics", Box::new(MetricsCapability)).component_of(
         "metrics",
         "test_lookup",
         lookup,
@@ -84,10 +84,10 @@ fn with_metrics() -> ProviderBuilder {
 }
 
 /// Returns the capability that it belongs to.
-struct Owner;
+struct CapabilityDataSource;
 
 #[async_trait::async_trait]
-impl ErasedDataSource for Owner {
+impl ErasedDataSource for CapabilityDataSource {
     fn schema(&self) -> Schema {
         schema()
     }
@@ -103,30 +103,32 @@ fn build_error(builder: ProviderBuilder) -> BuildError {
 
 #[tokio::test]
 async fn merges_capability_settings_and_reports_conflicts() {
-    let schema = with_metrics().build().unwrap().get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await;
+    let schema =
+        builder_with_metrics().build().unwrap().get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await;
     let schema = schema.unwrap().schema;
     let names: Vec<&str> = schema.provider.block.attributes.iter().map(|attribute| &*attribute.name).collect();
     assert_eq!(names, ["region", "endpoint", "key"]);
-    let error = build_error(with_metrics().capability("statistics", Box::new(Metrics))).to_string();
+    let error = build_error(builder_with_metrics().capability("statistics", Box::new(MetricsCapability))).to_string();
     assert!(
         error.contains("the capability metrics and the capability statistics") && error.contains("endpoint"),
         "{error}"
     );
     let own = Attribute { optional: true, ..Attribute::new("key", Type::String) };
     let own = Schema { version: 0, block: Block { attributes: vec![own], ..Block::default() } };
-    let error = build_error(with_metrics().config_schema(own)).to_string();
+    let error = build_error(builder_with_metrics().config_schema(own)).to_string();
     assert!(error.contains("the provider itself and the capability metrics"), "{error}");
 }
 
 #[tokio::test]
 async fn components_require_their_capability() {
-    let unknown = build_error(with_metrics().component_of("nothing", "f", function(signature(), repeat)));
+    let unknown =
+        build_error(builder_with_metrics().component_of("nothing", "f", function(repeat_signature(), repeat)));
     assert!(
         matches!(&unknown, BuildError::UnknownCapability { capability, .. } if capability == "nothing"),
         "{unknown}"
     );
 
-    let provider = with_metrics().build().unwrap();
+    let provider = builder_with_metrics().build().unwrap();
     let schema = provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await.unwrap();
     assert!(schema.schema.data_sources.contains_key("test_lookup"));
     let read = || {
@@ -141,10 +143,10 @@ async fn components_require_their_capability() {
         async { provider.configure_provider(&Call::new(), request).await.unwrap() }
     };
     let unconfigured = read().await.unwrap().diagnostics;
-    assert!(details(&unconfigured).contains("Set \"endpoint\", \"key\""), "{unconfigured:?}");
+    assert!(format_diagnostics(&unconfigured).contains("Set \"endpoint\", \"key\""), "{unconfigured:?}");
     configure(Value::null(Type::String)).await;
     let half = read().await.unwrap().diagnostics;
-    assert!(details(&half).contains("Set \"key\" in the configuration"), "{half:?}");
+    assert!(format_diagnostics(&half).contains("Set \"key\" in the configuration"), "{half:?}");
     configure(Value::string("k")).await;
     let response = read().await.unwrap();
     let state = response.state.decode(&schema_type()).unwrap();
@@ -159,10 +161,10 @@ fn schema_type() -> Type {
 async fn registration_closes_after_serving_schema() {
     let hub = Arc::new(Hub::new());
     let provider = ProviderBuilder::new("test").hub(Arc::clone(&hub)).build().unwrap();
-    hub.register("test_lookup", lookup()).unwrap();
+    hub.register("test_lookup", data_source()).unwrap();
     let schema = provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await.unwrap();
     assert!(schema.schema.data_sources.contains_key("test_lookup"));
-    let late = hub.register("test_late", lookup()).unwrap_err();
+    let late = hub.register("test_late", data_source()).unwrap_err();
     assert!(matches!(late, HubError::TooLate { .. }), "{late}");
 }
 
@@ -186,12 +188,12 @@ impl ErasedDataSource for InvalidDataSource {
 async fn skips_invalid_component_with_warning() {
     let hub = Arc::new(Hub::new());
     let broken = |number| Component::DataSource(Arc::new(InvalidDataSource(number)));
-    let list: Box<dyn crate::erased::ErasedListResource> = Box::new(Things);
+    let list: Box<dyn crate::erased::ErasedListResource> = Box::new(TestListResource);
     hub.register("test_panics", broken(0)).unwrap();
     hub.register("test_reserved", broken(1)).unwrap();
-    hub.register("not a name", function(signature(), repeat)).unwrap();
+    hub.register("not a name", function(repeat_signature(), repeat)).unwrap();
     hub.register("test_alone", list).unwrap();
-    hub.register("test_lookup", lookup()).unwrap();
+    hub.register("test_lookup", data_source()).unwrap();
     let provider = ProviderBuilder::new("test").hub(hub).build().unwrap();
     let schema = provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await.unwrap();
     assert!(!schema.diagnostics.has_errors());
@@ -230,6 +232,6 @@ fn invalid_builder_component_fails_build() {
     assert!(error.to_string().contains("panicked while declaring its schema"), "{error}");
     let error = build_error(ProviderBuilder::new("test").data_source("test_x", Box::new(InvalidDataSource(1))));
     assert!(matches!(error, BuildError::Schema { .. }), "{error}");
-    let error = build_error(ProviderBuilder::new("test").list_resource("test_x", Box::new(Things)));
+    let error = build_error(ProviderBuilder::new("test").list_resource("test_x", Box::new(TestListResource)));
     assert!(error.to_string().contains("a managed resource with the same name and an identity schema"), "{error}");
 }

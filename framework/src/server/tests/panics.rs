@@ -14,7 +14,7 @@ async fn call_all_rpcs(provider: &impl Provider, word: &str, known: bool) -> Vec
     let call = &Call::new();
     let name = |name: &str| if known { name.into() } else { "test_other".into() };
     let value = || DynamicValue::from(config(word));
-    let object = || DynamicValue::from(object(word, Value::string("1")));
+    let object = || DynamicValue::from(object_value(word, Value::string("1")));
     let null = || DynamicValue::from(Value::null(schema().implied_type()));
     let private = |word: &str| {
         let mut private = crate::PrivateData::default();
@@ -116,7 +116,7 @@ async fn call_streaming_rpcs(
 async fn provider_survives_panic_in_every_rpc() {
     let provider = provider();
     for (procedure, said) in call_all_rpcs(&provider, "panic", true).await {
-        let text = details(&said);
+        let text = format_diagnostics(&said);
         assert!(said.has_errors() && text.contains("The provider panicked: deliberate"), "{procedure}: {text}");
     }
     let request = CallFunctionRequest {
@@ -133,7 +133,7 @@ async fn provider_survives_panic_in_every_rpc() {
 #[tokio::test]
 async fn failures_name_operation_and_redact_secrets() {
     for (procedure, said) in call_all_rpcs(&provider(), "fail", true).await {
-        let text = details(&said);
+        let text = format_diagnostics(&said);
         assert!(said.has_errors(), "{procedure}");
         assert!(said.iter().all(|diagnostic| diagnostic.summary.starts_with("Failed to ")), "{procedure}: {text}");
         // Whoever has the secret in hand must not show it; renewing, closing and the store's work have no configuration.
@@ -197,11 +197,11 @@ async fn validates_every_kind_and_catches_panics() {
         assert!(said.is_empty(), "{said:?}");
     }
     for said in validate_all_kinds("panic in validate").await {
-        assert!(details(&said).contains("The provider panicked: deliberate"), "{said:?}");
+        assert!(format_diagnostics(&said).contains("The provider panicked: deliberate"), "{said:?}");
     }
     let mut invalid = validate_all_kinds("invalid").await;
     invalid.pop();
     for said in invalid {
-        assert_eq!(details(&said), "invalid: not (sensitive)\n");
+        assert_eq!(format_diagnostics(&said), "invalid: not (sensitive)\n");
     }
 }

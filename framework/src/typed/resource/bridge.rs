@@ -18,14 +18,14 @@ use crate::erased::{
 };
 use crate::model::{FieldRules, Model, ModelValue, ToValue};
 use crate::plan::{PlanEdit, PlanKind, PlanModifier};
-use crate::private::{PrivateData, UNFINISHED_KEY};
+use crate::private::{PARTIAL_CREATE_KEY, PrivateData};
 use crate::schema::SchemaProblem;
 use crate::typed::failure::{Failure, Incomplete};
 use crate::typed::identity::Identity;
 use crate::typed::precision::ExactValue;
 use crate::typed::private::{load, store};
 use crate::typed::values::{decode_exact, decode_model, ok_or_report, to_diagnostics, validate_model};
-use crate::typed::{changes, parity};
+use crate::typed::{changes, schema_check};
 
 /// Adapts the typed component to its erased trait.
 pub(in crate::typed) struct Bridge<R>(pub R);
@@ -39,13 +39,13 @@ impl<R: Resource> ErasedResource for Bridge<R> {
     }
 
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
-        parity::find_mismatches::<R::Model>(component, schema)
+        schema_check::find_mismatches::<R::Model>(component, schema)
     }
 
     fn field_rules(&self) -> FieldRules {
         let mut rules = FieldRules { default_timeout: R::TIMEOUT, ..R::Model::rules() };
         if let Some(identity) = self.identity_schema().filter(|_| !R::HAS_IDENTITY_METHOD) {
-            rules.problems.extend(parity::uncopied_identity_attributes(&identity, &R::Model::ty()));
+            rules.problems.extend(schema_check::unmatched_identity_attributes(&identity, &R::Model::ty()));
         }
         rules
     }
@@ -67,7 +67,7 @@ impl<R: Resource> ErasedResource for Bridge<R> {
     async fn modify_plan(&self, context: &Context, plan: &mut PlanEdit) -> Diagnostics {
         if !R::UPDATES && plan.kind() == PlanKind::Update {
             for change in changes(plan.prior(), plan.planned()) {
-                if plan.timeouts() != Some(&change.name) {
+                if plan.timeouts_field() != Some(&change.name) {
                     plan.require_replace(Path::root().attribute(change.name));
                 }
             }
@@ -194,7 +194,7 @@ impl<R: Resource> Bridge<R> {
         };
         let outcome = self.0.create(context, plan).await;
         if outcome.as_ref().is_err_and(|incomplete| incomplete.state.is_some()) {
-            request.private.set_flag(if R::UPDATES { UNFINISHED_KEY } else { NO_UPDATE_KEY });
+            request.private.set_flag(if R::UPDATES { PARTIAL_CREATE_KEY } else { NO_UPDATE_KEY });
         }
         let made = finish_operation::<R>(context, outcome, warnings, &private, request.private);
         Ok(restore_precision(&given, made))

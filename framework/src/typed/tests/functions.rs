@@ -76,12 +76,12 @@ async fn converts_arguments_and_results() {
     assert_eq!(call_function("is_known", &[Value::unknown(Type::Number)]).await, Ok(Value::bool(false)));
     let (argument, reason) = call_function("is_known", &[text("1.5").clone()]).await.unwrap_err();
     assert_eq!(argument, Some(0), "{reason}");
-    let (argument, reason) = call_function("is_known", &[Value::number(half())]).await.unwrap_err();
+    let (argument, reason) = call_function("is_known", &[Value::number(one_half())]).await.unwrap_err();
     assert_eq!((argument, &*reason), (Some(0), "Invalid argument: an integer is required."));
     assert_eq!(call_function("parsed", &[text("12")]).await, Ok(Value::number(12)));
     assert_eq!(call_function("parsed", &[text("x")]).await, Err((None, "invalid digit found in string".to_owned())));
 }
 
-fn half() -> Number {
+fn one_half() -> Number {
     Number::from_f64(0.5).unwrap()
 }

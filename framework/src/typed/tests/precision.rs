@@ -29,7 +29,7 @@ struct Rate {
 }
 
 /// Knows no more of a number than a double holds, as most services with a JSON interface.
-struct Prices;
+struct PriceResource;
 
 fn fill_computed(price: Price) -> Price {
     let noted = |rates: Option<Vec<Rate>>| {
@@ -41,7 +41,7 @@ fn fill_computed(price: Price) -> Price {
 }
 
 #[resource]
-impl Resource for Prices {
+impl Resource for PriceResource {
     type Model = Price;
     const VERSION: i64 = 2;
 
@@ -75,10 +75,10 @@ impl Resource for Prices {
     }
 }
 
-struct Quotes;
+struct QuoteResource;
 
 #[ephemeral_resource]
-impl EphemeralResource for Quotes {
+impl EphemeralResource for QuoteResource {
     type Model = Price;
 
     async fn open(&self, _: &Context, opening: Opening<'_, Self>) -> Result<Price, Failure> {
@@ -86,15 +86,15 @@ impl EphemeralResource for Quotes {
     }
 }
 
-async fn host() -> Host {
-    let provider = ProviderBuilder::new("test").add_resource("test_price", Prices);
-    let provider = provider.add_ephemeral_resource("test_quote", Quotes).build().unwrap();
+async fn start_host() -> Host {
+    let provider = ProviderBuilder::new("test").add_resource("test_price", PriceResource);
+    let provider = provider.add_ephemeral_resource("test_quote", QuoteResource).build().unwrap();
     Host::start(Arc::new(provider), HostOptions::default()).await.unwrap()
 }
 
 /// Numbers that `f64` changes: `1 - 0.99` (shortened), a third, a number with too many digits, and an exact integer
 /// whose double prints differently.
-fn numbers() -> Vec<Value> {
+fn lossy_numbers() -> Vec<Value> {
     let third = format!("0.{}", "3".repeat(154));
     let whole = "340282346638528859811704183484516925440";
     let texts = ["0.010000000000000000000000000003", &third, "12345678901234567890.123", whole];
@@ -114,10 +114,10 @@ fn first_cost<'a>(value: &'a Value, attribute: &str) -> &'a Value {
 
 #[tokio::test]
 async fn f64_preserves_configured_digits() {
-    let host = host().await;
+    let host = start_host().await;
     let price = host.resource("test_price", "one").unwrap();
     let mut before = None;
-    for exact in numbers() {
+    for exact in lossy_numbers() {
         let config = price.config(&price_config(&exact)).unwrap();
         let plan = expect_success(price.plan(&config, before.as_ref()).await).unwrap();
         let made = expect_success(price.apply(&plan, &config).await).unwrap();
@@ -132,9 +132,9 @@ async fn f64_preserves_configured_digits() {
 
 #[tokio::test]
 async fn upgrade_preserves_unchanged_digits() {
-    let host = host().await;
+    let host = start_host().await;
     let price = host.resource("test_price", "one").unwrap();
-    for exact in numbers() {
+    for exact in lossy_numbers() {
         let config = price.config(&price_config(&exact)).unwrap();
         let plan = expect_success(price.plan(&config, None).await).unwrap();
         let made = expect_success(price.apply(&plan, &config).await).unwrap();
@@ -149,9 +149,9 @@ async fn upgrade_preserves_unchanged_digits() {
 
 #[tokio::test]
 async fn ephemeral_result_preserves_configured_digits() {
-    let host = host().await;
+    let host = start_host().await;
     let quote = host.ephemeral_resource("test_quote", "one").unwrap();
-    for exact in numbers() {
+    for exact in lossy_numbers() {
         let open = quote.open(&quote.config(&price_config(&exact)).unwrap()).await.expect_some();
         assert_eq!(open.value.attribute("price"), Some(&exact));
     }

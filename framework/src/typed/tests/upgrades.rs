@@ -28,7 +28,7 @@ struct DiskIdentity {
 
 /// Version 0: one size, as text.
 #[derive(Model)]
-struct TextDisk {
+struct DiskV0 {
     #[tf(computed)]
     id: Tf<String>,
     region: Option<String>,
@@ -37,26 +37,26 @@ struct TextDisk {
 
 /// Version 1: one size.
 #[derive(Model)]
-struct NumberDisk {
+struct DiskV1 {
     #[tf(computed)]
     id: Tf<String>,
     region: Option<String>,
     size: Option<i64>,
 }
 
-struct Disks;
+struct DiskResource;
 
-fn to_number(old: TextDisk) -> Result<NumberDisk, Failure> {
+fn upgrade_v0(old: DiskV0) -> Result<DiskV1, Failure> {
     let size = old.size.map(|size| size.parse()).transpose()?;
-    Ok(NumberDisk { id: old.id, region: old.region, size })
+    Ok(DiskV1 { id: old.id, region: old.region, size })
 }
 
-fn to_list(old: NumberDisk) -> Disk {
+fn upgrade_v1(old: DiskV1) -> Disk {
     Disk { id: old.id, region: old.region.into(), sizes: old.size.map(|size| vec![size]).into() }
 }
 
 #[resource]
-impl Resource for Disks {
+impl Resource for DiskResource {
     type Model = Disk;
     type Identity = DiskIdentity;
 
@@ -64,11 +64,11 @@ impl Resource for Disks {
     const IDENTITY_VERSION: i64 = 1;
 
     fn upgrades(&self) -> Upgrades {
-        Upgrades::default().step(0, to_number).step(1, |old| Ok(to_list(old)))
+        Upgrades::default().step(0, upgrade_v0).step(1, |old| Ok(upgrade_v1(old)))
     }
 
     fn moves(&self) -> Moves<Disk> {
-        Moves::default().from_model(MoveSource::of_type("old_disk"), |old| Ok(to_list(old)))
+        Moves::default().from_model(MoveSource::of_type("old_disk"), |old| Ok(upgrade_v1(old)))
     }
 
     async fn create(&self, _: &Context, plan: Planned<'_, Self>) -> Outcome<Disk> {
@@ -91,36 +91,38 @@ impl Resource for Disks {
     }
 }
 
-async fn host() -> Host {
-    let provider = ProviderBuilder::new("test").add_resource("test_disk", Disks).build().unwrap();
+async fn start_disk_host() -> Host {
+    let provider = ProviderBuilder::new("test").add_resource("test_disk", DiskResource).build().unwrap();
     Host::start(Arc::new(provider), HostOptions::default()).await.unwrap()
 }
 
-fn disk(id: &str, sizes: &[i64]) -> Value {
+fn disk_value(id: &str, sizes: &[i64]) -> Value {
     let disk = Disk { id: id.into(), region: "eu".into(), sizes: sizes.to_vec().into() };
     disk.to_value()
 }
 
 #[tokio::test]
 async fn imports_by_identity() {
-    let host = host().await;
+    let host = start_disk_host().await;
     let disks = host.resource("test_disk", "one").unwrap();
     let schema = disks.identity_schema().unwrap();
     let needed: Vec<bool> = schema.attributes.iter().map(|attribute| attribute.required_for_import).collect();
     assert_eq!((schema.version, needed), (1, vec![true, false]));
     let identity = Value::object([("id", Value::string("d-7")), ("region", Value::string("eu"))]);
     let imported = disks.import_by_identity(&identity).await.expect_some();
-    assert_eq!(imported.value, disk("d-7", &[1]));
+    assert_eq!(imported.value, disk_value("d-7", &[1]));
     assert_eq!(imported.identity, Some(identity));
     disks.import_by_identity(&Value::object([("region", Value::string("eu"))])).await.expect_error("\"id\"");
 }
 
 #[tokio::test]
 async fn context_includes_identity() {
-    let host = host().await;
+    let host = start_disk_host().await;
     let disks = host.resource("test_disk", "one").unwrap();
-    let config =
-        Value::object([("region", Value::string("eu")), ("sizes", disk("", &[1]).attribute("sizes").unwrap().clone())]);
+    let config = Value::object([
+        ("region", Value::string("eu")),
+        ("sizes", disk_value("", &[1]).attribute("sizes").unwrap().clone()),
+    ]);
     let mut state = disks.converge(&config, None).await.expect_some().state;
     state.value = state.value.with_attribute("id", Value::string("told"));
     state.identity = Some(Value::object([("id", Value::string("told")), ("region", Value::string("eu"))]));
@@ -129,18 +131,20 @@ async fn context_includes_identity() {
 
 #[tokio::test]
 async fn chains_state_upgrades() {
-    let host = host().await;
+    let host = start_disk_host().await;
     let disks = host.resource("test_disk", "one").unwrap();
-    let config =
-        Value::object([("region", Value::string("eu")), ("sizes", disk("", &[1]).attribute("sizes").unwrap().clone())]);
+    let config = Value::object([
+        ("region", Value::string("eu")),
+        ("sizes", disk_value("", &[1]).attribute("sizes").unwrap().clone()),
+    ]);
     let state = disks.converge(&config, None).await.expect_some().state;
     let mut stored = disks.store(&state).unwrap();
     stored.schema_version = 0;
     stored.attributes = json!({ "id": "d-1", "region": "eu", "size": "12", "gone": true });
-    assert_eq!(disks.load(&stored).await.expect_some().value, disk("d-1", &[12]));
+    assert_eq!(disks.load(&stored).await.expect_some().value, disk_value("d-1", &[12]));
     stored.schema_version = 1;
     stored.attributes = json!({ "id": "d-1", "region": "eu", "size": 13 });
-    assert_eq!(disks.load(&stored).await.expect_some().value, disk("d-1", &[13]));
+    assert_eq!(disks.load(&stored).await.expect_some().value, disk_value("d-1", &[13]));
     stored.schema_version = 0;
     stored.attributes = json!({ "id": "d-1", "region": "eu", "size": "big" });
     disks.load(&stored).await.expect_error("invalid digit");
@@ -150,7 +154,7 @@ async fn chains_state_upgrades() {
 
 #[tokio::test]
 async fn moves_state_from_another_type() {
-    let host = host().await;
+    let host = start_disk_host().await;
     let disks = host.resource("test_disk", "one").unwrap();
     let source = MovedFrom {
         provider_address: "registry.terraform.io/acme/old".to_owned(),
@@ -159,14 +163,14 @@ async fn moves_state_from_another_type() {
         ..MovedFrom::default()
     };
     let moved = disks.move_from(&source).await.expect_some();
-    assert_eq!(moved.value, disk("d-3", &[5]));
+    assert_eq!(moved.value, disk_value("d-3", &[5]));
     let other = MovedFrom { type_name: "other".to_owned(), ..source };
     disks.move_from(&other).await.expect_error("test_disk does not support moves from other");
 }
 
 #[tokio::test]
 async fn default_identity_upgrade_matches_by_name() {
-    let host = host().await;
+    let host = start_disk_host().await;
     let disks = host.resource("test_disk", "one").unwrap();
     let mut stored = StoredState {
         type_name: "test_disk".to_owned(),
@@ -185,7 +189,7 @@ async fn default_identity_upgrade_matches_by_name() {
 }
 
 /// Writes configurations and upgrades identities by code of its own.
-struct Labels;
+struct LabelResource;
 
 #[derive(Model)]
 struct Label {
@@ -203,7 +207,7 @@ struct LabelIdentity {
 }
 
 #[resource]
-impl Resource for Labels {
+impl Resource for LabelResource {
     type Model = Label;
     type Identity = LabelIdentity;
 
@@ -244,40 +248,40 @@ impl Resource for Labels {
     }
 }
 
-async fn labels() -> Host {
-    let provider = ProviderBuilder::new("test").add_resource("test_label", Labels).build().unwrap();
+async fn start_label_host() -> Host {
+    let provider = ProviderBuilder::new("test").add_resource("test_label", LabelResource).build().unwrap();
     Host::start(Arc::new(provider), HostOptions::default()).await.unwrap()
 }
 
-fn label(text: &str, colour: Option<&str>) -> ResourceState {
+fn label_state(text: &str, colour: Option<&str>) -> ResourceState {
     let label = Label { text: text.into(), colour: colour.map(str::to_owned).into(), id: "l-1".into() };
     ResourceState { value: label.to_value(), private: bytes::Bytes::new(), identity: None, tainted: false }
 }
 
 #[tokio::test]
 async fn uses_custom_config_generation() {
-    let host = labels().await;
+    let host = start_label_host().await;
     let labels = host.resource("test_label", "one").unwrap();
     let written = |config: &Value| (config.attribute("colour").cloned(), config.attribute("id").cloned());
     let null = || Some(Value::null(Type::String));
-    let white = labels.generate_config(&label("a", Some("white"))).await.expect_some();
+    let white = labels.generate_config(&label_state("a", Some("white"))).await.expect_some();
     assert_eq!(written(&white), (null(), null()));
-    let red = labels.generate_config(&label("a", Some("red"))).await.expect_some();
+    let red = labels.generate_config(&label_state("a", Some("red"))).await.expect_some();
     assert_eq!(written(&red), (Some(Value::string("red")), null()));
-    assert_eq!(labels.generate_config(&label("secret", None)).await.expect_error("It is a secret."), None);
+    assert_eq!(labels.generate_config(&label_state("secret", None)).await.expect_error("It is a secret."), None);
 
     // Without `generate_config`, Terraform generates the configuration.
-    let host = self::host().await;
+    let host = self::start_disk_host().await;
     let disks = host.resource("test_disk", "one").unwrap();
-    let state = ResourceState { value: disk("d-1", &[1]), ..label("", None) };
+    let state = ResourceState { value: disk_value("d-1", &[1]), ..label_state("", None) };
     disks.generate_config(&state).await.expect_error("does not support GenerateResourceConfig");
 }
 
 #[tokio::test]
 async fn uses_custom_identity_upgrade() {
-    let host = labels().await;
+    let host = start_label_host().await;
     let labels = host.resource("test_label", "one").unwrap();
-    let mut stored = labels.store(&label("a", None)).unwrap();
+    let mut stored = labels.store(&label_state("a", None)).unwrap();
     stored.identity = Some(json!({ "number": 7 }));
     stored.identity_schema_version = 2;
     let identity = Value::object([("id", Value::string("l-7 of version 2"))]);
@@ -288,12 +292,12 @@ async fn uses_custom_identity_upgrade() {
 
 #[tokio::test]
 async fn default_state_upgrade_matches_by_name() {
-    let host = labels().await;
+    let host = start_label_host().await;
     let labels = host.resource("test_label", "one").unwrap();
-    let mut stored = labels.store(&label("a", None)).unwrap();
+    let mut stored = labels.store(&label_state("a", None)).unwrap();
     stored.schema_version = 0;
     stored.attributes = json!({ "text": "a", "id": "l-1", "gone": [1] });
-    assert_eq!(labels.load(&stored).await.expect_some().value, label("a", None).value);
+    assert_eq!(labels.load(&stored).await.expect_some().value, label_state("a", None).value);
     stored.attributes = json!({ "text": ["a"] });
     labels.load(&stored).await.expect_error("is incompatible with version 1");
 }

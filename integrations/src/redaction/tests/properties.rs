@@ -63,7 +63,8 @@ impl Generator {
     fn block(&mut self, depth: usize) -> Block {
         let attributes = self.attributes(depth);
         let blocks = if depth == 0 { 0 } else { self.next_below(3) };
-        let blocks = (0..blocks).map(|number| nested(&format!("b{number}"), self.nesting(5), self.block(depth - 1)));
+        let blocks =
+            (0..blocks).map(|number| nested_block(&format!("b{number}"), self.nesting(5), self.block(depth - 1)));
         Block { blocks: blocks.collect(), attributes, ..Block::default() }
     }
 
@@ -165,12 +166,12 @@ impl WithoutDynamic for Type {
 
 /// The schema has one attribute more, with all secrets in it.
 fn with_secrets(mut block: Block, value: Value) -> (Block, Value) {
-    block.attributes.push(sensitive(plain("all", Type::list(Type::String))));
+    block.attributes.push(sensitive(optional_attribute("all", Type::list(Type::String))));
     let all = Value::list(Type::String, SECRETS.map(Value::string));
     (block, value.with_attribute("all", all))
 }
 
-fn has_no_canary(text: &str) -> bool {
+fn is_redacted(text: &str) -> bool {
     !text.contains(CANARY)
 }
 
@@ -186,27 +187,27 @@ proptest! {
         let known = KnownSecrets::default();
         known.learn(&block, &prior);
         known.learn(&block, &new);
-        let state = project(&block, &new, &REDACTED, &known);
+        let state = project(&block, &new, &REDACTED_VIEW, &known);
         let texts = [state.value.to_string(), state.redacted.join("\n"), state.unknown.join("\n")];
-        prop_assert!(texts.iter().all(|text| has_no_canary(text)), "{texts:#?}");
+        prop_assert!(texts.iter().all(|text| is_redacted(text)), "{texts:#?}");
         let paths = drift(&block, &prior, &new, &known).join("\n");
-        prop_assert!(has_no_canary(&paths), "{paths}");
+        prop_assert!(is_redacted(&paths), "{paths}");
         let path = Path::root().attribute("a").key(maker.text());
         let said = Diagnostics::from(Diagnostic::error(maker.text(), maker.text()).at(path));
         let said = serde_json::to_string(&diagnostics(&said, &known)).unwrap();
-        prop_assert!(has_no_canary(&said), "{said}");
+        prop_assert!(is_redacted(&said), "{said}");
     }
 
     #[test]
-    fn never_sent_secrets_stay_hidden(seed: u64) {
+    fn withheld_secrets_stay_hidden(seed: u64) {
         let mut maker = Generator(seed);
         let block = maker.block(3);
         let value = maker.block_value(&block);
         let known = KnownSecrets::default();
         known.learn(&block, &value);
         SECRETS.iter().for_each(|secret| known.learn_text(secret));
-        let state = project(&block, &value, &View { values: Values::Full, ..REDACTED }, &known);
-        prop_assert!(has_no_canary(&state.value.to_string()), "{}", state.value);
+        let state = project(&block, &value, &View { values: Values::Full, ..REDACTED_VIEW }, &known);
+        prop_assert!(is_redacted(&state.value.to_string()), "{}", state.value);
     }
 
     /// Where base64 begins and what stands around a secret does not hide it.
@@ -227,7 +228,7 @@ proptest! {
     fn preserves_text_without_secrets(text in "[a-m ]{0,60}") {
         let known = KnownSecrets::default();
         SECRETS.iter().for_each(|secret| known.learn_text(secret));
-        prop_assume!(has_no_canary(&text));
+        prop_assume!(is_redacted(&text));
         prop_assert_eq!(known.scrub(&text).into_owned(), text);
     }
 }

@@ -9,29 +9,29 @@ use serde_json::json;
 use crate::configuration::{Configuration, Values};
 use crate::protocol::{Phase, Stage};
 use crate::redaction::KnownSecrets;
-use crate::saved_plan::{Change, SavedPlan};
+use crate::saved_plan::{InstanceChange, SavedPlan};
+use crate::supervisor::json_output::ReportedAddress;
 use crate::supervisor::stages::Peer;
-use crate::supervisor::stream::ReportedAddress;
 use crate::supervisor::wire::HookRequest;
 use crate::{Hook, Moment};
 
-type Changes = Vec<Arc<Change>>;
+type ChangeList = Vec<Arc<InstanceChange>>;
 
 /// The plans that are being applied, by host.
 #[derive(Default)]
-pub(super) struct ActivePlans(Mutex<HashMap<Arc<str>, Index>>);
+pub(super) struct ActivePlans(Mutex<HashMap<Arc<str>, ChangeIndex>>);
 
 #[derive(Default)]
-struct Index {
+struct ChangeIndex {
     /// By type name, and by whether that is a data source.
-    by_type: HashMap<(Arc<str>, bool), Changes>,
+    by_type: HashMap<(Arc<str>, bool), ChangeList>,
     /// The matches of each pre hook, by connection and request number, for its post hook.
-    pending: HashMap<(u64, u64), Changes>,
+    pending: HashMap<(u64, u64), ChangeList>,
 }
 
 impl ActivePlans {
     pub(super) fn begin(&self, host: &Arc<str>, plan: &SavedPlan) {
-        let mut index = Index::default();
+        let mut index = ChangeIndex::default();
         for change in &plan.changes {
             let key = (Arc::clone(&change.resource.type_name), change.action.is_none());
             index.by_type.entry(key).or_default().push(Arc::clone(change));
@@ -43,7 +43,7 @@ impl ActivePlans {
         self.0.lock().remove(host);
     }
 
-    pub(super) fn amend(
+    pub(super) fn apply_to_request(
         &self,
         peer: &Peer,
         ask: &mut HookRequest,
@@ -51,7 +51,7 @@ impl ActivePlans {
         configuration: &Configuration,
     ) -> Option<ReportedAddress> {
         let mut hosts = self.0.lock();
-        let Index { by_type, pending } = hosts.get_mut(&peer.host)?;
+        let ChangeIndex { by_type, pending } = hosts.get_mut(&peer.host)?;
         set_apply_phase(ask);
         let (is_data_source, applied) = match ask.hook {
             Hook::PrePlan | Hook::PostPlan => (false, None),
@@ -62,12 +62,13 @@ impl ActivePlans {
         let of_type = by_type.get(&(ask.type_name.clone()?, is_data_source))?;
         let request = (peer.connection, ask.number);
         let matches = pending.remove(&request).unwrap_or_else(|| {
-            let is_match = |change: &&Arc<Change>| ask.messages.iter().all(|params| change.matches(applied, params));
+            let is_match =
+                |change: &&Arc<InstanceChange>| ask.messages.iter().all(|params| change.matches(applied, params));
             of_type.iter().filter(is_match).cloned().collect()
         });
         // Legacy providers may deviate from their plan. The event could then be about any resource of its type.
-        redact(ask, if matches.is_empty() { of_type } else { &matches }, secrets, configuration);
-        let located = if let [only] = &matches[..] { Some(locate(only)) } else { None };
+        redact_request(ask, if matches.is_empty() { of_type } else { &matches }, secrets, configuration);
+        let located = if let [only] = &matches[..] { Some(change_address(only)) } else { None };
         if ask.hook.moment() == Moment::Before {
             pending.insert(request, matches);
         }
@@ -86,7 +87,12 @@ pub(super) fn set_apply_phase(ask: &mut HookRequest) {
 }
 
 /// Applies the marks of `changes` to every message, except for those of integrations with `values = "full"`.
-fn redact(ask: &mut HookRequest, changes: &[Arc<Change>], secrets: &KnownSecrets, configuration: &Configuration) {
+fn redact_request(
+    ask: &mut HookRequest,
+    changes: &[Arc<InstanceChange>],
+    secrets: &KnownSecrets,
+    configuration: &Configuration,
+) {
     let sees_secrets =
         |name: &Arc<str>| configuration.integrations.iter().any(|one| one.name == *name && one.values == Values::Full);
     let exempt: Vec<usize> = ask.views.iter().filter(|(name, _)| sees_secrets(name)).map(|(_, at)| *at).collect();
@@ -101,7 +107,7 @@ fn redact(ask: &mut HookRequest, changes: &[Arc<Change>], secrets: &KnownSecrets
     }
 }
 
-fn locate(change: &Change) -> ReportedAddress {
+fn change_address(change: &InstanceChange) -> ReportedAddress {
     let resource = &change.resource;
     ReportedAddress {
         address: change.address(),

@@ -4,7 +4,7 @@
 //! is reviewed before the command starts. No decision is stored between runs, so the origin of a plan file does not matter.
 
 mod active_plans;
-mod held_events;
+mod buffered_events;
 mod rejected_plan;
 mod replay;
 
@@ -15,46 +15,46 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
-use super::command::Decision;
+use super::command::CheckResult;
+use super::json_output::ReportedAddress;
 use super::server::Tell;
-use super::stages::{Peer, RunStages};
-use super::stream::ReportedAddress;
+use super::stages::{Peer, StageTracker};
 use super::wire::HookRequest;
 use crate::Hook;
 use crate::configuration::FailMode;
 use crate::engine::Engine;
 use crate::protocol::{Host, HostKind, Operation};
 use crate::redaction::KnownSecrets;
-use crate::run_state::{CommandFolder, RunLocation};
+use crate::run_state::{CommandDir, RunLocation};
 use crate::saved_plan::{PlanCommand, PlanUsage, PreviewStep, SavedPlan};
 
 use active_plans::{ActivePlans, set_apply_phase};
-use held_events::{HeldEvents, PreviewedEvents};
-use replay::{Origin, Replay};
+use buffered_events::{BufferedEvents, PreviewedEvents};
+use replay::{PlanOrigin, PlanReplay};
 
 /// The name of a command that has no folder, and that all providers belong to.
-pub(super) const DIRECT_HOST: &str = "command";
+pub(super) const DEFAULT_COMMAND: &str = "command";
 
 /// The checked commands of one run.
-pub(super) struct Reviews {
+pub(super) struct PlanReviewer {
     engine: Arc<Engine>,
-    operation: Arc<RunStages>,
+    operation: Arc<StageTracker>,
     tell: Tell,
     /// The running commands, by name.
-    commands: Mutex<HashMap<Arc<str>, Progress>>,
+    commands: Mutex<HashMap<Arc<str>, CommandState>>,
     /// The contents of the plan files that this run has written and accepted.
     accepted: Mutex<Vec<Vec<u8>>>,
     applying: ActivePlans,
     interruption: CancellationToken,
 }
 
-enum Progress {
-    Planning(HeldEvents),
+enum CommandState {
+    Planning(BufferedEvents),
     Applying(PreviewedEvents),
 }
 
-impl Reviews {
-    pub(super) fn new(engine: Arc<Engine>, operation: Arc<RunStages>, tell: Tell) -> Self {
+impl PlanReviewer {
+    pub(super) fn new(engine: Arc<Engine>, operation: Arc<StageTracker>, tell: Tell) -> Self {
         let (commands, accepted, applying, interruption) = Default::default();
         Self { engine, operation, tell, commands, accepted, applying, interruption }
     }
@@ -63,12 +63,12 @@ impl Reviews {
         self.interruption.cancel();
     }
 
-    pub(super) async fn begin(&self, host: &Arc<str>) {
-        self.commands.lock().insert(Arc::clone(host), Progress::Planning(HeldEvents::default()));
+    pub(super) async fn begin_command(&self, host: &Arc<str>) {
+        self.commands.lock().insert(Arc::clone(host), CommandState::Planning(BufferedEvents::default()));
         self.operation.begin_command(host).await;
     }
 
-    pub(super) async fn end(&self, host: &str) {
+    pub(super) async fn end_command(&self, host: &str) {
         self.commands.lock().remove(host);
         self.applying.end(host);
         self.operation.end_command(host).await;
@@ -78,13 +78,13 @@ impl Reviews {
     pub(super) fn resolve_host(&self, named: Option<Arc<str>>) -> Option<Arc<str>> {
         let commands = self.commands.lock();
         match named {
-            Some(name) if !commands.contains_key(DIRECT_HOST) => commands.contains_key(&name).then_some(name),
+            Some(name) if !commands.contains_key(DEFAULT_COMMAND) => commands.contains_key(&name).then_some(name),
             _ => commands.keys().next().filter(|_| commands.len() == 1).cloned(),
         }
     }
 
     pub(super) fn is_applying(&self, host: &str) -> bool {
-        matches!(self.commands.lock().get(host), Some(Progress::Applying(_)))
+        matches!(self.commands.lock().get(host), Some(CommandState::Applying(_)))
     }
 
     /// Withholds a plan event that a review replaces, and marks one that repeats a review.
@@ -95,34 +95,39 @@ impl Reviews {
             return Some(ask);
         }
         match self.commands.lock().get_mut(host) {
-            Some(Progress::Planning(held)) => {
+            Some(CommandState::Planning(held)) => {
                 held.add(ask);
                 return None;
             }
-            Some(Progress::Applying(previewed)) if previewed.contains(&ask) => set_apply_phase(&mut ask),
+            Some(CommandState::Applying(previewed)) if previewed.contains(&ask) => set_apply_phase(&mut ask),
             _ => {}
         }
         Some(ask)
     }
 
     /// Applies the saved plan's sensitivity marks to an event, and returns its address if that is unambiguous.
-    pub(super) fn amend(&self, peer: &Peer, ask: &mut HookRequest, secrets: &KnownSecrets) -> Option<ReportedAddress> {
-        self.applying.amend(peer, ask, secrets, self.engine.configuration())
+    pub(super) fn apply_plan_marks(
+        &self,
+        peer: &Peer,
+        ask: &mut HookRequest,
+        secrets: &KnownSecrets,
+    ) -> Option<ReportedAddress> {
+        self.applying.apply_to_request(peer, ask, secrets, self.engine.configuration())
     }
 
     /// Reviews the plan file that `command` has written, or is about to apply.
-    pub(super) async fn check_file(
+    pub(super) async fn check_plan_file(
         &self,
         host: &Arc<str>,
         command: &PlanCommand,
-        folder: Option<&CommandFolder>,
-    ) -> Decision {
+        folder: Option<&CommandDir>,
+    ) -> CheckResult {
         let applies = command.usage() == PlanUsage::Applies;
         let contents = tokio::fs::read(command.path()).await.ok();
-        let mut decision = Decision::default();
-        let has_accepted_resources = match self.read(command).await {
+        let mut decision = CheckResult::default();
+        let has_accepted_resources = match self.read_plan(command).await {
             Ok(plan) => {
-                let origin = Origin {
+                let origin = PlanOrigin {
                     host: Host {
                         name: command.program_name(),
                         version: plan.version.clone(),
@@ -130,7 +135,7 @@ impl Reviews {
                     },
                     operation: if applies { Operation::Apply } else { Operation::Plan },
                     place: command.location(),
-                    participants: folder.map(CommandFolder::participants).unwrap_or_default(),
+                    participants: folder.map(CommandDir::participants).unwrap_or_default(),
                     // Integrations must not count a plan twice.
                     is_new: !applies || !contents.as_ref().is_some_and(|it| self.accepted.lock().contains(it)),
                 };
@@ -139,7 +144,7 @@ impl Reviews {
                     self.applying.begin(host, &plan);
                 }
                 decision.needs_variables = plan.needs_variables;
-                decision.is_accepted = self.complete(host, plan).await;
+                decision.is_accepted = self.complete_plan_stage(host, plan).await;
                 is_accepted
             }
             Err(diagnostics) => {
@@ -148,7 +153,7 @@ impl Reviews {
             }
         };
         if applies {
-            self.commands.lock().insert(Arc::clone(host), Progress::Applying(PreviewedEvents::default()));
+            self.commands.lock().insert(Arc::clone(host), CommandState::Applying(PreviewedEvents::default()));
         } else if decision.is_accepted {
             self.accepted.lock().extend(contents);
         } else if !has_accepted_resources && let Some(notice) = rejected_plan::quarantine_plan(command) {
@@ -160,13 +165,13 @@ impl Reviews {
     /// Reviews the preview of the Pulumi command that is about to start.
     pub(super) async fn check_preview(
         &self,
-        folder: &CommandFolder,
+        folder: &CommandDir,
         destroys: bool,
         steps: Vec<PreviewStep>,
-    ) -> Decision {
+    ) -> CheckResult {
         let host = folder.name();
         let mut names = steps.first().map_or("", |step| &step.urn).trim_start_matches("urn:pulumi:").split("::");
-        let origin = Origin {
+        let origin = PlanOrigin {
             host: Host { name: "pulumi".to_owned(), version: None, kind: HostKind::Pulumi },
             operation: if destroys { Operation::Destroy } else { Operation::Apply },
             place: RunLocation {
@@ -181,29 +186,35 @@ impl Reviews {
         plan.changes.iter().for_each(|change| change.register_secrets(self.engine.known_secrets()));
         let (mut previewed, mut events) = (PreviewedEvents::default(), Vec::new());
         if let Some(progress) = self.commands.lock().get_mut(&host) {
-            if let Progress::Planning(held) = progress {
+            if let CommandState::Planning(held) = progress {
                 events.extend(plan.changes.iter().map(|change| held.take(change, &mut previewed)));
             }
-            *progress = Progress::Applying(previewed);
+            *progress = CommandState::Applying(previewed);
         }
         self.replay(&host, &plan, origin, events).await;
-        Decision { is_accepted: self.complete(&host, plan).await, needs_variables: false }
+        CheckResult { is_accepted: self.complete_plan_stage(&host, plan).await, needs_variables: false }
     }
 
     /// Sends the plan's events, except for `plan-stage-complete`. Returns whether all were accepted.
-    async fn replay(&self, host: &Arc<str>, plan: &SavedPlan, origin: Origin, events: Vec<Vec<HookRequest>>) -> bool {
-        let replay = Replay::new(&self.engine, &self.operation, origin, plan);
+    async fn replay(
+        &self,
+        host: &Arc<str>,
+        plan: &SavedPlan,
+        origin: PlanOrigin,
+        events: Vec<Vec<HookRequest>>,
+    ) -> bool {
+        let replay = PlanReplay::new(&self.engine, &self.operation, origin, plan);
         let diagnostics = self.interruption.run_until_cancelled(replay.send(host, events)).await;
         self.print_diagnostics(&diagnostics.unwrap_or_else(interrupted_diagnostics)).await
     }
 
     /// Sends `plan-stage-complete`. Returns whether nothing in the run has been refused.
-    async fn complete(&self, host: &str, plan: Arc<SavedPlan>) -> bool {
-        self.operation.complete_saved_plan(host, plan).await && self.engine.run_folder().halted().is_none()
+    async fn complete_plan_stage(&self, host: &str, plan: Arc<SavedPlan>) -> bool {
+        self.operation.complete_saved_plan(host, plan).await && self.engine.run_dir().halted().is_none()
     }
 
     /// Reads the plan and registers its secrets for redaction.
-    async fn read(&self, command: &PlanCommand) -> Result<Arc<SavedPlan>, Diagnostics> {
+    async fn read_plan(&self, command: &PlanCommand) -> Result<Arc<SavedPlan>, Diagnostics> {
         let plan = self.interruption.run_until_cancelled(command.read()).await.ok_or_else(interrupted_diagnostics)?;
         let plan = plan.map_err(|reason| self.unreadable_plan_diagnostics(command, &reason))?;
         let known = self.engine.known_secrets();

@@ -12,11 +12,11 @@ use crate::saved_plan::PlanCommand;
 /// Terraform itself rejects a plan during which a provider reported a denial. It knows nothing of a later review, so a plain
 /// `terraform apply FILE` would accept this file.
 pub(super) fn quarantine_plan(command: &PlanCommand) -> Option<Diagnostic> {
-    const SUFFIX: &str = ".refused";
+    const REJECTED_SUFFIX: &str = ".refused";
     let (file, mut target) = (command.file(), command.path().into_os_string());
-    target.push(SUFFIX);
+    target.push(REJECTED_SUFFIX);
     let summary = match fs::rename(command.path(), target) {
-        Ok(()) => format!("renamed the rejected plan to {file}{SUFFIX}"),
+        Ok(()) => format!("renamed the rejected plan to {file}{REJECTED_SUFFIX}"),
         Err(error) if error.kind() == ErrorKind::NotFound => return None,
         Err(error) => format!("failed to rename the rejected plan {file}: {error}"),
     };

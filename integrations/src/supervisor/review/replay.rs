@@ -15,16 +15,16 @@ use crate::protocol::{
 };
 use crate::redaction::{self, KnownSecrets, View};
 use crate::run_state::RunLocation;
-use crate::saved_plan::{Change, SavedPlan};
-use crate::supervisor::delivery::deliver;
-use crate::supervisor::stages::{Peer, RunStages};
+use crate::saved_plan::{InstanceChange, SavedPlan};
+use crate::supervisor::dispatch::dispatch_event;
+use crate::supervisor::stages::{Peer, StageTracker};
 use crate::supervisor::wire::{HookRequest, StageRequest};
 
 /// How many resources are checked concurrently: Terraform's default parallelism.
 const PARALLELISM: usize = 10;
 
 /// The command that a plan belongs to.
-pub(super) struct Origin {
+pub(super) struct PlanOrigin {
     pub(super) host: Host,
     pub(super) operation: Operation,
     pub(super) place: RunLocation,
@@ -34,34 +34,39 @@ pub(super) struct Origin {
     pub(super) is_new: bool,
 }
 
-pub(super) struct Replay<'a> {
+pub(super) struct PlanReplay<'a> {
     engine: &'a Engine,
-    operation: &'a RunStages,
+    operation: &'a StageTracker,
     plan: &'a SavedPlan,
     run: Run,
-    origin: Origin,
+    origin: PlanOrigin,
 }
 
 /// One event about a change.
 #[derive(Clone, Copy)]
-struct Step<'a> {
+struct ReplayStep<'a> {
     hook: Hook,
     action: Option<Action>,
     who: Recipients<'a>,
 }
 
 #[derive(Serialize)]
-struct Params<'a> {
+struct HookParams<'a> {
     #[serde(flatten)]
     event: Event,
     #[serde(skip_serializing_if = "Option::is_none")]
     action_reason: Option<&'a str>,
 }
 
-impl<'a> Replay<'a> {
-    pub(super) fn new(engine: &'a Engine, operation: &'a RunStages, origin: Origin, plan: &'a SavedPlan) -> Self {
+impl<'a> PlanReplay<'a> {
+    pub(super) fn new(
+        engine: &'a Engine,
+        operation: &'a StageTracker,
+        origin: PlanOrigin,
+        plan: &'a SavedPlan,
+    ) -> Self {
         let run = Run {
-            id: Arc::clone(engine.run_folder().id()),
+            id: Arc::clone(engine.run_dir().id()),
             seq: 0,
             host: origin.host.kind,
             operation: origin.operation,
@@ -85,17 +90,17 @@ impl<'a> Replay<'a> {
         diagnostics.extend(self.engine.check_filters(self.plan.types.clone()).await);
         let changes = self.plan.changes.iter().zip(held.into_iter().chain(std::iter::repeat_with(Vec::new)));
         let resources = changes.filter(|(change, _)| change.action.is_some());
-        let checks: Vec<_> = resources.map(|(change, held)| self.check(change, held)).collect();
+        let checks: Vec<_> = resources.map(|(change, held)| self.check_change(change, held)).collect();
         let mut checks = stream::iter(checks).buffered(PARALLELISM);
         while let Some(more) = checks.next().await {
             diagnostics.extend(more);
         }
-        for invocation in self.plan.invocations.iter().filter(|it| self.is_apply() && !self.participates(it)) {
+        for invocation in self.plan.invocations.iter().filter(|it| self.is_apply() && !self.provider_sends_events(it)) {
             let (hook, known) = (Hook::PreInvokeAction, self.engine.known_secrets().scoped());
             let names = self.hard_subscribers(hook, invocation);
             if !names.is_empty() && !diagnostics.has_errors() {
                 invocation.register_secrets(&known);
-                let step = Step { hook, action: None, who: Recipients::Named(&names) };
+                let step = ReplayStep { hook, action: None, who: Recipients::Named(&names) };
                 diagnostics
                     .extend(self.call_hook(step, invocation, crate::report::next_request_number(), &known).await);
             }
@@ -120,10 +125,10 @@ impl<'a> Replay<'a> {
         diagnostics
     }
 
-    async fn check(&self, change: &Change, held: Vec<HookRequest>) -> Diagnostics {
+    async fn check_change(&self, change: &InstanceChange, held: Vec<HookRequest>) -> Diagnostics {
         let mut diagnostics = Diagnostics::new();
         // The denial that halted the run has been reported, and refuses the whole plan.
-        if self.engine.run_folder().halted().is_some() {
+        if self.engine.run_dir().halted().is_some() {
             return diagnostics;
         }
         let known = self.engine.known_secrets().scoped();
@@ -131,11 +136,11 @@ impl<'a> Replay<'a> {
         let number = held.last().map_or_else(crate::report::next_request_number, |ask| ask.number);
         let (mut steps, who) = (Vec::new(), Recipients::ForProvider(&change.resource.provider));
         if self.origin.is_new && held.is_empty() {
-            steps.push(Step { hook: Hook::PrePlan, action: None, who });
-            steps.push(Step { hook: Hook::PostPlan, action: change.action, who });
+            steps.push(ReplayStep { hook: Hook::PrePlan, action: None, who });
+            steps.push(ReplayStep { hook: Hook::PostPlan, action: change.action, who });
         }
         let advance = self.early_apply_events(change);
-        steps.extend(advance.iter().map(|(action, names)| Step {
+        steps.extend(advance.iter().map(|(action, names)| ReplayStep {
             hook: Hook::PreApply,
             action: Some(*action),
             who: Recipients::Named(names),
@@ -143,7 +148,7 @@ impl<'a> Replay<'a> {
         for mut ask in held {
             if !diagnostics.has_errors() {
                 let secrets = self.engine.known_secrets().with_scope(std::mem::take(&mut ask.secrets));
-                let outcome = deliver(self.engine, self.operation, ask, &secrets, None, None).await;
+                let outcome = dispatch_event(self.engine, self.operation, ask, &secrets, None, None).await;
                 diagnostics
                     .extend(outcome.map_or_else(|reason| Diagnostic::error(reason, "").into(), |it| it.diagnostics));
             }
@@ -157,13 +162,13 @@ impl<'a> Replay<'a> {
     }
 
     /// The `pre-apply` events that hard integrations need now, because the provider would send them too late or never.
-    fn early_apply_events(&self, change: &Change) -> Vec<(Action, BTreeSet<Arc<str>>)> {
+    fn early_apply_events(&self, change: &InstanceChange) -> Vec<(Action, BTreeSet<Arc<str>>)> {
         let actions = match change.action.filter(|_| self.is_apply()) {
             None | Some(Action::NoOp) => Vec::new(),
             Some(Action::Replace) => vec![Action::Delete, Action::Create],
             Some(action) => vec![action],
         };
-        let participates = self.participates(change);
+        let participates = self.provider_sends_events(change);
         // Under Pulumi, a replacement that overwrites its object deletes nothing.
         let may_overwrite = self.origin.host.kind == HostKind::Pulumi && change.action == Some(Action::Replace);
         let recipients = |action: Action| {
@@ -179,18 +184,24 @@ impl<'a> Replay<'a> {
         self.origin.operation != Operation::Plan
     }
 
-    fn participates(&self, change: &Change) -> bool {
+    fn provider_sends_events(&self, change: &InstanceChange) -> bool {
         self.origin.participants.iter().any(|address| names_provider(address, &change.resource.provider))
     }
 
-    fn hard_subscribers(&self, hook: Hook, change: &Change) -> BTreeSet<Arc<str>> {
+    fn hard_subscribers(&self, hook: Hook, change: &InstanceChange) -> BTreeSet<Arc<str>> {
         let hard = self.engine.configuration().integrations.iter().filter(|one| one.fail_mode == FailMode::Hard);
         let names = hard.filter(|one| one.is_for(&change.resource.provider)).map(|one| Arc::clone(&one.name));
         names.filter(|name| self.engine.subscribes(name, hook)).collect()
     }
 
-    async fn call_hook(&self, step: Step<'_>, change: &Change, number: u64, known: &KnownSecrets) -> Diagnostics {
-        let Step { hook, action, who } = step;
+    async fn call_hook(
+        &self,
+        step: ReplayStep<'_>,
+        change: &InstanceChange,
+        number: u64,
+        known: &KnownSecrets,
+    ) -> Diagnostics {
+        let ReplayStep { hook, action, who } = step;
         let Resource { provider, type_name, .. } = &change.resource;
         let mut run =
             Run { provider: Some(Provider { address: Arc::clone(provider), alias_hint: None }), ..self.run.clone() };
@@ -207,12 +218,12 @@ impl<'a> Replay<'a> {
             type_name: Some(type_name),
             id: id.as_deref(),
             action,
-            label: &Label::address(&change.address()),
+            label: &Label::from_address(&change.address()),
             repeated: false,
             log: None,
             secrets: Some(known),
         };
-        let params = |view: &View<'_>| Params {
+        let params = |view: &View<'_>| HookParams {
             event: Event::Instance {
                 run: run.clone(),
                 resource: Resource { id: id.clone().filter(|_| view.shows_id()), ..change.resource.clone() },
@@ -225,8 +236,8 @@ impl<'a> Replay<'a> {
 }
 
 fn build_event(
-    Step { hook, action, .. }: Step<'_>,
-    change: &Change,
+    ReplayStep { hook, action, .. }: ReplayStep<'_>,
+    change: &InstanceChange,
     view: &View<'_>,
     known: &KnownSecrets,
 ) -> InstanceEvent {

@@ -3,18 +3,18 @@
 //! The trace follows variables, local values, module outputs, loops and the functions that select or rearrange values.
 //! It over-approximates: callers compare its results with the stored value.
 
-mod names;
-mod trace;
+mod scope;
+mod visitor;
 
 use std::collections::{BTreeSet, HashSet};
 
 use hcl_edit::expr::Expression;
 use serde_json::{Value as Json, json};
 
-use self::names::Scope;
-use self::trace::Trace;
+use self::scope::Scope;
+use self::visitor::OriginVisitor;
 use super::configuration::Configuration;
-use crate::address::{Address, Module};
+use crate::address::{Address, ModulePath};
 
 /// Selects parts of a value.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -38,7 +38,7 @@ pub(crate) struct Reference {
 
 /// The possible origins of a value.
 #[derive(Debug, Default)]
-pub(crate) struct Origins {
+pub(crate) struct ValueOrigins {
     /// The value may be one of these scalars or empty collections.
     pub constants: Vec<Json>,
     /// The value may be one of these attributes.
@@ -62,26 +62,26 @@ pub(crate) struct Origins {
     /// The parts that pass through a function which may change their text.
     pub transformed: Vec<Reference>,
     /// The origins of the argument, if the value may be the result of `base64encode`.
-    pub encoded: Option<Box<Origins>>,
+    pub encoded: Option<Box<ValueOrigins>>,
     /// The value depends on a data source or an ephemeral resource.
     pub reads_data: bool,
     /// The value, or a condition that selects it, depends on any kind of resource.
     pub reads_state: bool,
 }
 
-impl Origins {
-    fn is_closed(&self) -> bool {
+impl ValueOrigins {
+    fn is_constant_only(&self) -> bool {
         !self.is_open && self.references.is_empty() && !self.constants.is_empty()
     }
 
     /// The value, if only one is possible with the defaults of [`Self::variables`].
     pub(crate) fn single_value(&self) -> Option<&Json> {
-        self.constants.first().filter(|first| self.is_closed() && self.constants.iter().all(|it| it == *first))
+        self.constants.first().filter(|first| self.is_constant_only() && self.constants.iter().all(|it| it == *first))
     }
 
     /// Whether the value can only be null or an empty collection.
     pub(crate) fn is_empty(&self) -> bool {
-        self.is_closed() && self.constants.iter().all(|it| it.is_null() || *it == json!([]))
+        self.is_constant_only() && self.constants.iter().all(|it| it.is_null() || *it == json!([]))
     }
 }
 
@@ -95,18 +95,23 @@ pub(crate) struct Tracer<'c> {
 
 impl<'c> Tracer<'c> {
     /// The origins of a part of a resource's configuration. `path` starts with the name of an argument.
-    pub(crate) fn resource(self, address: &Address, path: &[Selector]) -> Origins {
+    pub(crate) fn trace_resource(self, address: &Address, path: &[Selector]) -> ValueOrigins {
         let block =
             self.configuration.block(&address.module, &format!("{}.{}", address.type_name, address.resource.name));
-        let mut trace = Trace::new(self);
+        let mut trace = OriginVisitor::new(self);
         let instance = block.map(|block| (block, address.resource.key.clone()));
         trace.visit_block(&Scope { instance, ..Scope::for_module(address.module.clone()) }, block, path);
         trace.found
     }
 
     /// The origins of an expression in a module.
-    pub(crate) fn expression(self, module: &Module, expression: &'c Expression, path: &[Selector]) -> Origins {
-        let mut trace = Trace::new(self);
+    pub(crate) fn trace_expression(
+        self,
+        module: &ModulePath,
+        expression: &'c Expression,
+        path: &[Selector],
+    ) -> ValueOrigins {
+        let mut trace = OriginVisitor::new(self);
         trace.visit(&Scope::for_module(module.clone()), expression, path);
         trace.found
     }
@@ -114,11 +119,11 @@ impl<'c> Tracer<'c> {
 
 #[cfg(test)]
 mod tests {
-    use super::trace::join_path;
+    use super::visitor::join_path;
     use super::*;
     use crate::Flavor;
 
-    const ROOT: &str = r#"
+    const ROOT_MODULE: &str = r#"
         variable given { default = null }
         locals { ids = { for key, it in t.keyed : key => it.id } }
         resource t single {}
@@ -132,7 +137,7 @@ mod tests {
         }
     "#;
 
-    const CHILD: &str = r#"
+    const CHILD_MODULE: &str = r#"
         variable input {}
         variable unset { default = null }
         variable rules { type = list(object({ port = optional(number), mode = optional(string, "a") })) }
@@ -141,15 +146,18 @@ mod tests {
         output rules { value = var.rules }
     "#;
 
-    fn trace(body: &str, path: &[Selector]) -> Origins {
+    fn trace(body: &str, path: &[Selector]) -> ValueOrigins {
         let folder = tempfile::tempdir().unwrap();
         std::fs::create_dir(folder.path().join("child")).unwrap();
-        std::fs::write(folder.path().join("child/main.tf"), CHILD).unwrap();
-        let root = format!("{ROOT}resource t traced {{\nfor_each = local.ids\n{body}\n}}");
+        std::fs::write(folder.path().join("child/main.tf"), CHILD_MODULE).unwrap();
+        let root = format!("{ROOT_MODULE}resource t traced {{\nfor_each = local.ids\n{body}\n}}");
         std::fs::write(folder.path().join("main.tf"), root).unwrap();
         let configuration = Configuration::read(folder.path(), Flavor::Terraform).unwrap();
         let tracer = Tracer { configuration: &configuration, assigned: &HashSet::new() };
-        tracer.resource(&Address::parse(r#"t.traced["k"]"#).unwrap(), &join_path([Selector::Name("a".into())], path))
+        tracer.trace_resource(
+            &Address::parse(r#"t.traced["k"]"#).unwrap(),
+            &join_path([Selector::Name("a".into())], path),
+        )
     }
 
     fn format_references(references: &[Reference]) -> Vec<String> {
@@ -199,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn cyclic_definitions_are_open() {
+    fn cyclic_definitions_have_unknown_origin() {
         assert!(trace("a = local.a\n}\nlocals {\na = try(local.a, local.a)", &[]).is_open);
     }
 }

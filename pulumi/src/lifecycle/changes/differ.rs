@@ -4,23 +4,23 @@ use std::collections::BTreeSet;
 
 use denobridge_sdk_gen::{Field, PropertyPath, PropertyStep, Shape};
 
-use super::matching::{self, entry, is_zero, items, object_names};
-use crate::lifecycle::detailed_diff::Change;
+use super::matching::{self, array_items, is_zero, object_entry, object_names};
+use crate::lifecycle::detailed_diff::ChangeKind;
 use crate::property_value::PropertyValue;
 use crate::translate::outputs::element_shape;
 
 /// One entry of a detailed diff.
-pub(super) struct Difference {
+pub(super) struct DiffEntry {
     pub(super) path: PropertyPath,
-    pub(super) change: Change,
-    pub(super) cause: Cause,
+    pub(super) change: ChangeKind,
+    pub(super) cause: DiffCause,
     /// The engine must take the old value from the old inputs instead of the outputs.
     pub(super) input_diff: bool,
 }
 
 /// Why a value differs, from most to least interesting.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Cause {
+pub(super) enum DiffCause {
     /// The program changed the value, or the update reverts drift.
     Program,
     /// The provider planned another known value for a computed attribute.
@@ -50,14 +50,14 @@ impl<'v> ValueVersions<'v> {
         Self { before, after, stored, old_input, input }
     }
 
-    fn at(self, index: usize) -> Self {
-        self.map(|side| items(side).get(index))
+    fn at_index(self, index: usize) -> Self {
+        self.map(|side| array_items(side).get(index))
     }
 }
 
 /// Properties of the position that a walk has reached.
 #[derive(Clone, Copy, Default)]
-struct Context {
+struct DiffContext {
     /// Inside a computed attribute that the program does not set.
     computed: bool,
     /// Inside a value that remains but is not among the inputs. The engine would display all of it as removed.
@@ -69,16 +69,16 @@ struct Context {
 pub(super) struct Differ<'w> {
     path: PropertyPath,
     ignored: &'w [PropertyPath],
-    context: Context,
-    found: Vec<Difference>,
+    context: DiffContext,
+    found: Vec<DiffEntry>,
 }
 
 impl<'w> Differ<'w> {
     pub(super) fn new(path: PropertyPath, ignored: &'w [PropertyPath]) -> Self {
-        Self { path, ignored, context: Context::default(), found: Vec::new() }
+        Self { path, ignored, context: DiffContext::default(), found: Vec::new() }
     }
 
-    pub(super) fn into_differences(self) -> Vec<Difference> {
+    pub(super) fn into_entries(self) -> Vec<DiffEntry> {
         self.found
     }
 
@@ -91,7 +91,7 @@ impl<'w> Differ<'w> {
         let recomputed = unset && matches!(sides.after, Some(PropertyValue::Unknown));
         let stays_blank = is_blank(sides.before) && is_blank(sides.after) && sides.input == sides.old_input;
         if sides.before != sides.after && (recomputed || stays_blank) {
-            self.push(Change::Update, Cause::SideEffect, true);
+            self.push(ChangeKind::Update, DiffCause::SideEffect, true);
         } else {
             self.diff_value(sides, &field.shape);
         }
@@ -102,17 +102,17 @@ impl<'w> Differ<'w> {
         let (before, after) = match (sides.before, sides.after) {
             (before, after) if before == after => return,
             (Some(before), Some(after)) => (before, after),
-            (before, after) => return self.push_leaf(Change::between(before.is_some(), after.is_some()), sides),
+            (before, after) => return self.push_leaf(ChangeKind::between(before.is_some(), after.is_some()), sides),
         };
         match (before, after, sides.input) {
-            (.., Some(Unknown)) => self.push_leaf(Change::Update, sides),
-            (_, Array(_) | Object(_), None) if is_zero(after, shape) => self.push_leaf(Change::Delete, sides),
+            (.., Some(Unknown)) => self.push_leaf(ChangeKind::Update, sides),
+            (_, Array(_) | Object(_), None) if is_zero(after, shape) => self.push_leaf(ChangeKind::Delete, sides),
             (Object(before), Object(after), _) => {
                 self.context.outside_inputs |= sides.input.is_none();
                 for key in before.keys().chain(after.keys()).collect::<BTreeSet<_>>() {
-                    let inside = sides.map(|side| entry(side, key));
+                    let inside = sides.map(|side| object_entry(side, key));
                     let field = object_names(shape).and_then(|names| names.by_pulumi(key));
-                    self.enter(PropertyStep::Name(key.as_str().into()), |walk| match field {
+                    self.with_step(PropertyStep::Name(key.as_str().into()), |walk| match field {
                         Some(field) => walk.diff_field(field, inside),
                         None => walk.diff_value(inside, element_shape(shape, 0)),
                     });
@@ -127,7 +127,7 @@ impl<'w> Differ<'w> {
                 }
                 self.diff_null_entries(sides, before.len() != after.len());
             }
-            _ => self.push_leaf(Change::Update, sides),
+            _ => self.push_leaf(ChangeKind::Update, sides),
         }
     }
 
@@ -139,40 +139,41 @@ impl<'w> Differ<'w> {
             .flat_map(PropertyValue::children)
             .any(PropertyValue::is_null);
         if resized && has_null && !self.found.last().is_some_and(|last| self.path.contains(&last.path)) {
-            self.push_leaf(Change::Update, sides);
+            self.push_leaf(ChangeKind::Update, sides);
         }
     }
 
     fn diff_list(&mut self, sides: ValueVersions<'_>, shape: &Shape) {
-        let (removed, added) = matching::list_edits(items(sides.before), items(sides.after), items(sides.input), shape);
+        let (removed, added) =
+            matching::list_edits(array_items(sides.before), array_items(sides.after), array_items(sides.input), shape);
         for &index in removed.union(&added) {
-            let mut inside = sides.at(index);
+            let mut inside = sides.at_index(index);
             inside.before = inside.before.filter(|_| removed.contains(&index));
             inside.after = inside.after.filter(|_| added.contains(&index));
-            self.enter(PropertyStep::Index(index), |walk| walk.diff_value(inside, element_shape(shape, index)));
+            self.with_step(PropertyStep::Index(index), |walk| walk.diff_value(inside, element_shape(shape, index)));
         }
         if removed.is_empty() && added.is_empty() {
-            self.push(Change::Update, Cause::SideEffect, true);
+            self.push(ChangeKind::Update, DiffCause::SideEffect, true);
         }
     }
 
     /// A removed element is listed at its index in the stored outputs, and an added one at its index in the inputs.
     fn diff_set(&mut self, sides: ValueVersions<'_>, element: &Shape) {
         let Some((removed, added)) = matching::set_edits(sides, element) else {
-            return self.push_leaf(Change::Update, sides);
+            return self.push_leaf(ChangeKind::Update, sides);
         };
         if removed.is_empty() && added.is_empty() {
-            self.push(Change::Update, Cause::SideEffect, true);
+            self.push(ChangeKind::Update, DiffCause::SideEffect, true);
         }
         self.context.in_set = true;
         for index in removed.keys().chain(added.keys()).copied().collect::<BTreeSet<_>>() {
             let (before, after) = (removed.get(&index).copied(), added.get(&index).copied());
-            let inside = ValueVersions { before, after, old_input: None, ..sides.at(index) };
-            self.enter(PropertyStep::Index(index), |walk| walk.diff_value(inside, element));
+            let inside = ValueVersions { before, after, old_input: None, ..sides.at_index(index) };
+            self.with_step(PropertyStep::Index(index), |walk| walk.diff_value(inside, element));
         }
     }
 
-    fn enter(&mut self, step: PropertyStep, compare: impl FnOnce(&mut Self)) {
+    fn with_step(&mut self, step: PropertyStep, compare: impl FnOnce(&mut Self)) {
         let context = self.context;
         self.path.push(step);
         if context.in_set || !self.ignored.iter().any(|ignored| ignored.contains(&self.path)) {
@@ -182,19 +183,19 @@ impl<'w> Differ<'w> {
         self.context = context;
     }
 
-    fn push_leaf(&mut self, change: Change, sides: ValueVersions<'_>) {
+    fn push_leaf(&mut self, change: ChangeKind, sides: ValueVersions<'_>) {
         let unset = sides.input.is_none() && sides.old_input.is_none();
         let cause = match sides.after {
-            Some(PropertyValue::Unknown) if unset => Cause::SideEffect,
-            _ if self.context.computed => Cause::Provider,
-            _ => Cause::Program,
+            Some(PropertyValue::Unknown) if unset => DiffCause::SideEffect,
+            _ if self.context.computed => DiffCause::Provider,
+            _ => DiffCause::Program,
         };
         // Without an input to show, the engine would display an update as a removal.
-        let hide_old = change == Change::Update && unset && cause != Cause::Program;
+        let hide_old = change == ChangeKind::Update && unset && cause != DiffCause::Program;
         self.push(change, cause, self.context.outside_inputs || hide_old);
     }
 
-    fn push(&mut self, change: Change, cause: Cause, input_diff: bool) {
-        self.found.push(Difference { path: self.path.clone(), change, cause, input_diff });
+    fn push(&mut self, change: ChangeKind, cause: DiffCause, input_diff: bool) {
+        self.found.push(DiffEntry { path: self.path.clone(), change, cause, input_diff });
     }
 }

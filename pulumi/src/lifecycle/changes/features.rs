@@ -3,14 +3,14 @@
 use denobridge_core::matching::{Features, Position};
 use denobridge_sdk_gen::Shape;
 
-use super::matching::{entry, is_zero, items, object_names, scalar};
+use super::matching::{array_items, is_zero, object_entry, object_names, scalar_to_string};
 use super::pairing::Pairing;
 use crate::property_value::PropertyValue;
 use crate::translate::outputs::element_shape;
 
 /// A value without its children.
 #[derive(Hash)]
-enum Summary {
+enum ValueSummary {
     /// Absent, or any spelling of a zero value.
     Blank,
     Scalar(String),
@@ -18,17 +18,17 @@ enum Summary {
     Other,
 }
 
-fn summary(value: Option<&PropertyValue>, shape: &Shape) -> Summary {
+fn summarize(value: Option<&PropertyValue>, shape: &Shape) -> ValueSummary {
     match value.map(PropertyValue::plain) {
-        None | Some(PropertyValue::Null) => Summary::Blank,
-        Some(PropertyValue::Array(items)) if items.is_empty() => Summary::Blank,
-        Some(PropertyValue::Array(items)) => Summary::Array(items.len()),
+        None | Some(PropertyValue::Null) => ValueSummary::Blank,
+        Some(PropertyValue::Array(items)) if items.is_empty() => ValueSummary::Blank,
+        Some(PropertyValue::Array(items)) => ValueSummary::Array(items.len()),
         // A map can match an empty one, because a state may omit its blank entries.
-        Some(PropertyValue::Object(_)) if object_names(shape).is_none() => Summary::Blank,
-        Some(value) => match scalar(value) {
-            Some(text) if matches!(text.as_str(), "" | "0" | "-0" | "false") => Summary::Blank,
-            Some(text) => Summary::Scalar(text),
-            None => Summary::Other,
+        Some(PropertyValue::Object(_)) if object_names(shape).is_none() => ValueSummary::Blank,
+        Some(value) => match scalar_to_string(value) {
+            Some(text) if matches!(text.as_str(), "" | "0" | "-0" | "false") => ValueSummary::Blank,
+            Some(text) => ValueSummary::Scalar(text),
+            None => ValueSummary::Other,
         },
     }
 }
@@ -38,22 +38,28 @@ pub(in crate::lifecycle) fn element_position(array: Position, shape: &Shape, ind
     if matches!(shape, Shape::Set(_)) { array.any_element() } else { array.child(index) }
 }
 
-/// The two sides of [`satisfies`](super::satisfies).
+/// The two sides of [`state_matches_input`](super::state_matches_input).
 #[derive(Clone, Copy, PartialEq)]
-pub(super) enum Side {
+pub(super) enum MatchSide {
     State,
     Input,
 }
 
 /// A state has all features of an input that it satisfies.
-pub(super) fn input_match_features(side: Side, value: &PropertyValue, shape: &Shape) -> Features {
+pub(super) fn input_match_features(side: MatchSide, value: &PropertyValue, shape: &Shape) -> Features {
     Features::of(|features| add_input_features(side, Some(value), shape, Position::ROOT, features))
 }
 
-fn add_input_features(side: Side, value: Option<&PropertyValue>, shape: &Shape, at: Position, features: &mut Features) {
+fn add_input_features(
+    side: MatchSide,
+    value: Option<&PropertyValue>,
+    shape: &Shape,
+    at: Position,
+    features: &mut Features,
+) {
     use PropertyValue::{Array, Asset, Null, Object};
     match (value.map(PropertyValue::plain), object_names(shape)) {
-        (None | Some(Null | Asset(_)), _) if side == Side::Input => return,
+        (None | Some(Null | Asset(_)), _) if side == MatchSide::Input => return,
         (Some(Object(entries)), Some(names)) => {
             for field in names.fields().filter(|field| !field.write_only) {
                 add_input_features(side, entries.get(&*field.pulumi), &field.shape, at.child(&field.pulumi), features);
@@ -61,7 +67,8 @@ fn add_input_features(side: Side, value: Option<&PropertyValue>, shape: &Shape, 
         }
         (Some(Object(entries)), None) => {
             let element = element_shape(shape, 0);
-            for (key, value) in entries.iter().filter(|(_, value)| side == Side::State || !is_zero(value, element)) {
+            for (key, value) in entries.iter().filter(|(_, value)| side == MatchSide::State || !is_zero(value, element))
+            {
                 add_input_features(side, Some(value), element, at.child(key), features);
             }
         }
@@ -73,7 +80,7 @@ fn add_input_features(side: Side, value: Option<&PropertyValue>, shape: &Shape, 
         }
         _ => {}
     }
-    features.add(at, summary(value, shape));
+    features.add(at, summarize(value, shape));
 }
 
 /// A prior value has all features of a planned value that leaves it unchanged. Only the planned value has an `input`.
@@ -93,12 +100,12 @@ fn add_stable_features(
         (Object(_), Some(_)) if matches!(input, Some(Unknown)) => features.match_nothing(),
         (Object(entries), Some(names)) => {
             for field in names.fields().filter(|field| field.is_input()) {
-                let input = entry(input, &field.pulumi).filter(|input| !input.is_null());
+                let input = object_entry(input, &field.pulumi).filter(|input| !input.is_null());
                 match entries.get(&*field.pulumi) {
                     Some(Unknown) if input.is_some() => features.match_nothing(),
                     Some(Unknown) => {}
                     Some(value) => add_stable_features(value, input, &field.shape, at.child(&field.pulumi), features),
-                    None => features.add(at.child(&field.pulumi), Summary::Blank),
+                    None => features.add(at.child(&field.pulumi), ValueSummary::Blank),
                 }
             }
         }
@@ -107,15 +114,15 @@ fn add_stable_features(
             let sources: Vec<_> = match shape {
                 // Inputs only matter where the plan is unknown.
                 Shape::Set(_) if !value.contains_unknown() => vec![None; elements.len()],
-                Shape::Set(_) => Pairing::with_sources(elements, items(input), element).partners,
+                Shape::Set(_) => Pairing::with_similar_inputs(elements, array_items(input), element).partners,
                 _ => (0..elements.len()).map(Some).collect(),
             };
             for (index, (item, source)) in elements.iter().zip(sources).enumerate() {
-                let input = source.and_then(|source| items(input).get(source));
+                let input = source.and_then(|source| array_items(input).get(source));
                 add_stable_features(item, input, element, element_position(at, shape, index), features);
             }
         }
-        _ => return add_input_features(Side::State, Some(value), shape, at, features),
+        _ => return add_input_features(MatchSide::State, Some(value), shape, at, features),
     }
-    features.add(at, summary(Some(value), shape));
+    features.add(at, summarize(Some(value), shape));
 }

@@ -15,14 +15,14 @@ use crate::translate::outputs::element_shape;
 /// Elements by the index at which a preview displays them.
 type IndexedElements<'v> = BTreeMap<usize, &'v PropertyValue>;
 
-pub(super) fn items(value: Option<&PropertyValue>) -> &[PropertyValue] {
+pub(super) fn array_items(value: Option<&PropertyValue>) -> &[PropertyValue] {
     match value.map(PropertyValue::plain) {
         Some(PropertyValue::Array(items)) => items,
         _ => &[],
     }
 }
 
-pub(super) fn entry<'v>(value: Option<&'v PropertyValue>, key: &str) -> Option<&'v PropertyValue> {
+pub(super) fn object_entry<'v>(value: Option<&'v PropertyValue>, key: &str) -> Option<&'v PropertyValue> {
     match value.map(PropertyValue::plain) {
         Some(PropertyValue::Object(entries)) => entries.get(key),
         _ => None,
@@ -53,7 +53,7 @@ pub(in crate::lifecycle) fn is_zero(value: &PropertyValue, shape: &Shape) -> boo
 }
 
 /// Whether a state contains everything that an input sets.
-pub(in crate::lifecycle) fn satisfies(
+pub(in crate::lifecycle) fn state_matches_input(
     state: Option<&PropertyValue>,
     input: Option<&PropertyValue>,
     shape: &Shape,
@@ -68,17 +68,21 @@ pub(in crate::lifecycle) fn satisfies(
             Some(names) => names
                 .fields()
                 .filter(|field| !field.write_only)
-                .all(|field| satisfies(state.get(&*field.pulumi), input.get(&*field.pulumi), &field.shape)),
+                .all(|field| state_matches_input(state.get(&*field.pulumi), input.get(&*field.pulumi), &field.shape)),
             None => {
                 state.keys().all(|key| input.contains_key(key))
-                    && input.iter().all(|(key, value)| satisfies(state.get(key), Some(value), element_shape(shape, 0)))
+                    && input
+                        .iter()
+                        .all(|(key, value)| state_matches_input(state.get(key), Some(value), element_shape(shape, 0)))
             }
         },
         (Some(Array(state)), Some(Array(input))) if state.len() == input.len() => match shape {
             Shape::Set(element) => Pairing::with_inputs(state, input, element).free.is_empty(),
-            _ => (0..input.len()).all(|at| satisfies(state.get(at), input.get(at), element_shape(shape, at))),
+            _ => (0..input.len()).all(|at| state_matches_input(state.get(at), input.get(at), element_shape(shape, at))),
         },
-        (Some(state), Some(input)) => state == input || scalar(state).is_some_and(|state| Some(state) == scalar(input)),
+        (Some(state), Some(input)) => {
+            state == input || scalar_to_string(state).is_some_and(|state| Some(state) == scalar_to_string(input))
+        }
     }
 }
 
@@ -96,7 +100,7 @@ pub(super) fn list_edits(
     let positional: BTreeSet<_> =
         (0..before.len().max(after.len())).filter(|at| before.get(*at) != after.get(*at)).collect();
     let keys = |list: &[PropertyValue]| -> Vec<_> {
-        list.iter().enumerate().map(|(index, item)| key(item, element_shape(shape, index))).collect()
+        list.iter().enumerate().map(|(index, item)| element_key(item, element_shape(shape, index))).collect()
     };
     let (mut removed, mut added): (BTreeSet<_>, BTreeSet<_>) =
         ((0..before.len()).collect(), (0..after.len()).collect());
@@ -119,8 +123,8 @@ pub(super) fn set_edits<'v>(
     sides: ValueVersions<'v>,
     element: &Shape,
 ) -> Option<(IndexedElements<'v>, IndexedElements<'v>)> {
-    let [before, after, stored, inputs] = [sides.before, sides.after, sides.stored, sides.input].map(items);
-    let sources = Pairing::with_sources(after, inputs, element);
+    let [before, after, stored, inputs] = [sides.before, sides.after, sides.stored, sides.input].map(array_items);
+    let sources = Pairing::with_similar_inputs(after, inputs, element);
     let planned_inputs: Vec<_> = sources.partners.iter().map(|source| source.map(|index| &inputs[index])).collect();
     let survivors = Pairing::with_prior(after, &planned_inputs, before, element);
     let outputs = Pairing::with_inputs(before, stored, element);
@@ -149,7 +153,7 @@ pub(super) fn is_unchanged(
     match (before, after, object_names(shape)) {
         (Object(before), Object(after), Some(names)) => {
             names.fields().filter(|field| field.is_input()).all(|field| {
-                let input = entry(input, &field.pulumi).filter(|input| !input.is_null());
+                let input = object_entry(input, &field.pulumi).filter(|input| !input.is_null());
                 match (before.get(&*field.pulumi), after.get(&*field.pulumi)) {
                     (_, Some(Unknown)) => input.is_none(),
                     (Some(before), Some(after)) => is_unchanged(before, after, input, &field.shape),
@@ -165,14 +169,14 @@ pub(super) fn is_unchanged(
                 return set_edits(sides, element)
                     .is_some_and(|(removed, added)| removed.is_empty() && added.is_empty());
             }
-            (0..new.len()).all(|index| is_unchanged(&old[index], &new[index], items(input).get(index), element))
+            (0..new.len()).all(|index| is_unchanged(&old[index], &new[index], array_items(input).get(index), element))
         }
         _ => before == after,
     }
 }
 
 /// A string that is equal for elements that differ only in computed attributes, blank attributes or the order of sets.
-pub(super) fn key(value: &PropertyValue, shape: &Shape) -> String {
+pub(super) fn element_key(value: &PropertyValue, shape: &Shape) -> String {
     let mut parts: Vec<String> = match value.plain() {
         PropertyValue::Object(entries) => {
             let parts = entries.iter().filter_map(|(name, value)| {
@@ -181,19 +185,19 @@ pub(super) fn key(value: &PropertyValue, shape: &Shape) -> String {
                     Some(field) => &field.shape,
                     None => element_shape(shape, 0),
                 };
-                Some(format!("{name}={}", key(value, shape)))
+                Some(format!("{name}={}", element_key(value, shape)))
             });
             parts.collect()
         }
-        PropertyValue::Array(items) => items.iter().map(|item| key(item, element_shape(shape, 0))).collect(),
-        leaf => return scalar(leaf).unwrap_or_default(),
+        PropertyValue::Array(items) => items.iter().map(|item| element_key(item, element_shape(shape, 0))).collect(),
+        leaf => return scalar_to_string(leaf).unwrap_or_default(),
     };
     parts.sort();
     format!("({})", parts.join(","))
 }
 
 /// A primitive as a string. Programs may pass numbers and booleans as strings.
-pub(super) fn scalar(value: &PropertyValue) -> Option<String> {
+pub(super) fn scalar_to_string(value: &PropertyValue) -> Option<String> {
     match value {
         PropertyValue::String(string) => Some(string.clone()),
         PropertyValue::Number(number) => Some(number.to_string()),

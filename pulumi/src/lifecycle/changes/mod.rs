@@ -18,25 +18,25 @@ use denobridge_core::matching::PathSet;
 use denobridge_core::planning::{Action, same_value};
 use denobridge_sdk_gen::{Field, PropertyPath, PropertyStep, Source};
 
-use self::differ::{Cause, Differ, Difference, ValueVersions};
+use self::differ::{DiffCause, DiffEntry, Differ, ValueVersions};
 pub(super) use self::features::element_position;
-pub(super) use self::matching::{is_zero, object_names, satisfies};
+pub(super) use self::matching::{is_zero, object_names, state_matches_input};
 use super::EngineRequest;
-use super::detailed_diff::{Change, DetailedDiff};
-use super::diff::Edit;
-use super::plan::Plan;
+use super::detailed_diff::{ChangeKind, DetailedDiff};
+use super::diff::ResourceEdit;
+use super::plan::ResourcePlan;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::translate::outputs;
 
 impl EngineRequest {
-    pub(super) fn changes(&self, plan: &Plan, edit: &Edit<'_>) -> DetailedDiff {
-        let mut found: Vec<_> = self.fields().fields().flat_map(|field| differences(field, plan, edit)).collect();
+    pub(super) fn detailed_diff(&self, plan: &ResourcePlan, edit: &ResourceEdit<'_>) -> DetailedDiff {
+        let mut found: Vec<_> = self.fields().fields().flat_map(|field| diff_property(field, plan, edit)).collect();
         let is_ignored = |path: &PropertyPath| edit.ignored.iter().any(|ignored| ignored.contains(path));
         let causes = plan.requires_replace.iter().map(|path| self.fields().to_pulumi(path));
         let causes: Vec<_> = causes.filter(|path| !is_ignored(path)).collect();
 
         // Side effects are only listed when nothing else explains the change.
-        let shown = if self.conventions().shows_planned_defaults() { Cause::Provider } else { Cause::Program };
+        let shown = if self.conventions().shows_planned_defaults() { DiffCause::Provider } else { DiffCause::Program };
         if found.iter().any(|difference| difference.cause <= shown) {
             found.retain(|difference| difference.cause <= shown);
         }
@@ -53,36 +53,36 @@ impl EngineRequest {
         }
         let mut detailed = DetailedDiff::default();
         let replaced: PathSet<'_, _> = replacing.iter().copied().collect();
-        for Difference { path, change, input_diff, .. } in &found {
+        for DiffEntry { path, change, input_diff, .. } in &found {
             detailed.add(path.clone(), *change, replaced.overlaps(path.steps()), *input_diff);
         }
         if replacing.is_empty() {
-            unexplained.into_iter().for_each(|path| detailed.add(path.clone(), Change::Update, true, true));
+            unexplained.into_iter().for_each(|path| detailed.add(path.clone(), ChangeKind::Update, true, true));
         }
         detailed
     }
 }
 
 /// The differences in one top-level property.
-fn differences(field: &Field, plan: &Plan, edit: &Edit<'_>) -> Vec<Difference> {
+fn diff_property(field: &Field, plan: &ResourcePlan, edit: &ResourceEdit<'_>) -> Vec<DiffEntry> {
     let path: PropertyPath = [PropertyStep::Name(Arc::clone(&field.pulumi))].into_iter().collect();
     if edit.ignored.iter().any(|ignored| ignored.contains(&path)) {
         return Vec::new();
     }
     let property = |map: &PropertyMap| map.get(&*field.pulumi).map(PropertyValue::without_secrets);
     let (stored, old_input, input) = (property(edit.outputs), property(edit.old_inputs), property(edit.inputs));
-    let whole = |change, cause, input_diff| vec![Difference { path: path.clone(), change, cause, input_diff }];
+    let whole = |change, cause, input_diff| vec![DiffEntry { path: path.clone(), change, cause, input_diff }];
     if field.write_only {
         // A write-only value only reaches the provider along with another change.
         let changed = plan.action != Action::NoOp && old_input != input;
-        let change = Change::between(old_input.is_some(), input.is_some());
-        return if changed { whole(change, Cause::Program, true) } else { Vec::new() };
+        let change = ChangeKind::between(old_input.is_some(), input.is_some());
+        return if changed { whole(change, DiffCause::Program, true) } else { Vec::new() };
     }
     let [before, after] = [&plan.prior.value, &plan.planned]
         .map(|state| outputs::field_property(field, state).map(|value| value.without_secrets()));
     // The plan keeps a computed value that the program no longer sets, but a new object does not inherit it.
     if plan.action == Action::Replace && before == after && field.computed && old_input.is_some() && input.is_none() {
-        return whole(Change::Delete, Cause::Program, true);
+        return whole(ChangeKind::Delete, DiffCause::Program, true);
     }
     let mut walk = Differ::new(path.clone(), edit.ignored);
     let sides = ValueVersions {
@@ -93,18 +93,22 @@ fn differences(field: &Field, plan: &Plan, edit: &Edit<'_>) -> Vec<Difference> {
         input: input.as_ref(),
     };
     walk.diff_field(field, sides);
-    let found = walk.into_differences();
+    let found = walk.into_entries();
 
     // SDKv2 can plan an unknown block as unchanged.
     let is_unknown_block = matches!(field.source, Source::Block(_))
         && plan.config.attribute(&field.terraform).is_some_and(|block| !block.is_wholly_known());
-    if is_unknown_block && !found.iter().any(|difference| difference.cause == Cause::Program) {
-        return whole(Change::between(old_input.is_some(), true), Cause::Program, true);
+    if is_unknown_block && !found.iter().any(|difference| difference.cause == DiffCause::Program) {
+        return whole(ChangeKind::between(old_input.is_some(), true), DiffCause::Program, true);
     }
     // Property values lose types and the digits beyond a double.
     let exact = plan.prior.value.attribute(&field.terraform).zip(plan.planned.attribute(&field.terraform));
     if before == after && before.is_some() && exact.is_some_and(|(before, after)| !same_value(before, after)) {
-        return whole(Change::Update, if old_input == input { Cause::SideEffect } else { Cause::Program }, true);
+        return whole(
+            ChangeKind::Update,
+            if old_input == input { DiffCause::SideEffect } else { DiffCause::Program },
+            true,
+        );
     }
     found
 }

@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use denobridge_core::matching::{Candidates, Features, Lookalikes, Position};
 use denobridge_sdk_gen::Shape;
 
-use super::features::{Side, input_match_features, unchanged_features};
-use super::matching::{is_blank_block, is_unchanged, key, satisfies};
+use super::features::{MatchSide, input_match_features, unchanged_features};
+use super::matching::{element_key, is_blank_block, is_unchanged, state_matches_input};
 use crate::property_value::PropertyValue;
 
 /// A one-to-one assignment of the elements on the left to those on the right.
@@ -26,7 +26,7 @@ impl Pairing {
         before: &[PropertyValue],
         shape: &Shape,
     ) -> Self {
-        let [new_keys, old_keys] = [after, before].map(|side| keys(side, shape));
+        let [new_keys, old_keys] = [after, before].map(|side| element_keys(side, shape));
         let candidates = Candidates::new(
             keyed_features(&new_keys, |new| unchanged_features(&after[new], inputs[new], shape)),
             keyed_features(&old_keys, |old| unchanged_features(&before[old], None, shape)),
@@ -38,10 +38,10 @@ impl Pairing {
 
     /// Pairs the elements of a state with the inputs that they satisfy. Those with equal keys take precedence.
     pub(super) fn with_inputs(state: &[PropertyValue], inputs: &[PropertyValue], shape: &Shape) -> Self {
-        let matches = |index: usize, input: usize| satisfies(state.get(index), inputs.get(input), shape);
-        let pattern = |input: usize| input_match_features(Side::Input, &inputs[input], shape);
-        let subject = |index: usize| input_match_features(Side::State, &state[index], shape);
-        let [state_keys, input_keys] = [state, inputs].map(|side| keys(side, shape));
+        let matches = |index: usize, input: usize| state_matches_input(state.get(index), inputs.get(input), shape);
+        let pattern = |input: usize| input_match_features(MatchSide::Input, &inputs[input], shape);
+        let subject = |index: usize| input_match_features(MatchSide::State, &state[index], shape);
+        let [state_keys, input_keys] = [state, inputs].map(|side| element_keys(side, shape));
         let candidates = Candidates::new(keyed_features(&input_keys, pattern), keyed_features(&state_keys, subject));
         let mut pairing = Self::by_key(&state_keys, &input_keys, candidates.reversed(), matches);
 
@@ -59,7 +59,7 @@ impl Pairing {
     }
 
     /// Like [`Self::with_inputs`], then pairs the inputs that the provider normalised with the most similar elements.
-    pub(super) fn with_sources(state: &[PropertyValue], inputs: &[PropertyValue], shape: &Shape) -> Self {
+    pub(super) fn with_similar_inputs(state: &[PropertyValue], inputs: &[PropertyValue], shape: &Shape) -> Self {
         let mut pairing = Self::with_inputs(state, inputs, shape);
         let mut free = std::mem::take(&mut pairing.free).into_iter().collect::<Vec<_>>();
         let unpaired = pairing.unpaired();
@@ -70,9 +70,12 @@ impl Pairing {
         let is_plausible = |element: &PropertyValue, for_unknown: bool| {
             if for_unknown { element.contains_unknown() } else { !is_blank_block(element, shape) }
         };
-        let pattern = |input: &usize| words(&inputs[*input], [inputs[*input].contains_unknown()]);
+        let pattern = |input: &usize| word_features(&inputs[*input], [inputs[*input].contains_unknown()]);
         let subject = |index: &usize| {
-            words(&state[*index], [false, true].into_iter().filter(|unknown| is_plausible(&state[*index], *unknown)))
+            word_features(
+                &state[*index],
+                [false, true].into_iter().filter(|unknown| is_plausible(&state[*index], *unknown)),
+            )
         };
         let (patterns, subjects): (Vec<_>, Vec<_>) =
             (free.iter().map(pattern).collect(), unpaired.iter().map(subject).collect());
@@ -115,8 +118,8 @@ impl Pairing {
     }
 }
 
-fn keys(elements: &[PropertyValue], shape: &Shape) -> Vec<String> {
-    elements.iter().map(|element| key(element, shape)).collect()
+fn element_keys(elements: &[PropertyValue], shape: &Shape) -> Vec<String> {
+    elements.iter().map(|element| element_key(element, shape)).collect()
 }
 
 /// The features of each element, including its key.
@@ -129,7 +132,7 @@ fn keyed_features(keys: &[String], features: impl Fn(usize) -> Features) -> impl
 }
 
 /// The lowercase words in a value, and whether it can stand for a known input (`false`) or an unknown one (`true`).
-fn words(value: &PropertyValue, unknown: impl IntoIterator<Item = bool>) -> Features {
+fn word_features(value: &PropertyValue, unknown: impl IntoIterator<Item = bool>) -> Features {
     let text = format!("{:?}", value.without_secrets()).to_lowercase();
     Features::of(|features| {
         text.split(|c: char| !c.is_alphanumeric()).for_each(|word| features.add(Position::ROOT, word));

@@ -12,11 +12,11 @@ use proptest::sample::select;
 use proptest::test_runner::RngSeed;
 
 use super::differ::ValueVersions;
-use super::matching::{is_unchanged, key, satisfies, set_edits};
+use super::matching::{element_key, is_unchanged, set_edits, state_matches_input};
 use super::pairing::Pairing;
 use super::subsequence::common_subsequence;
 use crate::property_value::PropertyValue::{self, Array, Bool, Null, Number, Object, Unknown};
-use crate::translate::tests::{attribute, names, nested};
+use crate::translate::tests::{attribute, nested_block, object_names};
 
 thread_local! {
     static COMPARISONS: Cell<usize> = const { Cell::new(0) };
@@ -38,19 +38,19 @@ pub(in crate::lifecycle) fn assert_linear(name: &str, count: usize, work: impl F
 }
 
 /// An object with the attributes `name`, `zone` (computed) and `tags`, and a set `rules` of such objects.
-pub(in crate::lifecycle) fn shape() -> Shape {
+pub(in crate::lifecycle) fn sample_shape() -> Shape {
     let zone = Attribute { computed: true, ..attribute("zone", Type::String) };
     let attributes = vec![attribute("name", Type::String), zone, attribute("tags", Type::map(Type::String))];
-    let blocks = vec![nested("rules", Nesting::Set, attributes.clone())];
-    Shape::Object(names(Block { attributes, blocks, ..Block::default() }))
+    let blocks = vec![nested_block("rules", Nesting::Set, attributes.clone())];
+    Shape::Object(object_names(Block { attributes, blocks, ..Block::default() }))
 }
 
 fn object<const N: usize>(fields: [(&str, PropertyValue); N]) -> PropertyValue {
     Object(fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
 }
 
-/// Sets of [`shape`] with few distinct values, so that many elements match.
-pub(in crate::lifecycle) fn elements() -> impl Strategy<Value = Vec<PropertyValue>> {
+/// Sets of [`sample_shape`] with few distinct values, so that many elements match.
+pub(in crate::lifecycle) fn arb_elements() -> impl Strategy<Value = Vec<PropertyValue>> {
     let leaf = || select(vec![Null, Unknown, Bool(false), Number(0.0), Number(1.0), "".into(), "0".into(), "1".into()]);
     let flat = || btree_map("name|zone", leaf(), 0..2);
     let collection = prop_oneof![
@@ -68,7 +68,8 @@ fn pair_exhaustively(
 ) -> Pairing {
     let mut pairing = Pairing { partners: Vec::new(), free: (0..right.len()).collect() };
     for (index, element) in left.iter().enumerate() {
-        let is_partner = |at: &usize| matches(index, *at) && key(element, shape) == key(&right[*at], shape);
+        let is_partner =
+            |at: &usize| matches(index, *at) && element_key(element, shape) == element_key(&right[*at], shape);
         let found = pairing.free.iter().copied().find(is_partner);
         pairing.partners.push(found.and_then(|at| pairing.free.take(&at)));
     }
@@ -79,9 +80,9 @@ proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
     #[test]
-    fn input_pairing_matches_linear_search(state in elements(), inputs in elements()) {
-        let shape = shape();
-        let matches = |index: usize, input: usize| satisfies(state.get(index), inputs.get(input), &shape);
+    fn input_pairing_matches_linear_search(state in arb_elements(), inputs in arb_elements()) {
+        let shape = sample_shape();
+        let matches = |index: usize, input: usize| state_matches_input(state.get(index), inputs.get(input), &shape);
         let Pairing { mut partners, mut free } = pair_exhaustively([&state, &inputs], &shape, matches);
         for (index, partner) in partners.iter_mut().enumerate().filter(|(_, partner)| partner.is_none()) {
             let matching = free.iter().copied().filter(|input| matches(index, *input));
@@ -91,8 +92,8 @@ proptest! {
     }
 
     #[test]
-    fn plan_pairing_matches_linear_search(before in elements(), after in elements(), inputs in elements()) {
-        let shape = shape();
+    fn plan_pairing_matches_linear_search(before in arb_elements(), after in arb_elements(), inputs in arb_elements()) {
+        let shape = sample_shape();
         let inputs: Vec<_> = (0..after.len()).map(|at| inputs.get(at)).collect();
         let matches = |new: usize, old: usize| is_unchanged(&before[old], &after[new], inputs[new], &shape);
         let expected = pair_exhaustively([&after, &before], &shape, matches);
@@ -102,24 +103,25 @@ proptest! {
 
 #[test]
 fn set_diff_scales_linearly() {
-    fn text(prefix: &str, at: usize) -> PropertyValue {
+    fn indexed_string(prefix: &str, at: usize) -> PropertyValue {
         PropertyValue::String(format!("{prefix}{at}"))
     }
     /// The prior value, the planned value and the input of an element.
-    type Versions = fn(usize) -> [PropertyValue; 3];
-    let cases: [(&str, Versions); 6] = [
-        ("configured", |at| ["a", "b", "b"].map(|prefix| object([("name", text(prefix, at))]))),
-        ("computed", |at| ["a", "b", "b"].map(|prefix| object([("zone", text(prefix, at))]))),
-        ("normalised", |at| ["a", "b", "B"].map(|prefix| object([("name", text(prefix, at))]))),
-        ("unknown", |at| [text("a", at), Unknown, Unknown].map(|zone| object([("zone", zone)]))),
+    type VersionsFn = fn(usize) -> [PropertyValue; 3];
+    let cases: [(&str, VersionsFn); 6] = [
+        ("configured", |at| ["a", "b", "b"].map(|prefix| object([("name", indexed_string(prefix, at))]))),
+        ("computed", |at| ["a", "b", "b"].map(|prefix| object([("zone", indexed_string(prefix, at))]))),
+        ("normalised", |at| ["a", "b", "B"].map(|prefix| object([("name", indexed_string(prefix, at))]))),
+        ("unknown", |at| [indexed_string("a", at), Unknown, Unknown].map(|zone| object([("zone", zone)]))),
         ("defaulted", |at| {
-            ["a".into(), "b".into(), Null].map(|name| object([("name", name), ("zone", text("z", at))]))
+            ["a".into(), "b".into(), Null].map(|name| object([("name", name), ("zone", indexed_string("z", at))]))
         }),
         ("nested", |at| {
-            ["a", "b", "b"].map(|prefix| object([("rules", Array(vec![object([("zone", text(prefix, at))])]))]))
+            ["a", "b", "b"]
+                .map(|prefix| object([("rules", Array(vec![object([("zone", indexed_string(prefix, at))])]))]))
         }),
     ];
-    let shape = shape();
+    let shape = sample_shape();
     for (name, versions) in cases {
         assert_linear(name, 40, |count| {
             let [before, after] = [0, 1].map(|side| Array((0..count).map(|at| versions(at)[side].clone()).collect()));
@@ -152,8 +154,8 @@ impl Hash for CountedValue {
 #[test]
 fn list_diff_scales_linearly() {
     /// The new list for a length, and the number of elements that stay.
-    type Edit = fn(usize) -> (Vec<usize>, usize);
-    let cases: [(&str, Edit); 4] = [
+    type EditFn = fn(usize) -> (Vec<usize>, usize);
+    let cases: [(&str, EditFn); 4] = [
         ("replaced", |count| ((count..2 * count).collect(), 0)),
         ("reversed", |count| ((0..count).rev().collect(), 1)),
         ("rotated", |count| ((count / 4..count).chain(0..count / 4).collect(), count / 4 * 3)),

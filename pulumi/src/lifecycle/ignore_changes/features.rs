@@ -4,13 +4,16 @@
 use denobridge_core::matching::{Features, Position};
 use denobridge_sdk_gen::Shape;
 
-use super::{Entries, Steps, entry_schema, is_empty, paths_under_index, paths_under_key, primitive_text, selects_all};
+use super::{
+    EntrySchema, PathSteps, entry_schema, is_empty, paths_under_index, paths_under_key, primitive_to_string,
+    selects_all,
+};
 use crate::lifecycle::changes::element_position;
 use crate::property_value::PropertyValue;
 use crate::translate::outputs::element_shape;
 
 /// The features of an input outside the ignored `paths`.
-pub(super) fn input_features(value: &PropertyValue, paths: &[Steps<'_>], shape: &Shape) -> Features {
+pub(super) fn input_features(value: &PropertyValue, paths: &[PathSteps<'_>], shape: &Shape) -> Features {
     Features::of(|features| FeatureCollector { is_input: true, features }.add(value, paths, shape, Position::ROOT))
 }
 
@@ -24,7 +27,7 @@ struct FeatureCollector<'f> {
 }
 
 impl FeatureCollector<'_> {
-    fn add(&mut self, value: &PropertyValue, paths: &[Steps<'_>], shape: &Shape, at: Position) {
+    fn add(&mut self, value: &PropertyValue, paths: &[PathSteps<'_>], shape: &Shape, at: Position) {
         match (value.plain(), shape) {
             _ if self.is_input && (selects_all(paths) || value.is_null()) => {}
             (PropertyValue::Object(_), Shape::List(element) | Shape::Set(element)) => {
@@ -33,13 +36,13 @@ impl FeatureCollector<'_> {
             (PropertyValue::Object(entries), _) => {
                 let known = entry_schema(shape);
                 for (name, value) in entries {
-                    let is_optional = matches!(known, Entries::All(_)) && is_empty(value);
+                    let is_optional = matches!(known, EntrySchema::All(_)) && is_empty(value);
                     if let Some(shape) = known.shape(name).filter(|_| !(self.is_input && is_optional)) {
                         self.add(value, &paths_under_key(paths, name), shape, at.child(name.as_str()));
                     }
                 }
                 // A field that the state omits agrees with an empty input.
-                if let (Entries::Fields(names), false) = (known, self.is_input) {
+                if let (EntrySchema::Fields(names), false) = (known, self.is_input) {
                     for field in names.fields().filter(|field| !entries.contains_key(&*field.pulumi)) {
                         self.features.add(at.child(&*field.pulumi), None::<String>);
                     }
@@ -52,7 +55,7 @@ impl FeatureCollector<'_> {
                     self.add(item, &paths_under_index(paths, index), element_shape(shape, index), at);
                 }
             }
-            _ => self.features.add(at, primitive_text(value)),
+            _ => self.features.add(at, primitive_to_string(value)),
         }
     }
 }

@@ -6,12 +6,12 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning::rules;
 use denobridge_core::provider::ReadDataSourceRequest;
 
-use crate::errors::Failure;
+use crate::errors::RequestError;
 use crate::lifecycle::{CAPABILITIES, EngineRequest};
 use crate::property_value::PropertyMap;
 
 impl EngineRequest {
-    pub(super) async fn read_data_source(&self, config: Value) -> Result<PropertyMap, Failure> {
+    pub(super) async fn read_data_source(&self, config: Value) -> Result<PropertyMap, RequestError> {
         let schema = self.schema()?;
         let request = ReadDataSourceRequest {
             type_name: Arc::clone(&self.type_name),

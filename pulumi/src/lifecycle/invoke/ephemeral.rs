@@ -6,14 +6,18 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning::{rules, same_value};
 use denobridge_core::provider::OpenEphemeralResourceRequest;
 
-use crate::errors::Failure;
-use crate::lease::{Lease, Leases};
+use crate::errors::RequestError;
+use crate::lease::{Lease, LeaseManager};
 use crate::lifecycle::{CAPABILITIES, EngineRequest};
 use crate::property_value::{PropertyMap, PropertyValue};
 
 impl EngineRequest {
     /// Opens the resource. All results except the program's own inputs are secret, to keep them out of plaintext state.
-    pub(super) async fn open(&self, config: Value, leases: &Leases) -> Result<PropertyMap, Failure> {
+    pub(super) async fn open_ephemeral(
+        &self,
+        config: Value,
+        leases: &LeaseManager,
+    ) -> Result<PropertyMap, RequestError> {
         let schema = self.schema()?;
         let request = OpenEphemeralResourceRequest {
             type_name: Arc::clone(&self.type_name),
@@ -24,7 +28,7 @@ impl EngineRequest {
         self.check_diagnostics(&answer.diagnostics)?;
         self.ensure_no_violations(&rules::deferral(false, answer.deferred))?;
         // The resource must be closed even if the result is invalid.
-        leases.hold(Lease {
+        leases.insert(Lease {
             package: Arc::clone(&self.package),
             type_name: Arc::clone(&self.type_name),
             name: self.function_name().to_owned(),
@@ -36,7 +40,7 @@ impl EngineRequest {
         let result = self.decode(&answer.result, &schema.implied_type())?;
         self.ensure_no_violations(&rules::ephemeral_result(&schema.block, &config, &result))?;
         if !result.is_wholly_known() {
-            return Err(self.provider_failure(&["the provider returned an unknown value".to_owned()]));
+            return Err(self.provider_error(&["the provider returned an unknown value".to_owned()]));
         }
         let mut properties = self.result_properties(&result, &config);
         for field in self.fields().fields() {

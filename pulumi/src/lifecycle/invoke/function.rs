@@ -9,21 +9,21 @@ use denobridge_sdk_gen::{Field, PropertyPath, PropertyStep, Returns};
 
 use super::InvokeOutcome;
 use crate::assets;
-use crate::errors::Failure;
+use crate::errors::RequestError;
 use crate::lifecycle::EngineRequest;
-use crate::lifecycle::check::failure;
+use crate::lifecycle::check::check_failure;
 use crate::property_value::PropertyMap;
 use crate::proto::pulumirpc::CheckFailure;
 use crate::translate::{inputs, outputs};
 
 impl EngineRequest {
-    pub(super) async fn call_function(&self, arguments: &PropertyMap) -> Result<InvokeOutcome, Failure> {
+    pub(super) async fn call_function(&self, arguments: &PropertyMap) -> Result<InvokeOutcome, RequestError> {
         let signature = self.package.schema.functions().get(&self.type_name);
-        let signature =
-            signature.ok_or_else(|| Failure::Bridge(format!("missing signature for function {}", self.type_name)))?;
+        let signature = signature
+            .ok_or_else(|| RequestError::Bridge(format!("missing signature for function {}", self.type_name)))?;
         let mut loaded = arguments.clone();
         assets::load(&mut loaded).await?;
-        let values = match self.arguments(&loaded, signature) {
+        let values = match self.positional_arguments(&loaded, signature) {
             Ok(values) => values,
             Err(failures) => return Ok(InvokeOutcome::InvalidArguments(failures)),
         };
@@ -38,15 +38,16 @@ impl EngineRequest {
         let answer = self.call_provider(|provider, call| provider.call_function(call, request)).await?;
         if let Some(error) = answer.error {
             return match self.failed_parameter(&error, signature) {
-                Some(path) => {
-                    Ok(InvokeOutcome::InvalidArguments(vec![failure(&path, &self.translate_message(&error.text))]))
-                }
-                None => Err(self.provider_failure(&[error.text])),
+                Some(path) => Ok(InvokeOutcome::InvalidArguments(vec![check_failure(
+                    &path,
+                    &self.translate_message(&error.text),
+                )])),
+                None => Err(self.provider_error(&[error.text])),
             };
         }
         let result = self.decode(&answer.result, &signature.returns.without_optional())?;
         if !result.is_wholly_known() {
-            return Err(self.provider_failure(&["the provider returned an unknown value".to_owned()]));
+            return Err(self.provider_error(&["the provider returned an unknown value".to_owned()]));
         }
         let mut result = self.convert_return_value(result)?;
         if secret {
@@ -57,29 +58,33 @@ impl EngineRequest {
     }
 
     /// Returns the arguments in parameter order with the variadic array expanded, or the validation failures.
-    fn arguments(&self, given: &PropertyMap, signature: &FunctionSignature) -> Result<Vec<Value>, Vec<CheckFailure>> {
+    fn positional_arguments(
+        &self,
+        given: &PropertyMap,
+        signature: &FunctionSignature,
+    ) -> Result<Vec<Value>, Vec<CheckFailure>> {
         let mut errors = inputs::unexpected_properties(given, self.fields());
         let mut failures = Vec::new();
         let mut values = Vec::new();
         for (position, parameter) in signature.parameters.iter().enumerate() {
-            let Some(field) = self.parameter(position) else { continue };
+            let Some(field) = self.parameter_field(position) else { continue };
             match inputs::field_value(field, given.get(&*field.pulumi), inputs::Origin::Program) {
                 Ok(value) if value.is_null() && !parameter.allow_null => {
-                    failures.push(failure(&path(field, None), "missing required argument"));
+                    failures.push(check_failure(&argument_path(field, None), "missing required argument"));
                 }
                 Ok(value) => values.push(value),
                 Err(error) => errors.push(error.prepend_key(&field.pulumi)),
             }
         }
         if signature.variadic.is_some()
-            && let Some(field) = self.parameter(signature.parameters.len())
+            && let Some(field) = self.parameter_field(signature.parameters.len())
         {
             match inputs::elements(field, given.get(&*field.pulumi), inputs::Origin::Program) {
                 Ok(elements) => values.extend(elements),
                 Err(error) => errors.push(error.prepend_key(&field.pulumi)),
             }
         }
-        failures.extend(errors.iter().map(|error| failure(&error.path(), &error.to_string())));
+        failures.extend(errors.iter().map(|error| check_failure(&error.path(), &error.to_string())));
         if failures.is_empty() { Ok(values) } else { Err(failures) }
     }
 
@@ -87,29 +92,29 @@ impl EngineRequest {
     fn failed_parameter(&self, error: &FunctionError, signature: &FunctionSignature) -> Option<PropertyPath> {
         let position = usize::try_from(error.argument?).ok()?;
         match position.checked_sub(signature.parameters.len()) {
-            None => Some(path(self.parameter(position)?, None)),
-            Some(rest) => Some(path(self.parameter(signature.parameters.len())?, Some(rest))),
+            None => Some(argument_path(self.parameter_field(position)?, None)),
+            Some(rest) => Some(argument_path(self.parameter_field(signature.parameters.len())?, Some(rest))),
         }
     }
 
     /// Returns the field of a parameter. Indexes past the end select the variadic parameter.
-    fn parameter(&self, position: usize) -> Option<&Field> {
+    fn parameter_field(&self, position: usize) -> Option<&Field> {
         let name = self.component()?.parameters.get(position)?;
         self.fields().by_terraform(name)
     }
 
-    fn convert_return_value(&self, result: Value) -> Result<PropertyMap, Failure> {
+    fn convert_return_value(&self, result: Value) -> Result<PropertyMap, RequestError> {
         match self.component().map(|component| &component.returns) {
             Some(Returns::Object(names)) => Ok(outputs::root(&result, names)),
             Some(Returns::Value(field)) => Ok(PropertyMap::from([outputs::only(field, &result)])),
             Some(Returns::Fields) | None => {
-                Err(Failure::Bridge(format!("function {} has no return type", self.type_name)))
+                Err(RequestError::Bridge(format!("function {} has no return type", self.type_name)))
             }
         }
     }
 }
 
-fn path(field: &Field, index: Option<usize>) -> PropertyPath {
+fn argument_path(field: &Field, index: Option<usize>) -> PropertyPath {
     let name = PropertyStep::Name(Arc::clone(&field.pulumi));
     std::iter::once(name).chain(index.map(PropertyStep::Index)).collect()
 }

@@ -8,7 +8,7 @@ use denobridge_core::{Diagnostics, DynamicValue};
 use denobridge_sdk_gen::{Field, ObjectNames, Returns, Shape, native};
 use futures::StreamExt as _;
 
-use crate::errors::Failure;
+use crate::errors::RequestError;
 use crate::lifecycle::EngineRequest;
 use crate::lifecycle::check::CheckedInputs;
 use crate::property_value::{PropertyMap, PropertyValue};
@@ -16,7 +16,7 @@ use crate::proto::pulumirpc::CheckFailure;
 use crate::translate::outputs;
 
 impl EngineRequest {
-    pub(super) async fn list(&self, checked: CheckedInputs, limit: i64) -> Result<PropertyMap, Failure> {
+    pub(super) async fn list_resources(&self, checked: CheckedInputs, limit: i64) -> Result<PropertyMap, RequestError> {
         let include_resource = checked.own.attribute("include_resource").and_then(Value::as_bool).unwrap_or(false);
         let request = ListResourceRequest {
             type_name: Arc::clone(&self.type_name),
@@ -53,7 +53,11 @@ impl EngineRequest {
         Ok(PropertyMap::from([("results".to_owned(), PropertyValue::Array(results))]))
     }
 
-    fn convert_list_result(&self, event: &ListResourceEvent, include_resource: bool) -> Result<PropertyMap, Failure> {
+    fn convert_list_result(
+        &self,
+        event: &ListResourceEvent,
+        include_resource: bool,
+    ) -> Result<PropertyMap, RequestError> {
         let mut find = PropertyMap::from([("displayName".to_owned(), event.display_name.as_str().into())]);
         for field in self.result_fields() {
             let value = match &*field.terraform {
@@ -65,7 +69,7 @@ impl EngineRequest {
             if !value.is_wholly_known() {
                 let reason =
                     format!("the provider returned an unknown value in the {} of a list result", field.terraform);
-                return Err(self.provider_failure(&[reason]));
+                return Err(self.provider_error(&[reason]));
             }
             let found = Value::object([(Arc::clone(&field.terraform), value)]);
             if let Some(property) = outputs::field_property(field, &found) {
@@ -90,7 +94,7 @@ impl EngineRequest {
 }
 
 /// Returns the maximum number of results.
-pub(super) fn limit(own: &Value) -> Result<i64, CheckFailure> {
+pub(super) fn result_limit(own: &Value) -> Result<i64, CheckFailure> {
     match own.attribute("limit").and_then(Value::as_number) {
         None => Ok(native::DEFAULT_LIMIT),
         Some(limit) => limit.to_i64().filter(|limit| *limit > 0).ok_or_else(|| CheckFailure {

@@ -9,8 +9,8 @@ use denobridge_core::cty::Value;
 use denobridge_sdk_gen::{ComponentKind, Field, ObjectNames, Returns};
 
 use super::EngineRequest;
-use crate::errors::Failure;
-use crate::lease::Leases;
+use crate::errors::RequestError;
+use crate::lease::LeaseManager;
 use crate::property_value::{PropertyMap, PropertyValue, wire};
 use crate::proto::pulumirpc::CheckFailure;
 use crate::translate::outputs;
@@ -25,7 +25,11 @@ pub(crate) enum InvokeOutcome {
 
 impl EngineRequest {
     /// Calls a function. Any ephemeral resource that it opens is added to `leases`.
-    pub(crate) async fn invoke(&self, arguments: &PropertyMap, leases: &Leases) -> Result<InvokeOutcome, Failure> {
+    pub(crate) async fn invoke(
+        &self,
+        arguments: &PropertyMap,
+        leases: &LeaseManager,
+    ) -> Result<InvokeOutcome, RequestError> {
         self.register_secrets(&[arguments]);
         if self.kind() == Some(ComponentKind::Function) {
             return self.call_function(arguments).await;
@@ -43,20 +47,20 @@ impl EngineRequest {
         self.require_configured()?;
         let result = match self.kind() {
             Some(ComponentKind::DataSource) => self.read_data_source(checked.config).await?,
-            Some(ComponentKind::EphemeralResource) => self.open(checked.config, leases).await?,
-            Some(ComponentKind::ListResource) => match list::limit(&checked.own) {
-                Ok(limit) => self.list(checked, limit).await?,
+            Some(ComponentKind::EphemeralResource) => self.open_ephemeral(checked.config, leases).await?,
+            Some(ComponentKind::ListResource) => match list::result_limit(&checked.own) {
+                Ok(limit) => self.list_resources(checked, limit).await?,
                 Err(failure) => return Ok(InvokeOutcome::InvalidArguments(vec![failure])),
             },
-            _ => return Err(Failure::Bridge(format!("`{}` is not a function", self.subject.token))),
+            _ => return Err(RequestError::Bridge(format!("`{}` is not a function", self.subject.token))),
         };
         self.build_response(result)
     }
 
     /// Handles unknown arguments. The engine skips such calls or drops the arguments, but other clients may send them.
-    fn handle_unknown_arguments(&self) -> Result<InvokeOutcome, Failure> {
+    fn handle_unknown_arguments(&self) -> Result<InvokeOutcome, RequestError> {
         if !self.is_preview() {
-            return Err(self.provider_failure(&["unknown arguments are only allowed during a preview".to_owned()]));
+            return Err(self.provider_error(&["unknown arguments are only allowed during a preview".to_owned()]));
         }
         let unknown = |field: &Field| (field.pulumi.to_string(), PropertyValue::Unknown);
         let of_all = |names: &ObjectNames| names.fields().filter(|field| !field.write_only).map(unknown).collect();
@@ -68,11 +72,11 @@ impl EngineRequest {
     }
 
     /// Converts a result for Pulumi programs.
-    fn build_response(&self, result: PropertyMap) -> Result<InvokeOutcome, Failure> {
+    fn build_response(&self, result: PropertyMap) -> Result<InvokeOutcome, RequestError> {
         let result = outputs::for_programs(result);
         match result.iter().find(|(_, property)| property.nesting() > wire::MAX_NESTING) {
             None => Ok(InvokeOutcome::Success(result)),
-            Some((name, _)) => Err(self.provider_failure(&[format!(
+            Some((name, _)) => Err(self.provider_error(&[format!(
                 "output `{name}` exceeds the maximum nesting depth of {} levels",
                 wire::MAX_NESTING
             )])),

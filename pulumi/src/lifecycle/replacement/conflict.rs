@@ -11,7 +11,7 @@ use denobridge_sdk_gen::{Field, ObjectNames};
 use crate::deployment::forecast::find_word;
 
 /// Attributes that select where a name or ID is unique, and that often appear in neither.
-const SCOPES: [&str; 3] = ["namespace", "project", "region"];
+const SCOPE_ATTRIBUTES: [&str; 3] = ["namespace", "project", "region"];
 
 /// Suffixes of attributes that can refer to the object within which a name is unique, such as `vpc_id`.
 const REFERENCE_SUFFIXES: [&str; 2] = ["_id", "_arn"];
@@ -48,7 +48,7 @@ enum AttributeChange {
 }
 
 /// An object and the plan of its replacement.
-pub(super) struct Comparison<'a> {
+pub(super) struct ConflictDetector<'a> {
     pub(super) fields: &'a ObjectNames,
     pub(super) id: Option<&'a str>,
     pub(super) old: &'a Value,
@@ -58,8 +58,8 @@ pub(super) struct Comparison<'a> {
     pub(super) forced: &'a [Path],
 }
 
-impl Comparison<'_> {
-    pub(super) fn conflict(&self, identity: Option<&IdentitySchema>) -> Option<Conflict> {
+impl ConflictDetector<'_> {
+    pub(super) fn find_conflict(&self, identity: Option<&IdentitySchema>) -> Option<Conflict> {
         let origin = self.id_origin();
         let identity = identity.map_or(&[][..], |schema| &schema.attributes);
         let fate_of = |name: &str| self.fields.by_terraform(name).map(|field| self.attribute_change(field));
@@ -88,7 +88,7 @@ impl Comparison<'_> {
     pub(super) fn id_origin(&self) -> IdOrigin {
         let Some(id) = self.id else { return IdOrigin::Generated };
         let mut parts: Vec<_> =
-            self.scalars().filter(|(_, fate, old)| *fate != AttributeChange::Computed || old != id).collect();
+            self.scalar_attributes().filter(|(_, fate, old)| *fate != AttributeChange::Computed || old != id).collect();
         // Of two attributes with one value, the ID may hold the one that changes, unless the other is the name.
         parts.sort_by_key(|(field, fate, old)| (Reverse(old.len()), &*field.terraform != "name", *fate));
         let (mut rest, mut has_input, mut has_computed) = (id.to_owned(), false, false);
@@ -115,9 +115,9 @@ impl Comparison<'_> {
     }
 
     /// The top-level strings, numbers and booleans of the old object.
-    fn scalars(&self) -> impl Iterator<Item = (&Field, AttributeChange, String)> {
+    fn scalar_attributes(&self) -> impl Iterator<Item = (&Field, AttributeChange, String)> {
         self.fields.fields().filter_map(|field| {
-            let old = scalar(self.old.attribute(&field.terraform)?)?;
+            let old = scalar_to_string(self.old.attribute(&field.terraform)?)?;
             Some((field, self.attribute_change(field), old))
         })
     }
@@ -141,16 +141,18 @@ impl Comparison<'_> {
     fn is_unchanged(&self, path: &Path) -> bool {
         let [old, new] = [self.old, self.planned].map(|object| path.find(object));
         let is_known = new.is_none_or(|new| new.is_known() && new.children().next().is_none());
-        is_known && old.and_then(scalar) == new.and_then(scalar)
+        is_known && old.and_then(scalar_to_string) == new.and_then(scalar_to_string)
     }
 
     fn unchanged_name(&self) -> Option<Path> {
-        let mut names = name_owners().into_iter().map(|owner| owner.attribute("name"));
+        let mut names = name_parent_paths().into_iter().map(|owner| owner.attribute("name"));
         names.find(|name| self.is_configured(name) && self.is_unchanged(name))
     }
 
     fn changes_scope(&self) -> bool {
-        let mut scopes = name_owners().into_iter().flat_map(|owner| SCOPES.map(|scope| owner.clone().attribute(scope)));
+        let mut scopes = name_parent_paths()
+            .into_iter()
+            .flat_map(|owner| SCOPE_ATTRIBUTES.map(|scope| owner.clone().attribute(scope)));
         // The provider's default for an unset scope can be unknown in the plan of a new object.
         let is_default =
             |scope: &Path| !self.is_configured(scope) && scope.find(self.planned).is_some_and(|new| !new.is_known());
@@ -159,7 +161,8 @@ impl Comparison<'_> {
 
     /// Whether the replacement may move the object into another one, where its name is free.
     fn changes_container(&self) -> bool {
-        let computed: Vec<_> = self.scalars().filter(|(_, fate, _)| *fate == AttributeChange::Computed).collect();
+        let computed: Vec<_> =
+            self.scalar_attributes().filter(|(_, fate, _)| *fate == AttributeChange::Computed).collect();
         self.forced.iter().filter_map(Path::first_attribute).any(|name| {
             let old = self.old.attribute(name).and_then(Value::as_str).unwrap_or_default();
             REFERENCE_SUFFIXES.iter().any(|suffix| name.ends_with(suffix))
@@ -171,13 +174,13 @@ impl Comparison<'_> {
 }
 
 /// The objects that can hold a resource's `name`: the resource itself, and Kubernetes metadata.
-fn name_owners() -> [Path; 3] {
+fn name_parent_paths() -> [Path; 3] {
     let root = Path::root;
     [root(), root().attribute("metadata").index(0), root().attribute("manifest").attribute("metadata")]
 }
 
 /// A string, number or boolean as it would appear in an ID.
-pub(super) fn scalar(value: &Value) -> Option<String> {
+pub(super) fn scalar_to_string(value: &Value) -> Option<String> {
     match value.kind() {
         ValueKind::String(string) if !string.is_empty() => Some(string.to_string()),
         ValueKind::Number(number) => Some(number.to_string()),

@@ -6,37 +6,38 @@
 
 use denobridge_core::cty::Value;
 
-use super::conflict::{IdOrigin, scalar};
-use crate::deployment::DeleteFirst;
+use super::conflict::{IdOrigin, scalar_to_string};
+use crate::deployment::DeleteFirstReason;
 use crate::deployment::digest::Digest;
-use crate::deployment::forecast::{Forecast, Outputs, Risk, find_word};
-use crate::errors::Failure;
+use crate::deployment::forecast::{DependentRisk, ReplacedOutputs, ReplacementForecast, find_word};
+use crate::errors::RequestError;
 use crate::lifecycle::EngineRequest;
-use crate::lifecycle::diff::{Edit, no_changes};
-use crate::lifecycle::plan::Plan;
+use crate::lifecycle::diff::{ResourceEdit, empty_diff};
+use crate::lifecycle::plan::ResourcePlan;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::{DiffResponse, LogSeverity};
-use crate::state::Status;
+use crate::state::ResourceStatus;
 use crate::translate::inputs;
 
 /// A shorter ID, such as a serial number, can equal a constant by coincidence.
 const MIN_GENERATED_ID_LENGTH: usize = 12;
 
 impl EngineRequest {
-    fn journal_key(&self) -> String {
+    fn forecast_key(&self) -> String {
         self.deployment_key().unwrap_or_else(|| format!("{} {:p}", std::process::id(), self.deployment))
     }
 
     /// Discards the previous forecast. The engine has finished its probes when it sends the next Check.
-    pub(in crate::lifecycle) fn end_probes(&self) {
-        self.deployment.journal.clear(&self.journal_key());
+    pub(in crate::lifecycle) fn clear_forecast(&self) {
+        self.deployment.journal.clear(&self.forecast_key());
     }
 
     /// Discards this resource's forecast, so that it cannot apply to a replacement in another plugin.
-    pub(in crate::lifecycle) fn end_own_probes(&self) {
-        let is_own = |forecast: Forecast| forecast.root == self.subject.urn;
-        if self.progress().replaces.is_some() && self.deployment.journal.load(&self.journal_key()).is_some_and(is_own) {
-            self.end_probes();
+    pub(in crate::lifecycle) fn clear_own_forecast(&self) {
+        let is_own = |forecast: ReplacementForecast| forecast.root == self.subject.urn;
+        if self.progress().replaces.is_some() && self.deployment.journal.load(&self.forecast_key()).is_some_and(is_own)
+        {
+            self.clear_forecast();
         }
     }
 
@@ -45,54 +46,54 @@ impl EngineRequest {
         &self,
         old_outputs: &PropertyMap,
         inputs: PropertyMap,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), RequestError> {
         let plan = self.speculative().plan_creation(inputs).await?;
         let order = self.progress().deletes_first;
         let risk = match order {
-            Some(DeleteFirst::Gone) => Risk::Past,
-            _ if self.is_state_only() => Risk::None,
-            _ => Risk::Pending,
+            Some(DeleteFirstReason::Gone) => DependentRisk::Past,
+            _ if self.is_state_only() => DependentRisk::None,
+            _ => DependentRisk::Pending,
         };
-        self.track_replacement(old_outputs, risk == Risk::Past);
-        self.explain_order().await;
-        let mut forecast = Forecast::new(self.subject.urn.clone(), risk, order.is_none());
+        self.track_replacement(old_outputs, risk == DependentRisk::Past);
+        self.log_replacement_order().await;
+        let mut forecast = ReplacementForecast::new(self.subject.urn.clone(), risk, order.is_none());
         // A dependent can only block the deletion of an object that exists on a server.
-        if risk == Risk::Pending || forecast.order_is_explicit {
+        if risk == DependentRisk::Pending || forecast.order_is_explicit {
             forecast.add(self.forecast_outputs(old_outputs, &plan));
         }
-        self.publish(&forecast);
+        self.publish_forecast(&forecast);
         Ok(())
     }
 
     fn track_replacement(&self, old_outputs: &PropertyMap, gone: bool) {
         let outputs = Digest::from_properties(old_outputs);
-        self.track(|progress| progress.replaces = Some(outputs));
+        self.with_progress(|progress| progress.replaces = Some(outputs));
         self.deployment.objects.begin_replacement(&self.subject.urn, outputs, gone);
         self.publish_objects();
     }
 
-    fn forecast_outputs(&self, old_outputs: &PropertyMap, plan: &Plan) -> Outputs {
+    fn forecast_outputs(&self, old_outputs: &PropertyMap, plan: &ResourcePlan) -> ReplacedOutputs {
         let (old, _) = inputs::root(old_outputs, self.fields(), inputs::Origin::State);
         let id = self.id_attribute(&old);
-        let origin = self.compare(&old, id.as_deref(), plan).id_origin();
-        let mut staying = leaves(&plan.planned);
+        let origin = self.conflict_detector(&old, id.as_deref(), plan).id_origin();
+        let mut staying = leaf_strings(&plan.planned);
         staying.extend(id.clone().filter(|_| origin == IdOrigin::StableInputs));
         // A program can build an output such as an ARN from one that stays. Only an ID is assumed to be used as it is.
         let is_proof = |output: &String| {
             id.as_ref() == Some(output) || !staying.iter().any(|part| find_word(output, part).is_some())
         };
-        let changing = old.children().filter_map(scalar).filter(is_proof).collect();
+        let changing = old.children().filter_map(scalar_to_string).filter(is_proof).collect();
         let generated_id = id.clone().filter(|id| {
             origin == IdOrigin::Generated
                 && id.len() >= MIN_GENERATED_ID_LENGTH
                 && id.contains(|character: char| character.is_ascii_digit())
                 && !staying.iter().any(|part| part.contains(id) || id.ends_with(&format!("/{part}")))
         });
-        Outputs { changing, staying, generated_id }
+        ReplacedOutputs { changing, staying, generated_id }
     }
 
-    fn publish(&self, forecast: &Forecast) {
-        if let Err(error) = self.deployment.journal.store(&self.journal_key(), forecast) {
+    fn publish_forecast(&self, forecast: &ReplacementForecast) {
+        if let Err(error) = self.deployment.journal.store(&self.forecast_key(), forecast) {
             self.warn_once(&format!(
                 "failed to save the replacement plan of {:?}, so its dependents will not be deleted first: {error}\n\
                  hint: set TMPDIR to a writable directory",
@@ -102,7 +103,7 @@ impl EngineRequest {
     }
 
     /// Whether a Diff is a probe: it only turns whole properties into unknowns, and no Check received those unknowns.
-    pub(in crate::lifecycle) fn is_probe(&self, edit: &Edit<'_>) -> bool {
+    pub(in crate::lifecycle) fn is_probe(&self, edit: &ResourceEdit<'_>) -> bool {
         let checked = self.progress().unknown_inputs;
         edit.inputs.iter().any(|(name, value)| is_unknown(value) && !checked.contains(name))
             && edit.inputs.keys().eq(edit.old_inputs.keys())
@@ -110,37 +111,41 @@ impl EngineRequest {
     }
 
     /// Reports a replacement only if there is proof that Terraform would replace the resource.
-    pub(in crate::lifecycle) async fn probe(&self, edit: &Edit<'_>) -> Result<DiffResponse, Failure> {
+    pub(in crate::lifecycle) async fn diff_dependent(
+        &self,
+        edit: &ResourceEdit<'_>,
+    ) -> Result<DiffResponse, RequestError> {
         // There is no forecast if the dependency belongs to another plugin, or if `--replace` names it.
-        let forecast = self.deployment.journal.load(&self.journal_key());
-        let mut forecast = forecast.unwrap_or_else(|| Forecast::new(String::new(), Risk::Pending, false));
+        let forecast = self.deployment.journal.load(&self.forecast_key());
+        let mut forecast =
+            forecast.unwrap_or_else(|| ReplacementForecast::new(String::new(), DependentRisk::Pending, false));
         // The engine would delete a resource that the command leaves out, and create it again with its old inputs.
         let is_skipped = self.deployment.command.may_skip_dependent(&self.subject.urn);
         if !is_skipped {
             match self.replace_dependent(edit, &mut forecast).await {
                 Ok(Some(response)) => return Ok(response),
                 // The inputs and provider settings of a probe are the stored ones, which the program may have corrected.
-                Ok(None) | Err(Failure::Provider(_)) => {}
+                Ok(None) | Err(RequestError::Provider(_)) => {}
                 Err(failure) => return Err(failure),
             }
         }
         self.retain_dependent(edit, &forecast, is_skipped);
-        Ok(no_changes())
+        Ok(empty_diff())
     }
 
     async fn replace_dependent(
         &self,
-        edit: &Edit<'_>,
-        forecast: &mut Forecast,
-    ) -> Result<Option<DiffResponse>, Failure> {
+        edit: &ResourceEdit<'_>,
+        forecast: &mut ReplacementForecast,
+    ) -> Result<Option<DiffResponse>, RequestError> {
         let mut predicted = edit.old_inputs.clone();
         for (_, input) in predicted.iter_mut().filter(|(name, _)| edit.inputs.get(*name).is_some_and(is_unknown)) {
             *input = forecast.predict(input);
         }
-        if predicted == *edit.old_inputs && self.status(edit.outputs)? != Status::Tainted {
+        if predicted == *edit.old_inputs && self.stored_status(edit.outputs)? != ResourceStatus::Tainted {
             return Ok(None);
         }
-        let response = self.diff_edit(&Edit { inputs: &predicted, ..*edit }).await?.response;
+        let response = self.diff_edit(&ResourceEdit { inputs: &predicted, ..*edit }).await?.response;
         if response.replaces.is_empty() {
             return Ok(None);
         }
@@ -148,22 +153,24 @@ impl EngineRequest {
         match self.speculative().plan_creation(predicted).await {
             Ok(plan) => forecast.add(self.forecast_outputs(edit.outputs, &plan)),
             // Without the outputs that stay, the rest of the forecast proves nothing about later dependents.
-            Err(_) => *forecast = Forecast::new(forecast.root.clone(), forecast.risk, forecast.order_is_explicit),
+            Err(_) => {
+                *forecast = ReplacementForecast::new(forecast.root.clone(), forecast.risk, forecast.order_is_explicit)
+            }
         }
         if !self.is_state_only() {
-            forecast.risk = Risk::Pending;
+            forecast.risk = DependentRisk::Pending;
         }
-        self.publish(forecast);
+        self.publish_forecast(forecast);
         Ok(Some(response))
     }
 
     /// Arranges for a dependent to be read before its next Diff, and reports that it may be lost.
-    fn retain_dependent(&self, edit: &Edit<'_>, forecast: &Forecast, is_skipped: bool) {
-        if forecast.risk == Risk::None || self.is_state_only() {
+    fn retain_dependent(&self, edit: &ResourceEdit<'_>, forecast: &ReplacementForecast, is_skipped: bool) {
+        if forecast.risk == DependentRisk::None || self.is_state_only() {
             return;
         }
         self.mark_unverified(edit.outputs);
-        if forecast.risk == Risk::Past {
+        if forecast.risk == DependentRisk::Past {
             return;
         }
         let dependency = match forecast.root.splitn(4, "::").nth(3) {
@@ -188,6 +195,6 @@ fn is_unknown(value: &PropertyValue) -> bool {
     matches!(value, PropertyValue::Unknown)
 }
 
-fn leaves(value: &Value) -> Vec<String> {
-    scalar(value).into_iter().chain(value.children().flat_map(leaves)).collect()
+fn leaf_strings(value: &Value) -> Vec<String> {
+    scalar_to_string(value).into_iter().chain(value.children().flat_map(leaf_strings)).collect()
 }

@@ -15,13 +15,14 @@ use tokio::sync::Mutex;
 
 use crate::assets;
 use crate::deployment::digest::Digest;
-use crate::deployment::objects::{
-    Deletion, Footprint, InputSummary, LiveObject, Observation, Relation, Restore, Stage, Watch,
+use crate::deployment::live_objects::{
+    ApplyStatus, DeletionRelation, DeletionWatch, InputSummary, LiveObject, ObjectFingerprint, ObjectSnapshot,
+    PendingDeletion, RestoreFn,
 };
-use crate::errors::Failure;
-use crate::lifecycle::plan::Plan;
-use crate::lifecycle::prior::PriorState;
-use crate::lifecycle::{Edit, EngineRequest};
+use crate::errors::RequestError;
+use crate::lifecycle::plan::ResourcePlan;
+use crate::lifecycle::prior_state::PriorState;
+use crate::lifecycle::{EngineRequest, ResourceEdit};
 use crate::property_value::{PropertyMap, PropertyValue};
 
 /// How long to wait before confirming that an object is missing. A server can briefly fail to find a new object.
@@ -29,28 +30,28 @@ const CONFIRMATION_DELAY: Duration = Duration::from_secs(1);
 
 impl EngineRequest {
     /// Protects the resource's object from later deletions.
-    pub(in crate::lifecycle) fn guard(&self, edit: &Edit<'_>, stage: Stage) {
+    pub(in crate::lifecycle) fn guard_object(&self, edit: &ResourceEdit<'_>, stage: ApplyStatus) {
         let replaces = self.progress().replaces;
         // With parallel diffs, a probe can condemn the object before the resource's own Diff ends.
-        if self.is_state_only() || (stage != Stage::Applied && replaces.is_some()) {
+        if self.is_state_only() || (stage != ApplyStatus::Applied && replaces.is_some()) {
             return;
         }
         let guarded = Arc::new(GuardedResource {
             request: self.follow_up(PulumiMethod::Update),
             outputs: edit.outputs.clone(),
-            old_inputs: if stage == Stage::Applied { edit.inputs } else { edit.old_inputs }.clone(),
+            old_inputs: if stage == ApplyStatus::Applied { edit.inputs } else { edit.old_inputs }.clone(),
             inputs: edit.inputs.clone(),
             ignored: edit.ignored.to_vec(),
             stage,
             baseline: Mutex::default(),
         });
         let observe = Box::new(move |relation| Arc::clone(&guarded).observe(relation).boxed());
-        let object = LiveObject { footprint: self.footprint(edit.outputs, edit.inputs), stage, replaces, observe };
+        let object = LiveObject { footprint: self.fingerprint(edit.outputs, edit.inputs), stage, replaces, observe };
         self.deployment.objects.insert(&self.subject.urn, object);
         self.publish_objects();
     }
 
-    fn footprint(&self, outputs: &PropertyMap, inputs: &PropertyMap) -> Footprint {
+    fn fingerprint(&self, outputs: &PropertyMap, inputs: &PropertyMap) -> ObjectFingerprint {
         let leaves = inputs.values().flat_map(|value| match value.plain() {
             PropertyValue::Array(items) => items.iter().collect(),
             value => vec![value],
@@ -61,7 +62,7 @@ impl EngineRequest {
         });
         // Many Terraform resources have an ID that is only a label or a hash.
         let references = strings.chain(self.short_name(outputs, "id")).filter(|_| self.is_bridged());
-        Footprint {
+        ObjectFingerprint {
             object: self.object_key(outputs),
             references: references.map(|string| Digest::from_parts([string])).collect(),
             inputs: InputSummary::new(&self.type_name, self.fields(), inputs),
@@ -79,31 +80,35 @@ impl EngineRequest {
     }
 
     /// Asks every instance of the provider to watch the objects that the deletion could affect.
-    pub(in crate::lifecycle) async fn watch_related(&self, edit: &Edit<'_>) -> Result<Vec<Watch>, Failure> {
-        let deletion = Deletion {
+    pub(in crate::lifecycle) async fn watch_related(
+        &self,
+        edit: &ResourceEdit<'_>,
+    ) -> Result<Vec<DeletionWatch>, RequestError> {
+        let deletion = PendingDeletion {
             urn: self.subject.urn.clone(),
             outputs: Digest::from_properties(edit.outputs),
-            footprint: self.footprint(edit.outputs, edit.old_inputs),
+            footprint: self.fingerprint(edit.outputs, edit.old_inputs),
         };
         let group = self.peer_group();
-        let watches = self.deployment.peers.watch(group.as_deref(), &self.deployment.objects, &deletion).await;
-        watches.map_err(|reason| self.provider_failure(&[reason]))
+        let watches = self.deployment.peers.watch_deletion(group.as_deref(), &self.deployment.objects, &deletion).await;
+        watches.map_err(|reason| self.provider_error(&[reason]))
     }
 
     /// Deletes an object unless another resource refers to it, then restores the watched objects.
-    pub(in crate::lifecycle) async fn destroy_watched(
+    pub(in crate::lifecycle) async fn destroy_and_restore(
         &self,
         old: PriorState,
-        watches: Vec<Watch>,
-    ) -> Result<(), Failure> {
+        watches: Vec<DeletionWatch>,
+    ) -> Result<(), RequestError> {
         let related: Vec<_> = watches.iter().flat_map(|watch| &watch.report.related).cloned().collect();
         let mut kept = None;
         if !related.is_empty() {
             match self.read_state(&old).await {
                 Ok(None) => return Ok(()),
                 Ok(Some(found)) => {
-                    let found = self.observation(&found);
-                    if let Some(Observation { name, .. }) = related.iter().find(|other| other.is_same_object(&found)) {
+                    let found = self.snapshot(&found);
+                    if let Some(ObjectSnapshot { name, .. }) = related.iter().find(|other| other.is_same_object(&found))
+                    {
                         self.info_once(&format!("kept the remote object, because {name:?} now manages it"));
                         kept = Some(found);
                     }
@@ -115,20 +120,20 @@ impl EngineRequest {
         // A deletion that fails may have done part of its work.
         let mut result = if kept.is_some() { Ok(()) } else { self.destroy(old).await };
         for watch in watches {
-            result = result.and((watch.restore)(kept.clone()).await.map_err(|reason| self.provider_failure(&[reason])));
+            result = result.and((watch.restore)(kept.clone()).await.map_err(|reason| self.provider_error(&[reason])));
         }
         result
     }
 
-    fn observation(&self, found: &PriorState) -> Observation {
+    fn snapshot(&self, found: &PriorState) -> ObjectSnapshot {
         let digest = |value: &Value| {
             let json = json::to_json(&value.clone().without_marks_deep(), &value.ty()).ok()?;
             Some(Digest::from_parts([&*self.type_name, &json.to_string()]))
         };
         let identity = found.identity.as_ref().filter(|identity| identity.children().any(|part| !part.is_null()));
-        Observation {
+        ObjectSnapshot {
             name: self.subject.name.clone(),
-            settings: self.deployment.provider().settings,
+            settings: self.deployment.provider_progress().settings,
             identity: identity.and_then(digest),
             attributes: digest(&found.value),
         }
@@ -143,20 +148,23 @@ struct GuardedResource {
     old_inputs: PropertyMap,
     inputs: PropertyMap,
     ignored: Vec<PropertyPath>,
-    stage: Stage,
+    stage: ApplyStatus,
     /// The object before the first deletion. A later read may show damage that is about to be repaired.
     baseline: Mutex<Option<PriorState>>,
 }
 
 impl GuardedResource {
-    async fn observe(self: Arc<Self>, relation: Relation) -> Result<Option<(Observation, Restore)>, String> {
+    async fn observe(
+        self: Arc<Self>,
+        relation: DeletionRelation,
+    ) -> Result<Option<(ObjectSnapshot, RestoreFn)>, String> {
         let (request, name) = (&self.request, &self.request.subject.name);
         if relation.is_deferred {
-            self.check_in_next_update();
+            self.defer_verification();
             return Ok(None);
         }
         // An earlier update created the replacement and then failed, perhaps because the deletion damaged it.
-        let is_retry = relation.replaces && self.stage != Stage::Applied;
+        let is_retry = relation.replaces && self.stage != ApplyStatus::Applied;
         let mut baseline = self.baseline.lock().await;
         let read = self.read().await.map(|(stored, found)| (stored, found.or_else(|| baseline.clone())));
         let (stored, before) = match read {
@@ -167,36 +175,36 @@ impl GuardedResource {
             }
             // The provider may lack the permission to read, or the server may not list a new object yet.
             Ok((_, None)) | Err(_) => {
-                self.check_in_next_update();
+                self.defer_verification();
                 return Ok(None);
             }
         };
         if is_retry && baseline.is_none() && !matches!(self.repair_plan(&stored, &before).await, Ok(None)) {
             return Err(self.unresolved_error("differs from its stored state, so nothing was deleted"));
         }
-        let mut observation = request.observation(&before);
+        let mut observation = request.snapshot(&before);
         if !request.is_bridged() && !relation.replaces {
             // A script's identity is its ID, which need not be unique among its resources.
             observation.identity = None;
         }
         baseline.get_or_insert(before);
         let (guarded, observed) = (Arc::clone(&self), observation.clone());
-        let restore: Restore = Box::new(move |kept| match kept {
+        let restore: RestoreFn = Box::new(move |kept| match kept {
             None => guarded.restore().boxed(),
-            Some(kept) if kept.is_same_object(&observed) => guarded.converge().boxed(),
+            Some(kept) if kept.is_same_object(&observed) => guarded.reconcile().boxed(),
             Some(_) => std::future::ready(Ok(())).boxed(),
         });
         Ok(Some((observation, restore)))
     }
 
     /// Removes from a kept object whatever only the deleted resource declared, such as a privilege.
-    async fn converge(self: Arc<Self>) -> Result<(), String> {
+    async fn reconcile(self: Arc<Self>) -> Result<(), String> {
         let _baseline = self.baseline.lock().await;
         let converge = async {
             let (stored, Some(found)) = self.read().await? else { return Ok(false) };
             match self.plan_inputs(&stored, &found).await? {
                 None => Ok(true),
-                Some(plan) if plan.action == Action::Update && self.stage != Stage::Changing => {
+                Some(plan) if plan.action == Action::Update && self.stage != ApplyStatus::Changing => {
                     self.request.apply(plan, &self.inputs).await.map(|_| true)
                 }
                 Some(_) => Ok(false),
@@ -204,7 +212,7 @@ impl GuardedResource {
         };
         match converge.await {
             Ok(true) => {}
-            Ok(false) => self.check_in_next_update(),
+            Ok(false) => self.defer_verification(),
             Err(error) => {
                 return Err(self.unresolved_error(&format!("could not be updated to match its inputs: {error}")));
             }
@@ -212,7 +220,7 @@ impl GuardedResource {
         Ok(())
     }
 
-    async fn read(&self) -> Result<(PriorState, Option<PriorState>), Failure> {
+    async fn read(&self) -> Result<(PriorState, Option<PriorState>), RequestError> {
         let stored = self.request.prior_state(&self.outputs, &self.old_inputs).await?;
         let found = self.request.read_state(&stored).await?;
         Ok((stored, found))
@@ -221,18 +229,18 @@ impl GuardedResource {
     async fn restore(self: Arc<Self>) -> Result<(), String> {
         let name = &self.request.subject.name;
         let baseline = self.baseline.lock().await;
-        let Some(before) = baseline.as_ref().filter(|_| self.stage != Stage::Changing) else { return Ok(()) };
+        let Some(before) = baseline.as_ref().filter(|_| self.stage != ApplyStatus::Changing) else { return Ok(()) };
         let mut after = self.request.read_state(before).await;
         if matches!(after, Ok(None)) {
             tokio::time::sleep(CONFIRMATION_DELAY).await;
             after = self.request.read_state(before).await;
         }
         let Ok(after) = after else {
-            self.check_in_next_update();
+            self.defer_verification();
             return Ok(());
         };
         let repaired = match &after {
-            Some(after) => self.update(before, after).await,
+            Some(after) => self.restore_inputs(before, after).await,
             None => self.recreate(before).await,
         };
         let (damage, repair) = if after.is_some() { ("modified", "updated") } else { ("removed", "created") };
@@ -251,22 +259,22 @@ impl GuardedResource {
     }
 
     /// Restores the object's inputs. Returns whether that was necessary.
-    async fn update(&self, before: &PriorState, after: &PriorState) -> Result<bool, Failure> {
+    async fn restore_inputs(&self, before: &PriorState, after: &PriorState) -> Result<bool, RequestError> {
         match self.repair_plan(before, after).await? {
             None => Ok(false),
             Some(plan) if plan.action == Action::Update => self.request.apply(plan, &self.inputs).await.map(|_| true),
-            Some(_) => Err(Failure::Provider("the provider requires a replacement".to_owned())),
+            Some(_) => Err(RequestError::Provider("the provider requires a replacement".to_owned())),
         }
     }
 
     /// Creates the object again. Delete returns no state, so the stored state must lead to the new object.
-    async fn recreate(&self, before: &PriorState) -> Result<bool, Failure> {
+    async fn recreate(&self, before: &PriorState) -> Result<bool, RequestError> {
         let request = &self.request;
         request.mark_deleted(&self.outputs);
         let created = request.apply(request.plan_creation(self.inputs.clone()).await?, &self.inputs).await;
         let outputs = match &created {
             Ok(created) => &created.outputs,
-            Err(Failure::Incomplete(partial)) => &partial.properties,
+            Err(RequestError::Incomplete(partial)) => &partial.properties,
             Err(_) => return created.map(|_| true),
         };
         let has_same_id = request.object_key(outputs) == request.object_key(&self.outputs);
@@ -274,11 +282,17 @@ impl GuardedResource {
             return Ok(true);
         }
         request.destroy(request.prior_state(outputs, &self.inputs).await?).await?;
-        Err(Failure::Provider(created.map_or_else(|error| error.to_string(), |_| "it would get another ID".to_owned())))
+        Err(RequestError::Provider(
+            created.map_or_else(|error| error.to_string(), |_| "it would get another ID".to_owned()),
+        ))
     }
 
     /// The plan that restores the object, if its inputs differ from `expected` and the provider considers that a change.
-    async fn repair_plan(&self, expected: &PriorState, found: &PriorState) -> Result<Option<Plan>, Failure> {
+    async fn repair_plan(
+        &self,
+        expected: &PriorState,
+        found: &PriorState,
+    ) -> Result<Option<ResourcePlan>, RequestError> {
         let request = &self.request;
         let intact = request.fields().fields().filter(|field| field.is_input()).all(|field| {
             let values = expected.value.attribute(&field.terraform).zip(found.value.attribute(&field.terraform));
@@ -288,7 +302,11 @@ impl GuardedResource {
     }
 
     /// Plans the resource's inputs for the `found` object. Returns `None` if nothing would change.
-    async fn plan_inputs(&self, expected: &PriorState, found: &PriorState) -> Result<Option<Plan>, Failure> {
+    async fn plan_inputs(
+        &self,
+        expected: &PriorState,
+        found: &PriorState,
+    ) -> Result<Option<ResourcePlan>, RequestError> {
         let request = &self.request;
         let mut inputs = self.inputs.clone();
         assets::load(&mut inputs).await?;
@@ -296,13 +314,13 @@ impl GuardedResource {
         Ok(Some(request.plan(found.clone(), config).await?).filter(|plan| plan.action != Action::NoOp))
     }
 
-    fn check_in_next_update(&self) {
+    fn defer_verification(&self) {
         self.request.mark_unverified(&self.outputs);
     }
 
     /// The error for an object that only another update can restore.
     fn unresolved_error(&self, problem: &str) -> String {
-        self.check_in_next_update();
+        self.defer_verification();
         format!(
             "the object of {:?} {problem}\nhint: run `pulumi up` again on this machine to restore it, or \
              `pulumi up --refresh` on another",

@@ -2,37 +2,38 @@
 
 use denobridge_core::cty::{Path, Value};
 
-use super::conflict::{Comparison, Conflict};
-use crate::deployment::DeleteFirst;
-use crate::errors::Failure;
+use super::conflict::{Conflict, ConflictDetector};
+use crate::deployment::DeleteFirstReason;
+use crate::errors::RequestError;
 use crate::lifecycle::EngineRequest;
-use crate::lifecycle::plan::Plan;
+use crate::lifecycle::plan::ResourcePlan;
 use crate::options::ReplacementOrder;
 use crate::property_value::{PropertyMap, PropertyValue};
 
 /// Attributes that make a provider generate a unique name.
-const NAME_PREFIXES: [&str; 2] = ["name_prefix", "generate_name"];
+const NAME_PREFIX_ATTRIBUTES: [&str; 2] = ["name_prefix", "generate_name"];
 
 impl EngineRequest {
     /// The reason to delete `old` before creating its replacement, if there is one. `plan` is for the new inputs.
-    pub(in crate::lifecycle) fn deletes_first(
+    pub(in crate::lifecycle) fn delete_first_reason(
         &self,
         old: &Value,
-        plan: &Plan,
+        plan: &ResourcePlan,
         inputs: &PropertyMap,
-    ) -> Option<DeleteFirst> {
+    ) -> Option<DeleteFirstReason> {
         if self.is_auto_named(inputs) || self.package.served.package.names.creates_first(&self.type_name) {
             return None;
         }
         let default = if self.is_bridged() { ReplacementOrder::CreateFirst } else { ReplacementOrder::Terraform };
         match self.package.options.replacement_order.unwrap_or(default) {
             ReplacementOrder::Terraform if self.is_bridged() && changes_name(plan) => None,
-            ReplacementOrder::Terraform => Some(DeleteFirst::PackageOrder),
+            ReplacementOrder::Terraform => Some(DeleteFirstReason::PackageOrder),
             ReplacementOrder::CreateFirst if self.is_state_only() => None,
             ReplacementOrder::CreateFirst => {
                 let id = self.id_attribute(old);
-                let conflict = self.compare(old, id.as_deref(), plan).conflict(self.identity_schema())?;
-                Some(DeleteFirst::Conflict(match conflict {
+                let conflict =
+                    self.conflict_detector(old, id.as_deref(), plan).find_conflict(self.identity_schema())?;
+                Some(DeleteFirstReason::Conflict(match conflict {
                     Conflict::Name(path) => format!("`{}`", self.fields().to_pulumi(&path)),
                     Conflict::Identity => "identity".to_owned(),
                     Conflict::Id => "ID".to_owned(),
@@ -41,9 +42,14 @@ impl EngineRequest {
         }
     }
 
-    pub(super) fn compare<'a>(&'a self, old: &'a Value, id: Option<&'a str>, plan: &'a Plan) -> Comparison<'a> {
+    pub(super) fn conflict_detector<'a>(
+        &'a self,
+        old: &'a Value,
+        id: Option<&'a str>,
+        plan: &'a ResourcePlan,
+    ) -> ConflictDetector<'a> {
         let (config, planned, forced) = (&plan.config, &plan.planned, &plan.requires_replace);
-        Comparison { fields: self.fields(), id, old, config, planned, forced }
+        ConflictDetector { fields: self.fields(), id, old, config, planned, forced }
     }
 
     fn is_auto_named(&self, inputs: &PropertyMap) -> bool {
@@ -59,8 +65,8 @@ impl EngineRequest {
 
     /// Explains an order that differs from the package's usual one. It is not a warning, because the program may have
     /// chosen an order, which the engine does not reveal.
-    pub(super) async fn explain_order(&self) {
-        if let Some(DeleteFirst::Conflict(common)) = self.progress().deletes_first {
+    pub(super) async fn log_replacement_order(&self) {
+        if let Some(DeleteFirstReason::Conflict(common)) = self.progress().deletes_first {
             self.info_once(&format!(
                 "the replacement of {:?} has the same {common}, so by default the old object is deleted first",
                 self.subject.name
@@ -70,10 +76,12 @@ impl EngineRequest {
     }
 
     /// Adds a hint to a failed Create if the old object of its replacement has not been deleted.
-    pub(in crate::lifecycle) fn with_order_hint(&self, failure: Failure) -> Failure {
+    pub(in crate::lifecycle) fn with_order_hint(&self, failure: RequestError) -> RequestError {
         let progress = self.progress();
         let old_exists = match progress.replaces {
-            Some(outputs) => self.deployment.objects.replacement(outputs, |it| !it.deleted && !it.gone) == Some(true),
+            Some(outputs) => {
+                self.deployment.objects.with_replacement(outputs, |it| !it.deleted && !it.gone) == Some(true)
+            }
             None => self.deployment.command.replaces(&self.subject.urn) && !progress.deleted,
         };
         let name = &self.subject.name;
@@ -84,7 +92,7 @@ impl EngineRequest {
                  deletes the old object and its data first, even if the creation fails again"
             )),
             // With `retainOnDelete`, the engine records the deletion without making it, and then only ever creates.
-            Some(DeleteFirst::Conflict(_)) => failure.with_hint(&format!(
+            Some(DeleteFirstReason::Conflict(_)) => failure.with_hint(&format!(
                 "if `retainOnDelete` kept the old object, give the new one another name or ID. To return to the old \
                  object instead, revert the change and remove `pendingReplacement` from {name:?} with `pulumi state edit`"
             )),
@@ -94,12 +102,12 @@ impl EngineRequest {
 }
 
 /// Whether `name` or Kubernetes' `metadata.name` is generated again, or changes and forces the replacement.
-fn changes_name(plan: &Plan) -> bool {
+fn changes_name(plan: &ResourcePlan) -> bool {
     [Path::root(), Path::root().attribute("metadata").index(0)].iter().any(|owner| {
         let name = owner.clone().attribute("name");
         let is_set = |path: &Path| path.find(&plan.config).is_some_and(|value| !value.is_null());
         if !is_set(&name) {
-            return NAME_PREFIXES.iter().any(|prefix| is_set(&owner.clone().attribute(*prefix)));
+            return NAME_PREFIX_ATTRIBUTES.iter().any(|prefix| is_set(&owner.clone().attribute(*prefix)));
         }
         // Many APIs compare names without regard to case.
         let folded = |state: &Value| name.find(state).and_then(Value::as_str).map(str::to_lowercase);

@@ -4,10 +4,10 @@ use denobridge_core::cty::{Type, Value, ValueKind, json};
 use denobridge_sdk_gen::{ObjectNames, Shape};
 use serde_json::Value as Json;
 
-use super::delta::{Delta, ObjectDelta, is_exact};
-use super::{RESERVED, StatePair, TIMEOUTS, is_unset};
+use super::delta::{Delta, ObjectDelta, is_lossless};
+use super::{RESERVED_KEYS, StatePair, TIMEOUTS, is_unset};
 use crate::property_value::{PropertyMap, PropertyValue};
-use crate::state::names::nearest_terraform_name;
+use crate::state::names::infer_terraform_name;
 
 /// Computes the same delta as the Go bridge.
 pub(super) fn compute_delta(state: &StatePair<'_>) -> Delta {
@@ -30,7 +30,7 @@ fn object_delta(value: &Value, entries: &PropertyMap, names: &ObjectNames) -> Ob
     for field in names.fields() {
         let Some(value) = value.attribute(&field.terraform) else { continue };
         let key = field.pulumi.to_string();
-        if nearest_terraform_name(&key) != *field.terraform {
+        if infer_terraform_name(&key) != *field.terraform {
             delta.renamed.insert(key.clone(), field.terraform.to_string());
         }
         let part = match entries.get(&key) {
@@ -39,7 +39,7 @@ fn object_delta(value: &Value, entries: &PropertyMap, names: &ObjectNames) -> Ob
         };
         delta.parts.insert(key, part);
     }
-    let is_known = |key: &str| RESERVED.contains(&key) || names.by_pulumi(key).is_some();
+    let is_known = |key: &str| RESERVED_KEYS.contains(&key) || names.by_pulumi(key).is_some();
     delta.ignored = entries.keys().filter(|key| !is_known(key)).cloned().collect();
     delta
 }
@@ -54,7 +54,7 @@ fn value_delta(property: &PropertyValue, value: &Value, ty: &Type, shape: &Shape
         (ValueKind::Null(_), PropertyValue::Null) => Delta::Natural,
         (ValueKind::String(text), PropertyValue::String(property)) if **text == **property => Delta::Natural,
         (ValueKind::Bool(value), PropertyValue::Bool(property)) if value == property => Delta::Natural,
-        (ValueKind::Number(number), PropertyValue::Number(double)) if is_exact(*double, number) => Delta::Natural,
+        (ValueKind::Number(number), PropertyValue::Number(double)) if is_lossless(*double, number) => Delta::Natural,
         (ValueKind::Number(_), PropertyValue::String(_)) => Delta::Number,
         (ValueKind::List(_, items) | ValueKind::Set(_, items) | ValueKind::Tuple(items), property) => {
             collection_delta(property, items, value, ty, shape)

@@ -23,7 +23,7 @@ use crate::state::raw;
 use crate::translate::inputs;
 
 /// An exact copy of `raw` as a JSON string, written when doubles would lose precision. The Go bridge ignores it.
-pub(super) const TEXT: &str = "text";
+pub(super) const RAW_TEXT_KEY: &str = "text";
 
 /// Describes how to rebuild the raw state of one property.
 pub(super) enum Delta {
@@ -54,7 +54,7 @@ pub(super) struct ObjectDelta {
     "output `{key}` in the stored state does not match the other outputs{}: {problem}\n\
      hint: if you edited the state manually, also remove `{key}` from this resource's outputs (`pulumi stack \
      export`, edit, `pulumi stack import`) to rebuild the state from the remaining outputs",
-    path_suffix(&.trail.path()),
+    path_suffix(&.trail.to_path()),
     key = super::DELTA
 )]
 pub struct DeltaError {
@@ -107,7 +107,7 @@ impl DeltaError {
 
 impl Delta {
     /// The delta as an output.
-    pub(super) fn write(&self) -> PropertyValue {
+    pub(super) fn to_property(&self) -> PropertyValue {
         mark_replacements_secret(self.encode())
     }
 
@@ -132,11 +132,12 @@ impl Delta {
     }
 
     /// Reads a delta from an output.
-    pub(super) fn read(property: &PropertyValue) -> Result<Self, DeltaError> {
-        let PropertyValue::Object(entries) = property.plain() else { return format_error("content") };
+    pub(super) fn from_property(property: &PropertyValue) -> Result<Self, DeltaError> {
+        let PropertyValue::Object(entries) = property.plain() else { return malformed_delta("content") };
         // At most one kind is present.
         for (kind, content) in entries {
-            let parts = |name| decode_children(content, name, |key, part| Ok((key.to_owned(), Self::read(part)?)));
+            let parts =
+                |name| decode_children(content, name, |key, part| Ok((key.to_owned(), Self::from_property(part)?)));
             return Ok(match kind.as_str() {
                 "obj" => Self::Object(ObjectDelta {
                     ignored: decode_strings(content, "ignored")?,
@@ -146,10 +147,10 @@ impl Delta {
                 "map" => Self::Map(parts("el")?),
                 "arr" => Self::Array(self::decode_children(content, "el", |key, part| {
                     let index = key.parse().map_err(|_| DeltaError::new(DeltaProblem::Form("element index")))?;
-                    Ok((index, Self::read(part)?))
+                    Ok((index, Self::from_property(part)?))
                 })?),
                 "plu" => Self::Plural(Box::new(match get_field(content, "i")? {
-                    Some(inner) => Self::read(inner)?,
+                    Some(inner) => Self::from_property(inner)?,
                     None => Self::Natural,
                 })),
                 "num" => Self::Number,
@@ -194,7 +195,7 @@ fn encode_replacement(raw: &Json) -> PropertyMap {
     let property = json_to_property(raw, &mut exact);
     let mut content = PropertyMap::from([("raw".to_owned(), property)]);
     if !exact {
-        content.insert(TEXT.to_owned(), PropertyValue::String(raw.to_string()));
+        content.insert(RAW_TEXT_KEY.to_owned(), PropertyValue::String(raw.to_string()));
     }
     content
 }
@@ -207,7 +208,7 @@ fn json_to_property(raw: &Json, exact: &mut bool) -> PropertyValue {
         Json::String(text) => PropertyValue::String(text.clone()),
         Json::Number(number) => {
             let double = number.to_string().parse::<f64>().ok().filter(|double| double.is_finite());
-            *exact &= double.is_some_and(|double| raw::number(double) == *raw);
+            *exact &= double.is_some_and(|double| raw::number_to_json(double) == *raw);
             // A number outside the range of doubles becomes a string, which providers accept as a number.
             double.map_or_else(|| PropertyValue::String(number.to_string()), PropertyValue::Number)
         }
@@ -219,11 +220,11 @@ fn json_to_property(raw: &Json, exact: &mut bool) -> PropertyValue {
 }
 
 fn decode_replacement(content: &PropertyValue) -> Result<Json, DeltaError> {
-    match get_field(content, TEXT)?.map(PropertyValue::plain) {
-        None => Ok(get_field(content, "raw")?.map_or(Json::Null, raw::untyped_json)),
+    match get_field(content, RAW_TEXT_KEY)?.map(PropertyValue::plain) {
+        None => Ok(get_field(content, "raw")?.map_or(Json::Null, raw::to_untyped_json)),
         Some(PropertyValue::String(text)) => denobridge_core::cty::json::parse(text.as_bytes())
             .map_err(|_| DeltaError::new(DeltaProblem::Form("`replace`"))),
-        Some(_) => format_error("`replace`"),
+        Some(_) => malformed_delta("`replace`"),
     }
 }
 
@@ -240,14 +241,14 @@ fn mark_replacements_secret(value: PropertyValue) -> PropertyValue {
     }
 }
 
-fn format_error<T>(what: &'static str) -> Result<T, DeltaError> {
+fn malformed_delta<T>(what: &'static str) -> Result<T, DeltaError> {
     Err(DeltaError::new(DeltaProblem::Form(what)))
 }
 
 fn get_field<'d>(content: &'d PropertyValue, name: &str) -> Result<Option<&'d PropertyValue>, DeltaError> {
     match content.plain() {
         PropertyValue::Object(content) => Ok(content.get(name)),
-        _ => format_error("content"),
+        _ => malformed_delta("content"),
     }
 }
 
@@ -261,7 +262,7 @@ fn decode_children<K: Ord>(
         Some(PropertyValue::Object(parts)) => {
             parts.iter().map(|(key, part)| read(key, part).map_err(|error| error.prepend_key(key))).collect()
         }
-        Some(_) => format_error("parts"),
+        Some(_) => malformed_delta("parts"),
     }
 }
 
@@ -269,11 +270,11 @@ fn decode_renames(content: &PropertyValue) -> Result<BTreeMap<String, String>, D
     let names = match get_field(content, "renamed")?.map(PropertyValue::plain) {
         None | Some(PropertyValue::Null) => return Ok(BTreeMap::new()),
         Some(PropertyValue::Object(names)) => names,
-        Some(_) => return format_error("`renamed`"),
+        Some(_) => return malformed_delta("`renamed`"),
     };
     let names = names.iter().map(|(key, name)| match name.plain() {
         PropertyValue::String(name) => Ok((key.clone(), name.clone())),
-        _ => format_error("`renamed`"),
+        _ => malformed_delta("`renamed`"),
     });
     names.collect()
 }
@@ -282,16 +283,16 @@ fn decode_strings(content: &PropertyValue, name: &'static str) -> Result<Vec<Str
     let items = match get_field(content, name)?.map(PropertyValue::plain) {
         None | Some(PropertyValue::Null) => return Ok(Vec::new()),
         Some(PropertyValue::Array(items)) => items,
-        Some(_) => return format_error("`ignored`"),
+        Some(_) => return malformed_delta("`ignored`"),
     };
     let items = items.iter().map(|item| match item.plain() {
         PropertyValue::String(text) => Ok(text.clone()),
-        _ => format_error("`ignored`"),
+        _ => malformed_delta("`ignored`"),
     });
     items.collect()
 }
 
 /// Whether the double's decimal representation equals the number.
-pub(super) fn is_exact(double: f64, number: &denobridge_core::cty::Number) -> bool {
+pub(super) fn is_lossless(double: f64, number: &denobridge_core::cty::Number) -> bool {
     inputs::exact(double).as_ref() == Some(number)
 }

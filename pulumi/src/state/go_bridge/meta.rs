@@ -11,7 +11,7 @@ use serde_json::{Map, Value as Json};
 use crate::state::{StateError, StateMetadata, StoredIdentity};
 
 /// Serializes the record. Returns `None` if it is empty.
-pub(super) fn write(kept: &StateMetadata) -> Option<String> {
+pub(super) fn encode(kept: &StateMetadata) -> Option<String> {
     let mut meta = Map::new();
     if !kept.private.is_empty() {
         meta.insert("private_state".to_owned(), Json::from(STANDARD.encode(&kept.private)));
@@ -29,17 +29,17 @@ pub(super) fn write(kept: &StateMetadata) -> Option<String> {
 }
 
 /// Parses the record.
-pub(super) fn read(meta: Option<Map<String, Json>>) -> Result<StateMetadata, StateError> {
+pub(super) fn decode(meta: Option<Map<String, Json>>) -> Result<StateMetadata, StateError> {
     let meta = meta.unwrap_or_default();
     let private = match meta.get("private_state") {
         None | Some(Json::Null) => Some(Vec::new()),
         Some(private) => private.as_str().and_then(|text| STANDARD.decode(text).ok()),
     };
-    let identity_version = version(&meta, "identity_schema_version")
+    let identity_version = parse_version(&meta, "identity_schema_version")
         .ok_or(StateError::Meta("`identity_schema_version` is not an integer"))?;
     let identity = meta.get("identity").filter(|raw| !raw.is_null());
     Ok(StateMetadata {
-        schema_version: version(&meta, "schema_version")
+        schema_version: parse_version(&meta, "schema_version")
             .ok_or(StateError::Meta("`schema_version` is not an integer"))?,
         private: private.ok_or(StateError::Meta("`private_state` is not base64"))?.into(),
         private_is_secret: false,
@@ -48,7 +48,7 @@ pub(super) fn read(meta: Option<Map<String, Json>>) -> Result<StateMetadata, Sta
 }
 
 /// Reads a version, which defaults to zero.
-fn version(meta: &Map<String, Json>, member: &str) -> Option<i64> {
+fn parse_version(meta: &Map<String, Json>, member: &str) -> Option<i64> {
     match meta.get(member) {
         None | Some(Json::Null) => Some(0),
         Some(Json::String(text)) if text.is_empty() => Some(0),

@@ -9,7 +9,7 @@
 //!
 //! - If the delta cannot rebuild a state exactly, the entire state is stored. The Go bridge fails in this case, after
 //!   the resource has been created.
-//! - Numbers beyond double precision are also stored exactly (`delta::TEXT`).
+//! - Numbers beyond double precision are also stored exactly (`delta::RAW_TEXT_KEY`).
 //!
 //! Private data is stored in plaintext, because the Go bridge expects a plain string. Terraform's state file does the
 //! same.
@@ -17,8 +17,8 @@
 mod compute;
 mod delta;
 mod meta;
-pub(super) mod order;
 mod recover;
+pub(super) mod set_order;
 #[cfg(test)]
 mod tests;
 
@@ -28,7 +28,7 @@ use serde_json::{Map, Value as Json};
 
 use self::delta::Delta;
 pub use self::delta::{DeltaError, DeltaProblem};
-use super::{DecodedState, META, StateError, StateMetadata, parse_record, raw};
+use super::{DecodedState, META, StateError, StateMetadata, parse_metadata, raw};
 use crate::property_value::{PropertyMap, PropertyValue, wire};
 use crate::translate::inputs;
 
@@ -36,20 +36,20 @@ use crate::translate::inputs;
 pub const DELTA: &str = "__pulumi_raw_state_delta";
 
 /// Outputs that are not resource attributes.
-const RESERVED: [&str; 3] = [META, DELTA, "__defaults"];
+const RESERVED_KEYS: [&str; 3] = [META, DELTA, "__defaults"];
 
 /// The timeouts block, which is only in raw state if it is in the outputs.
 const TIMEOUTS: &str = "timeouts";
 
 /// Builds the metadata records for a state.
-pub(super) fn build_records(
+pub(super) fn encode_metadata(
     value: &Value,
     outputs: &PropertyMap,
     names: &ObjectNames,
     kept: &StateMetadata,
 ) -> PropertyMap {
     let mut records = PropertyMap::new();
-    if let Some(text) = meta::write(kept) {
+    if let Some(text) = meta::encode(kept) {
         records.insert(META.to_owned(), PropertyValue::String(text));
     }
     if let Some(delta) = select_delta(value, outputs, names) {
@@ -69,8 +69,8 @@ fn select_delta(value: &Value, outputs: &PropertyMap, names: &ObjectNames) -> Op
     let ways: [fn(&StatePair<'_>) -> Delta; 2] = [compute::compute_delta, compute::full_state_delta];
     let whole = StatePair { value, raw: &raw, outputs, names };
     ways.iter()
-        .map(|way| way(&whole).write())
-        .find(|delta| is_within_limits(delta) && rebuilds_exactly(delta, outputs, &raw))
+        .map(|way| way(&whole).to_property())
+        .find(|delta| is_within_limits(delta) && delta_round_trips(delta, outputs, &raw))
 }
 
 /// Whether the delta is within the decoder's limits.
@@ -90,19 +90,19 @@ fn is_unset(field: &Field, raw: &Map<String, Json>, outputs: &PropertyMap) -> bo
     raw.get(&*field.terraform).is_none_or(Json::is_null) && !outputs.contains_key(&*field.pulumi)
 }
 
-fn rebuilds_exactly(delta: &PropertyValue, outputs: &PropertyMap, raw: &Map<String, Json>) -> bool {
-    let rebuilt = Delta::read(delta).and_then(|delta| recover::apply_delta(&delta, outputs));
+fn delta_round_trips(delta: &PropertyValue, outputs: &PropertyMap, raw: &Map<String, Json>) -> bool {
+    let rebuilt = Delta::from_property(delta).and_then(|delta| recover::apply_delta(&delta, outputs));
     rebuilt.is_ok_and(|rebuilt| rebuilt == *raw)
 }
 
 /// Reads a stored state. Falls back to the current schema if there is no delta, as in state from older Go bridge
 /// versions or state that was edited manually.
 pub(super) fn read(properties: &PropertyMap, names: &ObjectNames) -> Result<DecodedState, StateError> {
-    let kept = meta::read(parse_record(properties, META)?)?;
+    let kept = meta::decode(parse_metadata(properties, META)?)?;
     let (value, problems) = inputs::root(properties, names, inputs::Origin::State);
     let delta = properties.get(DELTA).filter(|delta| !delta.is_null());
     let (raw, problems) = match delta {
-        Some(delta) => (recover::apply_delta(&Delta::read(delta)?, properties)?, Vec::new()),
+        Some(delta) => (recover::apply_delta(&Delta::from_property(delta)?, properties)?, Vec::new()),
         None => (raw::from_outputs(&value, properties, names, &problems)?, problems),
     };
     Ok(DecodedState { raw: raw::to_bytes(raw), value, kept, problems })

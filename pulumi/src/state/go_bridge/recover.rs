@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use denobridge_core::cty::Number;
 use serde_json::{Map, Value as Json};
 
-use super::RESERVED;
+use super::RESERVED_KEYS;
 use super::delta::{Delta, DeltaError, DeltaProblem, ObjectDelta};
 use crate::property_value::{PropertyMap, PropertyValue};
-use crate::state::names::nearest_terraform_name;
+use crate::state::names::infer_terraform_name;
 use crate::state::raw;
 
 pub(super) fn apply_delta(delta: &Delta, outputs: &PropertyMap) -> Result<Map<String, Json>, DeltaError> {
@@ -38,12 +38,12 @@ fn recover_value(delta: Option<&Delta>, property: &PropertyValue) -> Result<Json
 }
 
 fn recover_object(delta: &ObjectDelta, entries: &PropertyMap) -> Result<Map<String, Json>, DeltaError> {
-    let is_part = |key: &str| !RESERVED.contains(&key) && !delta.ignored.iter().any(|ignored| ignored == key);
+    let is_part = |key: &str| !RESERVED_KEYS.contains(&key) && !delta.ignored.iter().any(|ignored| ignored == key);
     let given = entries.iter().filter(|(key, _)| is_part(key));
     // A delta without a property describes an attribute that the outputs omit.
     let added = delta.parts.keys().filter(|key| !entries.contains_key(*key)).map(|key| (key, &PropertyValue::Null));
     let parts = given.chain(added).map(|(key, property)| {
-        let name = delta.renamed.get(key).cloned().unwrap_or_else(|| nearest_terraform_name(key));
+        let name = delta.renamed.get(key).cloned().unwrap_or_else(|| infer_terraform_name(key));
         Ok((name, recover_value(delta.parts.get(key), property).map_err(|error| error.prepend_key(key))?))
     });
     parts.collect()
@@ -79,7 +79,7 @@ fn recover_without_delta(property: &PropertyValue) -> Result<Json, DeltaError> {
         PropertyValue::Null => Ok(Json::Null),
         PropertyValue::Bool(value) => Ok(Json::Bool(*value)),
         PropertyValue::String(text) => Ok(Json::String(text.clone())),
-        PropertyValue::Number(double) => Ok(raw::number(*double)),
+        PropertyValue::Number(double) => Ok(raw::number_to_json(*double)),
         PropertyValue::Array(items) => {
             let items = items.iter().enumerate();
             let items =

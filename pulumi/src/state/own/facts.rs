@@ -83,7 +83,8 @@ impl Facts {
     /// Restores types and exact numbers. Skips facts that no longer match because the outputs were edited.
     #[must_use]
     pub fn restore(&self, value: &Value) -> Value {
-        let value = if self.numbers.is_empty() { value.clone() } else { self.with_numbers(value, &mut String::new()) };
+        let value =
+            if self.numbers.is_empty() { value.clone() } else { self.restore_numbers(value, &mut String::new()) };
         self.types.iter().fold(value, |value, (name, ty)| {
             match value.attribute(name).and_then(|part| align::retyped(part, ty)) {
                 Some(retyped) => value.with_attribute(Arc::clone(name), retyped),
@@ -92,12 +93,12 @@ impl Facts {
         })
     }
 
-    fn with_numbers(&self, value: &Value, pointer: &mut String) -> Value {
+    fn restore_numbers(&self, value: &Value, pointer: &mut String) -> Value {
         let mut inside = |key: &str, part: &Value| {
             let length = pointer.len();
             pointer.push('/');
             pointer.push_str(&escape_key(key));
-            let restored = self.with_numbers(part, pointer);
+            let restored = self.restore_numbers(part, pointer);
             pointer.truncate(length);
             restored
         };

@@ -22,7 +22,7 @@ use serde_json::{Map, Value as Json};
 
 pub use facts::Facts;
 
-use super::{DecodedState, META, StateError, StateMetadata, StoredIdentity, parse_record, raw};
+use super::{DecodedState, META, StateError, StateMetadata, StoredIdentity, parse_metadata, raw};
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::translate::inputs;
 
@@ -32,7 +32,7 @@ pub const SENSITIVE_META: &str = "__sensitive_meta";
 const FORMAT_VERSION: u64 = 1;
 
 /// Builds the metadata records for a state.
-pub(super) fn build_records(
+pub(super) fn encode_metadata(
     value: &Value,
     outputs: &PropertyMap,
     names: &ObjectNames,
@@ -53,20 +53,20 @@ pub(super) fn build_records(
     }
     clear.write(&mut meta);
     sensitive.write(&mut sensitive_meta);
-    let mut records = PropertyMap::from([(META.to_owned(), PropertyValue::String(serialize_record(meta)))]);
+    let mut records = PropertyMap::from([(META.to_owned(), PropertyValue::String(serialize_metadata(meta)))]);
     if !sensitive_meta.is_empty() {
-        let record = PropertyValue::String(serialize_record(sensitive_meta));
+        let record = PropertyValue::String(serialize_metadata(sensitive_meta));
         records.insert(SENSITIVE_META.to_owned(), record.into_secret());
     }
     records
 }
 
 /// Serializes a record. The text is the same whether or not `serde_json` preserves the order of insertion.
-fn serialize_record(record: Map<String, Json>) -> String {
-    const ORDER: [&str; 7] =
+fn serialize_metadata(record: Map<String, Json>) -> String {
+    const FIELD_ORDER: [&str; 7] =
         ["form", "schemaVersion", "identity", "identitySchemaVersion", "private", "types", "numbers"];
     let mut fields = Vec::from_iter(record);
-    fields.sort_by_key(|(name, _)| ORDER.iter().position(|known| known == name));
+    fields.sort_by_key(|(name, _)| FIELD_ORDER.iter().position(|known| known == name));
     let fields: Vec<String> = fields.into_iter().map(|(name, value)| format!("{}:{value}", Json::from(name))).collect();
     format!("{{{}}}", fields.join(","))
 }
@@ -75,7 +75,7 @@ fn serialize_record(record: Map<String, Json>) -> String {
 pub(super) fn read(properties: &PropertyMap, names: &ObjectNames) -> Result<DecodedState, StateError> {
     let (mut value, problems) = inputs::root(properties, names, inputs::Origin::State);
     let mut kept = StateMetadata::default();
-    if let Some(meta) = parse_record(properties, META)? {
+    if let Some(meta) = parse_metadata(properties, META)? {
         let form = meta.get("form").and_then(Json::as_u64).ok_or(StateError::Meta("missing field `form`"))?;
         if form > FORMAT_VERSION {
             return Err(StateError::NewerForm { found: form, known: FORMAT_VERSION });
@@ -85,12 +85,12 @@ pub(super) fn read(properties: &PropertyMap, names: &ObjectNames) -> Result<Deco
             schema_version: meta.get("identitySchemaVersion").and_then(Json::as_i64).unwrap_or_default(),
             raw: raw.clone(),
         });
-        let mut private = decode_private(&meta)?;
+        let mut private = decode_private_data(&meta)?;
         value = Facts::read(&meta)?.restore(&value);
-        if let Some(record) = parse_record(properties, SENSITIVE_META)? {
+        if let Some(record) = parse_metadata(properties, SENSITIVE_META)? {
             value = Facts::read(&record)?.restore(&value);
             if private.is_none() {
-                private = decode_private(&record)?;
+                private = decode_private_data(&record)?;
                 kept.private_is_secret = private.is_some();
             }
         }
@@ -101,7 +101,7 @@ pub(super) fn read(properties: &PropertyMap, names: &ObjectNames) -> Result<Deco
     Ok(DecodedState { raw: raw::to_bytes(raw), value, kept, problems })
 }
 
-fn decode_private(record: &Map<String, Json>) -> Result<Option<Bytes>, StateError> {
+fn decode_private_data(record: &Map<String, Json>) -> Result<Option<Bytes>, StateError> {
     let Some(private) = record.get("private") else { return Ok(None) };
     let decoded = private.as_str().and_then(|text| STANDARD.decode(text).ok());
     decoded.map(|bytes| Some(bytes.into())).ok_or(StateError::Meta("`private` is not base64"))

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::{Repository, docker};
-use crate::cli_config::document::Body;
+use crate::cli_config::ast::Body;
 use crate::cli_config::{ConfigurationError, Token};
 use crate::environment::Environment;
 
@@ -19,20 +19,20 @@ pub(crate) enum OciLogin {
 
 /// A source of credentials for some repositories.
 #[derive(Clone, Debug)]
-pub(super) struct Candidate {
+pub(super) struct ScopedCredentials {
     /// `HOST[/PATH]`, or `None` for all registries.
     pub(super) prefix: Option<String>,
-    pub(super) origin: Origin,
+    pub(super) origin: CredentialSource,
 }
 
 #[derive(Clone, Debug)]
-pub(super) enum Origin {
+pub(super) enum CredentialSource {
     Static(OciLogin),
     /// The name of a Docker credential helper.
     Helper(String),
 }
 
-impl Candidate {
+impl ScopedCredentials {
     /// The number of address segments that the prefix matches, or `None` if it does not apply.
     fn specificity(&self, repository: &Repository) -> Option<usize> {
         let Some(prefix) = &self.prefix else { return Some(0) };
@@ -43,14 +43,14 @@ impl Candidate {
 /// The `oci_credentials` and `oci_default_credentials` blocks.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct OciCredentials {
-    blocks: Vec<Candidate>,
-    defaults: Option<Defaults>,
+    blocks: Vec<ScopedCredentials>,
+    defaults: Option<DefaultCredentials>,
     /// The file and cause of the first invalid block. Only OCI mirrors report it, because nothing else uses the blocks.
     invalid: Option<(String, String)>,
 }
 
 #[derive(Clone, Debug, Default)]
-struct Defaults {
+struct DefaultCredentials {
     helper: Option<String>,
     /// Replaces the standard locations of Docker-style files.
     files: Option<Vec<PathBuf>>,
@@ -65,12 +65,12 @@ impl OciCredentials {
 
     fn add_blocks(&mut self, body: &Body, file: &str) -> Result<(), String> {
         for (prefix, block) in body.labelled_blocks("oci_credentials") {
-            let origin = origin(prefix, block, file);
+            let origin = parse_source(prefix, block, file);
             let origin = origin.map_err(|reason| format!("invalid `oci_credentials {prefix:?}` block: {reason}"))?;
-            self.blocks.push(Candidate { prefix: Some(prefix.to_owned()), origin });
+            self.blocks.push(ScopedCredentials { prefix: Some(prefix.to_owned()), origin });
         }
         for block in body.blocks("oci_default_credentials") {
-            let read = defaults(block, file);
+            let read = parse_defaults(block, file);
             let read = read.map_err(|reason| format!("invalid `oci_default_credentials` block: {reason}"))?;
             if self.defaults.replace(read).is_some() {
                 return Err("duplicate `oci_default_credentials` block".to_owned());
@@ -80,7 +80,7 @@ impl OciCredentials {
     }
 
     /// Returns the most specific credentials. Among equally specific ones, blocks precede files.
-    pub(crate) async fn login(
+    pub(crate) async fn find_login(
         &self,
         repository: &Repository,
         environment: &Environment,
@@ -89,50 +89,55 @@ impl OciCredentials {
         if let Some((file, reason)) = &self.invalid {
             return Err(ConfigurationError::new(file, reason));
         }
-        let Defaults { helper, files } = self.defaults.clone().unwrap_or_default();
+        let DefaultCredentials { helper, files } = self.defaults.clone().unwrap_or_default();
         let mut candidates = self.blocks.clone();
-        candidates.extend(helper.map(|name| Candidate { prefix: None, origin: Origin::Helper(name) }));
+        candidates
+            .extend(helper.map(|name| ScopedCredentials { prefix: None, origin: CredentialSource::Helper(name) }));
         match files {
             Some(files) => {
                 for file in files {
-                    candidates.extend(docker::read(&file)?);
+                    candidates.extend(docker::read_credentials(&file)?);
                 }
             }
             // Other tools own these files, so OpenTofu skips the ones that it cannot read.
-            None => candidates.extend(docker::files(environment).iter().flat_map(|file| docker::read(file)).flatten()),
+            None => candidates.extend(
+                docker::config_paths(environment).iter().flat_map(|file| docker::read_credentials(file)).flatten(),
+            ),
         }
         let ranked = candidates.into_iter().filter_map(|found| Some((found.specificity(repository)?, found.origin)));
         match ranked.rev().max_by_key(|(specificity, _)| *specificity) {
-            Some((_, Origin::Static(login))) => Ok(Some(login)),
-            Some((_, Origin::Helper(name))) => docker::run_helper(&name, &repository.host, environment, timeout).await,
+            Some((_, CredentialSource::Static(login))) => Ok(Some(login)),
+            Some((_, CredentialSource::Helper(name))) => {
+                docker::run_helper(&name, &repository.host, environment, timeout).await
+            }
             None => Ok(None),
         }
     }
 }
 
-fn origin(prefix: &str, block: &Body, file: &str) -> Result<Origin, String> {
+fn parse_source(prefix: &str, block: &Body, file: &str) -> Result<CredentialSource, String> {
     let found_in = format!("the oci_credentials block in {file}");
     let password = (block.string("username")?, block.string("password")?);
     let tokens = (block.string("access_token")?, block.string("refresh_token")?);
     match (password, tokens, block.string("docker_credentials_helper")?) {
         ((Some(username), Some(password)), (None, None), None) => {
-            Ok(Origin::Static(OciLogin::Password(Token::basic(username, password, found_in))))
+            Ok(CredentialSource::Static(OciLogin::Password(Token::basic(username, password, found_in))))
         }
         // OpenTofu does not use the refresh token while it has an access token.
         ((None, None), (Some(token), _), None) => {
-            Ok(Origin::Static(OciLogin::AccessToken(Token::new(token, found_in))))
+            Ok(CredentialSource::Static(OciLogin::AccessToken(Token::new(token, found_in))))
         }
         ((None, None), (None, None), Some(_)) if prefix.contains('/') => {
             Err("`docker_credentials_helper` applies to a whole registry; remove the path from the label".to_owned())
         }
-        ((None, None), (None, None), Some(name)) => Ok(Origin::Helper(name.to_owned())),
+        ((None, None), (None, None), Some(name)) => Ok(CredentialSource::Helper(name.to_owned())),
         _ => Err("set either `username` and `password`, `access_token` and `refresh_token`, or \
                   `docker_credentials_helper`"
             .to_owned()),
     }
 }
 
-fn defaults(block: &Body, file: &str) -> Result<Defaults, String> {
+fn parse_defaults(block: &Body, file: &str) -> Result<DefaultCredentials, String> {
     const DISCOVER_KEY: &str = "discover_ambient_credentials";
     const FILES_KEY: &str = "docker_style_config_files";
     let discovers = block.value(DISCOVER_KEY).is_none() || block.boolean(DISCOVER_KEY)?;
@@ -144,5 +149,5 @@ fn defaults(block: &Body, file: &str) -> Result<Defaults, String> {
             Some(block.strings(FILES_KEY)?.into_iter().map(|name| folder.join(name)).collect())
         }
     };
-    Ok(Defaults { helper: block.string("docker_credentials_helper")?.map(str::to_owned), files })
+    Ok(DefaultCredentials { helper: block.string("docker_credentials_helper")?.map(str::to_owned), files })
 }

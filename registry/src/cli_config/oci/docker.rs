@@ -13,24 +13,24 @@ use serde::Deserialize;
 use tokio::io::AsyncWriteExt as _;
 use tokio::process::Command;
 
-use super::credentials::{Candidate, OciLogin, Origin};
-use crate::cli_config::helper::{describe_failure, wait_for_output};
+use super::credentials::{CredentialSource, OciLogin, ScopedCredentials};
+use crate::cli_config::credentials_helper::{describe_failure, wait_for_output};
 use crate::cli_config::{ConfigurationError, Token};
 use crate::environment::Environment;
 
 /// The output of a helper that has no credentials for a host.
-const NOT_FOUND: &str = "credentials not found in native keychain";
+const NOT_FOUND_MESSAGE: &str = "credentials not found in native keychain";
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct ConfigFile {
-    auths: Option<BTreeMap<String, Option<Auth>>>,
+    auths: Option<BTreeMap<String, Option<AuthEntry>>>,
     cred_helpers: Option<BTreeMap<String, String>>,
     creds_store: Option<String>,
 }
 
 #[derive(Deserialize)]
-struct Auth {
+struct AuthEntry {
     /// `USERNAME:PASSWORD` in base64.
     auth: Option<String>,
 }
@@ -44,30 +44,31 @@ struct HelperResponse {
 }
 
 /// The standard locations, in order of precedence.
-pub(super) fn files(environment: &Environment) -> Vec<PathBuf> {
+pub(super) fn config_paths(environment: &Environment) -> Vec<PathBuf> {
     let in_home = |name| environment.home().map(|home| home.join(name));
-    let primary = if cfg!(target_os = "linux") { environment.folder("XDG_RUNTIME_DIR") } else { in_home(".config") };
-    let folders = [primary, environment.folder("XDG_CONFIG_HOME").or_else(|| in_home(".config"))];
+    let primary =
+        if cfg!(target_os = "linux") { environment.path_variable("XDG_RUNTIME_DIR") } else { in_home(".config") };
+    let folders = [primary, environment.path_variable("XDG_CONFIG_HOME").or_else(|| in_home(".config"))];
     let containers = folders.into_iter().flatten().map(|folder| folder.join("containers/auth.json"));
     containers.chain(in_home(".docker/config.json")).chain(in_home(".dockercfg")).collect()
 }
 
 /// Reads a file's credentials. Errors never quote its content.
-pub(super) fn read(path: &Path) -> Result<Vec<Candidate>, ConfigurationError> {
+pub(super) fn read_credentials(path: &Path) -> Result<Vec<ScopedCredentials>, ConfigurationError> {
     let file = path.display().to_string();
     let text = user_file::read_json(path).map_err(|error| ConfigurationError::new(&file, error.to_string()))?;
     let config: ConfigFile = serde_json::from_str(&text).map_err(|error| {
         ConfigurationError::new(&file, format!("line {}: invalid Docker-style configuration", error.line()))
     })?;
-    let password = |(prefix, auth): (String, Option<Auth>)| {
+    let password = |(prefix, auth): (String, Option<AuthEntry>)| {
         let pair = String::from_utf8(STANDARD.decode(auth?.auth?).ok()?).ok()?;
         let (username, password) = pair.split_once(':')?;
         let login = OciLogin::Password(Token::basic(username, password, &file));
-        Some(Candidate { prefix: Some(prefix), origin: Origin::Static(login) })
+        Some(ScopedCredentials { prefix: Some(prefix), origin: CredentialSource::Static(login) })
     };
     let helpers = config.cred_helpers.into_iter().flatten().map(|(host, name)| (Some(host), name));
     let helpers = helpers.chain(config.creds_store.map(|name| (None, name))).filter(|(_, name)| !name.is_empty());
-    let helpers = helpers.map(|(prefix, name)| Candidate { prefix, origin: Origin::Helper(name) });
+    let helpers = helpers.map(|(prefix, name)| ScopedCredentials { prefix, origin: CredentialSource::Helper(name) });
     Ok(config.auths.into_iter().flatten().filter_map(password).chain(helpers).collect())
 }
 
@@ -86,9 +87,9 @@ pub(super) async fn run_helper(
     if name.is_empty() || name.contains(['/', '\\']) {
         return Err(error("is not a valid program name".to_owned()));
     }
-    let output = wait_for_output(get(&program, host, environment), timeout).await.map_err(error)?;
+    let output = wait_for_output(run_get_command(&program, host, environment), timeout).await.map_err(error)?;
     if !output.status.success() {
-        let is_unknown = String::from_utf8_lossy(&output.stdout).trim() == NOT_FOUND;
+        let is_unknown = String::from_utf8_lossy(&output.stdout).trim() == NOT_FOUND_MESSAGE;
         return if is_unknown { Ok(None) } else { Err(error(describe_failure(&output))) };
     }
     let response: HelperResponse =
@@ -97,7 +98,7 @@ pub(super) async fn run_helper(
     Ok((!response.secret.is_empty()).then_some(OciLogin::Password(token)))
 }
 
-async fn get(program: &str, host: &str, environment: &Environment) -> io::Result<Output> {
+async fn run_get_command(program: &str, host: &str, environment: &Environment) -> io::Result<Output> {
     let mut command = Command::new(program);
     command.arg("get").envs(environment.variables()).kill_on_drop(true);
     let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;

@@ -19,9 +19,9 @@ pub(crate) struct RepositoryTemplate {
 
 impl RepositoryTemplate {
     /// The repository that holds a provider.
-    pub(crate) fn repository(&self, address: &ProviderAddress) -> Result<Repository, String> {
+    pub(crate) fn resolve_template(&self, address: &ProviderAddress) -> Result<Repository, String> {
         let template = self.text.parse::<Template>().map_err(|error| error.message().to_owned())?;
-        let mut used = Variables::default();
+        let mut used = VariableCollector::default();
         used.visit_template(&template);
         let is_missing = |(name, is_fixed): &(&str, bool)| !is_fixed && !used.0.iter().any(|used| used == name);
         if let Some((name, _)) = VARIABLES.into_iter().zip(self.is_fixed).find(is_missing) {
@@ -33,9 +33,9 @@ impl RepositoryTemplate {
 
 /// The variables that a template refers to.
 #[derive(Default)]
-struct Variables(Vec<String>);
+struct VariableCollector(Vec<String>);
 
-impl Visit for Variables {
+impl Visit for VariableCollector {
     fn visit_expr(&mut self, expression: &Expression) {
         self.0.extend(expression.as_variable().map(|name| name.as_str().to_owned()));
         visit_expr(self, expression);
@@ -48,7 +48,7 @@ fn render<'t>(elements: impl Iterator<Item = &'t Element>, address: &ProviderAdd
         Element::Literal(text) => Ok(text.trim().to_owned()),
         Element::Interpolation(interpolation) => evaluate(&interpolation.expr, address),
         Element::Directive(directive) => match &**directive {
-            Directive::If(choice) if is_true(&choice.if_expr.cond_expr, address)? => {
+            Directive::If(choice) if evaluate_condition(&choice.if_expr.cond_expr, address)? => {
                 render(choice.if_expr.template.iter(), address)
             }
             Directive::If(choice) => {
@@ -71,15 +71,19 @@ fn evaluate(expression: &Expression, address: &ProviderAddress) -> Result<String
         Expression::String(text) => Ok(text.as_str().to_owned()),
         Expression::StringTemplate(template) => render(template.iter(), address),
         Expression::Parenthesis(inner) => evaluate(inner.inner(), address),
-        Expression::Conditional(choice) if is_true(&choice.cond_expr, address)? => evaluate(&choice.true_expr, address),
+        Expression::Conditional(choice) if evaluate_condition(&choice.cond_expr, address)? => {
+            evaluate(&choice.true_expr, address)
+        }
         Expression::Conditional(choice) => evaluate(&choice.false_expr, address),
-        Expression::Traversal(traversal) => look_up(traversal, address)?.ok_or_else(|| unsupported(expression)),
-        _ => Err(unsupported(expression)),
+        Expression::Traversal(traversal) => {
+            evaluate_index(traversal, address)?.ok_or_else(|| unsupported_expression(expression))
+        }
+        _ => Err(unsupported_expression(expression)),
     }
 }
 
 /// Evaluates `{ KEY = VALUE, … }[INDEX]`. Returns `None` for other traversals.
-fn look_up(traversal: &Traversal, address: &ProviderAddress) -> Result<Option<String>, String> {
+fn evaluate_index(traversal: &Traversal, address: &ProviderAddress) -> Result<Option<String>, String> {
     let (Expression::Object(object), [operator]) = (&traversal.expr, traversal.operators.as_slice()) else {
         return Ok(None);
     };
@@ -97,25 +101,25 @@ fn look_up(traversal: &Traversal, address: &ProviderAddress) -> Result<Option<St
     Err(format!("the object has no key {index:?}"))
 }
 
-fn is_true(condition: &Expression, address: &ProviderAddress) -> Result<bool, String> {
+fn evaluate_condition(condition: &Expression, address: &ProviderAddress) -> Result<bool, String> {
     match condition {
-        Expression::Parenthesis(inner) => is_true(inner.inner(), address),
-        Expression::UnaryOp(not) if *not.operator == UnaryOperator::Not => Ok(!is_true(&not.expr, address)?),
+        Expression::Parenthesis(inner) => evaluate_condition(inner.inner(), address),
+        Expression::UnaryOp(not) if *not.operator == UnaryOperator::Not => Ok(!evaluate_condition(&not.expr, address)?),
         Expression::BinaryOp(operation) => {
             let (left, right) = (&operation.lhs_expr, &operation.rhs_expr);
             match *operation.operator {
                 BinaryOperator::Eq => Ok(evaluate(left, address)? == evaluate(right, address)?),
                 BinaryOperator::NotEq => Ok(evaluate(left, address)? != evaluate(right, address)?),
-                BinaryOperator::And => Ok(is_true(left, address)? && is_true(right, address)?),
-                BinaryOperator::Or => Ok(is_true(left, address)? || is_true(right, address)?),
-                _ => Err(unsupported(condition)),
+                BinaryOperator::And => Ok(evaluate_condition(left, address)? && evaluate_condition(right, address)?),
+                BinaryOperator::Or => Ok(evaluate_condition(left, address)? || evaluate_condition(right, address)?),
+                _ => Err(unsupported_expression(condition)),
             }
         }
-        _ => Err(unsupported(condition)),
+        _ => Err(unsupported_expression(condition)),
     }
 }
 
-fn unsupported(expression: &Expression) -> String {
+fn unsupported_expression(expression: &Expression) -> String {
     format!("unsupported expression `{}`", expression.to_string().trim())
 }
 
@@ -123,13 +127,13 @@ fn unsupported(expression: &Expression) -> String {
 mod tests {
     use super::*;
 
-    fn repository(text: &str, is_fixed: [bool; 3]) -> Result<String, String> {
+    fn resolve_template(text: &str, is_fixed: [bool; 3]) -> Result<String, String> {
         let template = RepositoryTemplate { text: text.to_owned(), is_fixed };
-        template.repository(&ProviderAddress::parse("a.example/acme/x").unwrap()).map(|found| found.to_string())
+        template.resolve_template(&ProviderAddress::parse("a.example/acme/x").unwrap()).map(|found| found.to_string())
     }
 
     #[test]
-    fn templates_are_evaluated() {
+    fn evaluates_templates() {
         for (text, expected) in [
             ("h:5000/${hostname}/${ namespace }_${type}", "h:5000/a.example/acme_x"),
             ("h/ ${~ type ~} ", "h/x"),
@@ -137,12 +141,12 @@ mod tests {
             (r#"h/${ namespace == "acme" && !(type != "x") ? "ours" : namespace }"#, "h/ours"),
             (r#"h/%{ if type == "y" }one%{ else }two%{ endif }"#, "h/two"),
         ] {
-            assert_eq!(repository(text, [true; 3]).as_deref(), Ok(expected), "{text}");
+            assert_eq!(resolve_template(text, [true; 3]).as_deref(), Ok(expected), "{text}");
         }
     }
 
     #[test]
-    fn invalid_templates_are_rejected() {
+    fn rejects_invalid_templates() {
         for (text, expected) in [
             ("h/${namespace}", "must contain ${type}"),
             ("h/${type}/${name}", "unknown variable \"name\""),
@@ -153,7 +157,7 @@ mod tests {
             ("h/../${type}", "invalid repository address"),
             ("${type}", "invalid repository address"),
         ] {
-            let error = repository(text, [true, true, false]).unwrap_err();
+            let error = resolve_template(text, [true, true, false]).unwrap_err();
             assert!(error.contains(expected), "{text}: {error}");
         }
     }

@@ -10,21 +10,21 @@ use reqwest::Url;
 use serde::Deserialize;
 use tokio::sync::Mutex;
 
-use super::header::{Challenge, challenges};
-use crate::cli_config::{CliConfiguration, ConfigurationError, OciLogin, Repository, Token};
+use super::header::{Challenge, parse_challenges};
+use crate::cli_config::{CliConfig, ConfigurationError, OciLogin, Repository, Token};
 use crate::environment::Environment;
 use crate::error::InstallError;
-use crate::http::{Access, Document, FetchError, Http};
+use crate::http::{Access, Document, FetchError, HttpClient};
 use crate::source::response_error;
 
 /// The origin of a token that was issued without credentials.
-const ANONYMOUS: &str = "an anonymous login";
+const ANONYMOUS_LOGIN: &str = "an anonymous login";
 
 /// The client for one repository.
 pub(super) struct Client {
     pub(super) repository: Repository,
-    http: Http,
-    configuration: Arc<CliConfiguration>,
+    http: HttpClient,
+    configuration: Arc<CliConfig>,
     environment: Environment,
     /// The result of the last authentication.
     token: Mutex<Option<Token>>,
@@ -40,8 +40,8 @@ struct TokenResponse {
 impl Client {
     pub(super) fn new(
         repository: Repository,
-        http: Http,
-        configuration: Arc<CliConfiguration>,
+        http: HttpClient,
+        configuration: Arc<CliConfig>,
         environment: Environment,
     ) -> Self {
         Self { repository, http, configuration, environment, token: Mutex::default() }
@@ -53,7 +53,7 @@ impl Client {
     }
 
     /// Grants the current token to the registry only. Archives are often redirected to a storage service.
-    pub(super) async fn access(&self) -> Access {
+    pub(super) async fn credentials(&self) -> Access {
         let mut access = Access::default();
         access.grant(&self.repository.url, self.token.lock().await.as_ref());
         access
@@ -61,32 +61,32 @@ impl Client {
 
     /// Fetches a document. Returns `None` for 404.
     pub(super) async fn get(&self, url: &Url, accept: Option<&'static str>) -> Result<Option<Document>, InstallError> {
-        let mut result = self.http.document(url, &self.access().await.accepting(accept)).await;
+        let mut result = self.http.get(url, &self.credentials().await.accepting(accept)).await;
         if let Err(error) = &result
-            && let Some(challenge) = self.challenge(error)
+            && let Some(challenge) = self.select_challenge(error)
             && let Some(token) = self.authenticate(&challenge).await?
         {
             *self.token.lock().await = Some(token);
-            result = self.http.document(url, &self.access().await.accepting(accept)).await;
+            result = self.http.get(url, &self.credentials().await.accepting(accept)).await;
         }
         match result {
             Err(error) if error.status() == Some(404) => Ok(None),
-            result => result.map(Some).map_err(|error| self.explain(error)),
+            result => result.map(Some).map_err(|error| self.with_auth_hint(error)),
         }
     }
 
     /// The challenge to respond to. A redirect target must not decide who receives the registry's credentials.
-    fn challenge(&self, error: &FetchError) -> Option<Challenge> {
+    fn select_challenge(&self, error: &FetchError) -> Option<Challenge> {
         if error.status() != Some(401) || error.host != self.repository.url.authority() {
             return None;
         }
-        let offered = error.challenges.iter().flat_map(|header| challenges(header));
+        let offered = error.challenges.iter().flat_map(|header| parse_challenges(header));
         offered.filter(|it| matches!(it.scheme.as_str(), "bearer" | "basic")).min_by_key(|it| it.scheme != "bearer")
     }
 
     async fn authenticate(&self, challenge: &Challenge) -> Result<Option<Token>, InstallError> {
         let timeout = self.configuration.limits.request_timeout;
-        let password = match self.configuration.oci.login(&self.repository, &self.environment, timeout).await? {
+        let password = match self.configuration.oci.find_login(&self.repository, &self.environment, timeout).await? {
             Some(OciLogin::AccessToken(token)) => return Ok(Some(token)),
             Some(OciLogin::Password(password)) => Some(password),
             None => None,
@@ -108,22 +108,22 @@ impl Client {
             .extend_pairs(scopes.map(|scope| ("scope", scope)));
         let mut access = Access::default();
         access.grant(&url, password.as_ref());
-        let response = self.http.document(&url, &access).await.map_err(|error| self.explain(error))?;
+        let response = self.http.get(&url, &access).await.map_err(|error| self.with_auth_hint(error))?;
         // A parser error could quote the token.
         let issued = serde_json::from_slice::<TokenResponse>(&response.body).ok();
         let secret = issued.and_then(|it| [it.access_token, it.token].into_iter().flatten().find(|it| !it.is_empty()));
         let secret = secret.ok_or_else(|| response_error(&url, "the response contains no token"))?;
-        Ok(Token::new(secret, password.map_or_else(|| ANONYMOUS.to_owned(), |password| password.found_in)))
+        Ok(Token::new(secret, password.map_or_else(|| ANONYMOUS_LOGIN.to_owned(), |password| password.found_in)))
     }
 
     /// Replaces the hint about registry tokens, which do not apply to OCI registries.
-    fn explain(&self, error: FetchError) -> InstallError {
+    fn with_auth_hint(&self, error: FetchError) -> InstallError {
         if !matches!(error.status(), Some(401 | 403)) {
             return error.into();
         }
         let host = &self.repository.host;
         let hint = match &*error.credentials {
-            Credentials::Sent(from) if from != ANONYMOUS => {
+            Credentials::Sent(from) if from != ANONYMOUS_LOGIN => {
                 format!("check that the credentials from {from} are valid and can read this repository")
             }
             _ => format!(

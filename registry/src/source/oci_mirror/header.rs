@@ -11,9 +11,9 @@ pub(super) struct Challenge {
 }
 
 /// Parses a list such as `Bearer realm="https://auth.example", service="registry", Basic realm="registry"`.
-pub(super) fn challenges(header: &str) -> Vec<Challenge> {
+pub(super) fn parse_challenges(header: &str) -> Vec<Challenge> {
     let mut challenges = Vec::new();
-    for item in items(header) {
+    for item in split_list(header) {
         let (before, value) = item.split_once('=').map_or((item.as_str(), None), |(name, value)| (name, Some(value)));
         let mut words = before.split_whitespace().map(str::to_ascii_lowercase);
         let name = value.and_then(|_| words.next_back());
@@ -26,7 +26,7 @@ pub(super) fn challenges(header: &str) -> Vec<Challenge> {
 }
 
 /// Splits at commas outside quotes, and removes the quoting.
-fn items(header: &str) -> Vec<String> {
+fn split_list(header: &str) -> Vec<String> {
     let (mut items, mut item, mut is_quoted) = (Vec::new(), String::new(), false);
     let mut letters = header.chars();
     while let Some(letter) = letters.next() {
@@ -42,7 +42,7 @@ fn items(header: &str) -> Vec<String> {
 }
 
 /// The target of the `rel="next"` link.
-pub(super) fn next_page(header: &str) -> Option<&str> {
+pub(super) fn parse_next_link(header: &str) -> Option<&str> {
     let mut links = header.split('<').filter_map(|link| link.split_once('>'));
     links.find(|(_, parameters)| parameters.replace('"', "").contains("rel=next")).map(|(target, _)| target)
 }
@@ -53,17 +53,18 @@ mod tests {
 
     #[test]
     fn splits_challenges_outside_quotes() {
-        let found =
-            challenges(r#"Negotiate, BEARER Realm="https://a/?b=c",scope="x:pull,push" , n = 1, Basic realm="a\"b""#);
+        let found = parse_challenges(
+            r#"Negotiate, BEARER Realm="https://a/?b=c",scope="x:pull,push" , n = 1, Basic realm="a\"b""#,
+        );
         let found: Vec<_> = found.iter().map(|it| format!("{} {:?}", it.scheme, it.parameters)).collect();
         let bearer = r#"bearer {"n": "1", "realm": "https://a/?b=c", "scope": "x:pull,push"}"#;
         assert_eq!(found, ["negotiate {}", bearer, r#"basic {"realm": "a\"b"}"#]);
-        assert_eq!(challenges(""), []);
+        assert_eq!(parse_challenges(""), []);
     }
 
     #[test]
     fn follows_only_next_link() {
-        assert_eq!(next_page(r#"</a>; rel="prev", </b?last=1,2>; rel="next""#), Some("/b?last=1,2"));
-        assert_eq!(next_page(r#"</a>; rel="prev""#), None);
+        assert_eq!(parse_next_link(r#"</a>; rel="prev", </b?last=1,2>; rel="next""#), Some("/b?last=1,2"));
+        assert_eq!(parse_next_link(r#"</a>; rel="prev""#), None);
     }
 }

@@ -9,11 +9,11 @@ use crate::platform::Platform;
 /// The `Accept` header for manifests. Registries hide manifests whose media type it does not list.
 pub(super) const ACCEPT: &str = "application/vnd.oci.image.index.v1+json, application/vnd.oci.image.manifest.v1+json";
 
-const INDEX: &str = "application/vnd.oci.image.index.v1+json";
-const MANIFEST: &str = "application/vnd.oci.image.manifest.v1+json";
-const PROVIDER: &str = "application/vnd.opentofu.provider";
-const PROVIDER_TARGET: &str = "application/vnd.opentofu.provider-target";
-const ARCHIVE: &str = "archive/zip";
+const INDEX_MEDIA_TYPE: &str = "application/vnd.oci.image.index.v1+json";
+const MANIFEST_MEDIA_TYPE: &str = "application/vnd.oci.image.manifest.v1+json";
+const PROVIDER_ARTIFACT_TYPE: &str = "application/vnd.opentofu.provider";
+const TARGET_ARTIFACT_TYPE: &str = "application/vnd.opentofu.provider-target";
+const ARCHIVE_MEDIA_TYPE: &str = "archive/zip";
 
 /// An index, which has `manifests`, or an image manifest, which has `layers`.
 #[derive(Default, Deserialize)]
@@ -31,12 +31,12 @@ struct Descriptor {
     media_type: String,
     artifact_type: String,
     digest: String,
-    platform: Option<Target>,
+    platform: Option<OciPlatform>,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Target {
+struct OciPlatform {
     os: String,
     architecture: String,
     #[serde(rename = "os.version")]
@@ -45,11 +45,12 @@ struct Target {
 
 impl Manifest {
     /// The digest of a platform's manifest in this index, or `None` if the index lists only other platforms.
-    pub(super) fn digest_for(self, platform: &Platform) -> Result<Option<String>, String> {
-        self.check_types(INDEX, PROVIDER)?;
-        let packages: Vec<_> = self.manifests.into_iter().filter(|it| it.artifact_type == PROVIDER_TARGET).collect();
+    pub(super) fn platform_digest(self, platform: &Platform) -> Result<Option<String>, String> {
+        self.check_types(INDEX_MEDIA_TYPE, PROVIDER_ARTIFACT_TYPE)?;
+        let packages: Vec<_> =
+            self.manifests.into_iter().filter(|it| it.artifact_type == TARGET_ARTIFACT_TYPE).collect();
         if packages.is_empty() {
-            return Err(format!("the index lists no manifest with artifactType {PROVIDER_TARGET:?}"));
+            return Err(format!("the index lists no manifest with artifactType {TARGET_ARTIFACT_TYPE:?}"));
         }
         let mut digests = Vec::new();
         for package in packages {
@@ -73,11 +74,11 @@ impl Manifest {
     }
 
     /// The checksum of the provider's archive in this image manifest.
-    pub(super) fn archive(self) -> Result<Sum, String> {
-        self.check_types(MANIFEST, PROVIDER_TARGET)?;
-        let archives: Vec<_> = self.layers.iter().filter(|layer| layer.media_type == ARCHIVE).collect();
+    pub(super) fn archive_checksum(self) -> Result<Sum, String> {
+        self.check_types(MANIFEST_MEDIA_TYPE, TARGET_ARTIFACT_TYPE)?;
+        let archives: Vec<_> = self.layers.iter().filter(|layer| layer.media_type == ARCHIVE_MEDIA_TYPE).collect();
         let [Descriptor { digest, .. }] = archives.as_slice() else {
-            return Err(format!("expected one layer with mediaType {ARCHIVE:?}, found {}", archives.len()));
+            return Err(format!("expected one layer with mediaType {ARCHIVE_MEDIA_TYPE:?}, found {}", archives.len()));
         };
         let sum = digest.strip_prefix("sha256:").and_then(Sum::parse);
         sum.ok_or_else(|| format!("expected a sha256 digest for the archive, found {digest:?}"))

@@ -12,11 +12,11 @@ use serde_json::Value as Json;
 
 /// The open ephemeral resources of a configured provider.
 #[derive(Default)]
-pub(crate) struct Leases(Mutex<HashMap<String, Lease>>);
+pub(crate) struct LeaseTable(Mutex<HashMap<String, LeaseState>>);
 
 /// An open resource.
 #[derive(Default)]
-struct Lease {
+struct LeaseState {
     /// The script's private data, if a renewal replaced it.
     data: Option<Json>,
     /// The diagnostics of the last renewal, if it failed.
@@ -25,7 +25,7 @@ struct Lease {
     _pin: Option<PinGuard>,
 }
 
-impl Leases {
+impl LeaseTable {
     /// The script's private data, if a renewal replaced it.
     pub(super) fn latest_data(&self, key: &str) -> Option<Json> {
         self.0.lock().get(key)?.data.clone()
@@ -33,7 +33,7 @@ impl Leases {
 
     /// Records an opened resource, and holds `pin` until the resource is closed.
     pub(super) fn record_open(&self, key: &str, pin: Option<PinGuard>) {
-        self.0.lock().insert(key.to_owned(), Lease { _pin: pin, ..Lease::default() });
+        self.0.lock().insert(key.to_owned(), LeaseState { _pin: pin, ..LeaseState::default() });
     }
 
     /// Records a successful renewal and any new private data.
@@ -66,7 +66,7 @@ mod tests {
 
     #[test]
     fn keeps_latest_data_and_last_failure() {
-        let leases = Leases::default();
+        let leases = LeaseTable::default();
         assert_eq!(leases.latest_data("a"), None);
         leases.record_renewal("a", Some(json!(1)));
         leases.record_failure("a", Diagnostic::error("s", "d").into());

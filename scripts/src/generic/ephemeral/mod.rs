@@ -13,11 +13,11 @@ use denobridge_framework::erased::{ErasedEphemeralResource, Opened, Renewed};
 use denobridge_framework::{Context, PrivateData, PrivateDataError};
 use serde_json::{Value as Json, json};
 
-use super::call::{SCRIPT_ATTRIBUTES, ScriptCall, attribute, configured_scripts, props_json};
-use super::messages::ScriptMethod;
+use super::call::{SCRIPT_ATTRIBUTES, ScriptCall, attribute, props_json, script_runner};
+use super::diagnostics::ScriptMethod;
 use super::{schema, values};
 
-pub(crate) use leases::Leases;
+pub(crate) use leases::LeaseTable;
 
 /// Private data keys: the script's data, its run settings and the lease ID.
 mod key {
@@ -27,10 +27,10 @@ mod key {
 }
 
 /// The generic ephemeral resource.
-pub(crate) struct ScriptEphemeral;
+pub(crate) struct ScriptEphemeralResource;
 
 #[async_trait]
-impl ErasedEphemeralResource for ScriptEphemeral {
+impl ErasedEphemeralResource for ScriptEphemeralResource {
     fn schema(&self) -> Schema {
         schema::ephemeral_resource()
     }
@@ -40,7 +40,7 @@ impl ErasedEphemeralResource for ScriptEphemeral {
     }
 
     async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> Opened {
-        open(context, config, private).await.unwrap_or_else(|diagnostic| failed_open(diagnostic.into()))
+        open(context, config, private).await.unwrap_or_else(|diagnostic| open_failure(diagnostic.into()))
     }
 
     async fn renew(&self, context: &Context, private: &mut PrivateData) -> Renewed {
@@ -54,12 +54,12 @@ impl ErasedEphemeralResource for ScriptEphemeral {
     }
 }
 
-fn failed_open(diagnostics: Diagnostics) -> Opened {
+fn open_failure(diagnostics: Diagnostics) -> Opened {
     Opened { diagnostics, ..Opened::default() }
 }
 
 async fn open(context: &Context, config: Value, private: &mut PrivateData) -> Result<Opened, Diagnostic> {
-    let unknown = configured_scripts(context, ScriptMethod::Open)?.settings_are_unknown();
+    let unknown = script_runner(context, ScriptMethod::Open)?.has_unknown_settings();
     if unknown && context.client_capabilities().deferral_allowed {
         return Ok(Opened { deferred: Some(Deferred::ProviderConfigUnknown), ..Opened::default() });
     }
@@ -67,7 +67,7 @@ async fn open(context: &Context, config: Value, private: &mut PrivateData) -> Re
     let pin = call.scripts.pin(&call.spec);
     let (response, mut diagnostics) = call.request(&json!({ "props": props_json(&config) })).await?;
     if diagnostics.has_errors() {
-        return Ok(failed_open(diagnostics));
+        return Ok(open_failure(diagnostics));
     }
     // The resource is open now, so it must be closed even if the response is invalid.
     let data = response.get("privateData").cloned().unwrap_or_default();
@@ -76,7 +76,7 @@ async fn open(context: &Context, config: Value, private: &mut PrivateData) -> Re
     call.scripts.leases.record_open(&lease.key, pin);
     let outcome = renewal::renewal_time(&call, &response)
         .map_err(|wrong| call.invalid_response(&wrong))
-        .and_then(|(renew_at, warning)| Ok((call.with_results(&response, config)?, renew_at, warning)));
+        .and_then(|(renew_at, warning)| Ok((call.merge_results(&response, config)?, renew_at, warning)));
     match outcome {
         Ok((result, renew_at, warning)) => {
             diagnostics.extend(warning);
@@ -85,14 +85,14 @@ async fn open(context: &Context, config: Value, private: &mut PrivateData) -> Re
         Err(error) => {
             diagnostics.push(error);
             diagnostics.extend(close(context, private).await.unwrap_or_else(Into::into));
-            Ok(failed_open(diagnostics))
+            Ok(open_failure(diagnostics))
         }
     }
 }
 
 async fn renew(context: &Context, private: &mut PrivateData) -> Result<Renewed, Diagnostic> {
     let lease = Lease::read(private, ScriptMethod::Renew)?;
-    let leases = &configured_scripts(context, ScriptMethod::Renew)?.leases;
+    let leases = &script_runner(context, ScriptMethod::Renew)?.leases;
     let outcome = renew_lease(context, private, &lease).await;
     match &outcome {
         Ok((_, diagnostics)) if diagnostics.has_errors() => leases.record_failure(&lease.key, diagnostics.clone()),
@@ -128,22 +128,22 @@ async fn close(context: &Context, private: &PrivateData) -> Result<Diagnostics, 
     let params = lease.params(&call);
     // Removing the lease releases its pin before the script receives `close`.
     let _pin = call.scripts.pin(&call.spec);
-    let mut diagnostics = renewal_failures(call.scripts.leases.close(&lease.key));
+    let mut diagnostics = renewal_warnings(call.scripts.leases.close(&lease.key));
     match call.send(&params).await {
         Ok(json) => {
-            let (response, said) = call.parse(json, &[])?;
+            let (response, said) = call.parse_response(json, &[])?;
             diagnostics.extend(said);
             call.check_done(&response, &mut diagnostics)?;
         }
         Err(error) if error.is_method_not_found() => {}
-        Err(error) => diagnostics.push(call.call_failed(&error)),
+        Err(error) => diagnostics.push(call.error_diagnostic(&error)),
     }
     Ok(diagnostics)
 }
 
 /// Terraform hides failed renewals, so they are reported on close. They become warnings because the resource is no
 /// longer in use.
-fn renewal_failures(failures: Diagnostics) -> Diagnostics {
+fn renewal_warnings(failures: Diagnostics) -> Diagnostics {
     let told = failures.into_iter().map(|mut failure| {
         failure.severity = Severity::Warning;
         failure.detail = format!("The last renewal failed before the resource was closed.\n\n{}", failure.detail);
@@ -192,7 +192,7 @@ impl Lease {
         let call = ScriptCall::new(context, operation, &script, &[])?;
         let mut secrets = Secrets::default();
         let data = call.scripts.leases.latest_data(&self.key);
-        collect_strings(data.as_ref().unwrap_or(&self.data), &mut secrets);
+        collect_secrets(data.as_ref().unwrap_or(&self.data), &mut secrets);
         Ok(call.with_secrets(&secrets))
     }
 
@@ -206,11 +206,11 @@ impl Lease {
 }
 
 /// Any string in private data may be a secret.
-fn collect_strings(json: &Json, found: &mut Secrets) {
+fn collect_secrets(json: &Json, found: &mut Secrets) {
     match json {
         Json::String(text) => found.add_text(text),
-        Json::Array(items) => items.iter().for_each(|item| collect_strings(item, found)),
-        Json::Object(members) => members.values().for_each(|item| collect_strings(item, found)),
+        Json::Array(items) => items.iter().for_each(|item| collect_secrets(item, found)),
+        Json::Object(members) => members.values().for_each(|item| collect_secrets(item, found)),
         Json::Null | Json::Bool(_) | Json::Number(_) => {}
     }
 }

@@ -22,7 +22,7 @@ pub(super) fn renewal_time(
     let Some(json) = response.get("renewAt") else { return Ok((None, None)) };
     let number = json.as_f64().ok_or_else(|| type_mismatch("renewAt", "a Unix timestamp in seconds", json))?;
     let warning = (number >= MILLISECONDS_THRESHOLD).then(|| {
-        let method = call.operation.method();
+        let method = call.operation.name();
         let mut warning = call.contract_violation(format_args!(
             "returned `renewAt: {json}` from \"{method}\". The value was interpreted as milliseconds.\n\n\
              hint: return `renewAt` as a Unix timestamp in seconds"

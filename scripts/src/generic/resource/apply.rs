@@ -8,11 +8,11 @@ use denobridge_framework::{Context, Outcome, PrivateData};
 use serde_json::{Value as Json, json};
 
 use super::super::call::{ScriptCall, attribute, props_json};
-use super::super::messages::{ScriptMethod, with_note};
+use super::super::diagnostics::{ScriptMethod, append_note};
 use super::super::response::{InvalidResponse, Response};
 use super::super::values;
-use super::super::write_only::{self, Change};
-use super::{STATES, VERSION, has_same_script_inputs, script_digest, unfinished};
+use super::super::write_only::{self, ChangeStatus};
+use super::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION, has_same_script_inputs, partial_create, script_digest};
 use denobridge_deno::ScriptError;
 use denobridge_deno::object_id::ReportedId;
 
@@ -21,49 +21,49 @@ pub(super) async fn create(context: &Context, request: Create<'_>) -> Result<Out
     let reported = ReportedId::default();
     let call = ScriptCall::new(context, ScriptMethod::Create, &planned, &[&config])?.with_reported_id(&reported);
     let mut params = json!({ "props": props_json(&planned) });
-    add_write_only(&mut params, "writeOnlyProps", &config);
+    add_write_only_props(&mut params, "writeOnlyProps", &config);
     let (id, response, mut diagnostics) = match call.send(&params).await {
         Ok(json) => {
             let (response, mut diagnostics) =
-                call.parse(json, &[]).unwrap_or_else(|invalid| (Response::default(), invalid.into()));
-            (created_id(&call, &response, reported.get(), &mut diagnostics), response, diagnostics)
+                call.parse_response(json, &[]).unwrap_or_else(|invalid| (Response::default(), invalid.into()));
+            (resolve_created_id(&call, &response, reported.get(), &mut diagnostics), response, diagnostics)
         }
-        Err(error) => failed_create(&call, &error, reported.get()),
+        Err(error) => recover_failed_create(&call, &error, reported.get()),
     };
     let Some(id) = id else { return Ok(Outcome { state: None, diagnostics }) };
     let planned = planned.with_attribute("id", Value::string(id));
-    let object = with_states(&call, &response, planned, None, &mut diagnostics);
+    let object = merge_states(&call, &response, planned, None, &mut diagnostics);
     if let Err(error) = write_only::store_hash(private, attribute(&config, "write_only_props")) {
         diagnostics.push(ScriptMethod::Create.error(error.to_string()));
     }
     if diagnostics.has_errors()
-        && let Err(error) = unfinished::mark(private)
+        && let Err(error) = partial_create::mark(private)
     {
         diagnostics.push(ScriptMethod::Create.error(error.to_string()));
     }
     let version = attribute(&object, "write_only_props_version");
-    let object = if version.is_known() { object } else { object.with_attribute(VERSION, Value::number(1)) };
+    let object = if version.is_known() { object } else { object.with_attribute(WRITE_ONLY_VERSION, Value::number(1)) };
     Ok(Outcome { state: Some(script_digest::resolve_unknown(object)), diagnostics })
 }
 
 /// The result of a failed call. The object exists if the script reported its ID or a damaged response contains it.
-fn failed_create(
+fn recover_failed_create(
     call: &ScriptCall<'_>,
     error: &ScriptError,
     reported: Option<String>,
 ) -> (Option<String>, Response, Diagnostics) {
-    let mut failed = call.call_failed(error);
+    let mut failed = call.error_diagnostic(error);
     let id = error.kind.object().filter(|id| !id.is_empty()).map(str::to_owned);
     let id = id.or(reported);
     if let Some(id) = &id {
         let note = format!("The script reported the ID {id:?}, so the object is stored in the state.");
-        failed.detail = with_note(&failed.detail, &note);
+        failed.detail = append_note(&failed.detail, &note);
     }
     (id, Response::default(), failed.into())
 }
 
 /// The new object's ID. An object with an ID exists and must be stored, even if the response is otherwise invalid.
-fn created_id(
+fn resolve_created_id(
     call: &ScriptCall<'_>,
     response: &Response,
     reported: Option<String>,
@@ -89,11 +89,12 @@ pub(super) async fn update(context: &Context, request: Update<'_>) -> Result<Out
     let Update { config, prior, planned, private } = request;
     let call = ScriptCall::new(context, ScriptMethod::Update, &planned, &[&config, &prior])?.with_prior(&prior);
     // A state that may change is unknown in the plan, unless the script has planned it.
-    let states_stay = STATES.iter().all(|name| same_value(attribute(&planned, name), attribute(&prior, name)));
-    let version_stays = same_value(attribute(&planned, VERSION), attribute(&prior, VERSION));
+    let states_stay =
+        STATE_ATTRIBUTES.iter().all(|name| same_value(attribute(&planned, name), attribute(&prior, name)));
+    let version_stays = same_value(attribute(&planned, WRITE_ONLY_VERSION), attribute(&prior, WRITE_ONLY_VERSION));
     let script_stays =
         has_same_script_inputs(&call.scripts, &prior, &planned) && !script_digest::has_changed(&prior, &planned);
-    if states_stay && version_stays && script_stays && !unfinished::is_marked(private) {
+    if states_stay && version_stays && script_stays && !partial_create::is_marked(private) {
         return Ok(Outcome::of(script_digest::resolve_unknown(planned)));
     }
     let mut params = json!({
@@ -103,15 +104,15 @@ pub(super) async fn update(context: &Context, request: Update<'_>) -> Result<Out
         "currentState": values::to_json(attribute(&prior, "state")),
         "currentSensitiveState": values::to_json(attribute(&prior, "sensitive_state")),
     });
-    add_write_only(&mut params, "nextWriteOnlyProps", &config);
+    add_write_only_props(&mut params, "nextWriteOnlyProps", &config);
     let (response, mut diagnostics) = call.request(&params).await?;
     if diagnostics.has_errors() {
         return Ok(Outcome { state: None, diagnostics });
     }
-    unfinished::clear(private);
+    partial_create::clear(private);
     reject_changed_id(&call, &response, &prior, &mut diagnostics);
-    let object = with_states(&call, &response, planned, Some(&prior), &mut diagnostics);
-    let object = script_digest::resolve_unknown(with_version(object, &prior, &config, private)?);
+    let object = merge_states(&call, &response, planned, Some(&prior), &mut diagnostics);
+    let object = script_digest::resolve_unknown(update_write_only_version(object, &prior, &config, private)?);
     Ok(Outcome { state: Some(object), diagnostics })
 }
 
@@ -130,31 +131,36 @@ fn reject_changed_id(call: &ScriptCall<'_>, response: &Response, prior: &Value, 
 }
 
 /// The version of the write-only props after an update, and their new hash.
-fn with_version(object: Value, prior: &Value, config: &Value, private: &mut PrivateData) -> Result<Value, Diagnostic> {
+fn update_write_only_version(
+    object: Value,
+    prior: &Value,
+    config: &Value,
+    private: &mut PrivateData,
+) -> Result<Value, Diagnostic> {
     let props = attribute(config, "write_only_props");
     let failed = |error: denobridge_framework::PrivateDataError| ScriptMethod::Update.error(error.to_string());
-    let change = write_only::compare(private, props).map_err(failed)?;
-    if change != Change::Unchanged {
+    let change = write_only::detect_change(private, props).map_err(failed)?;
+    if change != ChangeStatus::Unchanged {
         write_only::store_hash(private, props).map_err(failed)?;
     }
-    if attribute(&object, VERSION).is_known() {
+    if attribute(&object, WRITE_ONLY_VERSION).is_known() {
         return Ok(object);
     }
     let version = match change {
-        Change::Unchanged => attribute(prior, VERSION).clone(),
-        Change::Changed | Change::Unknown => next_version(prior),
+        ChangeStatus::Unchanged => attribute(prior, WRITE_ONLY_VERSION).clone(),
+        ChangeStatus::Changed | ChangeStatus::Unknown => next_version(prior),
     };
-    Ok(object.with_attribute(VERSION, version))
+    Ok(object.with_attribute(WRITE_ONLY_VERSION, version))
 }
 
 /// The version after a change.
 pub(super) fn next_version(prior: &Value) -> Value {
-    let version = attribute(prior, VERSION).as_number().and_then(denobridge_core::cty::Number::to_i64);
+    let version = attribute(prior, WRITE_ONLY_VERSION).as_number().and_then(denobridge_core::cty::Number::to_i64);
     Value::number(version.unwrap_or(0).saturating_add(1))
 }
 
 /// Adds the response's states to the object. An invalid state becomes null and causes an error.
-fn with_states(
+fn merge_states(
     call: &ScriptCall<'_>,
     response: &Response,
     planned: Value,
@@ -167,13 +173,13 @@ fn with_states(
         // Planned and unchanged values keep their types.
         let like =
             if expected.is_known() { &expected } else { prior.map_or(&expected, |prior| attribute(prior, name)) };
-        let value = response.value(member, like).unwrap_or_else(|wrong: InvalidResponse| {
+        let value = response.get_value(member, like).unwrap_or_else(|wrong: InvalidResponse| {
             diagnostics.push(call.invalid_response(&wrong));
             Value::null(Type::Dynamic)
         });
         let (expected, value) = resolve_unknown_fields(expected, value);
         if expected.is_known() && !same_value(&value, &expected) && !diagnostics.has_errors() {
-            let method = call.operation.method();
+            let method = call.operation.name();
             diagnostics.push(call.contract_violation(format_args!(
                 "returned a `{member}` from \"{method}\" that differs from the `plannedState` of \"modifyPlan\". \
                  Dependent resources were planned with incorrect values.\n\n\
@@ -210,7 +216,7 @@ pub(super) async fn delete(context: &Context, request: Delete<'_>) -> Result<Dia
     Ok(diagnostics)
 }
 
-fn add_write_only(params: &mut Json, member: &str, config: &Value) {
+fn add_write_only_props(params: &mut Json, member: &str, config: &Value) {
     let props = attribute(config, "write_only_props");
     if let (Json::Object(members), false) = (params, props.is_null()) {
         members.insert(member.to_owned(), values::to_json(props));

@@ -5,39 +5,39 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::erased::{Create, Delete, Read, Update};
 use denobridge_framework::{Context, Outcome, PrivateData};
 
-use super::super::Additions;
+use super::super::ExtraFields;
 use super::super::call::attribute;
-use super::super::messages::ScriptMethod;
+use super::super::diagnostics::ScriptMethod;
 use super::{apply, read};
 
 /// The private data key of the defaults that the object has.
-const APPLIED: &str = "default_props";
+const APPLIED_KEY: &str = "default_props";
 /// The key of the defaults that it will have, if `modifyPlan` was called. A failed update must keep the old ones.
-const PLANNED: &str = "planned_default_props";
+const PLANNED_KEY: &str = "planned_default_props";
 
 /// Discards the defaults of an earlier plan.
-pub(super) fn start_plan(private: &mut PrivateData) {
-    private.remove(PLANNED);
+pub(super) fn clear_planned(private: &mut PrivateData) {
+    private.remove(PLANNED_KEY);
 }
 
-pub(super) fn plan(private: &mut PrivateData, defaults: &Additions) -> Result<(), Diagnostic> {
-    if defaults.is_empty() && !private.contains(APPLIED) {
+pub(super) fn store_planned(private: &mut PrivateData, defaults: &ExtraFields) -> Result<(), Diagnostic> {
+    if defaults.is_empty() && !private.contains(APPLIED_KEY) {
         return Ok(());
     }
-    private.set(PLANNED, defaults).map_err(|error| ScriptMethod::ModifyPlan.error(error.to_string()))
+    private.set(PLANNED_KEY, defaults).map_err(|error| ScriptMethod::ModifyPlan.error(error.to_string()))
 }
 
 /// The defaults that the object will have after the planned change.
-pub(crate) fn planned_defaults(private: &PrivateData) -> Additions {
-    Additions::load(private, if private.contains(PLANNED) { PLANNED } else { APPLIED })
+pub(crate) fn planned_defaults(private: &PrivateData) -> ExtraFields {
+    ExtraFields::load(private, if private.contains(PLANNED_KEY) { PLANNED_KEY } else { APPLIED_KEY })
 }
 
 /// A stored object with its defaults.
 pub(super) fn with_stored_defaults(object: &Value, private: &PrivateData) -> Value {
-    with_defaults(object, &Additions::load(private, APPLIED))
+    with_defaults(object, &ExtraFields::load(private, APPLIED_KEY))
 }
 
-fn with_defaults(object: &Value, defaults: &Additions) -> Value {
+fn with_defaults(object: &Value, defaults: &ExtraFields) -> Value {
     object.clone().with_attribute("props", defaults.apply_to(attribute(object, "props")))
 }
 
@@ -58,15 +58,15 @@ pub(super) async fn update(context: &Context, request: Update<'_>) -> Result<Out
 fn commit_defaults(mut outcome: Outcome, planned: &Value, private: &mut PrivateData) -> Outcome {
     if let Some(object) = outcome.state.take() {
         outcome.state = Some(object.with_attribute("props", attribute(planned, "props").clone()));
-        outcome.diagnostics.extend(planned_defaults(private).store(private, APPLIED).err());
+        outcome.diagnostics.extend(planned_defaults(private).store(private, APPLIED_KEY).err());
     }
-    private.remove(PLANNED);
+    private.remove(PLANNED_KEY);
     outcome
 }
 
 pub(super) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome, Diagnostic> {
     let Read { state, private } = request;
-    let defaults = Additions::load(private, APPLIED);
+    let defaults = ExtraFields::load(private, APPLIED_KEY);
     let mut outcome = read::read(context, Read { state: with_defaults(&state, &defaults), private }).await?;
     if let Some(found) = outcome.state.take_if(|_| !defaults.is_empty()) {
         let props = defaults.remove_from(attribute(&found, "props"), attribute(&state, "props"));

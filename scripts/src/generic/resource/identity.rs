@@ -11,7 +11,7 @@ use denobridge_core::schema::{IdentityAttribute, IdentitySchema};
 use super::super::call::attribute;
 
 /// The attributes of `permissions` and their names in an identity, which is flat.
-const PERMISSIONS: [(&str, &str); 3] = [("all", "allow_all"), ("allow", "allow"), ("deny", "deny")];
+const PERMISSION_ATTRIBUTES: [(&str, &str); 3] = [("all", "allow_all"), ("allow", "allow"), ("deny", "deny")];
 
 pub(super) fn schema() -> IdentitySchema {
     let part = |name: &str, ty: Type, required: bool, description: &str| IdentityAttribute {
@@ -40,7 +40,7 @@ pub(super) fn schema() -> IdentitySchema {
 pub(in crate::generic) fn from_object(object: &Value, id: &Value) -> Value {
     let permissions = attribute(object, "permissions");
     let parts = schema().attributes.into_iter().map(|part| {
-        let permission = PERMISSIONS.iter().find(|(_, name)| *part.name == **name);
+        let permission = PERMISSION_ATTRIBUTES.iter().find(|(_, name)| *part.name == **name);
         let value = match permission {
             Some((_, _)) if !permissions.is_known() => Value::unknown(part.ty.clone()),
             Some((name, _)) => attribute(permissions, name).clone(),
@@ -54,12 +54,12 @@ pub(in crate::generic) fn from_object(object: &Value, id: &Value) -> Value {
 }
 
 /// The resource attributes that an identity sets.
-pub(super) fn attributes(identity: &Value) -> Vec<(&'static str, Value)> {
+pub(super) fn to_attributes(identity: &Value) -> Vec<(&'static str, Value)> {
     let given = |name: &str| Some(attribute(identity, name)).filter(|value| !value.is_null()).cloned();
     let mut found: Vec<(&'static str, Value)> =
         ["path", "id", "config_file", "transport"].into_iter().filter_map(|name| Some((name, given(name)?))).collect();
-    if PERMISSIONS.iter().any(|(_, name)| given(name).is_some()) {
-        let permissions = PERMISSIONS.map(|(name, flat)| (name, attribute(identity, flat).clone()));
+    if PERMISSION_ATTRIBUTES.iter().any(|(_, name)| given(name).is_some()) {
+        let permissions = PERMISSION_ATTRIBUTES.map(|(name, flat)| (name, attribute(identity, flat).clone()));
         found.push(("permissions", Value::object(permissions)));
     }
     found
@@ -81,7 +81,7 @@ mod tests {
         let identity = from_object(&object, &Value::string("x"));
         assert!(identity.ty().conforms_to(&schema().implied_type()), "{:?}", identity.ty());
         assert_eq!(
-            attributes(&identity),
+            to_attributes(&identity),
             [("path", Value::string("a.ts")), ("id", Value::string("x")), ("permissions", permissions)]
         );
     }

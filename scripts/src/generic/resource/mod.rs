@@ -3,10 +3,10 @@
 mod apply;
 mod defaults;
 pub(super) mod identity;
+mod partial_create;
 mod plan;
 mod read;
 mod script_digest;
-mod unfinished;
 
 use async_trait::async_trait;
 use denobridge_core::cty::{Path, Value};
@@ -17,21 +17,21 @@ use denobridge_framework::erased::{Create, Delete, Import, ImportIdentity, Impor
 use denobridge_framework::{Context, ErasedResource, Outcome, PlanEdit, PlanModifier, PrivateData};
 
 use super::call::attribute;
-use super::messages::{ScriptMethod, with_note};
-use super::runtime::Scripts;
+use super::diagnostics::{ScriptMethod, append_note};
+use super::runtime::ScriptRunner;
 use super::{import_id, schema};
 
 pub(crate) use defaults::planned_defaults;
 pub(crate) use plan::{PlanResponse, plan_with_script};
 
 /// Set from an import until the first read, which then sends null for missing props.
-const IMPORTED: &str = "imported";
+const IMPORTED_KEY: &str = "imported";
 
 /// The attribute that increments when the write-only props change.
-pub(crate) const VERSION: &str = "write_only_props_version";
+pub(crate) const WRITE_ONLY_VERSION: &str = "write_only_props_version";
 
 /// The attributes that hold the script's outputs.
-const STATES: [&str; 2] = ["state", "sensitive_state"];
+const STATE_ATTRIBUTES: [&str; 2] = ["state", "sensitive_state"];
 
 /// The generic resource.
 pub struct ScriptResource;
@@ -96,7 +96,7 @@ impl ErasedResource for ScriptResource {
     }
 
     async fn import_by_identity(&self, _: &Context, request: ImportIdentity<'_>) -> Outcome {
-        import_outcome(identity::attributes(&request.identity), request.private)
+        import_outcome(identity::to_attributes(&request.identity), request.private)
     }
 }
 
@@ -118,7 +118,7 @@ impl ErrorContext {
         let named = diagnostics.into_iter().map(|mut diagnostic| {
             let is_named = diagnostic.summary.contains(id) || diagnostic.detail.contains(id);
             if diagnostic.severity == Severity::Error && !is_named {
-                diagnostic.detail = with_note(&diagnostic.detail, &format!("Object ID: {id}"));
+                diagnostic.detail = append_note(&diagnostic.detail, &format!("Object ID: {id}"));
             }
             diagnostic
         });
@@ -138,22 +138,24 @@ fn import_outcome(given: Vec<(&'static str, Value)>, private: &mut PrivateData) 
 
 /// Marks the object as imported but not yet read.
 pub(crate) fn mark_imported(private: &mut PrivateData) -> Result<(), Diagnostic> {
-    private.set(IMPORTED, &true).map_err(|error| ScriptMethod::Read.error(error.to_string()))
+    private.set(IMPORTED_KEY, &true).map_err(|error| ScriptMethod::Read.error(error.to_string()))
 }
 
 /// Whether the object was imported and has not been read yet.
 pub(crate) fn is_imported(private: &PrivateData) -> bool {
-    private.contains(IMPORTED)
+    private.contains(IMPORTED_KEY)
 }
 
 /// Whether the object's creation failed, so that its outputs may be incomplete.
-pub(crate) fn is_unfinished(private: &PrivateData) -> bool {
-    unfinished::is_marked(private)
+pub(crate) fn is_partially_created(private: &PrivateData) -> bool {
+    partial_create::is_marked(private)
 }
 
 /// Whether the script would run with the same settings and props for both objects. For example, equivalent permissions
 /// can be written in several ways.
-fn has_same_script_inputs(scripts: &Scripts, prior: &Value, planned: &Value) -> bool {
+fn has_same_script_inputs(scripts: &ScriptRunner, prior: &Value, planned: &Value) -> bool {
     same_value(attribute(prior, "props"), attribute(planned, "props"))
-        && scripts.spec(prior).is_ok_and(|before| scripts.spec(planned).is_ok_and(|after| before == after))
+        && scripts
+            .script_spec(prior)
+            .is_ok_and(|before| scripts.script_spec(planned).is_ok_and(|after| before == after))
 }

@@ -6,14 +6,14 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::{Context, PlanEdit, PlanKind};
 use serde_json::{Value as Json, json};
 
-use super::super::call::{SCRIPT_ATTRIBUTES, ScriptCall, attribute, configured_scripts, props_json};
-use super::super::messages::ScriptMethod;
+use super::super::call::{SCRIPT_ATTRIBUTES, ScriptCall, attribute, props_json, script_runner};
+use super::super::diagnostics::ScriptMethod;
 use super::super::response::Response;
 use super::super::runtime::file_version;
-use super::super::write_only::{self, Change};
-use super::super::{Additions, values};
+use super::super::write_only::{self, ChangeStatus};
+use super::super::{ExtraFields, values};
 use super::apply::next_version;
-use super::{STATES, VERSION, defaults, has_same_script_inputs, script_digest, unfinished};
+use super::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION, defaults, has_same_script_inputs, partial_create, script_digest};
 use denobridge_deno::ScriptErrorKind;
 
 /// The parts of a `modifyPlan` response that generic and typed resources apply differently.
@@ -46,9 +46,9 @@ pub(crate) async fn plan_with_script(context: &Context, plan: &mut PlanEdit) -> 
 }
 
 async fn try_plan(context: &Context, plan: &mut PlanEdit) -> Result<PlanResponse, Diagnostic> {
-    defaults::start_plan(&mut plan.private);
-    let unfinished = unfinished::plan(plan);
-    let digest = script_digest::plan(plan);
+    defaults::clear_planned(&mut plan.private);
+    let unfinished = partial_create::plan_update(plan);
+    let digest = script_digest::planned_digest(plan);
     let change = plan_write_only(context, plan)?;
     // Set last, because detecting another change makes computed attributes unknown.
     digest.into_iter().for_each(|digest| script_digest::set(plan, digest));
@@ -61,17 +61,17 @@ async fn try_plan(context: &Context, plan: &mut PlanEdit) -> Result<PlanResponse
         PlanKind::Create | PlanKind::Update => plan.planned(),
     }
     .clone();
-    let scripts = configured_scripts(context, ScriptMethod::ModifyPlan)?;
+    let scripts = script_runner(context, ScriptMethod::ModifyPlan)?;
     let known = SCRIPT_ATTRIBUTES.iter().all(|name| attribute(&object, name).is_wholly_known());
-    if !known || scripts.deno_is_unknown() {
+    if !known || scripts.is_deno_unknown() {
         // The script is called during apply, when Terraform plans again.
         return Ok(PlanResponse::default());
     }
     let prior = plan.prior().clone();
     let same_script = !script_digest::has_changed(&prior, &object);
-    let same = plan.kind() == PlanKind::Update && change == Change::Unchanged && same_script && !unfinished;
+    let same = plan.kind() == PlanKind::Update && change == ChangeStatus::Unchanged && same_script && !unfinished;
     if same && has_same_script_inputs(&scripts, &prior, &object) {
-        for name in STATES {
+        for name in STATE_ATTRIBUTES {
             plan.set(name, attribute(&prior, name).clone());
         }
         return Ok(PlanResponse::default());
@@ -96,25 +96,25 @@ fn keep_equivalent_props(plan: &mut PlanEdit) {
 }
 
 /// Plans a change of the write-only props as a new version number.
-fn plan_write_only(context: &Context, plan: &mut PlanEdit) -> Result<Change, Diagnostic> {
+fn plan_write_only(context: &Context, plan: &mut PlanEdit) -> Result<ChangeStatus, Diagnostic> {
     match plan.kind() {
-        PlanKind::Delete => return Ok(Change::Unchanged),
+        PlanKind::Delete => return Ok(ChangeStatus::Unchanged),
         PlanKind::Create => {
-            plan.set(VERSION, Value::number(1));
-            return Ok(Change::Changed);
+            plan.set(WRITE_ONLY_VERSION, Value::number(1));
+            return Ok(ChangeStatus::Changed);
         }
         PlanKind::Update => {}
     }
     let change =
         write_only::planned_change(context, plan).map_err(|error| ScriptMethod::ModifyPlan.error(error.to_string()))?;
-    if change != Change::Unchanged && !plan.has_changes() {
+    if change != ChangeStatus::Unchanged && !plan.has_changes() {
         plan.expect_changes();
     }
     match change {
-        Change::Unchanged => plan.set(VERSION, attribute(plan.prior(), VERSION).clone()),
-        Change::Changed => plan.set(VERSION, next_version(plan.prior())),
+        ChangeStatus::Unchanged => plan.set(WRITE_ONLY_VERSION, attribute(plan.prior(), WRITE_ONLY_VERSION).clone()),
+        ChangeStatus::Changed => plan.set(WRITE_ONLY_VERSION, next_version(plan.prior())),
         // The version stays unknown.
-        Change::Unknown => {}
+        ChangeStatus::Unknown => {}
     }
     Ok(change)
 }
@@ -125,19 +125,19 @@ async fn call_modify_plan(call: &ScriptCall<'_>, plan: &mut PlanEdit) -> Result<
         return Ok(PlanResponse::default());
     }
     let version = file_version(spec);
-    let (params, unknown) = params(plan);
+    let (params, unknown) = modify_plan_params(plan);
     let json = match call.send(&params).await {
         Ok(json) => json,
         Err(error) if error.is_method_not_found() => {
             scripts.record_missing_modify_plan(spec, version);
             return Ok(PlanResponse::default());
         }
-        Err(error) if scripts.settings_are_unknown() && matches!(error.kind, ScriptErrorKind::NotConfigured { .. }) => {
+        Err(error) if scripts.has_unknown_settings() && matches!(error.kind, ScriptErrorKind::NotConfigured { .. }) => {
             return Ok(PlanResponse::default());
         }
-        Err(error) => return Err(call.call_failed(&error)),
+        Err(error) => return Err(call.error_diagnostic(&error)),
     };
-    let (reply, diagnostics) = call.parse(json, &unknown)?;
+    let (reply, diagnostics) = call.parse_response(json, &unknown)?;
     let mut response = PlanResponse { diagnostics, ..PlanResponse::default() };
     if !response.diagnostics.has_errors() && plan.kind() != PlanKind::Delete {
         let error = apply_response(call, &reply, plan, &mut response).err();
@@ -147,7 +147,7 @@ async fn call_modify_plan(call: &ScriptCall<'_>, plan: &mut PlanEdit) -> Result<
 }
 
 /// The params of `modifyPlan`, and the paths of unknown values.
-fn params(plan: &PlanEdit) -> (Json, Vec<Vec<Json>>) {
+fn modify_plan_params(plan: &PlanEdit) -> (Json, Vec<Vec<Json>>) {
     let (kind, prior) = (plan.kind(), plan.prior());
     let current = |name: &str| if prior.is_null() { Json::Null } else { values::to_json(attribute(prior, name)) };
     let (next, unknown) = next_props(plan);
@@ -195,10 +195,10 @@ fn apply_response(
         return Ok(());
     }
     if let Some(modified) = reply.get("modifiedProps") {
-        response.keeps_props = modify_props(call, plan, modified)?;
+        response.keeps_props = apply_modified_props(call, plan, modified)?;
     }
     if reply.get("plannedState").is_some() && plan.has_changes() {
-        let state = reply.value("plannedState", attribute(plan.prior(), "state"));
+        let state = reply.get_value("plannedState", attribute(plan.prior(), "state"));
         response.planned_state = Some(state.map_err(|wrong| call.invalid_response(&wrong))?);
     }
     Ok(())
@@ -208,7 +208,7 @@ fn apply_response(
 fn require_replacement(plan: &mut PlanEdit) {
     let differs = |name: &&str| !same_value(attribute(plan.prior(), name), attribute(plan.planned(), name));
     let mut changed: Vec<&str> =
-        ["props"].into_iter().chain(SCRIPT_ATTRIBUTES).chain([VERSION]).filter(differs).collect();
+        ["props"].into_iter().chain(SCRIPT_ATTRIBUTES).chain([WRITE_ONLY_VERSION]).filter(differs).collect();
     if changed.contains(&"props") || changed.is_empty() {
         changed = vec!["props"];
     }
@@ -218,12 +218,12 @@ fn require_replacement(plan: &mut PlanEdit) {
 }
 
 /// Applies `modifiedProps`, which may repeat the current props or add defaults. Returns whether it repeats them.
-fn modify_props(call: &ScriptCall<'_>, plan: &mut PlanEdit, modified: &Json) -> Result<bool, Diagnostic> {
+fn apply_modified_props(call: &ScriptCall<'_>, plan: &mut PlanEdit, modified: &Json) -> Result<bool, Diagnostic> {
     let props = attribute(plan.planned(), "props").clone();
     let given = if props.is_null() { Value::object::<&str>([]) } else { props.clone() };
-    let (added, changed) = Additions::diff(&given, modified);
+    let (added, changed) = ExtraFields::diff(&given, modified);
     if changed.is_none() {
-        defaults::plan(&mut plan.private, &added)?;
+        defaults::store_planned(&mut plan.private, &added)?;
     }
     let current = defaults::with_stored_defaults(plan.prior(), &plan.private);
     let is_current = |props: &Json| values::equals_json(attribute(&current, "props"), props);
@@ -231,7 +231,7 @@ fn modify_props(call: &ScriptCall<'_>, plan: &mut PlanEdit, modified: &Json) -> 
     if can_keep
         && (is_current(modified) || (changed.is_none() && is_current(&values::to_json(&added.apply_to(&given)))))
     {
-        keep_props(plan);
+        keep_prior_props(plan);
         return Ok(true);
     }
     let Some(path) = changed else { return Ok(false) };
@@ -244,12 +244,12 @@ fn modify_props(call: &ScriptCall<'_>, plan: &mut PlanEdit, modified: &Json) -> 
 }
 
 /// Plans the current props, and no change at all unless something else requires one.
-fn keep_props(plan: &mut PlanEdit) {
+fn keep_prior_props(plan: &mut PlanEdit) {
     plan.set("props", attribute(plan.prior(), "props").clone());
-    let mut others = SCRIPT_ATTRIBUTES.into_iter().chain([VERSION, write_only::DETECT_WRITE_ONLY_CHANGES]);
+    let mut others = SCRIPT_ATTRIBUTES.into_iter().chain([WRITE_ONLY_VERSION, write_only::DETECT_WRITE_ONLY_CHANGES]);
     if others.all(|name| same_value(attribute(plan.prior(), name), attribute(plan.planned(), name)))
         && !script_digest::has_changed(plan.prior(), plan.planned())
-        && !unfinished::is_marked(&plan.private)
+        && !partial_create::is_marked(&plan.private)
     {
         plan.keep_prior();
     }

@@ -7,22 +7,22 @@ use denobridge_framework::{Context, Outcome};
 use serde_json::{Value as Json, json};
 
 use super::super::call::{ScriptCall, attribute, props_json};
-use super::super::messages::ScriptMethod;
+use super::super::diagnostics::ScriptMethod;
 use super::super::response::Response;
 use super::super::{unknown_settings, values};
-use super::{IMPORTED, unfinished};
+use super::{IMPORTED_KEY, partial_create};
 
 pub(super) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome, Diagnostic> {
     let Read { state, private } = request;
     let props = attribute(&state, "props");
-    let imported = props.is_null() && private.contains(IMPORTED);
+    let imported = props.is_null() && private.contains(IMPORTED_KEY);
     let call = ScriptCall::new(context, ScriptMethod::Read, &state, &[])?;
-    if private.contains(IMPORTED) {
-        if call.needs_unknown_settings().await {
-            return Err(unknown_settings::import_failed());
+    if private.contains(IMPORTED_KEY) {
+        if call.depends_on_unknown_settings().await {
+            return Err(unknown_settings::import_error());
         }
-    } else if call.scripts.settings_are_unknown() {
-        return Ok(Outcome { state: Some(state), diagnostics: unknown_settings::refresh_skipped().into() });
+    } else if call.scripts.has_unknown_settings() {
+        return Ok(Outcome { state: Some(state), diagnostics: unknown_settings::refresh_warning().into() });
     }
     let (response, diagnostics) = call
         .request(&json!({
@@ -45,8 +45,8 @@ pub(super) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome
         ));
     }
     let found = refreshed_state(&call, &response, &state, imported)?;
-    private.remove(IMPORTED);
-    unfinished::clear(private);
+    private.remove(IMPORTED_KEY);
+    partial_create::clear(private);
     Ok(Outcome { state: Some(found), diagnostics })
 }
 
@@ -56,8 +56,9 @@ fn refreshed_state(
     state: &Value,
     imported: bool,
 ) -> Result<Value, Diagnostic> {
-    let value =
-        |member, name| response.value(member, attribute(state, name)).map_err(|wrong| call.invalid_response(&wrong));
+    let value = |member, name| {
+        response.get_value(member, attribute(state, name)).map_err(|wrong| call.invalid_response(&wrong))
+    };
     let mut props = value("props", "props")?;
     // Omitted props are sent as `{}`, which must not come back as drift.
     let is_empty = props.as_entries().is_some_and(std::collections::BTreeMap::is_empty);

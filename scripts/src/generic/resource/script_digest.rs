@@ -9,56 +9,56 @@ use super::super::call::attribute;
 use denobridge_deno::command::Location;
 
 /// The attribute that enables detection.
-const DETECT_CHANGES: &str = "detect_script_changes";
+const DETECT_SCRIPT_CHANGES: &str = "detect_script_changes";
 /// The attribute that holds the digest.
-const DIGEST: &str = "script_digest";
+const SCRIPT_DIGEST: &str = "script_digest";
 
 /// The digest to plan, if it is known. A changed digest alone causes an update.
 ///
 /// A new digest stays unknown until apply. Otherwise, editing the script between plan and apply would make the host
 /// report an inconsistent result as a provider bug.
-pub(super) fn plan(plan: &mut PlanEdit) -> Option<Value> {
+pub(super) fn planned_digest(plan: &mut PlanEdit) -> Option<Value> {
     if plan.kind() == PlanKind::Delete {
         return None;
     }
-    let digest = current_digest(plan.planned(), attribute(plan.prior(), DIGEST))?;
-    let prior = attribute(plan.prior(), DIGEST);
+    let digest = current_digest(plan.planned(), attribute(plan.prior(), SCRIPT_DIGEST))?;
+    let prior = attribute(plan.prior(), SCRIPT_DIGEST);
     if digest.is_null() || same_value(prior, &digest) {
         return Some(digest);
     }
-    if plan.kind() == PlanKind::Update && differs(prior, &digest) && !plan.has_changes() {
+    if plan.kind() == PlanKind::Update && digests_differ(prior, &digest) && !plan.has_changes() {
         plan.expect_changes();
     }
     None
 }
 
 pub(super) fn set(plan: &mut PlanEdit, digest: Value) {
-    plan.set(DIGEST, digest);
+    plan.set(SCRIPT_DIGEST, digest);
 }
 
 /// Whether the script differs from the one that last created or updated the object.
 pub(super) fn has_changed(prior: &Value, planned: &Value) -> bool {
-    differs(attribute(prior, DIGEST), attribute(planned, DIGEST))
+    digests_differ(attribute(prior, SCRIPT_DIGEST), attribute(planned, SCRIPT_DIGEST))
 }
 
 /// Recording the first digest is not a change.
-fn differs(prior: &Value, planned: &Value) -> bool {
+fn digests_differ(prior: &Value, planned: &Value) -> bool {
     !prior.is_null() && !planned.is_null() && !same_value(prior, planned)
 }
 
 /// Fills in a digest that was unknown in the plan.
 pub(super) fn resolve_unknown(object: Value) -> Value {
-    if attribute(&object, DIGEST).is_known() {
+    if attribute(&object, SCRIPT_DIGEST).is_known() {
         return object;
     }
     let nothing = Value::null(Type::String);
     let digest = current_digest(&object, &nothing).unwrap_or(nothing);
-    object.with_attribute(DIGEST, digest)
+    object.with_attribute(SCRIPT_DIGEST, digest)
 }
 
 /// The current digest: null if detection is off, and `None` if it is unknown.
 fn current_digest(object: &Value, prior: &Value) -> Option<Value> {
-    let wanted = attribute(object, DETECT_CHANGES);
+    let wanted = attribute(object, DETECT_SCRIPT_CHANGES);
     if !wanted.is_known() || !attribute(object, "path").is_known() {
         return None;
     }

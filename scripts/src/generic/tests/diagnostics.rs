@@ -59,7 +59,7 @@ async fn redacts_secrets_in_script_messages() {
 #[tokio::test]
 async fn reports_missing_script() {
     let stage = ProviderFixture::new().await;
-    std::fs::remove_file(stage.script()).unwrap();
+    std::fs::remove_file(stage.script_path()).unwrap();
     let (_, diagnostics) = stage.plan(&stage.config_with_props(&json!({})), None).await;
     insta::assert_snapshot!(stage.render_diagnostics(&diagnostics), @"
     error at [path]: Failed to modify the plan

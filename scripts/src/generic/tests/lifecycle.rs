@@ -144,7 +144,7 @@ async fn import_by_json_id() {
     stage.set_responses(&json!({ "read": { "result": { "props": { "color": "blue" }, "state": { "n": 1 } } } }));
     let folder = stage.folder.path().to_str().unwrap();
     let allow = [format!("read={folder}"), format!("write={folder}")];
-    let id = json!({ "ID": "x", "path": stage.script(), "permissions": { "Allow": allow } });
+    let id = json!({ "ID": "x", "path": stage.script_path(), "permissions": { "Allow": allow } });
     let step = stage.resource().import(&id.to_string()).await;
     assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
     let state = step.value.unwrap();

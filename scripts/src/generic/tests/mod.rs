@@ -1,16 +1,16 @@
 //! The embedded provider driven as Terraform core drives it, with real scripts in Deno. The host holds every answer to core's
 //! rules, so a test here also fails when an answer is one that core would refuse.
 
+pub(crate) mod captured_log;
+mod components;
 mod diagnostics;
 mod example;
-mod kinds;
 mod lifecycle;
 mod planning;
 mod redaction;
 mod reported_id;
 mod responses;
 mod settings;
-pub(crate) mod transcript;
 mod unknown_settings;
 mod write_only;
 
@@ -41,12 +41,12 @@ impl ProviderFixture {
 
     /// With more of the provider's configuration than where Deno is.
     async fn with_config(config: &Json) -> Self {
-        Self::with_host(host(HostOptions::default()).await, config).await
+        Self::with_host(start_host(HostOptions::default()).await, config).await
     }
 
     /// With every value encoded and decoded again on its way, as it is between processes.
     async fn with_reencoding() -> Self {
-        let provider = Arc::new(Layered(Reencode::new(embedded_provider())));
+        let provider = Arc::new(Layered(Reencode::new(generic_provider())));
         Self::with_host(Host::start(provider, HostOptions::default()).await.unwrap(), &json!({})).await
     }
 
@@ -64,7 +64,7 @@ impl ProviderFixture {
         self.host.resource(RESOURCE, "r").unwrap()
     }
 
-    fn script(&self) -> PathBuf {
+    fn script_path(&self) -> PathBuf {
         self.folder.path().join("played.ts")
     }
 
@@ -102,7 +102,7 @@ impl ProviderFixture {
         let folder = self.folder.path().to_str().unwrap();
         let allow = [format!("read={folder}"), format!("write={folder}")];
         let permissions = value(&json!({ "allow": allow }));
-        let path = Value::string(self.script().to_str().unwrap());
+        let path = Value::string(self.script_path().to_str().unwrap());
         let config = Value::object([("path", path), ("permissions", permissions)]);
         more.iter().fold(config, |config, (name, value)| config.with_attribute(*name, value.clone()))
     }
@@ -158,11 +158,11 @@ impl ProviderFixture {
     }
 }
 
-async fn host(options: HostOptions) -> Host {
-    Host::start(embedded_provider(), options).await.unwrap()
+async fn start_host(options: HostOptions) -> Host {
+    Host::start(generic_provider(), options).await.unwrap()
 }
 
-fn embedded_provider() -> Arc<dyn Provider> {
+fn generic_provider() -> Arc<dyn Provider> {
     let runtime = Runtime::with_watcher(Watcher::new(WatcherProgram::None));
     provider(ScriptedOptions { runtime, deno: Some(deno()) }).unwrap()
 }

@@ -8,12 +8,12 @@ use serde_json::{Value as Json, json};
 use super::{ProviderFixture, attribute, value};
 
 /// An object with props {"n": 1}.
-async fn existing_object() -> (ProviderFixture, ResourceState) {
+async fn setup_resource() -> (ProviderFixture, ResourceState) {
     let stage = ProviderFixture::new().await;
     let state = stage.apply_ok(&stage.config_with_props(&json!({ "n": 1 })), None).await;
     // Forgets that the script had no modifyPlan.
-    let text = std::fs::read_to_string(stage.script()).unwrap();
-    std::fs::write(stage.script(), format!("{text}\n// changed\n")).unwrap();
+    let text = std::fs::read_to_string(stage.script_path()).unwrap();
+    std::fs::write(stage.script_path(), format!("{text}\n// changed\n")).unwrap();
     stage.take_calls();
     (stage, state)
 }
@@ -24,7 +24,7 @@ fn set_plan_response(stage: &ProviderFixture, answer: &Json) {
 
 #[tokio::test]
 async fn detects_newly_added_modify_plan() {
-    let (stage, state) = existing_object().await;
+    let (stage, state) = setup_resource().await;
     set_plan_response(&stage, &json!({ "requiresReplacement": true }));
     let plan = stage.plan_ok(&stage.config_with_props(&json!({ "n": 2 })), Some(&state)).await;
     assert_eq!(plan.action, Action::Replace);
@@ -99,7 +99,7 @@ async fn calls_modify_plan_without_permissions() {
 
 #[tokio::test]
 async fn calls_modify_plan_for_every_change() {
-    let (stage, state) = existing_object().await;
+    let (stage, state) = setup_resource().await;
     set_plan_response(&stage, &json!({ "requiresReplacement": true }));
     let props = value(&json!({ "n": 1 }));
     let config = stage.config(&[("props", props.clone()), ("config_file", Value::string("/dev/null"))]);
@@ -114,7 +114,7 @@ async fn calls_modify_plan_for_every_change() {
 
 #[tokio::test]
 async fn reports_diagnostics_and_fails_on_errors() {
-    let (stage, state) = existing_object().await;
+    let (stage, state) = setup_resource().await;
     let warning = json!([{ "severity": "warning", "summary": "careful", "detail": "d" }]);
     let changed = stage.config_with_props(&json!({ "n": 2 }));
     for answer in [
@@ -140,7 +140,7 @@ async fn reports_diagnostics_and_fails_on_errors() {
 
 #[tokio::test]
 async fn modified_props_must_match_config_or_state() {
-    let (stage, state) = existing_object().await;
+    let (stage, state) = setup_resource().await;
     let changed = stage.config_with_props(&json!({ "n": 2 }));
     set_plan_response(&stage, &json!({ "modifiedProps": { "n": 2 } }));
     assert_eq!(stage.plan_ok(&changed, Some(&state)).await.action, Action::Update);
@@ -158,8 +158,8 @@ async fn modified_props_must_match_config_or_state() {
 }
 
 #[tokio::test]
-async fn modified_props_defaults_cause_no_drift() {
-    let (stage, state) = existing_object().await;
+async fn defaults_do_not_cause_drift() {
+    let (stage, state) = setup_resource().await;
     let changed = stage.config_with_props(&json!({ "n": 2 }));
     set_plan_response(&stage, &json!({ "modifiedProps": { "size": "small" } }));
     let plan = stage.plan_ok(&changed, Some(&state)).await;
@@ -175,8 +175,8 @@ async fn modified_props_defaults_cause_no_drift() {
 }
 
 #[tokio::test]
-async fn omitted_planned_state_fields_are_unknown() {
-    let (stage, state) = existing_object().await;
+async fn plans_omitted_fields_as_unknown() {
+    let (stage, state) = setup_resource().await;
     let changed = stage.config_with_props(&json!({ "n": 2 }));
     stage.set_responses(&json!({
         "modifyPlan": { "result": { "plannedState": { "slug": "s" } } },
@@ -191,7 +191,7 @@ async fn omitted_planned_state_fields_are_unknown() {
 
 #[tokio::test]
 async fn delete_ignores_modified_props() {
-    let (stage, state) = existing_object().await;
+    let (stage, state) = setup_resource().await;
     set_plan_response(&stage, &json!({ "modifiedProps": { "n": 2 }, "requiresReplacement": true }));
     let (left, diagnostics) = stage.destroy(&state).await;
     assert!(left.is_none() && diagnostics.is_empty(), "{diagnostics:?}");
@@ -199,7 +199,7 @@ async fn delete_ignores_modified_props() {
 
 #[tokio::test]
 async fn apply_must_match_planned_state() {
-    let (stage, state) = existing_object().await;
+    let (stage, state) = setup_resource().await;
     let changed = stage.config_with_props(&json!({ "n": 2 }));
     set_plan_response(&stage, &json!({ "plannedState": { "made": true } }));
     let plan = stage.plan_ok(&changed, Some(&state)).await;
@@ -232,8 +232,8 @@ async fn defers_modify_plan_for_unknown_script() {
 async fn script_change_detection_is_opt_in() {
     let stage = ProviderFixture::new().await;
     let edit = || {
-        let text = std::fs::read_to_string(stage.script()).unwrap();
-        std::fs::write(stage.script(), text + "// edited\n").unwrap();
+        let text = std::fs::read_to_string(stage.script_path()).unwrap();
+        std::fs::write(stage.script_path(), text + "// edited\n").unwrap();
     };
     let unasked = stage.config_with_props(&json!({ "n": 1 }));
     let state = stage.apply_ok(&unasked, None).await;

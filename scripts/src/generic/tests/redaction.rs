@@ -11,7 +11,7 @@ use rand::seq::IndexedRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 
 use super::*;
-use crate::generic::tests::transcript::Transcript;
+use crate::generic::tests::captured_log::CapturedLog;
 
 const SEED: u64 = 0x5EC2E7;
 
@@ -53,13 +53,13 @@ fn assert_redacted(output: &str, secret: &str, case: &str) {
 }
 
 #[tokio::test]
-async fn redacts_any_length_and_position() {
-    let (log, recording) = (Arc::new(Transcript::default()), Arc::new(Transcript::default()));
+async fn redacts_random_secrets() {
+    let (log, recording) = (Arc::new(CapturedLog::default()), Arc::new(CapturedLog::default()));
     let lines = Arc::clone(&recording);
     let recorder = Recorder::new("test".to_owned(), move |line| lines.push(line));
-    let provider = Arc::new(Layered(Recording::new(embedded_provider(), Arc::new(recorder))));
+    let provider = Arc::new(Layered(Recording::new(generic_provider(), Arc::new(recorder))));
     let stage = ProviderFixture::with_host(Host::start(provider, log.host_options()).await.unwrap(), &json!({})).await;
-    std::fs::write(stage.script(), include_str!("testdata/indiscreet.ts")).unwrap();
+    std::fs::write(stage.script_path(), include_str!("testdata/indiscreet.ts")).unwrap();
     // The recorded schema mentions the version range "^2.1".
     recording.take();
     let mut random = StdRng::seed_from_u64(SEED);

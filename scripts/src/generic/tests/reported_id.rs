@@ -12,15 +12,15 @@ async fn create(stage: &ProviderFixture, report: Json, mut ending: Json) -> Opti
     stage.apply(&stage.config_with_props(&json!({})), None).await.0
 }
 
-fn failure() -> Json {
+fn error_response() -> Json {
     json!({ "error": { "code": -32000, "message": "not ready" } })
 }
 
 #[tokio::test]
-async fn every_failure_leaves_tainted_object() {
+async fn failed_create_taints_object() {
     let stage = ProviderFixture::new().await;
     for ending in [
-        failure(),
+        error_response(),
         json!({ "result": { "diagnostics": [{ "severity": "error", "summary": "not ready" }] } }),
         json!({ "result": [] }),
         json!({ "result": { "id": true } }),
@@ -42,17 +42,17 @@ async fn returned_id_takes_precedence() {
 }
 
 #[tokio::test]
-async fn invalid_reports_are_ignored() {
+async fn ignores_invalid_reported_ids() {
     let stage = ProviderFixture::new().await;
     for report in [json!({}), json!({ "id": "" }), json!({ "id": "other", "requestId": 999 })] {
-        assert!(create(&stage, report.clone(), failure()).await.is_none(), "{report}");
+        assert!(create(&stage, report.clone(), error_response()).await.is_none(), "{report}");
     }
 }
 
 #[tokio::test]
 async fn untainted_object_needs_update_until_refreshed() {
     let stage = ProviderFixture::new().await;
-    let mut state = create(&stage, json!({ "id": "x" }), failure()).await.unwrap();
+    let mut state = create(&stage, json!({ "id": "x" }), error_response()).await.unwrap();
     state.tainted = false;
     let config = stage.config_with_props(&json!({}));
     let updated = stage.apply_ok(&config, Some(&state)).await;

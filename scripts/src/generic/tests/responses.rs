@@ -16,18 +16,20 @@ async fn create_with_response(
     (stage, state, text)
 }
 
-fn error() -> Json {
+fn error_diagnostics() -> Json {
     json!([{ "severity": "error", "summary": "half made", "detail": "clean up x" }])
 }
 
-fn warning() -> Json {
+fn warning_diagnostics() -> Json {
     json!([{ "severity": "warning", "summary": "slow", "detail": "d" }])
 }
 
 #[tokio::test]
 async fn stores_created_object_despite_errors() {
-    let (stage, state, text) =
-        create_with_response(json!({ "result": { "id": "x", "state": { "n": 1 }, "diagnostics": error() } })).await;
+    let (stage, state, text) = create_with_response(
+        json!({ "result": { "id": "x", "state": { "n": 1 }, "diagnostics": error_diagnostics() } }),
+    )
+    .await;
     assert_eq!(text, "error at []: half made\nclean up x");
     let state = state.unwrap();
     assert!(state.tainted);
@@ -40,7 +42,7 @@ async fn stores_created_object_despite_errors() {
 
 #[tokio::test]
 async fn stores_no_object_without_id() {
-    let (_, state, text) = create_with_response(json!({ "result": { "diagnostics": error() } })).await;
+    let (_, state, text) = create_with_response(json!({ "result": { "diagnostics": error_diagnostics() } })).await;
     assert!(state.is_none());
     assert_eq!(text, "error at []: half made\nclean up x");
     let (_, state, text) = create_with_response(json!({ "result": { "state": {} } })).await;
@@ -111,7 +113,8 @@ async fn infers_types_for_any_state() {
 async fn sensitive_state_with_warning_stays_hidden() {
     let state = json!({ "n": 1, "sensitive": { "token": "canary" } });
     let (_, state, _) =
-        create_with_response(json!({ "result": { "id": "x", "state": state, "diagnostics": warning() } })).await;
+        create_with_response(json!({ "result": { "id": "x", "state": state, "diagnostics": warning_diagnostics() } }))
+            .await;
     let state = state.unwrap();
     assert_eq!(attribute(&state, "state"), &value(&json!({ "n": 1 })));
     let sensitive = attribute(&state, "sensitive_state").clone();
@@ -122,7 +125,7 @@ async fn sensitive_state_with_warning_stays_hidden() {
 async fn update_with_warning_keeps_state() {
     let stage = ProviderFixture::new().await;
     let state = stage.apply_ok(&stage.config_with_props(&json!({ "n": 1 })), None).await;
-    let answer = json!({ "n": 2, "sensitive": { "t": "t" }, "diagnostics": warning() });
+    let answer = json!({ "n": 2, "sensitive": { "t": "t" }, "diagnostics": warning_diagnostics() });
     stage.set_responses(&json!({ "update": { "result": answer } }));
     let state = stage.apply_ok(&stage.config_with_props(&json!({ "n": 2 })), Some(&state)).await;
     assert_eq!(attribute(&state, "state"), &value(&json!({ "n": 2 })));
@@ -145,7 +148,8 @@ async fn invalid_updates_preserve_id() {
     assert_eq!(attribute(&after, "id"), &Value::string("x"));
     assert_eq!(attribute(&after, "state"), &value(&json!({ "n": 2 })));
 
-    stage.set_responses(&json!({ "update": { "result": { "state": { "n": 3 }, "diagnostics": error() } } }));
+    stage
+        .set_responses(&json!({ "update": { "result": { "state": { "n": 3 }, "diagnostics": error_diagnostics() } } }));
     let (after, diagnostics) = stage.apply(&stage.config_with_props(&json!({ "n": 3 })), Some(&before)).await;
     assert!(diagnostics.has_errors());
     assert_eq!(after.unwrap().value, before.value);
@@ -175,7 +179,7 @@ async fn empty_read_fails_and_keeps_object() {
 async fn delete_succeeds_by_default() {
     let stage = ProviderFixture::new().await;
     let state = stage.apply_ok(&stage.config_with_props(&json!({ "n": 1 })), None).await;
-    for done in [json!({}), json!(null), json!({ "diagnostics": warning() }), json!({ "done": true })] {
+    for done in [json!({}), json!(null), json!({ "diagnostics": warning_diagnostics() }), json!({ "done": true })] {
         stage.set_responses(&json!({ "delete": { "result": done } }));
         let (left, diagnostics) = stage.destroy(&state).await;
         assert!(left.is_none() && !diagnostics.has_errors(), "{done}: {diagnostics:?}");

@@ -11,11 +11,11 @@ use denobridge_framework::host::{HostOptions, Plan, ResourceState, Step};
 use serde_json::{Value as Json, json};
 use tokio_util::sync::CancellationToken;
 
-use super::{ProviderFixture, RESOURCE, host, value};
+use super::{ProviderFixture, RESOURCE, start_host, value};
 use denobridge_test_support::deno;
 
 async fn configure_diagnostics(config: &Json) -> String {
-    let host = host(HostOptions::default()).await;
+    let host = start_host(HostOptions::default()).await;
     let step = host.configure(&value(config)).await;
     let lines = step
         .report
@@ -43,7 +43,7 @@ async fn rejects_invalid_limits() {
 #[tokio::test]
 async fn validate_reports_invalid_configuration() {
     use denobridge_core::provider::ValidateProviderConfigRequest;
-    let provider = super::embedded_provider();
+    let provider = super::generic_provider();
     for (wrong, attribute) in [
         (json!({ "limits": { "start_timeout": 0 } }), "limits.start_timeout"),
         (json!({ "transport": "smoke" }), "transport"),
@@ -62,9 +62,9 @@ async fn validate_reports_invalid_configuration() {
 #[tokio::test]
 async fn error_names_exceeded_limit() {
     let stage = ProviderFixture::with_config(&json!({ "limits": { "call_timeout": 0.2 } })).await;
-    let text = std::fs::read_to_string(stage.script()).unwrap();
+    let text = std::fs::read_to_string(stage.script_path()).unwrap();
     let hang = "if (method === \"modifyPlan\") await new Promise((done) => setTimeout(done, 60_000));\n    let answers";
-    std::fs::write(stage.script(), text.replace("let answers", hang)).unwrap();
+    std::fs::write(stage.script_path(), text.replace("let answers", hang)).unwrap();
     let (_, diagnostics) = stage.plan(&stage.config_with_props(&json!({})), None).await;
     let text = stage.render_diagnostics(&diagnostics);
     assert!(text.contains("200ms") && text.contains("call_timeout"), "{text}");
@@ -72,7 +72,7 @@ async fn error_names_exceeded_limit() {
 
 #[tokio::test]
 async fn missing_deno_fails_on_first_call() {
-    let host = host(HostOptions::default()).await;
+    let host = start_host(HostOptions::default()).await;
     let step = host.configure(&value(&json!({ "deno_binary_path": "/nonexistent/deno" }))).await;
     assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
     let resource = host.resource(RESOURCE, "r").unwrap();
@@ -95,7 +95,7 @@ async fn missing_deno_fails_on_first_call() {
 
 #[tokio::test]
 async fn plans_with_unknown_deno_path() {
-    let host = host(HostOptions::default()).await;
+    let host = start_host(HostOptions::default()).await;
     let config = Value::object([("deno_binary_path", Value::unknown(Type::String))]);
     let step = host.configure(&config).await;
     assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
@@ -107,9 +107,10 @@ async fn plans_with_unknown_deno_path() {
 /// The names of what a script sees of the environment.
 async fn script_environment(config: &Json) -> BTreeSet<String> {
     let stage = ProviderFixture::with_config(config).await;
-    let text = std::fs::read_to_string(stage.script()).unwrap();
+    let text = std::fs::read_to_string(stage.script_path()).unwrap();
     let names = "state: { names: Object.keys(Deno.env.toObject()) }";
-    std::fs::write(stage.script(), text.replace("state: { made: true } } };", &format!("{names} }} }};"))).unwrap();
+    std::fs::write(stage.script_path(), text.replace("state: { made: true } } };", &format!("{names} }} }};")))
+        .unwrap();
     let config = stage.config(&[("permissions", value(&json!({ "all": true })))]);
     let state = stage.apply_ok(&config, None).await;
     let names = state.value.attribute("state").and_then(|state| state.attribute("names")).unwrap();
@@ -146,9 +147,9 @@ async fn logs_script_output_with_secrets_redacted() {
     let mut stage = ProviderFixture::new().await;
     let kept = Arc::new(RecordingLog::default());
     stage.host = stage.host.with_call(Call::new().with_log(kept.clone()));
-    let text = std::fs::read_to_string(stage.script()).unwrap();
+    let text = std::fs::read_to_string(stage.script_path()).unwrap();
     let says = "console.error(`asked ${method} ${JSON.stringify(params)}`);\n    let answers";
-    std::fs::write(stage.script(), text.replace("let answers", says)).unwrap();
+    std::fs::write(stage.script_path(), text.replace("let answers", says)).unwrap();
     stage.set_responses(
         &json!({ "create": { "result": { "id": "x", "sensitiveState": { "token": "canary-state" } } } }),
     );
@@ -177,10 +178,10 @@ async fn suggests_fix_for_misspelt_permission() {
 impl ProviderFixture {
     /// From now on the script takes so long for a creation.
     fn set_create_delay(&self, milliseconds: u32) {
-        let text = std::fs::read_to_string(self.script()).unwrap();
+        let text = std::fs::read_to_string(self.script_path()).unwrap();
         let pause = format!("await new Promise((done) => setTimeout(done, {milliseconds}))");
         let slow = format!("if (method === \"create\") {pause};\n    let answers");
-        std::fs::write(self.script(), text.replace("let answers", &slow)).unwrap();
+        std::fs::write(self.script_path(), text.replace("let answers", &slow)).unwrap();
     }
 
     /// Carries out a plan, in a call that is cancelled once the script has received `create`.

@@ -6,7 +6,7 @@ use serde_json::json;
 use super::super::values::to_json;
 use super::{DATA_SOURCE, ProviderFixture, deno, value};
 
-async fn make_unknown(stage: &ProviderFixture, setting: &str) {
+async fn configure_with_unknown(stage: &ProviderFixture, setting: &str) {
     let config = value(&json!({ "deno_binary_path": deno() })).with_attribute(setting, Value::unknown(Type::String));
     assert!(!stage.host.configure(&config).await.report.failed());
     stage.take_calls();
@@ -25,7 +25,7 @@ async fn skips_all_reads() {
     );
     let state = stage.apply_ok(&stage.config_with_props(&json!({})), None).await;
     for setting in ["config", "sensitive_config", "deno_binary_path"] {
-        make_unknown(&stage, setting).await;
+        configure_with_unknown(&stage, setting).await;
         let (refreshed, diagnostics) = stage.refresh(&state).await;
         assert_eq!(refreshed.unwrap().value, state.value);
         assert!(stage.render_diagnostics(&diagnostics).starts_with("warning at []: Refresh skipped"));
@@ -42,9 +42,9 @@ async fn skips_all_reads() {
 }
 
 #[tokio::test]
-async fn reads_data_source_independent_of_configuration() {
+async fn data_source_ignores_unused_config() {
     let stage = ProviderFixture::new().await;
-    make_unknown(&stage, "config").await;
+    configure_with_unknown(&stage, "config").await;
     assert_eq!(data_source_diagnostics(&stage).await, "");
     assert_eq!(stage.take_methods(), ["read"]);
 }

@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::{ProviderFixture, attribute, value};
 
-fn secret_config(stage: &ProviderFixture, text: &str) -> Value {
+fn write_only_config(stage: &ProviderFixture, text: &str) -> Value {
     stage.config(&[("props", value(&json!({ "n": 1 }))), ("write_only_props", value(&json!({ "password": text })))])
 }
 
@@ -19,7 +19,7 @@ fn version(state: &ResourceState) -> &Value {
 #[tokio::test]
 async fn sent_only_to_create_and_update() {
     let stage = ProviderFixture::new().await;
-    let state = stage.apply_ok(&secret_config(&stage, "canary-one"), None).await;
+    let state = stage.apply_ok(&write_only_config(&stage, "canary-one"), None).await;
     assert!(attribute(&state, "write_only_props").is_null());
     let calls = stage.take_calls();
     assert_eq!(calls.last().unwrap(), r#"create {"props":{"n":1},"writeOnlyProps":{"password":"canary-one"}}"#);
@@ -27,8 +27,8 @@ async fn sent_only_to_create_and_update() {
     let private = String::from_utf8(state.private.to_vec()).unwrap();
     assert!(!private.contains("canary"));
 
-    assert_eq!(stage.plan_ok(&secret_config(&stage, "canary-one"), Some(&state)).await.action, Action::NoOp);
-    let changed = secret_config(&stage, "canary-two");
+    assert_eq!(stage.plan_ok(&write_only_config(&stage, "canary-one"), Some(&state)).await.action, Action::NoOp);
+    let changed = write_only_config(&stage, "canary-two");
     let plan = stage.plan_ok(&changed, Some(&state)).await;
     assert_eq!(plan.action, Action::Update);
     assert_eq!(plan.after.attribute("write_only_props_version"), Some(&Value::number(2)));
@@ -52,7 +52,7 @@ async fn can_be_added_and_removed() {
     let without = stage.config_with_props(&json!({ "n": 1 }));
     let state = stage.apply_ok(&without, None).await;
     assert_eq!(version(&state), &Value::number(1));
-    let state = stage.apply_ok(&secret_config(&stage, "canary"), Some(&state)).await;
+    let state = stage.apply_ok(&write_only_config(&stage, "canary"), Some(&state)).await;
     assert_eq!(version(&state), &Value::number(2));
     let state = stage.apply_ok(&without, Some(&state)).await;
     assert_eq!(version(&state), &Value::number(3));
@@ -62,42 +62,42 @@ async fn can_be_added_and_removed() {
 #[tokio::test]
 async fn failed_update_keeps_change_pending() {
     let stage = ProviderFixture::new().await;
-    let state = stage.apply_ok(&secret_config(&stage, "canary-one"), None).await;
+    let state = stage.apply_ok(&write_only_config(&stage, "canary-one"), None).await;
     stage.set_responses(&json!({ "update": { "error": { "code": -32000, "message": "locked" } } }));
-    let (state, diagnostics) = stage.apply(&secret_config(&stage, "canary-two"), Some(&state)).await;
+    let (state, diagnostics) = stage.apply(&write_only_config(&stage, "canary-two"), Some(&state)).await;
     assert!(diagnostics.has_errors());
-    assert_eq!(stage.plan_ok(&secret_config(&stage, "canary-two"), state.as_ref()).await.action, Action::Update);
+    assert_eq!(stage.plan_ok(&write_only_config(&stage, "canary-two"), state.as_ref()).await.action, Action::Update);
 }
 
 #[tokio::test]
 async fn reads_go_provider_hash() {
     let stage = ProviderFixture::new().await;
-    let mut state = stage.apply_ok(&secret_config(&stage, "canary-one"), None).await;
+    let mut state = stage.apply_ok(&write_only_config(&stage, "canary-one"), None).await;
     // SHA-256 of {"password":"canary-one"}, as the Go provider stores it.
     let hash = "e7c631e68b3e69adf4651c603845209e488d32b4c6f67c20e307b4dbf01c56b0";
     let stored = base64::engine::general_purpose::STANDARD.encode(format!(r#"{{"hash":"{hash}"}}"#));
     state.private = format!(r#"{{"write_only_props_hash":"{stored}"}}"#).into();
-    assert_eq!(stage.plan_ok(&secret_config(&stage, "canary-one"), Some(&state)).await.action, Action::NoOp);
-    let state = stage.apply_ok(&secret_config(&stage, "canary-two"), Some(&state)).await;
+    assert_eq!(stage.plan_ok(&write_only_config(&stage, "canary-one"), Some(&state)).await.action, Action::NoOp);
+    let state = stage.apply_ok(&write_only_config(&stage, "canary-two"), Some(&state)).await;
     assert!(!String::from_utf8(state.private.to_vec()).unwrap().contains("write_only_props_hash"));
 }
 
 #[tokio::test]
 async fn unknown_props_make_version_unknown() {
     let stage = ProviderFixture::new().await;
-    let state = stage.apply_ok(&secret_config(&stage, "canary"), None).await;
+    let state = stage.apply_ok(&write_only_config(&stage, "canary"), None).await;
     let late = Value::object([("password", Value::unknown(Type::String))]);
     let config = stage.config(&[("props", value(&json!({ "n": 1 }))), ("write_only_props", late)]);
     let plan = stage.plan_ok(&config, Some(&state)).await;
     assert_eq!(plan.action, Action::Update);
     assert!(!plan.after.attribute("write_only_props_version").unwrap().is_known());
-    let step = stage.resource().apply(&plan, &secret_config(&stage, "canary")).await;
+    let step = stage.resource().apply(&plan, &write_only_config(&stage, "canary")).await;
     assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
     assert_eq!(version(&step.value.unwrap()), &Value::number(1));
 }
 
 fn config_with_detection(stage: &ProviderFixture, text: &str, detect: Option<bool>) -> Value {
-    secret_config(stage, text)
+    write_only_config(stage, text)
         .with_attribute("detect_write_only_changes", detect.map_or(Value::null(Type::Bool), Value::bool))
 }
 
@@ -124,7 +124,7 @@ async fn resource_overrides_provider_change_detection() {
 async fn toggling_change_detection_skips_script() {
     let stage = ProviderFixture::new().await;
     stage.set_responses(&json!({ "modifyPlan": { "result": { "requiresReplacement": true } } }));
-    let mut state = stage.apply_ok(&secret_config(&stage, "one"), None).await;
+    let mut state = stage.apply_ok(&write_only_config(&stage, "one"), None).await;
     stage.take_calls();
     for (text, detect) in [("two", Some(false)), ("one", Some(true)), ("one", None)] {
         state = stage.apply_ok(&config_with_detection(&stage, text, detect), Some(&state)).await;

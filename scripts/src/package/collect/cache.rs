@@ -19,23 +19,23 @@ use denobridge_process::files::write_atomically;
 /// The maximum number of cached package versions. The oldest are evicted.
 const MAX_ENTRIES: usize = 256;
 
-pub(super) struct Cache {
+pub(super) struct SchemaCache {
     folder: PathBuf,
 }
 
-impl Cache {
+impl SchemaCache {
     /// `folder` is the user's cache directory. Nothing is created until the first write.
     pub(super) fn new(folder: &Path) -> Self {
         Self { folder: folder.join("descriptions") }
     }
 
-    fn file(&self, fingerprint: &Fingerprint) -> PathBuf {
+    fn entry_path(&self, fingerprint: &Fingerprint) -> PathBuf {
         self.folder.join(format!("{}.json", fingerprint.digest()))
     }
 
     /// An unreadable entry is a cache miss.
     pub(super) fn get(&self, fingerprint: &Fingerprint) -> Option<Vec<CollectedScript>> {
-        serde_json::from_slice(&fs::read(self.file(fingerprint)).ok()?).ok()
+        serde_json::from_slice(&fs::read(self.entry_path(fingerprint)).ok()?).ok()
     }
 
     /// Stores schemas. A failure only means that they are collected again next time.
@@ -49,7 +49,7 @@ impl Cache {
 
     fn write(&self, fingerprint: &Fingerprint, collected: &[CollectedScript]) -> io::Result<()> {
         fs::create_dir_all(&self.folder)?;
-        write_atomically(&self.file(fingerprint), &serde_json::to_vec(collected)?)
+        write_atomically(&self.entry_path(fingerprint), &serde_json::to_vec(collected)?)
     }
 
     fn prune(&self) {

@@ -23,12 +23,12 @@ const MAX_BYTES: u64 = 64 << 20;
 /// Extensions of source files.
 const CODE_EXTENSIONS: [&str; 8] = ["ts", "mts", "cts", "tsx", "js", "mjs", "cjs", "jsx"];
 /// Extensions of files that may map imports.
-const CONFIGURATION_EXTENSIONS: [&str; 2] = ["json", "jsonc"];
+const CONFIG_EXTENSIONS: [&str; 2] = ["json", "jsonc"];
 /// Files that Deno discovers in a script's directory or its parents.
-const CONFIGURATION_FILES: [&str; 5] = ["deno.json", "deno.jsonc", "package.json", "import_map.json", "deno.lock"];
+const CONFIG_FILES: [&str; 5] = ["deno.json", "deno.jsonc", "package.json", "import_map.json", "deno.lock"];
 
 /// The roots of the module graph.
-pub(super) struct Graph<'g> {
+pub(super) struct ModuleRoots<'g> {
     pub(super) configuration: &'g ConfigurationFile,
     /// The package directory, or `None` for remote scripts.
     pub(super) folder: Option<&'g Path>,
@@ -45,7 +45,7 @@ pub(super) struct Fingerprint {
 
 impl Fingerprint {
     /// Whether only lock files differ.
-    pub(super) fn same_code(one: &Self, other: &Self) -> bool {
+    pub(super) fn has_same_code(one: &Self, other: &Self) -> bool {
         one.code == other.code
     }
 
@@ -55,12 +55,12 @@ impl Fingerprint {
     }
 }
 
-impl Graph<'_> {
+impl ModuleRoots<'_> {
     /// Returns `None` if changes cannot be detected reliably.
     pub(super) fn fingerprint(&self, program: &Path) -> Option<Fingerprint> {
-        let mut files = Files::default();
+        let mut files = FileCollector::default();
         if let ConfigurationFile::File(path) = self.configuration {
-            files.add_configuration_files(path.parent()?);
+            files.add_config_files(path.parent()?);
             files.add(path);
         }
         match self.folder {
@@ -68,10 +68,10 @@ impl Graph<'_> {
                 for file in self.files {
                     let path = folder.join(file);
                     files.add(&path);
-                    path.ancestors().skip(1).for_each(|place| files.add_configuration_files(place));
+                    path.ancestors().skip(1).for_each(|place| files.add_config_files(place));
                 }
             }
-            None if files.has_lock() => {}
+            None if files.has_lock_file() => {}
             None => return None,
         }
         let files = files.into_reachable_digests()?;
@@ -107,12 +107,12 @@ fn has_extension(path: &Path, ends: &[&str]) -> bool {
 
 /// Files, each with its digest once it has been read.
 #[derive(Default)]
-struct Files {
+struct FileCollector {
     found: BTreeMap<PathBuf, Option<[u8; 32]>>,
     to_read: Vec<PathBuf>,
 }
 
-impl Files {
+impl FileCollector {
     /// Adds a file, if there is one.
     fn add(&mut self, path: &Path) {
         // Deno also resolves imports lexically. Counting a file twice through different paths is harmless.
@@ -123,22 +123,21 @@ impl Files {
         }
     }
 
-    fn add_configuration_files(&mut self, folder: &Path) {
-        CONFIGURATION_FILES.iter().for_each(|name| self.add(&folder.join(name)));
+    fn add_config_files(&mut self, folder: &Path) {
+        CONFIG_FILES.iter().for_each(|name| self.add(&folder.join(name)));
     }
 
     /// Adds all code under a directory, except hidden directories and `node_modules`.
-    fn add_folder(&mut self, folder: &Path) {
+    fn add_dir(&mut self, folder: &Path) {
         for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
             let (name, path) = (entry.file_name(), entry.path());
             let is_hidden = name.to_string_lossy().starts_with('.') || name == "node_modules";
             match entry.file_type() {
-                Ok(kind) if kind.is_dir() && !is_hidden && self.found.len() <= MAX_FILES => self.add_folder(&path),
+                Ok(kind) if kind.is_dir() && !is_hidden && self.found.len() <= MAX_FILES => self.add_dir(&path),
                 // Symlinks to directories are skipped because they may form a cycle.
                 Ok(kind)
                     if !kind.is_dir()
-                        && (has_extension(&path, &CODE_EXTENSIONS)
-                            || has_extension(&path, &CONFIGURATION_EXTENSIONS)) =>
+                        && (has_extension(&path, &CODE_EXTENSIONS) || has_extension(&path, &CONFIG_EXTENSIONS)) =>
                 {
                     self.add(&path);
                 }
@@ -147,7 +146,7 @@ impl Files {
         }
     }
 
-    fn has_lock(&self) -> bool {
+    fn has_lock_file(&self) -> bool {
         self.found.keys().any(|path| is_lock_file(path))
     }
 
@@ -164,15 +163,15 @@ impl Files {
             let folder = path.parent()?;
             let text = String::from_utf8_lossy(&content);
             if has_extension(&path, &CODE_EXTENSIONS) {
-                string_literals(&text).for_each(|literal| self.follow_code(folder, &literal));
-            } else if has_extension(&path, &CONFIGURATION_EXTENSIONS) {
-                string_literals(&text).for_each(|literal| self.follow_configuration(folder, &literal));
+                string_literals(&text).for_each(|literal| self.follow_import(folder, &literal));
+            } else if has_extension(&path, &CONFIG_EXTENSIONS) {
+                string_literals(&text).for_each(|literal| self.follow_config_path(folder, &literal));
             }
         }
         Some(self.found.into_iter().filter_map(|(path, digest)| Some((path, digest?))).collect())
     }
 
-    fn follow_code(&mut self, folder: &Path, literal: &Literal<'_>) {
+    fn follow_import(&mut self, folder: &Path, literal: &StringLiteral<'_>) {
         let path = match literal.text {
             address if address.starts_with("file://") => {
                 Url::parse(address).ok().and_then(|url| url.to_file_path().ok())
@@ -184,7 +183,7 @@ impl Files {
         let Some(path) = path else { return };
         match literal.is_cut {
             // Deno considers every module that a template literal could match.
-            true => self.add_folder(if literal.text.ends_with('/') { &path } else { path.parent().unwrap_or(&path) }),
+            true => self.add_dir(if literal.text.ends_with('/') { &path } else { path.parent().unwrap_or(&path) }),
             false => {
                 self.add(&path);
                 // Sloppy imports may omit the extension, or use `.js` for a `.ts` file.
@@ -195,7 +194,7 @@ impl Files {
         }
     }
 
-    fn follow_configuration(&mut self, folder: &Path, literal: &Literal<'_>) {
+    fn follow_config_path(&mut self, folder: &Path, literal: &StringLiteral<'_>) {
         // Handles directory globs, such as workspace members.
         let text = literal.text.split('*').next().unwrap_or_default();
         if text.is_empty() || text.contains(':') {
@@ -203,7 +202,7 @@ impl Files {
         }
         let path = folder.join(text);
         if path.is_dir() {
-            self.add_folder(&path);
+            self.add_dir(&path);
         } else {
             self.add(&path);
         }
@@ -211,21 +210,21 @@ impl Files {
 }
 
 /// A string literal.
-struct Literal<'t> {
+struct StringLiteral<'t> {
     text: &'t str,
     /// Whether this is the constant prefix of a template literal.
     is_cut: bool,
 }
 
 /// The text between each quote and the next matching quote on its line. Every quote is treated as an opening quote.
-fn string_literals(text: &str) -> impl Iterator<Item = Literal<'_>> {
+fn string_literals(text: &str) -> impl Iterator<Item = StringLiteral<'_>> {
     text.char_indices().filter(|(_, letter)| matches!(letter, '"' | '\'' | '`')).filter_map(|(start, quote)| {
         let rest = &text[start + 1..];
         let end = rest.find([quote, '\n'])?;
         let inner = rest[..end].split(['?', '#']).next()?;
         match inner.split_once("${") {
-            Some((constant, _)) => Some(Literal { text: constant, is_cut: quote == '`' }),
-            None => Some(Literal { text: inner, is_cut: false }),
+            Some((constant, _)) => Some(StringLiteral { text: constant, is_cut: quote == '`' }),
+            None => Some(StringLiteral { text: inner, is_cut: false }),
         }
     })
 }
@@ -240,7 +239,8 @@ mod tests {
 
     #[test]
     fn finds_all_quoted_paths() {
-        let seen = |text| string_literals(text).map(|literal: Literal<'_>| literal.text.to_owned()).collect::<Vec<_>>();
+        let seen =
+            |text| string_literals(text).map(|literal: StringLiteral<'_>| literal.text.to_owned()).collect::<Vec<_>>();
         let text = "/* don't */ import x from \"./a.ts\"; // isn't\nimport('./b.ts')\n`./parts/${name}.ts`";
         for path in ["./a.ts", "./b.ts", "./parts/"] {
             assert!(seen(text).contains(&path.to_owned()), "{path}: {:?}", seen(text));
@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn tracks_imports_in_any_folder() {
+    fn tracks_imports_in_any_dir() {
         let place = tempfile::tempdir().unwrap();
         let write = |name: &str, text: &str| {
             let path = place.path().join(name);
@@ -263,18 +263,18 @@ mod tests {
         }
         let folder = place.path().join("infra");
         let files = ["a.ts".to_owned()];
-        let graph = Graph { configuration: &ConfigurationFile::Discovered, folder: Some(&folder), files: &files };
+        let graph = ModuleRoots { configuration: &ConfigurationFile::Discovered, folder: Some(&folder), files: &files };
         let digest = || graph.fingerprint(&place.path().join("deno")).unwrap();
         let mut last = digest();
         for name in ["infra/a.ts", "shared/b.ts", "shared/c.ts", "other/mod.ts", "infra/all/d.ts", "infra/parts/1.ts"] {
             write(name, &format!("{} // changed", fs::read_to_string(place.path().join(name)).unwrap()));
-            assert!(!Fingerprint::same_code(&last, &digest()), "{name}");
+            assert!(!Fingerprint::has_same_code(&last, &digest()), "{name}");
             last = digest();
         }
         write("apart.ts", "changed");
         assert_eq!(last, digest());
         write("infra/deno.lock", "{}");
-        assert!(Fingerprint::same_code(&last, &digest()) && last.digest() != digest().digest());
+        assert!(Fingerprint::has_same_code(&last, &digest()) && last.digest() != digest().digest());
     }
 
     #[test]
@@ -285,7 +285,7 @@ mod tests {
         fs::write(path("deno.json"), "{}").unwrap();
         let files = ["https://example.com/a.ts".to_owned()];
         let configuration = ConfigurationFile::File(path("deno.json"));
-        let graph = Graph { configuration: &configuration, folder: None, files: &files };
+        let graph = ModuleRoots { configuration: &configuration, folder: None, files: &files };
         assert_eq!(graph.fingerprint(&path("deno")), None);
         fs::write(path("deno.lock"), "{}").unwrap();
         assert!(graph.fingerprint(&path("deno")).is_some());

@@ -25,17 +25,17 @@ use reqwest::Url;
 use serde::{Deserialize, Serialize};
 
 use super::{Description, config_type};
-use cache::Cache;
+use cache::SchemaCache;
 use denobridge_deno::command::{ConfigurationFile, Location};
 use denobridge_deno::error::{Exit, Output};
-use denobridge_deno::imports::Imports;
+use denobridge_deno::imports::ScriptImports;
 use denobridge_deno::install::cache_folder;
 use denobridge_deno::program::Search;
 use denobridge_deno::{Deno, FindError};
 use denobridge_process::children::Watcher;
 use denobridge_process::files::without_dots;
-use fingerprint::{Fingerprint, Graph};
-use process::{Batch, Script};
+use fingerprint::{Fingerprint, ModuleRoots};
+use process::{Batch, BatchEntry};
 
 /// The environment variable for [`CollectorOptions::limit`], in seconds.
 pub const LIMIT_VARIABLE: &str = "DENOBRIDGE_DESCRIBE_TIMEOUT";
@@ -44,7 +44,7 @@ pub const LIMIT_VARIABLE: &str = "DENOBRIDGE_DESCRIBE_TIMEOUT";
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Files that give a subdirectory its own Deno configuration.
-const CONFIGURATION_FILES: [&str; 3] = ["deno.json", "deno.jsonc", "package.json"];
+const CONFIG_FILES: [&str; 3] = ["deno.json", "deno.jsonc", "package.json"];
 
 /// Options for a [`Collector`].
 #[derive(Clone)]
@@ -184,10 +184,10 @@ impl Collector {
         let folder = without_dots(&std::path::absolute(folder).map_err(location_error(&folder.display()))?);
         let configuration =
             ConfigurationFile::parse(config_file, &folder).map_err(location_error(&folder.display()))?;
-        if let Some(warning) = config_type::check_outdated(&folder) {
+        if let Some(warning) = config_type::outdated_warning(&folder) {
             call.log(LogLevel::Warn, "collect", &warning);
         }
-        let mut rounds: BTreeMap<PathBuf, Vec<Script>> = BTreeMap::new();
+        let mut rounds: BTreeMap<PathBuf, Vec<BatchEntry>> = BTreeMap::new();
         for file in files {
             let path = folder.join(file);
             let address = Url::from_file_path(&path).map_err(|()| CollectError::Location {
@@ -195,16 +195,16 @@ impl Collector {
                 reason: "expected an absolute path".to_owned(),
             })?;
             let place = match configuration {
-                ConfigurationFile::Discovered => configured_folder(&folder, &path),
+                ConfigurationFile::Discovered => find_config_dir(&folder, &path),
                 ConfigurationFile::File(_) | ConfigurationFile::Off => folder.clone(),
             };
-            rounds.entry(place).or_default().push(Script {
+            rounds.entry(place).or_default().push(BatchEntry {
                 file: file.clone(),
                 address: address.into(),
                 location: Location::File(path),
             });
         }
-        let graph = Graph { configuration: &configuration, folder: Some(&folder), files };
+        let graph = ModuleRoots { configuration: &configuration, folder: Some(&folder), files };
         let rounds = rounds.into_iter().map(|(folder, scripts)| Batch { folder, scripts, import_from: Vec::new() });
         self.collect_batches(call, &graph, rounds.collect(), files).await
     }
@@ -234,7 +234,7 @@ impl Collector {
             if let (Some(host), Some(port)) = (parsed.host_str(), parsed.port_or_known_default()) {
                 import_from.push(format!("{host}:{port}"));
             }
-            scripts.push(Script {
+            scripts.push(BatchEntry {
                 file: address.clone(),
                 address: parsed.into(),
                 location: Location::Remote(address.clone()),
@@ -242,18 +242,18 @@ impl Collector {
         }
         import_from.sort();
         import_from.dedup();
-        let graph = Graph { configuration: &configuration, folder: None, files: addresses };
+        let graph = ModuleRoots { configuration: &configuration, folder: None, files: addresses };
         self.collect_batches(call, &graph, vec![Batch { folder, scripts, import_from }], addresses).await
     }
 
     async fn collect_batches(
         &self,
         call: &Call,
-        graph: &Graph<'_>,
+        graph: &ModuleRoots<'_>,
         rounds: Vec<Batch>,
         files: &[String],
     ) -> Result<Vec<CollectedScript>, CollectError> {
-        let cache = self.options.cache.as_deref().map(Cache::new);
+        let cache = self.options.cache.as_deref().map(SchemaCache::new);
         // Schemas hardly depend on the Deno version, and checking it would start a process.
         let candidate = cache.as_ref().and_then(|_| self.options.deno.candidate());
         let fingerprint = || graph.fingerprint(candidate.as_deref()?);
@@ -270,7 +270,7 @@ impl Collector {
             rounds.into_iter().flat_map(|round| split_by_npm_source(round, graph.configuration)).collect();
         let mut outcomes = BTreeMap::new();
         for round in &rounds {
-            for (script, outcome) in round.scripts.iter().zip(self.run(call, &program, graph, round).await?) {
+            for (script, outcome) in round.scripts.iter().zip(self.run_batch(call, &program, graph, round).await?) {
                 outcomes.insert(script.file.as_str(), outcome);
             }
         }
@@ -284,7 +284,7 @@ impl Collector {
         let failed = collected.iter().any(|script| matches!(script.outcome, Outcome::Failed(_)));
         if let (Some(cache), Some(before), Some(after)) = (cache, before, after)
             && !failed
-            && Fingerprint::same_code(&before, &after)
+            && Fingerprint::has_same_code(&before, &after)
         {
             cache.put(call, &after, &collected);
         }
@@ -295,15 +295,16 @@ impl Collector {
 /// Separates the scripts that need Deno's npm cache, so that each script loads the same packages as when it runs alone.
 fn split_by_npm_source(round: Batch, configuration: &ConfigurationFile) -> [Batch; 2] {
     let Batch { folder, scripts, import_from } = round;
-    let needs_cache = |script: &Script| Imports::for_script(configuration, &script.location).needs_npm_cache();
+    let needs_cache =
+        |script: &BatchEntry| ScriptImports::for_script(configuration, &script.location).needs_npm_cache();
     let (cached, others) = scripts.into_iter().partition(needs_cache);
     [cached, others].map(|scripts| Batch { folder: folder.clone(), scripts, import_from: import_from.clone() })
 }
 
 /// The script's nearest directory inside the package that has a Deno configuration, or else the package root.
-fn configured_folder(folder: &Path, script: &Path) -> PathBuf {
+fn find_config_dir(folder: &Path, script: &Path) -> PathBuf {
     let below = script.ancestors().skip(1).take_while(|place| *place != folder);
-    let mut configured = below.filter(|place| CONFIGURATION_FILES.iter().any(|name| place.join(name).is_file()));
+    let mut configured = below.filter(|place| CONFIG_FILES.iter().any(|name| place.join(name).is_file()));
     configured.next().unwrap_or(folder).to_owned()
 }
 

@@ -16,17 +16,17 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::process::ChildStdout;
 use tokio::task::JoinHandle;
 
-use super::fingerprint::Graph;
+use super::fingerprint::ModuleRoots;
 use super::{CollectError, Collector, LIMIT_VARIABLE, Outcome};
 use denobridge_deno::command::{ConfigurationFile, Location};
 use denobridge_deno::error::{Exit, Output};
-use denobridge_deno::imports::{Imports, Project};
+use denobridge_deno::imports::{Project, ScriptImports};
 use denobridge_deno::permission::{DEFAULT_IMPORT_HOSTS, Denied};
-use denobridge_deno::release::{PreparedRelease, ReleaseFolder};
-use denobridge_deno::stderr::{Lines, Tail};
+use denobridge_deno::release::{PreparedRelease, ReleaseDir};
+use denobridge_deno::stderr::{LineDecoder, Tail};
 use denobridge_process::children::{self, SpawnedProcess};
 
-const COLLECTOR: &str = include_str!("collector.ts");
+const COLLECTOR_SOURCE: &str = include_str!("collector.ts");
 /// The maximum schema size. Editors and code generators could not handle more.
 const MAX_SCHEMA_BYTES: usize = 16 << 20;
 /// Extra time for the collector's own timeout, which cannot fire while a script blocks the event loop.
@@ -34,7 +34,7 @@ const TIMEOUT_MARGIN: Duration = Duration::from_secs(1);
 /// How long to wait for stderr and the exit status after Deno closes stdout.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(1);
 
-pub(super) struct Script {
+pub(super) struct BatchEntry {
     pub(super) file: String,
     pub(super) address: String,
     pub(super) location: Location,
@@ -44,7 +44,7 @@ pub(super) struct Script {
 pub(super) struct Batch {
     /// Deno's working directory, where configuration discovery starts.
     pub(super) folder: PathBuf,
-    pub(super) scripts: Vec<Script>,
+    pub(super) scripts: Vec<BatchEntry>,
     /// The hosts of remote scripts, from which imports are allowed.
     pub(super) import_from: Vec<String>,
 }
@@ -52,7 +52,7 @@ pub(super) struct Batch {
 /// A message from the collector.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
-enum Report {
+enum CollectorMessage {
     /// Loading of the script at this index has started.
     Begun(usize),
     /// The result for the script at this index.
@@ -67,22 +67,22 @@ enum ScriptReport {
     Undescribed,
     NotAScript,
     Late,
-    Failed(Failure),
+    Failed(ScriptFailure),
 }
 
 #[derive(Debug, Deserialize)]
-struct Failure {
+struct ScriptFailure {
     message: String,
     at: Option<String>,
 }
 
 impl Collector {
     /// Loads the scripts of a round in order. If one terminates or blocks Deno, a new process loads the rest.
-    pub(super) async fn run(
+    pub(super) async fn run_batch(
         &self,
         call: &Call,
         program: &Path,
-        graph: &Graph<'_>,
+        graph: &ModuleRoots<'_>,
         round: &Batch,
     ) -> Result<Vec<Outcome>, CollectError> {
         let mut outcomes = Vec::new();
@@ -105,8 +105,8 @@ impl Collector {
 }
 
 /// Explains Deno's "Unexpected token on line 1 column 1" for a file that looks valid in an editor.
-fn warn_about_encoding(call: &Call, graph: &Graph<'_>, round: &Batch) {
-    if let Some(file) = Project::find(graph.configuration, Some(&round.folder)).config_with_byte_order_mark() {
+fn warn_about_encoding(call: &Call, graph: &ModuleRoots<'_>, round: &Batch) {
+    if let Some(file) = Project::find(graph.configuration, Some(&round.folder)).config_with_bom() {
         let message = format!(
             "Deno cannot read {} because it starts with a byte order mark\nhint: save the file as UTF-8 without one",
             file.display()
@@ -117,7 +117,7 @@ fn warn_about_encoding(call: &Call, graph: &Graph<'_>, round: &Batch) {
 
 struct CollectorProcess {
     spawned: SpawnedProcess,
-    reports: ReportReader<ChildStdout>,
+    reports: MessageReader<ChildStdout>,
     tail: Arc<Tail>,
     reading: JoinHandle<()>,
     /// Keeps the temporary files of a release.
@@ -135,7 +135,7 @@ enum StopReason {
 }
 
 /// A collector process that stopped early, with its results so far.
-struct EarlyStop {
+struct BatchFailure {
     why: StopReason,
     outcomes: Vec<Outcome>,
     /// Whether it was loading a script.
@@ -147,25 +147,25 @@ impl CollectorProcess {
         collector: &Collector,
         call: &Call,
         program: &Path,
-        graph: &Graph<'_>,
+        graph: &ModuleRoots<'_>,
         round: &Batch,
-        scripts: &[Script],
+        scripts: &[BatchEntry],
     ) -> Result<Self, CollectError> {
         let options = &collector.options;
         let not_started =
             |error: std::io::Error| CollectError::NotStarted { program: program.to_owned(), reason: error.to_string() };
         let locations: Vec<_> = scripts.iter().map(|script| script.location.clone()).collect();
         let mut command = Command::new(program);
-        let release = if let Some(release) = ReleaseFolder::containing(&round.folder) {
+        let release = if let Some(release) = ReleaseDir::containing(&round.folder) {
             let prepared = release.prepare(program, graph.configuration, &locations, options.cache.clone()).await;
             let prepared = prepared.map_err(not_started)?;
-            command.args(arguments(&prepared.configuration, &round.import_from)).args(&prepared.flags);
+            command.args(deno_args(&prepared.configuration, &round.import_from)).args(&prepared.flags);
             command.envs(prepared.environment.iter().cloned());
             Some(prepared)
         } else {
-            let imports = Imports::new(graph.configuration, Some(&round.folder), &locations);
+            let imports = ScriptImports::new(graph.configuration, Some(&round.folder), &locations);
             command
-                .args(arguments(graph.configuration, &round.import_from))
+                .args(deno_args(graph.configuration, &round.import_from))
                 .args(imports.flags().map_err(not_started)?);
             None
         };
@@ -180,7 +180,7 @@ impl CollectorProcess {
         call.log(LogLevel::Debug, "collect", &redact_urls(&message));
         let mut spawned = children::spawn(command, Arc::clone(&options.watcher)).await.map_err(not_started)?;
         let mark = format!("{:032x} ", rand::rng().random::<u128>());
-        let text = collector_module(&mark, options.limit, scripts);
+        let text = render_entry_module(&mark, options.limit, scripts);
         let (stdin, stdout) = (spawned.child.stdin.take(), spawned.child.stdout.take());
         if let Some(mut stdin) = stdin {
             // Write in a separate task, which may block if Deno does not read. If Deno exits early, stderr has the
@@ -189,29 +189,31 @@ impl CollectorProcess {
         }
         let tail = Arc::new(Tail::default());
         let reading = tokio::spawn(drain_stderr(spawned.child.stderr.take(), Arc::clone(&tail)));
-        let reports = ReportReader { output: stdout, mark, line: Vec::new(), rest: Vec::new() };
+        let reports = MessageReader { output: stdout, mark, line: Vec::new(), rest: Vec::new() };
         Ok(Self { spawned, reports, tail, reading, _release: release })
     }
 
-    async fn read_outcomes(&mut self, count: usize, limit: Duration) -> Result<Vec<Outcome>, EarlyStop> {
+    async fn read_outcomes(&mut self, count: usize, limit: Duration) -> Result<Vec<Outcome>, BatchFailure> {
         let mut outcomes = Vec::new();
         let mut at_script = false;
         while outcomes.len() < count {
             let lost = match tokio::time::timeout(limit + TIMEOUT_MARGIN, self.reports.next()).await {
-                Ok(Ok(Report::Begun(begun))) => {
+                Ok(Ok(CollectorMessage::Begun(begun))) => {
                     at_script = begun == outcomes.len();
                     continue;
                 }
-                Ok(Ok(Report::Told(index, outcome))) if index == outcomes.len() => {
+                Ok(Ok(CollectorMessage::Told(index, outcome))) if index == outcomes.len() => {
                     at_script = false;
                     outcomes.push(report_to_outcome(outcome, limit));
                     continue;
                 }
-                Ok(Ok(Report::Done | Report::Told(..)) | Err(StopReason::Exited)) => StopReason::Exited,
+                Ok(Ok(CollectorMessage::Done | CollectorMessage::Told(..)) | Err(StopReason::Exited)) => {
+                    StopReason::Exited
+                }
                 Ok(Err(why)) => why,
                 Err(_) => StopReason::TimedOut,
             };
-            return Err(EarlyStop { why: lost, outcomes, at_script });
+            return Err(BatchFailure { why: lost, outcomes, at_script });
         }
         Ok(outcomes)
     }
@@ -234,7 +236,7 @@ impl Drop for CollectorProcess {
     }
 }
 
-impl EarlyStop {
+impl BatchFailure {
     /// Attributes the failure to the current script. Fails if no script had started.
     async fn into_outcomes(
         self,
@@ -273,7 +275,7 @@ impl EarlyStop {
     }
 }
 
-fn arguments(configuration: &ConfigurationFile, import_from: &[String]) -> Vec<OsString> {
+fn deno_args(configuration: &ConfigurationFile, import_from: &[String]) -> Vec<OsString> {
     let mut arguments: Vec<OsString> = ["run", "-q", "--no-prompt"].map(Into::into).into();
     arguments.extend(configuration.arguments());
     if !import_from.is_empty() {
@@ -284,20 +286,20 @@ fn arguments(configuration: &ConfigurationFile, import_from: &[String]) -> Vec<O
 }
 
 /// The collector's source, followed by the call that loads `scripts`.
-fn collector_module(mark: &str, limit: Duration, scripts: &[Script]) -> String {
+fn render_entry_module(mark: &str, limit: Duration, scripts: &[BatchEntry]) -> String {
     let quoted = |text: &str| Json::from(text).to_string();
     let scripts = scripts.iter().map(|script| {
         let address = quoted(&script.address);
         format!("  {{ address: {address}, load: () => import({address}) }},\n")
     });
     let scripts: String = scripts.collect();
-    format!("{COLLECTOR}\nawait collectAll({}, {}, [\n{scripts}]);\n", quoted(mark), limit.as_millis())
+    format!("{COLLECTOR_SOURCE}\nawait collectAll({}, {}, [\n{scripts}]);\n", quoted(mark), limit.as_millis())
 }
 
 /// Drains stderr so that the pipe cannot fill, and keeps the last lines for errors.
 async fn drain_stderr(stderr: Option<impl AsyncRead + Unpin>, tail: Arc<Tail>) {
     let Some(mut stderr) = stderr else { return };
-    let (mut lines, mut chunk) = (Lines::default(), vec![0; 16 << 10]);
+    let (mut lines, mut chunk) = (LineDecoder::default(), vec![0; 16 << 10]);
     while let Ok(count @ 1..) = stderr.read(&mut chunk).await {
         lines.push(&chunk[..count]).into_iter().for_each(|line| tail.push(line));
     }
@@ -305,7 +307,7 @@ async fn drain_stderr(stderr: Option<impl AsyncRead + Unpin>, tail: Arc<Tail>) {
 }
 
 /// Extracts reports from stdout, which scripts may also write to.
-struct ReportReader<R> {
+struct MessageReader<R> {
     output: Option<R>,
     /// The prefix of a report line.
     mark: String,
@@ -313,8 +315,8 @@ struct ReportReader<R> {
     rest: Vec<u8>,
 }
 
-impl<R: AsyncRead + Unpin> ReportReader<R> {
-    async fn next(&mut self) -> Result<Report, StopReason> {
+impl<R: AsyncRead + Unpin> MessageReader<R> {
+    async fn next(&mut self) -> Result<CollectorMessage, StopReason> {
         loop {
             while let Some(end) = self.rest.iter().position(|byte| *byte == b'\n') {
                 self.line.extend(self.rest.drain(..=end));
@@ -357,7 +359,7 @@ fn timeout_message(limit: Duration) -> String {
     format!("timed out after {limit:?} waiting for the schema (timeout set by {LIMIT_VARIABLE}, in seconds)")
 }
 
-fn failure_message(failure: &Failure) -> String {
+fn failure_message(failure: &ScriptFailure) -> String {
     let place = failure.at.as_ref().map(|at| format!("\n  at {at}")).unwrap_or_default();
     match Denied::find(&failure.message) {
         Some(denied) if denied.permission == "import" => format!(

@@ -31,29 +31,29 @@ impl CollectorFixture {
         );
         denobridge_test_support::write_executable(&deno, script).unwrap();
         let bench = Self { place, deno, limit: Duration::from_secs(60) };
-        bench.write("deno.json", &json!({ "imports": { "sdk": sdk() } }).to_string());
+        bench.write("deno.json", &json!({ "imports": { "sdk": sdk_url() } }).to_string());
         files.iter().for_each(|(name, text)| bench.write(name, text));
         bench
     }
 
-    fn folder(&self) -> PathBuf {
+    fn package_dir(&self) -> PathBuf {
         self.place.path().join("infra")
     }
 
     fn write(&self, name: &str, text: &str) {
-        let path = self.folder().join(name);
+        let path = self.package_dir().join(name);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, text).unwrap();
     }
 
     /// The starts to ask scripts, apart from those that ask Deno for its version.
-    fn collector_starts(&self) -> Vec<String> {
-        let mut starts = self.all_starts();
+    fn collector_invocations(&self) -> Vec<String> {
+        let mut starts = self.deno_invocations();
         starts.retain(|arguments| arguments != "--version");
         starts
     }
 
-    fn all_starts(&self) -> Vec<String> {
+    fn deno_invocations(&self) -> Vec<String> {
         let text = fs::read_to_string(self.place.path().join("starts")).unwrap_or_default();
         text.lines().map(str::to_owned).collect()
     }
@@ -70,13 +70,13 @@ impl CollectorFixture {
 
     async fn collect(&self, files: &[&str]) -> Vec<Outcome> {
         let files: Vec<String> = files.iter().map(|file| (*file).to_owned()).collect();
-        let collected = self.collector().collect(&Call::new(), &self.folder(), None, &files).await.unwrap();
+        let collected = self.collector().collect(&Call::new(), &self.package_dir(), None, &files).await.unwrap();
         assert!(collected.iter().map(|script| &script.file).eq(&files));
         collected.into_iter().map(|script| script.outcome).collect()
     }
 }
 
-fn sdk() -> String {
+fn sdk_url() -> String {
     Url::from_file_path(denobridge_test_support::project_root().join("script-sdk/mod.ts")).unwrap().into()
 }
 
@@ -94,7 +94,7 @@ fn expect_failure(outcome: &Outcome) -> &str {
     }
 }
 
-const ACTION: &str = r#"
+const ACTION_SCRIPT: &str = r#"
 import { ActionProvider } from "sdk";
 console.log("loading");
 export default new ActionProvider({ invoke() {} }, {
@@ -119,7 +119,7 @@ fn raw_script(answer: &str) -> String {
 #[tokio::test]
 async fn classifies_all_scripts_in_one_process() {
     let bench = CollectorFixture::new(&[
-        ("action.ts", ACTION),
+        ("action.ts", ACTION_SCRIPT),
         ("bare.ts", "import { ActionProvider } from 'sdk';\nnew ActionProvider({ invoke() {} });"),
         ("hand.ts", &raw_script(r#"{ result: { kind: "datasource", state: { type: "object" } } }"#)),
         ("hand_bare.ts", &raw_script("{ error: { code: -32601, message: 'none' } }")),
@@ -145,7 +145,7 @@ async fn classifies_all_scripts_in_one_process() {
     assert_eq!((&found[4], &found[5]), (&Outcome::Undescribed, &Outcome::Undescribed));
     assert_eq!(expect_description(&found[6]).kind, Kind::Action);
     assert_eq!(found[7], Outcome::NotAScript);
-    assert_eq!(bench.collector_starts(), ["run -q --no-prompt -"]);
+    assert_eq!(bench.collector_invocations(), ["run -q --no-prompt -"]);
 }
 
 #[tokio::test]
@@ -154,7 +154,7 @@ async fn isolates_script_failures() {
     let host = server.local_addr().unwrap().to_string();
     let mut bench = CollectorFixture::new(&[
         ("exits.ts", "Deno.exit(3);"),
-        ("good.ts", ACTION),
+        ("good.ts", ACTION_SCRIPT),
         ("imports.ts", &format!("import 'http://{host}/a.ts';")),
         ("late.ts", "await new Promise((resolve) => setTimeout(resolve, 1_000_000));"),
         ("missing.ts", "import './nowhere.ts';"),
@@ -186,7 +186,7 @@ async fn isolates_script_failures() {
     ];
     let found = bench.collect(&files).await;
     assert_eq!(expect_description(&found[11]).kind, Kind::Action);
-    let place = Url::from_file_path(bench.folder()).unwrap();
+    let place = Url::from_file_path(bench.package_dir()).unwrap();
     let told = files.iter().zip(&found).take(11);
     let told = told.map(|(file, outcome)| {
         format!("{file}: {}\n", expect_failure(outcome).replace(place.as_str(), "file:///FOLDER"))
@@ -196,7 +196,7 @@ async fn isolates_script_failures() {
 
 #[tokio::test]
 async fn blocking_script_restarts_deno() {
-    let mut bench = CollectorFixture::new(&[("busy.ts", "for (;;);"), ("good.ts", ACTION)]);
+    let mut bench = CollectorFixture::new(&[("busy.ts", "for (;;);"), ("good.ts", ACTION_SCRIPT)]);
     bench.limit = Duration::from_secs(8);
     let found = bench.collect(&["busy.ts", "good.ts"]).await;
     assert!(
@@ -204,23 +204,23 @@ async fn blocking_script_restarts_deno() {
             .starts_with("timed out after 8s waiting for the schema (timeout set by DENOBRIDGE_DESCRIBE_")
     );
     assert_eq!(expect_description(&found[1]).kind, Kind::Action);
-    assert_eq!(bench.collector_starts().len(), 2);
+    assert_eq!(bench.collector_invocations().len(), 2);
 }
 
 #[tokio::test]
 async fn starts_deno_once_then_uses_cache() {
     let names: Vec<String> = (0..100).map(|number| format!("script{number}.ts")).collect();
-    let bench = CollectorFixture::new(&names.iter().map(|name| (name.as_str(), ACTION)).collect::<Vec<_>>());
+    let bench = CollectorFixture::new(&names.iter().map(|name| (name.as_str(), ACTION_SCRIPT)).collect::<Vec<_>>());
     let files: Vec<&str> = names.iter().map(String::as_str).collect();
     let first = bench.collect(&files).await;
     assert_eq!(first.iter().map(expect_description).count(), 100);
-    assert_eq!(bench.collector_starts().len(), 1);
-    let cold = bench.all_starts();
+    assert_eq!(bench.collector_invocations().len(), 1);
+    let cold = bench.deno_invocations();
     assert_eq!(bench.collect(&files).await, first);
-    assert_eq!(bench.all_starts(), cold, "known");
-    bench.write("script7.ts", &ACTION.replace("\"Act\"", "\"Other\""));
+    assert_eq!(bench.deno_invocations(), cold, "known");
+    bench.write("script7.ts", &ACTION_SCRIPT.replace("\"Act\"", "\"Other\""));
     assert_eq!(expect_description(&bench.collect(&files).await[7]).name.as_deref(), Some("Other"));
-    assert_eq!(bench.collector_starts().len(), 2, "changed");
+    assert_eq!(bench.collector_invocations().len(), 2, "changed");
 }
 
 #[tokio::test]
@@ -232,7 +232,7 @@ async fn failures_are_not_cached() {
 }
 
 #[tokio::test]
-async fn subfolder_uses_own_configuration() {
+async fn subdir_uses_own_config() {
     let bench = CollectorFixture::new(&[
         ("a.ts", "import 'one';"),
         ("inner/b.ts", "import 'two';"),
@@ -241,7 +241,7 @@ async fn subfolder_uses_own_configuration() {
     ]);
     bench.write("deno.json", r#"{ "imports": { "one": "./empty.ts" } }"#);
     assert_eq!(bench.collect(&["a.ts", "inner/b.ts"]).await, [Outcome::NotAScript, Outcome::NotAScript]);
-    assert_eq!(bench.collector_starts().len(), 2);
+    assert_eq!(bench.collector_invocations().len(), 2);
 }
 
 #[tokio::test]
@@ -249,7 +249,7 @@ async fn reports_invalid_configuration_once() {
     let bench = CollectorFixture::new(&[("a.ts", "")]);
     bench.write("deno.json", "{");
     let files = ["a.ts".to_owned()];
-    let error = bench.collector().collect(&Call::new(), &bench.folder(), None, &files).await.unwrap_err();
+    let error = bench.collector().collect(&Call::new(), &bench.package_dir(), None, &files).await.unwrap_err();
     assert!(matches!(&error, CollectError::Ended { .. }), "{error}");
     assert!(error.to_string().contains("deno.json"), "{error}");
 }
@@ -282,10 +282,10 @@ async fn cancellation_returns_promptly() {
         CollectorFixture::new(&[("late.ts", "await new Promise((resolve) => setTimeout(resolve, 1_000_000));")]);
     let call = Call::new();
     let (collector, files) = (bench.collector(), ["late.ts".to_owned()]);
-    let folder = bench.folder();
+    let folder = bench.package_dir();
     let (outcome, ()) = tokio::join!(collector.collect(&call, &folder, None, &files), async {
         let began = std::time::Instant::now();
-        while bench.collector_starts().is_empty() {
+        while bench.collector_invocations().is_empty() {
             assert!(began.elapsed() < bench.limit, "Deno was never started");
             tokio::time::sleep(Duration::from_millis(10)).await;
         }

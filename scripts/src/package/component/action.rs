@@ -31,7 +31,7 @@ impl ErasedAction for TypedAction {
             Ok(asked) => asked,
             Err(wrong) => return wrong,
         };
-        let context = component.script.context(context);
-        component.layout.diagnostics(ScriptAction.invoke(&context, asked, progress).await)
+        let context = component.script.script_context(context);
+        component.layout.remap_diagnostics(ScriptAction.invoke(&context, asked, progress).await)
     }
 }

@@ -35,8 +35,8 @@ impl ErasedDataSource for TypedDataSource {
             Err(wrong) => return DataRead::failed(wrong),
         };
         let DataRead { state, deferred, diagnostics } =
-            ScriptDataSource.read(&component.script.context(context), asked).await;
-        let mut diagnostics = component.layout.diagnostics(diagnostics);
+            ScriptDataSource.read(&component.script.script_context(context), asked).await;
+        let mut diagnostics = component.layout.remap_diagnostics(diagnostics);
         let state = state.and_then(|result| {
             let (state, problem) = component.with_result(config, &result, "read");
             let fits = problem.is_none();

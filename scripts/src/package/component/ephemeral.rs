@@ -8,7 +8,7 @@ use denobridge_framework::erased::{ErasedEphemeralResource, Opened, Renewed};
 use denobridge_framework::{Context, PrivateData};
 
 use super::Component;
-use crate::generic::ScriptEphemeral;
+use crate::generic::ScriptEphemeralResource;
 
 pub(in crate::package) struct TypedEphemeral {
     pub component: Component,
@@ -28,31 +28,32 @@ impl ErasedEphemeralResource for TypedEphemeral {
     async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> Opened {
         let component = &self.component;
         let config = component.with_generated_defaults(context, &self.schema, &config).await;
-        let asked = config
-            .and_then(|config| component.prepare_input(context, &ScriptEphemeral.schema(), &self.schema, &config));
+        let asked = config.and_then(|config| {
+            component.prepare_input(context, &ScriptEphemeralResource.schema(), &self.schema, &config)
+        });
         let (asked, config) = match asked {
             Ok(asked) => asked,
             Err(wrong) => return Opened { diagnostics: wrong, ..Opened::default() },
         };
-        let context = component.script.context(context);
-        let opened = ScriptEphemeral.open(&context, asked, private).await;
-        let mut diagnostics = component.layout.diagnostics(opened.diagnostics);
+        let context = component.script.script_context(context);
+        let opened = ScriptEphemeralResource.open(&context, asked, private).await;
+        let mut diagnostics = component.layout.remap_diagnostics(opened.diagnostics);
         let Some(result) = opened.result else { return Opened { diagnostics, result: None, ..opened } };
         let (result, problem) = component.with_result(config, &result, "open");
         let Some(problem) = problem else { return Opened { diagnostics, result: Some(result), ..opened } };
         // The host does not close a resource whose open failed.
         diagnostics.push(problem);
-        diagnostics.extend(component.layout.diagnostics(ScriptEphemeral.close(&context, private).await));
+        diagnostics.extend(component.layout.remap_diagnostics(ScriptEphemeralResource.close(&context, private).await));
         Opened { diagnostics, ..Opened::default() }
     }
 
     async fn renew(&self, context: &Context, private: &mut PrivateData) -> Renewed {
-        let renewed = ScriptEphemeral.renew(&self.component.script.context(context), private).await;
-        Renewed { diagnostics: self.component.layout.diagnostics(renewed.diagnostics), ..renewed }
+        let renewed = ScriptEphemeralResource.renew(&self.component.script.script_context(context), private).await;
+        Renewed { diagnostics: self.component.layout.remap_diagnostics(renewed.diagnostics), ..renewed }
     }
 
     async fn close(&self, context: &Context, private: &PrivateData) -> Diagnostics {
-        let closed = ScriptEphemeral.close(&self.component.script.context(context), private).await;
-        self.component.layout.diagnostics(closed)
+        let closed = ScriptEphemeralResource.close(&self.component.script.script_context(context), private).await;
+        self.component.layout.remap_diagnostics(closed)
     }
 }

@@ -9,13 +9,13 @@ use denobridge_core::planning::mark_sensitive;
 use denobridge_core::schema::Schema;
 use denobridge_framework::Context;
 
-use super::{Component, Layout};
+use super::{AttributeLayout, Component};
 use crate::generic::{self, attribute};
-use crate::package::rules::{Comparer, Functions, Node, visible_part, with_generated_defaults};
+use crate::package::rules::{Comparator, FunctionCache, SchemaNode, visible_part, with_generated_defaults};
 use crate::package::schema::{OnMissing, Shape, from_script, to_script};
 
-impl Layout {
-    pub(crate) fn fields(&self, object: &Value) -> Value {
+impl AttributeLayout {
+    pub(crate) fn to_fields(&self, object: &Value) -> Value {
         to_script(self.rules.shape(), object)
     }
 
@@ -34,16 +34,16 @@ impl Layout {
 }
 
 /// A null or unknown value of a dynamic attribute has a type, which Terraform compares although scripts never see it.
-fn with_exact_types(node: &Node<'_>, value: Value, prior: &Value, config: &Value) -> Value {
+fn with_exact_types(node: &SchemaNode<'_>, value: Value, prior: &Value, config: &Value) -> Value {
     if value.is_null() || !value.is_known() {
         let source = if value.is_null() && node.is_computed() { prior } else { config };
         let is_alike = source.is_null() == value.is_null() && source.is_known() == value.is_known();
         return if is_alike && source.ty() != Type::Dynamic { source.clone() } else { value };
     }
     let Some(Shape::Object(properties)) = node.shape else { return value };
-    properties.iter().filter(|property| property.shape.has_dynamic()).fold(value, |object, property| {
+    properties.iter().filter(|property| property.shape.contains_dynamic()).fold(value, |object, property| {
         let [value, prior, config] = [&object, prior, config].map(|parent| attribute(parent, &property.terraform));
-        let value = with_exact_types(&node.nested(&property.script), value.clone(), prior, config);
+        let value = with_exact_types(&node.nested_attribute(&property.script), value.clone(), prior, config);
         object.with_attribute(Arc::clone(&property.terraform), value)
     })
 }
@@ -55,19 +55,19 @@ impl Component {
         &self,
         context: &Context,
         (schema, objects): (&Schema, &[&Value]),
-        rule: impl Fn(Comparer<'_>, &Node<'_>) -> T,
+        rule: impl Fn(Comparator<'_>, &SchemaNode<'_>) -> T,
     ) -> Result<T, Diagnostics> {
-        let mut functions = Functions::default();
+        let mut functions = FunctionCache::default();
         loop {
-            let result = rule(Comparer { functions: &functions }, &self.layout.rules.root());
-            let calls = functions.missing();
+            let result = rule(Comparator { functions: &functions }, &self.layout.rules.root());
+            let calls = functions.pending_calls();
             if calls.is_empty() {
                 return Ok(result);
             }
             let secrets = Value::tuple(objects.iter().map(|object| mark_sensitive(&schema.block, object)));
-            let object = self.script.object(context, &Schema::default(), [("props", secrets)]);
-            let results = generic::evaluate(&self.script.context(context), &object, &calls).await;
-            functions.resolve(&results.map_err(|errors| self.layout.diagnostics(errors))?);
+            let object = self.script.build_input(context, &Schema::default(), [("props", secrets)]);
+            let results = generic::evaluate(&self.script.script_context(context), &object, &calls).await;
+            functions.store_results(&results.map_err(|errors| self.layout.remap_diagnostics(errors))?);
         }
     }
 
@@ -78,8 +78,8 @@ impl Component {
         schema: &Schema,
         config: &Value,
     ) -> Result<Value, Diagnostics> {
-        let (fields, none) = (self.layout.fields(config), Value::null(Type::Dynamic));
-        let generate = |comparer: Comparer<'_>, root: &Node<'_>| {
+        let (fields, none) = (self.layout.to_fields(config), Value::null(Type::Dynamic));
+        let generate = |comparer: Comparator<'_>, root: &SchemaNode<'_>| {
             visible_part(root, &fields, &with_generated_defaults(comparer, root, &none, &fields))
         };
         Ok(self.layout.with_fields(config, &self.evaluate(context, (schema, &[config]), generate).await?))

@@ -17,16 +17,16 @@ use crate::generic::ScriptFunction;
 use crate::package::error::SchemaErrorKind;
 use crate::package::names::{camel_case, snake_case};
 use crate::package::schema::{
-    OnMissing, SchemaLocation, SchemaMetadata, Shape, from_script, markdown, read_value, to_script,
+    OnMissing, SchemaLocation, SchemaMetadata, Shape, from_script, markdown_description, read_value, to_script,
 };
-use crate::package::validation::ValueChecker;
+use crate::package::validation::ValueValidator;
 use crate::package::{FunctionDescription, ParameterDescription, TypedError, deprecation_message};
 
 /// The generic function that all of a package's functions share.
-pub(in crate::package) type FunctionScripts = Arc<ScriptFunction>;
+pub(in crate::package) type SharedScriptFunction = Arc<ScriptFunction>;
 
 pub(in crate::package) struct TypedFunction {
-    scripts: FunctionScripts,
+    scripts: SharedScriptFunction,
     /// The script's absolute path or URL.
     location: String,
     /// The script's path in the package.
@@ -41,11 +41,11 @@ pub(in crate::package) struct TypedFunction {
 
 struct Parameter {
     shape: Shape,
-    checker: ValueChecker,
+    checker: ValueValidator,
 }
 
 /// How many arguments of the generic function come before those of the script's.
-const GENERIC_ARGUMENTS: i64 = 2;
+const ARGUMENT_OFFSET: i64 = 2;
 
 impl TypedFunction {
     /// Builds a function from its description, and returns it with its Terraform name.
@@ -53,7 +53,7 @@ impl TypedFunction {
         file: &str,
         location: &str,
         (name, described): (&str, &FunctionDescription),
-        scripts: FunctionScripts,
+        scripts: SharedScriptFunction,
     ) -> Result<(String, Self), TypedError> {
         let place = SchemaLocation::new(file, "functions").property(name);
         let terraform = snake_case(name).ok_or_else(|| place.error(SchemaErrorKind::Unnameable))?;
@@ -72,7 +72,7 @@ impl TypedFunction {
             variadic: last,
             returns: returns.ty(),
             summary: description.and_then(|text| text.lines().next()).unwrap_or(name).to_owned(),
-            description: markdown(description),
+            description: markdown_description(description),
             deprecation: deprecation_message(described.deprecated.as_ref()),
         };
         let (location, file, name) = (location.to_owned(), file.to_owned(), name.to_owned());
@@ -80,7 +80,7 @@ impl TypedFunction {
     }
 
     /// Validates the arguments and converts them for the script.
-    fn arguments(&self, arguments: Vec<Value>) -> Result<Vec<Value>, FunctionError> {
+    fn convert_arguments(&self, arguments: Vec<Value>) -> Result<Vec<Value>, FunctionError> {
         let converted = arguments.into_iter().enumerate().map(|(index, value)| {
             let Some(parameter) = self.parameters.get(index).or(self.variadic.as_ref()) else { return Ok(value) };
             let value = to_script(&parameter.shape, &value);
@@ -107,13 +107,13 @@ fn build_parameter(
     let shape = to_plain_shape(shape);
     let anything = serde_json::Value::Bool(true);
     let schema = if described.schema.is_null() { &anything } else { &described.schema };
-    let checker = ValueChecker::new(schema, &place)?;
+    let checker = ValueValidator::new(schema, &place)?;
     let parameter = FunctionParameter {
         name: name.into(),
         ty: shape.ty(),
         allow_null: nullable || shape.ty() == Type::Dynamic,
         allow_unknown: false,
-        description: markdown(described.description.as_deref().or(description.as_deref())),
+        description: markdown_description(described.description.as_deref().or(description.as_deref())),
     };
     Ok((parameter, Parameter { shape, checker }))
 }
@@ -145,9 +145,9 @@ impl ErasedFunction for TypedFunction {
 
     async fn call(&self, context: &Context, arguments: Vec<Value>) -> Result<Value, FunctionError> {
         let mut generic = vec![Value::string(&self.location), Value::string(&self.name)];
-        generic.extend(self.arguments(arguments)?);
+        generic.extend(self.convert_arguments(arguments)?);
         let result = self.scripts.call(context, generic).await.map_err(|error| {
-            let argument = error.argument.map(|argument| argument - GENERIC_ARGUMENTS);
+            let argument = error.argument.map(|argument| argument - ARGUMENT_OFFSET);
             FunctionError { argument: argument.filter(|argument| *argument >= 0), ..error }
         })?;
         let mut mismatches = Vec::new();

@@ -13,14 +13,14 @@ use super::ComponentName;
 use crate::generic::DETECT_WRITE_ONLY_CHANGES;
 use crate::package::TypedError;
 use crate::package::error::SchemaErrorKind;
-use crate::package::rules::{Node, Rules, with_nested_defaults, with_valid_nulls};
+use crate::package::rules::{LifecycleRules, SchemaNode, with_nested_defaults, with_valid_nulls};
 use crate::package::schema::{
-    Mismatch, OnMissing, Property, Role, SchemaLocation, attribute, convert_field, convert_nested, markdown,
-    read_object, script_object,
+    AttributeRole, OnMissing, Property, SchemaLocation, TypeMismatch, build_attribute, convert_field, convert_nested,
+    markdown_description, read_object, to_script_object,
 };
 
 /// The attribute that makes a change of write-only props visible in a plan.
-pub(in crate::package) const SECRETS_VERSION: &str = "write_only_props_version";
+pub(in crate::package) const WRITE_ONLY_VERSION: &str = "write_only_props_version";
 
 pub(in crate::package) struct ComponentSchemas<'s> {
     /// The script's path in the package.
@@ -35,21 +35,21 @@ pub(in crate::package) struct ComponentSchemas<'s> {
 
 /// The attributes of a component, by the part that they belong to.
 #[derive(Clone, Debug, PartialEq)]
-pub(in crate::package) struct Layout {
+pub(in crate::package) struct AttributeLayout {
     pub props: Vec<Property>,
     pub write_only: Vec<Property>,
     pub state: Vec<Property>,
     pub sensitive: Vec<Property>,
     /// The lifecycle keywords of the props and outputs.
-    pub rules: Rules,
-    write_only_rules: Rules,
+    pub rules: LifecycleRules,
+    write_only_rules: LifecycleRules,
     kind: ComponentKind,
 }
 
 /// The Terraform names of the props that the configuration omits and the script chooses.
 pub(in crate::package) type OmittedProps = BTreeSet<String>;
 
-impl Layout {
+impl AttributeLayout {
     pub(crate) fn from_schemas(outline: &ComponentSchemas<'_>) -> Result<Self, TypedError> {
         let part = |member: &'static str, schema: Option<&Json>| match schema {
             Some(schema) => read_object(schema, &SchemaLocation::new(outline.file, member)),
@@ -60,18 +60,18 @@ impl Layout {
             write_only: part("writeOnlyProps", outline.write_only)?,
             state: part("state", outline.state)?,
             sensitive: part("sensitiveState", outline.sensitive_state)?,
-            rules: Rules::new(None, &[], Vec::new()),
-            write_only_rules: Rules::new(None, &[], Vec::new()),
+            rules: LifecycleRules::new(None, &[], Vec::new()),
+            write_only_rules: LifecycleRules::new(None, &[], Vec::new()),
             kind: outline.name.kind,
         };
-        layout.check(outline)?;
+        layout.check_overlaps(outline)?;
         layout.prefix_reserved_names(outline);
-        layout.check_names(outline)?;
+        layout.check_name_collisions(outline)?;
         let outputs =
             layout.state.iter().chain(&layout.sensitive).filter(|output| !contains_property(&layout.props, output));
         let fields = layout.props.iter().chain(outputs).cloned().collect();
-        layout.rules = Rules::new(outline.props.1, &[outline.state, outline.sensitive_state], fields);
-        layout.write_only_rules = Rules::new(outline.write_only, &[], layout.write_only.clone());
+        layout.rules = LifecycleRules::new(outline.props.1, &[outline.state, outline.sensitive_state], fields);
+        layout.write_only_rules = LifecycleRules::new(outline.write_only, &[], layout.write_only.clone());
         Ok(layout)
     }
 
@@ -83,7 +83,7 @@ impl Layout {
         self.kind == ComponentKind::Resource
     }
 
-    fn parts(&self, outline: &ComponentSchemas<'_>) -> [(&'static str, &Vec<Property>); 4] {
+    fn property_groups(&self, outline: &ComponentSchemas<'_>) -> [(&'static str, &Vec<Property>); 4] {
         [
             (outline.props.0, &self.props),
             ("writeOnlyProps", &self.write_only),
@@ -93,8 +93,8 @@ impl Layout {
     }
 
     /// A prop may also be state. No other two parts share a name.
-    fn check(&self, outline: &ComponentSchemas<'_>) -> Result<(), TypedError> {
-        let parts = self.parts(outline);
+    fn check_overlaps(&self, outline: &ComponentSchemas<'_>) -> Result<(), TypedError> {
+        let parts = self.property_groups(outline);
         for (index, (member, properties)) in parts.iter().enumerate() {
             for property in *properties {
                 let place = SchemaLocation::new(outline.file, member).property(&property.script);
@@ -118,26 +118,26 @@ impl Layout {
 
     /// Prefixes reserved names with the component's name: in the host that reserves them, or in both for denobridge's.
     fn prefix_reserved_names(&mut self, outline: &ComponentSchemas<'_>) {
-        let (has_id, tracks_secrets) = (self.has_id(), self.tracks_secrets());
-        let is_ours = |name: &str| (has_id && name == "id") || (tracks_secrets && name == SECRETS_VERSION);
+        let (has_id, tracks_secrets) = (self.has_id(), self.tracks_write_only_props());
+        let is_ours = |name: &str| (has_id && name == "id") || (tracks_secrets && name == WRITE_ONLY_VERSION);
         let prefixes = outline.name.prefixes();
         let properties =
             [&mut self.props, &mut self.write_only, &mut self.state, &mut self.sensitive].into_iter().flatten();
         for property in properties {
             let is_ours = is_ours(&property.terraform);
             if is_ours || is_reserved(SchemaKind::Other, &property.terraform) {
-                property.prefix_in_terraform(&prefixes.0);
+                property.prefix_terraform_name(&prefixes.0);
             }
             if is_ours || !native::is_property_name(self.kind.level(), &property.script) {
-                property.prefix_in_pulumi(&prefixes.1);
+                property.prefix_pulumi_name(&prefixes.1);
             }
         }
     }
 
     /// Names that differ in scripts may be the same in Terraform.
-    fn check_names(&self, outline: &ComponentSchemas<'_>) -> Result<(), TypedError> {
+    fn check_name_collisions(&self, outline: &ComponentSchemas<'_>) -> Result<(), TypedError> {
         let mut names: BTreeMap<&str, (&str, &Property)> = BTreeMap::new();
-        for (member, properties) in self.parts(outline) {
+        for (member, properties) in self.property_groups(outline) {
             for property in properties {
                 match names.insert(&property.terraform, (member, property)) {
                     Some((first, other)) if other.script != property.script => {
@@ -156,24 +156,24 @@ impl Layout {
     /// The attributes, in the order of the schemas.
     pub(crate) fn attributes(&self) -> Vec<Attribute> {
         let given = self.props.iter().map(|property| {
-            let mut attribute = attribute(property, self.role(property));
+            let mut attribute = build_attribute(property, self.role(property));
             self.mark_computed(&self.rules.root(), &mut attribute);
             attribute
         });
-        let secret = self.write_only.iter().map(|property| attribute(property, Role::WriteOnly));
+        let secret = self.write_only.iter().map(|property| build_attribute(property, AttributeRole::WriteOnly));
         let found = [(&self.state, false), (&self.sensitive, true)].into_iter().flat_map(|(properties, sensitive)| {
             let own = properties.iter().filter(|property| !contains_property(&self.props, property));
-            own.map(move |property| attribute(property, Role::Computed { sensitive }))
+            own.map(move |property| build_attribute(property, AttributeRole::Computed { sensitive }))
         });
         given.chain(secret).chain(found).chain(self.builtin_attributes()).collect()
     }
 
     /// Marks the optional attributes, at any depth, that can have a value although they are not configured.
-    fn mark_computed(&self, parent: &Node<'_>, attribute: &mut Attribute) {
+    fn mark_computed(&self, parent: &SchemaNode<'_>, attribute: &mut Attribute) {
         let Some(name) = attribute.annotations.as_ref().and_then(|annotations| annotations.script_name.as_ref()) else {
             return;
         };
-        let node = parent.nested(name);
+        let node = parent.nested_attribute(name);
         let is_computed = if self.has_id() { node.is_computed() } else { node.default_function().is_some() };
         attribute.computed |= attribute.optional && is_computed;
         if let AttributeType::Nested(nested) = &mut attribute.ty {
@@ -181,11 +181,11 @@ impl Layout {
         }
     }
 
-    fn role(&self, property: &Property) -> Role {
+    fn role(&self, property: &Property) -> AttributeRole {
         let sensitive = contains_property(&self.sensitive, property);
         match sensitive || contains_property(&self.state, property) {
-            true => Role::OptionalComputed { sensitive },
-            false => Role::Input,
+            true => AttributeRole::OptionalComputed { sensitive },
+            false => AttributeRole::Input,
         }
     }
 
@@ -193,19 +193,19 @@ impl Layout {
     fn builtin_attributes(&self) -> impl Iterator<Item = Attribute> {
         let id = self.has_id().then(|| Attribute {
             computed: true,
-            description: markdown(Some("The ID that the script assigned to the object.")),
+            description: markdown_description(Some("The ID that the script assigned to the object.")),
             ..Attribute::new("id", Type::String)
         });
         let whole = Annotations { whole_number: true, ..Annotations::default() };
-        let version = self.tracks_secrets().then(|| Attribute {
+        let version = self.tracks_write_only_props().then(|| Attribute {
             computed: true,
-            description: markdown(Some("A counter that increments when a write-only attribute changes.")),
+            description: markdown_description(Some("A counter that increments when a write-only attribute changes.")),
             annotations: Some(Arc::new(whole)),
-            ..Attribute::new(SECRETS_VERSION, Type::Number)
+            ..Attribute::new(WRITE_ONLY_VERSION, Type::Number)
         });
-        let switch = self.has_detection_switch().then(|| Attribute {
+        let switch = self.has_change_detection_flag().then(|| Attribute {
             optional: true,
-            description: markdown(Some(
+            description: markdown_description(Some(
                 "Whether a changed write-only value causes an update. Defaults to the provider's setting.",
             )),
             ..Attribute::new(DETECT_WRITE_ONLY_CHANGES, Type::Bool)
@@ -214,19 +214,19 @@ impl Layout {
     }
 
     /// Whether the resource has an attribute to switch off write-only change detection. A prop of that name takes precedence.
-    pub(crate) fn has_detection_switch(&self) -> bool {
+    pub(crate) fn has_change_detection_flag(&self) -> bool {
         let mut all = [&self.props, &self.write_only, &self.state, &self.sensitive].into_iter().flatten();
-        self.tracks_secrets() && !all.any(|property| &*property.terraform == DETECT_WRITE_ONLY_CHANGES)
+        self.tracks_write_only_props() && !all.any(|property| &*property.terraform == DETECT_WRITE_ONLY_CHANGES)
     }
 
     /// The configured value of that attribute.
-    pub(crate) fn detects_write_only_changes(&self, config: &Value) -> Value {
-        let switch = config.attribute(DETECT_WRITE_ONLY_CHANGES).filter(|_| self.has_detection_switch());
+    pub(crate) fn change_detection_flag(&self, config: &Value) -> Value {
+        let switch = config.attribute(DETECT_WRITE_ONLY_CHANGES).filter(|_| self.has_change_detection_flag());
         switch.cloned().unwrap_or_else(|| Value::null(Type::Bool))
     }
 
     /// Whether the component is a resource with write-only props.
-    pub(crate) fn tracks_secrets(&self) -> bool {
+    pub(crate) fn tracks_write_only_props(&self) -> bool {
         self.has_id() && !self.write_only.is_empty()
     }
 
@@ -234,7 +234,7 @@ impl Layout {
     fn server_chosen_props(&self) -> impl Iterator<Item = &Property> {
         let root = self.rules.root();
         self.props.iter().filter(move |property| {
-            !property.is_required_in_config() && root.nested(&property.script).is_server_chosen()
+            !property.is_required_in_config() && root.nested_attribute(&property.script).is_server_chosen()
         })
     }
 
@@ -255,14 +255,14 @@ impl Layout {
 
     /// The props that the script gets for an object.
     pub(crate) fn script_props(&self, object: &Value, left_out: &OmittedProps) -> Value {
-        let props = script_object(&self.props, object, &|property| !left_out.contains(&*property.terraform));
+        let props = to_script_object(&self.props, object, &|property| !left_out.contains(&*property.terraform));
         let root = self.rules.root();
         with_valid_nulls(&root, &with_nested_defaults(&root, &props))
     }
 
     /// The write-only props of a configuration; null where none is given.
     pub(crate) fn write_only_props(&self, config: &Value) -> Value {
-        let given = script_object(&self.write_only, config, &|_| true);
+        let given = to_script_object(&self.write_only, config, &|_| true);
         let is_empty = given.as_entries().is_some_and(|members| members.values().all(Value::is_null));
         if is_empty { Value::null(Type::Dynamic) } else { with_valid_nulls(&self.write_only_rules.root(), &given) }
     }
@@ -284,7 +284,7 @@ impl Layout {
         answers: [&Value; 2],
         left_out: &OmittedProps,
         missing: OnMissing,
-    ) -> (Value, Vec<Mismatch>) {
+    ) -> (Value, Vec<TypeMismatch>) {
         let mut mismatches = Vec::new();
         let mut object = object;
         for ((member, properties), answer) in self.output_properties().into_iter().zip(answers) {
@@ -316,7 +316,7 @@ impl Layout {
 fn extract_outputs(properties: &[Property], object: &Value) -> Value {
     match properties.is_empty() {
         true => Value::null(Type::Dynamic),
-        false => script_object(properties, object, &|_| true),
+        false => to_script_object(properties, object, &|_| true),
     }
 }
 

@@ -10,8 +10,8 @@ use denobridge_framework::Context;
 use denobridge_framework::erased::{ErasedListResource, ListQuery, ListSink, Listed};
 
 use super::resource::{self, TypedResource};
-use super::{Component, messages};
-use crate::generic::ScriptList;
+use super::{Component, diagnostics};
+use crate::generic::ScriptListResource;
 
 pub(in crate::package) struct TypedList {
     /// The search criteria.
@@ -33,13 +33,15 @@ impl ErasedListResource for TypedList {
 
     async fn list(&self, context: &Context, query: ListQuery, found: &ListSink) -> Diagnostics {
         let component = &self.component;
-        let (asked, _) = match component.prepare_input(context, &ScriptList.schema(), &self.schema, &query.config) {
-            Ok(asked) => asked,
-            Err(wrong) => return wrong,
-        };
-        let context = component.script.context(context);
+        let (asked, _) =
+            match component.prepare_input(context, &ScriptListResource.schema(), &self.schema, &query.config) {
+                Ok(asked) => asked,
+                Err(wrong) => return wrong,
+            };
+        let context = component.script.script_context(context);
         let (generic, mut objects) = ListSink::channel();
-        let search = async move { ScriptList.list(&context, ListQuery { config: asked, ..query }, &generic).await };
+        let search =
+            async move { ScriptListResource.list(&context, ListQuery { config: asked, ..query }, &generic).await };
         let hand_over = async move {
             while let Some(listed) = objects.recv().await {
                 if !found.push(self.convert_item(listed)).await {
@@ -49,16 +51,16 @@ impl ErasedListResource for TypedList {
             }
         };
         let (diagnostics, ()) = tokio::join!(search, hand_over);
-        component.layout.diagnostics(diagnostics)
+        component.layout.remap_diagnostics(diagnostics)
     }
 }
 
 impl TypedList {
     fn convert_item(&self, listed: Listed) -> Listed {
-        let mut diagnostics = self.resource.component.layout.diagnostics(listed.diagnostics);
+        let mut diagnostics = self.resource.component.layout.remap_diagnostics(listed.diagnostics);
         let object = listed.object.map(|object| {
-            let (object, mismatches) = self.resource.convert_listed(&object);
-            diagnostics.extend(messages::mismatch_error(&mismatches, &self.component.script.file, "list", ""));
+            let (object, mismatches) = self.resource.convert_list_item(&object);
+            diagnostics.extend(diagnostics::mismatch_error(&mismatches, &self.component.script.file, "list", ""));
             object
         });
         Listed { identity: resource::object_identity(&listed.identity), object, diagnostics, ..listed }

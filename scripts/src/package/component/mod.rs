@@ -8,12 +8,12 @@
 
 mod action;
 mod data_source;
+mod diagnostics;
 mod ephemeral;
 mod fields;
 mod function;
 mod layout;
 mod list;
-mod messages;
 mod name;
 mod resource;
 mod results;
@@ -22,8 +22,8 @@ mod script;
 pub(super) use action::TypedAction;
 pub(super) use data_source::TypedDataSource;
 pub(super) use ephemeral::TypedEphemeral;
-pub(super) use function::{FunctionScripts, TypedFunction};
-pub(super) use layout::{ComponentSchemas, Layout};
+pub(super) use function::{SharedScriptFunction, TypedFunction};
+pub(super) use layout::{AttributeLayout, ComponentSchemas};
 pub(super) use list::TypedList;
 pub(super) use name::{ComponentName, kind_name};
 pub(super) use resource::TypedResource;
@@ -33,23 +33,23 @@ use std::sync::Arc;
 
 use super::TypedError;
 use super::schema::{Property, SchemaLocation};
-use super::validation::Checker;
+use super::validation::ObjectValidator;
 
 /// A component of a package.
 pub(super) struct Component {
     pub script: Arc<Script>,
-    pub layout: Layout,
+    pub layout: AttributeLayout,
     /// Validates the props.
-    pub props: Option<Checker>,
+    pub props: Option<ObjectValidator>,
     /// Validates the write-only props.
-    pub write_only: Option<Checker>,
+    pub write_only: Option<ObjectValidator>,
 }
 
 /// Builds the validator for an optional schema.
-pub(super) fn build_checker(
+pub(super) fn build_validator(
     schema: Option<&serde_json::Value>,
     properties: &[Property],
     place: &SchemaLocation<'_>,
-) -> Result<Option<Checker>, TypedError> {
-    schema.map(|schema| Checker::new(schema, properties, place)).transpose()
+) -> Result<Option<ObjectValidator>, TypedError> {
+    schema.map(|schema| ObjectValidator::new(schema, properties, place)).transpose()
 }

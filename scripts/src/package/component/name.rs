@@ -46,7 +46,7 @@ impl ComponentName {
     }
 
     /// The names of the corresponding list resource.
-    pub(crate) fn list(&self) -> Self {
+    pub(crate) fn to_list_name(&self) -> Self {
         let (kind, pulumi) = (ComponentKind::ListResource, format!("list{}", self.noun));
         Self { kind, pulumi, ..self.clone() }
     }
@@ -86,7 +86,7 @@ fn strip_verb<'n>(name: &'n str, verb: &str) -> Option<&'n str> {
 mod tests {
     use super::*;
 
-    fn name(file: &str, kind: Kind, name: Option<&str>) -> Option<(String, String)> {
+    fn derive_names(file: &str, kind: Kind, name: Option<&str>) -> Option<(String, String)> {
         let mut description: Description = serde_json::from_value(serde_json::json!({ "kind": "resource" })).unwrap();
         (description.kind, description.name) = (kind, name.map(str::to_owned));
         let name = ComponentName::new(file, &description, "my_infra").ok()?;
@@ -113,7 +113,7 @@ mod tests {
             ("config.ts", Kind::Datasource, None, "my_infra_config", "getConfig"),
         ];
         for (file, kind, given, terraform, pulumi) in cases {
-            let found = name(file, kind, given);
+            let found = derive_names(file, kind, given);
             assert_eq!(found, Some((terraform.to_owned(), pulumi.to_owned())), "{file} {given:?}");
         }
     }
@@ -121,7 +121,7 @@ mod tests {
     #[test]
     fn rejects_invalid_names() {
         for given in ["9lives", "größe", ""] {
-            assert_eq!(name("a.ts", Kind::Resource, Some(given)), None, "{given:?}");
+            assert_eq!(derive_names("a.ts", Kind::Resource, Some(given)), None, "{given:?}");
         }
     }
 }

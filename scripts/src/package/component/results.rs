@@ -6,7 +6,7 @@ use denobridge_core::schema::Schema;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::Context;
 
-use super::{Component, messages};
+use super::{Component, diagnostics};
 use crate::package::schema::{OnMissing, object_with_defaults};
 use crate::package::validation;
 
@@ -22,7 +22,7 @@ impl Component {
         let problems = self.props.as_ref().map(|checker| checker.check(&self.layout.script_props(config, &left_out)));
         let write_only = self.write_only.as_ref().map(|checker| checker.check(&self.layout.write_only_props(config)));
         let problems = [problems, write_only].into_iter().flatten().flatten();
-        validation::diagnostics(&problems.collect::<Vec<_>>())
+        validation::to_diagnostics(&problems.collect::<Vec<_>>())
     }
 
     fn apply_defaults(&self, config: &Value) -> Value {
@@ -44,7 +44,7 @@ impl Component {
         }
         let marked = mark_sensitive(&schema.block, &config);
         let props = self.layout.script_props(&marked, &self.layout.omitted_props(&config));
-        Ok((self.script.object(context, generic, [("props", props)]), config))
+        Ok((self.script.build_input(context, generic, [("props", props)]), config))
     }
 
     /// Adds the generic component's result to the configuration, with an error if it violates the schema.
@@ -55,12 +55,12 @@ impl Component {
         let (object, mismatches) =
             self.layout.with_outputs(config, [part("result"), part("sensitive_result")], &left_out, OnMissing::Report);
         let mismatches: Vec<_> = mismatches.into_iter().map(rename_state_to_result).collect();
-        (object, messages::mismatch_error(&mismatches, &self.script.file, method, ""))
+        (object, diagnostics::mismatch_error(&mismatches, &self.script.file, method, ""))
     }
 }
 
 /// Components other than resources call their outputs `result` instead of `state`.
-fn rename_state_to_result(mut mismatch: crate::package::schema::Mismatch) -> crate::package::schema::Mismatch {
+fn rename_state_to_result(mut mismatch: crate::package::schema::TypeMismatch) -> crate::package::schema::TypeMismatch {
     for (state, result) in [("state", "result"), ("sensitive_state", "sensitiveResult")] {
         if let Some(rest) = mismatch.place.strip_prefix(state)
             && (rest.is_empty() || rest.starts_with(['.', '[']))

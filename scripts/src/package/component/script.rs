@@ -8,7 +8,7 @@ use denobridge_core::planning::empty_block;
 use denobridge_core::schema::Schema;
 use denobridge_framework::Context;
 
-use crate::generic::Scripts;
+use crate::generic::ScriptRunner;
 use crate::generic::sensitive_fields::SensitiveFields;
 use denobridge_deno::Permissions;
 
@@ -27,14 +27,14 @@ pub(in crate::package) struct Script {
 
 /// The provider data of a configured package.
 pub(in crate::package) struct PackageData {
-    pub scripts: Arc<Scripts>,
+    pub scripts: Arc<ScriptRunner>,
     /// The effective permissions of each file.
     pub permissions: BTreeMap<String, Permissions>,
 }
 
 impl Script {
     /// Adapts a context for the generic component.
-    pub(crate) fn context(&self, context: &Context) -> Context {
+    pub(crate) fn script_context(&self, context: &Context) -> Context {
         let data = context.provider_data::<PackageData>();
         context
             .clone()
@@ -43,7 +43,7 @@ impl Script {
     }
 
     /// Builds the generic component's input from the script's run settings and `members`.
-    pub(crate) fn object<'m>(
+    pub(crate) fn build_input<'m>(
         &self,
         context: &Context,
         schema: &Schema,

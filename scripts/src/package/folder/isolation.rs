@@ -15,7 +15,7 @@ use denobridge_core::provider::schema_of;
 /// The tool that uses the package. Pulumi has additional rules for names.
 #[derive(Clone, Copy, PartialEq, Eq)]
 #[doc(hidden)]
-pub enum Host {
+pub enum HostTool {
     Terraform,
     Pulumi,
 }
@@ -23,11 +23,11 @@ pub enum Host {
 /// The Pulumi names of the components that each script defines, by file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[doc(hidden)]
-pub struct Inventory(BTreeMap<String, BTreeSet<String>>);
+pub struct ScriptIndex(BTreeMap<String, BTreeSet<String>>);
 
-impl Inventory {
+impl ScriptIndex {
     pub fn from_package(package: &ScriptPackage) -> Self {
-        Self(package.scripts.iter().map(|script| (script.file.clone(), names(package, script))).collect())
+        Self(package.scripts.iter().map(|script| (script.file.clone(), pulumi_names(package, script))).collect())
     }
 
     /// An inventory that lists some of the files and no names.
@@ -58,7 +58,7 @@ impl Inventory {
     }
 }
 
-fn names(package: &ScriptPackage, script: &PackageScript) -> BTreeSet<String> {
+fn pulumi_names(package: &ScriptPackage, script: &PackageScript) -> BTreeSet<String> {
     component_names(&package.with_scripts([script])).unwrap_or_default().into_values().collect()
 }
 
@@ -66,24 +66,24 @@ fn names(package: &ScriptPackage, script: &PackageScript) -> BTreeSet<String> {
 ///
 /// In a conflict, the script that defined the name in `known` wins. If neither did, both are skipped: guessing could run
 /// the wrong code against existing objects.
-pub(super) async fn isolate(
+pub(super) async fn remove_invalid_scripts(
     call: &Call,
     package: &mut ScriptPackage,
-    known: &Inventory,
-    host: Host,
+    known: &ScriptIndex,
+    host: HostTool,
     skipped: &mut SkippedFiles,
 ) {
     let scripts = std::mem::take(&mut package.scripts);
-    let validator = Validator { call, package, host };
+    let validator = ScriptValidator { call, package, host };
     let (mut established, mut new) = (Vec::new(), Vec::new());
     for script in &scripts {
-        match names(package, script).iter().find_map(|name| known.defining_file(name)) {
+        match pulumi_names(package, script).iter().find_map(|name| known.defining_file(name)) {
             Some(owner) if *owner == script.file => established.push(script),
             None if known.is_partial() && known.contains(&script.file) => established.push(script),
             owner => new.push((script, owner)),
         }
     }
-    let accepted = validator.extend(Vec::new(), established, skipped).await;
+    let accepted = validator.accept_valid_scripts(Vec::new(), established, skipped).await;
     let mut candidates = Vec::new();
     for (script, owner) in new {
         match owner.filter(|owner| skipped.contains_key(*owner)) {
@@ -93,19 +93,19 @@ pub(super) async fn isolate(
             None => candidates.push(script),
         }
     }
-    validator.extend(accepted, candidates, skipped).await;
+    validator.accept_valid_scripts(accepted, candidates, skipped).await;
     package.scripts = scripts.into_iter().filter(|script| !skipped.contains_key(&script.file)).collect();
 }
 
-struct Validator<'a> {
+struct ScriptValidator<'a> {
     call: &'a Call,
     package: &'a ScriptPackage,
-    host: Host,
+    host: HostTool,
 }
 
-impl Validator<'_> {
+impl ScriptValidator<'_> {
     /// Adds the candidates that are valid and conflict with no other script.
-    async fn extend<'s>(
+    async fn accept_valid_scripts<'s>(
         &self,
         mut accepted: Vec<&'s PackageScript>,
         candidates: Vec<&'s PackageScript>,
@@ -138,7 +138,7 @@ impl Validator<'_> {
         let package = self.package.with_scripts([scripts, added].concat());
         let options = ScriptedOptions { runtime: Runtime::default(), deno: None };
         let provider = provider(&package, options).map_err(|error| error.to_string())?;
-        if self.host == Host::Pulumi {
+        if self.host == HostTool::Pulumi {
             let schema = schema_of(self.call, &*provider).await?;
             let options = package_options(&package, &Manifest::default()).map_err(|error| error.to_string())?;
             generate(&schema, &options).map_err(|error| error.to_string())?;
@@ -161,14 +161,14 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn name_conflict_keeps_only_known_owner() {
+    async fn name_conflict_keeps_previous_script() {
         for (known, remaining) in [
-            (Inventory::from_package(&package(&["user.ts"])), &["user.ts", "zone.ts"][..]),
-            (Inventory::partial(["user.ts".to_owned()].into_iter()), &["user.ts", "zone.ts"]),
-            (Inventory::default(), &["zone.ts"]),
+            (ScriptIndex::from_package(&package(&["user.ts"])), &["user.ts", "zone.ts"][..]),
+            (ScriptIndex::partial(["user.ts".to_owned()].into_iter()), &["user.ts", "zone.ts"]),
+            (ScriptIndex::default(), &["zone.ts"]),
         ] {
             let mut actual = package(&["old/user.ts", "user.ts", "zone.ts"]);
-            isolate(&Call::new(), &mut actual, &known, Host::Pulumi, &mut SkippedFiles::new()).await;
+            remove_invalid_scripts(&Call::new(), &mut actual, &known, HostTool::Pulumi, &mut SkippedFiles::new()).await;
             assert_eq!(actual, package(remaining), "{known:?}");
         }
     }

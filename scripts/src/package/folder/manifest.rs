@@ -15,7 +15,7 @@ use crate::generic::permission::check_permission;
 pub const MANIFEST: &str = "denobridge.json";
 
 /// The `permissions` key that applies to every script.
-const EVERY_SCRIPT: &str = "*";
+const WILDCARD_KEY: &str = "*";
 
 /// The contents of `denobridge.json`. All fields are optional.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -90,12 +90,12 @@ impl Manifest {
         let manifest: Self = serde_path_to_error::deserialize(&mut reader)
             .map_err(|error| wrong(error.path().to_string(), error.inner().to_string()))?;
         reader.end().map_err(|error| wrong(String::new(), error.to_string()))?;
-        manifest.check().map_err(|(member, problem)| wrong(member, problem))?;
+        manifest.validate().map_err(|(member, problem)| wrong(member, problem))?;
         Ok(manifest)
     }
 
     /// Validates field values. An error holds the field and the message.
-    fn check(&self) -> Result<(), (String, String)> {
+    fn validate(&self) -> Result<(), (String, String)> {
         if let Some(name) = &self.name {
             check_name(name).map_err(|problem| ("name".to_owned(), problem))?;
         }
@@ -129,7 +129,7 @@ impl Manifest {
     #[must_use]
     pub fn asks(&self, file: &str) -> Vec<String> {
         let mut asks: Vec<String> = Vec::new();
-        let lists = [EVERY_SCRIPT, file].into_iter().filter_map(|key| self.permissions.get(key));
+        let lists = [WILDCARD_KEY, file].into_iter().filter_map(|key| self.permissions.get(key));
         for entry in lists.flatten() {
             if !asks.contains(entry) {
                 asks.push(entry.clone());
@@ -140,7 +140,7 @@ impl Manifest {
 
     /// The files that `permissions` lists explicitly.
     pub(super) fn files_with_permissions(&self) -> impl Iterator<Item = &String> {
-        self.permissions.keys().filter(|file| *file != EVERY_SCRIPT)
+        self.permissions.keys().filter(|file| *file != WILDCARD_KEY)
     }
 }
 
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn derives_name_from_folder() {
+    fn derives_name_from_dir() {
         for (stem, name) in [("infra", "infra"), ("My_Infra 2", "my-infra-2"), ("ä", ""), (".x.", "x")] {
             assert_eq!(name_of(stem), name);
         }

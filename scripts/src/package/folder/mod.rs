@@ -1,28 +1,28 @@
 //! Loads a package directory: discovers its scripts, collects their schemas and reads `denobridge.json`. See
 //! `docs/reference/packages.md` for the rules.
 
-mod assembly;
+mod builder;
+mod discovery;
 mod error;
-mod files;
 mod isolation;
+mod lenient;
 mod manifest;
-mod tolerant;
 
 use std::path::{Path, PathBuf};
 
 use denobridge_core::Call;
 
 pub use crate::generic::permission::check_permission;
-pub(crate) use assembly::PackageBuilder;
+pub(crate) use builder::PackageBuilder;
 pub use error::FolderError;
 #[doc(hidden)]
-pub use isolation::{Host, Inventory};
-pub use manifest::{MANIFEST, Manifest, check_name, name_of};
+pub use isolation::{HostTool, ScriptIndex};
 #[doc(hidden)]
-pub use tolerant::{SkippedFiles, open_tolerant};
+pub use lenient::{SkippedFiles, open_lenient};
+pub use manifest::{MANIFEST, Manifest, check_name, name_of};
 
-pub(crate) use self::files::is_pattern;
-use self::files::{Candidate, OnMissing};
+pub(crate) use self::discovery::is_glob;
+use self::discovery::{OnMissing, ScriptCandidate};
 use super::ScriptPackage;
 use super::collect::Collector;
 
@@ -51,12 +51,12 @@ pub struct LoadedPackage {
 }
 
 /// A script or directory whose schemas have not been collected yet.
-struct Folder {
+struct PackageDir {
     root: PathBuf,
     manifest: Manifest,
     /// The fallback for the package name.
     stem: String,
-    candidates: Vec<Candidate>,
+    candidates: Vec<ScriptCandidate>,
 }
 
 /// Loads the package at `place`, which is a directory, a manifest or a single script.
@@ -70,7 +70,7 @@ pub async fn open(
     collector: &Collector,
 ) -> Result<LoadedPackage, FolderError> {
     place.metadata().map_err(|error| FolderError::Unreadable { path: place.to_owned(), reason: error.to_string() })?;
-    let folder = Folder::discover(place, OnMissing::Fail)?;
+    let folder = PackageDir::discover(place, OnMissing::Fail)?;
     let collected = collector.collect(call, &folder.root, None, &folder.files()).await;
     let collected = collected.map_err(|error| FolderError::Unasked { reason: error.to_string() })?;
     folder.builder(&folder.root.display().to_string()).build(call, collected, wishes)
@@ -84,7 +84,7 @@ pub fn root(place: &Path) -> PathBuf {
     std::path::absolute(folder).unwrap_or_else(|_| folder.to_owned())
 }
 
-impl Folder {
+impl PackageDir {
     fn files(&self) -> Vec<String> {
         self.candidates.iter().map(|candidate| candidate.file.clone()).collect()
     }
@@ -114,7 +114,7 @@ impl Folder {
         let stem = |stem: Option<&std::ffi::OsStr>| stem.unwrap_or_default().to_string_lossy().into_owned();
         if place.is_dir() {
             let manifest = Manifest::of_folder(&place)?;
-            let candidates = files::find_candidates(&place, manifest.scripts.as_deref(), missing)?;
+            let candidates = discovery::find_candidates(&place, manifest.scripts.as_deref(), missing)?;
             // A path that ends in `..` has no file name until it is resolved.
             let resolved = place.canonicalize().unwrap_or_else(|_| place.clone());
             return Ok(Self { stem: stem(resolved.file_name()), root: place, manifest, candidates });
@@ -124,7 +124,7 @@ impl Folder {
             stem: stem(place.file_stem()),
             root: root(&place),
             manifest: Manifest::default(),
-            candidates: vec![Candidate { file, is_named: true }],
+            candidates: vec![ScriptCandidate { file, is_named: true }],
         })
     }
 }

@@ -6,14 +6,14 @@ use denobridge_core::cty::{Value, ValueKind};
 use denobridge_core::planning::same_value;
 
 use super::defaults::{with_readable_defaults, with_static_defaults};
-use super::equality::Equality;
+use super::equality::EqualityRule;
 use super::features::ElementFeatures;
-use super::pairing::{maximum_matching, pair_similar};
-use super::tree::{ABSENT, Key, elements, keys};
-use super::{Functions, Node};
+use super::matching::{maximum_matching, pair_similar};
+use super::tree::{ABSENT, ChildKey, child_keys, elements};
+use super::{FunctionCache, SchemaNode};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Comparison {
+pub(super) enum ComparisonMode {
     /// Are both values the same?
     Equal,
     /// Does the first value satisfy the second, a configuration that may leave fields to the server?
@@ -24,60 +24,60 @@ pub(super) enum Comparison {
 
 /// Compares values.
 #[derive(Clone, Copy)]
-pub(in crate::package) struct Comparer<'f> {
-    pub functions: &'f Functions,
+pub(in crate::package) struct Comparator<'f> {
+    pub functions: &'f FunctionCache,
 }
 
-impl Comparer<'_> {
+impl Comparator<'_> {
     /// Whether two values differ only in ways that the schema ignores.
-    pub(crate) fn equal(self, node: &Node<'_>, left: &Value, right: &Value) -> bool {
-        self.compare_with_defaults(Comparison::Equal, node, left, right)
+    pub(crate) fn equal(self, node: &SchemaNode<'_>, left: &Value, right: &Value) -> bool {
+        self.compare_with_defaults(ComparisonMode::Equal, node, left, right)
     }
 
     /// Whether an existing value needs no change to match the configuration.
-    pub(super) fn satisfies(self, node: &Node<'_>, actual: &Value, config: &Value) -> bool {
-        self.compare_with_defaults(Comparison::Satisfies, node, actual, config)
+    pub(super) fn satisfies(self, node: &SchemaNode<'_>, actual: &Value, config: &Value) -> bool {
+        self.compare_with_defaults(ComparisonMode::Satisfies, node, actual, config)
     }
 
     /// Whether the configuration changes, or may change, a value that is marked `x-replaces`.
-    pub(super) fn replaces(self, node: &Node<'_>, actual: &Value, config: &Value) -> bool {
-        node.may_replace() && !self.compare_with_defaults(Comparison::Updatable, node, actual, config)
+    pub(super) fn requires_replace(self, node: &SchemaNode<'_>, actual: &Value, config: &Value) -> bool {
+        node.may_require_replace() && !self.compare_with_defaults(ComparisonMode::Updatable, node, actual, config)
     }
 
-    fn compare_with_defaults(self, test: Comparison, node: &Node<'_>, left: &Value, right: &Value) -> bool {
-        let complete = if test == Comparison::Updatable { with_readable_defaults } else { with_static_defaults };
+    fn compare_with_defaults(self, test: ComparisonMode, node: &SchemaNode<'_>, left: &Value, right: &Value) -> bool {
+        let complete = if test == ComparisonMode::Updatable { with_readable_defaults } else { with_static_defaults };
         self.compare(test, node, &complete(node, left), &with_static_defaults(node, right))
     }
 
-    pub(super) fn compare(self, test: Comparison, node: &Node<'_>, left: &Value, right: &Value) -> bool {
+    pub(super) fn compare(self, test: ComparisonMode, node: &SchemaNode<'_>, left: &Value, right: &Value) -> bool {
         #[cfg(test)]
         super::tests::count_comparison();
-        if (right.is_null() && (left.is_null() || (test != Comparison::Equal && node.is_chosen_at_apply())))
-            || (test == Comparison::Updatable && left.is_null() && node.may_be_unrecorded())
+        if (right.is_null() && (left.is_null() || (test != ComparisonMode::Equal && node.is_chosen_at_apply())))
+            || (test == ComparisonMode::Updatable && left.is_null() && node.may_be_missing_from_state())
         {
             return true;
         }
         if !left.is_known() || !right.is_known() {
-            return test == Comparison::Updatable && !node.may_replace();
+            return test == ComparisonMode::Updatable && !node.may_require_replace();
         }
         let are_known = left.is_wholly_known() && right.is_wholly_known();
         let are_present = are_known && !left.is_null() && !right.is_null();
-        (are_known && (same_value(left, right) || node.equality.iter().any(|rule| rule.equates(left, right))))
+        (are_known && (same_value(left, right) || node.equality.iter().any(|rule| rule.is_equal(left, right))))
             || self.compare_children(test, node, left, right)
-            || (are_present && node.equality_functions().any(|name| self.functions.equates(name, left, right)))
+            || (are_present && node.equality_functions().any(|name| self.functions.is_equal(name, left, right)))
     }
 
-    fn compare_children(self, test: Comparison, node: &Node<'_>, left: &Value, right: &Value) -> bool {
-        let must_match = test != Comparison::Updatable || node.replaces;
+    fn compare_children(self, test: ComparisonMode, node: &SchemaNode<'_>, left: &Value, right: &Value) -> bool {
+        let must_match = test != ComparisonMode::Updatable || node.replaces;
         let are_objects = left.as_entries().is_some() && right.as_entries().is_some();
         let are_arrays =
             left.as_elements().zip(right.as_elements()).is_some_and(|(left, right)| left.len() == right.len());
         if must_match && !are_objects && !are_arrays {
             return false;
         }
-        let passes = |left_key: &Key, key: &Key| {
+        let passes = |left_key: &ChildKey, key: &ChildKey| {
             let (one, other) = (left_key.get_or_null(left), key.get_or_null(right));
-            let mut child = node.child_with(key, &[one, other]);
+            let mut child = node.child_with_values(key, &[one, other]);
             // The fields of a parent that did not exist are absent, not unrecorded.
             child.attribute = child.attribute.filter(|_| !left.is_null());
             // In free-form data, a null field differs from a missing one.
@@ -88,23 +88,25 @@ impl Comparer<'_> {
         if is_unordered(node, &[left, right]) && left.as_entries().or(right.as_entries()).is_none() {
             let count = elements(left).len().max(elements(right).len());
             let padded =
-                |array: &Value| (0..count).map(|at| Key::Index(at).get_or_null(array).clone()).collect::<Vec<_>>();
+                |array: &Value| (0..count).map(|at| ChildKey::Index(at).get_or_null(array).clone()).collect::<Vec<_>>();
             let candidates = || ElementFeatures::new(test, node, &padded(left), &padded(right)).candidates().reversed();
-            let fits = |one, other| passes(&Key::Index(one), &Key::Index(other));
+            let fits = |one, other| passes(&ChildKey::Index(one), &ChildKey::Index(other));
             return !maximum_matching(count, count, candidates, &fits).contains(&None);
         }
-        keys(&[left, right]).iter().all(|key| passes(key, key))
+        child_keys(&[left, right]).iter().all(|key| passes(key, key))
     }
 
     /// For each element of `wanted`, the index of the element of `actual` that it continues.
-    pub(super) fn pair_elements(self, node: &Node<'_>, actual: &Value, wanted: &Value) -> Vec<Option<usize>> {
+    pub(super) fn pair_elements(self, node: &SchemaNode<'_>, actual: &Value, wanted: &Value) -> Vec<Option<usize>> {
         let (actual, wanted) = (elements(actual), elements(wanted));
-        let element = |at: usize, partner: usize| node.child_with(&Key::Index(at), &[&actual[partner], &wanted[at]]);
+        let element =
+            |at: usize, partner: usize| node.child_with_values(&ChildKey::Index(at), &[&actual[partner], &wanted[at]]);
         let fits = |at: usize, partner: usize| self.satisfies(&element(at, partner), &actual[partner], &wanted[at]);
         let described = LazyCell::new(|| {
-            let complete = |value: &Value| with_static_defaults(&node.child_with(&Key::Index(0), &[value]), value);
+            let complete =
+                |value: &Value| with_static_defaults(&node.child_with_values(&ChildKey::Index(0), &[value]), value);
             let [actual, wanted] = [actual, wanted].map(|side| side.iter().map(complete).collect::<Vec<_>>());
-            ElementFeatures::new(Comparison::Satisfies, node, &actual, &wanted)
+            ElementFeatures::new(ComparisonMode::Satisfies, node, &actual, &wanted)
         });
         let mut pairs = maximum_matching(wanted.len(), actual.len(), || described.candidates(), &fits);
         if pairs.iter().flatten().count() == wanted.len().min(actual.len()) {
@@ -112,10 +114,10 @@ impl Comparer<'_> {
         }
         pair_similar(&mut pairs, &described, &|at, partner| {
             let (node, actual, wanted) = (element(at, partner), &actual[partner], &wanted[at]);
-            let is_shared = |key: &&Key| {
+            let is_shared = |key: &&ChildKey| {
                 self.satisfies(&node.child(key, &[actual, wanted]), key.get_or_null(actual), key.get_or_null(wanted))
             };
-            let fields = keys(&[wanted]);
+            let fields = child_keys(&[wanted]);
             // The identifying field outweighs all others.
             fields.iter().filter(is_shared).count()
                 * if self.has_same_key(&node, actual, wanted) { fields.len() } else { 1 }
@@ -124,27 +126,27 @@ impl Comparer<'_> {
     }
 
     /// Finds the child of `actual` that corresponds to a child of `wanted`: by name, or by content in an array.
-    pub(super) fn counterparts<'v>(
+    pub(super) fn match_children<'v>(
         self,
-        node: &Node<'_>,
+        node: &SchemaNode<'_>,
         actual: &'v Value,
         wanted: &Value,
-    ) -> impl Fn(&Key) -> &'v Value + use<'v> {
+    ) -> impl Fn(&ChildKey) -> &'v Value + use<'v> {
         // Without rules, pairing by content is not worth its cost.
         let pairs = match wanted.as_elements() {
             Some(items) if !node.has_rules() => (0..items.len()).map(Some).collect(),
             _ => self.pair_elements(node, actual, wanted),
         };
         move |key| match key {
-            Key::Index(at) => {
-                pairs.get(*at).copied().flatten().map_or(&ABSENT, |at| Key::Index(at).get_or_null(actual))
+            ChildKey::Index(at) => {
+                pairs.get(*at).copied().flatten().map_or(&ABSENT, |at| ChildKey::Index(at).get_or_null(actual))
             }
-            Key::Field(_) => key.get_or_null(actual),
+            ChildKey::Field(_) => key.get_or_null(actual),
         }
     }
 }
 
-pub(super) fn is_unordered(node: &Node<'_>, values: &[&Value]) -> bool {
-    node.equality.contains(&Equality::Unordered)
+pub(super) fn is_unordered(node: &SchemaNode<'_>, values: &[&Value]) -> bool {
+    node.equality.contains(&EqualityRule::Unordered)
         || values.iter().any(|value| matches!(value.kind(), ValueKind::Set(..)))
 }

@@ -3,7 +3,7 @@
 use denobridge_core::cty::{Value, ValueKind};
 use serde_json::Value as Json;
 
-use super::tree::Key;
+use super::tree::ChildKey;
 use crate::generic::values;
 
 const UNION_KEYWORDS: [&str; 2] = ["anyOf", "oneOf"];
@@ -20,14 +20,14 @@ impl<'s> Subschema<'s> {
         Self { schema, ..self }
     }
 
-    fn list(self, keyword: &str) -> impl Iterator<Item = Self> + use<'s> {
+    fn subschemas(self, keyword: &str) -> impl Iterator<Item = Self> + use<'s> {
         self.schema[keyword].as_array().into_iter().flatten().map(move |schema| self.with_schema(schema))
     }
 
-    fn child(self, key: &Key) -> Option<Self> {
+    fn child(self, key: &ChildKey) -> Option<Self> {
         let (named, others) = match key {
-            Key::Field(name) => (self.schema["properties"].get(&**name), "additionalProperties"),
-            Key::Index(index) => (self.schema["prefixItems"].get(index), "items"),
+            ChildKey::Field(name) => (self.schema["properties"].get(&**name), "additionalProperties"),
+            ChildKey::Index(index) => (self.schema["prefixItems"].get(index), "items"),
         };
         named.or_else(|| self.schema.get(others)).map(|schema| self.with_schema(schema))
     }
@@ -35,9 +35,9 @@ impl<'s> Subschema<'s> {
 
 /// The subschemas that apply to one value, outermost first.
 #[derive(Clone, Default)]
-pub(super) struct Cursor<'s>(Vec<Subschema<'s>>);
+pub(super) struct SchemaCursor<'s>(Vec<Subschema<'s>>);
 
-impl<'s> Cursor<'s> {
+impl<'s> SchemaCursor<'s> {
     pub(super) fn from_documents(documents: impl IntoIterator<Item = &'s Json>) -> Self {
         Self::from_parts(documents.into_iter().map(|root| Subschema { root, schema: root }))
     }
@@ -60,7 +60,7 @@ impl<'s> Cursor<'s> {
         target
             .map(|schema| part.with_schema(schema))
             .into_iter()
-            .chain(part.list("allOf"))
+            .chain(part.subschemas("allOf"))
             .for_each(|part| self.add(part));
     }
 
@@ -75,9 +75,9 @@ impl<'s> Cursor<'s> {
     }
 
     /// Adds the union branches that describe `values`; all branches if no value decides.
-    pub(super) fn select(self, values: &[&Value]) -> Self {
+    pub(super) fn select_branches(self, values: &[&Value]) -> Self {
         self.expand(|part| {
-            let branches: Vec<_> = UNION_KEYWORDS.iter().flat_map(|keyword| part.list(keyword)).collect();
+            let branches: Vec<_> = UNION_KEYWORDS.iter().flat_map(|keyword| part.subschemas(keyword)).collect();
             let present = values.iter().filter(|value| !value.is_null());
             let chosen: Vec<_> = present.flat_map(|value| best_branches(&branches, value)).collect();
             if chosen.is_empty() { branches } else { chosen }
@@ -89,7 +89,7 @@ impl<'s> Cursor<'s> {
         self.clone().expand(|part| {
             let fields = part.schema["properties"].as_object().into_iter().flat_map(|fields| fields.values());
             let others = ["items", "additionalProperties"].into_iter().filter_map(|keyword| part.schema.get(keyword));
-            let listed = UNION_KEYWORDS.into_iter().chain(["prefixItems"]).flat_map(|keyword| part.list(keyword));
+            let listed = UNION_KEYWORDS.into_iter().chain(["prefixItems"]).flat_map(|keyword| part.subschemas(keyword));
             fields.chain(others).map(|schema| part.with_schema(schema)).chain(listed).collect()
         })
     }
@@ -97,30 +97,34 @@ impl<'s> Cursor<'s> {
     /// Whether a value can contain another value at this same position of the schema.
     pub(super) fn is_recursive(&self) -> bool {
         let all = self.descendants();
-        let mut fields = all.get("properties").filter_map(Json::as_object).flat_map(|fields| fields.values());
+        let mut fields =
+            all.keyword_values("properties").filter_map(Json::as_object).flat_map(|fields| fields.values());
         self.0.first().is_some_and(|own| fields.any(|field| std::ptr::eq(field, own.schema)))
     }
 
-    pub(super) fn child(&self, key: &Key) -> Self {
+    pub(super) fn child(&self, key: &ChildKey) -> Self {
         Self::from_parts(self.0.iter().filter_map(|part| part.child(key)))
     }
 
     /// The values of a keyword.
-    pub(super) fn get(&self, keyword: &'static str) -> impl Iterator<Item = &'s Json> {
+    pub(super) fn keyword_values(&self, keyword: &'static str) -> impl Iterator<Item = &'s Json> {
         self.0.iter().filter_map(move |part| part.schema.get(keyword))
     }
 
     /// The items of a keyword that holds one value or an array.
-    pub(super) fn items(&self, keyword: &'static str) -> impl Iterator<Item = &'s Json> {
-        self.get(keyword).flat_map(|value| value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice))
+    pub(super) fn keyword_items(&self, keyword: &'static str) -> impl Iterator<Item = &'s Json> {
+        self.keyword_values(keyword)
+            .flat_map(|value| value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice))
     }
 
     pub(super) fn field_names(&self) -> impl Iterator<Item = &'s str> {
-        self.get("properties").filter_map(Json::as_object).flat_map(|fields| fields.keys().map(String::as_str))
+        self.keyword_values("properties")
+            .filter_map(Json::as_object)
+            .flat_map(|fields| fields.keys().map(String::as_str))
     }
 
-    pub(super) fn declares(&self, name: &str) -> bool {
-        self.get("properties").any(|fields| fields.get(name).is_some())
+    pub(super) fn has_property(&self, name: &str) -> bool {
+        self.keyword_values("properties").any(|fields| fields.get(name).is_some())
     }
 
     /// Whether `type`, `const` and `enum` allow the value. Other constraints do not tell branches apart.
@@ -136,37 +140,42 @@ impl<'s> Cursor<'s> {
         };
         let mut unconstrained = true;
         let admitted = self.0.iter().map(|part| Self(vec![*part])).any(|part| {
-            let mut allowed = part.get("const").chain(part.items("enum")).peekable();
-            unconstrained &= allowed.peek().is_none() && part.get("type").next().is_none();
+            let mut allowed = part.keyword_values("const").chain(part.keyword_items("enum")).peekable();
+            unconstrained &= allowed.peek().is_none() && part.keyword_values("type").next().is_none();
             match allowed.peek() {
                 Some(_) => allowed.any(|allowed| values::equals_json(value, allowed)),
-                None => part.items("type").any(|name| names.iter().any(|wanted| name == wanted)),
+                None => part.keyword_items("type").any(|name| names.iter().any(|wanted| name == wanted)),
             }
         });
         admitted || unconstrained
     }
 
     /// How well the value matches; higher is better. Stored values may match no branch completely.
-    fn score(&self, value: &Value) -> [bool; 4] {
+    fn match_score(&self, value: &Value) -> [bool; 4] {
         let fields = || value.as_entries().into_iter().flatten().filter(|(_, field)| !field.is_null());
         let (mut tags_match, mut types_match) = (true, true);
         for (name, field) in fields() {
-            let child = self.child(&Key::Field(name.clone())).select(&[]);
+            let child = self.child(&ChildKey::Field(name.clone())).select_branches(&[]);
             if !child.allows(field) {
                 types_match = false;
-                tags_match &= child.get("const").next().is_none();
+                tags_match &= child.keyword_values("const").next().is_none();
             }
         }
-        let is_complete = self.items("required").all(|required| fields().any(|(name, _)| required == &**name));
+        let is_complete = self.keyword_items("required").all(|required| fields().any(|(name, _)| required == &**name));
         [self.allows(value), tags_match, is_complete, types_match]
     }
 }
 
 fn best_branches<'s>(branches: &[Subschema<'s>], value: &Value) -> Vec<Subschema<'s>> {
     let score = |branch: &Subschema<'s>| {
-        let leaves = Cursor::from_parts([*branch]).select(&[]).0.into_iter().map(|part| Cursor::from_parts([part]));
-        let leaves = leaves.filter(|leaf| UNION_KEYWORDS.iter().all(|keyword| leaf.get(keyword).next().is_none()));
-        leaves.map(|leaf| leaf.score(value)).max()
+        let leaves = SchemaCursor::from_parts([*branch])
+            .select_branches(&[])
+            .0
+            .into_iter()
+            .map(|part| SchemaCursor::from_parts([part]));
+        let leaves =
+            leaves.filter(|leaf| UNION_KEYWORDS.iter().all(|keyword| leaf.keyword_values(keyword).next().is_none()));
+        leaves.map(|leaf| leaf.match_score(value)).max()
     };
     if !value.is_known() {
         return branches.to_vec();

@@ -2,16 +2,16 @@
 
 use denobridge_core::cty::Value;
 
-use super::tree::{ABSENT, Key, insert_if_missing, keys, map_children};
-use super::{Comparer, Node};
+use super::tree::{ABSENT, ChildKey, child_keys, insert_if_missing, map_children};
+use super::{Comparator, SchemaNode};
 
 /// Writes each missing field the way its schema accepts: as null, or not at all. Terraform users treat the two alike.
-pub(in crate::package) fn with_valid_nulls(node: &Node<'_>, value: &Value) -> Value {
-    let is_kept = |key: &Key| {
+pub(in crate::package) fn with_valid_nulls(node: &SchemaNode<'_>, value: &Value) -> Value {
+    let is_kept = |key: &ChildKey| {
         let child = node.child(key, &[value]);
         !key.get_or_null(value).is_null() || !child.is_prop || child.allows_null()
     };
-    let kept = keys(&[value]).into_iter().filter(is_kept).collect();
+    let kept = child_keys(&[value]).into_iter().filter(is_kept).collect();
     let value = map_children(value, kept, |key, child| with_valid_nulls(&node.child(key, &[value]), child));
     node.keys(&[]).into_iter().fold(value, |value, key| {
         let child = node.child(&key, &[]);
@@ -20,16 +20,16 @@ pub(in crate::package) fn with_valid_nulls(node: &Node<'_>, value: &Value) -> Va
 }
 
 /// Fills in constant defaults.
-pub(in crate::package) fn with_static_defaults(node: &Node<'_>, value: &Value) -> Value {
+pub(in crate::package) fn with_static_defaults(node: &SchemaNode<'_>, value: &Value) -> Value {
     with_defaults(node, value, |_| true)
 }
 
 /// Like [`with_static_defaults`], for a stored value. There, an unreadable prop without a value may have any.
-pub(super) fn with_readable_defaults(node: &Node<'_>, value: &Value) -> Value {
+pub(super) fn with_readable_defaults(node: &SchemaNode<'_>, value: &Value) -> Value {
     with_defaults(node, value, |node| !node.is_unreadable())
 }
 
-fn with_defaults(node: &Node<'_>, value: &Value, applies: fn(&Node<'_>) -> bool) -> Value {
+fn with_defaults(node: &SchemaNode<'_>, value: &Value, applies: fn(&SchemaNode<'_>) -> bool) -> Value {
     let node = &node.for_value(value);
     if value.is_null() {
         let default = node.default_value().filter(|_| applies(node));
@@ -42,7 +42,7 @@ fn with_defaults(node: &Node<'_>, value: &Value, applies: fn(&Node<'_>) -> bool)
 }
 
 /// Fills in the constant defaults of unreadable props and inside dynamic attributes. The others are in the plan already.
-pub(in crate::package) fn with_nested_defaults(node: &Node<'_>, value: &Value) -> Value {
+pub(in crate::package) fn with_nested_defaults(node: &SchemaNode<'_>, value: &Value) -> Value {
     let lacks_defaults = if value.is_null() { node.is_unreadable() } else { !node.has_nested_attributes() };
     if lacks_defaults {
         return with_static_defaults(node, value);
@@ -51,14 +51,14 @@ pub(in crate::package) fn with_nested_defaults(node: &Node<'_>, value: &Value) -
 }
 
 /// Only a dynamic attribute can distinguish a null field from an omitted one.
-fn is_explicit_null(child: &Node<'_>, key: &Key, parent: &Value) -> bool {
+fn is_explicit_null(child: &SchemaNode<'_>, key: &ChildKey, parent: &Value) -> bool {
     child.attribute.is_none() && key.find(parent).is_some_and(Value::is_null) && child.allows_null()
 }
 
 /// Adds the values inside dynamic attributes that survive updates but that the plan cannot show.
 pub(in crate::package) fn with_preserved_values(
-    comparer: Comparer<'_>,
-    node: &Node<'_>,
+    comparer: Comparator<'_>,
+    node: &SchemaNode<'_>,
     prior: &Value,
     planned: &Value,
 ) -> Value {
@@ -67,31 +67,31 @@ pub(in crate::package) fn with_preserved_values(
 
 /// Like [`with_preserved_values`], and calls the default functions of the fields that are still missing.
 pub(in crate::package) fn with_generated_defaults(
-    comparer: Comparer<'_>,
-    node: &Node<'_>,
+    comparer: Comparator<'_>,
+    node: &SchemaNode<'_>,
     prior: &Value,
     planned: &Value,
 ) -> Value {
     fill_missing(comparer, node, [prior, planned], &|node| {
-        let value = comparer.functions.generate(node.default_function()?, &node.path)?;
+        let value = comparer.functions.generate_default(node.default_function()?, &node.path)?;
         Some(with_static_defaults(node, value))
     })
 }
 
 fn fill_missing(
-    comparer: Comparer<'_>,
-    node: &Node<'_>,
+    comparer: Comparator<'_>,
+    node: &SchemaNode<'_>,
     [prior, planned]: [&Value; 2],
-    generate: &dyn Fn(&Node<'_>) -> Option<Value>,
+    generate: &dyn Fn(&SchemaNode<'_>) -> Option<Value>,
 ) -> Value {
     let is_hidden = planned.is_null() && node.shape.is_none() && node.is_chosen_at_apply();
-    if is_hidden && node.survives_updates() && !prior.is_null() {
+    if is_hidden && node.is_preserved_on_update() && !prior.is_null() {
         return prior.clone();
     }
     if planned.is_null() || !planned.is_known() {
         return generate(node).unwrap_or_else(|| planned.clone());
     }
-    let counterpart = comparer.predecessors(node, prior, planned);
+    let counterpart = comparer.match_prior_elements(node, prior, planned);
     map_children(planned, node.keys(&[planned]), |key, child| {
         let node = node.child(key, &[planned]);
         match is_explicit_null(&node, key, planned) {

@@ -2,32 +2,32 @@
 
 use denobridge_core::cty::Value;
 
-use super::tree::{ABSENT, Key, elements};
-use super::{Comparer, Node};
+use super::tree::{ABSENT, ChildKey, elements};
+use super::{Comparator, SchemaNode};
 
-impl Comparer<'_> {
-    /// Like [`Self::counterparts`], but an element that took the place of another has no counterpart.
-    pub(super) fn predecessors<'v>(
+impl Comparator<'_> {
+    /// Like [`Self::match_children`], but an element that took the place of another has no counterpart.
+    pub(super) fn match_prior_elements<'v>(
         self,
-        node: &Node<'_>,
+        node: &SchemaNode<'_>,
         prior: &'v Value,
         wanted: &Value,
-    ) -> impl Fn(&Key) -> &'v Value + use<'v> {
-        let counterpart = self.counterparts(node, prior, wanted);
+    ) -> impl Fn(&ChildKey) -> &'v Value + use<'v> {
+        let counterpart = self.match_children(node, prior, wanted);
         let is_new = |(index, element): (usize, &Value)| {
-            let (key, before) = (Key::Index(index), counterpart(&Key::Index(index)));
-            !node.is_tuple() && !self.has_same_key(&node.child_with(&key, &[element]), before, element)
+            let (key, before) = (ChildKey::Index(index), counterpart(&ChildKey::Index(index)));
+            !node.is_tuple() && !self.has_same_key(&node.child_with_values(&key, &[element]), before, element)
         };
         let is_new: Vec<_> = elements(wanted).iter().enumerate().map(is_new).collect();
         move |key| match key {
-            Key::Index(index) if is_new.get(*index) == Some(&true) => &ABSENT,
+            ChildKey::Index(index) if is_new.get(*index) == Some(&true) => &ABSENT,
             _ => counterpart(key),
         }
     }
 
     /// Whether a stored element and one that `read` returned have the same `id`, or else the same identifying field.
-    pub(super) fn is_same_object(self, element: &Node<'_>, stored: &Value, remote: &Value) -> bool {
-        let id = Key::Field("id".into());
+    pub(super) fn is_same_object(self, element: &SchemaNode<'_>, stored: &Value, remote: &Value) -> bool {
+        let id = ChildKey::Field("id".into());
         match (id.get_or_null(stored), id.get_or_null(remote)) {
             (left, right) if left.is_null() || right.is_null() => self.has_same_key(element, stored, remote),
             (left, right) => self.equal(&element.child(&id, &[stored, remote]), left, right),
@@ -35,7 +35,7 @@ impl Comparer<'_> {
     }
 
     /// Whether two elements agree in the field that identifies `wanted`, if it has one.
-    pub(super) fn has_same_key(self, element: &Node<'_>, actual: &Value, wanted: &Value) -> bool {
+    pub(super) fn has_same_key(self, element: &SchemaNode<'_>, actual: &Value, wanted: &Value) -> bool {
         identifying_field(element, wanted).is_none_or(|key| {
             self.satisfies(&element.child(&key, &[actual, wanted]), key.get_or_null(actual), key.get_or_null(wanted))
         })
@@ -43,12 +43,12 @@ impl Comparer<'_> {
 }
 
 /// `name`, or else the first required string or number, or else the first string without a default.
-fn identifying_field(element: &Node<'_>, value: &Value) -> Option<Key> {
-    let name = Key::Field("name".into());
+fn identifying_field(element: &SchemaNode<'_>, value: &Value) -> Option<ChildKey> {
+    let name = ChildKey::Field("name".into());
     if !name.get_or_null(value).is_null() {
         return Some(name);
     }
-    let identifies = |(key, is_required): &(Key, bool)| {
+    let identifies = |(key, is_required): &(ChildKey, bool)| {
         let field = key.get_or_null(value);
         match is_required {
             true => !field.is_known() || field.as_str().is_some() || field.as_number().is_some(),

@@ -12,7 +12,7 @@ use crate::generic::values;
 
 /// A difference between two values that does not count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Equality {
+pub(super) enum EqualityRule {
     CaseInsensitive,
     EmptyIsAbsent,
     Json,
@@ -20,7 +20,7 @@ pub(super) enum Equality {
     Unordered,
 }
 
-impl Equality {
+impl EqualityRule {
     pub(super) const ALL: [(&str, Self); 5] = [
         ("case-insensitive", Self::CaseInsensitive),
         ("empty-is-absent", Self::EmptyIsAbsent),
@@ -39,13 +39,13 @@ impl Equality {
     }
 
     /// Whether this rule alone makes two values equal.
-    pub(super) fn equates(self, left: &Value, right: &Value) -> bool {
+    pub(super) fn is_equal(self, left: &Value, right: &Value) -> bool {
         let strings = left.as_str().zip(right.as_str());
         match self {
             Self::CaseInsensitive => strings.is_some_and(|(left, right)| left.to_lowercase() == right.to_lowercase()),
             Self::EmptyIsAbsent => is_empty(left) && is_empty(right),
-            Self::Json => strings.is_some_and(|(left, right)| equal_when_parsed(left, right, parse_json)),
-            Self::Timestamp => strings.is_some_and(|(left, right)| equal_when_parsed(left, right, parse_timestamp)),
+            Self::Json => strings.is_some_and(|(left, right)| eq_parsed(left, right, parse_json)),
+            Self::Timestamp => strings.is_some_and(|(left, right)| eq_parsed(left, right, parse_timestamp)),
             Self::Unordered => {
                 let (left, right) = (elements(left), elements(right));
                 !left.is_empty() && left.len() == right.len() && count_values(left) == count_values(right)
@@ -54,7 +54,7 @@ impl Equality {
     }
 
     /// A value that is the same for all strings that this rule equates. `None` if the rule does not apply to `text`.
-    pub(super) fn normal_form(self, text: &str) -> Option<Value> {
+    pub(super) fn normalize(self, text: &str) -> Option<Value> {
         match self {
             Self::CaseInsensitive => Some(Value::string(text.to_lowercase())),
             Self::Json => parse_json(text),
@@ -67,8 +67,8 @@ impl Equality {
 }
 
 /// Whether the `x-equality` rule with this name makes two values equal.
-pub fn equal_under(rule: &str, left: &Value, right: &Value) -> bool {
-    Equality::from_name(rule).is_some_and(|rule| rule.equates(left, right))
+pub fn is_equal_by_rule(rule: &str, left: &Value, right: &Value) -> bool {
+    EqualityRule::from_name(rule).is_some_and(|rule| rule.is_equal(left, right))
 }
 
 fn count_values(values: &[Value]) -> HashMap<&Value, usize> {
@@ -84,7 +84,7 @@ pub(super) fn is_empty(value: &Value) -> bool {
         || value.as_entries().is_some_and(|fields| fields.values().all(Value::is_null))
 }
 
-fn equal_when_parsed<T: PartialEq>(left: &str, right: &str, parse: fn(&str) -> Option<T>) -> bool {
+fn eq_parsed<T: PartialEq>(left: &str, right: &str, parse: fn(&str) -> Option<T>) -> bool {
     parse(left).is_some_and(|left| Some(left) == parse(right))
 }
 
@@ -104,7 +104,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn string_rules_ignore_only_their_own_difference() {
+    fn string_rules_are_independent() {
         let cases = [
             ("case-insensitive", "Ärger", "äRGER", "Arger"),
             ("json", r#"{"a": 1.0, "b": [1, 2]}"#, r#"{"b":[1,2],"a":1}"#, r#"{"a":1,"b":[2,1]}"#),
@@ -113,9 +113,9 @@ mod tests {
             ("timestamp", "2030-01-01T00:00Z", "Tue, 01 Jan 2030 00:00:00 GMT", "2030-01-01T00:00:00.001Z"),
         ];
         for (rule, value, equal, different) in cases {
-            assert!(equal_under(rule, &Value::string(value), &Value::string(equal)), "{equal}");
-            assert!(!equal_under(rule, &Value::string(value), &Value::string(different)), "{different}");
-            assert!(!equal_under(rule, &Value::string("{"), &Value::string("}")), "{rule} on malformed values");
+            assert!(is_equal_by_rule(rule, &Value::string(value), &Value::string(equal)), "{equal}");
+            assert!(!is_equal_by_rule(rule, &Value::string(value), &Value::string(different)), "{different}");
+            assert!(!is_equal_by_rule(rule, &Value::string("{"), &Value::string("}")), "{rule} on malformed values");
         }
     }
 }

@@ -8,10 +8,10 @@ use std::collections::{BTreeSet, HashSet};
 use denobridge_core::cty::{Value, ValueKind};
 use denobridge_core::matching::{Candidates, Features, Position};
 
-use super::Node;
-use super::compare::Comparison;
-use super::equality::{Equality, is_empty};
-use super::tree::{Key, keys};
+use super::SchemaNode;
+use super::compare::ComparisonMode;
+use super::equality::{EqualityRule, is_empty};
+use super::tree::{ChildKey, child_keys};
 
 /// The features of the elements of two arrays. If a pair passes the test, the subject has all features of the pattern.
 pub(super) struct ElementFeatures {
@@ -22,16 +22,16 @@ pub(super) struct ElementFeatures {
 }
 
 impl ElementFeatures {
-    pub(super) fn new(test: Comparison, array: &Node<'_>, actual: &[Value], wanted: &[Value]) -> Self {
+    pub(super) fn new(test: ComparisonMode, array: &SchemaNode<'_>, actual: &[Value], wanted: &[Value]) -> Self {
         let has_sets = actual.iter().chain(wanted).any(contains_set);
         let mut walk = FeatureCollector { test, has_sets, unrecorded: HashSet::new() };
-        let element = array.child_with(&Key::Index(0), &[]);
+        let element = array.child_with_values(&ChildKey::Index(0), &[]);
         let subject = |value| Features::of(|features| walk.collect_subject(&element, value, Position::ROOT, features));
         let subjects = actual.iter().map(subject).collect();
         let pattern = |value| {
             let mut features = Features::default();
             if !array.is_tuple() {
-                let own = array.child_with(&Key::Index(0), &[value]);
+                let own = array.child_with_values(&ChildKey::Index(0), &[value]);
                 walk.collect_pattern([&element, &own], value, Position::ROOT, &mut features);
             }
             features
@@ -47,14 +47,14 @@ impl ElementFeatures {
 
 /// A value without its children.
 #[derive(Hash)]
-enum Summary {
+enum ValueSummary {
     Empty,
     Length(usize),
     Scalar(ValueKind),
 }
 
 struct FeatureCollector {
-    test: Comparison,
+    test: ComparisonMode,
     /// A set makes the array that it is compared with unordered.
     has_sets: bool,
     /// The positions at which an actual element has an unrecorded value, which can be updated to any value.
@@ -62,33 +62,33 @@ struct FeatureCollector {
 }
 
 impl FeatureCollector {
-    fn collect_subject(&mut self, node: &Node<'_>, value: &Value, at: Position, features: &mut Features) {
-        if self.test == Comparison::Updatable && value.is_null() && node.may_be_unrecorded() {
+    fn collect_subject(&mut self, node: &SchemaNode<'_>, value: &Value, at: Position, features: &mut Features) {
+        if self.test == ComparisonMode::Updatable && value.is_null() && node.may_be_missing_from_state() {
             self.unrecorded.insert(at);
         }
-        features.add(at, if is_empty(value) { Some(Summary::Empty) } else { summary(node, value) });
-        let mut children = keys(&[value]);
+        features.add(at, if is_empty(value) { Some(ValueSummary::Empty) } else { summarize(node, value) });
+        let mut children = child_keys(&[value]);
         if !value.is_null() {
             children.extend(node.keys(&[]));
         }
         for key in children {
             self.collect_subject(
-                &node.child_with(&key, &[]),
+                &node.child_with_values(&key, &[]),
                 key.get_or_null(value),
-                self.position(node, at, &key),
+                self.child_position(node, at, &key),
                 features,
             );
         }
     }
 
     /// `node` has all branches of each union. `own` has those of `value`, which apply in every comparison.
-    fn collect_pattern(&self, [node, own]: [&Node<'_>; 2], value: &Value, at: Position, features: &mut Features) {
-        let is_update = self.test == Comparison::Updatable;
+    fn collect_pattern(&self, [node, own]: [&SchemaNode<'_>; 2], value: &Value, at: Position, features: &mut Features) {
+        let is_update = self.test == ComparisonMode::Updatable;
         if node.equality_functions().next().is_some() || self.unrecorded.contains(&at) {
             return;
         }
         if !value.is_known() {
-            if !is_update || own.may_replace() {
+            if !is_update || own.may_require_replace() {
                 features.match_nothing();
             }
             return;
@@ -96,11 +96,11 @@ impl FeatureCollector {
         if is_empty(value) {
             let is_open = value.as_entries().is_some() || (value.is_null() && node.may_be_chosen_at_apply());
             if !is_update && !is_open {
-                features.add(at, Some(Summary::Empty));
+                features.add(at, Some(ValueSummary::Empty));
             }
             return;
         }
-        if let Some(summary) = summary(node, value).filter(|_| !is_update || own.replaces) {
+        if let Some(summary) = summarize(node, value).filter(|_| !is_update || own.replaces) {
             features.add(at, Some(summary));
         }
         // The rules for an element of an unordered tuple depend on its partner.
@@ -108,39 +108,39 @@ impl FeatureCollector {
             return;
         }
         let declared = if value.as_entries().is_some() { node.keys(&[]) } else { BTreeSet::new() };
-        for key in keys(&[value]).union(&declared) {
+        for key in child_keys(&[value]).union(&declared) {
             let child = key.get_or_null(value);
             // A subject has no feature for an undeclared field that it lacks.
             if !is_empty(child) || declared.contains(key) {
-                let nodes = [&node.child_with(key, &[]), &own.child_with(key, &[child])];
-                self.collect_pattern(nodes, child, self.position(node, at, key), features);
+                let nodes = [&node.child_with_values(key, &[]), &own.child_with_values(key, &[child])];
+                self.collect_pattern(nodes, child, self.child_position(node, at, key), features);
             }
         }
     }
 
-    fn position(&self, parent: &Node<'_>, at: Position, key: &Key) -> Position {
+    fn child_position(&self, parent: &SchemaNode<'_>, at: Position, key: &ChildKey) -> Position {
         match key {
-            Key::Field(name) => at.child(name),
-            Key::Index(_) if self.is_unordered(parent) => at.any_element(),
-            Key::Index(index) => at.child(index),
+            ChildKey::Field(name) => at.child(name),
+            ChildKey::Index(_) if self.is_unordered(parent) => at.any_element(),
+            ChildKey::Index(index) => at.child(index),
         }
     }
 
-    fn is_unordered(&self, node: &Node<'_>) -> bool {
-        self.has_sets || node.equality.contains(&Equality::Unordered)
+    fn is_unordered(&self, node: &SchemaNode<'_>) -> bool {
+        self.has_sets || node.equality.contains(&EqualityRule::Unordered)
     }
 }
 
-fn summary(node: &Node<'_>, value: &Value) -> Option<Summary> {
+fn summarize(node: &SchemaNode<'_>, value: &Value) -> Option<ValueSummary> {
     match value.kind() {
-        ValueKind::Bool(_) | ValueKind::Number(_) => Some(Summary::Scalar(value.kind().clone())),
+        ValueKind::Bool(_) | ValueKind::Number(_) => Some(ValueSummary::Scalar(value.kind().clone())),
         ValueKind::String(text) => {
             let mut rules = node.equality.iter().filter(|rule| rule.compares_strings());
-            let normal = rules.next().and_then(|rule| rule.normal_form(text)).unwrap_or_else(|| value.clone());
+            let normal = rules.next().and_then(|rule| rule.normalize(text)).unwrap_or_else(|| value.clone());
             // Several rules have no common normal form.
-            rules.next().is_none().then(|| Summary::Scalar(normal.into_kind()))
+            rules.next().is_none().then(|| ValueSummary::Scalar(normal.into_kind()))
         }
-        _ => value.as_elements().map(|items| Summary::Length(items.len())),
+        _ => value.as_elements().map(|items| ValueSummary::Length(items.len())),
     }
 }
 

@@ -13,24 +13,24 @@ use crate::generic::values;
 
 /// Known results and missing calls.
 #[derive(Default)]
-pub(in crate::package) struct Functions {
+pub(in crate::package) struct FunctionCache {
     results: BTreeMap<String, Value>,
     missing: RefCell<BTreeMap<String, Json>>,
 }
 
-impl Functions {
+impl FunctionCache {
     /// Whether an equality function accepts two values.
-    pub(super) fn equates(&self, name: &str, left: &Value, right: &Value) -> bool {
+    pub(super) fn is_equal(&self, name: &str, left: &Value, right: &Value) -> bool {
         let call = json!({ "function": name, "arguments": [values::to_json(left), values::to_json(right)] });
-        self.result(call.to_string(), call).and_then(Value::as_bool) == Some(true)
+        self.get_or_enqueue(call.to_string(), call).and_then(Value::as_bool) == Some(true)
     }
 
     /// The result of a default function. Each position gets its own.
-    pub(super) fn generate(&self, name: &str, position: &Path) -> Option<&Value> {
-        self.result(position.to_string(), json!({ "function": name, "arguments": [] }))
+    pub(super) fn generate_default(&self, name: &str, position: &Path) -> Option<&Value> {
+        self.get_or_enqueue(position.to_string(), json!({ "function": name, "arguments": [] }))
     }
 
-    fn result(&self, key: String, call: Json) -> Option<&Value> {
+    fn get_or_enqueue(&self, key: String, call: Json) -> Option<&Value> {
         let result = self.results.get(&key);
         if result.is_none() {
             self.missing.borrow_mut().insert(key, call);
@@ -39,12 +39,12 @@ impl Functions {
     }
 
     /// The calls whose results are missing.
-    pub(crate) fn missing(&self) -> Vec<Json> {
+    pub(crate) fn pending_calls(&self) -> Vec<Json> {
         self.missing.borrow().values().cloned().collect()
     }
 
     /// Stores the results of the [missing](Self::missing) calls, in the same order.
-    pub(crate) fn resolve(&mut self, results: &[Value]) {
+    pub(crate) fn store_results(&mut self, results: &[Value]) {
         self.results.extend(self.missing.take().into_keys().zip(results.iter().cloned()));
     }
 }

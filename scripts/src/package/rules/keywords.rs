@@ -3,7 +3,7 @@
 use denobridge_core::suggest::similar;
 use serde_json::Value as Json;
 
-use super::equality::Equality;
+use super::equality::EqualityRule;
 use crate::package::ScriptPackage;
 use crate::package::schema::SchemaLocation;
 use crate::package::sdk::EXACT_TYPES;
@@ -19,10 +19,11 @@ pub(in crate::package) const ENVIRONMENT: &str = "x-env";
 const SENSITIVE: &str = "x-sensitive";
 const AUTONAMED: &str = "x-autonamed";
 
-const FLAGS: [&str; 8] = [AUTONAMED, COMPUTED, CREATE_FIRST, EXACT_TYPES, REPLACES, SENSITIVE, STABLE, UNREADABLE];
+const BOOLEAN_KEYWORDS: [&str; 8] =
+    [AUTONAMED, COMPUTED, CREATE_FIRST, EXACT_TYPES, REPLACES, SENSITIVE, STABLE, UNREADABLE];
 
 /// Each keyword, and the words that people try for it, in lower case and without separators.
-const SPELLINGS: [(&str, &[&str]); 12] = [
+const MISSPELLINGS: [(&str, &[&str]); 12] = [
     (AUTONAMED, &["autonamed"]),
     (COMPUTED, &["computed", "serverdefault"]),
     (CREATE_FIRST, &["createfirst", "createbeforedestroy", "createbeforedelete"]),
@@ -41,7 +42,7 @@ const SPELLINGS: [(&str, &[&str]); 12] = [
 pub fn schema_warnings(package: &ScriptPackage) -> Vec<String> {
     let mut warnings = Vec::new();
     let mut check = |file: &str, member: &str, schema: Option<&Json>| {
-        visit(schema.unwrap_or(&Json::Null), &SchemaLocation::new(file, member), &mut warnings);
+        check_keywords(schema.unwrap_or(&Json::Null), &SchemaLocation::new(file, member), &mut warnings);
     };
     check("denobridge.json", "config", package.config.as_ref());
     for script in &package.scripts {
@@ -55,29 +56,29 @@ pub fn schema_warnings(package: &ScriptPackage) -> Vec<String> {
     warnings
 }
 
-fn visit(schema: &Json, place: &SchemaLocation<'_>, warnings: &mut Vec<String>) {
+fn check_keywords(schema: &Json, place: &SchemaLocation<'_>, warnings: &mut Vec<String>) {
     for branch in schema.as_array().into_iter().flatten() {
-        visit(branch, place, warnings);
+        check_keywords(branch, place, warnings);
     }
     for (keyword, value) in schema.as_object().into_iter().flatten() {
         match keyword.as_str() {
             "properties" | "$defs" | "definitions" => {
                 let fields = value.as_object().into_iter().flatten();
-                fields.for_each(|(name, schema)| visit(schema, &place.property(name), warnings));
+                fields.for_each(|(name, schema)| check_keywords(schema, &place.property(name), warnings));
             }
-            "items" | "prefixItems" | "additionalProperties" => visit(value, &place.elements(), warnings),
-            "allOf" | "anyOf" | "oneOf" => visit(value, place, warnings),
-            _ => {
-                warnings.extend(hint(keyword, value).or_else(|| misplaced_hint(keyword, &place.path)).map(|hint| {
+            "items" | "prefixItems" | "additionalProperties" => check_keywords(value, &place.elements(), warnings),
+            "allOf" | "anyOf" | "oneOf" => check_keywords(value, place, warnings),
+            _ => warnings.extend(
+                keyword_hint(keyword, value).or_else(|| misplaced_keyword_hint(keyword, &place.path)).map(|hint| {
                     format!("{}: `{keyword}` on `{}` has no effect.\nhint: {hint}", place.file, place.path)
-                }))
-            }
+                }),
+            ),
         }
     }
 }
 
 /// Where a keyword belongs, if it has no effect at `path`.
-fn misplaced_hint(keyword: &str, path: &str) -> Option<String> {
+fn misplaced_keyword_hint(keyword: &str, path: &str) -> Option<String> {
     let is_setting = path.strip_prefix("config.").is_some_and(|name| !name.contains(['.', '[']));
     match keyword {
         CREATE_FIRST if path != "props" => Some("set it on the props object of a resource".to_owned()),
@@ -87,24 +88,24 @@ fn misplaced_hint(keyword: &str, path: &str) -> Option<String> {
 }
 
 /// How to fix a keyword, if it needs fixing.
-fn hint(keyword: &str, value: &Json) -> Option<String> {
-    if FLAGS.contains(&keyword) {
+fn keyword_hint(keyword: &str, value: &Json) -> Option<String> {
+    if BOOLEAN_KEYWORDS.contains(&keyword) {
         return (!value.is_boolean()).then(|| "its value must be `true` or `false`".to_owned());
     }
     if keyword == EQUALITY {
         let is_rule =
-            |rule: &&Json| rule.as_str().and_then(Equality::from_name).is_some() || rule["function"].is_string();
+            |rule: &&Json| rule.as_str().and_then(EqualityRule::from_name).is_some() || rule["function"].is_string();
         let invalid =
             value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice).iter().find(|rule| !is_rule(rule))?;
-        let names = Equality::ALL.map(|(name, _)| format!("{name:?}")).join(", ");
+        let names = EqualityRule::ALL.map(|(name, _)| format!("{name:?}")).join(", ");
         return Some(format!("{invalid} is not an equality rule; use {names} or a function"));
     }
-    if keyword == "deprecated" || SPELLINGS.iter().any(|(known, _)| *known == keyword) {
+    if keyword == "deprecated" || MISSPELLINGS.iter().any(|(known, _)| *known == keyword) {
         return None;
     }
     let word = keyword.to_lowercase().replace(['-', '_'], "");
-    let words = SPELLINGS.iter().flat_map(|(_, words)| words.iter().copied());
+    let words = MISSPELLINGS.iter().flat_map(|(_, words)| words.iter().copied());
     let nearest = similar(word.strip_prefix('x').unwrap_or(&word), words)?;
-    let (meant, _) = SPELLINGS.iter().find(|(_, words)| words.contains(&nearest))?;
+    let (meant, _) = MISSPELLINGS.iter().find(|(_, words)| words.contains(&nearest))?;
     Some(format!("did you mean `{meant}`?"))
 }

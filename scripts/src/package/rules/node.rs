@@ -5,22 +5,22 @@ use std::collections::BTreeSet;
 use denobridge_core::cty::{Path, Value};
 use serde_json::Value as Json;
 
-use super::cursor::Cursor;
-use super::equality::Equality;
+use super::cursor::SchemaCursor;
+use super::equality::EqualityRule;
 use super::keywords::{COMPUTED, DEFAULT_FUNCTION, EQUALITY, REPLACES, STABLE, UNREADABLE};
-use super::tree::{self, Key};
+use super::tree::{self, ChildKey};
 use crate::generic::values;
 use crate::package::schema::{Property, Shape};
 
 /// The schemas of a component's props and outputs.
 #[derive(Clone, Debug, PartialEq)]
-pub(in crate::package) struct Rules {
+pub(in crate::package) struct LifecycleRules {
     props: Option<Json>,
     outputs: Vec<Json>,
     shape: Shape,
 }
 
-impl Rules {
+impl LifecycleRules {
     /// `properties` are the attributes that were read from these schemas.
     pub(crate) fn new(props: Option<&Json>, outputs: &[Option<&Json>], properties: Vec<Property>) -> Self {
         let outputs = outputs.iter().filter_map(|schema| schema.cloned()).collect();
@@ -31,19 +31,19 @@ impl Rules {
         &self.shape
     }
 
-    pub(crate) fn root(&self) -> Node<'_> {
-        let (input, output) = (Cursor::from_documents(&self.props), Cursor::from_documents(&self.outputs));
-        Node { declared: input.clone(), input, output, shape: Some(&self.shape), ..Node::default() }
+    pub(crate) fn root(&self) -> SchemaNode<'_> {
+        let (input, output) = (SchemaCursor::from_documents(&self.props), SchemaCursor::from_documents(&self.outputs));
+        SchemaNode { declared: input.clone(), input, output, shape: Some(&self.shape), ..SchemaNode::default() }
     }
 }
 
 /// A position in a component's props and outputs.
 #[derive(Clone, Default)]
-pub(in crate::package) struct Node<'s> {
+pub(in crate::package) struct SchemaNode<'s> {
     /// The props schema before the branches of a union were chosen.
-    declared: Cursor<'s>,
-    input: Cursor<'s>,
-    output: Cursor<'s>,
+    declared: SchemaCursor<'s>,
+    input: SchemaCursor<'s>,
+    output: SchemaCursor<'s>,
     /// The position, with the script's names.
     pub path: Path,
     /// The Terraform type. `None` inside a dynamic attribute, where a plan must repeat the configuration exactly.
@@ -61,28 +61,28 @@ pub(in crate::package) struct Node<'s> {
     /// The value or one of its parents is marked `x-stable`.
     pub(super) is_stable: bool,
     /// The built-in equality rules, including those inherited from parents.
-    pub(super) equality: BTreeSet<Equality>,
+    pub(super) equality: BTreeSet<EqualityRule>,
 }
 
-impl<'s> Node<'s> {
+impl<'s> SchemaNode<'s> {
     /// The node of a child. Its values in `parents` choose among the branches of a union.
-    pub(crate) fn child(&self, key: &Key, parents: &[&Value]) -> Self {
-        self.child_with(key, &parents.iter().map(|parent| key.get_or_null(parent)).collect::<Vec<_>>())
+    pub(crate) fn child(&self, key: &ChildKey, parents: &[&Value]) -> Self {
+        self.child_with_values(key, &parents.iter().map(|parent| key.get_or_null(parent)).collect::<Vec<_>>())
     }
 
     /// The node of a child that has the given values.
-    pub(super) fn child_with(&self, key: &Key, values: &[&Value]) -> Self {
+    pub(super) fn child_with_values(&self, key: &ChildKey, values: &[&Value]) -> Self {
         let declared = self.input.child(key);
         let mut child = Self {
-            input: declared.clone().select(values),
+            input: declared.clone().select_branches(values),
             declared,
-            output: self.output.child(key).select(values),
-            path: self.path.clone().then(key.step()),
+            output: self.output.child(key).select_branches(values),
+            path: self.path.clone().then(key.to_path_step()),
             ..Self::default()
         };
-        if let Key::Field(name) = key {
-            (child.is_prop, child.is_output) = (self.input.declares(name), self.output.declares(name));
-            child.is_required = self.input.items("required").any(|required| required == &**name);
+        if let ChildKey::Field(name) = key {
+            (child.is_prop, child.is_output) = (self.input.has_property(name), self.output.has_property(name));
+            child.is_required = self.input.keyword_items("required").any(|required| required == &**name);
             if let Some(Shape::Object(properties)) = self.shape {
                 child.attribute = properties.iter().find(|property| property.script == *name);
             }
@@ -91,42 +91,42 @@ impl<'s> Node<'s> {
             Some(Shape::List(element) | Shape::Map(element)) => Some(element),
             _ => child.attribute.map(|property| &property.shape),
         };
-        child.replaces = self.replaces || child.input.get(REPLACES).any(|value| value == true);
-        child.is_stable = self.is_stable || child.flag(STABLE);
+        child.replaces = self.replaces || child.input.keyword_values(REPLACES).any(|value| value == true);
+        child.is_stable = self.is_stable || child.has_flag(STABLE);
         let inherited = self.equality.iter().copied().filter(|rule| rule.compares_strings());
-        let own = child.equality_rules().filter_map(Json::as_str).filter_map(Equality::from_name);
+        let own = child.equality_rules().filter_map(Json::as_str).filter_map(EqualityRule::from_name);
         child.equality = inherited.chain(own).collect();
         child
     }
 
     /// The node with only the union branch of `value`, whose fields and defaults may differ from those of other branches.
     pub(super) fn for_value(&self, value: &Value) -> Self {
-        Self { input: self.declared.clone().select(&[value]), ..self.clone() }
+        Self { input: self.declared.clone().select_branches(&[value]), ..self.clone() }
     }
 
     /// The node of a nested attribute, in an object or in the elements of a collection.
-    pub(crate) fn nested(&self, name: &str) -> Self {
+    pub(crate) fn nested_attribute(&self, name: &str) -> Self {
         match self.shape {
-            Some(Shape::List(_)) => self.child(&Key::Index(0), &[]).nested(name),
-            Some(Shape::Map(_)) => self.child(&Key::Field("".into()), &[]).nested(name),
-            _ => self.child(&Key::Field(name.into()), &[]),
+            Some(Shape::List(_)) => self.child(&ChildKey::Index(0), &[]).nested_attribute(name),
+            Some(Shape::Map(_)) => self.child(&ChildKey::Field("".into()), &[]).nested_attribute(name),
+            _ => self.child(&ChildKey::Field(name.into()), &[]),
         }
     }
 
     /// The declared fields, and the positions that `values` have.
-    pub(super) fn keys(&self, values: &[&Value]) -> BTreeSet<Key> {
+    pub(super) fn keys(&self, values: &[&Value]) -> BTreeSet<ChildKey> {
         if let Some(Shape::Object(properties)) = self.shape {
-            return properties.iter().map(|property| Key::Field(property.script.clone())).collect();
+            return properties.iter().map(|property| ChildKey::Field(property.script.clone())).collect();
         }
-        self.input.field_names().map(|name| Key::Field(name.into())).chain(tree::keys(values)).collect()
+        self.input.field_names().map(|name| ChildKey::Field(name.into())).chain(tree::child_keys(values)).collect()
     }
 
-    fn flag(&self, keyword: &'static str) -> bool {
-        self.input.get(keyword).chain(self.output.get(keyword)).any(|value| value == true)
+    fn has_flag(&self, keyword: &'static str) -> bool {
+        self.input.keyword_values(keyword).chain(self.output.keyword_values(keyword)).any(|value| value == true)
     }
 
     fn equality_rules(&self) -> impl Iterator<Item = &'s Json> {
-        self.input.items(EQUALITY).chain(self.output.items(EQUALITY))
+        self.input.keyword_items(EQUALITY).chain(self.output.keyword_items(EQUALITY))
     }
 
     pub(super) fn equality_functions(&self) -> impl Iterator<Item = &'s str> {
@@ -140,12 +140,13 @@ impl<'s> Node<'s> {
 
     /// Whether the value is empty and the schema treats it as absent.
     pub(super) fn treats_as_absent(&self, value: &Value) -> bool {
-        self.equality.contains(&Equality::EmptyIsAbsent) && Equality::EmptyIsAbsent.equates(value, &tree::ABSENT)
+        self.equality.contains(&EqualityRule::EmptyIsAbsent)
+            && EqualityRule::EmptyIsAbsent.is_equal(value, &tree::ABSENT)
     }
 
     /// The constant default.
     pub(super) fn default_value(&self) -> Option<Value> {
-        let default = self.input.get("default").find(|default| self.is_prop && !default.is_null())?;
+        let default = self.input.keyword_values("default").find(|default| self.is_prop && !default.is_null())?;
         // The default of a recursive field would contain itself without end.
         values::from_json(default)
             .ok()
@@ -154,7 +155,7 @@ impl<'s> Node<'s> {
 
     /// The name of the function that generates the default.
     pub(crate) fn default_function(&self) -> Option<&'s str> {
-        self.input.get(DEFAULT_FUNCTION).find_map(Json::as_str)
+        self.input.keyword_values(DEFAULT_FUNCTION).find_map(Json::as_str)
     }
 
     /// Whether the server chooses the value if the configuration has none.
@@ -163,30 +164,31 @@ impl<'s> Node<'s> {
             .attribute
             .map_or_else(|| self.is_required && !self.allows_null(), |one| self.is_prop && one.is_required_in_config());
         let has_default = || self.default_function().is_some() || self.default_value().is_some();
-        (self.is_output || self.flag(COMPUTED) || self.flag(STABLE)) && !is_mandatory && !has_default()
+        (self.is_output || self.has_flag(COMPUTED) || self.has_flag(STABLE)) && !is_mandatory && !has_default()
     }
 
     /// Whether `read` cannot return the value.
     pub(crate) fn is_unreadable(&self) -> bool {
-        self.flag(UNREADABLE)
+        self.has_flag(UNREADABLE)
     }
 
     /// Whether a null in the state means that the value was never recorded: it is new, or `read` cannot return it.
-    pub(super) fn may_be_unrecorded(&self) -> bool {
+    pub(super) fn may_be_missing_from_state(&self) -> bool {
         self.attribute.is_some_and(Property::is_required_in_config) || self.is_unreadable()
     }
 
     /// The declared fields that can tell objects of this schema apart, the required ones first.
-    pub(super) fn distinguishing_fields(&self) -> impl Iterator<Item = (Key, bool)> {
-        let required = self.input.items("required").filter_map(Json::as_str).map(|name| (name, true));
+    pub(super) fn distinguishing_fields(&self) -> impl Iterator<Item = (ChildKey, bool)> {
+        let required = self.input.keyword_items("required").filter_map(Json::as_str).map(|name| (name, true));
         let names = required.chain(self.input.field_names().map(|name| (name, false)));
         let is_output = self.input.field_names().next().is_none();
-        let outputs = self.output.items("required").filter_map(Json::as_str).filter(move |_| is_output);
+        let outputs = self.output.keyword_items("required").filter_map(Json::as_str).filter(move |_| is_output);
         let names = names.chain(outputs.map(|name| (name, true)));
-        names.map(|(name, is_required)| (Key::Field(name.into()), is_required)).filter(|(key, _)| {
-            let field = self.child_with(key, &[]);
+        names.map(|(name, is_required)| (ChildKey::Field(name.into()), is_required)).filter(|(key, _)| {
+            let field = self.child_with_values(key, &[]);
             let schema = if field.is_prop { &field.input } else { &field.output };
-            schema.get("const").chain(schema.get("enum")).next().is_none() && !field.is_unreadable()
+            schema.keyword_values("const").chain(schema.keyword_values("enum")).next().is_none()
+                && !field.is_unreadable()
         })
     }
 
@@ -208,38 +210,38 @@ impl<'s> Node<'s> {
 
     /// Whether [`Self::is_chosen_at_apply`] can hold for some choice among the node's union branches.
     pub(super) fn may_be_chosen_at_apply(&self) -> bool {
-        self.is_output || self.flag(COMPUTED) || self.flag(STABLE) || self.default_function().is_some()
+        self.is_output || self.has_flag(COMPUTED) || self.has_flag(STABLE) || self.default_function().is_some()
     }
 
     /// Whether the schema of an element depends on its index.
     pub(super) fn is_tuple(&self) -> bool {
-        self.input.get("prefixItems").chain(self.output.get("prefixItems")).next().is_some()
+        self.input.keyword_values("prefixItems").chain(self.output.keyword_values("prefixItems")).next().is_some()
     }
 
     /// Whether a plan may have a value here although the configuration has none.
     pub(crate) fn is_computed(&self) -> bool {
-        self.is_chosen_at_apply() || self.equality.contains(&Equality::EmptyIsAbsent)
+        self.is_chosen_at_apply() || self.equality.contains(&EqualityRule::EmptyIsAbsent)
     }
 
     /// Whether a value that was chosen once survives updates. One that cannot be updated in place always does.
-    pub(super) fn survives_updates(&self) -> bool {
-        self.is_stable || self.flag(REPLACES) || self.default_function().is_some()
+    pub(super) fn is_preserved_on_update(&self) -> bool {
+        self.is_stable || self.has_flag(REPLACES) || self.default_function().is_some()
     }
 
     pub(super) fn allows_null(&self) -> bool {
-        self.declared.clone().select(&[]).allows(&tree::ABSENT)
+        self.declared.clone().select_branches(&[]).allows(&tree::ABSENT)
     }
 
     /// Whether the value or any part of it is marked `x-replaces`.
-    pub(super) fn may_replace(&self) -> bool {
-        self.replaces || self.input.descendants().get(REPLACES).any(|value| value == true)
+    pub(super) fn may_require_replace(&self) -> bool {
+        self.replaces || self.input.descendants().keyword_values(REPLACES).any(|value| value == true)
     }
 
     /// Whether any rule applies to the value or to a part of it.
     pub(super) fn has_rules(&self) -> bool {
         let (input, output) = (self.input.descendants(), self.output.descendants());
-        let is_used = |keyword| input.get(keyword).chain(output.get(keyword)).next().is_some();
-        let is_prop_and_output = input.field_names().any(|name| output.declares(name));
+        let is_used = |keyword| input.keyword_values(keyword).chain(output.keyword_values(keyword)).next().is_some();
+        let is_prop_and_output = input.field_names().any(|name| output.has_property(name));
         self.replaces
             || !self.equality.is_empty()
             || is_prop_and_output
@@ -248,6 +250,6 @@ impl<'s> Node<'s> {
 
     /// Whether the children are planned one by one, because they are or contain attributes.
     pub(super) fn has_nested_attributes(&self) -> bool {
-        self.shape.is_some_and(Shape::has_object)
+        self.shape.is_some_and(Shape::contains_object)
     }
 }

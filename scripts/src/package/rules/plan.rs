@@ -8,14 +8,14 @@ use denobridge_core::planning::same_value;
 
 use super::defaults::with_static_defaults;
 use super::refresh::visible_part;
-use super::tree::{ABSENT, Key, keys, map_children};
-use super::{Comparer, Node};
+use super::tree::{ABSENT, ChildKey, child_keys, map_children};
+use super::{Comparator, SchemaNode};
 use crate::package::schema::Shape;
 
 /// Plans the props and outputs of an object.
 #[derive(Clone, Copy)]
 pub(in crate::package) struct Planner<'f> {
-    pub comparer: Comparer<'f>,
+    pub comparer: Comparator<'f>,
     /// Whether the script will be called, so that values chosen by the server may change.
     pub applies: bool,
     /// Whether the server has confirmed the nulls in the prior state, so that stable ones stay null.
@@ -25,7 +25,7 @@ pub(in crate::package) struct Planner<'f> {
 impl Planner<'_> {
     /// `prior` includes the values that dynamic attributes cannot show. `stored` is the value that the host has at the
     /// same position, which belongs to another element if an array was reordered.
-    pub(crate) fn plan(self, node: &Node<'_>, stored: &Value, prior: &Value, config: &Value) -> Value {
+    pub(crate) fn plan(self, node: &SchemaNode<'_>, stored: &Value, prior: &Value, config: &Value) -> Value {
         if config.is_null() {
             return self.plan_omitted(node, stored, prior);
         }
@@ -38,9 +38,9 @@ impl Planner<'_> {
         if !node.has_nested_attributes() {
             return if !same_value(stored, config) && can_keep() { kept() } else { config.clone() };
         }
-        let counterpart = self.comparer.predecessors(node, prior, config);
+        let counterpart = self.comparer.match_prior_elements(node, prior, config);
         let planned = map_children(config, node.keys(&[config]), |key, config| {
-            let node = node.child_with(key, &[counterpart(key), config]);
+            let node = node.child_with_values(key, &[counterpart(key), config]);
             match !prior.is_null() && counterpart(key).is_null() && config.is_null() && self.keeps_null(&node) {
                 true => ABSENT.clone(),
                 false => self.plan(&node, key.get_or_null(stored), counterpart(key), config),
@@ -49,7 +49,7 @@ impl Planner<'_> {
         if node.has_own_equality() && planned.is_wholly_known() && can_keep() { kept() } else { planned }
     }
 
-    fn plan_omitted(self, node: &Node<'_>, stored: &Value, prior: &Value) -> Value {
+    fn plan_omitted(self, node: &SchemaNode<'_>, stored: &Value, prior: &Value) -> Value {
         if node.attribute.is_none() {
             return ABSENT.clone();
         }
@@ -65,35 +65,35 @@ impl Planner<'_> {
     }
 
     /// Whether an omitted field that is null in an existing object stays null.
-    fn keeps_null(self, node: &Node<'_>) -> bool {
+    fn keeps_null(self, node: &SchemaNode<'_>) -> bool {
         let is_stable = self.trusts_nulls && node.is_stable && node.is_server_chosen() && !node.is_required_output();
         // Storing the default would claim a value that the imported object may not have.
         is_stable || (node.is_unreadable() && node.default_value().is_some())
     }
 
     /// The parts of a server-chosen value that an update cannot change. The rest is unknown.
-    fn stable_parts(self, node: &Node<'_>, prior: &Value) -> Value {
+    fn stable_parts(self, node: &SchemaNode<'_>, prior: &Value) -> Value {
         if prior.is_null() {
-            return unknown();
+            return unknown_value();
         }
-        if node.survives_updates() {
+        if node.is_preserved_on_update() {
             return prior.clone();
         }
-        let Some(Shape::Object(properties)) = node.shape else { return unknown() };
+        let Some(Shape::Object(properties)) = node.shape else { return unknown_value() };
         let object = Value::object(properties.iter().map(|property| {
-            let key = Key::Field(property.script.clone());
+            let key = ChildKey::Field(property.script.clone());
             let (node, prior) = (node.child(&key, &[prior]), key.get_or_null(prior));
             let is_kept = prior.is_null() && self.keeps_null(&node);
             (property.script.clone(), if is_kept { prior.clone() } else { self.stable_parts(&node, prior) })
         }));
-        if object.children().any(Value::is_known) { object } else { unknown() }
+        if object.children().any(Value::is_known) { object } else { unknown_value() }
     }
 }
 
-impl Comparer<'_> {
+impl Comparator<'_> {
     /// The attributes whose change replaces the object. A path ends at a collection, whose elements may come and go.
-    pub(crate) fn replacements(self, node: &Node<'_>, prior: &Value, config: &Value) -> Vec<Path> {
-        if !self.replaces(node, prior, config) {
+    pub(crate) fn replace_paths(self, node: &SchemaNode<'_>, prior: &Value, config: &Value) -> Vec<Path> {
+        if !self.requires_replace(node, prior, config) {
             return Vec::new();
         }
         let mut paths = Vec::new();
@@ -102,7 +102,7 @@ impl Comparer<'_> {
                 let child = node.child(&key, &[prior, config]);
                 let Some(attribute) = child.attribute else { continue };
                 let parent = Path::root().attribute(attribute.terraform.clone());
-                let inner = self.replacements(&child, key.get_or_null(prior), key.get_or_null(config));
+                let inner = self.replace_paths(&child, key.get_or_null(prior), key.get_or_null(config));
                 paths.extend(inner.iter().map(|path| path.steps().iter().cloned().fold(parent.clone(), Path::then)));
             }
         }
@@ -110,55 +110,60 @@ impl Comparer<'_> {
     }
 }
 
-fn unknown() -> Value {
+fn unknown_value() -> Value {
     Value::unknown(Type::Dynamic)
 }
 
 /// An object of the node's type whose attributes are all unknown.
-fn unknown_attributes(node: &Node<'_>) -> Option<Value> {
+fn unknown_attributes(node: &SchemaNode<'_>) -> Option<Value> {
     let Shape::Object(properties) = node.shape? else { return None };
-    Some(Value::object(properties.iter().map(|property| (property.script.clone(), unknown()))))
+    Some(Value::object(properties.iter().map(|property| (property.script.clone(), unknown_value()))))
 }
 
 /// Removes the fields of `value` that the server has yet to choose in `planned`. Scripts do not receive them as props.
 /// An element that is swapped out keeps its stable values, which the script may need to remove it.
-pub(in crate::package) fn without_pending(node: &Node<'_>, value: &Value, planned: &Value, config: &Value) -> Value {
-    map_children(value, keys(&[value]), |key, child| {
+pub(in crate::package) fn strip_pending_fields(
+    node: &SchemaNode<'_>,
+    value: &Value,
+    planned: &Value,
+    config: &Value,
+) -> Value {
+    map_children(value, child_keys(&[value]), |key, child| {
         let (node, planned, config) = (node.child(key, &[value]), key.get_or_null(planned), key.get_or_null(config));
         let is_stable = node.is_stable && child.is_known();
         match config.is_null() && node.is_server_chosen() && !planned.is_wholly_known() && !is_stable {
             true => ABSENT.clone(),
-            false => without_pending(&node, child, planned, config),
+            false => strip_pending_fields(&node, child, planned, config),
         }
     })
 }
 
 /// Decides a server-chosen value from its planned value and the script's, if the script returned one.
-type OutputResolver<'c> = dyn FnMut(&Node<'_>, &Value, Option<&Value>) -> Value + 'c;
+type OutputResolver<'c> = dyn FnMut(&SchemaNode<'_>, &Value, Option<&Value>) -> Value + 'c;
 
 /// Merges the values that a script returned into the server-chosen positions of a planned object.
-pub(in crate::package) fn with_outputs(
-    comparer: Comparer<'_>,
-    node: &Node<'_>,
+pub(in crate::package) fn merge_outputs(
+    comparer: Comparator<'_>,
+    node: &SchemaNode<'_>,
     [planned, config, returned]: [&Value; 3],
     choose: &mut OutputResolver<'_>,
 ) -> Value {
     let config = with_static_defaults(node, config);
-    let configured = without_pending(node, planned, planned, &config);
-    let result_of = comparer.counterparts(node, returned, &configured);
+    let configured = strip_pending_fields(node, planned, planned, &config);
+    let result_of = comparer.match_children(node, returned, &configured);
     map_children(planned, node.keys(&[planned]), |key, child| {
         let (node, config) = (node.child(key, &[planned]), key.get_or_null(&config));
-        match matches!(key, Key::Field(_)) && config.is_null() && node.is_server_chosen() {
+        match matches!(key, ChildKey::Field(_)) && config.is_null() && node.is_server_chosen() {
             true => resolve_output(&node, child, key.find(returned), choose),
             false if config.is_null() => child.clone(),
-            false => with_outputs(comparer, &node, [child, config, result_of(key)], choose),
+            false => merge_outputs(comparer, &node, [child, config, result_of(key)], choose),
         }
     })
 }
 
 /// Decides an object attribute by attribute, because it can be partly known.
 fn resolve_output(
-    node: &Node<'_>,
+    node: &SchemaNode<'_>,
     planned: &Value,
     returned: Option<&Value>,
     choose: &mut OutputResolver<'_>,

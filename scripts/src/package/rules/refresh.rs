@@ -7,22 +7,22 @@ use denobridge_core::cty::{Path, Value};
 use super::compare::is_unordered;
 use super::defaults::with_static_defaults;
 use super::equality::is_empty;
-use super::tree::{ABSENT, Key, elements, insert_if_missing, keys, map_children};
-use super::{Comparer, Node};
+use super::tree::{ABSENT, ChildKey, child_keys, elements, insert_if_missing, map_children};
+use super::{Comparator, SchemaNode};
 use crate::generic::values;
 use crate::package::schema::{OnMissing, Shape, from_script};
 
 /// Fills the gaps of `value` from `fallback`. Scripts may return a field in the props, in the state or in both.
 pub(in crate::package) fn with_fallback(
-    comparer: Comparer<'_>,
-    node: &Node<'_>,
+    comparer: Comparator<'_>,
+    node: &SchemaNode<'_>,
     value: &Value,
     fallback: &Value,
 ) -> Value {
     if value.is_null() || fallback.is_null() {
         return if fallback.is_null() { value.clone() } else { fallback.clone() };
     }
-    let counterpart = comparer.counterparts(node, fallback, value);
+    let counterpart = comparer.match_children(node, fallback, value);
     map_children(value, node.keys(&[value]), |key, child| {
         with_fallback(comparer, &node.child(key, &[value]), child, counterpart(key))
     })
@@ -30,21 +30,21 @@ pub(in crate::package) fn with_fallback(
 
 /// The remote value, with the prior spelling wherever the two are equal. `prior` is null after an import.
 pub(in crate::package) fn merge_remote(
-    comparer: Comparer<'_>,
-    node: &Node<'_>,
+    comparer: Comparator<'_>,
+    node: &SchemaNode<'_>,
     prior: &Value,
     remote: &Value,
 ) -> Value {
     let is_usable = |shape: &Shape| !from_script(shape, remote, OnMissing::UseNull, &mut Vec::new()).is_null();
     if remote.is_null() || !node.shape.is_none_or(is_usable) {
-        return unreported_value(comparer, node, prior, remote);
+        return missing_field_value(comparer, node, prior, remote);
     }
     let remote = &sort_like_prior(comparer, node, prior, remote);
-    let counterpart = comparer.counterparts(node, prior, remote);
+    let counterpart = comparer.match_children(node, prior, remote);
     let branch = node.for_value(remote);
     let merged = map_children(remote, branch.keys(&[remote]), |key, child| {
-        let node = branch.child_with(key, &[counterpart(key), child]);
-        let is_other = matches!(key, Key::Index(_))
+        let node = branch.child_with_values(key, &[counterpart(key), child]);
+        let is_other = matches!(key, ChildKey::Index(_))
             && !branch.is_tuple()
             && !comparer.is_same_object(&node, counterpart(key), child);
         let before = if is_other { &readable_props(&node, counterpart(key)) } else { counterpart(key) };
@@ -56,7 +56,7 @@ pub(in crate::package) fn merge_remote(
             true if child.is_null() => import_default(&node),
             true if node.treats_as_absent(child) => child.clone(),
             // A value that cannot change cannot have drifted, so it is the server's default.
-            false if is_omitted && comparer.replaces(&node, child, &ABSENT) => ABSENT.clone(),
+            false if is_omitted && comparer.requires_replace(&node, child, &ABSENT) => ABSENT.clone(),
             _ => merge_remote(comparer, &node, before, child),
         }
     });
@@ -67,7 +67,7 @@ pub(in crate::package) fn merge_remote(
 }
 
 /// A stored element without the values that must not pass to another element in its place.
-fn readable_props(node: &Node<'_>, value: &Value) -> Value {
+fn readable_props(node: &SchemaNode<'_>, value: &Value) -> Value {
     if node.is_unreadable() || (node.is_output && !node.is_prop) {
         return ABSENT.clone();
     }
@@ -75,10 +75,10 @@ fn readable_props(node: &Node<'_>, value: &Value) -> Value {
 }
 
 /// The value for a field that `read` omitted or returned with the wrong type.
-fn unreported_value(comparer: Comparer<'_>, node: &Node<'_>, prior: &Value, remote: &Value) -> Value {
-    let was_chosen_once = node.survives_updates() && node.is_chosen_at_apply();
+fn missing_field_value(comparer: Comparator<'_>, node: &SchemaNode<'_>, prior: &Value, remote: &Value) -> Value {
+    let was_chosen_once = node.is_preserved_on_update() && node.is_chosen_at_apply();
     // Many APIs never return a value that can only be set once. Forgetting it would replace the object.
-    let cannot_change = node.replaces || was_chosen_once || comparer.replaces(node, prior, &ABSENT);
+    let cannot_change = node.replaces || was_chosen_once || comparer.requires_replace(node, prior, &ABSENT);
     let is_equal = remote.is_null() && (comparer.equal(node, prior, remote) || node.treats_as_absent(prior));
     let is_required = node.is_required_output() || (remote.is_null() && node.is_required && !node.allows_null());
     if !prior.is_null() && (cannot_change || is_equal || is_required) {
@@ -91,9 +91,9 @@ fn unreported_value(comparer: Comparer<'_>, node: &Node<'_>, prior: &Value, remo
 }
 
 /// The props that a refresh resets from another value to their default, because `read` omitted them.
-pub(in crate::package) fn reset_to_default(
-    comparer: Comparer<'_>,
-    node: &Node<'_>,
+pub(in crate::package) fn find_reset_props(
+    comparer: Comparator<'_>,
+    node: &SchemaNode<'_>,
     prior: &Value,
     remote: &Value,
 ) -> Vec<Path> {
@@ -101,19 +101,20 @@ pub(in crate::package) fn reset_to_default(
         return Vec::new();
     }
     if remote.is_null() {
-        let is_reset = node.default_value().is_some() && unreported_value(comparer, node, prior, remote) != *prior;
+        let is_reset = node.default_value().is_some() && missing_field_value(comparer, node, prior, remote) != *prior;
         return is_reset.then(|| node.path.clone()).into_iter().collect();
     }
-    let counterpart = comparer.counterparts(node, prior, remote);
-    let inside =
-        |key: Key| reset_to_default(comparer, &node.child(&key, &[remote]), counterpart(&key), key.get_or_null(remote));
+    let counterpart = comparer.match_children(node, prior, remote);
+    let inside = |key: ChildKey| {
+        find_reset_props(comparer, &node.child(&key, &[remote]), counterpart(&key), key.get_or_null(remote))
+    };
     node.keys(&[remote]).into_iter().flat_map(inside).collect()
 }
 
 /// Restores the unreadable server-chosen values that an update did not return again.
-pub(in crate::package) fn with_unreadable(
-    comparer: Comparer<'_>,
-    node: &Node<'_>,
+pub(in crate::package) fn restore_unreadable_values(
+    comparer: Comparator<'_>,
+    node: &SchemaNode<'_>,
     prior: &Value,
     value: &Value,
 ) -> Value {
@@ -123,14 +124,14 @@ pub(in crate::package) fn with_unreadable(
     if node.is_unreadable() && node.is_server_chosen() && (value.is_null() || !value.is_known()) {
         return prior.clone();
     }
-    let predecessor = comparer.predecessors(node, prior, value);
+    let predecessor = comparer.match_prior_elements(node, prior, value);
     map_children(value, node.keys(&[value]), |key, child| {
-        with_unreadable(comparer, &node.child(key, &[value]), predecessor(key), child)
+        restore_unreadable_values(comparer, &node.child(key, &[value]), predecessor(key), child)
     })
 }
 
 /// The value for an absent field when no configuration is known. A plan can keep an empty value, but not a null one.
-fn import_default(node: &Node<'_>) -> Value {
+fn import_default(node: &SchemaNode<'_>) -> Value {
     let may_be_empty = node.treats_as_absent(&ABSENT) && node.default_value().is_none();
     match node.attribute.map(|attribute| &attribute.shape) {
         Some(Shape::String) if may_be_empty => Value::string(""),
@@ -142,34 +143,35 @@ fn import_default(node: &Node<'_>) -> Value {
 }
 
 /// Sorts an unordered array like its prior value. New elements come last.
-fn sort_like_prior(comparer: Comparer<'_>, node: &Node<'_>, prior: &Value, remote: &Value) -> Value {
+fn sort_like_prior(comparer: Comparator<'_>, node: &SchemaNode<'_>, prior: &Value, remote: &Value) -> Value {
     if remote.as_elements().is_none() || !is_unordered(node, &[prior]) {
         return remote.clone();
     }
     let known: Vec<usize> = comparer.pair_elements(node, remote, prior).into_iter().flatten().collect();
     let paired: HashSet<_> = known.iter().copied().collect();
     let added = (0..elements(remote).len()).filter(|index| !paired.contains(index));
-    Value::tuple(known.iter().copied().chain(added).map(|index| Key::Index(index).get_or_null(remote).clone()))
+    Value::tuple(known.iter().copied().chain(added).map(|index| ChildKey::Index(index).get_or_null(remote).clone()))
 }
 
 /// The part of `full` that the host stores. A dynamic attribute must equal its configuration, so it cannot show values
 /// that the server or a default function added to `shown`.
-pub(in crate::package) fn visible_part(node: &Node<'_>, shown: &Value, full: &Value) -> Value {
+pub(in crate::package) fn visible_part(node: &SchemaNode<'_>, shown: &Value, full: &Value) -> Value {
     let is_output = node.is_output && !node.is_prop;
     if shown.is_null() || !shown.is_known() || is_output {
         return full.clone();
     }
-    let value = map_children(full, keys(&[shown, full]), |key, child| {
+    let value = map_children(full, child_keys(&[shown, full]), |key, child| {
         let node = node.child(key, &[full]);
         let is_hidden = node.shape.is_none() && key.get_or_null(shown).is_null() && node.is_chosen_at_apply();
         // Terraform compares the type of a null too.
         if is_hidden { key.get_or_null(shown).clone() } else { visible_part(&node, key.get_or_null(shown), child) }
     });
-    let nulls = keys(&[shown]).into_iter().filter(|key| key.get_or_null(shown).is_null());
+    let nulls = child_keys(&[shown]).into_iter().filter(|key| key.get_or_null(shown).is_null());
     let value = nulls.fold(value, |value, key| insert_if_missing(value, &key, key.get_or_null(shown)));
     // Equal children mean that only the kind of collection differs.
-    let is_rebuilt =
-        keys(&[&value]) == keys(&[shown]) && value.children().next().is_some() && value.children().eq(shown.children());
+    let is_rebuilt = child_keys(&[&value]) == child_keys(&[shown])
+        && value.children().next().is_some()
+        && value.children().eq(shown.children());
     let is_equal = || value.is_wholly_known() && values::equals_json(shown, &values::to_json(&value));
     if is_rebuilt || is_equal() { shown.clone() } else { value }
 }

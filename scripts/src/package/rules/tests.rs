@@ -7,11 +7,11 @@ use denobridge_core::matching::{Candidates, Features};
 use rand::prelude::*;
 use serde_json::{Value as Json, json};
 
-use super::compare::Comparison;
+use super::compare::ComparisonMode;
 use super::features::ElementFeatures;
-use super::pairing::maximum_matching;
-use super::tree::Key;
-use super::{Comparer, Functions, Rules};
+use super::matching::maximum_matching;
+use super::tree::ChildKey;
+use super::{Comparator, FunctionCache, LifecycleRules};
 use crate::generic::values;
 
 thread_local! {
@@ -24,7 +24,7 @@ pub(super) fn count_comparison() {
 }
 
 /// Props with an unordered array `rules`, whose elements use every built-in rule.
-fn rules() -> Rules {
+fn sample_rules() -> LifecycleRules {
     let fields = json!({
         "name": { "x-replaces": true },
         "zone": { "x-computed": true },
@@ -36,7 +36,7 @@ fn rules() -> Rules {
         "either": { "anyOf": [{ "type": "string", "x-equality": "json" }, { "type": "array", "x-replaces": true }] },
     });
     let array = json!({ "type": "array", "x-equality": "unordered", "items": { "properties": fields } });
-    Rules::new(Some(&json!({ "properties": { "rules": array } })), &[], Vec::new())
+    LifecycleRules::new(Some(&json!({ "properties": { "rules": array } })), &[], Vec::new())
 }
 
 /// The textbook search for an augmenting path, which tries every partner.
@@ -76,17 +76,17 @@ fn candidates_include_all_matching_pairs() {
     ]);
     let mut samples = values::from_json(&samples).unwrap().as_elements().unwrap().to_vec();
     samples.push(Value::unknown(Type::Dynamic));
-    let (rules, functions) = (rules(), Functions::default());
-    let (array, comparer) = (rules.root().nested("rules"), Comparer { functions: &functions });
+    let (rules, functions) = (sample_rules(), FunctionCache::default());
+    let (array, comparer) = (rules.root().nested_attribute("rules"), Comparator { functions: &functions });
     for field in ["name", "zone", "note", "host", "body", "time", "ports", "either", "undeclared"] {
         let base = Value::object([("other", Value::bool(true))]);
         let mut elements: Vec<_> = samples.iter().map(|it| base.clone().with_attribute(field, it.clone())).collect();
         elements.push(base);
-        for test in [Comparison::Equal, Comparison::Satisfies, Comparison::Updatable] {
+        for test in [ComparisonMode::Equal, ComparisonMode::Satisfies, ComparisonMode::Updatable] {
             let candidates = ElementFeatures::new(test, &array, &elements, &elements).candidates();
             for (index, wanted) in elements.iter().enumerate() {
                 for (at, actual) in elements.iter().enumerate() {
-                    let node = array.child_with(&Key::Index(index), &[actual, wanted]);
+                    let node = array.child_with_values(&ChildKey::Index(index), &[actual, wanted]);
                     let is_candidate = candidates.of(index).any(|found| found == at);
                     assert!(is_candidate || !comparer.compare(test, &node, actual, wanted), "{actual:?}, {wanted:?}");
                 }
@@ -96,7 +96,7 @@ fn candidates_include_all_matching_pairs() {
 }
 
 #[test]
-fn reordered_and_changed_arrays_take_linear_work() {
+fn array_comparisons_scale_linearly() {
     /// The actual and the wanted version of an element.
     type ElementPair = fn(usize) -> [Json; 2];
     let cases: [(&str, ElementPair); 5] = [
@@ -106,8 +106,8 @@ fn reordered_and_changed_arrays_take_linear_work() {
         ("nested", |at| [json!({ "ports": [0, at] }), json!({ "ports": [at, 0] })]),
         ("repeated", |at| ["old", "new"].map(|note| json!({ "name": at % 2, "note": note }))),
     ];
-    let (rules, functions) = (rules(), Functions::default());
-    let (array, comparer) = (rules.root().nested("rules"), Comparer { functions: &functions });
+    let (rules, functions) = (sample_rules(), FunctionCache::default());
+    let (array, comparer) = (rules.root().nested_attribute("rules"), Comparator { functions: &functions });
     for (name, versions) in cases {
         let [small, large] = [34, 340].map(|count| {
             let actual = values::from_json(&(0..count).rev().map(|at| versions(at)[0].clone()).collect()).unwrap();
@@ -116,7 +116,7 @@ fn reordered_and_changed_arrays_take_linear_work() {
             for (at, partner) in comparer.pair_elements(&array, &actual, &wanted).into_iter().enumerate() {
                 assert_eq!(versions(count - 1 - partner.unwrap()), versions(at), "{name}");
             }
-            assert!(!comparer.replaces(&array, &actual, &wanted), "{name}");
+            assert!(!comparer.requires_replace(&array, &actual, &wanted), "{name}");
             COMPARISONS.get()
         });
         assert!(small > 0 && large <= 15 * small, "{name}: {small} comparisons, then {large}");

@@ -10,12 +10,12 @@ pub(super) static ABSENT: LazyLock<Value> = LazyLock::new(|| Value::null(Type::D
 
 /// The position of a value in its parent.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::package) enum Key {
+pub(in crate::package) enum ChildKey {
     Field(Arc<str>),
     Index(usize),
 }
 
-impl Key {
+impl ChildKey {
     /// The child at this position, or null.
     pub(crate) fn get_or_null<'v>(&self, parent: &'v Value) -> &'v Value {
         self.find(parent).unwrap_or(&ABSENT)
@@ -28,7 +28,7 @@ impl Key {
         }
     }
 
-    pub(crate) fn step(&self) -> PathStep {
+    pub(crate) fn to_path_step(&self) -> PathStep {
         match self {
             Self::Field(name) => PathStep::Attribute(Arc::clone(name)),
             Self::Index(index) => PathStep::Index(i64::try_from(*index).unwrap_or(i64::MAX)),
@@ -37,10 +37,10 @@ impl Key {
 }
 
 /// The positions that any of the values has.
-pub(super) fn keys(values: &[&Value]) -> BTreeSet<Key> {
+pub(super) fn child_keys(values: &[&Value]) -> BTreeSet<ChildKey> {
     let fields = values.iter().filter_map(|value| value.as_entries()).flat_map(|entries| entries.keys().cloned());
     let length = values.iter().map(|value| elements(value).len()).max().unwrap_or(0);
-    fields.map(Key::Field).chain((0..length).map(Key::Index)).collect()
+    fields.map(ChildKey::Field).chain((0..length).map(ChildKey::Index)).collect()
 }
 
 pub(super) fn elements(value: &Value) -> &[Value] {
@@ -49,16 +49,22 @@ pub(super) fn elements(value: &Value) -> &[Value] {
 
 /// Maps the children of `value` at `keys`. A field that maps to null is dropped, unless it was null already. A value
 /// whose children do not change keeps its type.
-pub(super) fn map_children(value: &Value, keys: BTreeSet<Key>, mut map: impl FnMut(&Key, &Value) -> Value) -> Value {
+pub(super) fn map_children(
+    value: &Value,
+    keys: BTreeSet<ChildKey>,
+    mut map: impl FnMut(&ChildKey, &Value) -> Value,
+) -> Value {
     let mapped = if let Some(entries) = value.as_entries() {
         let fields = keys.into_iter().filter_map(|key| {
-            let Key::Field(name) = &key else { return None };
+            let ChildKey::Field(name) = &key else { return None };
             let child = map(&key, key.get_or_null(value));
             (!child.is_null() || entries.get(name).is_some_and(Value::is_null)).then(|| (Arc::clone(name), child))
         });
         Value::object(fields.collect::<Vec<_>>())
     } else if let Some(items) = value.as_elements() {
-        Value::tuple(items.iter().enumerate().map(|(index, item)| map(&Key::Index(index), item)).collect::<Vec<_>>())
+        Value::tuple(
+            items.iter().enumerate().map(|(index, item)| map(&ChildKey::Index(index), item)).collect::<Vec<_>>(),
+        )
     } else {
         return value.clone();
     };
@@ -67,9 +73,9 @@ pub(super) fn map_children(value: &Value, keys: BTreeSet<Key>, mut map: impl FnM
 }
 
 /// Adds a field to an object that lacks it.
-pub(super) fn insert_if_missing(value: Value, key: &Key, child: &Value) -> Value {
+pub(super) fn insert_if_missing(value: Value, key: &ChildKey, child: &Value) -> Value {
     match (value.as_entries(), key) {
-        (Some(fields), Key::Field(name)) if !fields.contains_key(name) => {
+        (Some(fields), ChildKey::Field(name)) if !fields.contains_key(name) => {
             let is_object = matches!(value.kind(), ValueKind::Object(_));
             let object = if is_object { value } else { Value::object(fields.clone()).with_marks(value.marks()) };
             object.with_attribute(Arc::clone(name), child.clone())

@@ -11,7 +11,7 @@ use super::shape::{Property, Shape};
 
 /// The source of an attribute's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::package) enum Role {
+pub(in crate::package) enum AttributeRole {
     /// Configured and stored.
     Input,
     /// Configured and write-only.
@@ -29,36 +29,37 @@ pub(in crate::package) enum Role {
 }
 
 /// The attribute of a property.
-pub(in crate::package) fn attribute(property: &Property, role: Role) -> Attribute {
+pub(in crate::package) fn build_attribute(property: &Property, role: AttributeRole) -> Attribute {
     let facts = &property.facts;
     let mut attribute = match nested_properties(&property.shape) {
         Some((nesting, properties)) => Attribute {
             ty: AttributeType::Nested(NestedObject {
                 nesting,
-                attributes: properties.iter().map(|inner| self::attribute(inner, nested_role(role))).collect(),
+                attributes: properties.iter().map(|inner| self::build_attribute(inner, nested_role(role))).collect(),
             }),
             ..Attribute::new(Arc::clone(&property.terraform), Type::Dynamic)
         },
         None => Attribute::new(Arc::clone(&property.terraform), property.shape.ty()),
     };
-    let has_default = facts.default.is_some() && matches!(role, Role::Input | Role::OptionalComputed { .. });
+    let has_default =
+        facts.default.is_some() && matches!(role, AttributeRole::Input | AttributeRole::OptionalComputed { .. });
     match role {
-        Role::Computed { .. } => attribute.computed = true,
-        Role::Input | Role::WriteOnly | Role::OptionalComputed { .. } => {
+        AttributeRole::Computed { .. } => attribute.computed = true,
+        AttributeRole::Input | AttributeRole::WriteOnly | AttributeRole::OptionalComputed { .. } => {
             attribute.required = property.is_required_in_config();
             attribute.optional = !attribute.required;
-            attribute.write_only = role == Role::WriteOnly;
-            let may_be_found = matches!(role, Role::OptionalComputed { .. }) || has_default;
+            attribute.write_only = role == AttributeRole::WriteOnly;
+            let may_be_found = matches!(role, AttributeRole::OptionalComputed { .. }) || has_default;
             attribute.computed = may_be_found && attribute.optional;
         }
     }
-    if let Role::Computed { sensitive } | Role::OptionalComputed { sensitive } = role {
+    if let AttributeRole::Computed { sensitive } | AttributeRole::OptionalComputed { sensitive } = role {
         attribute.sensitive = sensitive;
     }
     attribute.sensitive |= facts.sensitive;
-    attribute.description = markdown(facts.description.as_deref());
+    attribute.description = markdown_description(facts.description.as_deref());
     attribute.deprecation.clone_from(&facts.deprecation);
-    attribute.annotations = Some(Arc::new(annotations(property, role, has_default)));
+    attribute.annotations = Some(Arc::new(build_annotations(property, role, has_default)));
     attribute
 }
 
@@ -76,23 +77,23 @@ pub(in crate::package) fn without_computed(attribute: Attribute) -> Attribute {
 }
 
 /// A Markdown description, which is empty for `None`.
-pub(in crate::package) fn markdown(text: Option<&str>) -> Description {
+pub(in crate::package) fn markdown_description(text: Option<&str>) -> Description {
     Description { text: text.unwrap_or_default().to_owned(), kind: DescriptionKind::Markdown }
 }
 
-fn annotations(property: &Property, role: Role, has_default: bool) -> Annotations {
+fn build_annotations(property: &Property, role: AttributeRole, has_default: bool) -> Annotations {
     let facts = &property.facts;
     Annotations {
         script_name: Some(Arc::clone(&property.script)),
         pulumi_name: Some(Arc::clone(&property.pulumi)),
         // Outputs are not validated against the enum, so that a new server value cannot lose an object.
-        enum_values: if matches!(role, Role::Computed { .. }) { Vec::new() } else { facts.allowed.clone() },
+        enum_values: if matches!(role, AttributeRole::Computed { .. }) { Vec::new() } else { facts.allowed.clone() },
         union_of: match &property.shape {
             Shape::Dynamic { union_of } => union_of.clone(),
             _ => Vec::new(),
         },
-        replaces: facts.replaces && matches!(role, Role::Input | Role::OptionalComputed { .. }),
-        autonamed: facts.autonamed && matches!(role, Role::Input | Role::OptionalComputed { .. }),
+        replaces: facts.replaces && matches!(role, AttributeRole::Input | AttributeRole::OptionalComputed { .. }),
+        autonamed: facts.autonamed && matches!(role, AttributeRole::Input | AttributeRole::OptionalComputed { .. }),
         // An SDK would send the default, which must not override an environment variable or describe an imported object.
         default: facts.default.clone().filter(|_| has_default && !facts.unreadable && facts.variable.is_none()),
         whole_number: matches!(property.shape, Shape::Number { whole: true }),
@@ -101,10 +102,10 @@ fn annotations(property: &Property, role: Role, has_default: bool) -> Annotation
 }
 
 /// The role of nested attributes. A value is either configured or computed as a whole.
-fn nested_role(role: Role) -> Role {
+fn nested_role(role: AttributeRole) -> AttributeRole {
     match role {
-        Role::OptionalComputed { .. } => Role::Input,
-        Role::Computed { .. } => Role::Computed { sensitive: false },
+        AttributeRole::OptionalComputed { .. } => AttributeRole::Input,
+        AttributeRole::Computed { .. } => AttributeRole::Computed { sensitive: false },
         other => other,
     }
 }

@@ -9,7 +9,7 @@ use super::shape::{Property, Shape};
 
 /// A script value that does not match its schema. Never includes the value.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(in crate::package) struct Mismatch {
+pub(in crate::package) struct TypeMismatch {
     /// The path, with the script's names: `zone.name`, `ports[0]`.
     pub place: String,
     /// The expected type.
@@ -18,7 +18,7 @@ pub(in crate::package) struct Mismatch {
     pub found: Option<&'static str>,
 }
 
-impl Mismatch {
+impl TypeMismatch {
     /// Prepends a step to the path.
     pub(crate) fn with_parent(mut self, step: &str) -> Self {
         let gap = if self.place.is_empty() || self.place.starts_with('[') { "" } else { "." };
@@ -27,7 +27,7 @@ impl Mismatch {
     }
 }
 
-impl fmt::Display for Mismatch {
+impl fmt::Display for TypeMismatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let place = if self.place.is_empty() { String::new() } else { format!("`{}` ", self.place) };
         match self.found {
@@ -47,7 +47,7 @@ pub(in crate::package) enum OnMissing {
 }
 
 /// Converts attributes to a script object, including only the properties that `given` accepts.
-pub(in crate::package) fn script_object(
+pub(in crate::package) fn to_script_object(
     properties: &[Property],
     object: &Value,
     given: &dyn Fn(&Property) -> bool,
@@ -73,13 +73,13 @@ pub(in crate::package) fn script_object(
 pub(in crate::package) fn to_script(shape: &Shape, value: &Value) -> Value {
     match (shape, value.kind()) {
         (_, ValueKind::Null(_)) => value.clone(),
-        (Shape::Object(properties), _) => script_object(properties, value, &|_| true),
+        (Shape::Object(properties), _) => to_script_object(properties, value, &|_| true),
         (_, ValueKind::Unknown(..)) => value.clone(),
-        (Shape::List(element), _) if element.has_object() => {
+        (Shape::List(element), _) if element.contains_object() => {
             let items = value.as_elements().unwrap_or_default().iter().map(|item| to_script(element, item));
             Value::tuple(items.collect::<Vec<_>>()).with_marks(value.marks())
         }
-        (Shape::Map(element), _) if element.has_object() => {
+        (Shape::Map(element), _) if element.contains_object() => {
             let entries = value.as_entries().into_iter().flatten();
             let entries = entries.map(|(key, item)| (Arc::clone(key), to_script(element, item)));
             Value::object(entries.collect::<Vec<_>>()).with_marks(value.marks())
@@ -93,11 +93,11 @@ pub(in crate::package) fn from_script(
     shape: &Shape,
     value: &Value,
     missing: OnMissing,
-    mismatches: &mut Vec<Mismatch>,
+    mismatches: &mut Vec<TypeMismatch>,
 ) -> Value {
     let ty = shape.ty();
-    let mismatch = |mismatches: &mut Vec<Mismatch>| {
-        mismatches.push(Mismatch {
+    let mismatch = |mismatches: &mut Vec<TypeMismatch>| {
+        mismatches.push(TypeMismatch {
             place: String::new(),
             wanted: shape.display_name(),
             found: Some(describe_kind(value)),
@@ -146,13 +146,17 @@ pub(in crate::package) fn convert_field(
     property: &Property,
     value: Option<&Value>,
     missing: OnMissing,
-    mismatches: &mut Vec<Mismatch>,
+    mismatches: &mut Vec<TypeMismatch>,
 ) -> Value {
     convert_nested(&property.script, mismatches, |mismatches| match value.filter(|value| !value.is_null()) {
         Some(value) => from_script(&property.shape, value, missing, mismatches),
         None => {
             if missing == OnMissing::Report && property.required && !property.nullable && !property.facts.unreadable {
-                mismatches.push(Mismatch { place: String::new(), wanted: property.shape.display_name(), found: None });
+                mismatches.push(TypeMismatch {
+                    place: String::new(),
+                    wanted: property.shape.display_name(),
+                    found: None,
+                });
             }
             Value::null(property.shape.ty())
         }
@@ -162,8 +166,8 @@ pub(in crate::package) fn convert_field(
 /// Converts a nested value, and prefixes the paths of its mismatches with `step`.
 pub(in crate::package) fn convert_nested(
     step: &str,
-    mismatches: &mut Vec<Mismatch>,
-    convert: impl FnOnce(&mut Vec<Mismatch>) -> Value,
+    mismatches: &mut Vec<TypeMismatch>,
+    convert: impl FnOnce(&mut Vec<TypeMismatch>) -> Value,
 ) -> Value {
     let mut found = Vec::new();
     let value = convert(&mut found);
@@ -175,11 +179,11 @@ pub(in crate::package) fn convert_nested(
 pub(in crate::package) fn with_defaults(shape: &Shape, value: &Value) -> Value {
     match (shape, value.kind()) {
         (Shape::Object(properties), _) => object_with_defaults(properties, value),
-        (Shape::List(element), ValueKind::List(ty, items)) if element.has_object() => {
+        (Shape::List(element), ValueKind::List(ty, items)) if element.contains_object() => {
             let items = items.iter().map(|item| with_defaults(element, item));
             Value::list(ty.clone(), items.collect::<Vec<_>>()).with_marks(value.marks())
         }
-        (Shape::Map(element), ValueKind::Map(ty, entries)) if element.has_object() => {
+        (Shape::Map(element), ValueKind::Map(ty, entries)) if element.contains_object() => {
             let entries = entries.iter().map(|(key, item)| (Arc::clone(key), with_defaults(element, item)));
             Value::map(ty.clone(), entries.collect::<Vec<_>>()).with_marks(value.marks())
         }

@@ -8,17 +8,17 @@
 
 mod attributes;
 mod convert;
-mod flat;
+mod flatten;
 mod paths;
 mod read;
 mod shape;
 #[cfg(test)]
 mod tests;
 
-pub(super) use attributes::{Role, attribute, markdown, without_computed};
+pub(super) use attributes::{AttributeRole, build_attribute, markdown_description, without_computed};
 pub(super) use convert::{
-    Mismatch, OnMissing, convert_field, convert_nested, from_script, object_with_defaults, script_object, to_script,
-    with_defaults,
+    OnMissing, TypeMismatch, convert_field, convert_nested, from_script, object_with_defaults, to_script,
+    to_script_object, with_defaults,
 };
 pub(super) use paths::{ResolvedPath, resolve_path};
 pub(super) use read::{read_object, read_value};

@@ -26,15 +26,15 @@ pub(in crate::package) fn resolve_path<'p>(properties: &'p [Property], steps: &[
         match located.shape {
             Some(Shape::Object(properties)) => enter_property(properties, step, &mut located),
             Some(Shape::List(element)) => {
-                located.path.push(step.parse().map_or_else(|_| key(step), PathStep::Index));
+                located.path.push(step.parse().map_or_else(|_| key_step(step), PathStep::Index));
                 (located.property, located.shape) = (None, Some(&**element));
             }
             Some(Shape::Map(element)) => {
-                located.path.push(key(step));
+                located.path.push(key_step(step));
                 (located.property, located.shape) = (None, Some(&**element));
             }
             _ => {
-                located.path.push(step.parse().map_or_else(|_| key(step), PathStep::Index));
+                located.path.push(step.parse().map_or_else(|_| key_step(step), PathStep::Index));
                 (located.property, located.shape) = (None, None);
             }
         }
@@ -54,6 +54,6 @@ fn enter_property<'p>(properties: &'p [Property], name: &str, located: &mut Reso
     }
 }
 
-fn key(name: &str) -> PathStep {
+fn key_step(name: &str) -> PathStep {
     PathStep::Key(name.into())
 }

@@ -8,7 +8,7 @@ use denobridge_sdk_gen::ElementType;
 use denobridge_sdk_gen::native::{self, Level};
 use serde_json::{Map, Value as Json};
 
-use super::flat::{Document, FlatSchema};
+use super::flatten::{FlatSchema, SchemaDocument};
 use super::shape::{Property, SchemaMetadata, Shape};
 use super::{OnMissing, SchemaLocation, from_script, with_defaults};
 use crate::generic::values;
@@ -20,13 +20,13 @@ use crate::package::sdk::EXACT_TYPES;
 
 /// Reads the properties of an object schema.
 pub(in crate::package) fn read_object(schema: &Json, place: &SchemaLocation<'_>) -> Result<Vec<Property>, TypedError> {
-    let reader = Reader { document: Document { root: schema } };
+    let reader = SchemaReader { document: SchemaDocument { root: schema } };
     let flat = reader.document.flatten(schema, &[], place)?;
     let is_object = flat.keywords.get("type").is_none_or(|name| name == "object") && !flat.recursive;
     if !is_object || flat.keywords.contains_key("prefixItems") || flat.keywords.contains_key("items") {
         return Err(place.error(SchemaErrorKind::NoObject));
     }
-    reader.properties(&flat, place)
+    reader.read_properties(&flat, place)
 }
 
 /// The structure of any schema, such as that of a parameter.
@@ -36,12 +36,12 @@ pub(in crate::package) fn read_value(
 ) -> Result<(Shape, SchemaMetadata, bool), TypedError> {
     // A missing schema allows any value.
     let schema = if schema.is_null() { &Json::Bool(true) } else { schema };
-    let part = Reader { document: Document { root: schema } }.value(schema, &[], place)?;
+    let part = SchemaReader { document: SchemaDocument { root: schema } }.read_schema(schema, &[], place)?;
     Ok((part.shape, part.facts, part.nullable))
 }
 
-struct Reader<'d> {
-    document: Document<'d>,
+struct SchemaReader<'d> {
+    document: SchemaDocument<'d>,
 }
 
 struct ParsedSchema {
@@ -52,7 +52,7 @@ struct ParsedSchema {
 
 impl ParsedSchema {
     /// Records the SDK type of this element in the facts of its collection.
-    fn describe_element(&self, collection: &mut SchemaMetadata) {
+    fn record_element_type(&self, collection: &mut SchemaMetadata) {
         collection.exact_types |= self.facts.exact_types;
         collection.element = match &self.shape {
             // Pulumi's unions cannot include null.
@@ -63,17 +63,17 @@ impl ParsedSchema {
     }
 }
 
-impl Reader<'_> {
-    fn properties(&self, flat: &FlatSchema, place: &SchemaLocation<'_>) -> Result<Vec<Property>, TypedError> {
+impl SchemaReader<'_> {
+    fn read_properties(&self, flat: &FlatSchema, place: &SchemaLocation<'_>) -> Result<Vec<Property>, TypedError> {
         let required: Vec<&str> = array(&flat.keywords, "required").iter().filter_map(Json::as_str).collect();
         let mut names: BTreeMap<String, &String> = BTreeMap::new();
         let mut properties = Vec::new();
         for (script, schema) in object(&flat.keywords, "properties").into_iter().flatten() {
             let place = place.property(script);
             let terraform = snake_case(script).ok_or_else(|| place.error(SchemaErrorKind::Unnameable))?;
-            let ParsedSchema { shape, mut facts, nullable } = self.value(schema, &flat.followed, &place)?;
+            let ParsedSchema { shape, mut facts, nullable } = self.read_schema(schema, &flat.followed, &place)?;
             let shape = normalize_shape(shape, &mut facts);
-            facts.default = self.default(schema, flat, &shape, &place)?;
+            facts.default = self.read_default(schema, flat, &shape, &place)?;
             if let Some(other) = names.insert(terraform.clone(), script) {
                 let (other, name) = (other.clone(), terraform);
                 return Err(place.error(SchemaErrorKind::SameName { other, name }));
@@ -91,7 +91,7 @@ impl Reader<'_> {
         Ok(properties)
     }
 
-    fn default(
+    fn read_default(
         &self,
         schema: &Json,
         around: &FlatSchema,
@@ -110,7 +110,7 @@ impl Reader<'_> {
         }
     }
 
-    fn value(
+    fn read_schema(
         &self,
         schema: &Json,
         followed: &[String],
@@ -146,7 +146,7 @@ impl Reader<'_> {
                 Some(shape)
             }
             Shape::Bool if is_one(&Shape::Bool) => Some(Shape::Bool),
-            _ => Some(union(std::mem::take(&mut shapes))),
+            _ => Some(union_shape(std::mem::take(&mut shapes))),
         }
     }
 
@@ -160,7 +160,7 @@ impl Reader<'_> {
         if let Some(Json::Array(types)) = keywords.get("type") {
             let shapes =
                 types.iter().filter_map(Json::as_str).map(|name| shape_from_name(name).unwrap_or_else(Shape::dynamic));
-            return Ok(union(shapes.collect()));
+            return Ok(union_shape(shapes.collect()));
         }
         let name = keywords.get("type").and_then(Json::as_str);
         let is_described = keywords.contains_key("properties") || keywords.contains_key("items");
@@ -168,24 +168,24 @@ impl Reader<'_> {
         // Next to an explicit type, alternatives only affect validation.
         let decides = name.is_none_or(|name| name == "object") && !is_described;
         if decides && !branches.is_empty() {
-            return self.alternatives(&branches, flat, facts, place);
+            return self.read_union(&branches, flat, facts, place);
         }
         match name {
-            Some("object") => self.object(flat, facts, place),
-            Some("array") => self.array(flat, facts, place),
+            Some("object") => self.object_shape(flat, facts, place),
+            Some("array") => self.array_shape(flat, facts, place),
             Some(name) => Ok(shape_from_name(name).unwrap_or_else(Shape::dynamic)),
             None if keywords.contains_key("properties") || keywords.contains_key("additionalProperties") => {
-                self.object(flat, facts, place)
+                self.object_shape(flat, facts, place)
             }
             None if keywords.contains_key("items") || keywords.contains_key("prefixItems") => {
-                self.array(flat, facts, place)
+                self.array_shape(flat, facts, place)
             }
             None => Ok(Shape::dynamic()),
         }
     }
 
     /// One primitive type, if all alternatives are of it, and otherwise a union.
-    fn alternatives(
+    fn read_union(
         &self,
         branches: &[Json],
         flat: &FlatSchema,
@@ -195,26 +195,26 @@ impl Reader<'_> {
         let parts = branches
             .iter()
             .filter(|branch| **branch != Json::Bool(false))
-            .map(|branch| self.value(branch, &flat.followed, place))
+            .map(|branch| self.read_schema(branch, &flat.followed, place))
             .collect::<Result<Vec<_>, _>>()?;
-        facts.sensitive |= parts.iter().any(|part| part.facts.sensitive || part.shape.has_sensitive());
+        facts.sensitive |= parts.iter().any(|part| part.facts.sensitive || part.shape.contains_sensitive());
         let closed = parts.iter().all(|part| !part.facts.allowed.is_empty());
         let allowed: Vec<_> = parts.iter().flat_map(|part| part.facts.allowed.clone()).collect();
-        let shape = union(parts.into_iter().map(|part| part.shape).collect());
+        let shape = union_shape(parts.into_iter().map(|part| part.shape).collect());
         if closed && matches!(shape, Shape::String | Shape::Number { .. }) {
             facts.allowed = allowed;
         }
         Ok(shape)
     }
 
-    fn object(
+    fn object_shape(
         &self,
         flat: &FlatSchema,
         facts: &mut SchemaMetadata,
         place: &SchemaLocation<'_>,
     ) -> Result<Shape, TypedError> {
         if object(&flat.keywords, "properties").is_some_and(|properties| !properties.is_empty()) {
-            let properties = self.properties(flat, place)?.into_iter();
+            let properties = self.read_properties(flat, place)?.into_iter();
             let properties =
                 properties.map(|property| Property { pulumi: nested_pulumi_name(&property.script), ..property });
             return Ok(Shape::Object(properties.collect()));
@@ -222,16 +222,16 @@ impl Reader<'_> {
         let anything = || Shape::Dynamic { union_of: vec![Type::map(Type::Dynamic)] };
         match flat.keywords.get("additionalProperties") {
             Some(schema @ Json::Object(_)) => {
-                let element = self.value(schema, &flat.followed, &place.elements())?;
+                let element = self.read_schema(schema, &flat.followed, &place.elements())?;
                 facts.sensitive |= element.facts.sensitive;
-                element.describe_element(facts);
+                element.record_element_type(facts);
                 Ok(Shape::Map(Box::new(element.shape)))
             }
             _ => Ok(anything()),
         }
     }
 
-    fn array(
+    fn array_shape(
         &self,
         flat: &FlatSchema,
         facts: &mut SchemaMetadata,
@@ -240,15 +240,15 @@ impl Reader<'_> {
         let items = flat.keywords.get("items").filter(|_| !flat.keywords.contains_key("prefixItems"));
         match items {
             Some(schema @ (Json::Object(_) | Json::Bool(true))) => {
-                let element = self.value(schema, &flat.followed, &place.elements())?;
+                let element = self.read_schema(schema, &flat.followed, &place.elements())?;
                 facts.sensitive |= element.facts.sensitive;
-                element.describe_element(facts);
+                element.record_element_type(facts);
                 Ok(Shape::List(Box::new(element.shape)))
             }
             _ => {
                 let parts = array(&flat.keywords, "prefixItems");
                 for part in parts {
-                    facts.sensitive |= self.value(part, &flat.followed, &place.elements())?.facts.sensitive;
+                    facts.sensitive |= self.read_schema(part, &flat.followed, &place.elements())?.facts.sensitive;
                 }
                 Ok(Shape::Dynamic { union_of: vec![Type::list(Type::Dynamic)] })
             }
@@ -260,15 +260,15 @@ impl Reader<'_> {
 /// an attribute becomes dynamic and keeps the script's field names.
 fn normalize_shape(shape: Shape, facts: &mut SchemaMetadata) -> Shape {
     let (Shape::List(element) | Shape::Map(element)) = &shape else { return shape };
-    if (matches!(**element, Shape::Object(_)) || !element.has_object()) && !element.has_dynamic() {
+    if (matches!(**element, Shape::Object(_)) || !element.contains_object()) && !element.contains_dynamic() {
         return shape;
     }
-    facts.sensitive |= shape.has_sensitive();
+    facts.sensitive |= shape.contains_sensitive();
     Shape::Dynamic { union_of: vec![shape.verbatim_type()] }
 }
 
 /// One shape for alternatives: a primitive where all are of that type, and otherwise a union of their types.
-fn union(shapes: Vec<Shape>) -> Shape {
+fn union_shape(shapes: Vec<Shape>) -> Shape {
     let first = shapes.first().map(Shape::ty);
     let is_one = first.is_some_and(|first| first.is_primitive() && shapes.iter().all(|shape| shape.ty() == first));
     match shapes.first() {

@@ -89,12 +89,12 @@ impl Property {
     }
 
     /// Prefixes the Terraform name of a top-level property whose name is reserved.
-    pub(crate) fn prefix_in_terraform(&mut self, words: &str) {
+    pub(crate) fn prefix_terraform_name(&mut self, words: &str) {
         self.terraform = format!("{words}_{}", self.terraform.trim_start_matches('_')).into();
     }
 
     /// Prefixes the Pulumi name.
-    pub(crate) fn prefix_in_pulumi(&mut self, words: &str) {
+    pub(crate) fn prefix_pulumi_name(&mut self, words: &str) {
         self.pulumi = format!("{words}{}", pascal_case(&self.script)).into();
     }
 
@@ -140,12 +140,12 @@ impl Shape {
     }
 
     /// Whether any part is dynamic.
-    pub(crate) fn has_dynamic(&self) -> bool {
+    pub(crate) fn contains_dynamic(&self) -> bool {
         self.any(&|shape| matches!(shape, Self::Dynamic { .. }))
     }
 
     /// Whether any part is an object with declared properties.
-    pub(crate) fn has_object(&self) -> bool {
+    pub(crate) fn contains_object(&self) -> bool {
         self.any(&|shape| matches!(shape, Self::Object(_)))
     }
 
@@ -159,11 +159,11 @@ impl Shape {
     }
 
     /// Whether any part is sensitive.
-    pub(crate) fn has_sensitive(&self) -> bool {
+    pub(crate) fn contains_sensitive(&self) -> bool {
         match self {
-            Self::List(element) | Self::Map(element) => element.has_sensitive(),
+            Self::List(element) | Self::Map(element) => element.contains_sensitive(),
             Self::Object(properties) => {
-                properties.iter().any(|property| property.facts.sensitive || property.shape.has_sensitive())
+                properties.iter().any(|property| property.facts.sensitive || property.shape.contains_sensitive())
             }
             _ => false,
         }

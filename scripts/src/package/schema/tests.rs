@@ -8,12 +8,12 @@ use super::*;
 use crate::generic::values;
 use crate::package::TypedError;
 
-fn read(schema: &Json) -> Result<Vec<Property>, TypedError> {
+fn read_props(schema: &Json) -> Result<Vec<Property>, TypedError> {
     read_object(schema, &SchemaLocation::new("bucket.ts", "props"))
 }
 
 /// The only property of a schema, whose definitions may be `$defs`.
-fn property(schema: &Json) -> Property {
+fn read_property(schema: &Json) -> Property {
     let whole = json!({
         "properties": { "p": schema },
         "required": ["p"],
@@ -22,15 +22,15 @@ fn property(schema: &Json) -> Property {
             "Tree": { "type": "object", "properties": { "children": { "type": "array", "items": { "$ref": "#/$defs/Tree" } } } },
         },
     });
-    read(&whole).unwrap_or_else(|error| panic!("{schema}: {error}")).remove(0)
+    read_props(&whole).unwrap_or_else(|error| panic!("{schema}: {error}")).remove(0)
 }
 
 fn input_attribute(schema: &Json) -> Attribute {
-    attribute(&property(schema), Role::Input)
+    build_attribute(&read_property(schema), AttributeRole::Input)
 }
 
 /// The type, and the types of a union.
-fn ty(schema: &Json) -> String {
+fn render_type(schema: &Json) -> String {
     let attribute = input_attribute(schema);
     let ty = match &attribute.ty {
         AttributeType::Plain(ty) => ty.to_string(),
@@ -102,7 +102,7 @@ fn maps_schema_types() {
         (json!(true), "dynamic"),
     ];
     for (schema, expected) in cases {
-        assert_eq!(ty(&schema), expected, "{schema}");
+        assert_eq!(render_type(&schema), expected, "{schema}");
     }
 }
 
@@ -115,13 +115,14 @@ fn maps_required_and_optional() {
     assert_eq!(flags(&json!({ "type": "string" })), (true, false, false));
     assert_eq!(flags(&json!({ "type": ["string", "null"] })), (false, true, false));
     assert_eq!(flags(&json!({ "type": "string", "default": "a" })), (false, true, true));
-    let optional = read(&json!({ "properties": { "p": { "type": "string" } } })).unwrap().remove(0);
-    assert!(attribute(&optional, Role::Input).optional);
-    let found = attribute(&property(&json!({ "type": "string" })), Role::Computed { sensitive: true });
+    let optional = read_props(&json!({ "properties": { "p": { "type": "string" } } })).unwrap().remove(0);
+    assert!(build_attribute(&optional, AttributeRole::Input).optional);
+    let found =
+        build_attribute(&read_property(&json!({ "type": "string" })), AttributeRole::Computed { sensitive: true });
     assert_eq!((found.required, found.computed, found.sensitive), (false, true, true));
-    let secret = attribute(
-        &property(&json!({ "type": "object", "properties": { "a": { "type": "string" } } })),
-        Role::WriteOnly,
+    let secret = build_attribute(
+        &read_property(&json!({ "type": "object", "properties": { "a": { "type": "string" } } })),
+        AttributeRole::WriteOnly,
     );
     let AttributeType::Nested(nested) = &secret.ty else { panic!("{secret:?}") };
     assert!(secret.write_only && secret.required && nested.nesting == Nesting::Single);
@@ -157,7 +158,7 @@ fn maps_metadata_to_annotations() {
 #[test]
 fn derives_terraform_and_pulumi_names() {
     let properties =
-        read(&json!({ "properties": { "maxSize": {}, "max_count": {}, "URLPath": {}, "__x": {} } })).unwrap();
+        read_props(&json!({ "properties": { "maxSize": {}, "max_count": {}, "URLPath": {}, "__x": {} } })).unwrap();
     let names: Vec<_> = properties.iter().map(|p| (&*p.script, &*p.terraform, &*p.pulumi)).collect();
     assert_eq!(
         names,
@@ -172,7 +173,7 @@ fn derives_terraform_and_pulumi_names() {
 
 #[test]
 fn rejects_unsupported_schemas() {
-    let error = |schema: Json| read(&schema).unwrap_err().to_string();
+    let error = |schema: Json| read_props(&schema).unwrap_err().to_string();
     let of = |schema: Json| error(json!({ "properties": { "zone": schema } }));
     insta::assert_snapshot!(error(json!({ "type": "string" })), @r#"bucket.ts: props: expected an object schema with `properties`: `type` must be "object""#);
     insta::assert_snapshot!(error(json!({ "properties": { "maxSize": {}, "max_size": {} } })), @r#"
@@ -201,7 +202,7 @@ fn sample_properties() -> Vec<Property> {
         },
         "required": ["zoneName", "owner"],
     });
-    read(&json!({
+    read_props(&json!({
         "properties": {
             "mainZone": zone,
             "zones": { "type": "array", "items": zone },
@@ -255,7 +256,7 @@ fn omits_unset_fields_unless_required() {
         ("owner", Value::null(Type::String)),
     ]);
     let object = Value::object([("main_zone", zone), ("labels", Value::null(Type::map(Type::String)))]);
-    let (json, unknown) = values::to_json_with_unknowns(&script_object(&properties, &object, &|_| true), "props");
+    let (json, unknown) = values::to_json_with_unknowns(&to_script_object(&properties, &object, &|_| true), "props");
     assert_eq!(json, json!({ "mainZone": { "owner": null, "zoneName": null } }));
     assert_eq!(json!(unknown), json!([["props", "mainZone", "zoneName"]]));
 }

@@ -10,7 +10,7 @@ fn description() -> Json {
     json!({ "kind": "resource", "props": { "properties": { "name": { "type": "string" } } } })
 }
 
-fn config() -> Json {
+fn config_schema() -> Json {
     json!({
         "properties": {
             "endPoint": { "type": "string", "format": "uri" },
@@ -26,7 +26,7 @@ fn config() -> Json {
 async fn scripts_receive_plain_and_sensitive_config() {
     let folder = tempfile::tempdir().unwrap();
     let mut package = PackageFixture::package(&folder, &PackageFixture::requested_permissions(&folder), description());
-    package.config = Some(config());
+    package.config = Some(config_schema());
     let given =
         json!({ "end_point": "https://a.example", "token": "t", "infra_version": "2", "permissions": { "all": true } });
     let stage = PackageFixture::unconfigured(folder, &package).await;
@@ -44,7 +44,7 @@ async fn scripts_receive_plain_and_sensitive_config() {
 async fn reports_errors_at_attribute() {
     let folder = tempfile::tempdir().unwrap();
     let mut package = PackageFixture::package(&folder, &PackageFixture::requested_permissions(&folder), description());
-    package.config = Some(config());
+    package.config = Some(config_schema());
     let stage = PackageFixture::unconfigured(folder, &package).await;
     let said = stage
         .configure(
@@ -105,10 +105,10 @@ async fn unknown_grants_skip_script_calls() {
 }
 
 #[tokio::test]
-async fn network_request_follows_setting() {
+async fn net_permission_uses_configured_host() {
     let folder = tempfile::tempdir().unwrap();
     let mut package = PackageFixture::package(&folder, &["net={endPoint}".to_owned()], description());
-    package.config = Some(config());
+    package.config = Some(config_schema());
     let stage = PackageFixture::unconfigured(folder, &package).await;
     let configure = async |allow: &str| {
         let given = json!({ "end_point": "https://a.example/api", "permissions": { "allow": [allow] } });

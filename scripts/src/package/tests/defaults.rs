@@ -4,12 +4,12 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning::Action;
 use serde_json::json;
 
-use super::keywords::{NESTINGS, object, resource_fixture};
+use super::keywords::{NESTING_CASES, object, resource_fixture};
 
 #[tokio::test]
 async fn default_function_runs_once_at_create() {
     let token = json!({ "type": "string", "x-default-function": "token", "x-replaces": true });
-    for (nest_schema, nest) in NESTINGS {
+    for (nest_schema, nest) in NESTING_CASES {
         let schema = nest_schema(object(json!({ "token": token, "size": { "type": "number" } })));
         let stage = resource_fixture(schema.clone(), json!({})).await;
         let config = |size: i64| json!({ "value": nest(json!({ "size": size })) });
@@ -30,7 +30,7 @@ async fn default_function_runs_once_at_create() {
 }
 
 #[tokio::test]
-async fn modified_props_fill_computed_defaults() {
+async fn modify_plan_fills_defaults() {
     let stage = resource_fixture(json!({ "type": "string", "x-computed": true }), json!({})).await;
     let filled = json!({ "note": "hello", "value": "world" });
     stage.set_responses(&json!({ "modifyPlan": { "result": { "modifiedProps": filled } } }));
@@ -48,7 +48,7 @@ async fn modified_props_fill_computed_defaults() {
 }
 
 #[tokio::test]
-async fn moving_value_to_default_avoids_replacement() {
+async fn equal_default_avoids_replacement() {
     let stage = resource_fixture(json!({ "type": "string", "x-replaces": true }), json!({})).await;
     stage.set_responses(&json!({ "modifyPlan": { "result": { "modifiedProps": { "value": "a" } } } }));
     let mut state = stage.apply_ok(&json!({ "value": "a" }), None).await;

@@ -3,13 +3,13 @@
 use denobridge_core::planning::Action;
 use serde_json::json;
 
-use super::keywords::{NESTINGS, object, resource_fixture};
+use super::keywords::{NESTING_CASES, object, resource_fixture};
 use super::{PackageFixture, state_json};
 
 #[tokio::test]
-async fn unreadable_props_survive_at_any_depth() {
+async fn preserves_nested_unreadable_props() {
     let secret = json!({ "type": "string", "default": "none", "x-unreadable": true, "x-replaces": true });
-    for (nest_schema, nest) in NESTINGS {
+    for (nest_schema, nest) in NESTING_CASES {
         let schema = nest_schema(object(json!({ "secret": secret, "size": { "type": "number" } })));
         let stage = resource_fixture(schema.clone(), json!({})).await;
         let props = |value| json!({ "value": nest(value) });
@@ -51,7 +51,7 @@ async fn required_unreadable_output_causes_no_warning() {
 }
 
 #[tokio::test]
-async fn falling_back_to_a_default_warns() {
+async fn warns_on_reset_to_default() {
     let stage = resource_fixture(json!({ "type": "boolean", "default": false }), json!({})).await;
     let (state, diagnostics) = stage.refresh(&stage.apply_ok(&json!({ "value": true }), None).await).await;
     assert!(stage.render_diagnostics(&diagnostics).contains("did not return `value`"), "{diagnostics:#?}");
@@ -72,7 +72,7 @@ async fn read_after_create_retries_then_warns() {
 }
 
 #[tokio::test]
-async fn swapped_element_inherits_no_computed_value() {
+async fn replaced_element_drops_computed_values() {
     for key in ["name", "host"] {
         let fields = json!({ key: { "type": "string" }, "port": { "type": "number" }, "uid": { "type": "string", "x-stable": true } });
         let items = json!({ "type": "object", "properties": fields, "required": [key, "port"] });

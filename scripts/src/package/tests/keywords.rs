@@ -54,8 +54,8 @@ impl PackageFixture {
 }
 
 /// Ways to nest an object schema, and to nest a value of it.
-type Nesting = (fn(Json) -> Json, fn(Json) -> Json);
-pub(super) const NESTINGS: [Nesting; 6] = [
+type NestingCase = (fn(Json) -> Json, fn(Json) -> Json);
+pub(super) const NESTING_CASES: [NestingCase; 6] = [
     (|schema| schema, |value| value),
     (|schema| object(json!({ "list": array(schema) })), |value| json!({ "list": [value] })),
     (|schema| json!({ "type": "object", "additionalProperties": schema }), |value| json!({ "key": value })),
@@ -67,7 +67,7 @@ pub(super) const NESTINGS: [Nesting; 6] = [
 #[tokio::test]
 async fn server_chosen_value_replaces_only_when_reconfigured() {
     let zone = json!({ "type": "string", "x-replaces": true, "x-computed": true });
-    for (nest_schema, nest) in NESTINGS {
+    for (nest_schema, nest) in NESTING_CASES {
         let schema = nest_schema(object(json!({ "zone": zone, "size": { "type": "number" } })));
         let stage = resource_fixture(schema.clone(), json!({})).await;
         let props = |value| json!({ "value": nest(value) });
@@ -90,8 +90,8 @@ async fn server_chosen_value_replaces_only_when_reconfigured() {
 }
 
 #[tokio::test]
-async fn reads_unrecorded_value_before_replacing() {
-    for (nest_schema, nest) in NESTINGS {
+async fn reads_missing_value_before_replacing() {
+    for (nest_schema, nest) in NESTING_CASES {
         let schema = nest_schema(object(json!({ "zone": { "type": "string", "x-replaces": true } })));
         let stage = resource_fixture(schema.clone(), json!({})).await;
         let props = |value| json!({ "value": nest(value) });
@@ -104,7 +104,7 @@ async fn reads_unrecorded_value_before_replacing() {
 }
 
 #[tokio::test]
-async fn replaces_respects_union_branches_and_recursion() {
+async fn replacement_handles_unions_and_recursion() {
     let branch = |kind: &str, replaces: bool| {
         let child = json!({ "$ref": "#/properties/value" });
         object(
@@ -124,7 +124,7 @@ async fn equal_values_cause_no_diff() {
     let names =
         json!({ "type": "array", "items": { "type": "string" }, "x-equality": ["unordered", "case-insensitive"] });
     let tags = json!({ "type": "array", "items": { "type": "string" }, "x-equality": "empty-is-absent" });
-    for (nest_schema, nest) in NESTINGS {
+    for (nest_schema, nest) in NESTING_CASES {
         let schema = nest_schema(object(
             json!({ "names": names, "tags": tags, "tier": { "type": "string", "default": "free" } }),
         ));

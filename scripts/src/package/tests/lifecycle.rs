@@ -5,7 +5,7 @@ use serde_json::{Value as Json, json};
 
 use super::{PackageFixture, state_json};
 
-fn bucket() -> Json {
+fn bucket_description() -> Json {
     json!({
         "kind": "resource",
         "props": {
@@ -48,7 +48,7 @@ fn create_response() -> Json {
 
 #[tokio::test]
 async fn full_lifecycle_with_typed_attributes() {
-    let stage = PackageFixture::new(bucket()).await;
+    let stage = PackageFixture::new(bucket_description()).await;
     stage.set_responses(&json!({ "create": create_response() }));
     let given = json!({
         "bucket_name": "a", "class": "hot", "rules": [{ "from_port": 80 }, { "from_port": 443, "note": "tls" }],
@@ -97,7 +97,7 @@ async fn full_lifecycle_with_typed_attributes() {
 
 #[tokio::test]
 async fn write_only_change_triggers_update() {
-    let stage = PackageFixture::new(bucket()).await;
+    let stage = PackageFixture::new(bucket_description()).await;
     stage.set_responses(
         &json!({ "create": create_response(), "update": { "result": { "state": { "etag": "e2", "region": "eu" } } } }),
     );
@@ -112,7 +112,7 @@ async fn write_only_change_triggers_update() {
 
 #[tokio::test]
 async fn server_chosen_prop_is_not_sent_back() {
-    let stage = PackageFixture::new(bucket()).await;
+    let stage = PackageFixture::new(bucket_description()).await;
     stage.set_responses(
         &json!({ "create": create_response(), "update": { "result": { "state": { "etag": "e2", "region": "eu" } } } }),
     );
@@ -139,7 +139,7 @@ async fn server_chosen_prop_is_not_sent_back() {
 
 #[tokio::test]
 async fn invalid_response_fails_but_stores_object() {
-    let stage = PackageFixture::new(bucket()).await;
+    let stage = PackageFixture::new(bucket_description()).await;
     stage.set_responses(
         &json!({ "create": { "result": { "id": "b-1", "state": { "region": 5, "etag": "e", "extra": 1 } } } }),
     );
@@ -164,7 +164,7 @@ async fn invalid_response_fails_but_stores_object() {
 
 #[tokio::test]
 async fn reports_missing_state_fields() {
-    let stage = PackageFixture::new(bucket()).await;
+    let stage = PackageFixture::new(bucket_description()).await;
     stage.set_responses(&json!({ "create": create_response() }));
     let state = stage.apply_ok(&json!({ "bucket_name": "a" }), None).await;
     stage.set_responses(
@@ -180,7 +180,7 @@ async fn reports_missing_state_fields() {
 
 #[tokio::test]
 async fn detects_drift_and_deletion() {
-    let stage = PackageFixture::new(bucket()).await;
+    let stage = PackageFixture::new(bucket_description()).await;
     stage.set_responses(&json!({ "create": create_response() }));
     let given = json!({ "bucket_name": "a", "class": "hot" });
     let state = stage.apply_ok(&given, None).await;
@@ -197,7 +197,7 @@ async fn detects_drift_and_deletion() {
 
 #[tokio::test]
 async fn imports_by_id() {
-    let stage = PackageFixture::new(bucket()).await;
+    let stage = PackageFixture::new(bucket_description()).await;
     let found = json!({ "props": { "bucketName": "a", "maxSize": 10 }, "state": { "etag": "e1", "region": "eu" } });
     stage.set_responses(&json!({ "read": { "result": found } }));
     let step = stage.resource().import("b-1").await;
@@ -219,7 +219,7 @@ async fn imports_by_id() {
 
 #[tokio::test]
 async fn redacts_secrets_in_diagnostics() {
-    let stage = PackageFixture::new(bucket()).await;
+    let stage = PackageFixture::new(bucket_description()).await;
     let message = "leaks canary-password and canary-key";
     stage.set_responses(
         &json!({ "create": create_response(), "delete": { "error": { "code": 1, "message": message } } }),

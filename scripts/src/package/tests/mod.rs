@@ -1,17 +1,17 @@
 //! Typed packages driven as Terraform core drives them, with real scripts in Deno. The host holds every answer to core's rules.
 
+mod component_kinds;
 mod configuration;
 mod defaults;
 mod incomplete_reads;
 mod keywords;
-mod kinds;
 mod lifecycle;
-mod moved;
+mod move_state;
 mod names;
 mod planning;
 mod redaction;
 mod shared_cases;
-mod stored;
+mod state_upgrade;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -100,7 +100,7 @@ impl PackageFixture {
         self.host.resource("infra_bucket", "r").unwrap()
     }
 
-    fn script(&self) -> PathBuf {
+    fn script_path(&self) -> PathBuf {
         self.folder.path().join("played.ts")
     }
 

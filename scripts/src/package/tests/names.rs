@@ -17,7 +17,7 @@ fn build_error(given: &[(&str, Json)]) -> String {
     build_provider(&package(scripts(given))).err().map(|error| error.to_string()).unwrap_or_default()
 }
 
-async fn schema(given: &[(&str, Json)]) -> std::sync::Arc<denobridge_core::schema::ProviderSchema> {
+async fn provider_schema(given: &[(&str, Json)]) -> std::sync::Arc<denobridge_core::schema::ProviderSchema> {
     let provider = build_provider(&package(scripts(given))).unwrap_or_else(|error| panic!("{error}"));
     let host = denobridge_framework::host::Host::start(provider, Default::default()).await.unwrap();
     std::sync::Arc::clone(host.schema())
@@ -60,7 +60,7 @@ async fn prefixes_reserved_attributes_with_component() {
         "writeOnlyProps": { "properties": { "writeOnlyPropsVersion": { "type": "string" } } },
     });
     let given = [("a.ts", description)];
-    let schema = schema(&given).await;
+    let schema = provider_schema(&given).await;
     let expected = [
         ("__secret", "diskImageSecret"),
         ("constructor", "diskImageConstructor"),
@@ -92,7 +92,7 @@ async fn suffixes_nested_pulumi_reserved_words() {
         "pulumi": { "type": "string" }, "count": { "type": "string" }, "__x": { "type": "string" },
     } });
     let given = [("disk.ts", json!({ "kind": "resource", "props": { "properties": { "part": members } } }))];
-    let schema = schema(&given).await;
+    let schema = provider_schema(&given).await;
     let part = schema.resources["infra_disk"].block.attribute("part").unwrap();
     let AttributeType::Nested(nested) = &part.ty else { panic!("{part:?}") };
     let expected = [
@@ -144,7 +144,7 @@ async fn disambiguates_sdk_reserved_component_names() {
         ("zone.ts", data),
         ("names.ts", json!({ "kind": "function", "functions": functions })),
     ];
-    let schema = schema(&given).await;
+    let schema = provider_schema(&given).await;
     assert_eq!(schema.resources.keys().map(|name| &**name).collect::<Vec<_>>(), ["infra_config", "infra_provider"]);
     let pulumi = pulumi_schema(&package(scripts(&given))).await;
     assert_eq!(keys(&pulumi["resources"]), ["infra:index:ConfigResource", "infra:index:ProviderResource"]);

@@ -112,7 +112,7 @@ async fn maps_script_diagnostics_to_attributes() {
 }
 
 #[tokio::test]
-async fn configuring_server_chosen_value_is_no_op() {
+async fn configuring_computed_value_is_no_op() {
     let stage = PackageFixture::new(description()).await;
     stage.set_responses(&json!({ "create": create_response("a") }));
     let state = stage.apply_ok(&json!({ "name": "a" }), None).await;

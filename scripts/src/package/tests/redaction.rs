@@ -1,7 +1,7 @@
 //! Sensitive fields stay out of the trace log.
 
 use super::*;
-use crate::generic::tests::transcript::Transcript;
+use crate::generic::tests::captured_log::CapturedLog;
 
 #[tokio::test]
 async fn redacts_sensitive_values_but_not_names() {
@@ -15,7 +15,7 @@ async fn redacts_sensitive_values_but_not_names() {
         &PackageFixture::requested_permissions(&folder),
         json!({ "kind": "resource", "props": props, "state": state }),
     );
-    let log = Arc::new(Transcript::default());
+    let log = Arc::new(CapturedLog::default());
     let mut stage = PackageFixture::unconfigured(folder, &package).await;
     stage.host = Host::start(build_provider(&package).unwrap(), log.host_options()).await.unwrap();
     assert!(!stage.configure(&json!({ "permissions": { "all": true } })).await.has_errors());

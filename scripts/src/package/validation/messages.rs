@@ -23,10 +23,10 @@ pub(super) fn describe_violation(error: &ValidationError<'_>, schema: &Json, sen
         Kind::UnevaluatedItems { .. } => "has too many elements".to_owned(),
         Kind::UniqueItems => "must not contain duplicate elements".to_owned(),
         Kind::Contains => "does not contain a required element".to_owned(),
-        Kind::MinProperties { limit } => format!("must have at least {}", format_entries(*limit)),
-        Kind::MaxProperties { limit } => format!("must have at most {}", format_entries(*limit)),
+        Kind::MinProperties { limit } => format!("must have at least {}", format_entry_count(*limit)),
+        Kind::MaxProperties { limit } => format!("must have at most {}", format_entry_count(*limit)),
         Kind::AdditionalProperties { unexpected } | Kind::UnevaluatedProperties { unexpected } => {
-            unexpected_names(unexpected, sensitive)
+            describe_unexpected_fields(unexpected, sensitive)
         }
         Kind::PropertyNames { error } => {
             format!("has an invalid key: the key {}", describe_violation(error, schema, sensitive))
@@ -53,7 +53,7 @@ pub(super) fn describe_violation(error: &ValidationError<'_>, schema: &Json, sen
 }
 
 /// Describes an error in the schema itself.
-pub(super) fn invalid_schema(error: &ValidationError<'_>) -> String {
+pub(super) fn describe_schema_error(error: &ValidationError<'_>) -> String {
     const TYPES: &str = "string, number, integer, boolean, array, object or null";
     match error.instance_path().as_str() {
         "" => error.masked().to_string(),
@@ -66,11 +66,11 @@ fn pluralize(limit: u64, what: &str) -> String {
     if limit == 1 { format!("1 {what}") } else { format!("{limit} {what}s") }
 }
 
-fn format_entries(limit: u64) -> String {
+fn format_entry_count(limit: u64) -> String {
     if limit == 1 { "1 entry".to_owned() } else { format!("{limit} entries") }
 }
 
-fn unexpected_names(names: &[String], sensitive: bool) -> String {
+fn describe_unexpected_fields(names: &[String], sensitive: bool) -> String {
     if sensitive {
         return "contains an unsupported field".to_owned();
     }

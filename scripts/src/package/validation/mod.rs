@@ -1,10 +1,10 @@
 //! Validates constraints that Terraform's types cannot express, such as patterns, ranges and unions. This happens
 //! before any script runs. Errors point to the attribute and never include its value.
 
-mod alternatives;
 mod messages;
 #[cfg(test)]
 mod tests;
+mod unions;
 
 use std::collections::HashSet;
 
@@ -21,7 +21,7 @@ use super::schema::{Property, ResolvedPath, SchemaLocation, Shape, resolve_path}
 use crate::generic::values;
 
 /// Validates an object against a schema.
-pub(super) struct Checker {
+pub(super) struct ObjectValidator {
     validator: Validator,
     schema: Json,
     properties: Vec<Property>,
@@ -36,7 +36,7 @@ pub(super) struct Violation {
 
 impl Violation {
     /// Converts to a diagnostic. Terraform only locates an attribute and its direct elements.
-    pub(super) fn diagnostic(&self) -> Diagnostic {
+    pub(super) fn to_diagnostic(&self) -> Diagnostic {
         let what = match self.path.is_root() {
             true => "The configuration".to_owned(),
             false => format!("`{}`", self.path),
@@ -46,14 +46,14 @@ impl Violation {
     }
 }
 
-impl Checker {
+impl ObjectValidator {
     /// `properties` are those that were read from the schema.
     pub(super) fn new(schema: &Json, properties: &[Property], place: &SchemaLocation<'_>) -> Result<Self, TypedError> {
         let options = jsonschema::options().with_draft(jsonschema::Draft::Draft202012).should_validate_formats(true);
         let validator = options
             .should_ignore_unknown_formats(true)
             .build(schema)
-            .map_err(|error| place.error(SchemaErrorKind::Invalid(messages::invalid_schema(&error))))?;
+            .map_err(|error| place.error(SchemaErrorKind::Invalid(messages::describe_schema_error(&error))))?;
         Ok(Self { validator, schema: schema.clone(), properties: properties.to_vec() })
     }
 
@@ -62,18 +62,24 @@ impl Checker {
         let nothing = Value::object::<&str>([]);
         let value = if value.is_null() { &nothing } else { value };
         let (instance, unknown) = values::to_json_with_unknowns(value, "");
-        let unknown: Vec<Vec<String>> = unknown.iter().map(|path| path.iter().skip(1).map(step).collect()).collect();
+        let unknown: Vec<Vec<String>> =
+            unknown.iter().map(|path| path.iter().skip(1).map(step_to_string).collect()).collect();
         let unknown = unknown.iter().map(Vec::as_slice).collect();
         let mut problems = Vec::new();
         for error in self.validator.iter_errors(&instance) {
-            self.add(&error, &unknown, &mut problems);
+            self.collect_violations(&error, &unknown, &mut problems);
         }
         let mut seen = HashSet::new();
         problems.retain(|problem| seen.insert(problem.clone()));
         problems
     }
 
-    fn add(&self, error: &ValidationError<'_>, unknown: &PathSet<'_, String>, problems: &mut Vec<Violation>) {
+    fn collect_violations(
+        &self,
+        error: &ValidationError<'_>,
+        unknown: &PathSet<'_, String>,
+        problems: &mut Vec<Violation>,
+    ) {
         let steps = error_path(error);
         if unknown.overlaps(&steps) {
             return;
@@ -82,8 +88,8 @@ impl Checker {
         if is_already_reported(error.kind(), &located, &self.properties, steps.is_empty()) {
             return;
         }
-        if let Some(branch) = alternatives::intended_branch_errors(error) {
-            return branch.iter().for_each(|error| self.add(error, unknown, problems));
+        if let Some(branch) = unions::intended_branch_errors(error) {
+            return branch.iter().for_each(|error| self.collect_violations(error, unknown, problems));
         }
         let rule = messages::describe_violation(error, &self.schema, located.sensitive);
         problems.push(Violation { path: located.path, rule });
@@ -91,12 +97,12 @@ impl Checker {
 }
 
 /// Validates a single value, such as a function argument.
-pub(super) struct ValueChecker(Checker);
+pub(super) struct ValueValidator(ObjectValidator);
 
-impl ValueChecker {
+impl ValueValidator {
     /// Wraps the schema as the only property of an object.
     pub(super) fn new(schema: &Json, place: &SchemaLocation<'_>) -> Result<Self, TypedError> {
-        let mut whole = json!({ "type": "object", "properties": { VALUE: schema } });
+        let mut whole = json!({ "type": "object", "properties": { WRAPPER_PROPERTY: schema } });
         // References start from the root of the document.
         if let (Some(members), Some(inner)) = (whole.as_object_mut(), schema.as_object()) {
             for name in ["$defs", "definitions"] {
@@ -105,12 +111,12 @@ impl ValueChecker {
                 }
             }
         }
-        Ok(Self(Checker::new(&whole, &[], place)?))
+        Ok(Self(ObjectValidator::new(&whole, &[], place)?))
     }
 
     /// Returns the path and constraint of each violation.
     pub(super) fn check(&self, value: &Value) -> Vec<String> {
-        let whole = Value::object([(VALUE, value.clone())]);
+        let whole = Value::object([(WRAPPER_PROPERTY, value.clone())]);
         let (instance, _) = values::to_json_with_unknowns(&whole, "");
         let said = self.0.validator.iter_errors(&instance).map(|error| {
             let place =
@@ -127,11 +133,11 @@ impl ValueChecker {
 }
 
 /// The name of the wrapping property.
-const VALUE: &str = "value";
+const WRAPPER_PROPERTY: &str = "value";
 
 /// All problems as diagnostics.
-pub(super) fn diagnostics(problems: &[Violation]) -> Diagnostics {
-    problems.iter().map(Violation::diagnostic).collect()
+pub(super) fn to_diagnostics(problems: &[Violation]) -> Diagnostics {
+    problems.iter().map(Violation::to_diagnostic).collect()
 }
 
 /// The path of the invalid value.
@@ -140,7 +146,7 @@ fn error_path(error: &ValidationError<'_>) -> Vec<String> {
     pointer.split('/').skip(1).map(|step| step.replace("~1", "/").replace("~0", "~")).collect()
 }
 
-fn step(step: &Json) -> String {
+fn step_to_string(step: &Json) -> String {
     step.as_str().map_or_else(|| step.to_string(), str::to_owned)
 }
 

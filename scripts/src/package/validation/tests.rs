@@ -6,14 +6,14 @@ use serde_json::{Value as Json, json};
 use super::*;
 use crate::package::schema::read_object;
 
-fn checker(properties: Json, more: Json) -> Checker {
+fn object_validator(properties: Json, more: Json) -> ObjectValidator {
     let mut schema = json!({ "type": "object", "properties": properties });
     if let (Some(schema), Json::Object(more)) = (schema.as_object_mut(), more) {
         schema.extend(more);
     }
     let place = SchemaLocation::new("bucket.ts", "props");
     let properties = read_object(&schema, &place).unwrap();
-    Checker::new(&schema, &properties, &place).unwrap()
+    ObjectValidator::new(&schema, &properties, &place).unwrap()
 }
 
 fn value(json: &Json) -> Value {
@@ -22,7 +22,7 @@ fn value(json: &Json) -> Value {
 
 /// The problems of one property `p` with that schema, without its name.
 fn violation_messages(schema: Json, given: Json) -> Vec<String> {
-    let checker = checker(json!({ "p": schema }), json!({}));
+    let checker = object_validator(json!({ "p": schema }), json!({}));
     checker.check(&value(&json!({ "p": given }))).into_iter().map(|problem| problem.rule).collect()
 }
 
@@ -97,7 +97,7 @@ fn numbers_are_compared_exactly() {
 
 #[test]
 fn errors_have_paths_and_omit_values() {
-    let checker = checker(
+    let checker = object_validator(
         json!({
             "mainZone": { "type": "object", "properties": { "hostNames": { "type": "array", "items": { "type": "string", "minLength": 9 } } } },
             "apiToken": { "x-sensitive": true, "type": "string", "pattern": "^t-" },
@@ -105,7 +105,7 @@ fn errors_have_paths_and_omit_values() {
         json!({}),
     );
     let given = json!({ "mainZone": { "hostNames": ["long enough", "canary-1"] }, "apiToken": "canary-2" });
-    let found = diagnostics(&checker.check(&value(&given)));
+    let found = to_diagnostics(&checker.check(&value(&given)));
     let told: Vec<String> = found.iter().map(|found| format!("[{}] {}", found.attribute, found.detail)).collect();
     assert_eq!(
         told,
@@ -118,7 +118,7 @@ fn errors_have_paths_and_omit_values() {
 
 #[test]
 fn skips_constraints_on_unknown_values() {
-    let checker = checker(
+    let checker = object_validator(
         json!({
             "zone": { "type": "object", "minProperties": 5, "properties": { "a": { "type": "string", "minLength": 3 }, "b": { "type": "string", "minLength": 3 } } },
             "other": { "type": "string", "minLength": 3 },
@@ -137,12 +137,14 @@ fn skips_constraints_on_unknown_values() {
 #[test]
 fn skips_errors_covered_by_attribute() {
     let zone = json!({ "type": "object", "properties": { "name": { "type": "string" } }, "required": ["name"] });
-    let checker =
-        checker(json!({ "zone": zone, "kind": { "enum": ["a", "b"] } }), json!({ "required": ["kind", "zone"] }));
+    let checker = object_validator(
+        json!({ "zone": zone, "kind": { "enum": ["a", "b"] } }),
+        json!({ "required": ["kind", "zone"] }),
+    );
     assert_eq!(checker.check(&value(&json!({ "zone": {} }))), []);
     assert_eq!(checker.check(&value(&json!({ "zone": { "name": "x" }, "kind": "c" }))), []);
     // Of conditions the attribute knows nothing.
-    let checker = self::checker(
+    let checker = self::object_validator(
         json!({ "a": { "type": "string" }, "b": { "type": "string" } }),
         json!({ "dependentRequired": { "a": ["b"] } }),
     );
@@ -155,17 +157,17 @@ fn skips_errors_covered_by_attribute() {
 fn invalid_schema_error_names_file() {
     let schema = json!({ "type": "object", "properties": { "p": { "type": "string", "pattern": "(" } } });
     let place = SchemaLocation::new("bucket.ts", "props");
-    let error = Checker::new(&schema, &[], &place).err().unwrap().to_string();
+    let error = ObjectValidator::new(&schema, &[], &place).err().unwrap().to_string();
     assert!(error.starts_with("bucket.ts: props: invalid schema: "), "{error}");
     let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let remote = json!({ "$ref": format!("http://{}/schema.json", server.local_addr().unwrap()) });
-    assert!(Checker::new(&remote, &[], &place).is_err(), "nothing is fetched");
+    assert!(ObjectValidator::new(&remote, &[], &place).is_err(), "nothing is fetched");
 }
 
 #[test]
 fn checks_single_values() {
     let schema = json!({ "$ref": "#/$defs/Ports", "$defs": { "Ports": { "type": "array", "items": { "type": "integer", "maximum": 9 } } } });
-    let checker = ValueChecker::new(&schema, &SchemaLocation::new("f.ts", "functions")).unwrap();
+    let checker = ValueValidator::new(&schema, &SchemaLocation::new("f.ts", "functions")).unwrap();
     assert_eq!(checker.check(&value(&json!([1, 10]))), ["`[1]` must be at most 9"]);
     assert_eq!(checker.check(&value(&json!("x"))), ["must be a list"]);
 }
@@ -173,7 +175,9 @@ fn checks_single_values() {
 #[test]
 fn reports_misspelt_type_with_path() {
     let schema = json!({ "properties": { "url": { "type": "strng" } } });
-    let error =
-        Checker::new(&schema, &[], &SchemaLocation::new("denobridge.json", "config")).err().unwrap().to_string();
+    let error = ObjectValidator::new(&schema, &[], &SchemaLocation::new("denobridge.json", "config"))
+        .err()
+        .unwrap()
+        .to_string();
     assert!(error.contains(r#"unknown type "strng" at /properties/url/type"#), "{error}");
 }

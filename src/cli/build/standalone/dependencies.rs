@@ -4,27 +4,27 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use denobridge_deno::release::{BUNDLED_CACHE, NPM_REGISTRY_HOST};
+use denobridge_deno::release::{BUNDLED_CACHE_DIR, NPM_REGISTRY_HOST};
 use denobridge_process::user_file;
 use denobridge_release::{Content, Entry, Target, writing};
 use serde_json::{Value as Json, json};
 
-use super::super::graph::{entry_point, output};
-use super::super::staging::{Staging, list, read_error, write};
+use super::super::graph::{capture_stdout, write_entry_point};
+use super::super::staging::{StagingDir, list_relative_files, read_error, write};
 use super::super::{BuildError, failed_to};
-use super::platform;
+use super::platform_name;
 
 /// Precedes the response metadata that Deno appends to a cached module.
 const METADATA_PREFIX: &[u8] = b"\n// denoCacheMetadata=";
 
 /// The response headers that affect how a module loads. Others contain dates, and possibly cookies.
-const HEADERS: [&str; 3] = ["content-type", "location", "x-typescript-types"];
+const RETAINED_HEADERS: [&str; 3] = ["content-type", "location", "x-typescript-types"];
 
 /// The registry's metadata of an npm package, next to the folders of its versions.
 const NPM_METADATA: &str = "registry.json";
 
 /// A Deno cache with only the dependencies of the release.
-pub(super) struct Dependencies {
+pub(super) struct DependencyCache {
     folder: PathBuf,
     pub packages: Vec<NpmPackage>,
 }
@@ -37,28 +37,28 @@ pub(in crate::cli::build) struct NpmPackage {
     pub manifest: Json,
 }
 
-impl Dependencies {
+impl DependencyCache {
     /// Downloads the dependencies for `target`, or for the local platform, into `folder`.
     pub(super) async fn download(
-        staging: &Staging,
+        staging: &StagingDir,
         target: Option<&Target>,
         folder: &Path,
     ) -> Result<Self, BuildError> {
         let download = tempfile::tempdir_in(&staging.temporary).map_err(failed_to("create a temporary folder"))?;
-        fill_cache(staging, target, download.path()).await?;
+        populate_cache(staging, target, download.path()).await?;
         let mut dependencies = Self { folder: folder.to_owned(), packages: Vec::new() };
         let remote = download.path().join("remote");
-        for file in list(&remote)? {
+        for file in list_relative_files(&remote)? {
             let module = fs::read(remote.join(&file)).map_err(read_error(&file))?;
-            write(&folder.join("remote").join(file), without_build_metadata(&module).unwrap_or(module))?;
+            write(&folder.join("remote").join(file), strip_build_metadata(&module).unwrap_or(module))?;
         }
-        dependencies.add_npm(&download.path().join("npm"), !staging.read_lock()?.includes_npm_metadata())?;
+        dependencies.add_npm_packages(&download.path().join("npm"), !staging.read_lock()?.includes_npm_metadata())?;
         Ok(dependencies)
     }
 
     /// Moves the packages of all registries to the folder of the default registry.
-    fn add_npm(&mut self, npm: &Path, with_metadata: bool) -> Result<(), BuildError> {
-        let mut files = list(npm)?;
+    fn add_npm_packages(&mut self, npm: &Path, with_metadata: bool) -> Result<(), BuildError> {
+        let mut files = list_relative_files(npm)?;
         files.retain(|file| file.ends_with("package.json"));
         let mut versions: Vec<&Path> = files.iter().filter_map(|file| file.parent()).collect();
         // A package may contain further `package.json` files.
@@ -68,7 +68,7 @@ impl Dependencies {
             let from = npm.join(version);
             let manifest = user_file::read_text(from.join("package.json")).map_err(read_error(&from))?;
             let manifest: Json = serde_json::from_str(&manifest).unwrap_or_default();
-            let folder = in_default_registry(version);
+            let folder = default_registry_path(version);
             let to = self.folder.join(&folder);
             fs::create_dir_all(to.parent().unwrap_or(&to))
                 .and_then(|()| fs::rename(&from, &to))
@@ -83,7 +83,7 @@ impl Dependencies {
 
     /// Adds the registry's metadata, which Deno reads for every package in a lock file of format 4.
     fn add_npm_metadata(&self, npm: &Path) -> Result<(), BuildError> {
-        for file in list(npm)?.iter().filter(|file| file.ends_with(NPM_METADATA)) {
+        for file in list_relative_files(npm)?.iter().filter(|file| file.ends_with(NPM_METADATA)) {
             let metadata = fs::read(npm.join(file)).and_then(|json| Ok(serde_json::from_slice(&json)?));
             let mut metadata: Json = metadata.map_err(read_error(file))?;
             let name = metadata["name"].as_str().unwrap_or_default().to_owned();
@@ -95,7 +95,7 @@ impl Dependencies {
                     *url = format!("https://{NPM_REGISTRY_HOST}/{name}/-/{base}-{version}.tgz").into();
                 }
             }
-            write(&self.folder.join(in_default_registry(file)), metadata.to_string())?;
+            write(&self.folder.join(default_registry_path(file)), metadata.to_string())?;
         }
         Ok(())
     }
@@ -117,25 +117,29 @@ impl Dependencies {
         [String::new()].into_iter().chain(scopes).map(line).chain([setting]).collect()
     }
 
-    pub(super) fn entries(&self, staging: &Staging) -> Result<Vec<Entry>, BuildError> {
+    pub(super) fn archive_entries(&self, staging: &StagingDir) -> Result<Vec<Entry>, BuildError> {
         let entry = |file: PathBuf| {
             let path = self.folder.join(&file);
-            staging.entry(&Path::new(BUNDLED_CACHE).join(file), Content::File(path.clone()), is_executable(&path))
+            staging.archive_entry(
+                &Path::new(BUNDLED_CACHE_DIR).join(file),
+                Content::File(path.clone()),
+                is_executable(&path),
+            )
         };
-        Ok(list(&self.folder)?.into_iter().map(entry).collect())
+        Ok(list_relative_files(&self.folder)?.into_iter().map(entry).collect())
     }
 }
 
-async fn fill_cache(staging: &Staging, target: Option<&Target>, cache: &Path) -> Result<(), BuildError> {
-    let entry_point = entry_point(&staging.scripts())?;
+async fn populate_cache(staging: &StagingDir, target: Option<&Target>, cache: &Path) -> Result<(), BuildError> {
+    let entry_point = write_entry_point(&staging.script_paths())?;
     let Some(target) = target else {
-        let result = output(staging.command("cache").env("DENO_DIR", cache).arg(entry_point.path())).await;
+        let result = capture_stdout(staging.deno_command("cache").env("DENO_DIR", cache).arg(entry_point.path())).await;
         return result.map(drop).map_err(failed_to("download the dependencies"));
     };
     // npm uses the platform names of Node.js.
     let system = if target.system == "windows" { "win32" } else { &target.system };
     let architecture = if target.architecture == "amd64" { "x64" } else { &target.architecture };
-    let mut install = staging.command("install");
+    let mut install = staging.deno_command("install");
     install
         .env("DENO_DIR", cache)
         .args(["--os", system, "--arch", architecture, "--entrypoint"])
@@ -147,13 +151,13 @@ async fn fill_cache(staging: &Staging, target: Option<&Target>, cache: &Path) ->
         } else {
             reason
         };
-        failed_to(format!("download the dependencies for {}", platform(target)))(reason)
+        failed_to(format!("download the dependencies for {}", platform_name(target)))(reason)
     };
-    output(&mut install).await.map(drop).map_err(failed)
+    capture_stdout(&mut install).await.map(drop).map_err(failed)
 }
 
 /// Maps `REGISTRY/[@SCOPE/]NAME/ENTRY` to the default registry's folder. `REGISTRY` may have several components.
-fn in_default_registry(path: &Path) -> PathBuf {
+fn default_registry_path(path: &Path) -> PathBuf {
     let parts: Vec<_> = path.iter().collect();
     let is_scoped = parts.iter().nth_back(2).is_some_and(|part| part.to_string_lossy().starts_with('@'));
     let name: PathBuf = parts.iter().skip(parts.len().saturating_sub(2 + usize::from(is_scoped))).collect();
@@ -161,11 +165,11 @@ fn in_default_registry(path: &Path) -> PathBuf {
 }
 
 /// A cached module with only the metadata that Deno needs, so that builds are reproducible.
-fn without_build_metadata(module: &[u8]) -> Option<Vec<u8>> {
+fn strip_build_metadata(module: &[u8]) -> Option<Vec<u8>> {
     let (source, trailer) = module.split_at(module.iter().rposition(|byte| *byte == b'\n')?);
     let metadata: Json = serde_json::from_slice(trailer.strip_prefix(METADATA_PREFIX)?).ok()?;
     let headers: Json =
-        HEADERS.into_iter().filter_map(|name| Some((name, metadata["headers"].get(name)?.clone()))).collect();
+        RETAINED_HEADERS.into_iter().filter_map(|name| Some((name, metadata["headers"].get(name)?.clone()))).collect();
     Some(
         [source, METADATA_PREFIX, json!({ "headers": headers, "url": metadata["url"] }).to_string().as_bytes()]
             .concat(),

@@ -4,18 +4,18 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use denobridge_deno::install::{Source, download_for_platform};
-use denobridge_deno::release::BUNDLED_DENO;
+use denobridge_deno::release::BUNDLED_DENO_PATH;
 use denobridge_deno::{Search, VersionRequest};
 use denobridge_release::{Target, writing};
 use serde::Deserialize;
 
-use super::super::graph::{command, output};
-use super::super::staging::Staging;
+use super::super::graph::{capture_stdout, deno_command};
+use super::super::staging::StagingDir;
 use super::super::{BuildError, failed_to};
-use super::platform;
+use super::platform_name;
 
 /// Prints a [`LocalDeno`]. The `deno` on PATH may be a version manager's script, so Deno reports its own path.
-const PROBE: &str =
+const PROBE_SCRIPT: &str =
     "console.log(JSON.stringify({ program: Deno.execPath(), version: Deno.version.deno, ...Deno.build }))";
 
 /// The Deno that builds the release. Other platforms get the same version, because the cache format may change.
@@ -29,31 +29,33 @@ pub(super) struct LocalDeno {
 
 impl LocalDeno {
     /// Copies the executable into the staged release. Verification then fails if it needs files from its installation.
-    pub(super) async fn stage(staging: &Staging) -> Result<Self, BuildError> {
+    pub(super) async fn stage(staging: &StagingDir) -> Result<Self, BuildError> {
         const TASK: &str = "locate the Deno executable";
-        let json = output(command(&staging.deno, "eval", &staging.root).args(["--no-config", PROBE])).await;
+        let json =
+            capture_stdout(deno_command(&staging.deno, "eval", &staging.root).args(["--no-config", PROBE_SCRIPT]))
+                .await;
         let deno: Self = serde_json::from_slice(&json.map_err(failed_to(TASK))?).map_err(failed_to(TASK))?;
-        let copy = staging.root.join(BUNDLED_DENO).with_extension(std::env::consts::EXE_EXTENSION);
+        let copy = staging.root.join(BUNDLED_DENO_PATH).with_extension(std::env::consts::EXE_EXTENSION);
         let folder = copy.parent().unwrap_or(&staging.root);
         fs::create_dir_all(folder).and_then(|()| fs::copy(&deno.program, &copy)).map_err(writing(&copy))?;
         Ok(deno)
     }
 
-    pub(super) fn runs_on(&self, target: &Target) -> bool {
-        self.os == target.system && self.arch == architecture(target)
+    pub(super) fn supports_target(&self, target: &Target) -> bool {
+        self.os == target.system && self.arch == deno_arch(target)
     }
 
     /// The executable for `target`, downloaded into `folder` if necessary.
-    pub(super) async fn for_target(&self, target: &Target, folder: &Path) -> Result<PathBuf, BuildError> {
-        if self.runs_on(target) {
+    pub(super) async fn executable_for(&self, target: &Target, folder: &Path) -> Result<PathBuf, BuildError> {
+        if self.supports_target(target) {
             return Ok(self.program.clone());
         }
         fs::create_dir_all(folder).map_err(writing(folder))?;
         let source = Search::from_environment().download.unwrap_or_else(|| Source::new(None));
         let system = if target.system == "darwin" { "macos" } else { &target.system };
         let (version, path) = (VersionRequest::parse(Some(&self.version))?, folder.join("deno"));
-        let platform = platform(target);
-        download_for_platform(&source, &version, (system, architecture(target)), &path).await.map_err(|error| {
+        let platform = platform_name(target);
+        download_for_platform(&source, &version, (system, deno_arch(target)), &path).await.map_err(|error| {
             failed_to(format!("download Deno {version} for {platform}"))(format!(
                 "{error}\nhint: pass the executable with --deno-binary {platform}=PATH, or set DENOBRIDGE_DENO_MIRROR"
             ))
@@ -63,7 +65,7 @@ impl LocalDeno {
 }
 
 /// Deno's name for the target's architecture.
-fn architecture(target: &Target) -> &str {
+fn deno_arch(target: &Target) -> &str {
     match target.architecture.as_str() {
         "amd64" => "x86_64",
         "arm64" => "aarch64",

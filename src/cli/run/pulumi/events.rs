@@ -3,7 +3,7 @@
 use std::collections::{HashMap, HashSet};
 use std::io::BufRead;
 
-use denobridge_core::well_known::PROVIDER_PREFIX;
+use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
 use denobridge_integrations::protocol::Action;
 use denobridge_pulumi::NOT_IN_SAVED_PLAN;
 use serde::Deserialize;
@@ -12,19 +12,19 @@ use serde_json::{Map, Value as Json};
 
 /// What the engine plans to do with a resource that a provider manages.
 #[derive(Debug)]
-pub(super) struct Change {
+pub(super) struct ResourceChange {
     pub(super) urn: String,
     pub(super) token: String,
     pub(super) action: Action,
-    pub(super) old: Option<State>,
-    pub(super) new: Option<State>,
+    pub(super) old: Option<ResourceState>,
+    pub(super) new: Option<ResourceState>,
     /// The properties that cause a replacement.
     pub(super) keys: Vec<String>,
 }
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct State {
+pub(super) struct ResourceState {
     pub(super) id: String,
     pub(super) inputs: Option<Map<String, Json>>,
     pub(super) outputs: Option<Map<String, Json>>,
@@ -34,7 +34,7 @@ pub(super) struct State {
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Event {
+struct EngineEvent {
     resource_pre_event: Option<StepEvent>,
     res_outputs_event: Option<StepEvent>,
     summary_event: Option<IgnoredAny>,
@@ -42,29 +42,29 @@ struct Event {
 
 #[derive(Deserialize)]
 struct StepEvent {
-    metadata: Step,
+    metadata: StepMetadata,
 }
 
 #[derive(Deserialize)]
-struct Step {
+struct StepMetadata {
     op: String,
     urn: String,
     #[serde(rename = "type")]
     token: String,
-    old: Option<State>,
-    new: Option<State>,
+    old: Option<ResourceState>,
+    new: Option<ResourceState>,
     keys: Option<Vec<String>>,
 }
 
 /// An unknown step or an incomplete log is an error, because a policy could miss a change.
-pub(super) fn read(log: impl BufRead) -> Result<Vec<Change>, String> {
+pub(super) fn read_changes(log: impl BufRead) -> Result<Vec<ResourceChange>, String> {
     let (mut steps, mut outputs, mut is_complete) = (Vec::new(), HashMap::new(), false);
-    for event in serde_json::Deserializer::from_reader(log).into_iter::<Event>() {
+    for event in serde_json::Deserializer::from_reader(log).into_iter::<EngineEvent>() {
         // The parser's message can quote a value.
         let event = event.map_err(|error| format!("invalid event in line {}", error.line()))?;
         is_complete |= event.summary_event.is_some();
         steps.extend(event.resource_pre_event.map(|event| event.metadata));
-        if let Some(StepEvent { metadata: Step { op, urn, new: Some(new), .. } }) = event.res_outputs_event
+        if let Some(StepEvent { metadata: StepMetadata { op, urn, new: Some(new), .. } }) = event.res_outputs_event
             && matches!(op.as_str(), "create" | "create-replacement" | "update" | "same" | "import")
         {
             outputs.insert(urn, new.outputs);
@@ -74,12 +74,12 @@ pub(super) fn read(log: impl BufRead) -> Result<Vec<Change>, String> {
         return Err("the event log is incomplete".to_owned());
     }
     steps.retain(|step| {
-        !step.token.starts_with(PROVIDER_PREFIX) && step.new.iter().chain(&step.old).any(|state| state.custom)
+        !step.token.starts_with(PROVIDER_TOKEN_PREFIX) && step.new.iter().chain(&step.old).any(|state| state.custom)
     });
     let replacements = || steps.iter().filter(|step| step.op == "replace");
     let replaced: HashSet<_> = replacements().map(|step| step.urn.clone()).collect();
     // The deletion of any other object is a change of its own: it was pending, or the resource has been renamed.
-    let replaced_ids: HashSet<_> = replacements().map(object).collect();
+    let replaced_ids: HashSet<_> = replacements().map(object_key).collect();
     let mut changes = Vec::new();
     for step in steps {
         let is_retained = step.old.as_ref().is_some_and(|old| old.retain_on_delete);
@@ -90,7 +90,7 @@ pub(super) fn read(log: impl BufRead) -> Result<Vec<Change>, String> {
             "create-replacement" if replaced.contains(&step.urn) => continue,
             // Even if the old object is retained, the new one may overwrite it.
             "replace" | "create-replacement" => Action::Replace,
-            "delete-replaced" if replaced_ids.contains(&object(&step)) => continue,
+            "delete-replaced" if replaced_ids.contains(&object_key(&step)) => continue,
             "delete" | "delete-replaced" if !is_retained => Action::Delete,
             // These change only the state.
             "delete"
@@ -105,11 +105,11 @@ pub(super) fn read(log: impl BufRead) -> Result<Vec<Change>, String> {
             | "diff" => continue,
             op => return Err(format!("the step {op:?} for {} is not supported", step.urn)),
         };
-        let Step { urn, token, old, new, keys, .. } = step;
+        let StepMetadata { urn, token, old, new, keys, .. } = step;
         let new = new.filter(|_| action != Action::Delete);
-        let new = new.map(|new| State { outputs: outputs.remove(&urn).flatten(), ..new });
+        let new = new.map(|new| ResourceState { outputs: outputs.remove(&urn).flatten(), ..new });
         let old = old.filter(|_| action != Action::Create);
-        changes.push(Change { urn, token, action, old, new, keys: keys.unwrap_or_default() });
+        changes.push(ResourceChange { urn, token, action, old, new, keys: keys.unwrap_or_default() });
     }
     Ok(changes)
 }
@@ -124,7 +124,7 @@ pub(super) enum PlanFailure {
 }
 
 /// Classifies the errors in the event log of a failed update.
-pub(super) fn plan_failure(log: impl BufRead) -> Option<PlanFailure> {
+pub(super) fn classify_failure(log: impl BufRead) -> Option<PlanFailure> {
     let (mut errors, mut has_updated) = (Vec::new(), false);
     for event in serde_json::Deserializer::from_reader(log).into_iter::<Json>() {
         let event = event.ok()?;
@@ -153,7 +153,7 @@ pub(super) fn has_lost_objects(log: impl BufRead) -> bool {
 }
 
 /// Identifies the existing object of a step.
-fn object(step: &Step) -> (String, Option<String>) {
+fn object_key(step: &StepMetadata) -> (String, Option<String>) {
     (step.urn.clone(), step.old.as_ref().map(|old| old.id.clone()))
 }
 
@@ -163,33 +163,33 @@ mod tests {
 
     use super::*;
 
-    fn actions(steps: &[(&str, &str, Json)]) -> Result<Vec<(String, Action)>, String> {
+    fn parse_actions(steps: &[(&str, &str, Json)]) -> Result<Vec<(String, Action)>, String> {
         let event = |(op, urn, old): &(&str, &str, Json)| {
             let step = json!({"op": op, "urn": urn, "type": "a:b:C", "old": old, "new": {"custom": true}});
             json!({"resourcePreEvent": {"metadata": step}}).to_string()
         };
         let log = steps.iter().map(event).collect::<String>() + r#"{"summaryEvent": {}}"#;
-        Ok(read(log.as_bytes())?.into_iter().map(|change| (change.urn, change.action)).collect())
+        Ok(read_changes(log.as_bytes())?.into_iter().map(|change| (change.urn, change.action)).collect())
     }
 
     #[test]
     fn replacement_is_one_change() {
         let old = || json!({"id": "1"});
         let steps = [("create-replacement", "a", old()), ("replace", "a", old()), ("delete-replaced", "a", old())];
-        assert_eq!(actions(&steps).unwrap(), [("a".to_owned(), Action::Replace)]);
+        assert_eq!(parse_actions(&steps).unwrap(), [("a".to_owned(), Action::Replace)]);
     }
 
     #[test]
     fn provider_error_is_not_plan_failure() {
         let error = |message| json!({"diagnosticEvent": {"severity": "error", "message": message}}).to_string();
         let log = error("role already exists") + &error("expected resource operations for b");
-        assert_eq!(plan_failure(log.as_bytes()), None);
+        assert_eq!(classify_failure(log.as_bytes()), None);
     }
 
     #[test]
     fn detects_replacement_of_retained_object() {
         let steps = [("replace", "a", json!({"id": "1", "retainOnDelete": true}))];
-        assert_eq!(actions(&steps).unwrap(), [("a".to_owned(), Action::Replace)]);
+        assert_eq!(parse_actions(&steps).unwrap(), [("a".to_owned(), Action::Replace)]);
     }
 
     #[test]
@@ -201,12 +201,12 @@ mod tests {
             ("delete", "retained", json!({"retainOnDelete": true})),
         ];
         let expected = [("a", Action::Replace), ("a", Action::Delete), ("former name", Action::Delete)];
-        assert_eq!(actions(&steps).unwrap(), expected.map(|(urn, action)| (urn.to_owned(), action)));
+        assert_eq!(parse_actions(&steps).unwrap(), expected.map(|(urn, action)| (urn.to_owned(), action)));
     }
 
     #[test]
     fn rejects_unknown_step_and_incomplete_log() {
-        assert!(actions(&[("merge", "a", Json::Null)]).unwrap_err().contains("not supported"));
-        assert!(read(&b""[..]).unwrap_err().contains("incomplete"));
+        assert!(parse_actions(&[("merge", "a", Json::Null)]).unwrap_err().contains("not supported"));
+        assert!(read_changes(&b""[..]).unwrap_err().contains("incomplete"));
     }
 }

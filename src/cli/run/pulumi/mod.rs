@@ -1,8 +1,8 @@
 //! Checks the engine's own preview before `pulumi up` and `pulumi destroy`.
 
-mod arguments;
+mod args;
+mod convert;
 mod events;
-mod states;
 mod update_plan;
 
 use std::ffi::OsString;
@@ -13,18 +13,18 @@ use std::path::Path;
 use denobridge_integrations::supervisor::{PreviewStep, Subject};
 
 use super::child::Termination;
-use super::guard::{EarlyExit, Guard, Session};
+use super::runner::{CommandRunner, EarlyExit, Session};
 use super::{RunError, print_line, shim};
-use arguments::{CommandLine, NON_PREVIEW_FLAGS};
+use args::{NON_PREVIEW_FLAGS, PulumiArgs};
 use events::PlanFailure;
 
 const PLAN_HINT: &str = "denobridge run: the update differed from the preview that integrations checked\n\
     hint: run the command again. If the program differs on each run, pass `--allow-unchecked`";
 
-pub(super) async fn run(guard: &mut Guard<'_>) -> Result<Termination, EarlyExit> {
-    let line = CommandLine::parse(&guard.arguments());
+pub(super) async fn run(guard: &mut CommandRunner<'_>) -> Result<Termination, EarlyExit> {
+    let line = PulumiArgs::parse(&guard.arguments());
     let is_set = |name: &str| {
-        let value = line.value(name).map(str::to_owned).or_else(|| shim::variable(&option_variable(name)));
+        let value = line.value(name).map(str::to_owned).or_else(|| shim::original_env_var(&option_env_var(name)));
         value.is_some_and(|value| matches!(value.as_str(), "1" | "t" | "T" | "true" | "TRUE" | "True"))
     };
     if !guard.rules.enforces || line.value("help").is_some_and(|value| value == "true") {
@@ -32,33 +32,39 @@ pub(super) async fn run(guard: &mut Guard<'_>) -> Result<Termination, EarlyExit>
     }
     let operands: Vec<&str> = line.operands.iter().map(String::as_str).collect();
     match operands[..] {
-        ["up" | "update" | "destroy" | "down" | "dn", ..] if is_set("remote") => guard.reject("it runs remotely").await,
-        ["destroy" | "down" | "dn", ..] if is_set("preview-only") => guard.pass_through().await,
-        ["up" | "update"] => up(guard, &line, is_set("json")).await,
-        ["destroy" | "down" | "dn"] => Ok(update(guard, &line, guard.arguments, true, is_set("json")).await?.ended),
-        ["up" | "update" | "destroy" | "down" | "dn", operand, ..] => {
-            guard.reject(&format!("a preview does not accept the argument {operand:?}")).await
+        ["up" | "update" | "destroy" | "down" | "dn", ..] if is_set("remote") => {
+            guard.reject_unchecked("it runs remotely").await
         }
-        ["deployment", "run", ..] => guard.reject("it runs remotely").await,
-        [name @ ("watch" | "do" | "neo"), ..] => guard.reject(&format!("`pulumi {name}` has no preview")).await,
-        _ if line.is_ambiguous => guard.reject("put the subcommand before its flags").await,
+        ["destroy" | "down" | "dn", ..] if is_set("preview-only") => guard.pass_through().await,
+        ["up" | "update"] => run_up(guard, &line, is_set("json")).await,
+        ["destroy" | "down" | "dn"] => {
+            Ok(preview_and_update(guard, &line, guard.arguments, true, is_set("json")).await?.ended)
+        }
+        ["up" | "update" | "destroy" | "down" | "dn", operand, ..] => {
+            guard.reject_unchecked(&format!("a preview does not accept the argument {operand:?}")).await
+        }
+        ["deployment", "run", ..] => guard.reject_unchecked("it runs remotely").await,
+        [name @ ("watch" | "do" | "neo"), ..] => {
+            guard.reject_unchecked(&format!("`pulumi {name}` has no preview")).await
+        }
+        _ if line.is_ambiguous => guard.reject_unchecked("put the subcommand before its flags").await,
         _ => guard.pass_through().await,
     }
 }
 
-fn option_variable(flag: &str) -> String {
+fn option_env_var(flag: &str) -> String {
     format!("PULUMI_OPTION_{}", flag.to_uppercase().replace('-', "_"))
 }
 
 /// The result of one preview and its update.
-struct Update {
+struct UpdateResult {
     ended: Termination,
     has_lost_objects: bool,
 }
 
 /// Without an update plan, one update would also create the objects that its replacements remove. Here, a second one does.
-async fn up(guard: &mut Guard<'_>, line: &CommandLine, is_json: bool) -> Result<Termination, EarlyExit> {
-    let first = update(guard, line, guard.arguments, false, is_json).await?;
+async fn run_up(guard: &mut CommandRunner<'_>, line: &PulumiArgs, is_json: bool) -> Result<Termination, EarlyExit> {
+    let first = preview_and_update(guard, line, guard.arguments, false, is_json).await?;
     // Without its `--target-replace`, the command would apply to more resources.
     if first.ended != Termination::Code(0) || !first.has_lost_objects || line.value("target-replace").is_some() {
         return Ok(first.ended);
@@ -66,65 +72,68 @@ async fn up(guard: &mut Guard<'_>, line: &CommandLine, is_json: bool) -> Result<
     print_line("denobridge run: a replacement removed other objects, so a second update creates them again");
     let words = line.without_replacements();
     let arguments: Vec<OsString> = words.iter().map(Into::into).collect();
-    Ok(update(guard, &CommandLine::parse(&words), &arguments, false, is_json).await?.ended)
+    Ok(preview_and_update(guard, &PulumiArgs::parse(&words), &arguments, false, is_json).await?.ended)
 }
 
-async fn update(
-    guard: &mut Guard<'_>,
-    line: &CommandLine,
+async fn preview_and_update(
+    guard: &mut CommandRunner<'_>,
+    line: &PulumiArgs,
     arguments: &[OsString],
     destroys: bool,
     is_json: bool,
-) -> Result<Update, EarlyExit> {
-    let only = |ended| Update { ended, has_lost_objects: false };
-    let mut session = guard.begin().await?;
+) -> Result<UpdateResult, EarlyExit> {
+    let only = |ended| UpdateResult { ended, has_lost_objects: false };
+    let mut session = guard.start_session().await?;
     // The engine then fails any step that the preview lacks. A destroy follows from the state alone.
-    let has_plan = line.value("plan").is_some() || shim::variable(&option_variable("plan")).is_some();
+    let has_plan = line.value("plan").is_some() || shim::original_env_var(&option_env_var("plan")).is_some();
     let plan = (!destroys && !has_plan && !guard.rules.allows_unchecked).then(|| session.folder.path().join("plan"));
     let log = session.folder.path().join("events");
 
     let mut preview = guard.command(Some(&session));
     preview.args(if destroys { &["destroy", "--preview-only"][..] } else { &["preview"] });
-    preview.args(line.preview_flags()).arg(flag("event-log", &log)).args(plan.iter().map(|it| flag("save-plan", it)));
+    preview
+        .args(line.preview_flags())
+        .arg(path_flag("event-log", &log))
+        .args(plan.iter().map(|it| path_flag("save-plan", it)));
     // This enables `--event-log`, as for the Automation API.
     preview.env("PULUMI_DEBUG_COMMANDS", "true").env_remove("PULUMI_SKIP_CONFIRMATIONS");
-    NON_PREVIEW_FLAGS.iter().for_each(|name| _ = preview.env_remove(option_variable(name)));
+    NON_PREVIEW_FLAGS.iter().for_each(|name| _ = preview.env_remove(option_env_var(name)));
     // In a terminal, Pulumi may have to ask for a stack or a passphrase.
     let output = (is_json || !io::stdout().is_terminal()).then(|| session.folder.path().join("output"));
     if let Some(output) = &output {
         let file = File::create(output).map_err(RunError::Folder)?;
         preview.stderr(file.try_clone().map_err(RunError::Folder)?).stdout(file);
     }
-    let ended = guard.prepare(preview, None).await?;
+    let ended = guard.run_step(preview, None).await?;
     if ended != Termination::Code(0) {
         let _ = output.map(|output| io::copy(&mut File::open(output)?, &mut io::stderr()));
         print_line("denobridge run: nothing was changed, because the preview failed");
         return Ok(only(ended));
     }
 
-    let steps = match guard.run_until_signal(steps(&session, &log)).await? {
+    let steps = match guard.run_until_signal(read_preview_steps(&session, &log)).await? {
         Ok(steps) => steps,
-        Err(reason) => return guard.reject(&format!("failed to read the preview: {reason}")).await.map(only),
+        Err(reason) => return guard.reject_unchecked(&format!("failed to read the preview: {reason}")).await.map(only),
     };
     if let Some(plan) = &plan {
         update_plan::allow_repairs(plan, &steps).map_err(RunError::Folder)?;
     }
-    guard.enforce(&mut session, &Subject::Preview { destroys, steps }).await?;
+    guard.enforce_plan(&mut session, &Subject::Preview { destroys, steps }).await?;
     let mut command = guard.command(Some(&session));
     command.args(arguments);
-    let Some(plan) = plan else { return Ok(only(guard.finish(command, None).await?)) };
-    command.arg(flag("plan", &plan));
+    let Some(plan) = plan else { return Ok(only(guard.run_final_step(command, None).await?)) };
+    command.arg(path_flag("plan", &plan));
     let log = match line.value("event-log") {
         Some(own) => Path::new(line.value("cwd").unwrap_or(".")).join(own),
         None => {
             let log = session.folder.path().join("update-events");
-            command.arg(flag("event-log", &log)).env("PULUMI_DEBUG_COMMANDS", "true");
+            command.arg(path_flag("event-log", &log)).env("PULUMI_DEBUG_COMMANDS", "true");
             log
         }
     };
-    let mut ended = guard.finish(command, None).await?;
+    let mut ended = guard.run_final_step(command, None).await?;
     let failure = File::open(&log).ok().filter(|_| matches!(ended, Termination::Code(1..)));
-    match failure.and_then(|log| events::plan_failure(io::BufReader::new(log))) {
+    match failure.and_then(|log| events::classify_failure(io::BufReader::new(log))) {
         Some(PlanFailure::UnneededSteps) => {
             print_line(
                 "denobridge run: the update is complete. The errors above only name previewed steps that it did not need",
@@ -134,18 +143,18 @@ async fn update(
         Some(PlanFailure::Violation) => print_line(PLAN_HINT),
         None => {}
     }
-    Ok(Update {
+    Ok(UpdateResult {
         ended,
         has_lost_objects: File::open(log).is_ok_and(|log| events::has_lost_objects(io::BufReader::new(log))),
     })
 }
 
-async fn steps(session: &Session, log: &Path) -> Result<Vec<PreviewStep>, String> {
-    let changes = events::read(io::BufReader::new(File::open(log).map_err(|error| error.to_string())?))?;
-    states::describe(changes, &session.folder).await
+async fn read_preview_steps(session: &Session, log: &Path) -> Result<Vec<PreviewStep>, String> {
+    let changes = events::read_changes(io::BufReader::new(File::open(log).map_err(|error| error.to_string())?))?;
+    convert::to_preview_steps(changes, &session.folder).await
 }
 
-fn flag(name: &str, path: &Path) -> OsString {
+fn path_flag(name: &str, path: &Path) -> OsString {
     let mut flag = OsString::from(format!("--{name}="));
     flag.push(path);
     flag

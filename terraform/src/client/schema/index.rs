@@ -65,14 +65,14 @@ pub(super) fn build_catalog(responses: &SchemaResponses) -> Result<SchemaCatalog
     let shallow = ShallowResponse::decode(responses.schema.clone())?;
     let identities = pb::get_resource_identity_schemas::Response::decode(responses.identities.clone())?;
     let without_types = pb::get_provider_schema::Response {
-        provider: shallow.provider.map(|schema| parse(protocol, schema)).transpose()?,
-        provider_meta: shallow.provider_meta.map(|schema| parse(protocol, schema)).transpose()?,
+        provider: shallow.provider.map(|schema| decode_schema(protocol, schema)).transpose()?,
+        provider_meta: shallow.provider_meta.map(|schema| decode_schema(protocol, schema)).transpose()?,
         functions: shallow.functions,
         server_capabilities: shallow.server_capabilities,
         diagnostics: shallow.diagnostics,
         ..Default::default()
     };
-    let mut base = host::provider_schema(without_types, identities.identity_schemas);
+    let mut base = host::decode_provider_schema(without_types, identities.identity_schemas);
     base.diagnostics.extend(host::diagnostics(identities.diagnostics));
 
     let actions =
@@ -89,25 +89,25 @@ pub(super) fn build_catalog(responses: &SchemaResponses) -> Result<SchemaCatalog
         schemas.extend(entries.into_iter().map(|entry| ((kind, Arc::from(entry.name)), entry.schema)));
     }
     let names: Vec<_> = schemas.keys().cloned().collect();
-    Ok(SchemaCatalog::lazy(base, names, EncodedTypes { protocol, schemas }))
+    Ok(SchemaCatalog::lazy(base, names, SchemaIndex { protocol, schemas }))
 }
 
 /// The encoded schema of each type, as slices of the response.
-struct EncodedTypes {
+struct SchemaIndex {
     protocol: u32,
     schemas: HashMap<(SchemaKind, Arc<str>), Bytes>,
 }
 
-impl SchemaDecoder for EncodedTypes {
+impl SchemaDecoder for SchemaIndex {
     fn decode(&self, kind: SchemaKind, name: &str) -> Result<Schema, CatalogError> {
         let unreadable = |reason| CatalogError::Unreadable(format!("failed to read the schema of {name}: {reason}"));
         let encoded = self.schemas.get(&(kind, name.into())).ok_or_else(|| unreadable("not found".to_owned()))?;
-        let schema = parse(self.protocol, encoded.clone()).map_err(|error| unreadable(error.to_string()))?;
-        host::type_schema(kind, name, schema).map_err(CatalogError::Invalid)
+        let schema = decode_schema(self.protocol, encoded.clone()).map_err(|error| unreadable(error.to_string()))?;
+        host::decode_type_schema(kind, name, schema).map_err(CatalogError::Invalid)
     }
 }
 
-fn parse(protocol: u32, schema: Bytes) -> Result<pb::Schema, DecodeError> {
+fn decode_schema(protocol: u32, schema: Bytes) -> Result<pb::Schema, DecodeError> {
     match protocol {
         5 => pb5::Schema::decode(schema).map(wire5::widened_type),
         _ => pb::Schema::decode(schema),

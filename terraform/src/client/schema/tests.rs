@@ -26,7 +26,7 @@ fn schema(attribute: &str, ty: &'static str) -> pb::Schema {
 }
 
 /// A response that uses every field, with the same type name in each kind.
-fn response() -> Response {
+fn full_response() -> Response {
     let valid = |attribute| schema(attribute, r#"["list","string"]"#);
     let named = |attribute| BTreeMap::from([("x_a".to_owned(), valid(attribute))]);
     let action = |name: &str, schema| (name.to_owned(), pb::ActionSchema { schema });
@@ -46,13 +46,13 @@ fn response() -> Response {
     }
 }
 
-fn identities() -> pb::get_resource_identity_schemas::Response {
+fn identity_response() -> pb::get_resource_identity_schemas::Response {
     let identity_schemas = [("x_a".to_owned(), pb::ResourceIdentitySchema { version: 3, ..Default::default() })].into();
     pb::get_resource_identity_schemas::Response { identity_schemas, diagnostics: Vec::new() }
 }
 
 fn decode_eagerly(response: Response) -> GetProviderSchemaResponse {
-    host::provider_schema(response, identities().identity_schemas)
+    host::decode_provider_schema(response, identity_response().identity_schemas)
 }
 
 struct TempStore(tempfile::TempDir);
@@ -96,7 +96,7 @@ impl Fixture {
         let service = tower::service_fn(move |request: http::Request<tonic::body::Body>| {
             counter.fetch_add(1, Ordering::Relaxed);
             let is_identities = request.uri().path().ends_with("IdentitySchemas");
-            let message = if is_identities { identities().encode_to_vec().into() } else { schema.clone() };
+            let message = if is_identities { identity_response().encode_to_vec().into() } else { schema.clone() };
             async move {
                 request.into_body().collect().await.unwrap();
                 let frame = [&[0][..], &u32::try_from(message.len()).unwrap().to_be_bytes(), &message].concat();
@@ -126,9 +126,10 @@ impl Fixture {
 }
 
 #[tokio::test]
-async fn lazy_and_cached_match_eager_decode() {
-    let five = wire5::provider_schema(Response { state_store_schemas: BTreeMap::new(), ..response() });
-    let cases = [(6, response().encode_to_vec(), response()), (5, five.encode_to_vec(), wire5::widened_schema(five))];
+async fn lazy_decoding_matches_eager() {
+    let five = wire5::provider_schema(Response { state_store_schemas: BTreeMap::new(), ..full_response() });
+    let cases =
+        [(6, full_response().encode_to_vec(), full_response()), (5, five.encode_to_vec(), wire5::widened_schema(five))];
     for (protocol, encoded, response) in cases {
         let (fixture, expected) = (Fixture::serve(protocol, encoded).await, decode_eagerly(response));
         assert_eq!(fixture.load(2).await.complete().unwrap(), expected);
@@ -145,7 +146,7 @@ async fn follows_protobuf_merge_rules() {
     };
     // Field 15 as a varint, 64 bits, a string and 32 bits.
     let unknown = b"\x78\x80\x01\x79eight...\x7a\x02ab\x7dfour".to_vec();
-    let encoded = [response().encode_to_vec(), unknown, update.encode_to_vec()].concat();
+    let encoded = [full_response().encode_to_vec(), unknown, update.encode_to_vec()].concat();
     let expected = decode_eagerly(Response::decode(&*encoded).unwrap());
     assert_eq!(Fixture::serve(6, encoded).await.load(2).await.complete().unwrap(), expected);
 }
@@ -154,7 +155,7 @@ async fn follows_protobuf_merge_rules() {
 async fn invalid_type_fails_only_when_used() {
     // The resource `x_b`, whose schema is not valid protobuf.
     let malformed = b"\x12\x08\x0a\x03x_b\x12\x01\xff".to_vec();
-    let fixture = Fixture::serve(6, [response().encode_to_vec(), malformed].concat()).await;
+    let fixture = Fixture::serve(6, [full_response().encode_to_vec(), malformed].concat()).await;
     let (client, call) = (fixture.client(), Call::new());
     assert!(client.types(&call, ComponentKind::Resource, "x_a").await.unwrap().component.identity.is_some());
     for (name, expected) in [
@@ -177,8 +178,8 @@ async fn rejects_truncated_response() {
 #[tokio::test]
 async fn skips_cache_for_uncacheable_schemas() {
     let warning = pb::Diagnostic { severity: pb::diagnostic::Severity::Warning.into(), ..Default::default() };
-    let required = Response { server_capabilities: None, ..response() };
-    for response in [required, Response { diagnostics: vec![warning], ..response() }] {
+    let required = Response { server_capabilities: None, ..full_response() };
+    for response in [required, Response { diagnostics: vec![warning], ..full_response() }] {
         let fixture = Fixture::serve(6, response.encode_to_vec()).await;
         fixture.load(2).await;
         fixture.load(2).await;
@@ -187,7 +188,7 @@ async fn skips_cache_for_uncacheable_schemas() {
 
 #[tokio::test]
 async fn replaces_corrupt_cache_entries() {
-    let fixture = Fixture::serve(6, response().encode_to_vec()).await;
+    let fixture = Fixture::serve(6, full_response().encode_to_vec()).await;
     fixture.load(2).await;
     let is_accepted = |content: &[u8], protocol| {
         fixture.store.save(&[content]);
@@ -210,9 +211,9 @@ async fn replaces_corrupt_cache_entries() {
 
 #[tokio::test]
 async fn cache_overwrite_does_not_affect_client() {
-    let fixture = Fixture::serve(6, response().encode_to_vec()).await;
+    let fixture = Fixture::serve(6, full_response().encode_to_vec()).await;
     fixture.load(2).await;
     let catalog = fixture.load(0).await;
     fs::write(fixture.store.path(), "corrupt").unwrap();
-    assert_eq!(catalog.complete().unwrap(), decode_eagerly(response()));
+    assert_eq!(catalog.complete().unwrap(), decode_eagerly(full_response()));
 }

@@ -17,11 +17,11 @@ use tokio::sync::OnceCell;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
 
-use super::log::LoggedProgress;
+use super::log::ProgressLogger;
 use super::panic;
 use crate::proto::{tfplugin5 as pb5, tfplugin6 as pb6};
 use crate::wire5;
-use crate::wire6::{self, Component, ComponentKind, Components};
+use crate::wire6::{self, ComponentCache, ComponentKind, ComponentTypes};
 
 /// How long cancelled calls have to clean up at shutdown.
 const CLEANUP_TIMEOUT: Duration = Duration::from_millis(300);
@@ -31,7 +31,7 @@ const _: () = assert!(super::shutdown::DRAIN_TIMEOUT.as_millis() + CLEANUP_TIMEO
 /// Whether the provider may be configured again: a host that starts a plugin configures it once, while in debug mode one
 /// process serves many runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Reconfigure {
+pub(super) enum ReconfigurePolicy {
     Allowed,
     Denied,
 }
@@ -40,14 +40,14 @@ pub(super) enum Reconfigure {
 pub(super) struct ProviderService {
     provider: Arc<dyn Provider>,
     log: Arc<dyn LogSink>,
-    rerun: Reconfigure,
+    rerun: ReconfigurePolicy,
     configured: AtomicBool,
     /// The first schema returned without errors.
     schema: OnceCell<Arc<GetProviderSchemaResponse>>,
     /// The cached schema for each protocol. Conversion dominates the cost when there are hundreds of resource types.
     wire_schema6: OnceLock<pb6::get_provider_schema::Response>,
     wire_schema5: OnceLock<pb5::get_provider_schema::Response>,
-    components: Components,
+    components: ComponentCache,
     /// The parent token of all running calls. Stop replaces it, because the provider continues to serve.
     running: Mutex<CancellationToken>,
     tasks: TaskTracker,
@@ -97,7 +97,7 @@ impl From<CallFailure> for Diagnostics {
 }
 
 impl ProviderService {
-    pub(super) fn new(provider: Arc<dyn Provider>, log: Arc<dyn LogSink>, rerun: Reconfigure) -> Self {
+    pub(super) fn new(provider: Arc<dyn Provider>, log: Arc<dyn LogSink>, rerun: ReconfigurePolicy) -> Self {
         Self {
             provider,
             log,
@@ -106,7 +106,7 @@ impl ProviderService {
             schema: OnceCell::new(),
             wire_schema6: OnceLock::new(),
             wire_schema5: OnceLock::new(),
-            components: Components::default(),
+            components: ComponentCache::default(),
             running: Mutex::new(CancellationToken::new()),
             tasks: TaskTracker::new(),
         }
@@ -143,7 +143,7 @@ impl ProviderService {
         F: Future<Output = Result<R, CallError>> + Send + 'static,
     {
         let cancellation = self.running.lock().child_token();
-        let progress = Arc::new(LoggedProgress(Arc::clone(&self.log)));
+        let progress = Arc::new(ProgressLogger(Arc::clone(&self.log)));
         let call = Call::new().with_cancellation(cancellation.clone());
         let call = call.with_log(Arc::clone(&self.log)).with_progress(progress);
         let guard = cancellation.drop_guard();
@@ -181,11 +181,11 @@ impl ProviderService {
     }
 
     /// The protocol 6 schema response.
-    async fn protocol_6_schema(&self) -> pb6::get_provider_schema::Response {
+    async fn schema_v6(&self) -> pb6::get_provider_schema::Response {
         match self.schema().await {
             // Do not cache a response with errors.
-            Ok(asked) if asked.diagnostics.has_errors() => wire6::provider_schema(&asked),
-            Ok(asked) => self.wire_schema6.get_or_init(|| wire6::provider_schema(&asked)).clone(),
+            Ok(asked) if asked.diagnostics.has_errors() => wire6::encode_provider_schema(&asked),
+            Ok(asked) => self.wire_schema6.get_or_init(|| wire6::encode_provider_schema(&asked)).clone(),
             Err(failure) => pb6::get_provider_schema::Response {
                 diagnostics: wire6::diagnostics(failure.into()),
                 ..Default::default()
@@ -194,11 +194,11 @@ impl ProviderService {
     }
 
     /// The protocol 5 schema response, with errors for unsupported features.
-    pub(super) async fn protocol_5_schema(&self) -> pb5::get_provider_schema::Response {
+    pub(super) async fn schema_v5(&self) -> pb5::get_provider_schema::Response {
         if let Some(known) = self.wire_schema5.get() {
             return known.clone();
         }
-        let schema = self.protocol_6_schema().await;
+        let schema = self.schema_v6().await;
         let complete = schema.diagnostics.iter().all(|said| said.severity() != pb6::diagnostic::Severity::Error);
         let narrowed = wire5::provider_schema(schema);
         // Unsupported features are permanent, but provider errors can be transient.
@@ -206,7 +206,7 @@ impl ProviderService {
     }
 
     /// Looks up the component that a request targets.
-    async fn component(&self, kind: ComponentKind, type_name: &str) -> Result<Arc<Component>, Diagnostics> {
+    async fn component(&self, kind: ComponentKind, type_name: &str) -> Result<Arc<ComponentTypes>, Diagnostics> {
         if type_name.is_empty() {
             let detail = format!("The request does not specify the {}.", kind.noun().to_lowercase());
             return Err(Diagnostic::error("Invalid request", detail).into());
@@ -226,7 +226,7 @@ impl ProviderService {
     /// Notes that the provider is being configured.
     fn begin_configuration(&self) -> Result<(), Diagnostics> {
         let again = self.configured.swap(true, Ordering::Relaxed);
-        if again && self.rerun == Reconfigure::Denied {
+        if again && self.rerun == ReconfigurePolicy::Denied {
             let detail =
                 "A plugin process can only be configured once. This is a bug in the program that started the plugin.";
             return Err(Diagnostic::error("Provider already configured", detail).into());
@@ -243,7 +243,7 @@ mod tests {
     use denobridge_core::schema::{Attribute, Block, ProviderSchema, Schema};
     use tonic::async_trait;
 
-    use super::super::log::HostLog;
+    use super::super::log::HostLogSink;
     use super::*;
 
     /// Fails the first schema request, then returns many resource types.
@@ -276,20 +276,20 @@ mod tests {
     #[tokio::test]
     async fn converts_schema_once_per_protocol() {
         let provider = Arc::new(LargeProvider::default());
-        let log = Arc::new(HostLog::from_environment("many", None, |_| None));
-        let service = ProviderService::new(Arc::clone(&provider) as Arc<dyn Provider>, log, Reconfigure::Denied);
-        assert_eq!(service.protocol_5_schema().await.diagnostics[0].summary, "Not yet");
+        let log = Arc::new(HostLogSink::from_environment("many", None, |_| None));
+        let service = ProviderService::new(Arc::clone(&provider) as Arc<dyn Provider>, log, ReconfigurePolicy::Denied);
+        assert_eq!(service.schema_v5().await.diagnostics[0].summary, "Not yet");
 
         let of_6 = |schema: pb6::get_provider_schema::Response| {
             assert_eq!((schema.resource_schemas.len(), schema.diagnostics.len()), (500, 0));
             schema.resource_schemas["many_7"].block.as_ref().unwrap().attributes[0].r#type.clone().as_ptr()
         };
-        assert_eq!(of_6(service.protocol_6_schema().await), of_6(service.protocol_6_schema().await));
+        assert_eq!(of_6(service.schema_v6().await), of_6(service.schema_v6().await));
         let of_5 = |schema: pb5::get_provider_schema::Response| {
             assert_eq!((schema.resource_schemas.len(), schema.diagnostics.len()), (500, 0));
             schema.resource_schemas["many_7"].block.as_ref().unwrap().attributes[0].r#type.clone().as_ptr()
         };
-        assert_eq!(of_5(service.protocol_5_schema().await), of_6(service.protocol_6_schema().await));
+        assert_eq!(of_5(service.schema_v5().await), of_6(service.schema_v6().await));
         assert!(service.wire_schema5.get().is_some());
         assert_eq!(provider.asked.load(Ordering::Relaxed), 2);
     }

@@ -67,7 +67,7 @@ macro_rules! convert {
     };
 }
 
-type Events<T> = BoxStream<'static, Result<T, Status>>;
+type EventStream<T> = BoxStream<'static, Result<T, Status>>;
 
 #[async_trait]
 impl pb::provider_server::Provider for ProviderService {
@@ -90,7 +90,7 @@ impl pb::provider_server::Provider for ProviderService {
         &self,
         _: Request<pb::get_provider_schema::Request>,
     ) -> Result<Response<pb::get_provider_schema::Response>, Status> {
-        Ok(Response::new(self.protocol_6_schema().await))
+        Ok(Response::new(self.schema_v6().await))
     }
 
     async fn get_resource_identity_schemas(
@@ -99,7 +99,7 @@ impl pb::provider_server::Provider for ProviderService {
     ) -> Result<Response<pb::get_resource_identity_schemas::Response>, Status> {
         respond!(get_resource_identity_schemas, {
             pb::get_resource_identity_schemas::Response {
-                identity_schemas: wire6::identity_schemas(&self.schema().await?.schema.identities),
+                identity_schemas: wire6::encode_identity_schemas(&self.schema().await?.schema.identities),
                 diagnostics: Vec::new(),
             }
         })
@@ -262,7 +262,7 @@ impl pb::provider_server::Provider for ProviderService {
     ) -> Result<Response<pb::get_functions::Response>, Status> {
         respond!(get_functions, {
             pb::get_functions::Response {
-                functions: wire6::functions(&self.schema().await?.schema.functions),
+                functions: wire6::encode_functions(&self.schema().await?.schema.functions),
                 diagnostics: Vec::new(),
             }
         })
@@ -292,7 +292,7 @@ impl pb::provider_server::Provider for ProviderService {
         validate!(self, validate_list_resource_config, ListResource(type_name), request)
     }
 
-    type ListResourceStream = Events<pb::list_resource::Event>;
+    type ListResourceStream = EventStream<pb::list_resource::Event>;
 
     async fn list_resource(
         &self,
@@ -316,7 +316,7 @@ impl pb::provider_server::Provider for ProviderService {
             Err(messages) => stream::iter([failed(messages)]).boxed(),
             Ok((resource, (response, guard))) => guard_stream(response.events, guard)
                 .map(move |event| match event {
-                    Ok(event) => wire6::list_resource_event(event, &resource),
+                    Ok(event) => wire6::encode_list_event(event, &resource),
                     Err(messages) => failed(messages),
                 })
                 .boxed(),
@@ -342,7 +342,7 @@ impl pb::provider_server::Provider for ProviderService {
         })
     }
 
-    type InvokeActionStream = Events<pb::invoke_action::Event>;
+    type InvokeActionStream = EventStream<pb::invoke_action::Event>;
 
     async fn invoke_action(
         &self,
@@ -382,7 +382,7 @@ impl pb::provider_server::Provider for ProviderService {
         })
     }
 
-    type ReadStateBytesStream = Events<pb::read_state_bytes::ResponseChunk>;
+    type ReadStateBytesStream = EventStream<pb::read_state_bytes::ResponseChunk>;
 
     async fn read_state_bytes(
         &self,
@@ -403,7 +403,7 @@ impl pb::provider_server::Provider for ProviderService {
                 guard_stream(response.chunks, guard).map(|chunk| chunk.and_then(std::convert::identity)).boxed()
             }
         };
-        Ok(Response::new(chunks.map(|chunk| Ok(wire6::read_state_chunk(chunk))).boxed()))
+        Ok(Response::new(chunks.map(|chunk| Ok(wire6::encode_state_chunk(chunk))).boxed()))
     }
 
     async fn write_state_bytes(
@@ -418,7 +418,7 @@ impl pb::provider_server::Provider for ProviderService {
             let request = WriteStateBytesRequest {
                 type_name: meta.type_name.into(),
                 state_id: meta.state_id,
-                chunks: wire6::incoming_chunks(first, chunks),
+                chunks: wire6::decode_state_chunks(first, chunks),
             };
             let response = call_provider!(self.write_state_bytes(request)).await?;
             pb::write_state_bytes::Response { diagnostics: wire6::diagnostics(response.diagnostics) }

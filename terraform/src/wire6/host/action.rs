@@ -6,7 +6,7 @@ use denobridge_core::provider::{
     ValidateActionConfigResponse,
 };
 
-use super::{RequestTypes, client_capabilities, deferred, diagnostics};
+use super::{RequestTypes, decode_deferred, diagnostics, encode_capabilities};
 use crate::proto::tfplugin6 as pb;
 
 /// Checks an action's configuration.
@@ -32,13 +32,13 @@ pub(crate) fn plan_action(
     Ok(pb::plan_action::Request {
         config: types.encode_value(&request.config, "configuration")?,
         action_type: request.type_name.to_string(),
-        client_capabilities: client_capabilities(request.client_capabilities),
+        client_capabilities: encode_capabilities(request.client_capabilities),
     })
 }
 
 impl From<pb::plan_action::Response> for PlanActionResponse {
     fn from(response: pb::plan_action::Response) -> Self {
-        Self { diagnostics: diagnostics(response.diagnostics), deferred: deferred(response.deferred) }
+        Self { diagnostics: diagnostics(response.diagnostics), deferred: decode_deferred(response.deferred) }
     }
 }
 
@@ -50,7 +50,7 @@ pub(crate) fn invoke_action(
     Ok(pb::invoke_action::Request {
         config: types.encode_value(&request.config, "configuration")?,
         action_type: request.type_name.to_string(),
-        client_capabilities: client_capabilities(request.client_capabilities),
+        client_capabilities: encode_capabilities(request.client_capabilities),
     })
 }
 

@@ -10,7 +10,7 @@ use denobridge_core::provider::{
     ValidateEphemeralResourceConfigRequest, ValidateEphemeralResourceConfigResponse,
 };
 
-use super::{RequestTypes, client_capabilities, deferred, diagnostics};
+use super::{RequestTypes, decode_deferred, diagnostics, encode_capabilities};
 use crate::proto::tfplugin6 as pb;
 use crate::wire6::ephemeral::non_empty;
 use crate::wire6::value::from_wire;
@@ -39,7 +39,7 @@ pub(crate) fn read_data_source(
         config: types.encode_value(&request.config, "configuration")?,
         provider_meta: types.encode_meta(&request.provider_meta)?,
         type_name: request.type_name.to_string(),
-        client_capabilities: client_capabilities(request.client_capabilities),
+        client_capabilities: encode_capabilities(request.client_capabilities),
     })
 }
 
@@ -48,7 +48,7 @@ impl From<pb::read_data_source::Response> for ReadDataSourceResponse {
         Self {
             state: from_wire(response.state),
             diagnostics: diagnostics(response.diagnostics),
-            deferred: deferred(response.deferred),
+            deferred: decode_deferred(response.deferred),
         }
     }
 }
@@ -76,7 +76,7 @@ pub(crate) fn open_ephemeral_resource(
     Ok(pb::open_ephemeral_resource::Request {
         config: types.encode_value(&request.config, "configuration")?,
         type_name: request.type_name.to_string(),
-        client_capabilities: client_capabilities(request.client_capabilities),
+        client_capabilities: encode_capabilities(request.client_capabilities),
     })
 }
 
@@ -87,7 +87,7 @@ impl From<pb::open_ephemeral_resource::Response> for OpenEphemeralResourceRespon
             renew_at: response.renew_at.and_then(to_system_time),
             result: from_wire(response.result),
             private: response.private.unwrap_or_default(),
-            deferred: deferred(response.deferred),
+            deferred: decode_deferred(response.deferred),
         }
     }
 }

@@ -43,7 +43,7 @@ pub(crate) fn list_resource(
 }
 
 /// Decodes one list result.
-pub(crate) fn list_resource_event(event: pb::list_resource::Event) -> ListResourceEvent {
+pub(crate) fn decode_list_event(event: pb::list_resource::Event) -> ListResourceEvent {
     ListResourceEvent {
         identity: identity_from_wire(event.identity).unwrap_or_default(),
         display_name: event.display_name,

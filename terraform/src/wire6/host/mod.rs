@@ -19,16 +19,16 @@ pub(crate) use component::{
 };
 pub(crate) use diagnostics::from_wire as diagnostics;
 pub(crate) use function::call_function;
-pub(crate) use list::{list_resource, list_resource_event, validate_list_resource_config};
+pub(crate) use list::{decode_list_event, list_resource, validate_list_resource_config};
 pub(crate) use provider::{configure_provider, validate_provider_config};
 pub(crate) use resource::{
     apply_resource_change, generate_resource_config, import_resource_state, move_resource_state, plan_resource_change,
     read_resource, upgrade_resource_identity, upgrade_resource_state, validate_resource_config,
 };
-pub(crate) use schema::{provider_schema, type_schema};
+pub(crate) use schema::{decode_provider_schema, decode_type_schema};
 pub(crate) use state_store::{
-    configure_state_store, delete_state, get_states, lock_state, read_state_bytes, read_state_chunk, unlock_state,
-    validate_state_store_config, write_state_chunks,
+    configure_state_store, decode_state_chunk, delete_state, encode_state_chunks, get_states, lock_state,
+    read_state_bytes, unlock_state, validate_state_store_config,
 };
 
 use std::sync::Arc;
@@ -38,13 +38,13 @@ use denobridge_core::cty::Type;
 use denobridge_core::provider::{ClientCapabilities, Deferred, RawState, ServerCapabilities};
 use denobridge_core::{CallError, DynamicValue};
 
-use super::Component;
+use super::ComponentTypes;
 use crate::proto::tfplugin6 as pb;
 
 /// The types of the values in a component's requests.
 pub(crate) struct RequestTypes {
     /// The component's types.
-    pub component: Arc<Component>,
+    pub component: Arc<ComponentTypes>,
     /// The type of the `provider_meta` block, if any.
     pub meta: Option<Type>,
 }
@@ -76,7 +76,7 @@ fn encode(value: &DynamicValue, ty: &Type, what: &str) -> Result<Option<pb::Dyna
     Ok(Some(pb::DynamicValue { msgpack, json: Bytes::new() }))
 }
 
-fn client_capabilities(capabilities: ClientCapabilities) -> Option<pb::ClientCapabilities> {
+fn encode_capabilities(capabilities: ClientCapabilities) -> Option<pb::ClientCapabilities> {
     Some(pb::ClientCapabilities {
         deferral_allowed: capabilities.deferral_allowed,
         write_only_attributes_allowed: capabilities.write_only_attributes_allowed,
@@ -85,7 +85,7 @@ fn client_capabilities(capabilities: ClientCapabilities) -> Option<pb::ClientCap
     })
 }
 
-fn server_capabilities(capabilities: Option<pb::ServerCapabilities>) -> ServerCapabilities {
+fn decode_capabilities(capabilities: Option<pb::ServerCapabilities>) -> ServerCapabilities {
     let capabilities = capabilities.unwrap_or_default();
     ServerCapabilities {
         plan_destroy: capabilities.plan_destroy,
@@ -95,7 +95,7 @@ fn server_capabilities(capabilities: Option<pb::ServerCapabilities>) -> ServerCa
     }
 }
 
-fn deferred(deferred: Option<pb::Deferred>) -> Option<Deferred> {
+fn decode_deferred(deferred: Option<pb::Deferred>) -> Option<Deferred> {
     use pb::deferred::Reason;
     // Reasons from newer protocol versions map to unknown.
     Some(match deferred?.reason() {
@@ -106,6 +106,6 @@ fn deferred(deferred: Option<pb::Deferred>) -> Option<Deferred> {
     })
 }
 
-fn raw_state(state: RawState) -> Option<pb::RawState> {
+fn encode_raw_state(state: RawState) -> Option<pb::RawState> {
     Some(pb::RawState { json: state.json, flatmap: state.flatmap })
 }

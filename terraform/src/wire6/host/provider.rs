@@ -9,24 +9,24 @@ use denobridge_core::provider::{
     ValidateProviderConfigRequest, ValidateProviderConfigResponse,
 };
 
-use super::{client_capabilities, diagnostics, encode, server_capabilities};
+use super::{decode_capabilities, diagnostics, encode, encode_capabilities};
 use crate::proto::tfplugin6 as pb;
 
 impl From<pb::get_metadata::Response> for GetMetadataResponse {
     fn from(response: pb::get_metadata::Response) -> Self {
-        fn names<T>(components: Vec<T>, name: impl Fn(T) -> String) -> Vec<Arc<str>> {
+        fn collect_names<T>(components: Vec<T>, name: impl Fn(T) -> String) -> Vec<Arc<str>> {
             components.into_iter().map(|component| Arc::from(name(component))).collect()
         }
         Self {
-            server_capabilities: server_capabilities(response.server_capabilities),
+            server_capabilities: decode_capabilities(response.server_capabilities),
             diagnostics: diagnostics(response.diagnostics),
-            data_sources: names(response.data_sources, |component| component.type_name),
-            resources: names(response.resources, |component| component.type_name),
-            functions: names(response.functions, |component| component.name),
-            ephemeral_resources: names(response.ephemeral_resources, |component| component.type_name),
-            list_resources: names(response.list_resources, |component| component.type_name),
-            state_stores: names(response.state_stores, |component| component.type_name),
-            actions: names(response.actions, |component| component.type_name),
+            data_sources: collect_names(response.data_sources, |component| component.type_name),
+            resources: collect_names(response.resources, |component| component.type_name),
+            functions: collect_names(response.functions, |component| component.name),
+            ephemeral_resources: collect_names(response.ephemeral_resources, |component| component.type_name),
+            list_resources: collect_names(response.list_resources, |component| component.type_name),
+            state_stores: collect_names(response.state_stores, |component| component.type_name),
+            actions: collect_names(response.actions, |component| component.type_name),
         }
     }
 }
@@ -53,7 +53,7 @@ pub(crate) fn configure_provider(
     Ok(pb::configure_provider::Request {
         config: encode(&request.config, ty, "provider configuration")?,
         terraform_version: request.terraform_version,
-        client_capabilities: client_capabilities(request.client_capabilities),
+        client_capabilities: encode_capabilities(request.client_capabilities),
     })
 }
 

@@ -13,7 +13,7 @@ use denobridge_core::provider::{
 };
 
 use super::diagnostics::decode_path;
-use super::{RequestTypes, client_capabilities, deferred, diagnostics, raw_state};
+use super::{RequestTypes, decode_deferred, diagnostics, encode_capabilities, encode_raw_state};
 use crate::proto::tfplugin6 as pb;
 use crate::wire6::value::{from_wire, identity_from_wire};
 
@@ -25,7 +25,7 @@ pub(crate) fn validate_resource_config(
     Ok(pb::validate_resource_config::Request {
         config: types.encode_value(&request.config, "configuration")?,
         type_name: request.type_name.to_string(),
-        client_capabilities: client_capabilities(request.client_capabilities),
+        client_capabilities: encode_capabilities(request.client_capabilities),
     })
 }
 
@@ -40,7 +40,7 @@ pub(crate) fn upgrade_resource_state(request: UpgradeResourceStateRequest) -> pb
     pb::upgrade_resource_state::Request {
         type_name: request.type_name.to_string(),
         version: request.version,
-        raw_state: raw_state(request.raw_state),
+        raw_state: encode_raw_state(request.raw_state),
     }
 }
 
@@ -57,7 +57,7 @@ pub(crate) fn upgrade_resource_identity(
     pb::upgrade_resource_identity::Request {
         type_name: request.type_name.to_string(),
         version: request.version,
-        raw_identity: raw_state(request.raw_identity),
+        raw_identity: encode_raw_state(request.raw_identity),
     }
 }
 
@@ -81,7 +81,7 @@ pub(crate) fn read_resource(
         current_identity: types.encode_identity(request.current_identity.as_ref())?,
         type_name: request.type_name.to_string(),
         private: request.private,
-        client_capabilities: client_capabilities(request.client_capabilities),
+        client_capabilities: encode_capabilities(request.client_capabilities),
     })
 }
 
@@ -91,7 +91,7 @@ impl From<pb::read_resource::Response> for ReadResourceResponse {
             new_state: from_wire(response.new_state),
             diagnostics: diagnostics(response.diagnostics),
             private: response.private,
-            deferred: deferred(response.deferred),
+            deferred: decode_deferred(response.deferred),
             new_identity: identity_from_wire(response.new_identity),
         }
     }
@@ -110,7 +110,7 @@ pub(crate) fn plan_resource_change(
         prior_identity: types.encode_identity(request.prior_identity.as_ref())?,
         type_name: request.type_name.to_string(),
         prior_private: request.prior_private,
-        client_capabilities: client_capabilities(request.client_capabilities),
+        client_capabilities: encode_capabilities(request.client_capabilities),
         planned_private: request.planned_private,
     })
 }
@@ -123,7 +123,7 @@ impl From<pb::plan_resource_change::Response> for PlanResourceChangeResponse {
             planned_private: response.planned_private,
             diagnostics: diagnostics(response.diagnostics),
             legacy_type_system: response.legacy_type_system,
-            deferred: deferred(response.deferred),
+            deferred: decode_deferred(response.deferred),
             planned_identity: identity_from_wire(response.planned_identity),
         }
     }
@@ -166,7 +166,7 @@ pub(crate) fn import_resource_state(
         identity: types.encode_identity(request.identity.as_ref())?,
         type_name: request.type_name.to_string(),
         id: request.id,
-        client_capabilities: client_capabilities(request.client_capabilities),
+        client_capabilities: encode_capabilities(request.client_capabilities),
     })
 }
 
@@ -181,7 +181,7 @@ impl From<pb::import_resource_state::Response> for ImportResourceStateResponse {
         Self {
             imported_resources: response.imported_resources.into_iter().map(imported).collect(),
             diagnostics: diagnostics(response.diagnostics),
-            deferred: deferred(response.deferred),
+            deferred: decode_deferred(response.deferred),
         }
     }
 }
@@ -207,10 +207,10 @@ pub(crate) fn move_resource_state(request: MoveResourceStateRequest) -> pb::move
         source_provider_address: request.source_provider_address,
         source_type_name: request.source_type_name,
         source_schema_version: request.source_schema_version,
-        source_state: raw_state(request.source_state),
+        source_state: encode_raw_state(request.source_state),
         target_type_name: request.target_type_name.to_string(),
         source_private: request.source_private,
-        source_identity: raw_state(request.source_identity),
+        source_identity: encode_raw_state(request.source_identity),
         source_identity_schema_version: request.source_identity_schema_version,
     }
 }

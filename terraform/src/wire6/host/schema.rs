@@ -16,21 +16,21 @@ use denobridge_core::schema::{
 };
 use denobridge_core::{Diagnostic, Diagnostics, limits};
 
-use super::{diagnostics, server_capabilities};
+use super::{decode_capabilities, diagnostics};
 use crate::proto::tfplugin6 as pb;
 
 /// Decodes the schema. `identities` comes from a separate RPC, if the provider supports it.
-pub(crate) fn provider_schema(
+pub(crate) fn decode_provider_schema(
     response: pb::get_provider_schema::Response,
     identities: BTreeMap<String, pb::ResourceIdentitySchema>,
 ) -> GetProviderSchemaResponse {
     let mut messages = diagnostics(response.diagnostics);
     let provider = response.provider.map(decode_schema).unwrap_or_else(|| Ok(Schema::default()));
     let provider = provider.unwrap_or_else(|fault| {
-        messages.push(Diagnostic::error(SUMMARY, format!("Provider configuration: {fault}")));
+        messages.push(Diagnostic::error(INVALID_SCHEMA_SUMMARY, format!("Provider configuration: {fault}")));
         Schema::default()
     });
-    let mut reader = Reader { messages: &mut messages };
+    let mut reader = ComponentDecoder { messages: &mut messages };
     let actions = response.action_schemas.into_iter().filter_map(|(name, action)| Some((name, action.schema?)));
     let schema = ProviderSchema {
         provider,
@@ -62,13 +62,13 @@ pub(crate) fn provider_schema(
     };
     GetProviderSchemaResponse {
         schema: Arc::new(schema),
-        server_capabilities: server_capabilities(response.server_capabilities),
+        server_capabilities: decode_capabilities(response.server_capabilities),
         diagnostics: messages,
     }
 }
 
 /// Decodes the schema of one type. The error is a user-facing message.
-pub(crate) fn type_schema(kind: SchemaKind, name: &str, wire: pb::Schema) -> Result<Schema, String> {
+pub(crate) fn decode_type_schema(kind: SchemaKind, name: &str, wire: pb::Schema) -> Result<Schema, String> {
     decode_schema(wire).map_err(|fault| skipped_message(kind_label(kind), name, &fault))
 }
 
@@ -88,16 +88,16 @@ fn skipped_message(kind: &str, name: &str, fault: &str) -> String {
     format!("The {whose} was skipped: {fault}. This is a bug in the provider; please report it to its developers.")
 }
 
-const SUMMARY: &str = CatalogError::INVALID_SUMMARY;
+const INVALID_SCHEMA_SUMMARY: &str = CatalogError::INVALID_SUMMARY;
 
 /// An error message that includes the attribute path.
 type ErrorMessage = String;
 
-struct Reader<'m> {
+struct ComponentDecoder<'m> {
     messages: &'m mut Diagnostics,
 }
 
-impl Reader<'_> {
+impl ComponentDecoder<'_> {
     fn decode_components<W, S>(
         &mut self,
         kind: &str,
@@ -123,7 +123,7 @@ impl Reader<'_> {
             Ok(schema) => return Some(schema),
             Err(fault) => fault,
         };
-        self.messages.push(Diagnostic::warning(SUMMARY, skipped_message(kind, name, &fault)));
+        self.messages.push(Diagnostic::warning(INVALID_SCHEMA_SUMMARY, skipped_message(kind, name, &fault)));
         None
     }
 }
@@ -131,20 +131,20 @@ impl Reader<'_> {
 fn decode_schema(schema: pb::Schema) -> Result<Schema, ErrorMessage> {
     Ok(Schema {
         version: schema.version,
-        block: decode_block(schema.block.unwrap_or_default(), 0, &mut ParsedTypes::default())?,
+        block: decode_block(schema.block.unwrap_or_default(), 0, &mut TypeCache::default())?,
     })
 }
 
 /// `depth` counts the enclosing blocks and attributes. prost's recursion limit is reached first.
-fn decode_block(block: pb::schema::Block, depth: usize, types: &mut ParsedTypes) -> Result<Block, ErrorMessage> {
+fn decode_block(block: pb::schema::Block, depth: usize, types: &mut TypeCache) -> Result<Block, ErrorMessage> {
     if depth > limits::MAX_DEPTH {
         return Err(format!("the schema is nested more than {} levels deep", limits::MAX_DEPTH));
     }
     Ok(Block {
-        attributes: convert_all(block.attributes, |found| decode_attribute(found, depth + 1, types))?,
-        blocks: convert_all(block.block_types, |found| decode_nested_block(found, depth + 1, types))?,
-        description: description(block.description, block.description_kind),
-        deprecation: deprecation(block.deprecated, block.deprecation_message),
+        attributes: try_map_exact(block.attributes, |found| decode_attribute(found, depth + 1, types))?,
+        blocks: try_map_exact(block.block_types, |found| decode_nested_block(found, depth + 1, types))?,
+        description: decode_description(block.description, block.description_kind),
+        deprecation: decode_deprecation(block.deprecated, block.deprecation_message),
         computed: block.computed,
     })
 }
@@ -152,7 +152,7 @@ fn decode_block(block: pb::schema::Block, depth: usize, types: &mut ParsedTypes)
 fn decode_nested_block(
     nested: pb::schema::NestedBlock,
     depth: usize,
-    types: &mut ParsedTypes,
+    types: &mut TypeCache,
 ) -> Result<NestedBlock, ErrorMessage> {
     use pb::schema::nested_block::NestingMode;
     let name = Arc::<str>::from(nested.type_name.as_str());
@@ -177,7 +177,7 @@ fn decode_nested_block(
 fn decode_attribute(
     attribute: pb::schema::Attribute,
     depth: usize,
-    types: &mut ParsedTypes,
+    types: &mut TypeCache,
 ) -> Result<Attribute, ErrorMessage> {
     let name = attribute.name;
     let ty = match attribute.nested_type {
@@ -187,13 +187,13 @@ fn decode_attribute(
     Ok(Attribute {
         name: name.into(),
         ty,
-        description: description(attribute.description, attribute.description_kind),
+        description: decode_description(attribute.description, attribute.description_kind),
         required: attribute.required,
         optional: attribute.optional,
         computed: attribute.computed,
         sensitive: attribute.sensitive,
         write_only: attribute.write_only,
-        deprecation: deprecation(attribute.deprecated, attribute.deprecation_message),
+        deprecation: decode_deprecation(attribute.deprecated, attribute.deprecation_message),
         annotations: None,
     })
 }
@@ -202,7 +202,7 @@ fn decode_object(
     nested: pb::schema::Object,
     name: &str,
     depth: usize,
-    types: &mut ParsedTypes,
+    types: &mut TypeCache,
 ) -> Result<NestedObject, ErrorMessage> {
     use pb::schema::object::NestingMode;
     if depth > limits::MAX_DEPTH {
@@ -215,7 +215,7 @@ fn decode_object(
         NestingMode::Map => Nesting::Map,
         NestingMode::Invalid => return Err(format!("attribute {name} has an invalid nesting mode")),
     };
-    let attributes = convert_all(nested.attributes, |found| decode_attribute(found, depth + 1, types));
+    let attributes = try_map_exact(nested.attributes, |found| decode_attribute(found, depth + 1, types));
     Ok(NestedObject { nesting, attributes: attributes.map_err(prefix_error(name))? })
 }
 
@@ -239,8 +239,8 @@ fn decode_function(function: pb::Function) -> Result<FunctionSignature, ErrorMes
         variadic: function.variadic_parameter.map(decode_parameter).transpose()?,
         returns: parse_type(&returns.r#type).map_err(prefix_error("return value"))?,
         summary: function.summary,
-        description: description(function.description, function.description_kind),
-        deprecation: deprecation(false, function.deprecation_message),
+        description: decode_description(function.description, function.description_kind),
+        deprecation: decode_deprecation(false, function.deprecation_message),
     })
 }
 
@@ -250,12 +250,12 @@ fn decode_parameter(parameter: pb::function::Parameter) -> Result<FunctionParame
         name: parameter.name.into(),
         allow_null: parameter.allow_null_value,
         allow_unknown: parameter.allow_unknown_values,
-        description: description(parameter.description, parameter.description_kind),
+        description: decode_description(parameter.description, parameter.description_kind),
     })
 }
 
 /// Converts a list with one allocation of the exact size, which collecting a `Result` does not guarantee.
-fn convert_all<W, S>(
+fn try_map_exact<W, S>(
     wire: Vec<W>,
     mut convert: impl FnMut(W) -> Result<S, ErrorMessage>,
 ) -> Result<Vec<S>, ErrorMessage> {
@@ -268,9 +268,9 @@ fn convert_all<W, S>(
 
 /// The attribute types of one schema by their JSON. A deeply nested schema repeats a few types thousands of times.
 #[derive(Default)]
-struct ParsedTypes(HashMap<Bytes, Type>);
+struct TypeCache(HashMap<Bytes, Type>);
 
-impl ParsedTypes {
+impl TypeCache {
     fn parse(&mut self, json: Bytes) -> Result<Type, ErrorMessage> {
         match self.0.entry(json) {
             Entry::Occupied(known) => Ok(known.get().clone()),
@@ -287,13 +287,13 @@ fn prefix_error(name: &str) -> impl Fn(ErrorMessage) -> ErrorMessage {
     move |fault| format!("{name}: {fault}")
 }
 
-fn description(text: String, kind: i32) -> Description {
+fn decode_description(text: String, kind: i32) -> Description {
     let markdown = kind == i32::from(pb::StringKind::Markdown);
     Description { text, kind: if markdown { DescriptionKind::Markdown } else { DescriptionKind::Plain } }
 }
 
 /// A message alone also marks a deprecation, because functions have no flag.
-fn deprecation(deprecated: bool, message: String) -> Option<String> {
+fn decode_deprecation(deprecated: bool, message: String) -> Option<String> {
     (deprecated || !message.is_empty()).then_some(message)
 }
 
@@ -354,8 +354,8 @@ mod tests {
             functions: [("f".into(), function)].into(),
         };
         let sent = GetProviderSchemaResponse { schema: Arc::new(offered), ..GetProviderSchemaResponse::default() };
-        let identities = crate::wire6::identity_schemas(&sent.schema.identities);
-        assert_eq!(provider_schema(crate::wire6::provider_schema(&sent), identities), sent);
+        let identities = crate::wire6::encode_identity_schemas(&sent.schema.identities);
+        assert_eq!(decode_provider_schema(crate::wire6::encode_provider_schema(&sent), identities), sent);
     }
 
     #[test]
@@ -374,7 +374,7 @@ mod tests {
             resource_schemas: resource_schemas.into(),
             ..pb::get_provider_schema::Response::default()
         };
-        let read = provider_schema(response, BTreeMap::new());
+        let read = decode_provider_schema(response, BTreeMap::new());
         assert_eq!(read.schema.resources.keys().map(|name| &**name).collect::<Vec<_>>(), ["x_good"]);
         let said: Vec<_> = read.diagnostics.iter().collect();
         assert_eq!(said.len(), 1);

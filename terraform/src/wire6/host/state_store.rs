@@ -54,7 +54,7 @@ pub(crate) fn read_state_bytes(request: ReadStateBytesRequest) -> pb::read_state
 }
 
 /// Converts a state chunk or its error diagnostics.
-pub(crate) fn read_state_chunk(chunk: pb::read_state_bytes::ResponseChunk) -> Result<StateChunk, Diagnostics> {
+pub(crate) fn decode_state_chunk(chunk: pb::read_state_bytes::ResponseChunk) -> Result<StateChunk, Diagnostics> {
     if !chunk.diagnostics.is_empty() {
         return Err(diagnostics(chunk.diagnostics));
     }
@@ -63,7 +63,7 @@ pub(crate) fn read_state_chunk(chunk: pb::read_state_bytes::ResponseChunk) -> Re
 }
 
 /// Writes a state. The first chunk identifies it.
-pub(crate) fn write_state_chunks(
+pub(crate) fn encode_state_chunks(
     request: WriteStateBytesRequest,
 ) -> impl Stream<Item = pb::write_state_bytes::RequestChunk> + Send + 'static {
     let mut meta = Some(pb::RequestChunkMeta { type_name: request.type_name.to_string(), state_id: request.state_id });

@@ -14,7 +14,7 @@ use crate::wire6::host;
 fn encode_with_flag(name: &str, flag: impl FnOnce(&mut Attribute)) -> pb::schema::Attribute {
     let mut flagged = Attribute::new(name, Type::list(Type::Number));
     flag(&mut flagged);
-    attribute(&flagged)
+    encode_attribute(&flagged)
 }
 
 #[test]
@@ -61,7 +61,7 @@ fn nested_attributes_use_nested_type() {
         (Nesting::Set, NestingMode::Set),
         (Nesting::Map, NestingMode::Map),
     ] {
-        let nested = attribute(&Attribute::nested("n", nesting, vec![Attribute::new("x", Type::Bool)]));
+        let nested = encode_attribute(&Attribute::nested("n", nesting, vec![Attribute::new("x", Type::Bool)]));
         assert!(nested.r#type.is_empty());
         let object = nested.nested_type.unwrap();
         assert_eq!(object.nesting(), mode);
@@ -81,7 +81,7 @@ fn preserves_block_nesting_and_bounds() {
     ] {
         let content = Block { computed: true, deprecation: Some("old".to_owned()), ..Block::default() };
         let nested = NestedBlock { name: "b".into(), nesting, block: content, min_items: 1, max_items: 3 };
-        let wire = nested_block(&nested);
+        let wire = encode_nested_block(&nested);
         assert_eq!((wire.type_name.as_str(), wire.nesting()), ("b", mode));
         assert_eq!((wire.min_items, wire.max_items), (1, 3));
         let content = wire.block.unwrap();
@@ -99,7 +99,7 @@ fn encodes_function_signature() {
         allow_unknown,
         description: Description::from("what"),
     };
-    let wire = function(&FunctionSignature {
+    let wire = encode_function(&FunctionSignature {
         parameters: vec![parameter("a", true, false)],
         variadic: Some(parameter("rest", false, true)),
         returns: Type::Dynamic,
@@ -141,7 +141,7 @@ fn encode_both_protocols(
         server_capabilities: ServerCapabilities { plan_destroy: true, ..ServerCapabilities::default() },
         diagnostics: Diagnostics::new(),
     };
-    (provider_schema(&response), wire5::provider_schema(provider_schema(&response)))
+    (encode_provider_schema(&response), wire5::provider_schema(encode_provider_schema(&response)))
 }
 
 /// The fields of one attribute in protocol 6 and in protocol 5.
@@ -156,20 +156,20 @@ fn encoded_fields(attribute: Attribute) -> [BTreeMap<u64, Vec<u8>>; 2] {
 
 #[test]
 fn serializes_all_attribute_flags() {
-    type Flag = fn(&mut Attribute);
+    type FlagSetter = fn(&mut Attribute);
     /// A field's numbers in protocol 6 and in protocol 5, as the protocols declare them, and what is in it.
-    type Field = ([u64; 2], &'static str);
-    const SET: &str = "\x01";
-    let flags: [(Flag, &[Field]); 9] = [
+    type ExpectedField = ([u64; 2], &'static str);
+    const ENCODED_TRUE: &str = "\x01";
+    let flags: [(FlagSetter, &[ExpectedField]); 9] = [
         (|_| {}, &[]),
         (|a| a.description = "what".into(), &[([3, 3], "what")]),
-        (|a| a.required = true, &[([4, 4], SET)]),
-        (|a| a.optional = true, &[([5, 5], SET)]),
-        (|a| a.computed = true, &[([6, 6], SET)]),
-        (|a| a.sensitive = true, &[([7, 7], SET)]),
-        (|a| a.description.kind = DescriptionKind::Markdown, &[([8, 8], SET)]),
-        (|a| a.write_only = true, &[([11, 10], SET)]),
-        (|a| a.deprecation = Some("old".to_owned()), &[([9, 9], SET), ([12, 11], "old")]),
+        (|a| a.required = true, &[([4, 4], ENCODED_TRUE)]),
+        (|a| a.optional = true, &[([5, 5], ENCODED_TRUE)]),
+        (|a| a.computed = true, &[([6, 6], ENCODED_TRUE)]),
+        (|a| a.sensitive = true, &[([7, 7], ENCODED_TRUE)]),
+        (|a| a.description.kind = DescriptionKind::Markdown, &[([8, 8], ENCODED_TRUE)]),
+        (|a| a.write_only = true, &[([11, 10], ENCODED_TRUE)]),
+        (|a| a.deprecation = Some("old".to_owned()), &[([9, 9], ENCODED_TRUE), ([12, 11], "old")]),
     ];
     for (flag, expected) in flags {
         let mut attribute = Attribute::new("a", Type::list(Type::Number));
@@ -256,7 +256,7 @@ fn encoding_is_deterministic() {
         };
         let schema = IdentitySchema { version: 0, attributes: vec![part("b"), part("a")] };
         let schemas = (0..40).map(|number| (format!("many_{number}").into(), schema.clone())).collect();
-        let identity_schemas = identity_schemas(&schemas);
+        let identity_schemas = encode_identity_schemas(&schemas);
         let response = pb::get_resource_identity_schemas::Response { identity_schemas, diagnostics: Vec::new() };
         response.encode_to_vec()
     };
@@ -273,7 +273,7 @@ fn round_trips_element_types() {
         ..ProviderSchema::default()
     });
     let received = pb::get_provider_schema::Response::decode(&*six.encode_to_vec()).unwrap();
-    let received = host::provider_schema(received, BTreeMap::new());
+    let received = host::decode_provider_schema(received, BTreeMap::new());
     assert_eq!(received.diagnostics, Diagnostics::new());
     let object = received.schema.resources["a_b"].implied_type();
     assert_eq!(object, Type::object([("a", ty)]));

@@ -49,7 +49,7 @@ use std::time::Duration;
 
 use serde_json::{Value as Json, json};
 
-const TEN_MINUTES: Duration = Duration::from_secs(600);
+const HANG_DURATION: Duration = Duration::from_secs(600);
 
 /// Calls that have not been answered, and the most of them that there have been.
 static IN_FLIGHT: AtomicUsize = AtomicUsize::new(0);
@@ -61,7 +61,7 @@ static OUTPUT_LOCK: Mutex<()> = Mutex::new(());
 fn main() {
     let argument = std::env::args().nth(1).unwrap_or_else(|| "{}".into());
     if argument == "sleep" {
-        thread::sleep(TEN_MINUTES);
+        thread::sleep(HANG_DURATION);
         return;
     }
     let text = if argument.starts_with('{') { argument } else { std::fs::read_to_string(argument).unwrap() };
@@ -86,7 +86,7 @@ fn main() {
         run_step(message, &step);
     }
     if stays {
-        thread::sleep(TEN_MINUTES);
+        thread::sleep(HANG_DURATION);
     }
 }
 
@@ -130,7 +130,7 @@ fn run_step(message: Json, step: &Json) {
         exit(i32::try_from(code).unwrap());
     }
     if step["stop_reading"] == true {
-        thread::sleep(TEN_MINUTES);
+        thread::sleep(HANG_DURATION);
     }
     if message.get("id").is_none() || step["silent"] == true {
         return;

@@ -1,7 +1,7 @@
 //! The provider that `tests/real/framework` runs. The resources in `nestings` have equivalents in
 //! `tests/tools/parity-provider`.
 
-mod nestings;
+mod nested;
 
 use std::marker::PhantomData;
 use std::process::ExitCode;
@@ -48,14 +48,14 @@ impl<M: Model> Resource for Echo<M> {
 
 /// Values that `serde_json` would round.
 #[derive(Model)]
-struct ExactNumbers {
+struct ExactNumbersModel {
     #[tf(default = ["123456789012345678901234567890", "0.1000000000000000000000000000001"])]
     numbers: Vec<Number>,
     anything: Value,
     document: Option<JsonString>,
     #[tf(nested = "set")]
     entries: Option<Vec<Entry>>,
-    #[tf(validate = fail_on_request)]
+    #[tf(validate = panic_if_requested)]
     mode: Option<String>,
 }
 
@@ -65,7 +65,7 @@ struct Entry {
     document: Option<JsonString>,
 }
 
-fn fail_on_request(mode: &str) -> Result<(), String> {
+fn panic_if_requested(mode: &str) -> Result<(), String> {
     assert_ne!(mode, "panic");
     Ok(())
 }
@@ -74,23 +74,23 @@ fn fail_on_request(mode: &str) -> Result<(), String> {
 struct ImmutableResource;
 
 #[derive(Model)]
-struct Blocker {
+struct ImmutableModel {
     #[tf(required)]
     file: String,
 }
 
 #[resource]
 impl Resource for ImmutableResource {
-    type Model = Blocker;
+    type Model = ImmutableModel;
 
-    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Blocker> {
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<ImmutableModel> {
         if std::fs::exists(&request.plan.file)? {
             return Err(Failure::new("Blocked", "The file exists.").with_partial_state(request.plan));
         }
         Ok(request.plan)
     }
 
-    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Blocker>, Failure> {
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<ImmutableModel>, Failure> {
         Ok(Some(request.state))
     }
 
@@ -100,10 +100,10 @@ impl Resource for ImmutableResource {
 }
 
 /// A resource whose creation always stops partway. An update finishes it and writes the file.
-struct SlowResource;
+struct PartialCreateResource;
 
 #[derive(Model)]
-struct Progress {
+struct PartialCreateModel {
     #[tf(required)]
     file: String,
     #[tf(computed, use_state_for_unknown)]
@@ -113,20 +113,20 @@ struct Progress {
 }
 
 #[resource]
-impl Resource for SlowResource {
-    type Model = Progress;
+impl Resource for PartialCreateResource {
+    type Model = PartialCreateModel;
 
-    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Progress> {
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<PartialCreateModel> {
         Err(Failure::new("Not ready", "The object is still starting.").with_partial_state(request.plan))
     }
 
-    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Progress>, Failure> {
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<PartialCreateModel>, Failure> {
         Ok(Some(request.state))
     }
 
-    async fn update(&self, _: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Progress> {
+    async fn update(&self, _: &Context, request: UpdateRequest<'_, Self>) -> Outcome<PartialCreateModel> {
         std::fs::write(&request.plan.file, "")?;
-        Ok(Progress { status: "ready".into(), ..request.plan })
+        Ok(PartialCreateModel { status: "ready".into(), ..request.plan })
     }
 
     async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
@@ -138,7 +138,7 @@ impl Resource for SlowResource {
 struct FileResource;
 
 #[derive(Model)]
-struct File {
+struct FileModel {
     #[tf(required)]
     path: String,
     #[tf(required)]
@@ -147,18 +147,18 @@ struct File {
 
 #[resource]
 impl Resource for FileResource {
-    type Model = File;
+    type Model = FileModel;
 
-    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<File> {
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<FileModel> {
         std::fs::write(&request.plan.path, &request.plan.text)?;
         Ok(request.plan)
     }
 
-    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<File>, Failure> {
-        Ok(Some(File { text: std::fs::read_to_string(&request.state.path)?, ..request.state }))
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<FileModel>, Failure> {
+        Ok(Some(FileModel { text: std::fs::read_to_string(&request.state.path)?, ..request.state }))
     }
 
-    async fn update(&self, _: &Context, request: UpdateRequest<'_, Self>) -> Outcome<File> {
+    async fn update(&self, _: &Context, request: UpdateRequest<'_, Self>) -> Outcome<FileModel> {
         std::fs::write(&request.plan.path, &request.plan.text)?;
         if request.plan.text == "fail" {
             return Err(Failure::new("Rejected", "The text is invalid.").into());
@@ -185,10 +185,11 @@ fn reprint(text: &str) -> Result<String, FunctionFailure> {
 
 fn main() -> ExitCode {
     serve(Plugin::new("example.com/test/parity", "1.0.0"), || {
-        let provider = ProviderBuilder::new("parity").add_resource("parity_exact", Echo::<ExactNumbers>(PhantomData));
-        nestings::add(provider)
+        let provider =
+            ProviderBuilder::new("parity").add_resource("parity_exact", Echo::<ExactNumbersModel>(PhantomData));
+        nested::add(provider)
             .add_resource("parity_fixed", ImmutableResource)
-            .add_resource("parity_slow", SlowResource)
+            .add_resource("parity_slow", PartialCreateResource)
             .add_resource("parity_file", FileResource)
             .add_function::<reprint>()
     })

@@ -15,14 +15,14 @@ use crate::schema::parse_value;
 
 /// The directory, and this process's call count for each operation.
 #[derive(Default)]
-pub(crate) struct Cloud {
+pub(crate) struct FakeCloud {
     /// Without a directory nothing is stored, and reads return the prior state.
     folder: Option<PathBuf>,
     counters: Mutex<BTreeMap<String, usize>>,
     calls: Mutex<BTreeMap<String, usize>>,
 }
 
-impl Cloud {
+impl FakeCloud {
     /// A cloud in that folder.
     pub(crate) fn new(folder: Option<PathBuf>) -> Self {
         Self { folder, ..Self::default() }
@@ -66,7 +66,7 @@ impl Cloud {
     }
 
     /// The next number of a counter, from 1.
-    pub(crate) fn next_count(&self, name: &str) -> usize {
+    pub(crate) fn increment_counter(&self, name: &str) -> usize {
         let mut counters = self.counters.lock();
         let Some(folder) = &self.folder else {
             let counter = counters.entry(name.to_owned()).or_default();
@@ -89,7 +89,7 @@ impl Cloud {
     }
 
     /// Whether a condition is met in that call for that object.
-    pub(crate) fn matches(&self, condition: &Condition, call: usize, object: &Value) -> bool {
+    pub(crate) fn matches_condition(&self, condition: &Condition, call: usize, object: &Value) -> bool {
         let there = |name: &String| self.folder.as_ref().is_some_and(|folder| folder.join(name).exists());
         let equal = |(name, wanted): (&String, &Json)| {
             let Some(value) = object.attribute(name) else { return false };

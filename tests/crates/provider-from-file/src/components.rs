@@ -14,10 +14,10 @@ use denobridge_framework::erased::{
 };
 use denobridge_framework::{Context, PrivateData};
 
-use crate::cloud::Cloud;
-use crate::format::{BlockSpec, DataSourceSpec, EphemeralResourceSpec, FunctionSpec, ParameterSpec, Reply};
-use crate::replies::{apply_overrides, await_reply, error_diagnostic, reply_diagnostics, set_private_data};
-use crate::rules::Scope;
+use crate::cloud::FakeCloud;
+use crate::format::{BlockSpec, DataSourceSpec, EphemeralResourceSpec, FunctionSpec, ParameterSpec, ResponseSpec};
+use crate::responses::{apply_overrides, await_response, error_diagnostic, response_diagnostics, set_private_data};
+use crate::rules::RuleContext;
 use crate::schema;
 
 /// Fills in the attributes that a configuration omits.
@@ -29,12 +29,18 @@ struct ComputedAttributes {
 
 impl ComputedAttributes {
     fn new(spec: BlockSpec) -> Result<Self> {
-        let schema = schema::schema(0, &spec)?;
+        let schema = schema::build_schema(0, &spec)?;
         Ok(Self { ty: schema.implied_type(), spec: Arc::new(spec), schema })
     }
 
-    fn value(&self, cloud: &Cloud, reply: Option<&Reply>, config: &Value, private: &PrivateData) -> Result<Value> {
-        let scope = Scope { cloud, private, root: config.clone() };
+    fn compute(
+        &self,
+        cloud: &FakeCloud,
+        reply: Option<&ResponseSpec>,
+        config: &Value,
+        private: &PrivateData,
+    ) -> Result<Value> {
+        let scope = RuleContext { cloud, private, root: config.clone() };
         let mut value = config.clone();
         // Treat computed attributes that are not configured as unknown.
         for attribute in self.schema.block.attributes.iter().filter(|attribute| attribute.computed) {
@@ -50,9 +56,9 @@ impl ComputedAttributes {
 /// A data source of the file.
 pub(crate) struct DataSource {
     filled: ComputedAttributes,
-    validate: Vec<Reply>,
-    read: Vec<Reply>,
-    cloud: Arc<Cloud>,
+    validate: Vec<ResponseSpec>,
+    read: Vec<ResponseSpec>,
+    cloud: Arc<FakeCloud>,
 }
 
 impl DataSource {
@@ -60,7 +66,7 @@ impl DataSource {
     ///
     /// # Errors
     /// The schema is invalid.
-    pub(crate) fn new(spec: DataSourceSpec, cloud: Arc<Cloud>) -> Result<Self> {
+    pub(crate) fn new(spec: DataSourceSpec, cloud: Arc<FakeCloud>) -> Result<Self> {
         Ok(Self { filled: ComputedAttributes::new(spec.schema)?, validate: spec.validate, read: spec.read, cloud })
     }
 }
@@ -72,18 +78,18 @@ impl ErasedDataSource for DataSource {
     }
 
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
-        reply_diagnostics(
-            await_reply(&self.cloud, &format!("validate {}", context.type_name()), &self.validate, config).await,
+        response_diagnostics(
+            await_response(&self.cloud, &format!("validate {}", context.type_name()), &self.validate, config).await,
         )
     }
 
     async fn read(&self, context: &Context, config: Value) -> DataRead {
-        let reply = await_reply(&self.cloud, &format!("read {}", context.type_name()), &self.read, &config).await;
-        let diagnostics = reply_diagnostics(reply);
+        let reply = await_response(&self.cloud, &format!("read {}", context.type_name()), &self.read, &config).await;
+        let diagnostics = response_diagnostics(reply);
         if diagnostics.has_errors() {
             return DataRead::failed(diagnostics);
         }
-        match self.filled.value(&self.cloud, reply, &config, &PrivateData::default()) {
+        match self.filled.compute(&self.cloud, reply, &config, &PrivateData::default()) {
             Ok(state) => DataRead { state: Some(state), diagnostics, deferred: None },
             Err(error) => DataRead::failed(error_diagnostic(&error)),
         }
@@ -94,10 +100,10 @@ impl ErasedDataSource for DataSource {
 pub(crate) struct EphemeralResource {
     filled: ComputedAttributes,
     renew_after: Option<Duration>,
-    open: Vec<Reply>,
-    renew: Vec<Reply>,
-    close: Vec<Reply>,
-    cloud: Arc<Cloud>,
+    open: Vec<ResponseSpec>,
+    renew: Vec<ResponseSpec>,
+    close: Vec<ResponseSpec>,
+    cloud: Arc<FakeCloud>,
 }
 
 impl EphemeralResource {
@@ -105,7 +111,7 @@ impl EphemeralResource {
     ///
     /// # Errors
     /// The schema is invalid.
-    pub(crate) fn new(spec: EphemeralResourceSpec, cloud: Arc<Cloud>) -> Result<Self> {
+    pub(crate) fn new(spec: EphemeralResourceSpec, cloud: Arc<FakeCloud>) -> Result<Self> {
         let renew_after = spec.renew_after_ms.map(Duration::from_millis);
         let EphemeralResourceSpec { schema, open, renew, close, .. } = spec;
         Ok(Self { filled: ComputedAttributes::new(schema)?, renew_after, open, renew, close, cloud })
@@ -115,9 +121,9 @@ impl EphemeralResource {
         Some(SystemTime::now() + self.renew_after?)
     }
 
-    async fn reply(&self, context: &Context, operation: &str, replies: &[Reply]) -> Diagnostics {
+    async fn handle_operation(&self, context: &Context, operation: &str, replies: &[ResponseSpec]) -> Diagnostics {
         let operation = format!("{operation} {}", context.type_name());
-        reply_diagnostics(await_reply(&self.cloud, &operation, replies, &Value::null(Type::Dynamic)).await)
+        response_diagnostics(await_response(&self.cloud, &operation, replies, &Value::null(Type::Dynamic)).await)
     }
 }
 
@@ -128,12 +134,12 @@ impl ErasedEphemeralResource for EphemeralResource {
     }
 
     async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> Opened {
-        let reply = await_reply(&self.cloud, &format!("open {}", context.type_name()), &self.open, &config).await;
+        let reply = await_response(&self.cloud, &format!("open {}", context.type_name()), &self.open, &config).await;
         let mut opened =
-            Opened { renew_at: self.renew_at(), diagnostics: reply_diagnostics(reply), ..Opened::default() };
+            Opened { renew_at: self.renew_at(), diagnostics: response_diagnostics(reply), ..Opened::default() };
         if !opened.diagnostics.has_errors() {
-            let done =
-                set_private_data(reply, private).and_then(|()| self.filled.value(&self.cloud, reply, &config, private));
+            let done = set_private_data(reply, private)
+                .and_then(|()| self.filled.compute(&self.cloud, reply, &config, private));
             match done {
                 Ok(result) => opened.result = Some(result),
                 Err(error) => opened.diagnostics.push(error_diagnostic(&error)),
@@ -143,12 +149,12 @@ impl ErasedEphemeralResource for EphemeralResource {
     }
 
     async fn renew(&self, context: &Context, _: &mut PrivateData) -> Renewed {
-        let diagnostics = self.reply(context, "renew", &self.renew).await;
+        let diagnostics = self.handle_operation(context, "renew", &self.renew).await;
         Renewed { renew_at: self.renew_at(), diagnostics }
     }
 
     async fn close(&self, context: &Context, _: &PrivateData) -> Diagnostics {
-        self.reply(context, "close", &self.close).await
+        self.handle_operation(context, "close", &self.close).await
     }
 }
 
@@ -156,11 +162,11 @@ impl ErasedEphemeralResource for EphemeralResource {
 ///
 /// # Errors
 /// The signature is invalid.
-pub(crate) fn function(name: &str, spec: FunctionSpec, cloud: Arc<Cloud>) -> Result<Box<dyn ErasedFunction>> {
-    let parameters: Result<Vec<_>> = spec.parameters.iter().map(parameter).collect();
+pub(crate) fn build_function(name: &str, spec: FunctionSpec, cloud: Arc<FakeCloud>) -> Result<Box<dyn ErasedFunction>> {
+    let parameters: Result<Vec<_>> = spec.parameters.iter().map(build_parameter).collect();
     let signature = FunctionSignature {
         parameters: parameters?,
-        variadic: spec.variadic.as_ref().map(parameter).transpose()?,
+        variadic: spec.variadic.as_ref().map(build_parameter).transpose()?,
         returns: schema::parse_type(&spec.returns)?,
         summary: spec.description.clone(),
         description: spec.description.as_str().into(),
@@ -176,7 +182,7 @@ pub(crate) fn function(name: &str, spec: FunctionSpec, cloud: Arc<Cloud>) -> Res
 fn call_function(
     operation: &str,
     spec: &FunctionSpec,
-    cloud: &Cloud,
+    cloud: &FakeCloud,
     returns: &Type,
     arguments: Vec<Value>,
 ) -> Result<Value, FunctionError> {
@@ -190,16 +196,16 @@ fn call_function(
     named.push(("arguments".to_owned(), all));
     let named = Value::object(named);
     let call = cloud.next_call_number(operation);
-    if let Some(error) = spec.errors.iter().find(|error| cloud.matches(&error.when, call, &named)) {
+    if let Some(error) = spec.errors.iter().find(|error| cloud.matches_condition(&error.when, call, &named)) {
         return Err(FunctionError { text: error.text.clone(), argument: error.argument });
     }
-    let scope = Scope { cloud, private: &PrivateData::default(), root: named.clone() };
+    let scope = RuleContext { cloud, private: &PrivateData::default(), root: named.clone() };
     scope
         .evaluate(&spec.result, returns, &named)
         .map_err(|error| FunctionError { text: format!("the provider's file is wrong: {error:#}"), argument: None })
 }
 
-fn parameter(spec: &ParameterSpec) -> Result<FunctionParameter> {
+fn build_parameter(spec: &ParameterSpec) -> Result<FunctionParameter> {
     Ok(FunctionParameter {
         name: spec.name.as_str().into(),
         ty: schema::parse_type(&spec.ty).with_context(|| format!("parameter {}", spec.name))?,

@@ -10,7 +10,7 @@ use denobridge_core::provider::*;
 use denobridge_core::{Call, CallError, Provider};
 use denobridge_terraform::WireStatus;
 
-use crate::cloud::Cloud;
+use crate::cloud::FakeCloud;
 use crate::format::{Fault, FaultSpec};
 
 /// A layer that injects the configured faults.
@@ -26,7 +26,7 @@ pub(crate) struct Faults {
     /// The first fault whose condition matches is injected.
     pub specs: Vec<FaultSpec>,
     /// The cloud in which conditions are evaluated.
-    pub cloud: Arc<Cloud>,
+    pub cloud: Arc<FakeCloud>,
 }
 
 impl Faults {
@@ -35,13 +35,13 @@ impl Faults {
         let call = self.cloud.next_call_number(&format!("{operation} {procedure}"));
         let nothing = Value::null(Type::Dynamic);
         let found = |spec: &&FaultSpec| {
-            spec.procedure == procedure && which(&spec.then) && self.cloud.matches(&spec.when, call, &nothing)
+            spec.procedure == procedure && which(&spec.then) && self.cloud.matches_condition(&spec.when, call, &nothing)
         };
         self.specs.iter().find(found).map(|spec| &spec.then)
     }
 
     /// The gRPC status to return for a procedure, given its name in either protocol.
-    pub(crate) fn status(&self, procedure: &str) -> Option<WireStatus> {
+    pub(crate) fn injected_status(&self, procedure: &str) -> Option<WireStatus> {
         let procedure = match procedure {
             "GetSchema" => "GetProviderSchema",
             "PrepareProviderConfig" => "ValidateProviderConfig",
@@ -59,7 +59,7 @@ impl Faults {
 }
 
 /// Exits like a Go program that panics.
-pub(crate) fn panic(text: &str) -> ! {
+pub(crate) fn simulate_go_panic(text: &str) -> ! {
     eprintln!(
         "panic: {text}\n\ngoroutine 1 [running]:\nmain.crash()\n\tprovider/main.go:42 +0x1d\nmain.main()\n\tprovider/main.go:7 +0x25"
     );
@@ -79,7 +79,7 @@ impl Around for FaultLayer {
     ) -> Result<T, CallError> {
         let happens = |fault: &Fault| !matches!(fault, Fault::Status { .. } | Fault::Empty);
         match self.faults.find(procedure, "fault", happens) {
-            Some(Fault::Panic(text)) => panic(text),
+            Some(Fault::Panic(text)) => simulate_go_panic(text),
             Some(Fault::Exit(code)) => std::process::exit(*code),
             Some(Fault::Hang) => std::future::pending().await,
             Some(Fault::Stderr(text)) => eprintln!("{text}"),

@@ -13,8 +13,8 @@ mod components;
 mod faults;
 mod format;
 mod record;
-mod replies;
 mod resource;
+mod responses;
 mod rules;
 mod schema;
 #[cfg(test)]
@@ -35,9 +35,9 @@ use denobridge_framework::provider::{ConfigureContext, Configured};
 use denobridge_terraform::{Protocol, ServeOptions, refuse_direct_start, serve, started_by_host};
 use parking_lot::Mutex;
 
-use cloud::Cloud;
+use cloud::FakeCloud;
 use faults::{EmptyResponseLayer, FaultLayer, Faults};
-use format::{ProviderFile, Reply};
+use format::{ProviderFile, ResponseSpec};
 use record::RecordingLayer;
 
 #[tokio::main]
@@ -61,17 +61,17 @@ async fn run(program: &Path, called: &str) -> Result<()> {
         Some(path) => PathBuf::from(path),
         None => program.with_file_name("provider.json"),
     };
-    let file = read(&path)?;
+    let file = read_provider_file(&path)?;
     let name = called.strip_prefix("terraform-provider-").unwrap_or(called);
     let protocol = match env::var("FROM_FILE_PROTOCOL").ok().as_deref().unwrap_or(&file.protocol.to_string()) {
         "5" => Protocol::V5,
         "6" => Protocol::V6,
         other => bail!("there is no protocol {other}"),
     };
-    let cloud = Arc::new(Cloud::new(env::var_os("FROM_FILE_CLOUD").map(PathBuf::from)));
+    let cloud = Arc::new(FakeCloud::new(env::var_os("FROM_FILE_CLOUD").map(PathBuf::from)));
     let faults = Arc::new(Faults { specs: file.faults.clone(), cloud: Arc::clone(&cloud) });
     let crash_on_absent_values = file.crash_on_absent_values;
-    let provider = provider(name, file, cloud).with_context(|| path.display().to_string())?;
+    let provider = provider_from_spec(name, file, cloud).with_context(|| path.display().to_string())?;
     let schema = fetch_schema(&provider).await?;
     let inner: Arc<dyn Provider> = Arc::new(provider);
     let inner = Arc::new(Layered(EmptyResponseLayer { inner, faults: Arc::clone(&faults) }));
@@ -82,22 +82,22 @@ async fn run(program: &Path, called: &str) -> Result<()> {
     };
     let recorded = Layered(RecordingLayer { inner, schema, file: requests, crash_on_absent_values });
     let options = ServeOptions::new(format!("example.com/reports/{name}")).with_protocols([protocol]);
-    let options = options.with_statuses(Arc::new(move |procedure: &str| faults.status(procedure)));
+    let options = options.with_statuses(Arc::new(move |procedure: &str| faults.injected_status(procedure)));
     Ok(serve(Arc::new(recorded), options).await?)
 }
 
-fn read(path: &Path) -> Result<ProviderFile> {
+fn read_provider_file(path: &Path) -> Result<ProviderFile> {
     let text = fs::read_to_string(path).with_context(|| path.display().to_string())?;
-    parse(&text).with_context(|| path.display().to_string())
+    parse_provider_file(&text).with_context(|| path.display().to_string())
 }
 
-fn parse(text: &str) -> Result<ProviderFile> {
+fn parse_provider_file(text: &str) -> Result<ProviderFile> {
     Ok(serde_json::from_str(text)?)
 }
 
 /// The provider that the file describes.
-fn provider(name: &str, file: ProviderFile, cloud: Arc<Cloud>) -> Result<impl Provider + use<>> {
-    let config = schema::schema(0, &file.config).context("config")?;
+fn provider_from_spec(name: &str, file: ProviderFile, cloud: Arc<FakeCloud>) -> Result<impl Provider + use<>> {
+    let config = schema::build_schema(0, &file.config).context("config")?;
     let mut builder = ProviderBuilder::new(name).config_schema(config);
     builder = add_provider_handlers(builder, file.validate, file.configure, &cloud);
     for (type_name, spec) in file.resources {
@@ -118,7 +118,7 @@ fn provider(name: &str, file: ProviderFile, cloud: Arc<Cloud>) -> Result<impl Pr
         builder = builder.ephemeral_resource(type_name, Box::new(ephemeral));
     }
     for (name, spec) in file.functions {
-        let function = components::function(&name, spec, Arc::clone(&cloud)).with_context(|| name.clone())?;
+        let function = components::build_function(&name, spec, Arc::clone(&cloud)).with_context(|| name.clone())?;
         builder = builder.function(name, function);
     }
     Ok(builder.build()?)
@@ -126,20 +126,25 @@ fn provider(name: &str, file: ProviderFile, cloud: Arc<Cloud>) -> Result<impl Pr
 
 fn add_provider_handlers(
     builder: ProviderBuilder,
-    validate: Vec<Reply>,
-    configure: Vec<Reply>,
-    cloud: &Arc<Cloud>,
+    validate: Vec<ResponseSpec>,
+    configure: Vec<ResponseSpec>,
+    cloud: &Arc<FakeCloud>,
 ) -> ProviderBuilder {
     let validated = Arc::clone(cloud);
     let builder = builder.validate(move |config| {
-        replies::reply_diagnostics(replies::select_reply(&validated, "validate the provider", &validate, config))
+        responses::response_diagnostics(responses::select_response(
+            &validated,
+            "validate the provider",
+            &validate,
+            config,
+        ))
     });
     let (configured, configure) = (Arc::clone(cloud), Arc::new(configure));
     builder.configure(move |context: ConfigureContext| {
         let (cloud, configure) = (Arc::clone(&configured), Arc::clone(&configure));
         async move {
-            let reply = replies::await_reply(&cloud, "configure the provider", &configure, &context.config).await;
-            Configured { data: None, diagnostics: replies::reply_diagnostics(reply) }
+            let reply = responses::await_response(&cloud, "configure the provider", &configure, &context.config).await;
+            Configured { data: None, diagnostics: responses::response_diagnostics(reply) }
         }
     })
 }

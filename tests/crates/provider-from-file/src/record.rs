@@ -31,18 +31,18 @@ pub(crate) struct RecordingLayer {
 }
 
 /// A log entry under construction.
-struct Entry(Map<String, Json>);
+struct LogEntry(Map<String, Json>);
 
 impl RecordingLayer {
-    fn entry(&self, procedure: &str) -> Entry {
-        Entry(Map::from_iter([("procedure".to_owned(), json!(procedure))]))
+    fn new_entry(&self, procedure: &str) -> LogEntry {
+        LogEntry(Map::from_iter([("procedure".to_owned(), json!(procedure))]))
     }
 
-    fn write(&self, entry: Entry) {
+    fn write(&self, entry: LogEntry) {
         let absent = entry.0.iter().find(|(_, value)| value.get("$").is_some_and(|what| what == "absent"));
         if let (Some((name, _)), true) = (absent, self.crash_on_absent_values) {
             let procedure = &entry.0["procedure"];
-            crate::faults::panic(&format!("runtime error: {procedure} came without its {name}"));
+            crate::faults::simulate_go_panic(&format!("runtime error: {procedure} came without its {name}"));
         }
         let Some(file) = &self.file else { return };
         let line = Json::Object(entry.0).to_string() + "\n";
@@ -51,7 +51,7 @@ impl RecordingLayer {
     }
 }
 
-impl Entry {
+impl LogEntry {
     fn with(mut self, name: &str, value: Json) -> Self {
         self.0.insert(name.to_owned(), value);
         self
@@ -148,7 +148,7 @@ impl Layer for RecordingLayer {
         call: &Call,
         request: ValidateProviderConfigRequest,
     ) -> Result<ValidateProviderConfigResponse, CallError> {
-        let entry = self.entry("ValidateProviderConfig");
+        let entry = self.new_entry("ValidateProviderConfig");
         self.write(entry.with_value("config", &request.config, Some(&self.schema.provider)));
         self.inner.validate_provider_config(call, request).await
     }
@@ -158,7 +158,8 @@ impl Layer for RecordingLayer {
         call: &Call,
         request: ConfigureProviderRequest,
     ) -> Result<ConfigureProviderResponse, CallError> {
-        let entry = self.entry("ConfigureProvider").with_value("config", &request.config, Some(&self.schema.provider));
+        let entry =
+            self.new_entry("ConfigureProvider").with_value("config", &request.config, Some(&self.schema.provider));
         let entry = entry.with("terraform_version", json!(request.terraform_version));
         self.write(entry.with_capabilities(request.client_capabilities));
         self.inner.configure_provider(call, request).await
@@ -169,7 +170,7 @@ impl Layer for RecordingLayer {
         call: &Call,
         request: StopProviderRequest,
     ) -> Result<StopProviderResponse, CallError> {
-        self.write(self.entry("StopProvider"));
+        self.write(self.new_entry("StopProvider"));
         self.inner.stop_provider(call, request).await
     }
 
@@ -179,7 +180,7 @@ impl Layer for RecordingLayer {
         request: ValidateResourceConfigRequest,
     ) -> Result<ValidateResourceConfigResponse, CallError> {
         let schema = self.schema.resources.get(&request.type_name);
-        let entry = self.entry("ValidateResourceConfig").with_type(&request.type_name);
+        let entry = self.new_entry("ValidateResourceConfig").with_type(&request.type_name);
         self.write(entry.with_value("config", &request.config, schema).with_capabilities(request.client_capabilities));
         self.inner.validate_resource_config(call, request).await
     }
@@ -189,7 +190,7 @@ impl Layer for RecordingLayer {
         call: &Call,
         request: UpgradeResourceStateRequest,
     ) -> Result<UpgradeResourceStateResponse, CallError> {
-        let entry = self.entry("UpgradeResourceState").with_type(&request.type_name);
+        let entry = self.new_entry("UpgradeResourceState").with_type(&request.type_name);
         self.write(entry.with("version", json!(request.version)).with_raw_state("stored", &request.raw_state));
         self.inner.upgrade_resource_state(call, request).await
     }
@@ -199,7 +200,7 @@ impl Layer for RecordingLayer {
         call: &Call,
         request: UpgradeResourceIdentityRequest,
     ) -> Result<UpgradeResourceIdentityResponse, CallError> {
-        let entry = self.entry("UpgradeResourceIdentity").with_type(&request.type_name);
+        let entry = self.new_entry("UpgradeResourceIdentity").with_type(&request.type_name);
         self.write(entry.with("version", json!(request.version)).with_raw_state("stored", &request.raw_identity));
         self.inner.upgrade_resource_identity(call, request).await
     }
@@ -210,7 +211,7 @@ impl Layer for RecordingLayer {
         request: ReadResourceRequest,
     ) -> Result<ReadResourceResponse, CallError> {
         let schema = self.schema.resources.get(&request.type_name);
-        let entry = self.entry("ReadResource").with_type(&request.type_name).with_value(
+        let entry = self.new_entry("ReadResource").with_type(&request.type_name).with_value(
             "state",
             &request.current_state,
             schema,
@@ -227,7 +228,7 @@ impl Layer for RecordingLayer {
         request: PlanResourceChangeRequest,
     ) -> Result<PlanResourceChangeResponse, CallError> {
         let schema = self.schema.resources.get(&request.type_name);
-        let entry = self.entry("PlanResourceChange").with_type(&request.type_name).with_value(
+        let entry = self.new_entry("PlanResourceChange").with_type(&request.type_name).with_value(
             "config",
             &request.config,
             schema,
@@ -246,7 +247,7 @@ impl Layer for RecordingLayer {
         request: ApplyResourceChangeRequest,
     ) -> Result<ApplyResourceChangeResponse, CallError> {
         let schema = self.schema.resources.get(&request.type_name);
-        let entry = self.entry("ApplyResourceChange").with_type(&request.type_name).with_value(
+        let entry = self.new_entry("ApplyResourceChange").with_type(&request.type_name).with_value(
             "config",
             &request.config,
             schema,
@@ -264,7 +265,7 @@ impl Layer for RecordingLayer {
         call: &Call,
         request: ImportResourceStateRequest,
     ) -> Result<ImportResourceStateResponse, CallError> {
-        let entry = self.entry("ImportResourceState").with_type(&request.type_name).with("id", json!(request.id));
+        let entry = self.new_entry("ImportResourceState").with_type(&request.type_name).with("id", json!(request.id));
         let entry = entry.with_identity("identity", request.identity.as_ref(), self.identity_type(&request.type_name));
         self.write(entry.with_capabilities(request.client_capabilities));
         self.inner.import_resource_state(call, request).await
@@ -276,7 +277,7 @@ impl Layer for RecordingLayer {
         request: ValidateDataResourceConfigRequest,
     ) -> Result<ValidateDataResourceConfigResponse, CallError> {
         let schema = self.schema.data_sources.get(&request.type_name);
-        let entry = self.entry("ValidateDataResourceConfig").with_type(&request.type_name);
+        let entry = self.new_entry("ValidateDataResourceConfig").with_type(&request.type_name);
         self.write(entry.with_value("config", &request.config, schema));
         self.inner.validate_data_resource_config(call, request).await
     }
@@ -287,8 +288,11 @@ impl Layer for RecordingLayer {
         request: ReadDataSourceRequest,
     ) -> Result<ReadDataSourceResponse, CallError> {
         let schema = self.schema.data_sources.get(&request.type_name);
-        let entry =
-            self.entry("ReadDataSource").with_type(&request.type_name).with_value("config", &request.config, schema);
+        let entry = self.new_entry("ReadDataSource").with_type(&request.type_name).with_value(
+            "config",
+            &request.config,
+            schema,
+        );
         self.write(entry.with_capabilities(request.client_capabilities));
         self.inner.read_data_source(call, request).await
     }
@@ -299,7 +303,7 @@ impl Layer for RecordingLayer {
         request: ValidateEphemeralResourceConfigRequest,
     ) -> Result<ValidateEphemeralResourceConfigResponse, CallError> {
         let schema = self.schema.ephemeral_resources.get(&request.type_name);
-        let entry = self.entry("ValidateEphemeralResourceConfig").with_type(&request.type_name);
+        let entry = self.new_entry("ValidateEphemeralResourceConfig").with_type(&request.type_name);
         self.write(entry.with_value("config", &request.config, schema));
         self.inner.validate_ephemeral_resource_config(call, request).await
     }
@@ -310,7 +314,7 @@ impl Layer for RecordingLayer {
         request: OpenEphemeralResourceRequest,
     ) -> Result<OpenEphemeralResourceResponse, CallError> {
         let schema = self.schema.ephemeral_resources.get(&request.type_name);
-        let entry = self.entry("OpenEphemeralResource").with_type(&request.type_name);
+        let entry = self.new_entry("OpenEphemeralResource").with_type(&request.type_name);
         self.write(entry.with_value("config", &request.config, schema).with_capabilities(request.client_capabilities));
         self.inner.open_ephemeral_resource(call, request).await
     }
@@ -320,7 +324,9 @@ impl Layer for RecordingLayer {
         call: &Call,
         request: RenewEphemeralResourceRequest,
     ) -> Result<RenewEphemeralResourceResponse, CallError> {
-        self.write(self.entry("RenewEphemeralResource").with_type(&request.type_name).with_private(&request.private));
+        self.write(
+            self.new_entry("RenewEphemeralResource").with_type(&request.type_name).with_private(&request.private),
+        );
         self.inner.renew_ephemeral_resource(call, request).await
     }
 
@@ -329,7 +335,9 @@ impl Layer for RecordingLayer {
         call: &Call,
         request: CloseEphemeralResourceRequest,
     ) -> Result<CloseEphemeralResourceResponse, CallError> {
-        self.write(self.entry("CloseEphemeralResource").with_type(&request.type_name).with_private(&request.private));
+        self.write(
+            self.new_entry("CloseEphemeralResource").with_type(&request.type_name).with_private(&request.private),
+        );
         self.inner.close_ephemeral_resource(call, request).await
     }
 
@@ -347,7 +355,7 @@ impl Layer for RecordingLayer {
         let arguments = request.arguments.iter().enumerate();
         let arguments: Vec<Json> =
             arguments.map(|(index, argument)| decode_to_json(argument, &ty(index).unwrap_or(Type::Dynamic))).collect();
-        self.write(self.entry("CallFunction").with_type(&request.name).with("arguments", json!(arguments)));
+        self.write(self.new_entry("CallFunction").with_type(&request.name).with("arguments", json!(arguments)));
         self.inner.call_function(call, request).await
     }
 }

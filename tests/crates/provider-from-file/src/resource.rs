@@ -12,10 +12,10 @@ use denobridge_framework::erased::{Create, Delete, Import, ImportIdentity, Impor
 use denobridge_framework::{Context, ErasedResource, Outcome, PlanEdit, PlanKind, PlanModifier, PrivateData};
 use serde_json::Value as Json;
 
-use crate::cloud::Cloud;
-use crate::format::{Reply, ResourceSpec, UpgradeSpec};
-use crate::replies::{apply_overrides, await_reply, error_diagnostic, reply_diagnostics, set_private_data};
-use crate::rules::{Scope, to_path};
+use crate::cloud::FakeCloud;
+use crate::format::{ResourceSpec, ResponseSpec, UpgradeSpec};
+use crate::responses::{apply_overrides, await_response, error_diagnostic, response_diagnostics, set_private_data};
+use crate::rules::{RuleContext, to_path};
 use crate::schema;
 
 /// A resource of the file.
@@ -24,7 +24,7 @@ pub(crate) struct Resource {
     schema: Schema,
     ty: Type,
     identity: Option<IdentitySchema>,
-    cloud: Arc<Cloud>,
+    cloud: Arc<FakeCloud>,
 }
 
 impl Resource {
@@ -32,18 +32,18 @@ impl Resource {
     ///
     /// # Errors
     /// The schema is invalid.
-    pub(crate) fn new(spec: Arc<ResourceSpec>, cloud: Arc<Cloud>) -> Result<Self> {
-        let schema = schema::schema(spec.version, &spec.schema)?;
-        let identity = schema::identity(&spec.identity)?;
+    pub(crate) fn new(spec: Arc<ResourceSpec>, cloud: Arc<FakeCloud>) -> Result<Self> {
+        let schema = schema::build_schema(spec.version, &spec.schema)?;
+        let identity = schema::build_identity_schema(&spec.identity)?;
         Ok(Self { ty: schema.implied_type(), spec, schema, identity, cloud })
     }
 
-    fn scope<'s>(&'s self, private: &'s PrivateData, root: &Value) -> Scope<'s> {
-        Scope { cloud: &self.cloud, private, root: root.clone() }
+    fn scope<'s>(&'s self, private: &'s PrivateData, root: &Value) -> RuleContext<'s> {
+        RuleContext { cloud: &self.cloud, private, root: root.clone() }
     }
 
     /// The object's key, if it has one.
-    fn key(&self, object: &Value) -> Result<Option<String>> {
+    fn object_key(&self, object: &Value) -> Result<Option<String>> {
         let text = match &self.spec.key {
             _ if self.spec.stateless => return Ok(None),
             Some(text) => text,
@@ -57,7 +57,7 @@ impl Resource {
     /// The object after a create or update.
     fn build_state(
         &self,
-        reply: Option<&Reply>,
+        reply: Option<&ResponseSpec>,
         planned: &Value,
         config: &Value,
         private: &mut PrivateData,
@@ -71,7 +71,7 @@ impl Resource {
     }
 
     fn store(&self, type_name: &str, state: &Value) -> Result<()> {
-        let Some(key) = self.key(state)? else { return Ok(()) };
+        let Some(key) = self.object_key(state)? else { return Ok(()) };
         self.cloud.store(type_name, &key, &json::to_json(state, &self.ty)?)
     }
 
@@ -82,13 +82,14 @@ impl Resource {
 
     async fn handle_create(&self, context: &Context, request: Create<'_>) -> Result<Outcome> {
         let type_name = context.type_name();
-        let reply = await_reply(&self.cloud, &format!("create {type_name}"), &self.spec.create, &request.config).await;
-        let diagnostics = reply_diagnostics(reply);
+        let reply =
+            await_response(&self.cloud, &format!("create {type_name}"), &self.spec.create, &request.config).await;
+        let diagnostics = response_diagnostics(reply);
         if reply.is_some_and(|reply| reply.gone) {
             return Ok(Outcome { state: None, diagnostics });
         }
         let state = self.build_state(reply, &request.planned, &request.config, request.private)?;
-        let key = self.key(&state)?;
+        let key = self.object_key(&state)?;
         if let Some(key) = key.filter(|key| matches!(self.cloud.load(type_name, key), Ok(Some(_)))) {
             let detail = format!("There is a {type_name} called {key:?} in the cloud.");
             return Ok(Outcome::failed(Diagnostic::error("The object exists already", detail)));
@@ -99,14 +100,14 @@ impl Resource {
 
     async fn handle_read(&self, context: &Context, request: Read<'_>) -> Result<Outcome> {
         let type_name = context.type_name();
-        let reply = await_reply(&self.cloud, &format!("read {type_name}"), &self.spec.read, &request.state).await;
-        let diagnostics = reply_diagnostics(reply);
+        let reply = await_response(&self.cloud, &format!("read {type_name}"), &self.spec.read, &request.state).await;
+        let diagnostics = response_diagnostics(reply);
         if reply.is_some_and(|reply| reply.gone) {
             return Ok(Outcome { state: None, diagnostics });
         }
         let mut state = request.state;
         if self.cloud.is_persistent()
-            && let Some(key) = self.key(&state)?
+            && let Some(key) = self.object_key(&state)?
         {
             match self.load(type_name, &key)? {
                 Some(found) => state = found,
@@ -121,13 +122,14 @@ impl Resource {
 
     async fn handle_update(&self, context: &Context, request: Update<'_>) -> Result<Outcome> {
         let type_name = context.type_name();
-        let reply = await_reply(&self.cloud, &format!("update {type_name}"), &self.spec.update, &request.config).await;
-        let diagnostics = reply_diagnostics(reply);
+        let reply =
+            await_response(&self.cloud, &format!("update {type_name}"), &self.spec.update, &request.config).await;
+        let diagnostics = response_diagnostics(reply);
         if reply.is_some_and(|reply| reply.unchanged) {
             return Ok(Outcome { state: Some(request.prior), diagnostics });
         }
         let state = self.build_state(reply, &request.planned, &request.config, request.private)?;
-        if let Some(key) = self.key(&request.prior)? {
+        if let Some(key) = self.object_key(&request.prior)? {
             self.cloud.remove(type_name, &key);
         }
         self.store(type_name, &state)?;
@@ -137,9 +139,9 @@ impl Resource {
     async fn handle_import(&self, context: &Context, key: &str, private: &mut PrivateData) -> Result<Outcome> {
         let type_name = context.type_name();
         let reply =
-            await_reply(&self.cloud, &format!("import {type_name}"), &self.spec.import, &Value::null(Type::Dynamic))
+            await_response(&self.cloud, &format!("import {type_name}"), &self.spec.import, &Value::null(Type::Dynamic))
                 .await;
-        let diagnostics = reply_diagnostics(reply);
+        let diagnostics = response_diagnostics(reply);
         let state = match self.load(type_name, key)? {
             Some(state) if !reply.is_some_and(|reply| reply.gone) => state,
             _ if diagnostics.has_errors() => return Ok(Outcome { state: None, diagnostics }),
@@ -166,7 +168,8 @@ impl Resource {
             }
         }
         let config = plan.config().clone();
-        let reply = await_reply(&self.cloud, &format!("plan {}", context.type_name()), &self.spec.plan, &config).await;
+        let reply =
+            await_response(&self.cloud, &format!("plan {}", context.type_name()), &self.spec.plan, &config).await;
         set_private_data(reply, &mut plan.private)?;
         let state = apply_overrides(reply, &self.scope(&plan.private, &config), &self.ty, plan.planned().clone())?;
         for name in reply.into_iter().flat_map(|reply| reply.set.keys()) {
@@ -175,7 +178,7 @@ impl Resource {
         for steps in reply.into_iter().flat_map(|reply| &reply.replace) {
             plan.require_replace(to_path(steps));
         }
-        Ok(reply_diagnostics(reply))
+        Ok(response_diagnostics(reply))
     }
 }
 
@@ -201,8 +204,9 @@ impl ErasedResource for Resource {
     }
 
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
-        reply_diagnostics(
-            await_reply(&self.cloud, &format!("validate {}", context.type_name()), &self.spec.validate, config).await,
+        response_diagnostics(
+            await_response(&self.cloud, &format!("validate {}", context.type_name()), &self.spec.validate, config)
+                .await,
         )
     }
 
@@ -224,10 +228,11 @@ impl ErasedResource for Resource {
 
     async fn delete(&self, context: &Context, request: Delete<'_>) -> Diagnostics {
         let type_name = context.type_name();
-        let reply = await_reply(&self.cloud, &format!("delete {type_name}"), &self.spec.delete, &request.prior).await;
-        let diagnostics = reply_diagnostics(reply);
+        let reply =
+            await_response(&self.cloud, &format!("delete {type_name}"), &self.spec.delete, &request.prior).await;
+        let diagnostics = response_diagnostics(reply);
         if !diagnostics.has_errors() {
-            match self.key(&request.prior) {
+            match self.object_key(&request.prior) {
                 Ok(Some(key)) => self.cloud.remove(type_name, &key),
                 Ok(None) => {}
                 Err(error) => return error_diagnostic(&error).into(),
@@ -245,7 +250,7 @@ impl ErasedResource for Resource {
 
     async fn import_by_identity(&self, context: &Context, request: ImportIdentity<'_>) -> Outcome {
         let imported = async {
-            let key = self.key(&request.identity)?.context("an import needs a `key`")?;
+            let key = self.object_key(&request.identity)?.context("an import needs a `key`")?;
             self.handle_import(context, &key, request.private).await
         };
         imported.await.unwrap_or_else(|error| Outcome::failed(error_diagnostic(&error)))

@@ -6,36 +6,36 @@ use denobridge_core::schema::{Block, Nesting};
 use denobridge_framework::PrivateData;
 use serde_json::Value as Json;
 
-use crate::cloud::Cloud;
-use crate::format::{AttributeSpec, BlockSpec, Rule};
+use crate::cloud::FakeCloud;
+use crate::format::{AttributeSpec, BlockSpec, ValueRule};
 use crate::schema::parse_value;
 
 /// The data that rules can refer to.
-pub(crate) struct Scope<'s> {
+pub(crate) struct RuleContext<'s> {
     /// Counters.
-    pub cloud: &'s Cloud,
+    pub cloud: &'s FakeCloud,
     /// The object's private data.
     pub private: &'s PrivateData,
     /// The object as a whole.
     pub root: Value,
 }
 
-impl Scope<'_> {
+impl RuleContext<'_> {
     /// Evaluates a rule as type `ty` for an attribute of `object`.
     ///
     /// # Errors
     /// The rule refers to a missing value or produces the wrong type.
-    pub(crate) fn evaluate(&self, rule: &Rule, ty: &Type, object: &Value) -> Result<Value> {
+    pub(crate) fn evaluate(&self, rule: &ValueRule, ty: &Type, object: &Value) -> Result<Value> {
         let found = match rule {
-            Rule::Constant(json) => return parse_value(json, ty),
-            Rule::Null => return Ok(Value::null(ty.clone())),
-            Rule::Copy(name) => self.attribute(name, object)?.clone(),
-            Rule::Text(text) => Value::string(self.interpolate(text, object)?),
-            Rule::Counter(name) => {
-                Value::number(i64::try_from(self.cloud.next_count(&self.interpolate(name, object)?))?)
+            ValueRule::Constant(json) => return parse_value(json, ty),
+            ValueRule::Null => return Ok(Value::null(ty.clone())),
+            ValueRule::Copy(name) => self.lookup_attribute(name, object)?.clone(),
+            ValueRule::Text(text) => Value::string(self.interpolate(text, object)?),
+            ValueRule::Counter(name) => {
+                Value::number(i64::try_from(self.cloud.increment_counter(&self.interpolate(name, object)?))?)
             }
-            Rule::Bytes(length) => Value::string("x".repeat(*length)),
-            Rule::Private(key) => match self.private.get::<Json>(key)? {
+            ValueRule::Bytes(length) => Value::string("x".repeat(*length)),
+            ValueRule::Private(key) => match self.private.get::<Json>(key)? {
                 Some(json) => return parse_value(&json, ty),
                 None => return Ok(Value::null(ty.clone())),
             },
@@ -52,7 +52,7 @@ impl Scope<'_> {
         let mut rest = text;
         while let Some((before, after)) = rest.split_once('{') {
             let (name, after) = after.split_once('}').with_context(|| format!("{text:?} has no closing brace"))?;
-            let value = convert::convert(self.attribute(name, object)?, &Type::String)?;
+            let value = convert::convert(self.lookup_attribute(name, object)?, &Type::String)?;
             done += before;
             done += value.as_str().unwrap_or("null");
             rest = after;
@@ -61,7 +61,7 @@ impl Scope<'_> {
     }
 
     /// Looks up an attribute in the object, then in the root object.
-    fn attribute<'v>(&'v self, name: &str, object: &'v Value) -> Result<&'v Value> {
+    fn lookup_attribute<'v>(&'v self, name: &str, object: &'v Value) -> Result<&'v Value> {
         let found = object.attribute(name).or_else(|| self.root.attribute(name));
         found.with_context(|| format!("a rule refers to {name:?}, which is not there"))
     }
@@ -101,11 +101,11 @@ impl Scope<'_> {
             let Some(value) = object.attribute(name) else { continue };
             let settled = match &spec.nested {
                 _ if !value.is_known() => {
-                    let rule = spec.value.as_ref().unwrap_or(&Rule::Null);
+                    let rule = spec.value.as_ref().unwrap_or(&ValueRule::Null);
                     self.evaluate(rule, &value.ty(), &done).with_context(|| format!("attribute {name}"))?
                 }
                 Some(nested) => {
-                    let nesting = crate::schema::nesting(nested.nesting);
+                    let nesting = crate::schema::convert_nesting(nested.nesting);
                     map_objects(nesting, value, &|object| self.compute_attributes(&nested.attributes, object))?
                 }
                 None => continue,
@@ -141,14 +141,14 @@ fn map_items(items: &[Value], change: &dyn Fn(&Value) -> Result<Value>) -> Resul
 }
 
 /// Converts to a framework path.
-pub(crate) fn to_path(steps: &[crate::format::Step]) -> denobridge_core::cty::Path {
-    use crate::format::Step;
+pub(crate) fn to_path(steps: &[crate::format::PathStepSpec]) -> denobridge_core::cty::Path {
+    use crate::format::PathStepSpec;
     steps
         .iter()
         .map(|step| match step {
-            Step::Attribute(name) => PathStep::Attribute(name.as_str().into()),
-            Step::Index(index) => PathStep::Index(*index),
-            Step::Key(key) => PathStep::Key(key.as_str().into()),
+            PathStepSpec::Attribute(name) => PathStep::Attribute(name.as_str().into()),
+            PathStepSpec::Index(index) => PathStep::Index(*index),
+            PathStepSpec::Key(key) => PathStep::Key(key.as_str().into()),
         })
         .collect()
 }

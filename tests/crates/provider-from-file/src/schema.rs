@@ -8,14 +8,14 @@ use denobridge_framework::schema::{
 };
 use serde_json::Value as Json;
 
-use crate::format::{AttributeSpec, BlockSpec, IdentityPart, NestedBlockSpec, NestingSpec};
+use crate::format::{AttributeSpec, BlockSpec, IdentityAttributeSpec, NestedBlockSpec, NestingSpec};
 
 /// The schema of a component.
 ///
 /// # Errors
 /// A type, default or attribute is invalid. The error names it.
-pub(crate) fn schema(version: i64, spec: &BlockSpec) -> Result<Schema> {
-    Ok(SchemaDefinition { version, root: block(spec)? }.build())
+pub(crate) fn build_schema(version: i64, spec: &BlockSpec) -> Result<Schema> {
+    Ok(SchemaDefinition { version, root: build_block(spec)? }.build())
 }
 
 /// Parses a type.
@@ -42,7 +42,9 @@ pub(crate) fn parse_value(value: &Json, ty: &Type) -> Result<Value> {
 ///
 /// # Errors
 /// A type is invalid.
-pub(crate) fn identity(parts: &std::collections::BTreeMap<String, IdentityPart>) -> Result<Option<IdentitySchema>> {
+pub(crate) fn build_identity_schema(
+    parts: &std::collections::BTreeMap<String, IdentityAttributeSpec>,
+) -> Result<Option<IdentitySchema>> {
     let mut attributes = Vec::new();
     for (name, part) in parts {
         attributes.push(IdentityAttribute {
@@ -56,9 +58,9 @@ pub(crate) fn identity(parts: &std::collections::BTreeMap<String, IdentityPart>)
     Ok((!attributes.is_empty()).then_some(IdentitySchema { version: 0, attributes }))
 }
 
-fn block(spec: &BlockSpec) -> Result<BlockDefinition> {
+fn build_block(spec: &BlockSpec) -> Result<BlockDefinition> {
     let mut definition = BlockDefinition {
-        description: markdown(&spec.description),
+        description: markdown_description(&spec.description),
         deprecation: spec.deprecated.clone(),
         ..BlockDefinition::default()
     };
@@ -66,13 +68,13 @@ fn block(spec: &BlockSpec) -> Result<BlockDefinition> {
         definition.attributes.push(attribute(name, spec)?);
     }
     for (name, spec) in &spec.blocks {
-        definition.blocks.push(nested_block(name, spec).with_context(|| format!("block {name}"))?);
+        definition.blocks.push(build_nested_block(name, spec).with_context(|| format!("block {name}"))?);
     }
     Ok(definition)
 }
 
-fn nested_block(name: &str, spec: &NestedBlockSpec) -> Result<NestedBlockDefinition> {
-    let definition = NestedBlockDefinition::new(name, nesting(spec.nesting), block(&spec.schema)?);
+fn build_nested_block(name: &str, spec: &NestedBlockSpec) -> Result<NestedBlockDefinition> {
+    let definition = NestedBlockDefinition::new(name, convert_nesting(spec.nesting), build_block(&spec.schema)?);
     Ok(definition.at_least(spec.min_items).at_most(spec.max_items))
 }
 
@@ -86,7 +88,7 @@ fn build_attribute(name: &str, spec: &AttributeSpec) -> Result<AttributeDefiniti
         (None, Some(nested)) => {
             let attributes: Result<Vec<_>> =
                 nested.attributes.iter().map(|(name, spec)| attribute(name, spec)).collect();
-            TypeDefinition::Nested(nesting(nested.nesting), attributes?)
+            TypeDefinition::Nested(convert_nesting(nested.nesting), attributes?)
         }
         _ => bail!("it needs either `type` or `nested`"),
     };
@@ -105,17 +107,17 @@ fn build_attribute(name: &str, spec: &AttributeSpec) -> Result<AttributeDefiniti
     definition.default = default;
     definition.replace = spec.replace;
     definition.keep = spec.keep;
-    definition.description = markdown(&spec.description);
+    definition.description = markdown_description(&spec.description);
     definition.deprecation = spec.deprecated.clone();
     Ok(definition)
 }
 
-fn markdown(text: &str) -> Description {
+fn markdown_description(text: &str) -> Description {
     Description { text: text.to_owned(), kind: DescriptionKind::Markdown }
 }
 
 /// The nesting mode.
-pub(crate) fn nesting(spec: NestingSpec) -> Nesting {
+pub(crate) fn convert_nesting(spec: NestingSpec) -> Nesting {
     match spec {
         NestingSpec::Single => Nesting::Single,
         NestingSpec::Group => Nesting::Group,

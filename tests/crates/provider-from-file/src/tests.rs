@@ -6,16 +6,16 @@ use denobridge_core::provider::*;
 use denobridge_core::{Call, DynamicValue, Provider};
 use serde_json::{Value as Json, json};
 
-use crate::cloud::Cloud;
-use crate::{parse, provider};
+use crate::cloud::FakeCloud;
+use crate::{parse_provider_file, provider_from_spec};
 
 /// The project's folder.
 fn project_root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../..")
 }
 
-fn build_provider(text: &str, cloud: Cloud) -> anyhow::Result<impl Provider + use<>> {
-    provider("x", parse(text)?, Arc::new(cloud))
+fn provider_from_json(text: &str, cloud: FakeCloud) -> anyhow::Result<impl Provider + use<>> {
+    provider_from_spec("x", parse_provider_file(text)?, Arc::new(cloud))
 }
 
 #[test]
@@ -23,7 +23,7 @@ fn documented_example_loads() {
     let page = std::fs::read_to_string(project_root().join("tests/providers/README.md")).unwrap();
     let (_, rest) = page.split_once("```json\n").unwrap();
     let (example, _) = rest.split_once("```").unwrap();
-    build_provider(example, Cloud::default()).unwrap();
+    provider_from_json(example, FakeCloud::default()).unwrap();
 }
 
 #[test]
@@ -37,7 +37,7 @@ fn regression_provider_files_load() {
                 continue;
             }
             let text = std::fs::read_to_string(&file).unwrap();
-            if let Err(error) = build_provider(&text, Cloud::default()) {
+            if let Err(error) = provider_from_json(&text, FakeCloud::default()) {
                 panic!("{}: {error:#}", file.display());
             }
             seen += 1;
@@ -48,7 +48,7 @@ fn regression_provider_files_load() {
 
 #[test]
 fn reports_invalid_fields_with_location() {
-    let problem = |text: &str| format!("{:#}", build_provider(text, Cloud::default()).err().unwrap());
+    let problem = |text: &str| format!("{:#}", provider_from_json(text, FakeCloud::default()).err().unwrap());
     let wrong = "{\n  \"resources\": {\"x_a\": {\"schema\": {\"attributes\": {\"a\": {\"typ\": \"string\"}}}}}\n}";
     assert!(problem(wrong).starts_with("unknown field `typ`, expected one of `type`, "), "{}", problem(wrong));
     assert!(problem(wrong).contains("at line 2 column 61"), "{}", problem(wrong));
@@ -62,27 +62,27 @@ fn reports_invalid_fields_with_location() {
 }
 
 /// A host of one resource, `x_a`.
-struct Host<P> {
+struct TestHost<P> {
     provider: P,
     ty: Type,
 }
 
-impl<P: Provider> Host<P> {
+impl<P: Provider> TestHost<P> {
     async fn new(provider: P) -> Self {
         let answer = provider.get_provider_schema(&Call::new(), Default::default()).await.unwrap();
         Self { ty: answer.schema.resources["x_a"].implied_type(), provider }
     }
 
-    fn value(&self, json: &Json) -> DynamicValue {
+    fn encode(&self, json: &Json) -> DynamicValue {
         json::from_json(json, &self.ty).unwrap().into()
     }
 
     async fn plan(&self, prior: &Json, config: &Json, proposed: &Json) -> PlanResourceChangeResponse {
         let request = PlanResourceChangeRequest {
             type_name: "x_a".into(),
-            prior_state: self.value(prior),
-            proposed_new_state: self.value(proposed),
-            config: self.value(config),
+            prior_state: self.encode(prior),
+            proposed_new_state: self.encode(proposed),
+            config: self.encode(config),
             ..Default::default()
         };
         self.provider.plan_resource_change(&Call::new(), request).await.unwrap()
@@ -91,20 +91,20 @@ impl<P: Provider> Host<P> {
     async fn apply(&self, prior: &Json, config: &Json, planned: DynamicValue) -> ApplyResourceChangeResponse {
         let request = ApplyResourceChangeRequest {
             type_name: "x_a".into(),
-            prior_state: self.value(prior),
+            prior_state: self.encode(prior),
             planned_state: planned,
-            config: self.value(config),
+            config: self.encode(config),
             ..Default::default()
         };
         self.provider.apply_resource_change(&Call::new(), request).await.unwrap()
     }
 
-    fn json(&self, value: &DynamicValue) -> Json {
+    fn decode(&self, value: &DynamicValue) -> Json {
         json::to_json(&value.decode(&self.ty).unwrap(), &self.ty).unwrap()
     }
 }
 
-const OBJECT: &str = r#"{"resources": {"x_a": {"schema": {"attributes": {
+const PROVIDER_JSON: &str = r#"{"resources": {"x_a": {"schema": {"attributes": {
     "id": {"type": "string", "computed": true, "keep": true, "value": {"text": "a-{name}"}},
     "name": {"type": "string", "required": true, "replace": true},
     "known": {"type": "string", "computed": true, "planned": true, "value": {"copy": "name"}},
@@ -118,7 +118,8 @@ const OBJECT: &str = r#"{"resources": {"x_a": {"schema": {"attributes": {
 #[tokio::test]
 async fn stores_objects_in_cloud() {
     let folder = tempfile::tempdir().unwrap();
-    let host = Host::new(build_provider(OBJECT, Cloud::new(Some(folder.path().into()))).unwrap()).await;
+    let host =
+        TestHost::new(provider_from_json(PROVIDER_JSON, FakeCloud::new(Some(folder.path().into()))).unwrap()).await;
     let config = json!({"name": "n", "disk": [{"a": "1"}]});
     let planned = host.plan(&Json::Null, &config, &config).await.planned_state;
     let plan = planned.decode(&host.ty).unwrap();
@@ -126,7 +127,7 @@ async fn stores_objects_in_cloud() {
     assert!(!plan.attribute("id").unwrap().is_known());
     let made = host.apply(&Json::Null, &config, planned.clone()).await;
     let state = json!({"calls": 1, "disk": [{"a": "1", "made": "1/n"}], "id": "a-n", "known": "n", "name": "n"});
-    assert_eq!(host.json(&made.new_state), state);
+    assert_eq!(host.decode(&made.new_state), state);
     // Creating a duplicate key fails.
     let again = host.apply(&Json::Null, &config, planned).await;
     assert_eq!(again.diagnostics.errors().next().unwrap().summary, "The object exists already");
@@ -136,10 +137,10 @@ async fn stores_objects_in_cloud() {
         let request = ReadResourceRequest { type_name: "x_a".into(), current_state: state, ..Default::default() };
         host.provider.read_resource(&Call::new(), request).await.unwrap().new_state
     };
-    assert_eq!(host.json(&read(made.new_state.clone()).await)["calls"], 40);
+    assert_eq!(host.decode(&read(made.new_state.clone()).await)["calls"], 40);
     let import = ImportResourceStateRequest { type_name: "x_a".into(), id: "a-n".into(), ..Default::default() };
     let imported = host.provider.import_resource_state(&Call::new(), import).await.unwrap();
-    assert_eq!(host.json(&imported.imported_resources[0].state), state);
+    assert_eq!(host.decode(&imported.imported_resources[0].state), state);
 
     let gone = host.apply(&state, &Json::Null, DynamicValue::Absent).await;
     assert!(gone.new_state.is_null() && gone.diagnostics.is_empty());
@@ -148,20 +149,20 @@ async fn stores_objects_in_cloud() {
 
 #[tokio::test]
 async fn failed_create_can_leave_object() {
-    let host = Host::new(build_provider(OBJECT, Cloud::default()).unwrap()).await;
+    let host = TestHost::new(provider_from_json(PROVIDER_JSON, FakeCloud::default()).unwrap()).await;
     let config = json!({"name": "half", "disk": []});
     let planned = host.plan(&Json::Null, &config, &config).await.planned_state;
     let made = host.apply(&Json::Null, &config, planned).await;
     let error = made.diagnostics.errors().next().unwrap();
     assert_eq!((error.summary.as_str(), error.attribute.to_string()), ("Half", "name".to_owned()));
-    assert_eq!(host.json(&made.new_state)["id"], "a-half");
+    assert_eq!(host.decode(&made.new_state)["id"], "a-half");
 }
 
 #[tokio::test]
 async fn upgrade_rejects_unexpected_state() {
     let text = r#"{"resources": {"x_a": {"version": 1, "schema": {"attributes": {"new": {"type": "string"}}},
         "upgrades": {"0": {"expect": {"old": "v"}, "rename": {"old": "new"}}}}}}"#;
-    let host = Host::new(build_provider(text, Cloud::default()).unwrap()).await;
+    let host = TestHost::new(provider_from_json(text, FakeCloud::default()).unwrap()).await;
     let upgrade = |stored: &'static [u8]| {
         let raw_state = RawState { json: stored.into(), ..Default::default() };
         let request = UpgradeResourceStateRequest { type_name: "x_a".into(), version: 0, raw_state };
@@ -169,7 +170,7 @@ async fn upgrade_rejects_unexpected_state() {
         async move { provider.upgrade_resource_state(&Call::new(), request).await.unwrap() }
     };
     let upgraded = upgrade(br#"{"old":"v"}"#).await;
-    assert_eq!(host.json(&upgraded.upgraded_state), json!({"new": "v"}));
+    assert_eq!(host.decode(&upgraded.upgraded_state), json!({"new": "v"}));
     let refused = upgrade(br#"{"old":"w"}"#).await;
     let error = refused.diagnostics.errors().next().unwrap();
     assert_eq!(error.detail, "Version 0 wrote {\"old\":\"v\"}, but {\"old\":\"w\"} was sent.");

@@ -14,11 +14,11 @@ use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, DynamicValue, Pr
 use denobridge_pulumi::{Conventions, PackageError, PackageSource, Parameter, ServedPackage};
 use denobridge_sdk_gen::{PackageOptions, generate};
 
-pub const TOKEN: &str = "demo:index:Thing";
+pub const RESOURCE_TOKEN: &str = "demo:index:Thing";
 
 /// The provider and its objects.
 #[derive(Default)]
-pub struct Demo {
+pub struct DemoProvider {
     pub things: Mutex<BTreeMap<String, Value>>,
     pub settings: Mutex<Option<Value>>,
     pub passwords: Mutex<Vec<String>>,
@@ -81,15 +81,15 @@ fn provider_schema(version: i64) -> ProviderSchema {
     }
 }
 
-fn text<'v>(value: &'v Value, name: &str) -> &'v str {
+fn get_str<'v>(value: &'v Value, name: &str) -> &'v str {
     value.attribute(name).and_then(Value::as_str).unwrap_or_default()
 }
 
-fn differs(left: &Value, right: &Value, name: &str) -> bool {
+fn attribute_differs(left: &Value, right: &Value, name: &str) -> bool {
     !matches!((left.attribute(name), right.attribute(name)), (Some(left), Some(right)) if same_value(left, right))
 }
 
-impl Demo {
+impl DemoProvider {
     fn resource_type() -> Type {
         resource_block().implied_type()
     }
@@ -111,7 +111,7 @@ impl Demo {
 }
 
 #[async_trait]
-impl Provider for Demo {
+impl Provider for DemoProvider {
     async fn get_provider_schema(
         &self,
         _: &Call,
@@ -155,12 +155,12 @@ impl Provider for Demo {
     ) -> Result<ValidateResourceConfigResponse, CallError> {
         let config = Self::decode(&request.config);
         let mut diagnostics = Diagnostics::new();
-        if text(&config, "thing_name") == "bad" {
+        if get_str(&config, "thing_name") == "bad" {
             let path = Path::root().attribute("rule").index(0).attribute("host_name");
             diagnostics.push(Diagnostic::error("Bad host", "it is bad").at(path));
             diagnostics.push(Diagnostic::error("Bad thing", "all of it"));
         }
-        if text(&config, "thing_name") == "old" {
+        if get_str(&config, "thing_name") == "old" {
             let path = Path::root().attribute("thing_name");
             diagnostics.push(Diagnostic::warning("Old name", "choose another").at(path));
         }
@@ -201,7 +201,7 @@ impl Provider for Demo {
             });
         }
         planned = write_only_nulled(&resource_block(), &planned);
-        if text(&planned, "thing_name") == "panic" {
+        if get_str(&planned, "thing_name") == "panic" {
             panic!("on purpose");
         }
         if planned.attribute("size").is_some_and(Value::is_null) {
@@ -215,11 +215,11 @@ impl Provider for Demo {
             planned = planned.with_attribute("state", Value::unknown(Type::Dynamic));
         } else if !same_value(&prior, &planned) {
             planned = planned.with_attribute("state", Value::unknown(Type::Dynamic));
-            if differs(&prior, &planned, "thing_name") {
+            if attribute_differs(&prior, &planned, "thing_name") {
                 requires_replace.push(Path::root().attribute("thing_name"));
             }
         }
-        if text(&planned, "thing_name") == "misplanned" {
+        if get_str(&planned, "thing_name") == "misplanned" {
             planned = planned.with_attribute("tags", Value::map(Type::String, [("added", Value::string("x"))]));
         }
         Ok(PlanResourceChangeResponse {
@@ -239,12 +239,12 @@ impl Provider for Demo {
         let planned = Self::decode(&request.planned_state);
         let prior = Self::decode(&request.prior_state);
         if planned.is_null() {
-            self.things.lock().expect("lock").remove(text(&prior, "id"));
+            self.things.lock().expect("lock").remove(get_str(&prior, "id"));
             return Ok(ApplyResourceChangeResponse { new_state: planned.into(), ..Default::default() });
         }
         let config = Self::decode(&request.config);
-        self.passwords.lock().expect("lock").push(text(&config, "password").to_owned());
-        let name = text(&planned, "thing_name").to_owned();
+        self.passwords.lock().expect("lock").push(get_str(&config, "password").to_owned());
+        let name = get_str(&planned, "thing_name").to_owned();
         let mut actual = planned.clone().without_marks_deep();
         if prior.is_null() {
             actual = actual.with_attribute("id", Value::string(format!("id-{name}")));
@@ -285,7 +285,7 @@ impl Provider for Demo {
             _ => {}
         }
         call.progress_sink().progress("almost there");
-        self.things.lock().expect("lock").insert(text(&actual, "id").to_owned(), actual.clone());
+        self.things.lock().expect("lock").insert(get_str(&actual, "id").to_owned(), actual.clone());
         Ok(ApplyResourceChangeResponse {
             new_state: actual.into(),
             private: Bytes::from_static(b"kept"),
@@ -296,7 +296,7 @@ impl Provider for Demo {
 
     async fn read_resource(&self, _: &Call, request: ReadResourceRequest) -> Result<ReadResourceResponse, CallError> {
         let current = Self::decode(&request.current_state);
-        let found = self.things.lock().expect("lock").get(text(&current, "id")).cloned();
+        let found = self.things.lock().expect("lock").get(get_str(&current, "id")).cloned();
         let new_state = found.unwrap_or_else(|| Value::null(Self::resource_type()));
         Ok(ReadResourceResponse { new_state: new_state.into(), private: request.private, ..Default::default() })
     }
@@ -320,7 +320,7 @@ impl Provider for Demo {
 
 /// Where the demo package comes from.
 pub struct DemoSource {
-    pub demo: Arc<Demo>,
+    pub demo: Arc<DemoProvider>,
     /// Encode and decode every value at the `Provider` trait, which drops marks and typed nulls as the wire does.
     pub reencoded: bool,
 }
@@ -355,7 +355,7 @@ impl PackageSource for DemoSource {
 }
 
 /// Changes the size of a stored object, to simulate drift.
-pub fn set_size(demo: &Demo, id: &str, size: i64) {
+pub fn set_size(demo: &DemoProvider, id: &str, size: i64) {
     let mut things = demo.things.lock().expect("lock");
     let thing = things.get_mut(id).expect("exists");
     *thing = thing.clone().with_attribute("size", Value::number(size));

@@ -15,18 +15,18 @@ use denobridge_framework::erased::*;
 use denobridge_framework::{BuildError, Context, PrivateData, ProviderBuilder};
 
 /// The environment variable with the path of the log file.
-pub const JOURNAL: &str = "KINDS_JOURNAL";
+pub const LOG_ENV_VAR: &str = "KINDS_JOURNAL";
 
 /// The log of operations.
 #[derive(Default)]
-pub struct Journal {
+pub struct OperationLog {
     file: Option<PathBuf>,
     lines: Mutex<Vec<String>>,
 }
 
-impl Journal {
+impl OperationLog {
     pub fn from_env() -> Arc<Self> {
-        Arc::new(Self { file: std::env::var_os(JOURNAL).map(Into::into), ..Self::default() })
+        Arc::new(Self { file: std::env::var_os(LOG_ENV_VAR).map(Into::into), ..Self::default() })
     }
 
     fn record(&self, line: impl Into<String>) {
@@ -43,11 +43,11 @@ impl Journal {
     }
 }
 
-pub fn provider(journal: &Arc<Journal>) -> Result<Arc<dyn Provider>, BuildError> {
+pub fn build_provider(journal: &Arc<OperationLog>) -> Result<Arc<dyn Provider>, BuildError> {
     let builder = ProviderBuilder::new("kinds")
         .config_schema(schema(vec![attribute("greeting", Type::String, "o")]))
-        .resource("kinds_box", Box::new(BoxLister))
-        .list_resource("kinds_box", Box::new(BoxLister))
+        .resource("kinds_box", Box::new(BoxResource))
+        .list_resource("kinds_box", Box::new(BoxResource))
         .data_source("kinds_word", Box::new(WordDataSource))
         .ephemeral_resource("kinds_token", Box::new(TokenResource(Arc::clone(journal))))
         .action("kinds_greet", Box::new(GreetAction(Arc::clone(journal))));
@@ -68,24 +68,24 @@ fn schema(attributes: Vec<Attribute>) -> Schema {
     Schema { version: 0, block: Block { attributes, ..Block::default() } }
 }
 
-fn text<'v>(value: &'v Value, name: &str) -> &'v str {
+fn get_str<'v>(value: &'v Value, name: &str) -> &'v str {
     value.attribute(name).and_then(Value::as_str).unwrap_or_default()
 }
 
-fn number(value: &Value, name: &str) -> Option<i64> {
+fn get_i64(value: &Value, name: &str) -> Option<i64> {
     value.attribute(name).and_then(Value::as_number).and_then(|number| number.to_i64())
 }
 
-fn is_true(value: &Value, name: &str) -> bool {
+fn get_bool(value: &Value, name: &str) -> bool {
     value.attribute(name).and_then(Value::as_bool).unwrap_or(false)
 }
 
 /// Boxes that are always there.
-struct BoxLister;
+struct BoxResource;
 
-const SIZES: [i64; 3] = [1, 2, 3];
+const BOX_SIZES: [i64; 3] = [1, 2, 3];
 
-fn listed_box(size: i64) -> Value {
+fn box_state(size: i64) -> Value {
     Value::object([
         ("id", Value::string(format!("box-{size}"))),
         ("inner_size", Value::number(size)),
@@ -102,7 +102,7 @@ fn box_schema() -> Schema {
 }
 
 #[async_trait]
-impl ErasedResource for BoxLister {
+impl ErasedResource for BoxResource {
     fn schema(&self) -> Schema {
         box_schema()
     }
@@ -119,7 +119,7 @@ impl ErasedResource for BoxLister {
     }
 
     async fn create(&self, _: &Context, request: Create<'_>) -> Outcome {
-        Outcome::of(listed_box(number(&request.planned, "inner_size").unwrap_or_default()))
+        Outcome::of(box_state(get_i64(&request.planned, "inner_size").unwrap_or_default()))
     }
 
     async fn read(&self, _: &Context, request: Read<'_>) -> Outcome {
@@ -136,20 +136,20 @@ impl ErasedResource for BoxLister {
 }
 
 #[async_trait]
-impl ErasedListResource for BoxLister {
+impl ErasedListResource for BoxResource {
     fn schema(&self) -> Schema {
         schema(vec![attribute("at_least", Type::Number, "o"), attribute("limit", Type::String, "o")])
     }
 
     async fn list(&self, _: &Context, query: ListQuery, found: &ListSink) -> Diagnostics {
-        let least = number(&query.config, "at_least").unwrap_or_default();
+        let least = get_i64(&query.config, "at_least").unwrap_or_default();
         if least > 9 {
             return Diagnostic::error("Too large", "there are no such boxes")
                 .at(Path::root().attribute("at_least"))
                 .into();
         }
-        for size in SIZES.into_iter().filter(|size| *size >= least) {
-            let object = listed_box(size);
+        for size in BOX_SIZES.into_iter().filter(|size| *size >= least) {
+            let object = box_state(size);
             let identity = Value::object([("id", object.attribute("id").cloned().expect("id"))]);
             let object = Some(object).filter(|_| query.include_object);
             let display_name = format!("Box of size {size}");
@@ -179,7 +179,7 @@ impl ErasedDataSource for WordDataSource {
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        match text(config, "the_word") {
+        match get_str(config, "the_word") {
             "rude" => Diagnostic::error("Rude word", "mind `the_word`").at(Path::root().attribute("the_word")).into(),
             "odd" => Diagnostic::warning("Odd word", "is it one?").at(Path::root().attribute("the_word")).into(),
             _ => Diagnostics::new(),
@@ -187,7 +187,7 @@ impl ErasedDataSource for WordDataSource {
     }
 
     async fn read(&self, _: &Context, config: Value) -> DataRead {
-        let word = text(&config, "the_word").to_owned();
+        let word = get_str(&config, "the_word").to_owned();
         if word == "unheard" {
             let error = Diagnostic::error("Unknown word", "nobody has heard it");
             return DataRead::failed(error.at(Path::root().attribute("the_word")));
@@ -210,7 +210,7 @@ impl ErasedDataSource for WordDataSource {
 }
 
 /// Hands out tokens.
-struct TokenResource(Arc<Journal>);
+struct TokenResource(Arc<OperationLog>);
 
 #[async_trait]
 impl ErasedEphemeralResource for TokenResource {
@@ -223,7 +223,7 @@ impl ErasedEphemeralResource for TokenResource {
     }
 
     async fn open(&self, _: &Context, config: Value, private: &mut PrivateData) -> Opened {
-        let owner = text(&config, "owner_name").to_owned();
+        let owner = get_str(&config, "owner_name").to_owned();
         if owner == "nobody" {
             let diagnostics = Diagnostic::error("No owner", "somebody has to own it").into();
             return Opened { diagnostics, ..Opened::default() };
@@ -231,7 +231,7 @@ impl ErasedEphemeralResource for TokenResource {
         self.0.record(format!("opened for {owner}"));
         private.set("owner", &owner).expect("set");
         private.set("renewals", &0).expect("set");
-        let after = number(&config, "renew_after").and_then(|after| u64::try_from(after).ok());
+        let after = get_i64(&config, "renew_after").and_then(|after| u64::try_from(after).ok());
         Opened {
             result: Some(config.with_attribute("access_token", Value::string(format!("token-of-{owner}")))),
             renew_at: after.map(|after| SystemTime::now() + Duration::from_millis(after)),
@@ -262,7 +262,7 @@ impl ErasedEphemeralResource for TokenResource {
     }
 }
 
-struct GreetAction(Arc<Journal>);
+struct GreetAction(Arc<OperationLog>);
 
 #[async_trait]
 impl ErasedAction for GreetAction {
@@ -276,7 +276,7 @@ impl ErasedAction for GreetAction {
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        match text(config, "who_is_met") {
+        match get_str(config, "who_is_met") {
             "" => Diagnostics::new(),
             who if who.contains(' ') => {
                 let error = Diagnostic::error("Not a name", "one word is enough");
@@ -287,27 +287,27 @@ impl ErasedAction for GreetAction {
     }
 
     async fn plan(&self, _: &Context, config: &Value) -> ActionPlan {
-        if text(config, "who_is_met") == "stranger" {
+        if get_str(config, "who_is_met") == "stranger" {
             let error = Diagnostic::error("A stranger", "who is that?").at(Path::root().attribute("who_is_met"));
             return ActionPlan { diagnostics: error.into(), ..ActionPlan::default() };
         }
-        self.0.record(format!("planned to greet {}", text(config, "who_is_met")));
+        self.0.record(format!("planned to greet {}", get_str(config, "who_is_met")));
         ActionPlan::default()
     }
 
     async fn invoke(&self, context: &Context, config: Value, progress: &Progress) -> Diagnostics {
-        let who = text(&config, "who_is_met");
+        let who = get_str(&config, "who_is_met");
         progress.report(format!("waving at {who}"));
         if who == "crowd" {
             // Keep running briefly after cancellation.
             context.call().cancellation().cancelled().await;
             tokio::time::sleep(std::time::Duration::from_millis(300)).await;
         }
-        if is_true(&config, "fails") {
+        if get_bool(&config, "fails") {
             self.0.record(format!("did not greet {who}"));
             return Diagnostic::error("Not heard", "shout").at(Path::root().attribute("who_is_met")).into();
         }
-        self.0.record(format!("greeted {who}, {:?}", text(&config, "triggers")));
+        self.0.record(format!("greeted {who}, {:?}", get_str(&config, "triggers")));
         Diagnostics::new()
     }
 }

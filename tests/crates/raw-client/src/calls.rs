@@ -12,12 +12,12 @@ use serde_json::Value as Json;
 use tonic::Status;
 
 use crate::schema::{identity_type, schema_type};
-use crate::{Client, Plugin};
+use crate::{Client, PluginProcess};
 
 /// The components to call. An omitted kind gets empty requests. Values use Terraform's JSON format; omitted attributes are
 /// null.
 #[derive(Clone, Debug, Default)]
-pub struct CallPlan {
+pub struct CallInputs {
     /// The provider's configuration.
     pub provider: Json,
     /// A resource type, and a configuration of it.
@@ -63,16 +63,16 @@ impl CallResult {
 }
 
 /// Calls every procedure and deletes the objects that it creates.
-pub async fn call_every_procedure(plugin: &Plugin, script: &CallPlan) -> CallResults {
+pub async fn call_every_procedure(plugin: &PluginProcess, script: &CallInputs) -> CallResults {
     let mut walk = ProcedureRunner {
-        client: plugin.provider().await,
+        client: plugin.provider_client().await,
         schema: Default::default(),
         identities: Default::default(),
         answers: CallResults::new(),
     };
     walk.call_provider(script).await;
     walk.call_resource(script).await;
-    walk.call_data_and_functions(script).await;
+    walk.call_data_source_and_function(script).await;
     walk.call_ephemeral_resource(script).await;
     walk.call_action(script).await;
     walk.call_list_resource(script).await;
@@ -141,7 +141,7 @@ fn fill_omitted(value: &Json, ty: &Type) -> Json {
     }
 }
 
-fn null(ty: &Type) -> Option<pb::DynamicValue> {
+fn encode_null(ty: &Type) -> Option<pb::DynamicValue> {
     crate::to_wire(&Value::null(ty.clone()))
 }
 
@@ -152,7 +152,7 @@ fn to_raw_state(state: &Option<pb::DynamicValue>, ty: &Type) -> Option<pb::RawSt
 }
 
 impl ProcedureRunner {
-    async fn call_provider(&mut self, script: &CallPlan) {
+    async fn call_provider(&mut self, script: &CallInputs) {
         self.schema = call!(self, "GetProviderSchema", get_provider_schema {});
         self.identities = call!(self, "GetResourceIdentitySchemas", get_resource_identity_schemas {});
         call!(self, "GetMetadata", get_metadata {});
@@ -164,7 +164,7 @@ impl ProcedureRunner {
         call!(self, "ConfigureProvider", configure_provider { terraform_version, config, client_capabilities: None });
     }
 
-    async fn call_resource(&mut self, script: &CallPlan) {
+    async fn call_resource(&mut self, script: &CallInputs) {
         let (type_name, ty, config) = component_config(&self.schema.resource_schemas, &script.resource);
         let name = || type_name.clone();
         call!(
@@ -177,7 +177,7 @@ impl ProcedureRunner {
             "PlanResourceChange",
             plan_resource_change {
                 type_name: name(),
-                prior_state: null(&ty),
+                prior_state: encode_null(&ty),
                 proposed_new_state: config.clone(),
                 config: config.clone(),
                 ..Default::default()
@@ -188,7 +188,7 @@ impl ProcedureRunner {
             "ApplyResourceChange",
             apply_resource_change {
                 type_name: name(),
-                prior_state: null(&ty),
+                prior_state: encode_null(&ty),
                 planned_state: planned.planned_state,
                 config: config.clone(),
                 planned_private: planned.planned_private,
@@ -257,8 +257,8 @@ impl ProcedureRunner {
             plan_resource_change {
                 type_name: type_name.to_owned(),
                 prior_state: state.clone(),
-                proposed_new_state: null(ty),
-                config: null(ty),
+                proposed_new_state: encode_null(ty),
+                config: encode_null(ty),
                 prior_private: private,
                 prior_identity: identity.clone(),
                 ..Default::default()
@@ -270,8 +270,8 @@ impl ProcedureRunner {
             apply_resource_change {
                 type_name: type_name.to_owned(),
                 prior_state: state,
-                planned_state: null(ty),
-                config: null(ty),
+                planned_state: encode_null(ty),
+                config: encode_null(ty),
                 planned_private: planned.planned_private,
                 planned_identity: identity,
                 ..Default::default()
@@ -279,7 +279,7 @@ impl ProcedureRunner {
         );
     }
 
-    async fn call_data_and_functions(&mut self, script: &CallPlan) {
+    async fn call_data_source_and_function(&mut self, script: &CallInputs) {
         let (type_name, _, config) = component_config(&self.schema.data_source_schemas, &script.data_source);
         call!(
             self,
@@ -298,7 +298,7 @@ impl ProcedureRunner {
         self.answers.insert("CallFunction", answer);
     }
 
-    async fn call_ephemeral_resource(&mut self, script: &CallPlan) {
+    async fn call_ephemeral_resource(&mut self, script: &CallInputs) {
         let schemas = &self.schema.ephemeral_resource_schemas;
         let (type_name, _, config) = component_config(schemas, &script.ephemeral_resource);
         let name = || type_name.clone();
@@ -320,7 +320,7 @@ impl ProcedureRunner {
         call!(self, "CloseEphemeralResource", close_ephemeral_resource { type_name: name(), private: renewed.private });
     }
 
-    async fn call_action(&mut self, script: &CallPlan) {
+    async fn call_action(&mut self, script: &CallInputs) {
         let schemas = self.schema.action_schemas.iter();
         let schemas = schemas.filter_map(|(name, action)| Some((name.clone(), action.schema.clone()?))).collect();
         let (action_type, _, config) = component_config(&schemas, &script.action);
@@ -353,7 +353,7 @@ impl ProcedureRunner {
         self.answers.insert("InvokeAction", answer);
     }
 
-    async fn call_list_resource(&mut self, script: &CallPlan) {
+    async fn call_list_resource(&mut self, script: &CallInputs) {
         let (type_name, _, config) = component_config(&self.schema.list_resource_schemas, &script.list_resource);
         let (include, limit) = (crate::to_wire(&Value::bool(true)), crate::to_wire(&Value::number(10)));
         call!(
@@ -378,7 +378,7 @@ impl ProcedureRunner {
         self.answers.insert("ListResource", answer);
     }
 
-    async fn call_state_store(&mut self, script: &CallPlan) {
+    async fn call_state_store(&mut self, script: &CallInputs) {
         let (type_name, _, config) = component_config(&self.schema.state_store_schemas, &script.state_store);
         let name = || type_name.clone();
         let state_id = || "default".to_owned();

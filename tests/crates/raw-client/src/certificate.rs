@@ -27,7 +27,7 @@ impl ClientCertificate {
     pub const WRONG_KEY: Self = Self { key_byte: 2, ..Self::HOST };
 
     /// A client that trusts `server` and presents this certificate.
-    pub(crate) fn config(self, server: CertificateDer<'static>) -> ClientConfig {
+    pub(crate) fn client_config(self, server: CertificateDer<'static>) -> ClientConfig {
         let certificate = CertificateDer::from_pem_slice(self.pem.as_bytes()).unwrap();
         let key = CertifiedKey::new(vec![certificate], Arc::new(self));
         crate::client_config_builder(server).with_client_cert_resolver(Arc::new(SingleCertAndKey::from(key)))

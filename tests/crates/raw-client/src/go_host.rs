@@ -46,7 +46,7 @@ pub async fn collect_responses(program: &Path, arguments: &[&str], folder: &Path
 }
 
 /// The procedures with unexpected responses.
-pub fn differences(actual: &Json, expected: &Json) -> Vec<String> {
+pub fn mismatched_procedures(actual: &Json, expected: &Json) -> Vec<String> {
     let (actual, expected) = (actual.as_object().unwrap(), expected.as_object().unwrap());
     let names: BTreeSet<&String> = actual.keys().chain(expected.keys()).collect();
     names

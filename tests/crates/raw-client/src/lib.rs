@@ -33,7 +33,7 @@ use tokio_rustls::TlsConnector;
 use tonic::codegen::{Service, http};
 use tonic::transport::{Channel, Endpoint};
 
-pub use calls::{CallPlan, CallResult, CallResults, call_every_procedure};
+pub use calls::{CallInputs, CallResult, CallResults, call_every_procedure};
 pub use certificate::ClientCertificate;
 
 /// The magic cookie that Terraform sets.
@@ -60,7 +60,7 @@ fn client_config_builder(
 }
 
 /// The plugin as a process, after its handshake.
-pub struct Plugin {
+pub struct PluginProcess {
     /// The process.
     pub child: Child,
     /// The fields of the handshake line.
@@ -71,7 +71,7 @@ pub struct Plugin {
     certificate: Option<ClientCertificate>,
 }
 
-impl Plugin {
+impl PluginProcess {
     /// Starts a plugin as Terraform does.
     pub async fn start(program: &str) -> Self {
         Self::start_with(program, &[]).await
@@ -88,7 +88,7 @@ impl Plugin {
     }
 
     /// Starts a plugin without TLS, as with `TF_DISABLE_PLUGIN_TLS`.
-    pub async fn start_plain(program: &str) -> Self {
+    pub async fn start_without_tls(program: &str) -> Self {
         Self::launch(program, &[]).await
     }
 
@@ -120,7 +120,7 @@ impl Plugin {
     }
 
     /// Where the plugin listens.
-    pub fn socket(&self) -> PathBuf {
+    pub fn socket_path(&self) -> PathBuf {
         PathBuf::from(&self.fields[3])
     }
 
@@ -138,18 +138,18 @@ impl Plugin {
         let tls = (!self.fields[5].is_empty()).then(|| {
             let server = self.server_certificate();
             let mut config = match shown {
-                Some(certificate) => certificate.config(server),
+                Some(certificate) => certificate.client_config(server),
                 None => client_config_builder(server).with_no_client_auth(),
             };
             config.alpn_protocols = vec![b"h2".to_vec()];
             TlsConnector::from(Arc::new(config))
         });
-        let connector = Connector { socket: self.socket(), tls };
+        let connector = Connector { socket: self.socket_path(), tls };
         with_timeout("connecting", Endpoint::from_static("http://localhost").connect_with_connector(connector)).await
     }
 
     /// The provider service, with go-plugin's limits.
-    pub async fn provider(&self) -> Client {
+    pub async fn provider_client(&self) -> Client {
         client(self.connect().await)
     }
 
@@ -165,12 +165,12 @@ impl Plugin {
     }
 
     /// The plugin's complete stderr output.
-    pub async fn stderr_to_end(self) -> String {
-        self.output_to_end().await.1
+    pub async fn kill_and_read_stderr(self) -> String {
+        self.kill_and_read_output().await.1
     }
 
     /// The plugin's complete stdout (after the handshake) and stderr output.
-    pub async fn output_to_end(mut self) -> (String, String) {
+    pub async fn kill_and_read_output(mut self) -> (String, String) {
         drop(self.child.start_kill());
         let (mut stdout, mut stderr) = (String::new(), String::new());
         with_timeout("standard output", self.stdout.read_to_string(&mut stdout)).await.unwrap();
@@ -179,7 +179,7 @@ impl Plugin {
     }
 }
 
-impl Drop for Plugin {
+impl Drop for PluginProcess {
     fn drop(&mut self) {
         // The process itself is always killed, including on platforms without process groups.
         #[cfg(unix)]
@@ -205,12 +205,12 @@ struct Connector {
     tls: Option<TlsConnector>,
 }
 
-trait Io: tokio::io::AsyncRead + tokio::io::AsyncWrite + Send + Unpin {}
+trait AsyncStream: tokio::io::AsyncRead + tokio::io::AsyncWrite + Send + Unpin {}
 
-impl<T: tokio::io::AsyncRead + tokio::io::AsyncWrite + Send + Unpin> Io for T {}
+impl<T: tokio::io::AsyncRead + tokio::io::AsyncWrite + Send + Unpin> AsyncStream for T {}
 
 impl Service<http::Uri> for Connector {
-    type Response = TokioIo<Box<dyn Io>>;
+    type Response = TokioIo<Box<dyn AsyncStream>>;
     type Error = std::io::Error;
     type Future = Pin<Box<dyn Future<Output = std::io::Result<Self::Response>> + Send>>;
 
@@ -222,7 +222,7 @@ impl Service<http::Uri> for Connector {
         let Self { socket, tls } = self.clone();
         Box::pin(async move {
             let stream = UnixStream::connect(socket).await?;
-            let stream: Box<dyn Io> = match tls {
+            let stream: Box<dyn AsyncStream> = match tls {
                 None => Box::new(stream),
                 Some(tls) => Box::new(tls.connect(ServerName::try_from("localhost").unwrap(), stream).await?),
             };

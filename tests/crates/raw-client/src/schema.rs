@@ -24,7 +24,7 @@ fn parse_type(json: &[u8]) -> Type {
 
 fn block_type(block: &Block) -> Type {
     let attributes = block.attributes.iter().map(|attribute| (attribute.name.as_str(), attribute_type(attribute)));
-    let blocks = block.block_types.iter().map(|nested| (nested.type_name.as_str(), nested_type(nested)));
+    let blocks = block.block_types.iter().map(|nested| (nested.type_name.as_str(), nested_block_type(nested)));
     Type::object(attributes.chain(blocks))
 }
 
@@ -46,7 +46,7 @@ fn object_type(nested: &Object) -> Type {
     }
 }
 
-fn nested_type(nested: &NestedBlock) -> Type {
+fn nested_block_type(nested: &NestedBlock) -> Type {
     let content = block_type(nested.block.as_ref().unwrap());
     match nested.nesting() {
         BlockNesting::Single | BlockNesting::Group | BlockNesting::Invalid => content,

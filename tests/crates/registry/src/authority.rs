@@ -7,7 +7,7 @@ use rustls::ServerConfig;
 use rustls_pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 
 /// Signs the certificates of test servers.
-pub struct Authority {
+pub struct CertificateAuthority {
     issuer: Issuer<'static, KeyPair>,
     pem: String,
     /// Set if servers present the authority's own certificate.
@@ -17,14 +17,14 @@ pub struct Authority {
 /// The server names: the real ones, and one that only a proxy resolves.
 const SERVER_NAMES: [&str; 3] = ["localhost", "127.0.0.1", "registry.example"];
 
-impl Default for Authority {
+impl Default for CertificateAuthority {
     fn default() -> Self {
         Self::new()
     }
 }
 
 #[expect(clippy::unwrap_used, reason = "a test that cannot make certificates cannot run")]
-impl Authority {
+impl CertificateAuthority {
     /// Generates a new, untrusted authority.
     #[must_use]
     pub fn new() -> Self {
@@ -49,7 +49,7 @@ impl Authority {
 
     /// The authority's certificate in PEM form, for `SSL_CERT_FILE`.
     #[must_use]
-    pub fn certificate(&self) -> &str {
+    pub fn certificate_pem(&self) -> &str {
         &self.pem
     }
 

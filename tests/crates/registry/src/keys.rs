@@ -20,7 +20,7 @@ pub struct SigningKey {
 
 /// In 2020.
 const CREATION_TIME: u32 = 1_600_000_000;
-const DAY: u32 = 24 * 60 * 60;
+const SECONDS_PER_DAY: u32 = 24 * 60 * 60;
 
 impl Default for SigningKey {
     fn default() -> Self {
@@ -55,7 +55,7 @@ impl SigningKey {
     pub fn expired() -> Self {
         let mut flags = KeyFlags::default();
         flags.set_sign(true);
-        let end = SubpacketData::KeyExpirationTime(Duration::from_secs(DAY));
+        let end = SubpacketData::KeyExpirationTime(Duration::from_secs(SECONDS_PER_DAY));
         Self::generate(true, false).with_self_signature(vec![SubpacketData::KeyFlags(flags), end])
     }
 

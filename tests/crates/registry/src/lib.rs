@@ -22,11 +22,11 @@ mod proxy;
 mod registry;
 mod server;
 
-pub use authority::Authority;
+pub use authority::CertificateAuthority;
 pub use denobridge_test_support::{find_tool, write_executable};
 pub use keys::SigningKey;
 pub use oci::{OciAuth, OciRegistry};
-pub use package::{Package, platform};
+pub use package::{Package, current_platform};
 pub use proxy::Proxy;
 pub use registry::Registry;
-pub use server::{Fault, Reply, Request, Server};
+pub use server::{Fault, Request, Response, Server};

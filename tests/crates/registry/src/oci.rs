@@ -5,14 +5,14 @@ use std::sync::{Arc, OnceLock};
 
 use serde_json::{Value, json};
 
-use crate::authority::Authority;
+use crate::authority::CertificateAuthority;
 use crate::package::Package;
 use crate::registry::sha256;
-use crate::server::{Reply, Request, Server};
+use crate::server::{Request, Response, Server};
 
 const INDEX_MEDIA_TYPE: &str = "application/vnd.oci.image.index.v1+json";
 const MANIFEST_MEDIA_TYPE: &str = "application/vnd.oci.image.manifest.v1+json";
-const TARGET: &str = "application/vnd.opentofu.provider-target";
+const TARGET_ARTIFACT_TYPE: &str = "application/vnd.opentofu.provider-target";
 
 /// `ada:hunter2`.
 const BASIC_CREDENTIALS: &str = "Basic YWRhOmh1bnRlcjI=";
@@ -41,18 +41,18 @@ pub struct OciRegistry {
 
 impl OciRegistry {
     /// Serves `packages` from the repository `name`.
-    pub async fn start(authority: &Authority, auth: OciAuth, name: &str, packages: &[Package]) -> Self {
+    pub async fn start(authority: &CertificateAuthority, auth: OciAuth, name: &str, packages: &[Package]) -> Self {
         let blobs: BTreeMap<_, _> =
-            packages.iter().map(Package::archive).map(|zip| (format!("/{}", digest(&zip)), zip)).collect();
+            packages.iter().map(Package::build_archive).map(|zip| (format!("/{}", digest(&zip)), zip)).collect();
         let storage = Server::start(authority, move |request| {
-            blobs.get(&request.path).cloned().map_or_else(|| Reply::status(404), Reply::bytes)
+            blobs.get(&request.path).cloned().map_or_else(|| Response::status(404), Response::bytes)
         })
         .await;
-        let routes = routes(name, packages, &storage.url());
+        let routes = build_routes(name, packages, &storage.url());
         let url = Arc::<OnceLock<String>>::default();
         let (own_url, name) = (Arc::clone(&url), name.to_owned());
         let server = Server::start(authority, move |request| {
-            let found = || routes.get(&request.path).cloned().unwrap_or_else(|| Reply::status(404));
+            let found = || routes.get(&request.path).cloned().unwrap_or_else(|| Response::status(404));
             authenticate(auth, request, own_url.get().map_or("", String::as_str), &name).unwrap_or_else(found)
         })
         .await;
@@ -62,70 +62,73 @@ impl OciRegistry {
 }
 
 /// Returns the token service's response or a challenge, or `None` if the request may proceed.
-fn authenticate(auth: OciAuth, request: &Request, url: &str, name: &str) -> Option<Reply> {
+fn authenticate(auth: OciAuth, request: &Request, url: &str, name: &str) -> Option<Response> {
     let sent = request.authorization.as_deref();
     if let Some(query) = request.path.strip_prefix("/token?") {
         let query = query.replace("%3A", ":").replace("%2F", "/");
         let is_scoped = query.contains("service=tests") && query.contains(&format!("scope=repository:{name}:pull"));
         let is_allowed = is_scoped && (auth == OciAuth::PublicToken || sent == Some(BASIC_CREDENTIALS));
-        return Some(if is_allowed { Reply::json(&json!({ "token": "issued" })) } else { Reply::status(401) });
+        return Some(if is_allowed { Response::json(&json!({ "token": "issued" })) } else { Response::status(401) });
     }
     let (expected, challenge) = match auth {
         OciAuth::Anonymous => return None,
         OciAuth::Basic => (BASIC_CREDENTIALS, r#"Basic realm="tests""#.to_owned()),
         _ => ("Bearer issued", format!(r#"Bearer realm="{url}/token",service="tests",scope="repository:{name}:pull""#)),
     };
-    (sent != Some(expected)).then(|| Reply::status(401).header("WWW-Authenticate", &challenge))
+    (sent != Some(expected)).then(|| Response::status(401).header("WWW-Authenticate", &challenge))
 }
 
-fn routes(name: &str, packages: &[Package], storage: &str) -> BTreeMap<String, Reply> {
+fn build_routes(name: &str, packages: &[Package], storage: &str) -> BTreeMap<String, Response> {
     let mut routes = BTreeMap::new();
     let mut tags = BTreeMap::<String, Vec<Value>>::new();
     for package in packages {
-        let archive = package.archive();
+        let archive = package.build_archive();
         let blob = digest(&archive);
         let layers = [
             json!({ "mediaType": "text/plain", "digest": digest(b""), "size": 0 }),
             json!({ "mediaType": "archive/zip", "digest": blob, "size": archive.len() }),
         ];
-        let reply = manifest(
-            &json!({ "schemaVersion": 2, "mediaType": MANIFEST_MEDIA_TYPE, "artifactType": TARGET, "layers": layers }),
+        let reply = manifest_response(
+            &json!({ "schemaVersion": 2, "mediaType": MANIFEST_MEDIA_TYPE, "artifactType": TARGET_ARTIFACT_TYPE, "layers": layers }),
         );
         for (os, architecture) in package.platforms.iter().filter_map(|platform| platform.split_once('_')) {
             tags.entry(package.version.replace('+', "_")).or_default().push(json!({
                 "mediaType": MANIFEST_MEDIA_TYPE,
-                "artifactType": TARGET,
+                "artifactType": TARGET_ARTIFACT_TYPE,
                 "digest": digest(&reply.body),
                 "size": reply.body.len(),
                 "platform": { "os": os, "architecture": architecture },
             }));
         }
         routes.insert(format!("manifests/{}", digest(&reply.body)), reply);
-        routes.insert(format!("blobs/{blob}"), Reply::status(307).header("Location", &format!("{storage}/{blob}")));
+        routes.insert(format!("blobs/{blob}"), Response::status(307).header("Location", &format!("{storage}/{blob}")));
     }
     let mut page = "tags/list".to_owned();
     for (tag, manifests) in tags {
         let artifact = "application/vnd.opentofu.provider";
-        let index = manifest(
+        let index = manifest_response(
             &json!({ "schemaVersion": 2, "mediaType": INDEX_MEDIA_TYPE, "artifactType": artifact, "manifests": manifests }),
         );
         routes.insert(format!("manifests/{}", digest(&index.body)), index.clone());
         routes.insert(format!("manifests/{tag}"), index);
         let next = format!("tags/list?last={tag}");
         let link = format!("</v2/{name}/{next}>; rel=\"next\"");
-        routes.insert(std::mem::replace(&mut page, next), Reply::json(&json!({ "tags": [tag] })).header("Link", &link));
+        routes.insert(
+            std::mem::replace(&mut page, next),
+            Response::json(&json!({ "tags": [tag] })).header("Link", &link),
+        );
     }
-    routes.insert(page, Reply::json(&json!({ "tags": ["latest"] })));
+    routes.insert(page, Response::json(&json!({ "tags": ["latest"] })));
     let routes = routes.into_iter().map(|(path, reply)| (format!("/v2/{name}/{path}"), reply));
     // OpenTofu first checks that the server supports the API.
-    routes.chain([("/v2/".to_owned(), Reply::json(&json!({})))]).collect()
+    routes.chain([("/v2/".to_owned(), Response::json(&json!({})))]).collect()
 }
 
-fn manifest(json: &Value) -> Reply {
+fn manifest_response(json: &Value) -> Response {
     let body = json.to_string().into_bytes();
     let digest = digest(&body);
     let media_type = json["mediaType"].as_str().unwrap_or_default();
-    Reply::bytes(body).header("Content-Type", media_type).header("Docker-Content-Digest", &digest)
+    Response::bytes(body).header("Content-Type", media_type).header("Docker-Content-Digest", &digest)
 }
 
 fn digest(bytes: &[u8]) -> String {

@@ -21,7 +21,7 @@ pub struct Package {
 
 /// This platform, as registries name it.
 #[must_use]
-pub fn platform() -> String {
+pub fn current_platform() -> String {
     let system = if cfg!(target_os = "macos") { "darwin" } else { std::env::consts::OS };
     let architecture = match std::env::consts::ARCH {
         "x86_64" => "amd64",
@@ -44,21 +44,21 @@ impl Package {
             namespace: namespace.to_owned(),
             provider_type: provider_type.to_owned(),
             version: version.to_owned(),
-            platforms: vec![platform()],
+            platforms: vec![current_platform()],
             protocols: vec!["5.0".to_owned()],
             files: Vec::new(),
             links: Vec::new(),
             renamed: Vec::new(),
         }
-        .executable(format!("#!/bin/sh\necho {version}\n").as_bytes())
+        .with_executable(format!("#!/bin/sh\necho {version}\n").as_bytes())
     }
 
     /// Replaces the executable.
     #[must_use]
-    pub fn executable(mut self, content: &[u8]) -> Self {
+    pub fn with_executable(mut self, content: &[u8]) -> Self {
         let name = format!("terraform-provider-{}_v{}", self.provider_type, self.version);
         self.files.retain(|(known, _)| *known != name);
-        self.file(&name, content)
+        self.with_file(&name, content)
     }
 
     /// Reads the executable from a file.
@@ -66,21 +66,21 @@ impl Package {
     /// # Panics
     /// The file cannot be read.
     #[must_use]
-    pub fn executable_from(self, path: &Path) -> Self {
+    pub fn with_executable_from(self, path: &Path) -> Self {
         let content = std::fs::read(path).unwrap();
-        self.executable(&content)
+        self.with_executable(&content)
     }
 
     /// Adds a file.
     #[must_use]
-    pub fn file(mut self, name: &str, content: &[u8]) -> Self {
+    pub fn with_file(mut self, name: &str, content: &[u8]) -> Self {
         self.files.push((name.to_owned(), content.to_vec()));
         self
     }
 
     /// Adds a symbolic link, which precedes all files in the archive.
     #[must_use]
-    pub fn link(mut self, name: &str, target: &str) -> Self {
+    pub fn with_symlink(mut self, name: &str, target: &str) -> Self {
         self.links.push((name.to_owned(), target.to_owned()));
         self
     }
@@ -121,7 +121,7 @@ impl Package {
 
     /// Its archive.
     #[must_use]
-    pub fn archive(&self) -> Vec<u8> {
+    pub fn build_archive(&self) -> Vec<u8> {
         let mut writer = ZipWriter::new(Cursor::new(Vec::new()));
         for (name, target) in &self.links {
             writer.add_symlink(name, target, SimpleFileOptions::default()).unwrap();

@@ -8,10 +8,10 @@ use parking_lot::Mutex;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
-use crate::server::splice;
+use crate::server::relay;
 
 /// The SOCKS version, which is the first byte of each message.
-const SOCKS_5: u8 = 5;
+const SOCKS_VERSION: u8 = 5;
 
 /// The SOCKS address type for domain names.
 const SOCKS_DOMAIN_NAME: u8 = 3;
@@ -37,7 +37,7 @@ impl Proxy {
         let to = SocketAddr::from((Ipv4Addr::LOCALHOST, to_port));
         let task = tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
-                tokio::spawn(connect(stream, to, Arc::clone(&kept)));
+                tokio::spawn(handle_connection(stream, to, Arc::clone(&kept)));
             }
         });
         Self { port, asked, task }
@@ -63,16 +63,16 @@ impl Drop for Proxy {
 }
 
 /// Reads the destination, confirms the connection and relays the traffic.
-async fn connect(mut stream: TcpStream, to: SocketAddr, asked: Arc<Mutex<Vec<String>>>) {
+async fn handle_connection(mut stream: TcpStream, to: SocketAddr, asked: Arc<Mutex<Vec<String>>>) {
     let mut first = [0];
     let greeted = match stream.peek(&mut first).await {
-        Ok(_) if first == [SOCKS_5] => socks_handshake(&mut stream).await,
+        Ok(_) if first == [SOCKS_VERSION] => socks_handshake(&mut stream).await,
         _ => http_handshake(&mut stream).await,
     };
     // Drop connections without a destination.
     let Ok(host) = greeted else { return };
     asked.lock().push(host);
-    splice(stream, to).await;
+    relay(stream, to).await;
 }
 
 /// `CONNECT HOST:PORT`.
@@ -91,7 +91,7 @@ async fn socks_handshake(stream: &mut TcpStream) -> io::Result<String> {
     stream.read_exact(&mut greeting).await?;
     stream.read_exact(&mut vec![0; usize::from(greeting[1])]).await?;
     // No authentication is required.
-    stream.write_all(&[SOCKS_5, 0]).await?;
+    stream.write_all(&[SOCKS_VERSION, 0]).await?;
     let mut request = [0; 4];
     stream.read_exact(&mut request).await?;
     let [_, _, _, SOCKS_DOMAIN_NAME] = request else { return Err(io::ErrorKind::Unsupported.into()) };
@@ -99,6 +99,6 @@ async fn socks_handshake(stream: &mut TcpStream) -> io::Result<String> {
     stream.read_exact(&mut name).await?;
     let port = stream.read_u16().await?;
     // Report success with a placeholder address.
-    stream.write_all(&[SOCKS_5, 0, 0, 1, 0, 0, 0, 0, 0, 0]).await?;
+    stream.write_all(&[SOCKS_VERSION, 0, 0, 1, 0, 0, 0, 0, 0, 0]).await?;
     Ok(format!("{}:{port}", String::from_utf8_lossy(&name)))
 }

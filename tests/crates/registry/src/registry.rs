@@ -15,21 +15,21 @@ use parking_lot::Mutex;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use crate::authority::Authority;
+use crate::authority::CertificateAuthority;
 use crate::keys::SigningKey;
 use crate::package::Package;
-use crate::server::{Reply, Request, Server};
+use crate::server::{Request, Response, Server};
 
 /// A registry that runs until dropped.
 pub struct Registry {
     /// The server, for injecting faults and inspecting requests.
     pub server: Server,
-    published: Arc<Mutex<BTreeMap<String, Version>>>,
+    published: Arc<Mutex<BTreeMap<String, PublishedVersion>>>,
     files: Arc<Mutex<BTreeMap<String, Vec<u8>>>>,
 }
 
 /// A version that was published.
-struct Version {
+struct PublishedVersion {
     package: Package,
     keys: Vec<String>,
     /// The checksum of each platform's archive.
@@ -38,8 +38,8 @@ struct Version {
 
 impl Registry {
     /// Starts with nothing published.
-    pub async fn start(authority: &Authority) -> Self {
-        let published = Arc::<Mutex<BTreeMap<String, Version>>>::default();
+    pub async fn start(authority: &CertificateAuthority) -> Self {
+        let published = Arc::<Mutex<BTreeMap<String, PublishedVersion>>>::default();
         let files = Arc::<Mutex<BTreeMap<String, Vec<u8>>>>::default();
         let own = (Arc::clone(&published), Arc::clone(&files));
         let server = Server::start(authority, move |request| {
@@ -81,7 +81,7 @@ impl Registry {
         let (mut list, mut sums) = (String::new(), BTreeMap::new());
         let mut files = self.files.lock();
         for package in packages {
-            let archive = package.archive();
+            let archive = package.build_archive();
             let sum = sha256(&archive);
             for platform in &package.platforms {
                 let name = package.archive_name(platform);
@@ -91,19 +91,19 @@ impl Registry {
             }
         }
         let Some(package) = packages.first() else { return };
-        let name = checksums_name(package);
+        let name = checksums_file_name(package);
         if let Some(signer) = signer {
             files.insert(format!("{name}.sig"), signer.sign(list.as_bytes()));
         }
         files.insert(name, list.into_bytes());
         let keys = announced.iter().map(|key| key.armored_public_key()).collect();
-        let version = Version { package: package.clone(), keys, sums };
+        let version = PublishedVersion { package: package.clone(), keys, sums };
         let key = format!("{}/{}/{}", package.namespace, package.provider_type, package.version);
         self.published.lock().insert(key, version);
     }
 
     /// Replaces a file without updating its metadata.
-    pub fn replace(&self, name: &str, content: &[u8]) {
+    pub fn replace_file(&self, name: &str, content: &[u8]) {
         self.files.lock().insert(name.to_owned(), content.to_vec());
     }
 
@@ -114,7 +114,7 @@ impl Registry {
     }
 }
 
-fn checksums_name(package: &Package) -> String {
+fn checksums_file_name(package: &Package) -> String {
     format!("terraform-provider-{}_{}_SHA256SUMS", package.provider_type, package.version)
 }
 
@@ -124,22 +124,24 @@ pub(crate) fn sha256(bytes: &[u8]) -> String {
 
 fn handle_request(
     request: &Request,
-    published: &BTreeMap<String, Version>,
+    published: &BTreeMap<String, PublishedVersion>,
     files: &BTreeMap<String, Vec<u8>>,
-) -> Reply {
+) -> Response {
     let parts: Vec<&str> = request.path.trim_start_matches('/').split('/').collect();
     let of_provider = |namespace: &str, provider_type: &str| {
-        let of = move |version: &&Version| {
+        let of = move |version: &&PublishedVersion| {
             version.package.namespace == namespace && version.package.provider_type == provider_type
         };
         published.values().filter(of).collect::<Vec<_>>()
     };
     let found = match parts.as_slice() {
         [".well-known", "terraform.json"] => Some(json!({ "providers.v1": "/v1/providers/" })),
-        ["v1", "providers", namespace, provider_type, "versions"] => versions(&of_provider(namespace, provider_type)),
+        ["v1", "providers", namespace, provider_type, "versions"] => {
+            versions_json(&of_provider(namespace, provider_type))
+        }
         ["v1", "providers", namespace, provider_type, version, "download", system, architecture] => {
             let version = published.get(&format!("{namespace}/{provider_type}/{version}"));
-            version.and_then(|version| metadata(version, system, architecture))
+            version.and_then(|version| download_json(version, system, architecture))
         }
         ["mirror", _, namespace, provider_type, "index.json"] => {
             let versions = of_provider(namespace, provider_type).into_iter();
@@ -149,16 +151,16 @@ fn handle_request(
         }
         ["mirror", _, namespace, provider_type, file] => {
             let version = file.trim_end_matches(".json");
-            published.get(&format!("{namespace}/{provider_type}/{version}")).map(archives)
+            published.get(&format!("{namespace}/{provider_type}/{version}")).map(archives_json)
         }
-        ["files", name] => return files.get(*name).cloned().map_or_else(|| Reply::status(404), Reply::bytes),
+        ["files", name] => return files.get(*name).cloned().map_or_else(|| Response::status(404), Response::bytes),
         _ => None,
     };
-    found.map_or_else(|| Reply::status(404), |json| Reply::json(&json))
+    found.map_or_else(|| Response::status(404), |json| Response::json(&json))
 }
 
-fn versions(published: &[&Version]) -> Option<Value> {
-    let entry = |version: &&Version| {
+fn versions_json(published: &[&PublishedVersion]) -> Option<Value> {
+    let entry = |version: &&PublishedVersion| {
         let platform = |platform: &String| platform.split_once('_').map(|(os, arch)| json!({ "os": os, "arch": arch }));
         let platforms: Vec<_> = version.sums.keys().filter_map(platform).collect();
         json!({ "version": version.package.version, "protocols": version.package.protocols, "platforms": platforms })
@@ -166,11 +168,11 @@ fn versions(published: &[&Version]) -> Option<Value> {
     (!published.is_empty()).then(|| json!({ "versions": published.iter().map(entry).collect::<Vec<_>>() }))
 }
 
-fn metadata(version: &Version, system: &str, architecture: &str) -> Option<Value> {
+fn download_json(version: &PublishedVersion, system: &str, architecture: &str) -> Option<Value> {
     let package = &version.package;
     let platform = format!("{system}_{architecture}");
     let sum = version.sums.get(&platform)?;
-    let (archive, list) = (package.archive_name(&platform), checksums_name(package));
+    let (archive, list) = (package.archive_name(&platform), checksums_file_name(package));
     let keys: Vec<_> = version.keys.iter().map(|key| json!({ "ascii_armor": key })).collect();
     Some(json!({
         "protocols": package.protocols,
@@ -186,7 +188,7 @@ fn metadata(version: &Version, system: &str, architecture: &str) -> Option<Value
 }
 
 /// Mirror URLs are relative to the document.
-fn archives(version: &Version) -> Value {
+fn archives_json(version: &PublishedVersion) -> Value {
     let archive = |(platform, sum): (&String, &String)| {
         let url = format!("../../../../files/{}", version.package.archive_name(platform));
         (platform.clone(), json!({ "url": url, "hashes": [format!("zh:{sum}")] }))

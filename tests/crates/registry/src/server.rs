@@ -10,7 +10,7 @@ use tokio::io::{AsyncBufRead, AsyncBufReadExt as _, AsyncRead, AsyncWrite, Async
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 
-use crate::authority::Authority;
+use crate::authority::CertificateAuthority;
 
 /// A request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -23,7 +23,7 @@ pub struct Request {
 
 /// A response.
 #[derive(Clone, Debug)]
-pub struct Reply {
+pub struct Response {
     /// The status code.
     pub status: u16,
     /// Headers besides the length.
@@ -32,7 +32,7 @@ pub struct Reply {
     pub body: Vec<u8>,
 }
 
-impl Reply {
+impl Response {
     /// A response with an empty body.
     #[must_use]
     pub fn status(status: u16) -> Self {
@@ -72,25 +72,25 @@ impl Reply {
 #[derive(Clone, Debug)]
 pub enum Fault {
     /// Returns this response instead.
-    Respond(Reply),
+    Respond(Response),
     /// It sends half the body and closes the connection.
     Truncate,
     /// Delays the response.
     Delay(Duration),
     /// Returns this response a number of times, then recovers.
-    RespondTimes(usize, Reply),
+    RespondTimes(usize, Response),
     /// Sends the body in this many parts, and pauses before each.
     Trickle(usize, Duration),
     /// Returns 401 unless the request has exactly this `Authorization` header, or none for `None`.
     RequireAuth(Option<String>),
     /// Changes the response.
-    Rewrite(fn(Reply) -> Reply),
+    Rewrite(fn(Response) -> Response),
 }
 
-type Handler = dyn Fn(&Request) -> Reply + Send + Sync;
+type Handler = dyn Fn(&Request) -> Response + Send + Sync;
 
 #[derive(Default)]
-struct Shared {
+struct ServerState {
     asked: Mutex<Vec<Request>>,
     /// Faults by path substring. The last match wins.
     faults: Mutex<Vec<(String, Fault)>>,
@@ -99,7 +99,7 @@ struct Shared {
 /// A server that runs until dropped.
 pub struct Server {
     address: SocketAddr,
-    shared: Arc<Shared>,
+    shared: Arc<ServerState>,
     task: tokio::task::JoinHandle<()>,
 }
 
@@ -109,10 +109,13 @@ impl Server {
     ///
     /// # Panics
     /// It cannot listen.
-    pub async fn start(authority: &Authority, answer: impl Fn(&Request) -> Reply + Send + Sync + 'static) -> Self {
+    pub async fn start(
+        authority: &CertificateAuthority,
+        answer: impl Fn(&Request) -> Response + Send + Sync + 'static,
+    ) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        let shared = Arc::<Shared>::default();
+        let shared = Arc::<ServerState>::default();
         let (kept, answer): (_, Arc<Handler>) = (Arc::clone(&shared), Arc::new(answer));
         let acceptor = TlsAcceptor::from(authority.server_config());
         let task = tokio::spawn(async move {
@@ -121,7 +124,7 @@ impl Server {
                 tokio::spawn(async move {
                     if let Ok(stream) = acceptor.accept(stream).await {
                         // Ignore disconnects.
-                        let _ = serve(stream, &kept, &*answer).await;
+                        let _ = handle_connection(stream, &kept, &*answer).await;
                     }
                 });
             }
@@ -170,7 +173,11 @@ impl Drop for Server {
     }
 }
 
-async fn serve(stream: impl AsyncRead + AsyncWrite + Unpin, shared: &Shared, answer: &Handler) -> std::io::Result<()> {
+async fn handle_connection(
+    stream: impl AsyncRead + AsyncWrite + Unpin,
+    shared: &ServerState,
+    answer: &Handler,
+) -> std::io::Result<()> {
     let mut stream = BufReader::new(stream);
     let request = read_request(&mut stream).await?;
     shared.asked.lock().push(request.clone());
@@ -181,7 +188,7 @@ async fn serve(stream: impl AsyncRead + AsyncWrite + Unpin, shared: &Shared, ans
         Some(Fault::Truncate) => sent = Some(reply.body.len() / 2),
         Some(Fault::Delay(time)) => tokio::time::sleep(time).await,
         Some(Fault::Trickle(count, time)) => (parts, pause) = (count, time),
-        Some(Fault::RequireAuth(header)) if header != request.authorization => reply = Reply::status(401),
+        Some(Fault::RequireAuth(header)) if header != request.authorization => reply = Response::status(401),
         Some(Fault::Rewrite(rewrite)) => reply = rewrite(reply),
         Some(Fault::RequireAuth(_)) | None => {}
     }
@@ -203,7 +210,7 @@ async fn serve(stream: impl AsyncRead + AsyncWrite + Unpin, shared: &Shared, ans
     stream.shutdown().await
 }
 
-fn take_fault(shared: &Shared, request: &Request) -> Option<Fault> {
+fn take_fault(shared: &ServerState, request: &Request) -> Option<Fault> {
     let mut faults = shared.faults.lock();
     let (_, fault) = faults.iter_mut().rev().find(|(part, _)| request.path.contains(part.as_str()))?;
     match fault {
@@ -231,7 +238,7 @@ async fn read_request(stream: &mut (impl AsyncBufRead + Unpin)) -> std::io::Resu
 }
 
 /// Relays bytes in both directions until one side closes.
-pub(crate) async fn splice(mut one: TcpStream, address: SocketAddr) {
+pub(crate) async fn relay(mut one: TcpStream, address: SocketAddr) {
     if let Ok(mut other) = TcpStream::connect(address).await {
         // Ignore disconnects.
         let _ = tokio::io::copy_bidirectional(&mut one, &mut other).await;

@@ -7,13 +7,13 @@ use anyhow::{Context as _, Result};
 
 /// Makes a program available under another name.
 #[cfg(unix)]
-pub fn link(from: &Path, to: &Path) -> Result<()> {
+pub fn link_executable(from: &Path, to: &Path) -> Result<()> {
     std::os::unix::fs::symlink(from, to).with_context(|| format!("could not link {}", to.display()))
 }
 
 /// Makes a program available under another name.
 #[cfg(not(unix))]
-pub fn link(from: &Path, to: &Path) -> Result<()> {
+pub fn link_executable(from: &Path, to: &Path) -> Result<()> {
     let to = to.with_extension("exe");
     fs::copy(from, &to).map(|_| ()).with_context(|| format!("could not copy to {}", to.display()))
 }
@@ -29,13 +29,13 @@ fn is_executable(_: &fs::Metadata) -> bool {
 }
 
 /// Copies a directory recursively.
-pub fn copy(from: &Path, to: &Path) -> Result<()> {
+pub fn copy_dir(from: &Path, to: &Path) -> Result<()> {
     fs::create_dir_all(to)?;
     for entry in fs::read_dir(from).with_context(|| format!("could not read {}", from.display()))? {
         let entry = entry?;
         let target = to.join(entry.file_name());
         if entry.file_type()?.is_dir() {
-            copy(&entry.path(), &target)?;
+            copy_dir(&entry.path(), &target)?;
         } else if is_executable(&entry.metadata()?) {
             crate::write_executable(&target, fs::read(entry.path())?)?;
         } else {

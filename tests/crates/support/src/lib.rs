@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 
 pub use executable::write_executable;
-pub use files::{copy, link};
+pub use files::{copy_dir, link_executable};
 
 /// The tools whose version is not pinned, so that an installation on PATH is acceptable.
 const UNPINNED_TOOLS: [&str; 2] = ["deno", "pulumi"];

@@ -5,17 +5,20 @@ use std::process::Stdio;
 
 use anyhow::{Context, Result};
 
-use super::Errors;
+use super::ErrorsByPackage;
 use crate::languages::packages::Package;
 use crate::languages::{Language, Workspace};
 use crate::process;
 
-pub(crate) fn check<'a>(workshop: &Workspace<'_>, packages: impl Iterator<Item = &'a Package>) -> Result<Errors> {
+pub(crate) fn check<'a>(
+    workshop: &Workspace<'_>,
+    packages: impl Iterator<Item = &'a Package>,
+) -> Result<ErrorsByPackage> {
     println!("checking Go …");
-    let mut errors = Errors::new();
+    let mut errors = ErrorsByPackage::new();
     for package in packages {
-        let folder = package.sdk(workshop, Language::Go);
-        pin(workshop, &folder)?;
+        let folder = package.sdk_dir(workshop, Language::Go);
+        pin_dependencies(workshop, &folder)?;
         let mut vet = workshop.command(&process::find_on_path("go").context("go is not on PATH")?)?;
         let ended = process::capture(vet.args(["vet", "./..."]).current_dir(&folder).stderr(Stdio::piped()))?;
         if !ended.status.success() {
@@ -27,11 +30,11 @@ pub(crate) fn check<'a>(workshop: &Workspace<'_>, packages: impl Iterator<Item =
 }
 
 /// Copies the versions and checksums from `tests/languages/go/`, because the generated module has neither.
-pub(crate) fn pin(workshop: &Workspace<'_>, folder: &Path) -> Result<()> {
+pub(crate) fn pin_dependencies(workshop: &Workspace<'_>, folder: &Path) -> Result<()> {
     let pinned = workshop.project.path("tests/languages/go");
     let read =
         |path: &Path| std::fs::read_to_string(path).with_context(|| format!("failed to read {}", path.display()));
-    let name = module_name(folder)?;
+    let name = read_module_path(folder)?;
     let pinned_module = read(&pinned.join("go.mod"))?;
     let (_, requirements) = pinned_module.split_once('\n').context("go.mod of tests/languages/go is empty")?;
     std::fs::write(folder.join("go.mod"), format!("module {name}\n{requirements}"))
@@ -41,7 +44,7 @@ pub(crate) fn pin(workshop: &Workspace<'_>, folder: &Path) -> Result<()> {
 }
 
 /// The module path of an SDK.
-pub(crate) fn module_name(folder: &Path) -> Result<String> {
+pub(crate) fn read_module_path(folder: &Path) -> Result<String> {
     let file = folder.join("go.mod");
     let text = std::fs::read_to_string(&file).with_context(|| format!("failed to read {}", file.display()))?;
     let name = text.lines().find_map(|line| line.strip_prefix("module "));

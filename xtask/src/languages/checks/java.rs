@@ -6,22 +6,25 @@ use std::process::Stdio;
 
 use anyhow::{Context, Result};
 
-use super::Errors;
+use super::ErrorsByPackage;
 use crate::languages::packages::Package;
 use crate::languages::{Language, Workspace};
 use crate::process;
 
-pub(super) fn check<'a>(workshop: &Workspace<'_>, packages: impl Iterator<Item = &'a Package>) -> Result<Errors> {
+pub(super) fn check<'a>(
+    workshop: &Workspace<'_>,
+    packages: impl Iterator<Item = &'a Package>,
+) -> Result<ErrorsByPackage> {
     let Some(compiler) = process::find_on_path("javac") else {
         println!("no Java compiler on PATH; skipping the check of the Java SDKs");
-        return Ok(Errors::new());
+        return Ok(ErrorsByPackage::new());
     };
     println!("reading Java …");
-    let mut errors = Errors::new();
+    let mut errors = ErrorsByPackage::new();
     for package in packages {
-        let folder = package.sdk(workshop, Language::Java);
+        let folder = package.sdk_dir(workshop, Language::Java);
         let mut files = Vec::new();
-        java_files(&folder, &mut files)?;
+        collect_java_files(&folder, &mut files)?;
         let list: String = files.iter().map(|file| format!("\"{}\"\n", file.display())).collect();
         let arguments = folder.join("files.txt");
         std::fs::write(&arguments, list).context("failed to write a list of files")?;
@@ -36,11 +39,11 @@ pub(super) fn check<'a>(workshop: &Workspace<'_>, packages: impl Iterator<Item =
     Ok(errors)
 }
 
-fn java_files(folder: &Path, files: &mut Vec<PathBuf>) -> Result<()> {
+fn collect_java_files(folder: &Path, files: &mut Vec<PathBuf>) -> Result<()> {
     for entry in std::fs::read_dir(folder).with_context(|| format!("failed to read {}", folder.display()))? {
         let path = entry?.path();
         if path.is_dir() {
-            java_files(&path, files)?;
+            collect_java_files(&path, files)?;
         } else if path.extension().is_some_and(|extension| extension == "java") {
             files.push(path);
         }

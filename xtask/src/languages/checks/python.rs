@@ -5,19 +5,22 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 
-use super::{Errors, assign_error};
+use super::{ErrorsByPackage, assign_error};
 use crate::languages::Workspace;
 use crate::languages::packages::Package;
 use crate::process;
 
 /// The path of pyright in the npm installation.
-pub(crate) const CHECKER: &str = "pyright/index.js";
+pub(crate) const PYRIGHT_PATH: &str = "pyright/index.js";
 
-pub(crate) fn check<'a>(workshop: &Workspace<'_>, packages: impl Iterator<Item = &'a Package>) -> Result<Errors> {
+pub(crate) fn check<'a>(
+    workshop: &Workspace<'_>,
+    packages: impl Iterator<Item = &'a Package>,
+) -> Result<ErrorsByPackage> {
     println!("checking Python …");
-    let mut errors = Errors::new();
+    let mut errors = ErrorsByPackage::new();
     let folders: Vec<String> = packages.map(|package| format!("sdks/{}/python", package.name)).collect();
-    for (path, error) in pyright(workshop, &workshop.folder, &json!({"include": folders}))? {
+    for (path, error) in run_pyright(workshop, &workshop.folder, &json!({"include": folders}))? {
         if is_generator_error(Path::new(&path), &error) {
             continue;
         }
@@ -34,13 +37,17 @@ fn is_generator_error(path: &Path, error: &str) -> bool {
 }
 
 /// The errors that pyright finds in a folder, each with its file.
-pub(crate) fn pyright(workshop: &Workspace<'_>, folder: &Path, configuration: &Value) -> Result<Vec<(String, String)>> {
+pub(crate) fn run_pyright(
+    workshop: &Workspace<'_>,
+    folder: &Path,
+    configuration: &Value,
+) -> Result<Vec<(String, String)>> {
     let file = folder.join("pyrightconfig.json");
     std::fs::write(&file, configuration.to_string()).context("failed to write the pyright configuration")?;
-    let mut check = workshop.environment.node(CHECKER)?;
+    let mut check = workshop.environment.node_command(PYRIGHT_PATH)?;
     check.args(["--outputjson", "--pythonpath"]).arg(workshop.environment.python()).arg("-p").arg(&file);
     let ended = process::capture(check.current_dir(folder))?;
-    let report: Value = serde_json::from_str(&ended.stdout).with_context(|| ended.report())?;
+    let report: Value = serde_json::from_str(&ended.stdout).with_context(|| ended.format_report())?;
     ensure!(report["summary"]["filesAnalyzed"].as_u64() > Some(0), "pyright analyzed no files");
     let found = report["generalDiagnostics"].as_array().context("pyright's output has no diagnostics field")?;
     let errors = found.iter().filter(|one| one["severity"] == "error").map(|one| {

@@ -3,15 +3,18 @@
 use anyhow::{Context, Result};
 use serde_json::json;
 
-use super::{Errors, assign_error};
+use super::{ErrorsByPackage, assign_error};
 use crate::languages::Workspace;
 use crate::languages::packages::Package;
 use crate::process;
 
 /// The path of the compiler in the npm installation.
-pub(crate) const COMPILER: &str = "typescript/bin/tsc";
+pub(crate) const TSC_PATH: &str = "typescript/bin/tsc";
 
-pub(crate) fn check<'a>(workshop: &Workspace<'_>, packages: impl Iterator<Item = &'a Package>) -> Result<Errors> {
+pub(crate) fn check<'a>(
+    workshop: &Workspace<'_>,
+    packages: impl Iterator<Item = &'a Package>,
+) -> Result<ErrorsByPackage> {
     println!("checking TypeScript …");
     let files: Vec<String> = packages.map(|package| format!("sdks/{}/nodejs/**/*.ts", package.name)).collect();
     // The compiler options of a generated SDK that affect errors.
@@ -25,10 +28,10 @@ pub(crate) fn check<'a>(workshop: &Workspace<'_>, packages: impl Iterator<Item =
     });
     let configuration = workshop.path("tsconfig.json");
     std::fs::write(&configuration, project.to_string()).context("failed to write the TypeScript configuration")?;
-    let mut check = workshop.environment.node(COMPILER)?;
+    let mut check = workshop.environment.node_command(TSC_PATH)?;
     let ended =
         process::capture(check.args(["--pretty", "false", "-p"]).arg(&configuration).current_dir(&workshop.folder))?;
-    let mut errors = Errors::new();
+    let mut errors = ErrorsByPackage::new();
     // `sdks/NAME/nodejs/thing.ts(12,3): error TS2300: …`; further lines of an error are indented.
     for line in ended.stdout.lines().filter(|line| !line.starts_with(' ')) {
         let path = line.split('(').next().unwrap_or_default();

@@ -5,7 +5,7 @@ use denobridge_framework::host::{Host, HostOptions};
 use denobridge_framework::schema::{Advice, lint};
 use rusqlite::Connection;
 
-use super::{Fixture, text};
+use super::{Fixture, string_value};
 
 #[tokio::test]
 async fn backup_reports_progress() {
@@ -13,7 +13,7 @@ async fn backup_reports_progress() {
     library.execute("CREATE TABLE large AS SELECT zeroblob(40000) AS content");
     let (backup, copy) =
         (library.host.action("sqlite_backup", "nightly").unwrap(), library.folder.path().join("copy.db"));
-    let config = [("to", text(&copy.to_string_lossy())), ("pages_per_step", Value::number(4))];
+    let config = [("to", string_value(&copy.to_string_lossy())), ("pages_per_step", Value::number(4))];
     let config = backup.config(&Value::object(config)).unwrap();
     let told = backup.invoke(&config).await.expect_ok();
     assert!(told.len() > 2, "{told:?}");
@@ -22,7 +22,7 @@ async fn backup_reports_progress() {
     let length: i64 = copied.query_row("SELECT length(content) FROM large", [], |row| row.get(0)).unwrap();
     assert_eq!(length, 40000);
 
-    let nowhere = [("to", text(&library.folder.path().join("missing/copy.db").to_string_lossy()))];
+    let nowhere = [("to", string_value(&library.folder.path().join("missing/copy.db").to_string_lossy()))];
     let nowhere = backup.config(&Value::object(nowhere)).unwrap();
     backup.invoke(&nowhere).await.expect_error("unable to open database file");
 }
@@ -52,7 +52,7 @@ async fn renews_and_revokes_tokens() {
     let library = Fixture::with_settings(&[("token_lifetime", Value::number(60))]).await;
     let count = || library.query_scalar::<i64>("SELECT count(*) FROM _tokens");
     let token = library.host.ephemeral_resource("sqlite_token", "loan").unwrap();
-    let config = token.config(&Value::object([("purpose", text("loan"))])).unwrap();
+    let config = token.config(&Value::object([("purpose", string_value("loan"))])).unwrap();
     let open = token.open(&config).await.expect_some();
     assert!(open.renew_at.is_some());
     library.execute("UPDATE _tokens SET expires = 0");
@@ -68,19 +68,19 @@ async fn renews_and_revokes_tokens() {
 async fn queries_are_read_only() {
     let library = Fixture::new().await;
     let query = library.host.data_source("sqlite_query", "one").unwrap();
-    let config = query.config(&Value::object([("sql", text("CREATE TABLE made (a)"))])).unwrap();
+    let config = query.config(&Value::object([("sql", string_value("CREATE TABLE made (a)"))])).unwrap();
     query.read(&config).await.expect_error("the statement modifies the database");
 
     let sql = "SELECT 1 AS whole, 0.5 AS half, NULL AS nil, ? AS given, x'0aff' AS bytes";
-    let asked = Value::object([("sql", text(sql)), ("parameters", Value::tuple([text("hé")]))]);
+    let asked = Value::object([("sql", string_value(sql)), ("parameters", Value::tuple([string_value("hé")]))]);
     let read = query.read(&query.config(&asked).unwrap()).await.expect_some();
     let half = Value::number("0.5".parse::<denobridge_core::cty::Number>().unwrap());
     let row = [
         ("whole", Value::number(1)),
         ("half", half),
         ("nil", Value::null(Type::Dynamic)),
-        ("given", text("hé")),
-        ("bytes", text("0aff")),
+        ("given", string_value("hé")),
+        ("bytes", string_value("0aff")),
     ];
     assert_eq!(read.attribute("rows"), Some(&Value::tuple([Value::object(row)])));
 }
@@ -90,17 +90,18 @@ async fn functions_need_no_database() {
     let provider = Arc::new(crate::provider::provider().build().unwrap());
     let host = Host::start(provider, HostOptions::default()).await.unwrap();
     let select = host.function("select").unwrap();
-    let made = select.call(&[text("odd \"name\""), text("title"), text("pages")]).await.expect_some();
-    assert_eq!(made, text("SELECT \"title\", \"pages\" FROM \"odd \"\"name\"\"\""));
-    assert_eq!(select.call(&[text("books")]).await.expect_some(), text("SELECT * FROM \"books\""));
-    select.call(&[text("books"), text("")]).await.expect_error("a name cannot be empty");
+    let made =
+        select.call(&[string_value("odd \"name\""), string_value("title"), string_value("pages")]).await.expect_some();
+    assert_eq!(made, string_value("SELECT \"title\", \"pages\" FROM \"odd \"\"name\"\"\""));
+    assert_eq!(select.call(&[string_value("books")]).await.expect_some(), string_value("SELECT * FROM \"books\""));
+    select.call(&[string_value("books"), string_value("")]).await.expect_error("a name cannot be empty");
     let literal = host.function("parse_literal").unwrap();
-    assert_eq!(literal.call(&[text("'it''s'")]).await.expect_some(), text("it's"));
-    assert_eq!(literal.call(&[text("true")]).await.expect_some(), Value::bool(true));
-    literal.call(&[text("'it's'")]).await.expect_error("unescaped quote in string literal");
-    literal.call(&[text("books")]).await.expect_error("invalid SQL literal: expected a number");
+    assert_eq!(literal.call(&[string_value("'it''s'")]).await.expect_some(), string_value("it's"));
+    assert_eq!(literal.call(&[string_value("true")]).await.expect_some(), Value::bool(true));
+    literal.call(&[string_value("'it's'")]).await.expect_error("unescaped quote in string literal");
+    literal.call(&[string_value("books")]).await.expect_error("invalid SQL literal: expected a number");
     let quote = host.function("quote_identifier").unwrap();
-    assert_eq!(quote.call(&[text("a\"b")]).await.expect_some(), text("\"a\"\"b\""));
+    assert_eq!(quote.call(&[string_value("a\"b")]).await.expect_some(), string_value("\"a\"\"b\""));
 }
 
 #[tokio::test]

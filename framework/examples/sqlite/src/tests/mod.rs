@@ -32,7 +32,7 @@ impl Fixture {
         // Encoded, as over Terraform's wire.
         let provider = Layered(Reencode::new(Arc::new(crate::provider::provider().build().unwrap())));
         let host = Host::start(Arc::new(provider), HostOptions::default()).await.unwrap();
-        let file = [("file", text(&folder.path().join("library.db").to_string_lossy()))];
+        let file = [("file", string_value(&folder.path().join("library.db").to_string_lossy()))];
         host.configure(&Value::object(file.into_iter().chain(settings.iter().cloned()))).await.expect_ok();
         Self { host, folder }
     }
@@ -51,7 +51,7 @@ impl Fixture {
     }
 }
 
-fn text(text: &str) -> Value {
+fn string_value(text: &str) -> Value {
     Value::string(text)
 }
 

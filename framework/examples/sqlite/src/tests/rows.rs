@@ -1,26 +1,26 @@
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::Action;
 
-use super::{Fixture, converge, text};
+use super::{Fixture, converge, string_value};
 
 /// Two rows with an unmarked secret in `pin`.
-const BOOKS: &str = "CREATE TABLE books (id INTEGER PRIMARY KEY, title TEXT, pages INTEGER, reader TEXT, pin TEXT);
+const BOOKS_SQL: &str = "CREATE TABLE books (id INTEGER PRIMARY KEY, title TEXT, pages INTEGER, reader TEXT, pin TEXT);
                      INSERT INTO books VALUES (1, 'One', 320, 'canary-reader', 'canary-pin'), (2, 'Two', 7, NULL, NULL)";
 
 async fn books_fixture() -> Fixture {
     let library = Fixture::new().await;
-    library.execute(BOOKS);
+    library.execute(BOOKS_SQL);
     library
 }
 
-fn row(title: &str, more: impl IntoIterator<Item = (&'static str, Value)>) -> Value {
-    let values = Value::object([("title", text(title)), ("lent", Value::bool(true))]);
-    let own = [("table", text("books")), ("values", values)];
+fn row_config(title: &str, more: impl IntoIterator<Item = (&'static str, Value)>) -> Value {
+    let values = Value::object([("title", string_value(title)), ("lent", Value::bool(true))]);
+    let own = [("table", string_value("books")), ("values", values)];
     Value::object(own.into_iter().chain(more))
 }
 
 fn column_value(column: &'static str, value: &str) -> Value {
-    Value::object([(column, text(value))])
+    Value::object([(column, string_value(value))])
 }
 
 #[tokio::test]
@@ -32,21 +32,21 @@ async fn updates_in_place_without_storing_secrets() {
         let version = ("secrets_version", Value::number(version));
         [("sensitive_values", column_value("reader", "somebody")), ("secrets", column_value("pin", pin)), version]
     };
-    let made = converge(&book, &row("Three", more("canary-1", 1)), None).await;
+    let made = converge(&book, &row_config("Three", more("canary-1", 1)), None).await;
     assert_eq!(
         library.query_scalar::<String>("SELECT title || lent || reader || pin FROM books WHERE id = 3"),
         "Three1somebodycanary-1"
     );
-    let identity = Value::object([("table", text("books")), ("number", Value::number(3))]);
+    let identity = Value::object([("table", string_value("books")), ("number", Value::number(3))]);
     assert_eq!(made.state.identity.as_ref(), Some(&identity));
 
     // Write-only values produce no diff, so bump the version.
-    let made = converge(&book, &row("Three", more("canary-2", 1)), Some(&made.state)).await;
+    let made = converge(&book, &row_config("Three", more("canary-2", 1)), Some(&made.state)).await;
     assert_eq!(
         (made.action, library.query_scalar::<String>("SELECT pin FROM books WHERE id = 3")),
         (Action::NoOp, "canary-1".to_owned())
     );
-    let made = converge(&book, &row("Three", more("canary-2", 2)), Some(&made.state)).await;
+    let made = converge(&book, &row_config("Three", more("canary-2", 2)), Some(&made.state)).await;
     assert_eq!(
         (made.action, library.query_scalar::<String>("SELECT pin FROM books WHERE id = 3")),
         (Action::Update, "canary-2".to_owned())
@@ -56,9 +56,9 @@ async fn updates_in_place_without_storing_secrets() {
 
     library.execute("UPDATE books SET title = 'Drifted', lent = 0, reader = 'another' WHERE id = 3");
     let drifted = book.refresh(&made.state).await.expect_some();
-    let another = Value::map(Type::String, [("reader", text("another"))]);
+    let another = Value::map(Type::String, [("reader", string_value("another"))]);
     assert_eq!(drifted.value.attribute("sensitive_values"), Some(&another));
-    let made = converge(&book, &row("Three", []), Some(&drifted)).await;
+    let made = converge(&book, &row_config("Three", []), Some(&drifted)).await;
     assert_eq!(made.action, Action::Update);
     assert_eq!(
         library.query_scalar::<Option<String>>("SELECT reader FROM books WHERE id = 3"),
@@ -74,22 +74,23 @@ async fn updates_in_place_without_storing_secrets() {
 async fn import_reads_only_requested_columns() {
     let library = books_fixture().await;
     let book = library.host.resource("sqlite_row", "book").unwrap();
-    let identity = Value::object([("table", text("books")), ("number", Value::number(1))]);
+    let identity = Value::object([("table", string_value("books")), ("number", Value::number(1))]);
     let by_id = book.import("books/1").await.expect_some();
     let by_identity = book.import_by_identity(&identity).await.expect_some();
     assert_eq!(by_id, by_identity);
     assert_eq!(by_id.value.attribute("values"), Some(&Value::object::<&str>([])));
-    assert_eq!(by_id.value.attribute("id"), Some(&text("books/1")));
+    assert_eq!(by_id.value.attribute("id"), Some(&string_value("books/1")));
 
     let named = book.import("books/1:title,pages").await.expect_some();
-    let values = Value::object([("title", text("One")), ("pages", Value::number(320))]);
+    let values = Value::object([("title", string_value("One")), ("pages", Value::number(320))]);
     assert_eq!((named.value.attribute("values"), named.identity.as_ref()), (Some(&values), Some(&identity)));
     for state in [&by_id, &named] {
         let stored = serde_json::to_string(&book.store(state).unwrap()).unwrap();
         assert!(!stored.contains("canary"), "{stored}");
     }
     // Nothing is left to do for a configuration of the same columns, secrets included.
-    let written = [("table", text("books")), ("values", values), ("secrets", column_value("pin", "canary-pin"))];
+    let written =
+        [("table", string_value("books")), ("values", values), ("secrets", column_value("pin", "canary-pin"))];
     assert_eq!(converge(&book, &Value::object(written), Some(&named)).await.action, Action::NoOp);
 
     book.import("books").await.expect_error("expected TABLE/NUMBER");
@@ -101,14 +102,14 @@ async fn import_reads_only_requested_columns() {
 async fn list_includes_requested_columns() {
     let library = books_fixture().await;
     let rows = library.host.list_resource("sqlite_row", "all").unwrap();
-    let config = rows.config(&Value::object([("table", text("books"))])).unwrap();
+    let config = rows.config(&Value::object([("table", string_value("books"))])).unwrap();
     let found = rows.list(&config, false, 10).await.expect_ok();
     let names: Vec<&str> = found.iter().map(|row| &*row.display_name).collect();
     assert_eq!(names, ["books/1", "books/2"]);
     assert_eq!(rows.list(&config, true, 1).await.expect_ok().len(), 1);
 
-    let columns = Value::tuple([text("title")]);
-    let config = rows.config(&Value::object([("table", text("books")), ("columns", columns)])).unwrap();
+    let columns = Value::tuple([string_value("title")]);
+    let config = rows.config(&Value::object([("table", string_value("books")), ("columns", columns)])).unwrap();
     let found = rows.list(&config, true, 10).await.expect_ok();
     let object = found[1].object.as_ref().unwrap();
     assert_eq!(object.attribute("values"), Some(&column_value("title", "Two")));
@@ -116,18 +117,18 @@ async fn list_includes_requested_columns() {
     // What is listed can be imported.
     let book = library.host.resource("sqlite_row", "book").unwrap();
     let imported = book.import_by_identity(&found[1].identity).await.expect_some();
-    assert_eq!(imported.value.attribute("id"), Some(&text("books/2")));
+    assert_eq!(imported.value.attribute("id"), Some(&string_value("books/2")));
 
-    let nowhere = rows.config(&Value::object([("table", text("missing"))])).unwrap();
+    let nowhere = rows.config(&Value::object([("table", string_value("missing"))])).unwrap();
     rows.list(&nowhere, false, 10).await.expect_error("no such table: missing");
 }
 
 #[tokio::test]
 async fn records_author_from_provider_meta() {
     let library = books_fixture().await;
-    let host = library.host.with_provider_meta(&Value::object([("author", text("librarian"))])).unwrap();
+    let host = library.host.with_provider_meta(&Value::object([("author", string_value("librarian"))])).unwrap();
     let book = host.resource("sqlite_row", "book").unwrap();
-    let written = Value::object([("table", text("books")), ("values", column_value("title", "Three"))]);
+    let written = Value::object([("table", string_value("books")), ("values", column_value("title", "Three"))]);
     let made = converge(&book, &written, None).await;
     assert_eq!(
         library.query_scalar::<String>("SELECT group_concat(author || ' ' || component) FROM _changes"),
@@ -143,7 +144,7 @@ async fn constraint_violation_leaves_no_row() {
     let library = books_fixture().await;
     library.execute("CREATE UNIQUE INDEX titles ON books (title)");
     let book = library.host.resource("sqlite_row", "book").unwrap();
-    let config = Value::object([("table", text("books")), ("values", column_value("title", "One"))]);
+    let config = Value::object([("table", string_value("books")), ("values", column_value("title", "One"))]);
     let config = book.config(&config).unwrap();
     let plan = book.plan(&config, None).await.expect_some();
     let left = book.apply(&plan, &config).await.expect_error("UNIQUE constraint failed: books.title");

@@ -4,33 +4,36 @@ use denobridge_core::planning::Action;
 use denobridge_framework::host::MovedFrom;
 use serde_json::json;
 
-use super::{Fixture, converge, text};
+use super::{Fixture, converge, string_value};
 
 /// A table with these columns: names and their types.
-fn table(name: &str, columns: &[(&'static str, &str)]) -> Value {
-    let columns = columns.iter().map(|(name, kind)| (*name, Value::object([("type", text(kind))])));
-    Value::object([("name", text(name)), ("columns", Value::object(columns))])
+fn table_config(name: &str, columns: &[(&'static str, &str)]) -> Value {
+    let columns = columns.iter().map(|(name, kind)| (*name, Value::object([("type", string_value(kind))])));
+    Value::object([("name", string_value(name)), ("columns", Value::object(columns))])
 }
 
 #[tokio::test]
 async fn updates_in_place_unless_column_changes() {
     let library = Fixture::new().await;
     let books = library.host.resource("sqlite_table", "books").unwrap();
-    let made = converge(&books, &table("books", &[("title", "text"), ("pages", "integer")]), None).await;
+    let made = converge(&books, &table_config("books", &[("title", "text"), ("pages", "integer")]), None).await;
     library.execute("INSERT INTO books (title) VALUES ('kept')");
 
-    let made = converge(&books, &table("volumes", &[("title", "text"), ("year", "integer")]), Some(&made.state)).await;
+    let made =
+        converge(&books, &table_config("volumes", &[("title", "text"), ("year", "integer")]), Some(&made.state)).await;
     assert_eq!(
         (made.action, library.query_scalar::<String>("SELECT title FROM volumes")),
         (Action::Update, "kept".to_owned())
     );
 
-    let made = converge(&books, &table("volumes", &[("title", "blob"), ("year", "integer")]), Some(&made.state)).await;
+    let made =
+        converge(&books, &table_config("volumes", &[("title", "blob"), ("year", "integer")]), Some(&made.state)).await;
     assert_eq!((made.action, library.query_scalar::<i64>("SELECT count(*) FROM volumes")), (Action::Replace, 0));
 
     library.execute("ALTER TABLE volumes DROP COLUMN year");
     let drifted = books.refresh(&made.state).await.expect_some();
-    let made = converge(&books, &table("volumes", &[("title", "blob"), ("year", "integer")]), Some(&drifted)).await;
+    let made =
+        converge(&books, &table_config("volumes", &[("title", "blob"), ("year", "integer")]), Some(&drifted)).await;
     assert_eq!(made.action, Action::Update, "the column is added again");
     assert_eq!(books.import("volumes").await.expect_some().value, made.state.value);
 
@@ -50,7 +53,8 @@ async fn upgrades_version_0_state() {
     });
     let loaded = books.load(&serde_json::from_value(stored).unwrap()).await.expect_some();
     assert_eq!(books.refresh(&loaded).await.expect_some().value, loaded.value);
-    let made = converge(&books, &table("books", &[("title", "text"), ("pages", "integer")]), Some(&loaded)).await;
+    let made =
+        converge(&books, &table_config("books", &[("title", "text"), ("pages", "integer")]), Some(&loaded)).await;
     assert_eq!(made.action, Action::NoOp);
 }
 
@@ -70,7 +74,7 @@ async fn moves_state_from_terraform_data() {
     };
     let moved = books.move_from(&made_by_hand(json!({ "type": "string", "value": "books" }))).await.expect_some();
     let found = books.refresh(&moved).await.expect_some();
-    assert_eq!(converge(&books, &table("books", &[("title", "text")]), Some(&found)).await.action, Action::NoOp);
+    assert_eq!(converge(&books, &table_config("books", &[("title", "text")]), Some(&found)).await.action, Action::NoOp);
     let unnamed = made_by_hand(json!({ "type": "number", "value": 1 }));
     books.move_from(&unnamed).await.expect_error("must be the table's name");
 }
@@ -79,15 +83,16 @@ async fn moves_state_from_terraform_data() {
 async fn validation_errors_include_attribute_path() {
     let library = Fixture::new().await;
     let books = library.host.resource("sqlite_table", "books").unwrap();
-    for (wrong, attribute) in
-        [(table("sqlite_books", &[]), "name"), (table("books", &[("title", "clob")]), "columns[\"title\"].type")]
-    {
+    for (wrong, attribute) in [
+        (table_config("sqlite_books", &[]), "name"),
+        (table_config("books", &[("title", "clob")]), "columns[\"title\"].type"),
+    ] {
         let report = books.validate(&books.config(&wrong).unwrap()).await.report;
         let refusals: Vec<String> = report.diagnostics.errors().map(|refusal| refusal.attribute.to_string()).collect();
         assert_eq!(refusals, [attribute]);
     }
     library.execute("CREATE TABLE books (id)");
-    let config = books.config(&table("books", &[("title", "text")])).unwrap();
+    let config = books.config(&table_config("books", &[("title", "text")])).unwrap();
     let plan = books.plan(&config, None).await.expect_some();
     books.apply(&plan, &config).await.expect_error("table \"books\" already exists");
 }

@@ -2,11 +2,11 @@ use denobridge_core::cty::Type;
 use denobridge_core::schema::{Attribute, Block, IdentityAttribute};
 
 use super::*;
-use crate::translate::tests::{attribute, names};
+use crate::translate::tests::{attribute, object_names};
 
 /// Finds the conflict for attributes written as `name=kept`, `name=old>new` or `name:computed`. Every change forces the
 /// replacement.
-fn conflict(id: &str, attributes: &str, identity: &[&str]) -> Option<Conflict> {
+fn find_conflict(id: &str, attributes: &str, identity: &[&str]) -> Option<Conflict> {
     let (mut block, mut old, mut config, mut planned, mut forced) = (Block::default(), vec![], vec![], vec![], vec![]);
     for entry in attributes.split(' ').chain([&*format!("id:{id}")]) {
         let (name, values) = entry.split_once(['=', ':']).unwrap();
@@ -28,8 +28,15 @@ fn conflict(id: &str, attributes: &str, identity: &[&str]) -> Option<Conflict> {
     });
     let identity = IdentitySchema { version: 0, attributes: identity.collect() };
     let [old, config, planned] = [old, config, planned].map(Value::object);
-    Comparison { fields: &names(block), id: Some(id), old: &old, config: &config, planned: &planned, forced: &forced }
-        .conflict(Some(&identity))
+    ConflictDetector {
+        fields: &object_names(block),
+        id: Some(id),
+        old: &old,
+        config: &config,
+        planned: &planned,
+        forced: &forced,
+    }
+    .find_conflict(Some(&identity))
 }
 
 #[test]
@@ -41,7 +48,11 @@ fn unchanged_name_conflicts() {
         ("nodes", "name=nodes image_id=ami-1>ami-2"),
         ("arn:aws:iam::1:policy/reader", "name=reader path=/ description=>reads"),
     ] {
-        assert_eq!(conflict(id, attributes, &[]), Some(Conflict::Name(Path::root().attribute("name"))), "{attributes}");
+        assert_eq!(
+            find_conflict(id, attributes, &[]),
+            Some(Conflict::Name(Path::root().attribute("name"))),
+            "{attributes}"
+        );
     }
 }
 
@@ -52,13 +63,13 @@ fn id_from_stable_inputs_conflicts() {
         ("auth/apps/role/ci", "backend=apps role_name=ci kind=a>b"),
         ("kv-apps", "path=kv-apps type=kv>transit"),
     ] {
-        assert_eq!(conflict(id, attributes, &[]), Some(Conflict::Id), "{attributes}");
+        assert_eq!(find_conflict(id, attributes, &[]), Some(Conflict::Id), "{attributes}");
     }
 }
 
 #[test]
 fn unchanged_identity_conflicts() {
-    assert_eq!(conflict("k-17", "bucket=logs lock=a>b", &["bucket"]), Some(Conflict::Identity));
+    assert_eq!(find_conflict("k-17", "bucket=logs lock=a>b", &["bucket"]), Some(Conflict::Identity));
 }
 
 #[test]
@@ -80,6 +91,6 @@ fn distinct_objects_do_not_conflict() {
         ("web", "family=web revision:3 image=a>b", &["family", "revision"]),
         ("k-17", "name=a zone=east>west", &["name", "zone"]),
     ] {
-        assert_eq!(conflict(id, attributes, identity), None, "{attributes}");
+        assert_eq!(find_conflict(id, attributes, identity), None, "{attributes}");
     }
 }

@@ -1,7 +1,7 @@
 //! Tests of round trips and of compatibility with state written by the Go bridge.
 
-mod cases;
-mod generated;
+mod deltas;
+mod proptests;
 mod recorded;
 
 use std::collections::BTreeMap;
@@ -18,11 +18,11 @@ use crate::property_value::{PropertyMap, PropertyValue};
 use crate::state::{DecodedState, META, StateError, StateMetadata, read, write};
 
 /// The name table of a resource with that block.
-fn names(block: Block) -> Arc<ObjectNames> {
-    names_with(block, Repairs::all())
+fn object_names(block: Block) -> Arc<ObjectNames> {
+    object_names_with_repairs(block, Repairs::all())
 }
 
-fn names_with(block: Block, repairs: Repairs) -> Arc<ObjectNames> {
+fn object_names_with_repairs(block: Block, repairs: Repairs) -> Arc<ObjectNames> {
     let schema = ProviderSchema {
         resources: BTreeMap::from([("p_r".into(), Schema { version: 0, block })]),
         ..ProviderSchema::default()
@@ -56,7 +56,7 @@ fn to_display_json(value: &PropertyValue) -> Json {
     match value {
         PropertyValue::Null => Json::Null,
         PropertyValue::Bool(value) => json!(value),
-        PropertyValue::Number(double) => crate::state::raw::number(*double),
+        PropertyValue::Number(double) => crate::state::raw::number_to_json(*double),
         PropertyValue::String(text) => json!(text),
         PropertyValue::Array(items) => items.iter().map(to_display_json).collect(),
         PropertyValue::Object(entries) => {
@@ -68,6 +68,6 @@ fn to_display_json(value: &PropertyValue) -> Json {
 }
 
 /// The state that was stored, by the schema that it was stored with.
-fn state(stored: &DecodedState, names: &ObjectNames) -> Value {
+fn decode_state(stored: &DecodedState, names: &ObjectNames) -> Value {
     json::decode(&stored.raw, &names.object_type()).expect("a state of the schema")
 }

@@ -10,12 +10,12 @@ use super::*;
 /// What is stored after reading and writing.
 fn round_trip(outputs: &PropertyMap, names: &ObjectNames) -> PropertyMap {
     let stored = read(GoBridge, outputs, names).expect("reads");
-    let value = crate::translate::align::with_marks_of(&state(&stored, names), &stored.value);
+    let value = crate::translate::align::with_marks_of(&decode_state(&stored, names), &stored.value);
     write(GoBridge, &value, names, &stored.kept).outputs
 }
 
 fn check_stack(reply: &[u8], provider: &str, resources: &str) -> usize {
-    let schema = wire::provider_schema(reply, 5);
+    let schema = wire::decode_provider_schema(reply, 5);
     let package = generate_bridged(&schema, &BridgedOptions::new(provider, "0.0.0")).expect("a package");
     let resources: Vec<Json> = serde_json::from_str(resources).expect("JSON");
     for resource in &resources {
@@ -41,7 +41,7 @@ fn recorded_stacks_round_trip() {
 }
 
 /// The resource of the Go bridge's own test provider.
-fn primitive() -> Block {
+fn primitive_block() -> Block {
     let required = |name: &str, ty: Type| Attribute { required: true, ..Attribute::new(name, ty) };
     let computed = |name: &str, ty: Type| Attribute { computed: true, ..Attribute::new(name, ty) };
     let optional = |name: &str| Attribute { optional: true, computed: true, ..Attribute::new(name, Type::String) };
@@ -65,7 +65,7 @@ fn primitive() -> Block {
 /// There the engine took no secrets, so none are marked.
 #[test]
 fn recorded_responses_round_trip() {
-    let names = names(primitive());
+    let names = object_names(primitive_block());
     for reply in [
         include_str!("data/primitive-create.json"),
         include_str!("data/primitive-update.json"),

@@ -8,14 +8,15 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::erased::{Create, Read, Update};
 use denobridge_framework::{Context, ErasedResource, Outcome, PrivateData};
 
-use super::super::layout::{OmittedProps, SECRETS_VERSION};
-use super::super::messages;
+use super::super::diagnostics;
+use super::super::layout::{OmittedProps, WRITE_ONLY_VERSION};
 use super::change::GenericChange;
 use super::read::into_warning;
-use super::{TypedResource, part, private};
+use super::{TypedResource, part, private_data};
 use crate::generic::{self, ScriptResource};
 use crate::package::rules::{
-    Comparer, Functions, Node, Planner, visible_part, with_generated_defaults, with_outputs, with_unreadable,
+    Comparator, FunctionCache, Planner, SchemaNode, merge_outputs, restore_unreadable_values, visible_part,
+    with_generated_defaults,
 };
 
 /// The pauses between attempts to read an object that was just written.
@@ -37,13 +38,13 @@ impl TypedResource {
         let layout = &self.component.layout;
         // Pulumi retries a failed create as an update without changes.
         let is_retry = same_value(&planned, &prior);
-        let version_stays = same_value(part(&planned, SECRETS_VERSION), part(&prior, SECRETS_VERSION));
-        if !is_retry && version_stays && self.same_fields(&planned, &prior) {
+        let version_stays = same_value(part(&planned, WRITE_ONLY_VERSION), part(&prior, WRITE_ONLY_VERSION));
+        if !is_retry && version_stays && self.has_same_fields(&planned, &prior) {
             return Ok(Outcome::of(planned));
         }
-        let (configured, stored) = (layout.fields(&config), private::full_fields(layout, &prior, private));
-        let shown = layout.fields(&planned);
-        let generate = |comparer: Comparer<'_>, root: &Node<'_>| {
+        let (configured, stored) = (layout.to_fields(&config), private_data::load_fields(layout, &prior, private));
+        let shown = layout.to_fields(&planned);
+        let generate = |comparer: Comparator<'_>, root: &SchemaNode<'_>| {
             let planner = Planner { comparer, applies: true, trusts_nulls: false };
             let retried = is_retry.then(|| planner.plan(root, &shown, &stored, &configured));
             with_generated_defaults(comparer, root, &stored, retried.as_ref().unwrap_or(&shown))
@@ -52,60 +53,59 @@ impl TypedResource {
 
         let change = self.generic_change(context, [&config, &prior, &layout.with_fields(&planned, &fields)], private);
         let left_out = change.left_out.clone();
-        let Outcome { state, mut diagnostics } = self.send(context, change, private).await;
+        let Outcome { state, mut diagnostics } = self.apply_generic(context, change, private).await;
         let Some(result) = state else { return Ok(Outcome { state: None, diagnostics }) };
 
         // From here on the object exists, so nothing may keep it out of the state.
         let method = if prior.is_null() { "create" } else { "update" };
         self.check_response(&result, &left_out, method, &mut diagnostics);
         let object = self.with_builtin_attributes(planned, &result);
-        let mut merged = self.merge_response(context, &config, &fields, &self.outputs(&result), true).await;
+        let mut merged = self.merge_response(context, &config, &fields, &self.output_fields(&result), true).await;
         if !diagnostics.has_errors() {
             diagnostics.extend(merged.mispredicted.iter().map(|path| self.inconsistent_result_error(path, method)));
         }
         if !merged.unread.is_empty() && !diagnostics.has_errors() {
             let found = self.read_back(context, &result, private).await;
-            diagnostics.extend(layout.diagnostics(found.diagnostics).into_iter().map(into_warning));
+            diagnostics.extend(layout.remap_diagnostics(found.diagnostics).into_iter().map(into_warning));
             match found.state {
                 Some(found) => {
                     merged = self.merge_response(context, &config, &merged.fields, part(&found, "props"), false).await
                 }
-                None => {
-                    diagnostics.push(messages::failed_read_warning(&merged.unread, &self.component.script.file, method))
-                }
+                None => diagnostics.push(diagnostics::failed_read_warning(
+                    &merged.unread,
+                    &self.component.script.file,
+                    method,
+                )),
             }
         }
-        let restore =
-            |comparer: Comparer<'_>, root: &Node<'_>| with_unreadable(comparer, root, &stored, &merged.fields);
+        let restore = |comparer: Comparator<'_>, root: &SchemaNode<'_>| {
+            restore_unreadable_values(comparer, root, &stored, &merged.fields)
+        };
         let restored = self
-            .evaluate_or_compare_exactly(
-                context,
-                &[&config, &prior, &layout.with_fields(&config, &merged.fields)],
-                restore,
-            )
+            .evaluate_with_fallback(context, &[&config, &prior, &layout.with_fields(&config, &merged.fields)], restore)
             .await;
         let full = self.resolve_unknowns(&restored, &stored);
         let shown = visible_part(&layout.rules.root(), &shown, &full);
-        diagnostics.extend(private::store_omitted_props(private, &left_out).err());
-        diagnostics.extend(private::store_hidden(private, &shown, &full).err());
+        diagnostics.extend(private_data::store_omitted_props(private, &left_out).err());
+        diagnostics.extend(private_data::store_hidden_values(private, &shown, &full).err());
         Ok(Outcome { state: Some(layout.with_fields(&object, &shown)), diagnostics })
     }
 
-    async fn send(&self, context: &Context, change: GenericChange, private: &mut PrivateData) -> Outcome {
+    async fn apply_generic(&self, context: &Context, change: GenericChange, private: &mut PrivateData) -> Outcome {
         let GenericChange { config, prior, planned, .. } = change;
         let unknown = Value::unknown(Type::Dynamic);
         let planned = planned.with_attribute("state", unknown.clone()).with_attribute("sensitive_state", unknown);
-        let context = self.component.script.context(context);
+        let context = self.component.script.script_context(context);
         let outcome = match prior.is_null() {
             true => ScriptResource.create(&context, Create { config, planned, private }).await,
             false => ScriptResource.update(&context, Update { config, prior, planned, private }).await,
         };
-        Outcome { diagnostics: self.component.layout.diagnostics(outcome.diagnostics), ..outcome }
+        Outcome { diagnostics: self.component.layout.remap_diagnostics(outcome.diagnostics), ..outcome }
     }
 
     /// Reads an object that was just written. Many APIs show it only after a moment.
     async fn read_back(&self, context: &Context, object: &Value, private: &PrivateData) -> Outcome {
-        let (context, mut delays) = (self.component.script.context(context), READ_DELAYS_MS.into_iter());
+        let (context, mut delays) = (self.component.script.script_context(context), READ_DELAYS_MS.into_iter());
         loop {
             let found =
                 ScriptResource.read(&context, Read { state: object.clone(), private: &mut private.clone() }).await;
@@ -119,15 +119,15 @@ impl TypedResource {
     }
 
     /// Applies a rule that must not fail. If the script cannot run its equality functions, they equate nothing.
-    async fn evaluate_or_compare_exactly<T>(
+    async fn evaluate_with_fallback<T>(
         &self,
         context: &Context,
         secrets: &[&Value],
-        rule: impl Fn(Comparer<'_>, &Node<'_>) -> T,
+        rule: impl Fn(Comparator<'_>, &SchemaNode<'_>) -> T,
     ) -> T {
         let result = self.component.evaluate(context, (&self.schema, secrets), &rule).await;
         result.unwrap_or_else(|_| {
-            rule(Comparer { functions: &Functions::default() }, &self.component.layout.rules.root())
+            rule(Comparator { functions: &FunctionCache::default() }, &self.component.layout.rules.root())
         })
     }
 
@@ -135,7 +135,7 @@ impl TypedResource {
     fn check_response(&self, result: &Value, left_out: &OmittedProps, method: &str, diagnostics: &mut Diagnostics) {
         if !diagnostics.has_errors() {
             let note = if method == "create" { "\n\nThe object was stored without the invalid values." } else { "" };
-            let error = messages::mismatch_error(
+            let error = diagnostics::mismatch_error(
                 &self.state_mismatches(result, left_out),
                 &self.component.script.file,
                 method,
@@ -156,11 +156,11 @@ impl TypedResource {
         verify: bool,
     ) -> MergedFields {
         let layout = &self.component.layout;
-        let configured = layout.fields(config);
-        let merge = |comparer: Comparer<'_>, root: &Node<'_>| {
+        let configured = layout.to_fields(config);
+        let merge = |comparer: Comparator<'_>, root: &SchemaNode<'_>| {
             let (mut mispredicted, mut unread) = (Vec::new(), Vec::new());
             let fields =
-                with_outputs(comparer, root, [planned, &configured, returned], &mut |node, planned, returned| {
+                merge_outputs(comparer, root, [planned, &configured, returned], &mut |node, planned, returned| {
                     let is_open = !planned.is_wholly_known() || (node.shape.is_none() && planned.is_null());
                     let is_placeholder =
                         |returned: &Value| node.is_unreadable() && (!verify || returned.as_str() == Some(""));
@@ -178,14 +178,15 @@ impl TypedResource {
             MergedFields { fields, mispredicted, unread }
         };
         let secrets = [config, &layout.with_fields(config, planned), &layout.with_fields(config, returned)];
-        self.evaluate_or_compare_exactly(context, &secrets, merge).await
+        self.evaluate_with_fallback(context, &secrets, merge).await
     }
 
     /// Resolves the values that no response contained. A required output keeps its stored value, and the rest is null.
     fn resolve_unknowns(&self, fields: &Value, stored: &Value) -> Value {
         let root = self.component.layout.rules.root();
         let stored = stored.as_entries().into_iter().flatten();
-        let kept = stored.filter(|(name, _)| !part(fields, name).is_known() && root.nested(name).is_required_output());
+        let kept = stored
+            .filter(|(name, _)| !part(fields, name).is_known() && root.nested_attribute(name).is_required_output());
         unknowns_as_null(
             &kept.fold(fields.clone(), |fields, (name, value)| fields.with_attribute(name.clone(), value.clone())),
         )
@@ -194,8 +195,8 @@ impl TypedResource {
     /// `object` with the ID and write-only version of a generic object.
     pub(super) fn with_builtin_attributes(&self, object: Value, generic: &Value) -> Value {
         let object = object.with_attribute("id", part(generic, "id").clone());
-        match self.component.layout.tracks_secrets() {
-            true => object.with_attribute(SECRETS_VERSION, part(generic, generic::VERSION).clone()),
+        match self.component.layout.tracks_write_only_props() {
+            true => object.with_attribute(WRITE_ONLY_VERSION, part(generic, generic::WRITE_ONLY_VERSION).clone()),
             false => object,
         }
     }

@@ -4,10 +4,10 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::mark_sensitive;
 use denobridge_framework::{Context, PrivateData};
 
-use super::{GENERIC, TypedResource, part, private};
+use super::{GENERIC_SCHEMA, TypedResource, part, private_data};
 use crate::generic;
-use crate::package::component::layout::{OmittedProps, SECRETS_VERSION};
-use crate::package::rules::{with_static_defaults, without_pending};
+use crate::package::component::layout::{OmittedProps, WRITE_ONLY_VERSION};
+use crate::package::rules::{strip_pending_fields, with_static_defaults};
 
 /// The objects of the generic resource for a create or an update.
 pub(super) struct GenericChange {
@@ -23,18 +23,18 @@ impl TypedResource {
     pub(super) fn to_generic(&self, context: &Context, object: &Value, left_out: &OmittedProps) -> Value {
         let layout = &self.component.layout;
         let marked = mark_sensitive(&self.schema.block, object);
-        let version = match layout.tracks_secrets() {
-            true => part(object, SECRETS_VERSION).clone(),
+        let version = match layout.tracks_write_only_props() {
+            true => part(object, WRITE_ONLY_VERSION).clone(),
             false => Value::number(1),
         };
         let members = [
             ("props", layout.script_props(&marked, left_out)),
             ("state", layout.script_state(&marked)),
             ("sensitive_state", layout.script_sensitive_state(&marked)),
-            (generic::VERSION, version),
+            (generic::WRITE_ONLY_VERSION, version),
             ("id", part(object, "id").clone()),
         ];
-        self.component.script.object(context, &GENERIC, members)
+        self.component.script.build_input(context, &GENERIC_SCHEMA, members)
     }
 
     /// A stored object as the generic resource stores it, including the fields that its attributes cannot show.
@@ -46,7 +46,11 @@ impl TypedResource {
         left_out: &OmittedProps,
     ) -> Value {
         let layout = &self.component.layout;
-        self.to_generic(context, &layout.with_fields(object, &private::full_fields(layout, object, private)), left_out)
+        self.to_generic(
+            context,
+            &layout.with_fields(object, &private_data::load_fields(layout, object, private)),
+            left_out,
+        )
     }
 
     /// The current and next props omit the same server-chosen values, so a script that compares them sees no change there.
@@ -57,7 +61,7 @@ impl TypedResource {
         private: &PrivateData,
     ) -> GenericChange {
         let layout = &self.component.layout;
-        let (root, before) = (layout.rules.root(), private::load_omitted_props(private));
+        let (root, before) = (layout.rules.root(), private_data::load_omitted_props(private));
         let filled = generic::planned_defaults(private).apply_to(&Value::null(Type::Dynamic));
         let unfilled = layout.missing_props(&filled);
         let mut left_out = layout.omitted_props(config);
@@ -65,22 +69,22 @@ impl TypedResource {
             let was_chosen = prior.is_null() || before.contains(name);
             !part(planned, name).is_wholly_known() || (was_chosen && unfilled.contains(name))
         });
-        let configured = with_static_defaults(&root, &layout.fields(config));
+        let configured = with_static_defaults(&root, &layout.to_fields(config));
         let next = self.to_generic(context, planned, &left_out);
         let settled = |object: Value| {
-            let props = without_pending(&root, part(&object, "props"), part(&next, "props"), &configured);
+            let props = strip_pending_fields(&root, part(&object, "props"), part(&next, "props"), &configured);
             object.with_attribute("props", props)
         };
         let marked = mark_sensitive(&self.schema.block, config);
         let members = [
             ("props", layout.script_props(&marked, &left_out)),
             ("write_only_props", layout.write_only_props(&marked)),
-            (generic::DETECT_WRITE_ONLY_CHANGES, layout.detects_write_only_changes(config)),
+            (generic::DETECT_WRITE_ONLY_CHANGES, layout.change_detection_flag(config)),
         ];
         GenericChange {
-            config: self.component.script.object(context, &GENERIC, members),
+            config: self.component.script.build_input(context, &GENERIC_SCHEMA, members),
             prior: match prior.is_null() {
-                true => Value::null(GENERIC.implied_type()),
+                true => Value::null(GENERIC_SCHEMA.implied_type()),
                 false => settled(self.stored_to_generic(context, prior, private, &(&before & &left_out))),
             },
             planned: settled(next.clone()),

@@ -2,9 +2,9 @@
 
 mod apply;
 mod change;
-mod moved;
+mod move_state;
 mod plan;
-mod private;
+mod private_data;
 mod read;
 mod replacement;
 mod upgrade;
@@ -25,7 +25,7 @@ use super::Component;
 use crate::generic::{self, ScriptResource, attribute as part};
 
 /// The schema of the generic resource.
-static GENERIC: LazyLock<Schema> = LazyLock::new(|| ScriptResource.schema());
+static GENERIC_SCHEMA: LazyLock<Schema> = LazyLock::new(|| ScriptResource.schema());
 
 pub(in crate::package) struct TypedResource {
     pub component: Component,
@@ -68,11 +68,11 @@ impl ErasedResource for TypedResource {
             context,
             &request.prior,
             request.private,
-            &private::load_omitted_props(request.private),
+            &private_data::load_omitted_props(request.private),
         );
         let generic = Delete { prior, private: request.private };
-        let outcome = ScriptResource.delete(&self.component.script.context(context), generic).await;
-        self.component.layout.diagnostics(outcome)
+        let outcome = ScriptResource.delete(&self.component.script.script_context(context), generic).await;
+        self.component.layout.remap_diagnostics(outcome)
     }
 
     async fn import(&self, _: &Context, request: Import<'_>) -> Outcome {
@@ -105,7 +105,7 @@ impl ErasedResource for TypedResource {
     }
 
     async fn take_over(&self, _: &Context, request: Move<'_>) -> Outcome {
-        moved::move_from_generic(self, request).unwrap_or_else(Outcome::failed)
+        move_state::move_from_generic(self, request).unwrap_or_else(Outcome::failed)
     }
 
     fn tolerates_invalid_state(&self) -> bool {

@@ -4,17 +4,17 @@ use denobridge_core::Diagnostics;
 use denobridge_core::cty::{Type, Value};
 use denobridge_framework::{Context, ErasedResource, PlanEdit, PlanKind};
 
-use super::super::layout::SECRETS_VERSION;
-use super::super::messages;
-use super::{GENERIC, TypedResource, part, private};
+use super::super::diagnostics;
+use super::super::layout::WRITE_ONLY_VERSION;
+use super::{GENERIC_SCHEMA, TypedResource, part, private_data};
 use crate::generic::{self, DETECT_WRITE_ONLY_CHANGES, PlanResponse, ScriptResource, values};
 use crate::package::rules::{
-    Comparer, Node, Planner, visible_part, with_fallback, with_outputs, with_preserved_values,
+    Comparator, Planner, SchemaNode, merge_outputs, visible_part, with_fallback, with_preserved_values,
 };
 use crate::package::schema::{OnMissing, convert_nested, from_script};
 
 /// The fields that the schema's rules plan.
-struct Draft {
+struct DraftPlan {
     /// The plan if the script is not called.
     unchanged: Value,
     /// The plan if it is.
@@ -30,9 +30,13 @@ impl TypedResource {
         let layout = &self.component.layout;
         let (config, prior) = (plan.config().clone(), plan.prior().clone());
         if plan.kind() == PlanKind::Delete {
-            let prior =
-                self.stored_to_generic(context, &prior, &plan.private, &private::load_omitted_props(&plan.private));
-            let null = Value::null(GENERIC.implied_type());
+            let prior = self.stored_to_generic(
+                context,
+                &prior,
+                &plan.private,
+                &private_data::load_omitted_props(&plan.private),
+            );
+            let null = Value::null(GENERIC_SCHEMA.implied_type());
             return Ok(self.plan_generic(context, plan, [null.clone(), prior, null]).await?.1.diagnostics);
         }
         let base = if prior.is_null() { plan.planned().clone() } else { prior.clone() };
@@ -40,7 +44,7 @@ impl TypedResource {
         let (mut wanted, none) = (config.clone(), Value::null(Type::Dynamic));
         let mut draft = self.draft_plan(context, plan, &wanted, &none).await?;
         let mut unchanged = object(&draft.unchanged);
-        let mut props_change = !self.same_fields(&unchanged, &prior);
+        let mut props_change = !self.has_same_fields(&unchanged, &prior);
 
         let change = self.generic_change(context, [&config, &prior, &object(&draft.full)], &plan.private);
         let props = part(if props_change { &change.planned } else { &change.prior }, "props").clone();
@@ -57,35 +61,38 @@ impl TypedResource {
             });
             draft = self.draft_plan(context, plan, &wanted, &none).await?;
             unchanged = object(&draft.unchanged);
-            props_change = !self.same_fields(&unchanged, &prior);
+            props_change = !self.has_same_fields(&unchanged, &prior);
         }
 
         let mut planned = match props_change || generic.has_changes() {
             true => {
                 // A stable output can also be null because it is new in the schema, and Pulumi plans without a refresh.
                 if draft.confirmed != draft.applied
-                    && !generic::is_unfinished(&stored)
-                    && let Ok(Some(remote)) = self.fetch(context, &prior, &stored).await
+                    && !generic::is_partially_created(&stored)
+                    && let Ok(Some(remote)) = self.fetch_remote(context, &prior, &stored).await
                 {
                     draft.applied = self.draft_plan(context, plan, &wanted, &remote).await?.confirmed;
                 }
                 let filled = generic::planned_defaults(&plan.private).apply_to(&props);
-                object(&self.with_predictions(context, &config, &draft.applied, &filled, response.planned_state).await?)
+                object(
+                    &self.merge_script_plan(context, &config, &draft.applied, &filled, response.planned_state).await?,
+                )
             }
             false => unchanged.clone(),
         };
-        if layout.tracks_secrets() {
-            planned = planned.with_attribute(SECRETS_VERSION, part(generic.planned(), generic::VERSION).clone());
+        if layout.tracks_write_only_props() {
+            planned = planned
+                .with_attribute(WRITE_ONLY_VERSION, part(generic.planned(), generic::WRITE_ONLY_VERSION).clone());
         }
-        if layout.has_detection_switch() {
-            planned = planned.with_attribute(DETECT_WRITE_ONLY_CHANGES, layout.detects_write_only_changes(&config));
+        if layout.has_change_detection_flag() {
+            planned = planned.with_attribute(DETECT_WRITE_ONLY_CHANGES, layout.change_detection_flag(&config));
         }
         if plan.kind() == PlanKind::Update {
             // Discard the framework's plan, which knows neither equality rules nor stable values.
             plan.keep_prior();
-            let requested = self.requested_replacements(&generic, &prior, &unchanged);
+            let requested = self.script_replace_paths(&generic, &prior, &unchanged);
             let marked = match props_change && !response.keeps_props {
-                true => self.marked_replacements(context, plan, &config, &stored).await?,
+                true => self.schema_replace_paths(context, plan, &config, &stored).await?,
                 false => Vec::new(),
             };
             marked.into_iter().chain(requested).for_each(|path| plan.require_replace(path));
@@ -95,8 +102,8 @@ impl TypedResource {
     }
 
     /// Whether two objects differ at most in ways that a script cannot see, such as the type of a null.
-    pub(super) fn same_fields(&self, planned: &Value, prior: &Value) -> bool {
-        let [planned, prior] = [planned, prior].map(|object| self.component.layout.fields(object));
+    pub(super) fn has_same_fields(&self, planned: &Value, prior: &Value) -> bool {
+        let [planned, prior] = [planned, prior].map(|object| self.component.layout.to_fields(object));
         planned.is_wholly_known() && values::to_json(&planned) == values::to_json(&prior)
     }
 
@@ -107,15 +114,15 @@ impl TypedResource {
         plan: &PlanEdit,
         config: &Value,
         remote: &Value,
-    ) -> Result<Draft, Diagnostics> {
+    ) -> Result<DraftPlan, Diagnostics> {
         let layout = &self.component.layout;
-        let (stored, fields) = (layout.fields(plan.prior()), layout.fields(config));
-        let prior = private::full_fields(layout, plan.prior(), &plan.private);
-        let draft = |comparer: Comparer<'_>, root: &Node<'_>| {
+        let (stored, fields) = (layout.to_fields(plan.prior()), layout.to_fields(config));
+        let prior = private_data::load_fields(layout, plan.prior(), &plan.private);
+        let draft = |comparer: Comparator<'_>, root: &SchemaNode<'_>| {
             let planner = Planner { comparer, applies: true, trusts_nulls: false };
-            let prior = with_fallback(comparer, root, &prior, &layout.fields(remote));
+            let prior = with_fallback(comparer, root, &prior, &layout.to_fields(remote));
             let applied = planner.plan(root, &stored, &prior, &fields);
-            Draft {
+            DraftPlan {
                 unchanged: Planner { applies: false, ..planner }.plan(root, &stored, &prior, &fields),
                 confirmed: Planner { trusts_nulls: true, ..planner }.plan(root, &stored, &prior, &fields),
                 full: with_preserved_values(comparer, root, &prior, &applied),
@@ -133,14 +140,15 @@ impl TypedResource {
         [config, prior, proposed]: [Value; 3],
     ) -> Result<(PlanEdit, PlanResponse), Diagnostics> {
         let modifiers = ScriptResource.plan_modifiers();
-        let mut generic = PlanEdit::of(&GENERIC.block, modifiers, config, prior, proposed, plan.private.clone());
-        let mut response = generic::plan_with_script(&self.component.script.context(context), &mut generic).await;
-        response.diagnostics = self.component.layout.diagnostics(response.diagnostics);
+        let mut generic = PlanEdit::of(&GENERIC_SCHEMA.block, modifiers, config, prior, proposed, plan.private.clone());
+        let mut response =
+            generic::plan_with_script(&self.component.script.script_context(context), &mut generic).await;
+        response.diagnostics = self.component.layout.remap_diagnostics(response.diagnostics);
         if response.diagnostics.has_errors() { Err(response.diagnostics) } else { Ok((generic, response)) }
     }
 
     /// The planned fields with the values that `modifyPlan` supplied.
-    async fn with_predictions(
+    async fn merge_script_plan(
         &self,
         context: &Context,
         config: &Value,
@@ -153,15 +161,15 @@ impl TypedResource {
         convert_nested("plannedState", &mut mismatches, |mismatches| {
             from_script(layout.rules.shape(), &state, OnMissing::UseNull, mismatches)
         });
-        if let Some(error) = messages::mismatch_error(&mismatches, &self.component.script.file, "modifyPlan", "") {
+        if let Some(error) = diagnostics::mismatch_error(&mismatches, &self.component.script.file, "modifyPlan", "") {
             return Err(error.into());
         }
-        let fields = layout.fields(config);
-        let predict = |comparer: Comparer<'_>, root: &Node<'_>| {
-            let filled = with_outputs(comparer, root, [planned, &fields, props], &mut |_, planned, filled| {
+        let fields = layout.to_fields(config);
+        let predict = |comparer: Comparator<'_>, root: &SchemaNode<'_>| {
+            let filled = merge_outputs(comparer, root, [planned, &fields, props], &mut |_, planned, filled| {
                 filled.filter(|filled| !filled.is_null() && !planned.is_known()).unwrap_or(planned).clone()
             });
-            let known = with_outputs(comparer, root, [&filled, &fields, &state], &mut |_, planned, known| {
+            let known = merge_outputs(comparer, root, [&filled, &fields, &state], &mut |_, planned, known| {
                 known.unwrap_or(planned).clone()
             });
             visible_part(root, planned, &known)

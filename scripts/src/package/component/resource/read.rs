@@ -10,17 +10,19 @@ use denobridge_framework::erased::Read;
 use denobridge_framework::{Context, ErasedResource, Outcome, PrivateData};
 
 use super::super::layout::OmittedProps;
-use super::super::{PackageData, messages};
-use super::{TypedResource, part, private};
+use super::super::{PackageData, diagnostics};
+use super::{TypedResource, part, private_data};
 use crate::generic::{self, ScriptResource};
-use crate::package::rules::{Comparer, Functions, Node, merge_remote, reset_to_default, visible_part, with_fallback};
-use crate::package::schema::{Mismatch, OnMissing, convert_field, convert_nested};
+use crate::package::rules::{
+    Comparator, FunctionCache, SchemaNode, find_reset_props, merge_remote, visible_part, with_fallback,
+};
+use crate::package::schema::{OnMissing, TypeMismatch, convert_field, convert_nested};
 
 impl TypedResource {
     pub(super) async fn refresh(&self, context: &Context, request: Read<'_>) -> Result<Outcome, Diagnostics> {
         let Read { state, private } = request;
         let (layout, none) = (&self.component.layout, Value::null(Type::Dynamic));
-        let (is_imported, left_out) = (generic::is_imported(private), private::load_omitted_props(private));
+        let (is_imported, left_out) = (generic::is_imported(private), private_data::load_omitted_props(private));
         let mut object = self.stored_to_generic(context, &state, private, &left_out);
         if is_imported {
             // Only the ID is known.
@@ -29,56 +31,59 @@ impl TypedResource {
             }
         }
         let outcome =
-            ScriptResource.read(&self.component.script.context(context), Read { state: object, private }).await;
-        let mut diagnostics = layout.diagnostics(outcome.diagnostics);
+            ScriptResource.read(&self.component.script.script_context(context), Read { state: object, private }).await;
+        let mut diagnostics = layout.remap_diagnostics(outcome.diagnostics);
         let Some(found) = outcome.state else { return Ok(Outcome { state: None, diagnostics }) };
         let was_skipped =
-            context.provider_data::<PackageData>().is_some_and(|data| data.scripts.settings_are_unknown());
+            context.provider_data::<PackageData>().is_some_and(|data| data.scripts.has_unknown_settings());
         if was_skipped && !is_imported {
             return Ok(Outcome { state: Some(state), diagnostics });
         }
         let left_out = if is_imported { layout.missing_props(part(&found, "props")) } else { left_out };
         let mismatches = [self.prop_mismatches(&found), self.state_mismatches(&found, &left_out)].concat();
-        diagnostics
-            .extend(messages::mismatch_error(&mismatches, &self.component.script.file, "read", "").map(into_warning));
+        diagnostics.extend(
+            diagnostics::mismatch_error(&mismatches, &self.component.script.file, "read", "").map(into_warning),
+        );
         diagnostics.extend(self.check_undeclared_fields(&found, "read"));
 
         let known = if is_imported { &none } else { &state };
-        let prior = private::full_fields(layout, known, private);
-        let merge = |comparer: Comparer<'_>, root: &Node<'_>| {
+        let prior = private_data::load_fields(layout, known, private);
+        let merge = |comparer: Comparator<'_>, root: &SchemaNode<'_>| {
             let remote = self.remote_fields(comparer, &found, &left_out);
-            (merge_remote(comparer, root, &prior, &remote), reset_to_default(comparer, root, &prior, &remote))
+            (merge_remote(comparer, root, &prior, &remote), find_reset_props(comparer, root, &prior, &remote))
         };
-        let (full, reset) =
-            self.component.evaluate(context, (&self.schema, &[&state, &self.convert_generic(&found)]), merge).await?;
-        diagnostics.extend(messages::reset_to_default_warning(&reset, &self.component.script.file));
-        let shown = visible_part(&layout.rules.root(), &layout.fields(known), &full);
-        private::store_omitted_props(private, &left_out)?;
-        private::store_hidden(private, &shown, &full)?;
+        let (full, reset) = self
+            .component
+            .evaluate(context, (&self.schema, &[&state, &self.convert_generic_object(&found)]), merge)
+            .await?;
+        diagnostics.extend(diagnostics::reset_to_default_warning(&reset, &self.component.script.file));
+        let shown = visible_part(&layout.rules.root(), &layout.to_fields(known), &full);
+        private_data::store_omitted_props(private, &left_out)?;
+        private_data::store_hidden_values(private, &shown, &full)?;
         let object = self.with_builtin_attributes(layout.with_fields(&state, &shown), &found);
         // Drop the marks that were only added for redaction.
         Ok(Outcome { state: Some(carry_marks(&state, object.without_marks_deep())), diagnostics })
     }
 
     /// The object as the server has it, without merging it into the stored one.
-    pub(super) async fn fetch(
+    pub(super) async fn fetch_remote(
         &self,
         context: &Context,
         object: &Value,
         private: &PrivateData,
     ) -> Result<Option<Value>, Diagnostics> {
-        let state = self.stored_to_generic(context, object, private, &private::load_omitted_props(private));
+        let state = self.stored_to_generic(context, object, private, &private_data::load_omitted_props(private));
         let read = Read { state, private: &mut private.clone() };
-        let outcome = ScriptResource.read(&self.component.script.context(context), read).await;
+        let outcome = ScriptResource.read(&self.component.script.script_context(context), read).await;
         match outcome.diagnostics.has_errors() {
-            true => Err(self.component.layout.diagnostics(outcome.diagnostics)),
-            false => Ok(outcome.state.map(|found| self.convert_generic(&found))),
+            true => Err(self.component.layout.remap_diagnostics(outcome.diagnostics)),
+            false => Ok(outcome.state.map(|found| self.convert_generic_object(&found))),
         }
     }
 
     /// The props and outputs of a generic object. The state decides the props that the server chose.
-    fn remote_fields(&self, comparer: Comparer<'_>, generic: &Value, left_out: &OmittedProps) -> Value {
-        let (layout, outputs) = (&self.component.layout, self.outputs(generic));
+    fn remote_fields(&self, comparer: Comparator<'_>, generic: &Value, left_out: &OmittedProps) -> Value {
+        let (layout, outputs) = (&self.component.layout, self.output_fields(generic));
         let props = layout
             .props
             .iter()
@@ -90,7 +95,7 @@ impl TypedResource {
     }
 
     /// The declared fields of a generic object's state and sensitive state.
-    pub(super) fn outputs(&self, generic: &Value) -> Value {
+    pub(super) fn output_fields(&self, generic: &Value) -> Value {
         let fields = self.component.layout.output_properties().into_iter().flat_map(|(name, properties)| {
             let state = part(generic, name);
             properties.iter().map(|property| (Arc::clone(&property.script), part(state, &property.script).clone()))
@@ -99,23 +104,23 @@ impl TypedResource {
     }
 
     /// The attributes of a generic object that has no stored counterpart.
-    pub(super) fn convert_generic(&self, generic: &Value) -> Value {
-        let (layout, comparer) = (&self.component.layout, Comparer { functions: &Functions::default() });
+    pub(super) fn convert_generic_object(&self, generic: &Value) -> Value {
+        let (layout, comparer) = (&self.component.layout, Comparator { functions: &FunctionCache::default() });
         let remote = self.remote_fields(comparer, generic, &OmittedProps::new());
         let fields = merge_remote(comparer, &layout.rules.root(), &Value::null(Type::Dynamic), &remote);
         self.with_builtin_attributes(layout.with_fields(&empty_block(&self.schema.block), &fields), generic)
     }
 
     /// The attributes of a listed object, and its values that do not match the schema.
-    pub(crate) fn convert_listed(&self, generic: &Value) -> (Value, Vec<Mismatch>) {
+    pub(crate) fn convert_list_item(&self, generic: &Value) -> (Value, Vec<TypeMismatch>) {
         let left_out = self.component.layout.missing_props(part(generic, "props"));
         (
-            self.convert_generic(generic),
+            self.convert_generic_object(generic),
             [self.prop_mismatches(generic), self.state_mismatches(generic, &left_out)].concat(),
         )
     }
 
-    pub(super) fn prop_mismatches(&self, generic: &Value) -> Vec<Mismatch> {
+    pub(super) fn prop_mismatches(&self, generic: &Value) -> Vec<TypeMismatch> {
         let mut mismatches = Vec::new();
         for property in &self.component.layout.props {
             let value = part(generic, "props").attribute(&property.script);
@@ -126,7 +131,7 @@ impl TypedResource {
         mismatches
     }
 
-    pub(super) fn state_mismatches(&self, generic: &Value, left_out: &OmittedProps) -> Vec<Mismatch> {
+    pub(super) fn state_mismatches(&self, generic: &Value, left_out: &OmittedProps) -> Vec<TypeMismatch> {
         let states = [part(generic, "state"), part(generic, "sensitive_state")];
         self.component.layout.with_outputs(Value::null(Type::Dynamic), states, left_out, OnMissing::Report).1
     }
@@ -141,7 +146,7 @@ impl TypedResource {
                 })
                 .map(move |(field, _)| format!("`{name}.{field}`"))
         });
-        messages::undeclared_fields_warning(&names.collect::<Vec<_>>(), &self.component.script.file, method)
+        diagnostics::undeclared_fields_warning(&names.collect::<Vec<_>>(), &self.component.script.file, method)
     }
 }
 

@@ -5,13 +5,13 @@ use denobridge_core::cty::{Path, Value};
 use denobridge_core::planning::same_value;
 use denobridge_framework::{Context, PlanEdit, PrivateData};
 
-use super::{TypedResource, part, private};
+use super::{TypedResource, part, private_data};
 use crate::generic::planned_defaults;
-use crate::package::rules::{Comparer, Node, with_fallback};
+use crate::package::rules::{Comparator, SchemaNode, with_fallback};
 
 impl TypedResource {
     /// The changed attributes that the schema marks `x-replaces`. `stored` is the private data before planning.
-    pub(super) async fn marked_replacements(
+    pub(super) async fn schema_replace_paths(
         &self,
         context: &Context,
         plan: &PlanEdit,
@@ -19,11 +19,11 @@ impl TypedResource {
         stored: &PrivateData,
     ) -> Result<Vec<Path>, Diagnostics> {
         let layout = &self.component.layout;
-        let prior = planned_defaults(stored).apply_to(&private::full_fields(layout, plan.prior(), stored));
-        let next = planned_defaults(&plan.private).apply_to(&layout.fields(config));
+        let prior = planned_defaults(stored).apply_to(&private_data::load_fields(layout, plan.prior(), stored));
+        let next = planned_defaults(&plan.private).apply_to(&layout.to_fields(config));
         let assuming = async |fallback: &Value| {
-            let replacements = |comparer: Comparer<'_>, root: &Node<'_>| {
-                comparer.replacements(root, &with_fallback(comparer, root, &prior, fallback), &next)
+            let replacements = |comparer: Comparator<'_>, root: &SchemaNode<'_>| {
+                comparer.replace_paths(root, &with_fallback(comparer, root, &prior, fallback), &next)
             };
             let objects = [config, plan.prior(), &layout.with_fields(config, fallback)];
             self.component.evaluate(context, (&self.schema, &objects), replacements).await
@@ -33,14 +33,14 @@ impl TypedResource {
             return Ok(paths);
         }
         // Only values that the state lacks would replace the object, and the server may have them already.
-        match self.fetch(context, plan.prior(), stored).await? {
-            Some(remote) => assuming(&layout.fields(&remote)).await,
+        match self.fetch_remote(context, plan.prior(), stored).await? {
+            Some(remote) => assuming(&layout.to_fields(&remote)).await,
             None => Ok(paths),
         }
     }
 
     /// The attributes to name when the script requires a replacement: those that change.
-    pub(super) fn requested_replacements(&self, generic: &PlanEdit, prior: &Value, planned: &Value) -> Vec<Path> {
+    pub(super) fn script_replace_paths(&self, generic: &PlanEdit, prior: &Value, planned: &Value) -> Vec<Path> {
         let layout = &self.component.layout;
         let paths = generic.requires_replace().iter().flat_map(|path| match path.first_attribute() {
             Some("props") => {
@@ -48,7 +48,7 @@ impl TypedResource {
                 let changed = names.filter(|name| !same_value(part(prior, name), part(planned, name)));
                 changed.map(|name| Path::root().attribute(name.clone())).collect()
             }
-            _ => vec![layout.attribute_path(path)],
+            _ => vec![layout.remap_path(path)],
         });
         paths.filter(|path| !path.is_root()).collect()
     }

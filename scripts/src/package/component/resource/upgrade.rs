@@ -9,8 +9,8 @@ use denobridge_framework::erased::Upgrade;
 use denobridge_framework::{Context, Outcome, PrivateData};
 use serde_json::Value as Json;
 
+use super::super::diagnostics;
 use super::super::layout::OmittedProps;
-use super::super::messages;
 use super::{TypedResource, part};
 use crate::generic::{self, values};
 use crate::package::names::camel_case;
@@ -29,10 +29,10 @@ impl TypedResource {
                 Value::tuple(lost.iter().map(|(_, value)| value_or_null(&with_script_names(None, value, true))));
             let generic =
                 self.to_generic(context, &object, &OmittedProps::new()).with_attribute("write_only_props", secrets);
-            let context = self.component.script.context(context);
+            let context = self.component.script.script_context(context);
             let response = generic::migrate_state(&context, &generic, &attributes, request.version).await;
             let (migrated, diagnostics) = response.unwrap_or_else(|error| (None, error.into()));
-            let diagnostics = layout.diagnostics(diagnostics);
+            let diagnostics = layout.remap_diagnostics(diagnostics);
             match migrated {
                 Some(migrated) => {
                     return Ok(Outcome { state: Some(self.apply_migration(&object, &migrated)?), diagnostics });
@@ -42,11 +42,11 @@ impl TypedResource {
             }
         }
         let retyped = lost.iter().filter(|(name, _)| self.schema.block.attribute(name).is_some());
-        let diagnostics = retyped.map(|(name, _)| self.unconvertible_warning(name)).collect();
+        let diagnostics = retyped.map(|(name, _)| self.type_mismatch_warning(name)).collect();
         // The host may plan without a refresh. A failed read must not block a destroy.
         let found = match lost.is_empty() {
             true => None,
-            false => self.fetch(context, &object, &PrivateData::default()).await.ok().flatten(),
+            false => self.fetch_remote(context, &object, &PrivateData::default()).await.ok().flatten(),
         };
         let found = found.iter().filter_map(Value::as_entries).flatten();
         let missing: Vec<_> = found.filter(|(name, _)| part(&object, name).is_null()).collect();
@@ -73,15 +73,15 @@ impl TypedResource {
         let (layout, mut mismatches) = (&self.component.layout, Vec::new());
         let attributes = with_script_names(Some(layout.rules.shape()), attributes, false);
         // Unchanged dynamic values keep their Terraform types.
-        let fields = values::reconcile(&layout.fields(object), &attributes)
+        let fields = values::reconcile(&layout.to_fields(object), &attributes)
             .map_err(|error| Diagnostic::error("Failed to migrate the state", error.to_string()))?;
         from_script(layout.rules.shape(), &fields, OnMissing::UseNull, &mut mismatches);
         let note = "\n\nThe stored state is unchanged.";
-        messages::mismatch_error(&mismatches, &self.component.script.file, "migrateState", note)
+        diagnostics::mismatch_error(&mismatches, &self.component.script.file, "migrateState", note)
             .map_or_else(|| Ok(layout.with_fields(object, &fields)), Err)
     }
 
-    fn unconvertible_warning(&self, name: &str) -> Diagnostic {
+    fn type_mismatch_warning(&self, name: &str) -> Diagnostic {
         let detail = format!(
             "The stored value of `{name}` does not match its type in {}, so it is read from the server again.\n\nhint: to \
              convert stored values, raise `stateVersion` and add a `migrateState` method",

@@ -12,32 +12,32 @@ use serde_json::{Value as Json, json};
 
 use crate::support::{FAKE_PROGRAM, FakeIntegration, is_group_alive, wait_until};
 
-fn params() -> Arc<str> {
+fn hook_params() -> Arc<str> {
     r#"{"resource":{"type":"time_static"}}"#.into()
 }
 
-async fn plan(client: &denobridge_integrations::process::Client) -> Result<Status, Failure> {
-    client.call(Hook::PrePlan, &params()).await.map(|result| result.status)
+async fn call_pre_plan(client: &denobridge_integrations::process::Client) -> Result<Status, Failure> {
+    client.call(Hook::PrePlan, &hook_params()).await.map(|result| result.status)
 }
 
 #[tokio::test]
-async fn initializes_single_process_first() {
+async fn initializes_once_before_hooks() {
     let fake = FakeIntegration::new(json!({"initialize": {"delay": 100}}));
     let client = fake.client();
-    let calls = (0..20).map(|_| plan(&client));
+    let calls = (0..20).map(|_| call_pre_plan(&client));
     let results = futures::future::join_all(calls).await;
     assert!(results.iter().all(|result| *result == Ok(Status::Pass)), "{results:?}");
-    let methods = fake.methods();
+    let methods = fake.called_methods();
     assert_eq!(methods[..2], ["started", "initialize"]);
     assert_eq!(methods[2..], ["pre_plan_resource"; 20]);
-    let received = fake.received();
+    let received = fake.received_messages();
     insta::assert_snapshot!(serde_json::to_string_pretty(&received[1]).unwrap());
     let ids: Vec<u64> = received[1..].iter().map(|line| line["id"].as_u64().unwrap()).collect();
     assert!(ids.is_sorted_by(|left, right| left < right), "{ids:?}");
 }
 
 #[tokio::test]
-async fn calls_configured_subscribed_and_available_hooks() {
+async fn calls_only_enabled_hooks() {
     let subscribed = json!(["pre-plan", "post_plan_resource", "pre-invoke-action", "pre-destroy"]);
     let result = json!({"name": "x", "version": "1", "subscribed_hooks": subscribed, "future": true});
     let mut fake = FakeIntegration::new(json!({"initialize": {"result": result}}));
@@ -84,7 +84,7 @@ async fn startup_failure_disables_and_reports_once() {
         let failure = client.wants(Hook::PrePlan, None, None).await.unwrap_err();
         told.push(failure.to_string());
         let because = Arc::new(failure);
-        assert_eq!(plan(&client).await, Err(Failure::Disabled { because: Arc::clone(&because) }));
+        assert_eq!(call_pre_plan(&client).await, Err(Failure::Disabled { because: Arc::clone(&because) }));
         assert_eq!(client.wants(Hook::PreApply, None, None).await, Err(Failure::Disabled { because }));
         for process in fake.process_ids() {
             wait_until("the process is gone", || !is_group_alive(process)).await;
@@ -111,7 +111,7 @@ async fn starts_on_first_use() {
     assert_eq!(client.wants(Hook::PrePlan, None, None).await, Ok(false));
     assert!(!client.is_started());
     client.shutdown(ShutdownReason::Complete).await;
-    assert_eq!(fake.methods(), Vec::<String>::new());
+    assert_eq!(fake.called_methods(), Vec::<String>::new());
     let client = fake.client();
     assert_eq!(client.wants(Hook::PreApply, None, None).await, Ok(true));
     assert!(client.is_started());
@@ -121,15 +121,15 @@ async fn starts_on_first_use() {
 async fn shutdown_notifies_and_kills_descendants() {
     let fake = FakeIntegration::new(json!({"initialize": {"fork": true}}));
     let client = fake.client();
-    plan(&client).await.unwrap();
+    call_pre_plan(&client).await.unwrap();
     client.shutdown(ShutdownReason::Interrupted).await;
-    assert_eq!(fake.received().last().unwrap()["params"], json!({"reason": "interrupted"}));
+    assert_eq!(fake.received_messages().last().unwrap()["params"], json!({"reason": "interrupted"}));
     // It holds the streams open.
     wait_until("what it has started is gone, too", || !is_group_alive(fake.process_ids()[0])).await;
     assert!(fake.log.contains("exited (exit status: 0)"), "{:?}", fake.log.lines());
-    assert_eq!(plan(&client).await, Err(Failure::ShutDown));
+    assert_eq!(call_pre_plan(&client).await, Err(Failure::ShutDown));
     client.shutdown(ShutdownReason::Complete).await;
-    assert_eq!(fake.methods(), ["started", "initialize", "pre_plan_resource", "shutdown"]);
+    assert_eq!(fake.called_methods(), ["started", "initialize", "pre_plan_resource", "shutdown"]);
 }
 
 #[tokio::test]
@@ -147,7 +147,7 @@ async fn shutdown_escalates_to_sigkill() {
             fake.limits.termination = Duration::from_secs(30);
         }
         let client = fake.client();
-        plan(&client).await.unwrap();
+        call_pre_plan(&client).await.unwrap();
         client.shutdown(ShutdownReason::Complete).await;
         assert!(!is_group_alive(fake.process_ids()[0]));
         let expected = if how == "SIGTERM" { "(signal: 15 (SIGTERM))" } else { "ignored SIGTERM" };
@@ -159,7 +159,7 @@ async fn shutdown_escalates_to_sigkill() {
 async fn exits_when_client_is_dropped() {
     let fake = FakeIntegration::new(json!({"initialize": {"fork": true}, "pre_apply_resource": {"silent": true}}));
     let client = fake.client();
-    plan(&client).await.unwrap();
+    call_pre_plan(&client).await.unwrap();
     drop(client);
     wait_until("the group is gone", || !is_group_alive(fake.process_ids()[0])).await;
 
@@ -169,7 +169,7 @@ async fn exits_when_client_is_dropped() {
         let client = Arc::clone(&client);
         async move { client.wants(Hook::PrePlan, None, None).await }
     });
-    wait_until("it is starting", || fake.methods().len() == 2).await;
+    wait_until("it is starting", || fake.called_methods().len() == 2).await;
     client.shutdown(ShutdownReason::Interrupted).await;
     assert_eq!(starting.await.unwrap(), Err(Failure::ShutDown));
     wait_until("the group is gone", || !is_group_alive(fake.process_ids()[0])).await;
@@ -181,15 +181,15 @@ async fn discards_late_response() {
     let fake =
         FakeIntegration::new(json!({"pre_plan_resource": [late, {"result": {"status": "warn"}}]})).with_timeout(1000);
     let client = fake.client();
-    let failure = plan(&client).await.unwrap_err();
+    let failure = call_pre_plan(&client).await.unwrap_err();
     assert_eq!(
         failure.to_string(),
         "`pre_plan_resource` timed out after 1s\nhint: increase the integration's `timeout`"
     );
-    assert_eq!(plan(&client).await, Ok(Status::Warn));
+    assert_eq!(call_pre_plan(&client).await, Ok(Status::Warn));
     wait_until("it answers late", || fake.log.contains("ignoring late response to request 2")).await;
-    assert_eq!(plan(&client).await, Ok(Status::Warn));
-    let cancel = fake.received().into_iter().find(|line| line["method"] == "cancel").unwrap();
+    assert_eq!(call_pre_plan(&client).await, Ok(Status::Warn));
+    let cancel = fake.received_messages().into_iter().find(|line| line["method"] == "cancel").unwrap();
     assert_eq!(cancel, json!({"jsonrpc": "2.0", "method": "cancel", "params": {"id": 2}}));
 }
 
@@ -218,21 +218,21 @@ async fn repeated_timeouts_disable_soft_integration() {
     let late = Failure::Timeout { method: "pre_plan_resource", limit: Duration::from_millis(100) };
     client.start().await.unwrap();
     for expected in [&late, &late] {
-        assert_eq!(plan(&client).await.as_ref(), Err(expected));
+        assert_eq!(call_pre_plan(&client).await.as_ref(), Err(expected));
     }
-    let told = plan(&client).await.unwrap_err();
+    let told = call_pre_plan(&client).await.unwrap_err();
     assert!(told.is_lasting());
     assert_eq!(
         told.to_string(),
         "the integration is disabled for the rest of this run: 2 consecutive calls timed out after 0.1s each\n\
          hint: increase the integration's `timeout` or `give_up_after`"
     );
-    assert_eq!(client.call(Hook::PreApply, &params()).await.unwrap_err(), told, "at no hook");
-    let asked = fake.methods().iter().filter(|method| *method == "pre_plan_resource").count();
+    assert_eq!(client.call(Hook::PreApply, &hook_params()).await.unwrap_err(), told, "at no hook");
+    let asked = fake.called_methods().iter().filter(|method| *method == "pre_plan_resource").count();
     assert_eq!((asked, fake.process_ids().len()), (2, 1));
     assert!(is_group_alive(fake.process_ids()[0]));
     client.shutdown(ShutdownReason::Complete).await;
-    assert_eq!(fake.methods().last().unwrap(), "shutdown", "it is told that it is over, as any other");
+    assert_eq!(fake.called_methods().last().unwrap(), "shutdown", "it is told that it is over, as any other");
     assert!(!is_group_alive(fake.process_ids()[0]));
 
     // An integration stays enabled if it responds in between, is hard, or sets `give_up_after = 0`.
@@ -247,7 +247,7 @@ async fn repeated_timeouts_disable_soft_integration() {
         let client = fake.client();
         client.start().await.unwrap();
         for _ in 0..4 {
-            let answered = plan(&client).await;
+            let answered = call_pre_plan(&client).await;
             assert!(matches!(answered, Ok(_) | Err(Failure::Timeout { .. })), "{answered:?}");
         }
     }
@@ -258,10 +258,10 @@ async fn dropping_call_cancels_request() {
     let fake = FakeIntegration::new(json!({"pre_plan_resource": {"silent": true}}));
     let client = fake.client();
     tokio::select! {
-        result = plan(&client) => panic!("unexpected response: {result:?}"),
-        () = wait_until("the request arrives", || fake.methods().len() == 3) => {}
+        result = call_pre_plan(&client) => panic!("unexpected response: {result:?}"),
+        () = wait_until("the request arrives", || fake.called_methods().len() == 3) => {}
     }
-    wait_until("it is told", || fake.methods().contains(&"cancel".to_owned())).await;
+    wait_until("it is told", || fake.called_methods().contains(&"cancel".to_owned())).await;
 }
 
 #[tokio::test]
@@ -283,9 +283,9 @@ async fn blocked_stdin_respects_timeout() {
 async fn restarts_after_crash_on_first_call() {
     let fake = FakeIntegration::new(json!({"pre_plan_resource": [{"die": 1}, {}]}));
     let client = fake.client();
-    assert_eq!(plan(&client).await, Ok(Status::Pass));
+    assert_eq!(call_pre_plan(&client).await, Ok(Status::Pass));
     let life = ["started", "initialize", "pre_plan_resource"];
-    assert_eq!(fake.methods(), [life, life].concat());
+    assert_eq!(fake.called_methods(), [life, life].concat());
 }
 
 #[tokio::test]
@@ -293,10 +293,10 @@ async fn disables_after_two_restarts() {
     let fake =
         FakeIntegration::new(json!({"pre_plan_resource": {"stderr": "panic: \u{1b}[1mno rules\u{1b}[0m", "die": 70}}));
     let client = fake.client();
-    let failure = plan(&client).await.unwrap_err();
-    let next = plan(&client).await.unwrap_err();
+    let failure = call_pre_plan(&client).await.unwrap_err();
+    let next = call_pre_plan(&client).await.unwrap_err();
     assert_eq!(fake.process_ids().len(), 3);
-    let last = plan(&client).await.unwrap_err();
+    let last = call_pre_plan(&client).await.unwrap_err();
     assert!(matches!(last, Failure::Disabled { .. }));
     insta::assert_snapshot!(format!("{failure}\n{next}\n{last}"));
 }
@@ -306,10 +306,10 @@ async fn restarts_after_exit_between_calls() {
     let fake =
         FakeIntegration::new(json!({"pre_plan_resource": {"line": "{\"id\":$id,\"result\":{\"status\":\"pass\"}}"}}));
     let client = fake.client();
-    assert_eq!(plan(&client).await, Ok(Status::Pass));
+    assert_eq!(call_pre_plan(&client).await, Ok(Status::Pass));
     nix::sys::signal::kill(nix::unistd::Pid::from_raw(fake.process_ids()[0]), nix::sys::signal::SIGKILL).unwrap();
     wait_until("its end is noticed", || fake.log.contains("SIGKILL")).await;
-    assert_eq!(plan(&client).await, Ok(Status::Pass));
+    assert_eq!(call_pre_plan(&client).await, Ok(Status::Pass));
     assert_eq!(fake.process_ids().len(), 2);
 }
 
@@ -317,7 +317,7 @@ async fn restarts_after_exit_between_calls() {
 async fn restart_respects_call_timeout() {
     let fake = FakeIntegration::new(json!({"initialize": [{}, {"silent": true}], "pre_plan_resource": {"die": 1}}))
         .with_timeout(2000);
-    let failure = plan(&fake.client()).await.unwrap_err();
+    let failure = call_pre_plan(&fake.client()).await.unwrap_err();
     assert!(matches!(failure, Failure::Crashed { restarts: 1, .. }), "{failure:?}");
 }
 
@@ -338,8 +338,8 @@ async fn invalid_response_fails_only_current_call() {
     ] {
         let fake = FakeIntegration::new(json!({"pre_plan_resource": [step, {}]}));
         let client = fake.client();
-        told.push(plan(&client).await.unwrap_err().to_string());
-        assert_eq!(plan(&client).await, Ok(Status::Pass), "the same process goes on");
+        told.push(call_pre_plan(&client).await.unwrap_err().to_string());
+        assert_eq!(call_pre_plan(&client).await, Ok(Status::Pass), "the same process goes on");
         assert_eq!(fake.process_ids().len(), 1);
     }
     insta::assert_snapshot!(told.join("\n"));
@@ -350,9 +350,9 @@ async fn restarts_after_oversized_line() {
     let mut fake = FakeIntegration::new(json!({"pre_plan_resource": [{"oversize": 300_000}, {}]}));
     fake.limits.line = 100_000;
     let client = fake.client();
-    let failure = plan(&client).await.unwrap_err();
+    let failure = call_pre_plan(&client).await.unwrap_err();
     assert!(failure.to_string().contains("line exceeds the limit of 100000 bytes: xxx"), "{failure}");
-    assert_eq!(plan(&client).await, Ok(Status::Pass));
+    assert_eq!(call_pre_plan(&client).await, Ok(Status::Pass));
     assert_eq!(fake.process_ids().len(), 2);
     let long: Arc<str> = "x".repeat(100_000).into();
     let failure = client.call(Hook::PrePlan, &long).await.unwrap_err();
@@ -368,9 +368,9 @@ async fn stdout_flood_kills_integration() {
     let flood = json!({"stream": "stdout", "line": "noise", "times": 1_000_000});
     let fake = FakeIntegration::new(json!({"pre_plan_resource": [{"flood": flood}, {}]}));
     let client = fake.client();
-    assert!(matches!(plan(&client).await, Err(Failure::Protocol { .. })));
+    assert!(matches!(call_pre_plan(&client).await, Err(Failure::Protocol { .. })));
     wait_until("it is ended", || fake.log.contains("was killed because it sent too many invalid messages")).await;
-    assert_eq!(plan(&client).await, Ok(Status::Pass));
+    assert_eq!(call_pre_plan(&client).await, Ok(Status::Pass));
     assert_eq!(fake.process_ids().len(), 2);
 }
 
@@ -384,7 +384,7 @@ async fn rate_limits_log_flood() {
         let mut fake = FakeIntegration::new(json!({"pre_plan_resource": {"flood": flood}}));
         (fake.limits.log_burst, fake.limits.log_rate) = (20, 1);
         let client = fake.client();
-        assert_eq!(plan(&client).await, Ok(Status::Pass), "its answer comes all the same");
+        assert_eq!(call_pre_plan(&client).await, Ok(Status::Pass), "its answer comes all the same");
         client.shutdown(ShutdownReason::Complete).await;
         let lines = fake.log.lines();
         assert!(lines.len() < 100, "{stream}: {} lines", lines.len());
@@ -397,7 +397,7 @@ async fn logs_messages_as_single_lines() {
     let step = json!({"stderr": "one\u{1b}[1m\ntwo", "log": {"level": "WARN", "message": "three\nfour"}});
     let fake = FakeIntegration::new(json!({"pre_plan_resource": step}));
     let client = fake.client();
-    plan(&client).await.unwrap();
+    call_pre_plan(&client).await.unwrap();
     client.shutdown(ShutdownReason::Complete).await;
     assert!(
         fake.log
@@ -413,7 +413,10 @@ async fn drops_unimplemented_hook() {
     let fake = FakeIntegration::new(json!({"pre_plan_resource": unknown}));
     let client = fake.client();
     assert_eq!(client.wants(Hook::PrePlan, None, None).await, Ok(true));
-    assert_eq!(futures::future::join(plan(&client), plan(&client)).await, (Ok(Status::Pass), Ok(Status::Pass)));
+    assert_eq!(
+        futures::future::join(call_pre_plan(&client), call_pre_plan(&client)).await,
+        (Ok(Status::Pass), Ok(Status::Pass))
+    );
     assert_eq!(client.wants(Hook::PrePlan, None, None).await, Ok(false));
     assert_eq!(client.wants(Hook::PreApply, None, None).await, Ok(true));
     assert_eq!(
@@ -423,13 +426,13 @@ async fn drops_unimplemented_hook() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn limits_concurrent_calls_to_sixteen() {
+async fn limits_concurrent_calls() {
     let mut fake = FakeIntegration::new(json!({"*": {"delay": 1}}));
     // Counting the times takes the fake longer, the more there have been.
     let Program::Command(words) = &mut fake.integration.program else { panic!() };
     words[1] = json!({"on": {"post_plan_resource": {"delay": 1}}}).to_string();
     let client = fake.client();
-    let params = params();
+    let params = hook_params();
     let results = futures::future::join_all((0..2000).map(|_| client.call(Hook::PostPlan, &params))).await;
     let most = |result: Result<denobridge_integrations::protocol::HookResult, Failure>| {
         result.unwrap().metadata.unwrap()["in_flight"].as_u64().unwrap()
@@ -454,13 +457,13 @@ async fn accepts_out_of_order_responses() {
     let one = |hook| {
         let (client, order) = (&client, &order);
         async move {
-            let status = client.call(hook, &params()).await.unwrap().status;
+            let status = client.call(hook, &hook_params()).await.unwrap().status;
             order.lock().unwrap().push(status);
         }
     };
     futures::future::join(one(Hook::PrePlan), async {
         one(Hook::PreApply).await;
-        plan(&client).await.unwrap();
+        call_pre_plan(&client).await.unwrap();
     })
     .await;
     assert_eq!(*order.lock().unwrap(), [Status::Warn, Status::Fail]);
@@ -512,7 +515,7 @@ async fn survives_random_output() {
         let client = fake.client();
         for _ in 0..3 {
             // Any result is acceptable, as long as the call returns.
-            let _ = plan(&client).await;
+            let _ = call_pre_plan(&client).await;
         }
         client.shutdown(ShutdownReason::Complete).await;
     }
@@ -529,7 +532,7 @@ async fn closing_stdin_or_stdout_kills_the_integration() {
         fake.limits.restarts = 0;
         fake.integration.program =
             Program::Command(vec!["sh".into(), "-c".into(), format!("read a; {steps}; sleep 60")]);
-        let failure = plan(&fake.client()).await.unwrap_err().to_string();
+        let failure = call_pre_plan(&fake.client()).await.unwrap_err().to_string();
         assert!(failure.contains("was killed because it closed stdin or stdout"), "{failure}");
     }
 }
@@ -538,7 +541,7 @@ async fn closing_stdin_or_stdout_kills_the_integration() {
 async fn ignores_unknown_fields() {
     let result = json!({"status": "warn", "message": "a", "messages": ["b"], "metadata": {"k": [1]}, "later": {}});
     let fake = FakeIntegration::new(json!({"pre_plan_resource": {"result": result}}));
-    let result = fake.client().call(Hook::PrePlan, &params()).await.unwrap();
+    let result = fake.client().call(Hook::PrePlan, &hook_params()).await.unwrap();
     assert_eq!(denobridge_integrations::process::lines(&result), ["a", "b"]);
     assert_eq!(result.metadata.map(Json::Object), Some(json!({"k": [1]})));
 }

@@ -23,7 +23,7 @@ pub(crate) const FAKE_PROGRAM: &str = env!("CARGO_BIN_EXE_fake-integration");
 /// A fake integration with a folder of its own.
 pub(crate) struct FakeIntegration {
     folder: tempfile::TempDir,
-    pub log: Arc<Log>,
+    pub log: Arc<CapturedLog>,
     pub integration: Integration,
     pub limits: Limits,
 }
@@ -35,7 +35,7 @@ impl FakeIntegration {
         let record = folder.path().join("record");
         let behaviour = json!({"record": record, "on": on});
         let command = vec![FAKE_PROGRAM.to_owned(), behaviour.to_string()];
-        let integration = integration(Program::Command(command), folder.path());
+        let integration = test_integration(Program::Command(command), folder.path());
         let limits = Limits { start: Duration::from_secs(30), grace: Duration::from_secs(30), ..Limits::default() };
         Self { folder, log: Arc::default(), integration, limits }
     }
@@ -62,21 +62,21 @@ impl FakeIntegration {
     }
 
     /// What its processes have read, with a line for the start of each.
-    pub(crate) fn received(&self) -> Vec<Json> {
+    pub(crate) fn received_messages(&self) -> Vec<Json> {
         let text = std::fs::read_to_string(self.record_path()).unwrap_or_default();
         text.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
     }
 
     /// The methods that were called, and `started` for each process.
-    pub(crate) fn methods(&self) -> Vec<String> {
+    pub(crate) fn called_methods(&self) -> Vec<String> {
         let of = |line: Json| line["method"].as_str().unwrap_or("started").to_owned();
-        self.received().into_iter().map(of).collect()
+        self.received_messages().into_iter().map(of).collect()
     }
 
     /// The numbers of its processes.
     pub(crate) fn process_ids(&self) -> Vec<i32> {
         let number = |line: Json| line["started"].as_i64().and_then(|number| i32::try_from(number).ok());
-        self.received().into_iter().filter_map(number).collect()
+        self.received_messages().into_iter().filter_map(number).collect()
     }
 }
 
@@ -96,7 +96,7 @@ pub(crate) async fn wait_until(what: &str, is_true: impl Fn() -> bool) {
     panic!("not after a minute: {what}");
 }
 
-pub(crate) fn integration(program: Program, directory: &Path) -> Integration {
+pub(crate) fn test_integration(program: Program, directory: &Path) -> Integration {
     let settings = Map::from_iter([("strict".to_owned(), Json::Bool(true))]);
     Integration { timeout: Duration::from_secs(30), settings, ..Integration::new("fake", program, directory) }
 }
@@ -134,21 +134,21 @@ impl Launcher for TestLauncher {
             command.args(&words[1..]).current_dir(&integration.directory).process_group(0).kill_on_drop(true);
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
             let child = command.spawn()?;
-            let group = Group(Pid::from_raw(i32::try_from(child.id().unwrap()).unwrap()));
+            let group = TestProcessGroup(Pid::from_raw(i32::try_from(child.id().unwrap()).unwrap()));
             Ok(Launched { child, group: Box::new(group) })
         })
     }
 }
 
-struct Group(Pid);
+struct TestProcessGroup(Pid);
 
-impl ProcessGroup for Group {
+impl ProcessGroup for TestProcessGroup {
     fn ask_to_end(&self) {
         let _ = killpg(self.0, Signal::SIGTERM);
     }
 }
 
-impl Drop for Group {
+impl Drop for TestProcessGroup {
     fn drop(&mut self) {
         let _ = killpg(self.0, Signal::SIGKILL);
     }
@@ -156,9 +156,9 @@ impl Drop for Group {
 
 /// What was logged.
 #[derive(Default)]
-pub(crate) struct Log(Mutex<Vec<(LogLevel, String)>>);
+pub(crate) struct CapturedLog(Mutex<Vec<(LogLevel, String)>>);
 
-impl Log {
+impl CapturedLog {
     pub(crate) fn lines(&self) -> Vec<String> {
         self.0.lock().unwrap().iter().map(|(_, line)| line.clone()).collect()
     }
@@ -172,7 +172,7 @@ impl Log {
     }
 }
 
-impl LogSink for Log {
+impl LogSink for CapturedLog {
     fn enabled(&self, _: LogLevel) -> bool {
         true
     }

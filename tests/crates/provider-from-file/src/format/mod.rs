@@ -2,14 +2,16 @@
 //!
 //! Unknown fields are errors, reported with their line.
 
-mod replies;
+mod responses;
 mod schema;
 
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-pub(crate) use replies::{Condition, DiagnosticSpec, Fault, FaultSpec, FunctionReply, Reply, Rule, SeveritySpec, Step};
+pub(crate) use responses::{
+    Condition, DiagnosticSpec, Fault, FaultSpec, FunctionErrorSpec, PathStepSpec, ResponseSpec, SeveritySpec, ValueRule,
+};
 pub(crate) use schema::{AttributeSpec, BlockSpec, NestedBlockSpec, NestingSpec};
 
 /// A provider.
@@ -24,10 +26,10 @@ pub(crate) struct ProviderFile {
     pub config: BlockSpec,
     /// Responses to configuration validation. Only `when` and `diagnostics` apply.
     #[serde(default)]
-    pub validate: Vec<Reply>,
+    pub validate: Vec<ResponseSpec>,
     /// Responses to `ConfigureProvider`. Only `when` and `diagnostics` apply.
     #[serde(default)]
-    pub configure: Vec<Reply>,
+    pub configure: Vec<ResponseSpec>,
     /// Managed resources by type name.
     #[serde(default)]
     pub resources: BTreeMap<String, ResourceSpec>,
@@ -73,28 +75,28 @@ pub(crate) struct ResourceSpec {
     pub stateless: bool,
     /// The object's identity, by attribute.
     #[serde(default)]
-    pub identity: BTreeMap<String, IdentityPart>,
+    pub identity: BTreeMap<String, IdentityAttributeSpec>,
     /// Responses to validation.
     #[serde(default)]
-    pub validate: Vec<Reply>,
+    pub validate: Vec<ResponseSpec>,
     /// Changes to the plan that the schema implies.
     #[serde(default)]
-    pub plan: Vec<Reply>,
+    pub plan: Vec<ResponseSpec>,
     /// Responses to create.
     #[serde(default)]
-    pub create: Vec<Reply>,
+    pub create: Vec<ResponseSpec>,
     /// Responses to read.
     #[serde(default)]
-    pub read: Vec<Reply>,
+    pub read: Vec<ResponseSpec>,
     /// Responses to update.
     #[serde(default)]
-    pub update: Vec<Reply>,
+    pub update: Vec<ResponseSpec>,
     /// Responses to delete.
     #[serde(default)]
-    pub delete: Vec<Reply>,
+    pub delete: Vec<ResponseSpec>,
     /// Responses to import.
     #[serde(default)]
-    pub import: Vec<Reply>,
+    pub import: Vec<ResponseSpec>,
     /// State upgrades, by source version.
     #[serde(default)]
     pub upgrades: BTreeMap<i64, UpgradeSpec>,
@@ -103,7 +105,7 @@ pub(crate) struct ResourceSpec {
 /// An identity attribute.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct IdentityPart {
+pub(crate) struct IdentityAttributeSpec {
     /// Its type, as Terraform writes types in JSON.
     #[serde(rename = "type")]
     pub ty: serde_json::Value,
@@ -139,10 +141,10 @@ pub(crate) struct DataSourceSpec {
     pub schema: BlockSpec,
     /// Responses to validation.
     #[serde(default)]
-    pub validate: Vec<Reply>,
+    pub validate: Vec<ResponseSpec>,
     /// Responses to read.
     #[serde(default)]
-    pub read: Vec<Reply>,
+    pub read: Vec<ResponseSpec>,
 }
 
 /// An ephemeral resource.
@@ -156,13 +158,13 @@ pub(crate) struct EphemeralResourceSpec {
     pub renew_after_ms: Option<u64>,
     /// Responses to open.
     #[serde(default)]
-    pub open: Vec<Reply>,
+    pub open: Vec<ResponseSpec>,
     /// Responses to renew.
     #[serde(default)]
-    pub renew: Vec<Reply>,
+    pub renew: Vec<ResponseSpec>,
     /// Responses to close.
     #[serde(default)]
-    pub close: Vec<Reply>,
+    pub close: Vec<ResponseSpec>,
 }
 
 /// A function.
@@ -180,10 +182,10 @@ pub(crate) struct FunctionSpec {
     #[serde(default)]
     pub description: String,
     /// The result; parameters can be referred to by name, and all of them are the list `arguments`.
-    pub result: Rule,
+    pub result: ValueRule,
     /// The conditions under which it fails.
     #[serde(default)]
-    pub errors: Vec<FunctionReply>,
+    pub errors: Vec<FunctionErrorSpec>,
 }
 
 /// A parameter of a function.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use serde_json::Value as Json;
 
-use super::Rule;
+use super::ValueRule;
 
 /// Attributes and blocks.
 #[derive(Debug, Default, Deserialize)]
@@ -32,7 +32,7 @@ pub(crate) struct AttributeSpec {
     #[serde(rename = "type")]
     pub ty: Option<Json>,
     /// Nested attributes, instead of a type. Requires protocol 6.
-    pub nested: Option<NestedAttributes>,
+    pub nested: Option<NestedAttributesSpec>,
     /// The configuration must set it.
     #[serde(default)]
     pub required: bool,
@@ -62,7 +62,7 @@ pub(crate) struct AttributeSpec {
     /// The deprecation message.
     pub deprecated: Option<String>,
     /// The value computed during apply if the attribute is not configured. Defaults to null.
-    pub value: Option<Rule>,
+    pub value: Option<ValueRule>,
     /// Compute `value` during planning. Only for top-level attributes.
     #[serde(default)]
     pub planned: bool,
@@ -71,7 +71,7 @@ pub(crate) struct AttributeSpec {
 /// Nested attributes.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct NestedAttributes {
+pub(crate) struct NestedAttributesSpec {
     /// The nesting mode; never `group`.
     pub nesting: NestingSpec,
     /// The attributes by name.

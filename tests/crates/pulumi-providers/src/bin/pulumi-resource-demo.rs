@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use denobridge_pulumi_providers::demo::Demo;
+use denobridge_pulumi_providers::demo::DemoProvider;
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
 async fn main() -> Result<(), denobridge_pulumi::ServeError> {
-    denobridge_pulumi::plugin("demo", "1.2.3").serve(Arc::new(Demo::default())).await
+    denobridge_pulumi::plugin("demo", "1.2.3").serve(Arc::new(DemoProvider::default())).await
 }

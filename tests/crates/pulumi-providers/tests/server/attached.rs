@@ -12,18 +12,18 @@ use denobridge_pulumi::{PackageError, PackageSource, Parameter, ServedPackage, p
 use serde_json::json;
 use tonic::Code;
 
-use crate::support::{HANG_TIMEOUT, connect, object, start, urn, wait_for_apply_start};
-use denobridge_pulumi_providers::demo::{Demo, DemoSource};
-use denobridge_pulumi_providers::kinds::{self, Journal};
+use crate::support::{HANG_TIMEOUT, connect, json_to_struct, start_plugin, urn, wait_for_apply_start};
+use denobridge_pulumi_providers::demo::{DemoProvider, DemoSource};
+use denobridge_pulumi_providers::kinds::{self, OperationLog};
 
 /// Makes a demo for whoever asks.
 #[derive(Default)]
-struct DemoFactory(Mutex<Vec<Arc<Demo>>>);
+struct DemoFactory(Mutex<Vec<Arc<DemoProvider>>>);
 
 #[async_trait]
 impl PackageSource for DemoFactory {
     async fn resolve(&self, call: &Call, parameter: Parameter) -> Result<ServedPackage, PackageError> {
-        let demo = Arc::new(Demo::default());
+        let demo = Arc::new(DemoProvider::default());
         self.0.lock().expect("lock").push(Arc::clone(&demo));
         DemoSource { demo, reencoded: false }.resolve(call, parameter).await
     }
@@ -31,7 +31,7 @@ impl PackageSource for DemoFactory {
 
 impl DemoFactory {
     fn endpoints(&self) -> Vec<String> {
-        let endpoint = |demo: &Arc<Demo>| {
+        let endpoint = |demo: &Arc<DemoProvider>| {
             let settings = demo.settings.lock().expect("lock").clone().expect("configured");
             settings.attribute("endpoint").and_then(Value::as_str).expect("text").to_owned()
         };
@@ -44,17 +44,21 @@ impl DemoFactory {
 }
 
 fn configure_request(endpoint: &str) -> ConfigureRequest {
-    ConfigureRequest { args: Some(object(json!({ "endpoint": endpoint }))), ..ConfigureRequest::default() }
+    ConfigureRequest { args: Some(json_to_struct(json!({ "endpoint": endpoint }))), ..ConfigureRequest::default() }
 }
 
 fn create_request(name: &str) -> CreateRequest {
-    CreateRequest { urn: urn(name), properties: Some(object(json!({ "thingName": name }))), ..CreateRequest::default() }
+    CreateRequest {
+        urn: urn(name),
+        properties: Some(json_to_struct(json!({ "thingName": name }))),
+        ..CreateRequest::default()
+    }
 }
 
 #[tokio::test]
 async fn isolates_settings_between_instances() {
     let demos = Arc::new(DemoFactory::default());
-    let (address, _end) = start(Arc::clone(&demos) as _, None);
+    let (address, _end) = start_plugin(Arc::clone(&demos) as _, None);
     let (mut east, mut west) = (connect(address).await, connect(address).await);
     east.configure(configure_request("east")).await.expect("configures");
     west.configure(configure_request("west")).await.expect("configures");
@@ -69,7 +73,7 @@ async fn isolates_settings_between_instances() {
 #[tokio::test]
 async fn interrupt_affects_only_one_deployment() {
     let demos = Arc::new(DemoFactory::default());
-    let (address, _end) = start(Arc::clone(&demos) as _, None);
+    let (address, _end) = start_plugin(Arc::clone(&demos) as _, None);
     let (mut east, mut west) = (connect(address).await, connect(address).await);
     east.configure(configure_request("east")).await.expect("configures");
     west.configure(configure_request("west")).await.expect("configures");
@@ -87,7 +91,7 @@ async fn interrupt_affects_only_one_deployment() {
 
 #[tokio::test]
 async fn rejects_connection_without_instance() {
-    let (address, _end) = start(Arc::new(DemoFactory::default()), None);
+    let (address, _end) = start_plugin(Arc::new(DemoFactory::default()), None);
     // As a gRPC client makes it after half an hour of silence.
     let failure = connect(address).await.create(create_request("a")).await.expect_err("refuses");
     assert_eq!(failure.code(), Code::InvalidArgument);
@@ -99,10 +103,11 @@ async fn rejects_connection_without_instance() {
 }
 
 #[tokio::test]
-async fn engine_started_plugin_shares_settings_across_connections() {
+async fn spawned_plugin_shares_settings() {
     let demos = Arc::new(DemoFactory::default());
     let engine = std::net::TcpListener::bind("127.0.0.1:0").expect("binds");
-    let (address, _end) = start(Arc::clone(&demos) as _, Some(engine.local_addr().expect("address").to_string()));
+    let (address, _end) =
+        start_plugin(Arc::clone(&demos) as _, Some(engine.local_addr().expect("address").to_string()));
     connect(address).await.configure(configure_request("east")).await.expect("configures");
     connect(address).await.create(create_request("a")).await.expect("creates");
     assert_eq!((demos.endpoints(), demos.object_counts()), (vec!["east".to_owned()], vec![1]));
@@ -113,9 +118,9 @@ async fn open_token(
     owner: &str,
 ) -> resource_provider_client::ResourceProviderClient<tonic::transport::Channel> {
     let mut client = connect(address).await;
-    let args = Some(object(json!({})));
+    let args = Some(json_to_struct(json!({})));
     client.configure(ConfigureRequest { args, ..ConfigureRequest::default() }).await.expect("configures");
-    let args = Some(object(json!({ "ownerName": owner })));
+    let args = Some(json_to_struct(json!({ "ownerName": owner })));
     let request = InvokeRequest { tok: "kinds:index:openToken".to_owned(), args, ..InvokeRequest::default() };
     let answer = client.invoke(request).await.expect("opens").into_inner();
     assert!(answer.failures.is_empty(), "{:?}", answer.failures);
@@ -124,10 +129,10 @@ async fn open_token(
 
 #[tokio::test]
 async fn disconnect_closes_ephemeral_resources() {
-    let journal: Arc<Journal> = Arc::default();
+    let journal: Arc<OperationLog> = Arc::default();
     let noted = Arc::clone(&journal);
-    let source = plugin("kinds", "1.2.3").source_of_each(move || kinds::provider(&noted));
-    let (address, _end) = start(Arc::new(source), None);
+    let source = plugin("kinds", "1.2.3").source_of_each(move || kinds::build_provider(&noted));
+    let (address, _end) = start_plugin(Arc::new(source), None);
     let (first, _second) = (open_token(address, "first").await, open_token(address, "second").await);
     let closed = |owner: &str| journal.lines().iter().any(|line| line.starts_with(&format!("closed for {owner}")));
     assert!(!closed("first"));

@@ -7,13 +7,13 @@ use denobridge_pulumi::proto::pulumirpc::*;
 use serde_json::{Value as Json, json};
 use tonic::{Response, Status};
 
-use crate::bridged_provider::{Acme, BridgedSource};
-use crate::support::{TestServer, object, struct_to_json};
+use crate::bridged_provider::{AcmeProvider, BridgedSource};
+use crate::support::{TestServer, json_to_struct, struct_to_json};
 
 /// A protocol server with a foreign provider behind it. Tests of one resource type say which.
 pub(crate) struct BridgedServer {
     pub server: TestServer,
-    pub acme: Arc<Acme>,
+    pub acme: Arc<AcmeProvider>,
     pub urn: String,
 }
 
@@ -23,36 +23,44 @@ pub(crate) fn provider_urn(name: &str) -> String {
 
 impl BridgedServer {
     /// A resource called `t` of a type, such as `server:Server`.
-    pub(crate) async fn open(token: &str) -> Self {
-        let acme = Arc::new(Acme::default());
+    pub(crate) async fn start(token: &str) -> Self {
+        let acme = Arc::new(AcmeProvider::default());
         let server = TestServer::serve(Arc::new(BridgedSource(Arc::clone(&acme)))).await;
         Self { server, acme, urn: format!("urn:pulumi:dev::project::acme:index/{token}::t") }
     }
 
-    pub(crate) async fn server() -> Self {
-        Self::open("server:Server").await
+    pub(crate) async fn start_default() -> Self {
+        Self::start("server:Server").await
     }
 
     pub(crate) async fn check_with(&mut self, request: CheckRequest) -> (Json, Vec<(String, String)>) {
         let request = CheckRequest { urn: self.urn.clone(), ..request };
         let answer = self.server.client.check(request).await.expect("checks").into_inner();
-        (struct_to_json(&answer.inputs.expect("inputs")), failures(answer.failures))
+        (struct_to_json(&answer.inputs.expect("inputs")), failure_pairs(answer.failures))
     }
 
     pub(crate) async fn check(&mut self, news: Json) -> (Json, Vec<(String, String)>) {
-        self.check_with(CheckRequest { news: Some(object(news)), random_seed: b"seed".to_vec(), ..Default::default() })
-            .await
+        self.check_with(CheckRequest {
+            news: Some(json_to_struct(news)),
+            random_seed: b"seed".to_vec(),
+            ..Default::default()
+        })
+        .await
     }
 
     pub(crate) async fn check_config(&mut self, provider: &str, news: Json) -> (Json, Vec<(String, String)>) {
-        let request = CheckRequest { urn: provider_urn(provider), news: Some(object(news)), ..Default::default() };
+        let request =
+            CheckRequest { urn: provider_urn(provider), news: Some(json_to_struct(news)), ..Default::default() };
         let answer = self.server.client.check_config(request).await.expect("checks").into_inner();
-        (struct_to_json(&answer.inputs.expect("inputs")), failures(answer.failures))
+        (struct_to_json(&answer.inputs.expect("inputs")), failure_pairs(answer.failures))
     }
 
     pub(crate) async fn configure(&mut self, args: Json) {
-        let request =
-            ConfigureRequest { args: Some(object(args)), urn: Some(provider_urn("default")), ..Default::default() };
+        let request = ConfigureRequest {
+            args: Some(json_to_struct(args)),
+            urn: Some(provider_urn("default")),
+            ..Default::default()
+        };
         self.server.client.configure(request).await.expect("configures");
     }
 
@@ -62,7 +70,7 @@ impl BridgedServer {
         preview: bool,
         timeout: f64,
     ) -> Result<CreateResponse, Status> {
-        let properties = Some(object(inputs));
+        let properties = Some(json_to_struct(inputs));
         let request = CreateRequest { urn: self.urn.clone(), properties, preview, timeout, ..Default::default() };
         self.server.client.create(request).await.map(Response::into_inner)
     }
@@ -76,8 +84,8 @@ impl BridgedServer {
         let request = DiffRequest {
             urn: self.urn.clone(),
             olds: Some(olds.clone()),
-            old_inputs: Some(object(old_inputs)),
-            news: Some(object(news)),
+            old_inputs: Some(json_to_struct(old_inputs)),
+            news: Some(json_to_struct(news)),
             ignore_changes: ignored.iter().map(ToString::to_string).collect(),
             ..Default::default()
         };
@@ -94,7 +102,7 @@ impl BridgedServer {
         let request = UpdateRequest {
             urn: self.urn.clone(),
             olds: Some(olds.clone()),
-            news: Some(object(news)),
+            news: Some(json_to_struct(news)),
             ignore_changes: ignored.iter().map(ToString::to_string).collect(),
             timeout,
             ..Default::default()
@@ -103,13 +111,13 @@ impl BridgedServer {
     }
 
     pub(crate) async fn read(&mut self, id: &str, properties: Option<Struct>, inputs: Option<Json>) -> ReadResponse {
-        let (urn, inputs) = (self.urn.clone(), inputs.map(object));
+        let (urn, inputs) = (self.urn.clone(), inputs.map(json_to_struct));
         let request = ReadRequest { id: id.to_owned(), urn, properties, inputs, ..Default::default() };
         self.server.client.read(request).await.expect("reads").into_inner()
     }
 
     pub(crate) async fn import(&mut self, id: &str) -> Result<ReadResponse, Status> {
-        let properties = Some(object(json!({})));
+        let properties = Some(json_to_struct(json!({})));
         let request = ReadRequest { id: id.to_owned(), urn: self.urn.clone(), properties, ..Default::default() };
         self.server.client.read(request).await.map(Response::into_inner)
     }
@@ -120,11 +128,12 @@ impl BridgedServer {
     }
 
     pub(crate) async fn invoke(&mut self, function: &str, args: Json, preview: bool) -> Result<InvokeResponse, Status> {
-        let request = InvokeRequest { tok: format!("acme:index/{function}"), args: Some(object(args)), preview };
+        let request =
+            InvokeRequest { tok: format!("acme:index/{function}"), args: Some(json_to_struct(args)), preview };
         self.server.client.invoke(request).await.map(Response::into_inner)
     }
 }
 
-pub(crate) fn failures(failures: Vec<CheckFailure>) -> Vec<(String, String)> {
+pub(crate) fn failure_pairs(failures: Vec<CheckFailure>) -> Vec<(String, String)> {
     failures.into_iter().map(|failure| (failure.property, failure.reason)).collect()
 }

@@ -7,11 +7,11 @@ use denobridge_pulumi::proto::pulumirpc::{CheckRequest, DiffRequest};
 use serde_json::json;
 
 use crate::bridged::{BridgedServer, provider_urn};
-use crate::support::{UNKNOWN, object, secret};
+use crate::support::{UNKNOWN_SENTINEL, json_to_struct, secret};
 
 #[tokio::test]
 async fn generates_and_preserves_auto_name() {
-    let mut server = BridgedServer::server().await;
+    let mut server = BridgedServer::start_default().await;
     let (first, failures) = server.check(json!({ "note": "n" })).await;
     assert_eq!(failures, []);
     let name = first["name"].as_str().expect("a name").to_owned();
@@ -19,8 +19,8 @@ async fn generates_and_preserves_auto_name() {
     assert!(suffix.len() == 7 && suffix.bytes().all(|byte| byte.is_ascii_hexdigit()), "{name}");
     assert_eq!(server.check(json!({ "note": "n" })).await.0["name"], name, "the same seed makes the same name");
     let again = |olds| CheckRequest {
-        olds: Some(object(olds)),
-        news: Some(object(json!({}))),
+        olds: Some(json_to_struct(olds)),
+        news: Some(json_to_struct(json!({}))),
         random_seed: b"other".to_vec(),
         ..CheckRequest::default()
     };
@@ -31,9 +31,9 @@ async fn generates_and_preserves_auto_name() {
 
 #[tokio::test]
 async fn respects_autonaming_options() {
-    let mut server = BridgedServer::server().await;
+    let mut server = BridgedServer::start_default().await;
     let wish = |mode: Mode, name: &str| CheckRequest {
-        news: Some(object(json!({}))),
+        news: Some(json_to_struct(json!({}))),
         autonaming: Some(AutonamingOptions { proposed_name: name.to_owned(), mode: mode.into() }),
         ..CheckRequest::default()
     };
@@ -46,7 +46,7 @@ async fn respects_autonaming_options() {
 
 #[tokio::test]
 async fn drops_conflicting_auto_name() {
-    let mut server = BridgedServer::server().await;
+    let mut server = BridgedServer::start_default().await;
     let (inputs, failures) = server.check(json!({ "namePrefix": "web-" })).await;
     assert_eq!((inputs, failures), (json!({ "namePrefix": "web-" }), vec![]));
     let (_, failures) = server.check(json!({ "namePrefix": "web-", "name": "web" })).await;
@@ -60,7 +60,7 @@ async fn drops_conflicting_auto_name() {
 
 #[tokio::test]
 async fn ignores_unknown_properties_with_warning() {
-    let mut server = BridgedServer::server().await;
+    let mut server = BridgedServer::start_default().await;
     let given = json!({ "name": "a", "nottes": "x", "disk": { "sizeGB": 1, "sizeGb": 2 }, "__internal": 1 });
     let (inputs, failures) = server.check(given.clone()).await;
     assert_eq!((inputs, failures), (given.clone(), vec![]));
@@ -69,17 +69,17 @@ async fn ignores_unknown_properties_with_warning() {
     let line = server.server.wait_for_log("sizeGB").await;
     assert_eq!(line.message, "ignoring unknown property `disk.sizeGB`\nhint: did you mean `sizeGb`?");
     server.create(given).await;
-    assert_eq!(server.acme.last("apply").config["disk"], json!([{ "size_gb": 2 }]));
+    assert_eq!(server.acme.last_request("apply").config["disk"], json!([{ "size_gb": 2 }]));
 }
 
 #[tokio::test]
 async fn coerces_inputs_to_schema_types() {
-    let mut server = BridgedServer::server().await;
+    let mut server = BridgedServer::start_default().await;
     let given = json!({ "name": 7, "note": true, "sizeGb": "9007199254740993", "enabled": "true", "password": "p" });
     let (inputs, failures) = server.check(given.clone()).await;
     assert_eq!(failures, []);
     assert_eq!(inputs["password"], secret(json!("p")));
-    let config = server.acme.last("validate").config;
+    let config = server.acme.last_request("validate").config;
     assert_eq!((&config["name"], &config["note"], &config["enabled"]), (&json!("7"), &json!("true"), &json!(true)));
     assert_eq!(config["size_gb"].to_string(), "9007199254740993");
     // Blocks that are absent are empty, not null, and a group is always there.
@@ -87,16 +87,16 @@ async fn coerces_inputs_to_schema_types() {
         assert_eq!(config[block], expected, "{block}");
     }
     assert_eq!((&config["group"], &config["timeouts"]), (&json!({ "text": null }), &json!(null)));
-    let (_, failures) = server.check(json!({ "sizeGb": "", "disk": UNKNOWN, "tags": [null, ""] })).await;
+    let (_, failures) = server.check(json!({ "sizeGb": "", "disk": UNKNOWN_SENTINEL, "tags": [null, ""] })).await;
     assert_eq!(failures, []);
-    let config = server.acme.last("validate").config;
+    let config = server.acme.last_request("validate").config;
     assert_eq!((&config["size_gb"], &config["disk"]), (&json!(null), &json!([{ "size_gb": "(unknown)" }])));
     assert_eq!(config["tag"], json!([null, ""]));
 }
 
 #[tokio::test]
 async fn failures_use_pulumi_property_names() {
-    let mut server = BridgedServer::server().await;
+    let mut server = BridgedServer::start_default().await;
     let (_, failures) = server.check(json!({ "note": "invalid", "password": "canary", "name": "a" })).await;
     let reasons: Vec<_> = failures.iter().map(|(property, reason)| format!("{property}: {reason}")).collect();
     assert_eq!(
@@ -110,21 +110,21 @@ async fn failures_use_pulumi_property_names() {
 
 #[tokio::test]
 async fn settings_keep_their_original_encoding() {
-    let mut acme = BridgedServer::server().await;
+    let mut acme = BridgedServer::start_default().await;
     let credentials = json!({ "innerText": "a", "flag": "true" });
     for form in [credentials.clone(), json!(credentials.to_string())] {
         let given = json!({ "version": "1.2.3", "endPoint": "e", "name": "own", "credentials": form });
         let (inputs, failures) = acme.check_config("default", given.clone()).await;
         assert_eq!((inputs, failures), (given.clone(), vec![]));
         acme.configure(given).await;
-        let config = acme.acme.last("configure").config;
+        let config = acme.acme.last_request("configure").config;
         assert_eq!(config["credentials"], json!({ "inner_text": "a", "flag": true }));
         assert_eq!(config["name"], "own");
     }
     let diff = |news| DiffRequest {
         urn: provider_urn("default"),
-        old_inputs: Some(object(json!({ "credentials": credentials.to_string() }))),
-        news: Some(object(json!({ "credentials": news }))),
+        old_inputs: Some(json_to_struct(json!({ "credentials": credentials.to_string() }))),
+        news: Some(json_to_struct(json!({ "credentials": news }))),
         ..DiffRequest::default()
     };
     let same = acme.server.client.diff_config(diff(credentials.clone())).await.expect("diffs").into_inner();
@@ -135,7 +135,7 @@ async fn settings_keep_their_original_encoding() {
 
 #[tokio::test]
 async fn marks_nested_sensitive_settings_secret() {
-    let mut acme = BridgedServer::server().await;
+    let mut acme = BridgedServer::start_default().await;
     let vault = json!({ "address": "a", "secretKey": "canary" });
     let given = json!({ "endPoint": "e", "apiKey": "canary", "vault": vault.to_string() });
     let (inputs, failures) = acme.check_config("default", given).await;
@@ -147,13 +147,16 @@ async fn marks_nested_sensitive_settings_secret() {
     let inside = json!({ "address": secret(json!("a")), "secretKey": "canary" }).to_string();
     for vault in [secret(json!(vault.to_string())), json!(inside)] {
         acme.configure(json!({ "endPoint": "e", "vault": vault })).await;
-        assert_eq!(acme.acme.last("configure").config["vault"], json!([{ "address": "a", "secret_key": "canary" }]));
+        assert_eq!(
+            acme.acme.last_request("configure").config["vault"],
+            json!([{ "address": "a", "secret_key": "canary" }])
+        );
     }
 }
 
 #[tokio::test]
 async fn reports_invalid_settings_at_their_source() {
-    let mut acme = BridgedServer::server().await;
+    let mut acme = BridgedServer::start_default().await;
     let (_, failures) = acme.check_config("default", json!({ "endPoit": "bad" })).await;
     assert_eq!(failures[0].0, "endPoit");
     assert!(failures[0].1.starts_with("unknown property; did you mean `endPoint`?"), "{failures:?}");
@@ -177,17 +180,17 @@ async fn reports_invalid_settings_at_their_source() {
 
 #[tokio::test]
 async fn unknown_settings_skip_provider() {
-    let mut acme = BridgedServer::server().await;
-    let given = json!({ "endPoint": UNKNOWN });
+    let mut acme = BridgedServer::start_default().await;
+    let given = json!({ "endPoint": UNKNOWN_SENTINEL });
     assert_eq!(acme.check_config("explicit", given.clone()).await, (given.clone(), vec![]));
     acme.configure(given).await;
-    assert_eq!(acme.acme.count("configure"), 0);
+    assert_eq!(acme.acme.request_count("configure"), 0);
     let preview = acme.create_with(json!({ "name": "a" }), true, 0.0).await.expect("previews");
     let outputs = crate::support::struct_to_json(&preview.properties.expect("outputs"));
-    assert_eq!((&outputs["name"], &outputs["serial"]), (&json!("a"), &json!(UNKNOWN)));
-    assert_eq!((preview.id.as_str(), acme.acme.count("plan")), ("", 0));
+    assert_eq!((&outputs["name"], &outputs["serial"]), (&json!("a"), &json!(UNKNOWN_SENTINEL)));
+    assert_eq!((preview.id.as_str(), acme.acme.request_count("plan")), ("", 0));
     let zone = acme.invoke("getZone:getZone", json!({ "zoneName": "z" }), true).await.expect("answers");
-    assert_eq!(crate::support::struct_to_json(&zone.r#return.expect("result"))["records"], UNKNOWN);
+    assert_eq!(crate::support::struct_to_json(&zone.r#return.expect("result"))["records"], UNKNOWN_SENTINEL);
     let failure = acme.create_with(json!({ "name": "a" }), false, 0.0).await.expect_err("cannot");
     assert!(failure.message().contains("the provider configuration contains unknown values"), "{}", failure.message());
     // Functions need no settings.

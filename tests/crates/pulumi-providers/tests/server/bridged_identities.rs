@@ -1,4 +1,4 @@
-//! The identities of the records of [`crate::bridged_provider::Acme`].
+//! The identities of the records of [`crate::bridged_provider::AcmeProvider`].
 
 use std::sync::Mutex;
 
@@ -37,18 +37,18 @@ impl IdentityLog {
     ) -> Option<DynamicValue> {
         let known = self.record("plan", prior);
         let has_one = type_name == "acme_record" && !proposed.is_null();
-        has_one.then(|| known.unwrap_or_else(|| identity(Value::unknown(Type::String))))
+        has_one.then(|| known.unwrap_or_else(|| record_identity(Value::unknown(Type::String))))
     }
 }
 
 /// The identity of a record.
-pub(crate) fn identity(key: Value) -> DynamicValue {
+pub(crate) fn record_identity(key: Value) -> DynamicValue {
     Value::object([("zone_name", Value::string("z")), ("key", key)]).into()
 }
 
 /// The identity of an object, if it is a record.
 pub(crate) fn object_identity(type_name: &str, object: &Value) -> Option<DynamicValue> {
-    (type_name == "acme_record").then(|| identity(object.attribute("key").cloned().expect("a key")))
+    (type_name == "acme_record").then(|| record_identity(object.attribute("key").cloned().expect("a key")))
 }
 
 /// An identity of version 0, which had another name for the key, in its current form.
@@ -56,5 +56,5 @@ pub(crate) fn upgrade_identity(request: &UpgradeResourceIdentityRequest) -> Upgr
     assert_eq!(request.version, 0);
     let stored: Json = serde_json::from_slice(&request.raw_identity.json).expect("JSON");
     let key = Value::string(stored["record_key"].as_str().expect("a key"));
-    UpgradeResourceIdentityResponse { upgraded_identity: identity(key), diagnostics: Diagnostics::new() }
+    UpgradeResourceIdentityResponse { upgraded_identity: record_identity(key), diagnostics: Diagnostics::new() }
 }

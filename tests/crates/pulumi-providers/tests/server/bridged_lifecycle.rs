@@ -9,7 +9,7 @@ use serde_json::{Value as Json, json};
 
 use crate::bridged::BridgedServer;
 use crate::bridged_schema::schema;
-use crate::support::{UNKNOWN, error_detail, object, secret, struct_to_json, without_meta};
+use crate::support::{UNKNOWN_SENTINEL, error_detail, json_to_struct, secret, struct_to_json, without_meta};
 
 fn diff_kinds(diff: &DiffResponse) -> Vec<(&str, Kind)> {
     diff.detailed_diff.iter().map(|(path, diff)| (path.as_str(), diff.kind())).collect()
@@ -34,11 +34,11 @@ fn legacy_server_state(name: &str) -> Value {
 
 #[tokio::test]
 async fn resource_lifecycle_converges() {
-    let mut server = BridgedServer::server().await;
+    let mut server = BridgedServer::start_default().await;
     let inputs = json!({ "name": "a", "disk": { "sizeGb": 5 }, "rules": [{ "port": 2, "ruleId": "b" }, { "port": 1, "ruleId": "a" }], "tags": ["x"] });
     let preview = server.create_with(inputs.clone(), true, 0.0).await.expect("previews");
     assert_eq!(preview.id, "");
-    assert_eq!(struct_to_json(&preview.properties.expect("outputs"))["serverId"], UNKNOWN);
+    assert_eq!(struct_to_json(&preview.properties.expect("outputs"))["serverId"], UNKNOWN_SENTINEL);
     let created = server.create_with(inputs.clone(), false, 0.0).await.expect("creates");
     assert_eq!(created.id, "i-1");
     let outputs = created.properties.expect("outputs");
@@ -52,15 +52,15 @@ async fn resource_lifecycle_converges() {
     let updated = server.update(&outputs, inputs, &[], 0.0).await.expect("updates");
     assert_eq!(updated, outputs, "neither a refresh nor an update without a change changes the state");
     server.delete(outputs, 0.0).await;
-    let destroyed = server.acme.last("apply");
+    let destroyed = server.acme.last_request("apply");
     assert_eq!((&destroyed.planned, &destroyed.config), (&Json::Null, &Json::Null));
     assert_eq!(destroyed.private, "going", "the plan of a destruction counts");
-    assert_eq!(server.acme.last("plan").private, "kept");
+    assert_eq!(server.acme.last_request("plan").private, "kept");
 }
 
 #[tokio::test]
 async fn set_diff_uses_input_positions() {
-    let mut server = BridgedServer::server().await;
+    let mut server = BridgedServer::start_default().await;
     let with = |ports: &[i64]| {
         let rules: Vec<_> = ports.iter().map(|port| json!({ "port": port, "ruleId": "r" })).collect();
         json!({ "name": "a", "rules": rules })
@@ -79,7 +79,7 @@ async fn set_diff_uses_input_positions() {
 
 #[tokio::test]
 async fn replacement_plans_without_prior_state() {
-    let mut server = BridgedServer::server().await;
+    let mut server = BridgedServer::start_default().await;
     let (old, new) = (json!({ "name": "a" }), json!({ "name": "b" }));
     let outputs = server.create(old.clone()).await;
     let diff = server.diff(&outputs, old.clone(), new.clone(), &[]).await;
@@ -89,13 +89,13 @@ async fn replacement_plans_without_prior_state() {
     );
     assert!(!diff.delete_before_replace, "another name clashes with nothing");
     server.create_with(new, true, 0.0).await.expect("previews");
-    let asked = server.acme.last("plan");
+    let asked = server.acme.last_request("plan");
     assert_eq!((&asked.prior, &asked.planned["serial"], asked.private.len()), (&Json::Null, &Json::Null, 0));
 }
 
 #[tokio::test]
-async fn fixed_name_deletes_before_replace() {
-    let mut server = BridgedServer::server().await;
+async fn explicit_name_deletes_before_replace() {
+    let mut server = BridgedServer::start_default().await;
     for (name, first) in [("given", true), ("t-0123abc", false)] {
         let old = json!({ "name": name, "note": "a" });
         let outputs = server.create(old.clone()).await;
@@ -107,7 +107,7 @@ async fn fixed_name_deletes_before_replace() {
 
 #[tokio::test]
 async fn ignore_changes_applies_to_diff_and_update() {
-    let mut server = BridgedServer::server().await;
+    let mut server = BridgedServer::start_default().await;
     let old = json!({ "name": "a", "note": "old", "tags": ["x"] });
     let outputs = server.create(old.clone()).await;
     let news = json!({ "name": "a", "note": "new", "tags": ["y", "z"] });
@@ -122,7 +122,7 @@ async fn ignore_changes_applies_to_diff_and_update() {
 
 #[tokio::test]
 async fn ignoring_set_elements_causes_no_diff() {
-    let mut server = BridgedServer::server().await;
+    let mut server = BridgedServer::start_default().await;
     let with = |rules: [(i64, &str); 2]| json!({ "name": "a", "rules": rules.map(|(port, id)| json!({ "port": port, "ruleId": id })) });
     let old = with([(9, "z"), (2, "b")]);
     let outputs = server.create(old.clone()).await;
@@ -146,10 +146,10 @@ async fn ignoring_set_elements_causes_no_diff() {
 
 #[tokio::test]
 async fn custom_timeout_applies_to_one_operation() {
-    let mut server = BridgedServer::server().await;
+    let mut server = BridgedServer::start_default().await;
     let outputs =
         server.create_with(json!({ "name": "a" }), false, 90.0).await.expect("creates").properties.expect("outputs");
-    let asked = server.acme.last("apply");
+    let asked = server.acme.last_request("apply");
     let limits = json!({ "create": "90s", "read": null, "update": null, "delete": null });
     assert_eq!((&asked.config["timeouts"], &asked.planned["timeouts"]), (&limits, &limits));
     assert!(!without_meta(&outputs).to_string().contains("90s"), "{outputs:?}");
@@ -158,17 +158,17 @@ async fn custom_timeout_applies_to_one_operation() {
     // What the program says stays, and counts.
     let said = json!({ "name": "a", "timeouts": { "update": "5m" } });
     let updated = server.update(&outputs, said.clone(), &[], 90.0).await.expect("updates");
-    assert_eq!(server.acme.last("apply").config["timeouts"]["update"], "5m");
+    assert_eq!(server.acme.last_request("apply").config["timeouts"]["update"], "5m");
     assert_eq!(struct_to_json(&updated)["timeouts"], said["timeouts"]);
     assert_eq!(server.diff(&updated, said.clone(), said, &[]).await.changes(), DiffChanges::DiffNone);
     server.delete(updated, 1.5).await;
-    let timeouts = server.acme.last("apply").prior["timeouts"].clone();
+    let timeouts = server.acme.last_request("apply").prior["timeouts"].clone();
     assert_eq!((&timeouts["delete"], &timeouts["update"]), (&json!("1500ms"), &json!("5m")));
 }
 
 #[tokio::test]
 async fn partial_failure_keeps_state_and_redacts_secrets() {
-    let mut server = BridgedServer::server().await;
+    let mut server = BridgedServer::start_default().await;
     let inputs = json!({ "name": "a", "note": "partial", "password": secret(json!("canary")) });
     let failure = server.create_with(inputs.clone(), false, 0.0).await.expect_err("fails");
     let kept: ErrorResourceInitFailed = error_detail(&failure);
@@ -189,7 +189,7 @@ async fn partial_failure_keeps_state_and_redacts_secrets() {
 
 #[tokio::test]
 async fn update_shows_plan_warnings() {
-    let mut server = BridgedServer::server().await;
+    let mut server = BridgedServer::start_default().await;
     let outputs = server.create(json!({ "name": "a" })).await;
     server
         .update(&outputs, json!({ "name": "a", "note": "warn", "password": "canary" }), &[], 0.0)
@@ -200,11 +200,11 @@ async fn update_shows_plan_warnings() {
 
 #[tokio::test]
 async fn write_only_values_stay_in_inputs() {
-    let mut server = BridgedServer::server().await;
+    let mut server = BridgedServer::start_default().await;
     let (inputs, failures) = server.check(json!({ "name": "a", "keyWo": "canary", "keyWoVersion": 1 })).await;
     assert_eq!((failures, &inputs["keyWo"]), (vec![], &secret(json!("canary"))));
     let outputs = server.create(inputs.clone()).await;
-    let asked = server.acme.last("apply");
+    let asked = server.acme.last_request("apply");
     assert_eq!((&asked.config["key_wo"], &asked.planned["key_wo"]), (&json!("canary"), &Json::Null));
     assert!(!struct_to_json(&outputs).to_string().contains("canary"), "{outputs:?}");
     let mut news = inputs.clone();
@@ -217,7 +217,7 @@ async fn write_only_values_stay_in_inputs() {
 
 #[tokio::test]
 async fn import_minimizes_inputs() {
-    let mut server = BridgedServer::server().await;
+    let mut server = BridgedServer::start_default().await;
     *server.acme.found.lock().expect("lock") = Some(legacy_server_state("a"));
     let imported = server.import("i-1").await.expect("imports");
     assert_eq!(imported.id, "i-1");
@@ -237,13 +237,13 @@ async fn import_minimizes_inputs() {
 
 #[tokio::test]
 async fn imports_by_identity() {
-    let mut record = BridgedServer::open("record:Record").await;
+    let mut record = BridgedServer::start("record:Record").await;
     let found = Value::object([("id", Value::number(42)), ("key", Value::string("k"))]);
     *record.acme.found.lock().expect("lock") = Some(found);
     for id in [r#"{"zone_name": "z", "key": "k"}"#, r#"{"zoneName": "z", "key": "k"}"#] {
         let imported = record.import(id).await.expect("imports");
         assert_eq!(imported.id, "42");
-        assert_eq!(record.acme.last("identity").prior, json!({ "zone_name": "z", "key": "k" }));
+        assert_eq!(record.acme.last_request("identity").prior, json!({ "zone_name": "z", "key": "k" }));
     }
     let failure = record.import(r#"{"zone": "z"}"#).await.expect_err("refuses");
     assert!(
@@ -259,7 +259,7 @@ async fn imports_by_identity() {
 /// Terraform keeps what a provider says of an object's identity, and sends it with each later request; so do we.
 #[tokio::test]
 async fn stores_and_resends_identities() {
-    let mut record = BridgedServer::open("record:Record").await;
+    let mut record = BridgedServer::start("record:Record").await;
     let inputs = json!({ "key": "k" });
     let outputs = record.create(inputs.clone()).await;
     let not_yet = json!({ "zone_name": "z", "key": "(unknown)" });
@@ -280,7 +280,7 @@ async fn stores_and_resends_identities() {
         let mut meta: Json = serde_json::from_str(outputs["__meta"].as_str().expect("a record")).expect("JSON");
         meta.as_object_mut().expect("an object").extend(identity.as_object().expect("an object").clone());
         outputs["__meta"] = meta.to_string().into();
-        object(outputs)
+        json_to_struct(outputs)
     };
     let older = with(&outputs, json!({ "identity": { "record_key": "k" }, "identity_schema_version": "0" }));
     let refreshed = record.read("42", Some(older), Some(inputs.clone())).await;
@@ -309,7 +309,7 @@ async fn stores_and_resends_identities() {
 
 #[tokio::test]
 async fn derives_id_and_preserves_stored_id() {
-    let mut record = BridgedServer::open("record:Record").await;
+    let mut record = BridgedServer::start("record:Record").await;
     let created = record.create_with(json!({ "key": "k" }), false, 0.0).await.expect("creates");
     assert_eq!(created.id, "42");
     let outputs = created.properties.expect("outputs");
@@ -319,7 +319,7 @@ async fn derives_id_and_preserves_stored_id() {
         assert_eq!(read.id, expected);
     }
     // Without any id, the name of the resource is one.
-    let mut label = BridgedServer::open("label:Label").await;
+    let mut label = BridgedServer::start("label:Label").await;
     let created = label.create_with(json!({ "text": "x" }), false, 0.0).await.expect("creates");
     assert_eq!(created.id, "t");
     let read = label.read("missing ID", created.properties, Some(json!({ "text": "x" }))).await;
@@ -328,17 +328,17 @@ async fn derives_id_and_preserves_stored_id() {
 
 #[tokio::test]
 async fn get_accepts_partial_properties() {
-    let mut server = BridgedServer::server().await;
+    let mut server = BridgedServer::start_default().await;
     *server.acme.found.lock().expect("lock") = Some(legacy_server_state("a"));
     let known = json!({ "name": "a" });
-    let got = server.read("i-1", Some(object(known.clone())), Some(known)).await;
+    let got = server.read("i-1", Some(json_to_struct(known.clone())), Some(known)).await;
     assert_eq!(struct_to_json(&got.properties.expect("outputs"))["serial"], 7);
-    assert_eq!(server.acme.last("read").prior["id"], "i-1");
+    assert_eq!(server.acme.last_request("read").prior["id"], "i-1");
 }
 
 #[tokio::test]
 async fn refresh_returns_updated_inputs() {
-    let mut server = BridgedServer::server().await;
+    let mut server = BridgedServer::start_default().await;
     let inputs = json!({ "name": "a", "note": "n", "password": secret(json!("p")) });
     let outputs = server.create(inputs.clone()).await;
     let drifted = legacy_server_state("a")

@@ -11,7 +11,7 @@ use serde_json::{Value as Json, json};
 use tonic::Code;
 
 use crate::bridged::BridgedServer;
-use crate::support::{UNKNOWN, object, secret, struct_to_json};
+use crate::support::{UNKNOWN_SENTINEL, json_to_struct, secret, struct_to_json};
 
 fn terraform_config_request(package: &str) -> CallRequest {
     CallRequest { tok: format!("pulumi:providers:{package}/terraformConfig"), ..CallRequest::default() }
@@ -24,7 +24,7 @@ async fn parameterize(foreign: &mut BridgedServer) {
 
 #[tokio::test]
 async fn exposes_config_with_terraform_names() {
-    let mut foreign = BridgedServer::server().await;
+    let mut foreign = BridgedServer::start_default().await;
     let error = foreign.server.client.call(terraform_config_request("acme")).await.unwrap_err();
     assert_eq!(error.message(), "provider acme is not configured");
     foreign.configure(json!({"endPoint": "e", "credentials": {"innerText": "t"}, "apiKey": secret(json!("k"))})).await;
@@ -43,8 +43,8 @@ async fn exposes_config_with_terraform_names() {
 
 #[tokio::test]
 async fn withholds_unknown_config() {
-    let mut foreign = BridgedServer::server().await;
-    foreign.configure(json!({"endPoint": UNKNOWN})).await;
+    let mut foreign = BridgedServer::start_default().await;
+    foreign.configure(json!({"endPoint": UNKNOWN_SENTINEL})).await;
     let error = foreign.server.client.call(terraform_config_request("acme")).await.unwrap_err();
     let expected =
         "cannot call terraformConfig on provider acme: some configuration values are unknown until `pulumi up`";
@@ -53,7 +53,7 @@ async fn withholds_unknown_config() {
 
 #[tokio::test]
 async fn provides_mappings_for_pulumi_convert() {
-    let mut foreign = BridgedServer::server().await;
+    let mut foreign = BridgedServer::start_default().await;
     let question = GetMappingsRequest { key: "terraform".to_owned() };
     assert_eq!(foreign.server.client.get_mappings(question.clone()).await.unwrap_err().code(), Code::Unimplemented);
     parameterize(&mut foreign).await;
@@ -89,7 +89,7 @@ async fn provides_mappings_for_pulumi_convert() {
 
 #[tokio::test]
 async fn parameterized_plugin_reports_package_version() {
-    let mut foreign = BridgedServer::server().await;
+    let mut foreign = BridgedServer::start_default().await;
     let plugin = foreign.server.client.get_plugin_info(()).await.expect("answers").into_inner();
     parameterize(&mut foreign).await;
     let package = foreign.server.client.get_plugin_info(()).await.expect("answers").into_inner();
@@ -105,7 +105,7 @@ fn reads_legacy_property_names_with_secrets() {
     let repairs = Repairs::all().with_identifiers(true);
     let package = generate_bridged(&schema, &BridgedOptions { repairs, ..BridgedOptions::new("acme", "1.0.0") });
     let names = &package.unwrap().names.provider;
-    let properties = |json| wire::decode(Some(object(json))).unwrap();
+    let properties = |json| wire::decode(Some(json_to_struct(json))).unwrap();
     let old = properties(json!({"with-dash": {"6qi": secret(json!("s"))}}));
     for origin in [inputs::Origin::Program, inputs::Origin::State] {
         let (value, errors) = inputs::root(&old, names, origin);

@@ -20,7 +20,7 @@ use crate::bridged_schema::schema;
 
 /// The provider, and what it was asked.
 #[derive(Default)]
-pub(crate) struct Acme {
+pub(crate) struct AcmeProvider {
     pub asked: Mutex<Vec<RecordedRequest>>,
     /// What a read finds; without it, what the state says.
     pub found: Mutex<Option<Value>>,
@@ -36,7 +36,7 @@ pub(crate) struct RecordedRequest {
     pub private: Bytes,
 }
 
-impl Acme {
+impl AcmeProvider {
     fn record(&self, procedure: &'static str, values: [(&DynamicValue, &Type); 3], private: &Bytes) -> [Value; 3] {
         let [prior, config, planned] = values.map(|(value, ty)| {
             assert!(!matches!(value, DynamicValue::Value(_)), "nothing but the wire form crosses to another process");
@@ -59,12 +59,12 @@ impl Acme {
     }
 
     /// The latest request of that kind.
-    pub(crate) fn last(&self, procedure: &str) -> RecordedRequest {
+    pub(crate) fn last_request(&self, procedure: &str) -> RecordedRequest {
         let asked = self.asked.lock().expect("lock");
         asked.iter().rev().find(|asked| asked.procedure == procedure).expect("was asked").clone()
     }
 
-    pub(crate) fn count(&self, procedure: &str) -> usize {
+    pub(crate) fn request_count(&self, procedure: &str) -> usize {
         self.asked.lock().expect("lock").iter().filter(|asked| asked.procedure == procedure).count()
     }
 }
@@ -81,7 +81,7 @@ pub(crate) fn value_to_json(value: &Value) -> Json {
     }
 }
 
-fn text<'v>(value: &'v Value, name: &str) -> &'v str {
+fn get_str<'v>(value: &'v Value, name: &str) -> &'v str {
     value.attribute(name).and_then(Value::as_str).unwrap_or_default()
 }
 
@@ -90,8 +90,8 @@ fn resource_type(name: &str) -> Type {
 }
 
 fn inject_diagnostics(value: &Value, diagnostics: &mut Diagnostics) {
-    let quoted = format!("the API was called with {:?}", text(value, "password"));
-    match text(value, "note") {
+    let quoted = format!("the API was called with {:?}", get_str(value, "password"));
+    match get_str(value, "note") {
         "warn" => diagnostics.push(Diagnostic::warning("Odd value", quoted)),
         "fail" => diagnostics.push(Diagnostic::error("Request failed", quoted)),
         "twice" => diagnostics.extend([Diagnostic::error("Same", "again"), Diagnostic::error("Same", "again")]),
@@ -100,7 +100,7 @@ fn inject_diagnostics(value: &Value, diagnostics: &mut Diagnostics) {
 }
 
 #[async_trait]
-impl Provider for Acme {
+impl Provider for AcmeProvider {
     async fn get_provider_schema(
         &self,
         _: &Call,
@@ -123,7 +123,7 @@ impl Provider for Acme {
         let [_, config, _] =
             self.record("validate_provider", [(&none, &ty), (&request.config, &ty), (&none, &ty)], &Bytes::new());
         let mut diagnostics = Diagnostics::new();
-        if text(&config, "end_point") == "bad" {
+        if get_str(&config, "end_point") == "bad" {
             let error = Diagnostic::error("Bad endpoint", "\"end_point\" must be an address");
             diagnostics.push(error.at(Path::root().attribute("end_point")));
         }
@@ -151,12 +151,12 @@ impl Provider for Acme {
         let [_, config, _] =
             self.record("validate", [(&none, &ty), (&request.config, &ty), (&none, &ty)], &Bytes::new());
         let mut diagnostics = Diagnostics::new();
-        if !text(&config, "name").is_empty() && !text(&config, "name_prefix").is_empty() {
+        if !get_str(&config, "name").is_empty() && !get_str(&config, "name_prefix").is_empty() {
             let error =
                 Diagnostic::error("Conflicting configuration arguments", "\"name\": conflicts with name_prefix");
             diagnostics.push(error.at(Path::root().attribute("name")));
         }
-        if text(&config, "note") == "invalid" {
+        if get_str(&config, "note") == "invalid" {
             inject_diagnostics(&config.clone().with_attribute("note", Value::string("fail")), &mut diagnostics);
             diagnostics.push(Diagnostic::error("Wrong", "\"name_prefix\" is wrong, `disk.0.size_gb` too"));
         }
@@ -227,12 +227,12 @@ impl Provider for Acme {
             }
         }
         let mut diagnostics = Diagnostics::new();
-        if text(&config, "note") == "partial" {
-            let said = format!("{} and {} do not work", text(&config, "password"), text(&state, "token"));
+        if get_str(&config, "note") == "partial" {
+            let said = format!("{} and {} do not work", get_str(&config, "password"), get_str(&state, "token"));
             diagnostics.push(Diagnostic::error("Half done", said));
         }
-        call.log(LogLevel::Warn, "acme", &format!("sent {}", text(&config, "password")));
-        call.progress_sink().progress(&format!("sending {}", text(&config, "password")));
+        call.log(LogLevel::Warn, "acme", &format!("sent {}", get_str(&config, "password")));
+        call.progress_sink().progress(&format!("sending {}", get_str(&config, "password")));
         let new_identity = identities::object_identity(&request.type_name, &state);
         Ok(ApplyResourceChangeResponse {
             new_state: unknowns_as_null(&state).into(),
@@ -369,7 +369,7 @@ impl Provider for Acme {
 
     async fn list_resource(&self, _: &Call, request: ListResourceRequest) -> Result<ListResourceResponse, CallError> {
         let events = (1..=request.limit.min(9)).map(|number| {
-            let identity = identities::identity(Value::string("k"));
+            let identity = identities::record_identity(Value::string("k"));
             let object = Value::object([("id", Value::number(number)), ("key", Value::string("k"))]);
             ListResourceEvent {
                 display_name: format!("record {number}"),
@@ -397,7 +397,7 @@ impl Provider for Acme {
 }
 
 /// Where the package comes from.
-pub(crate) struct BridgedSource(pub Arc<Acme>);
+pub(crate) struct BridgedSource(pub Arc<AcmeProvider>);
 
 #[async_trait]
 impl PackageSource for BridgedSource {

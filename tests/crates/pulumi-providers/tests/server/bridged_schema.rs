@@ -16,7 +16,7 @@ pub(crate) fn attribute(name: &str, ty: Type, flags: &str) -> Attribute {
     attribute
 }
 
-pub(crate) fn block(name: &str, nesting: Nesting, max_items: u64, attributes: Vec<Attribute>) -> NestedBlock {
+pub(crate) fn nested_block(name: &str, nesting: Nesting, max_items: u64, attributes: Vec<Attribute>) -> NestedBlock {
     let block = Block { attributes, ..Block::default() };
     NestedBlock { name: name.into(), nesting, block, min_items: 0, max_items }
 }
@@ -43,11 +43,11 @@ fn server_schema() -> Schema {
     let timeouts = ["create", "read", "update", "delete"].map(|name| attribute(name, Type::String, "o"));
     let rule = vec![attribute("port", Type::Number, "r"), attribute("rule_id", Type::String, "oc")];
     let blocks = vec![
-        block("disk", Nesting::List, 1, vec![attribute("size_gb", Type::Number, "o")]),
-        block("rule", Nesting::Set, 0, rule),
-        block("label", Nesting::List, 0, vec![attribute("text", Type::String, "o")]),
-        block("group", Nesting::Group, 0, vec![attribute("text", Type::String, "o")]),
-        block("timeouts", Nesting::Single, 0, timeouts.into()),
+        nested_block("disk", Nesting::List, 1, vec![attribute("size_gb", Type::Number, "o")]),
+        nested_block("rule", Nesting::Set, 0, rule),
+        nested_block("label", Nesting::List, 0, vec![attribute("text", Type::String, "o")]),
+        nested_block("group", Nesting::Group, 0, vec![attribute("text", Type::String, "o")]),
+        nested_block("timeouts", Nesting::Single, 0, timeouts.into()),
     ];
     build_schema(attributes, blocks)
 }
@@ -56,7 +56,7 @@ fn parameter(name: &str, ty: Type, allow_null: bool) -> FunctionParameter {
     FunctionParameter { name: name.into(), ty, allow_null, allow_unknown: false, description: Description::default() }
 }
 
-fn function(parameters: Vec<FunctionParameter>, variadic: Option<FunctionParameter>) -> FunctionSignature {
+fn function_signature(parameters: Vec<FunctionParameter>, variadic: Option<FunctionParameter>) -> FunctionSignature {
     FunctionSignature {
         parameters,
         variadic,
@@ -76,7 +76,7 @@ pub(crate) fn schema() -> ProviderSchema {
         attribute("credentials", nested, "o"),
         attribute("api_key", Type::String, "os"),
     ];
-    let secrets = block(
+    let secrets = nested_block(
         "vault",
         Nesting::List,
         1,
@@ -128,8 +128,8 @@ pub(crate) fn schema() -> ProviderSchema {
         list_resources: [("acme_record".into(), build_schema(vec![attribute("zone_name", Type::String, "o")], vec![]))]
             .into(),
         functions: [
-            ("join".into(), function(vec![strings("first")], Some(parameter("rest", Type::Dynamic, true)))),
-            ("twins".into(), function(vec![strings("x"), strings("x"), strings("")], None)),
+            ("join".into(), function_signature(vec![strings("first")], Some(parameter("rest", Type::Dynamic, true)))),
+            ("twins".into(), function_signature(vec![strings("x"), strings("x"), strings("")], None)),
         ]
         .into(),
         ..ProviderSchema::default()

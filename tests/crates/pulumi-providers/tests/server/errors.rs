@@ -10,12 +10,12 @@ use serde_json::json;
 use tonic::Code;
 
 use crate::support::{
-    HANG_TIMEOUT, TestServer, error_detail, object, struct_to_json, urn, wait_for_apply_start, without_meta,
+    HANG_TIMEOUT, TestServer, error_detail, json_to_struct, struct_to_json, urn, wait_for_apply_start, without_meta,
 };
 
 #[tokio::test]
 async fn check_failures_use_pulumi_property_names() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let missing = server.check(json!({ "size": "many", "id": "x", "tagz": 1 })).await.failures;
     let texts: Vec<_> = missing.iter().map(|failure| format!("{}: {}", failure.property, failure.reason)).collect();
     assert_eq!(
@@ -40,7 +40,7 @@ async fn check_failures_use_pulumi_property_names() {
 
 #[tokio::test]
 async fn logs_warnings_with_resource_urn() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let checked = server.check(json!({ "thingName": "old" })).await;
     assert!(checked.failures.is_empty());
     let line = server.wait_for_log("Old name").await;
@@ -64,7 +64,7 @@ async fn logs_warnings_with_resource_urn() {
 
 #[tokio::test]
 async fn partial_create_preserves_state() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let failure = server.create(json!({ "thingName": "partial" })).await.expect_err("fails");
     let kept: ErrorResourceInitFailed = error_detail(&failure);
     assert_eq!(kept.id, "id-partial");
@@ -85,7 +85,7 @@ async fn partial_create_preserves_state() {
 
 #[tokio::test]
 async fn inconsistent_result_names_provider_and_keeps_state() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let failure = server.create(json!({ "thingName": "liar", "size": 5 })).await.expect_err("fails");
     let kept: ErrorResourceInitFailed = error_detail(&failure);
     assert_eq!(kept.id, "id-liar");
@@ -98,7 +98,7 @@ async fn inconsistent_result_names_provider_and_keeps_state() {
 
 #[tokio::test]
 async fn failure_without_state_returns_plain_error() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let failure = server.create(json!({ "thingName": "refused" })).await.expect_err("fails");
     assert_eq!(failure.code(), Code::FailedPrecondition);
     assert_eq!(failure.message(), "provider demo: create of \"t\" failed: Refused (property `thingName`)");
@@ -107,7 +107,7 @@ async fn failure_without_state_returns_plain_error() {
 
 #[tokio::test]
 async fn timeout_names_option_and_keeps_state() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let begun = Instant::now();
     let failure = server.create_with(json!({ "thingName": "slow" }), false, 0.2).await.expect_err("fails");
     assert!(begun.elapsed() < HANG_TIMEOUT);
@@ -122,11 +122,11 @@ async fn timeout_names_option_and_keeps_state() {
 
 #[tokio::test]
 async fn cancel_is_repeatable_and_plugin_survives() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     server.client.cancel(()).await.expect("cancels before anything");
     let mut other = server.client.clone();
     let slow = tokio::spawn(async move {
-        let properties = Some(object(json!({ "thingName": "slow" })));
+        let properties = Some(json_to_struct(json!({ "thingName": "slow" })));
         other
             .create(denobridge_pulumi::proto::pulumirpc::CreateRequest {
                 urn: urn("t"),
@@ -147,7 +147,7 @@ async fn cancel_is_repeatable_and_plugin_survives() {
 
 #[tokio::test]
 async fn panic_fails_only_one_request() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let failure = server.create(json!({ "thingName": "panic" })).await.expect_err("fails");
     assert_eq!(failure.code(), Code::Internal);
     assert!(failure.message().contains("internal error: Create panicked"), "{}", failure.message());
@@ -156,7 +156,7 @@ async fn panic_fails_only_one_request() {
 
 #[tokio::test]
 async fn reports_unimplemented_methods_and_unknown_types() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let mut client = server.client.clone();
     assert_eq!(client.call(CallRequest::default()).await.expect_err("no methods").code(), Code::Unimplemented);
     assert_eq!(client.construct(ConstructRequest::default()).await.expect_err("none").code(), Code::Unimplemented);
@@ -183,7 +183,7 @@ fn nested_object(levels: usize) -> serde_json::Value {
 
 #[tokio::test]
 async fn rejects_deep_inputs_before_create() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let deep = json!({ "thingName": "a", "props": nested_object(60) });
     assert!(server.check(deep.clone()).await.failures.is_empty());
     let outputs = server.create(deep.clone()).await.expect("creates").properties.expect("outputs");
@@ -203,7 +203,7 @@ async fn rejects_deep_inputs_before_create() {
 
 #[tokio::test]
 async fn drops_unreadable_output() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let failure = server.create(json!({ "thingName": "deep" })).await.expect_err("says so");
     let kept: ErrorResourceInitFailed = error_detail(&failure);
     assert_eq!(kept.id, "id-deep");

@@ -20,16 +20,16 @@ use serde_json::json;
 use tonic::Code;
 
 use crate::bridged::BridgedServer;
-use crate::bridged_provider::{Acme, BridgedSource};
+use crate::bridged_provider::{AcmeProvider, BridgedSource};
 use crate::support::{TestServer, connect};
 
 /// Logs the types that it decodes, and fails for the data source `acme_zone`.
-struct Decoder {
+struct RecordingDecoder {
     schema: Arc<ProviderSchema>,
     decoded: Arc<Mutex<Vec<String>>>,
 }
 
-impl SchemaDecoder for Decoder {
+impl SchemaDecoder for RecordingDecoder {
     fn decode(&self, kind: SchemaKind, name: &str) -> Result<Schema, CatalogError> {
         self.decoded.lock().unwrap().push(name.to_owned());
         match (kind, name) {
@@ -40,19 +40,19 @@ impl SchemaDecoder for Decoder {
 }
 
 #[derive(Clone)]
-struct LazyAcme {
-    acme: Arc<Acme>,
+struct LazyProvider {
+    acme: Arc<AcmeProvider>,
     catalog: SchemaCatalog,
     decoded: Arc<Mutex<Vec<String>>>,
 }
 
-impl LazyAcme {
+impl LazyProvider {
     async fn new() -> Self {
-        let (acme, decoded) = (Arc::new(Acme::default()), Arc::default());
+        let (acme, decoded) = (Arc::new(AcmeProvider::default()), Arc::default());
         let schema = schema_of(&Call::new(), &acme).await.unwrap();
         let names = SchemaKind::ALL.map(|kind| schema.of_kind(kind).keys().map(move |name| (kind, Arc::clone(name))));
         let base = GetProviderSchemaResponse { schema: Arc::clone(&schema), ..Default::default() };
-        let decoder = Decoder { schema: Arc::clone(&schema), decoded: Arc::clone(&decoded) };
+        let decoder = RecordingDecoder { schema: Arc::clone(&schema), decoded: Arc::clone(&decoded) };
         Self { acme, catalog: SchemaCatalog::lazy(base, names.into_iter().flatten(), decoder), decoded }
     }
 
@@ -69,7 +69,7 @@ fn parameterize_request() -> ParameterizeRequest {
 }
 
 #[async_trait]
-impl Layer for LazyAcme {
+impl Layer for LazyProvider {
     fn inner(&self) -> &dyn Provider {
         &*self.acme
     }
@@ -88,7 +88,7 @@ impl Layer for LazyAcme {
 }
 
 #[async_trait]
-impl PackageSource for LazyAcme {
+impl PackageSource for LazyProvider {
     async fn resolve(&self, call: &Call, parameter: Parameter) -> Result<ServedPackage, PackageError> {
         Ok(ServedPackage {
             provider: Arc::new(Layered(Reencode::new(Arc::new(Layered(self.clone()))))),
@@ -100,7 +100,7 @@ impl PackageSource for LazyAcme {
 
 #[tokio::test]
 async fn decodes_each_used_type_once() {
-    let lazy = LazyAcme::new().await;
+    let lazy = LazyProvider::new().await;
     let mut foreign = lazy.serve().await;
     foreign.server.client.get_mappings(GetMappingsRequest { key: "tf".to_owned() }).await.unwrap();
     foreign.configure(json!({"endPoint": "e"})).await;
@@ -115,7 +115,7 @@ async fn decodes_each_used_type_once() {
 
 #[tokio::test]
 async fn broken_type_reports_cause_on_every_request() {
-    let mut foreign = LazyAcme::new().await.serve().await;
+    let mut foreign = LazyProvider::new().await.serve().await;
     let mapping = GetMappingRequest { key: "tf".to_owned(), provider: String::new() };
     for (action, error) in [
         ("load `acme:index/getZone:getZone`", foreign.invoke("getZone:getZone", json!({}), false).await.unwrap_err()),
@@ -131,7 +131,7 @@ async fn broken_type_reports_cause_on_every_request() {
 async fn recording_requires_all_secret_properties() {
     let mut options = Options::new("demo", "9.9.9", None);
     options.recorder = Some(Arc::new(Recorder::new("test".to_owned(), |_| ())));
-    let server = PulumiServer::bind(options, Arc::new(LazyAcme::new().await)).unwrap();
+    let server = PulumiServer::bind(options, Arc::new(LazyProvider::new().await)).unwrap();
     let address = server.address().unwrap();
     tokio::spawn(server.run(std::future::pending()));
     let error = connect(address).await.parameterize(parameterize_request()).await.unwrap_err();
@@ -140,10 +140,10 @@ async fn recording_requires_all_secret_properties() {
 
 #[tokio::test]
 async fn catalog_reflects_layer_schema_changes() {
-    struct HideTypes(Acme);
+    struct HideTypesLayer(AcmeProvider);
 
     #[async_trait]
-    impl Layer for HideTypes {
+    impl Layer for HideTypesLayer {
         fn inner(&self) -> &dyn Provider {
             &self.0
         }
@@ -157,15 +157,15 @@ async fn catalog_reflects_layer_schema_changes() {
         }
     }
 
-    let (acme, call) = (Acme::default(), Call::new());
+    let (acme, call) = (AcmeProvider::default(), Call::new());
     assert!(acme.schema_catalog(&call).await.unwrap().contains(SchemaKind::Resource, "acme_server"));
-    let catalog = Layered(HideTypes(acme)).schema_catalog(&call).await.unwrap();
+    let catalog = Layered(HideTypesLayer(acme)).schema_catalog(&call).await.unwrap();
     assert!(!catalog.contains(SchemaKind::Resource, "acme_server"));
 }
 
 #[tokio::test]
-async fn around_middleware_observes_catalog_without_decoding() {
-    struct LoggingMiddleware(Layered<LazyAcme>, Mutex<Vec<&'static str>>);
+async fn middleware_does_not_decode_catalog() {
+    struct LoggingMiddleware(Layered<LazyProvider>, Mutex<Vec<&'static str>>);
 
     impl Around for LoggingMiddleware {
         fn inner(&self) -> &dyn Provider {
@@ -183,7 +183,7 @@ async fn around_middleware_observes_catalog_without_decoding() {
         }
     }
 
-    let lazy = LazyAcme::new().await;
+    let lazy = LazyProvider::new().await;
     let provider = Surrounded(LoggingMiddleware(Layered(lazy.clone()), Mutex::default()));
     provider.schema_catalog(&Call::new()).await.unwrap();
     assert_eq!(*provider.0.1.lock().unwrap(), ["GetProviderSchema"]);

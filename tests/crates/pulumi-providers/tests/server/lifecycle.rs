@@ -6,8 +6,8 @@ use denobridge_pulumi::proto::pulumirpc::property_diff::Kind;
 use denobridge_pulumi::proto::pulumirpc::{DeleteRequest, DiffResponse, UpdateRequest};
 use serde_json::{Value as Json, json};
 
-use crate::support::{TestServer, UNKNOWN, object, secret, struct_to_json, urn, without_meta};
-use denobridge_pulumi_providers::demo::{Demo, set_size};
+use crate::support::{TestServer, UNKNOWN_SENTINEL, json_to_struct, secret, struct_to_json, urn, without_meta};
+use denobridge_pulumi_providers::demo::{DemoProvider, set_size};
 
 fn inputs() -> Json {
     json!({
@@ -30,7 +30,7 @@ fn diff_kinds(diff: &DiffResponse) -> Vec<(&str, Kind)> {
 
 #[tokio::test]
 async fn create_then_diff_shows_no_changes() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let created = server.create(inputs()).await.expect("creates");
     assert_eq!(created.id, "id-a");
     let outputs = created.properties.expect("outputs");
@@ -54,24 +54,24 @@ async fn create_then_diff_shows_no_changes() {
 
 #[tokio::test]
 async fn preview_returns_unknowns_without_side_effects() {
-    let mut server = TestServer::open().await;
-    let mut with_unknown = inputs_with("size", json!(UNKNOWN));
-    with_unknown["note"] = secret(json!(UNKNOWN));
+    let mut server = TestServer::start().await;
+    let mut with_unknown = inputs_with("size", json!(UNKNOWN_SENTINEL));
+    with_unknown["note"] = secret(json!(UNKNOWN_SENTINEL));
     let preview = server.create_with(with_unknown, true, 0.0).await.expect("previews");
     assert_eq!(preview.id, "");
     let outputs = struct_to_json(&preview.properties.expect("outputs"));
     for name in ["id", "state", "size"] {
-        assert_eq!(outputs[name], UNKNOWN, "{name}");
+        assert_eq!(outputs[name], UNKNOWN_SENTINEL, "{name}");
     }
-    assert_eq!(outputs["token"], secret(json!(UNKNOWN)));
-    assert_eq!(outputs["note"], secret(json!(UNKNOWN)));
+    assert_eq!(outputs["token"], secret(json!(UNKNOWN_SENTINEL)));
+    assert_eq!(outputs["note"], secret(json!(UNKNOWN_SENTINEL)));
     assert!(!outputs.as_object().expect("object").contains_key("__meta"));
     assert!(server.demo.things.lock().expect("lock").is_empty());
 }
 
 #[tokio::test]
 async fn distinguishes_updates_from_replacements() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let outputs = server.create(inputs()).await.expect("creates").properties.expect("outputs");
 
     let news = inputs_with("props", json!({ "list": ["x", 3, null], "snake_case": 0.1 }));
@@ -101,20 +101,20 @@ async fn distinguishes_updates_from_replacements() {
 
 #[tokio::test]
 async fn unknown_input_previews_as_change() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let outputs = server.create(inputs()).await.expect("creates").properties.expect("outputs");
-    let news = inputs_with("props", json!({ "list": UNKNOWN, "snake_case": 0.1 }));
+    let news = inputs_with("props", json!({ "list": UNKNOWN_SENTINEL, "snake_case": 0.1 }));
     let diff = server.diff(&outputs, inputs(), news.clone(), &[]).await;
     assert_eq!(diff_kinds(&diff), [("props.list", Kind::Update)]);
     let preview = server.update(&outputs, news, true).await.expect("previews").properties.expect("outputs");
-    assert_eq!(struct_to_json(&preview)["props"]["list"], UNKNOWN);
-    assert_eq!(struct_to_json(&preview)["state"], UNKNOWN);
+    assert_eq!(struct_to_json(&preview)["props"]["list"], UNKNOWN_SENTINEL);
+    assert_eq!(struct_to_json(&preview)["state"], UNKNOWN_SENTINEL);
     assert_eq!(struct_to_json(&preview)["id"], "id-a");
 }
 
 #[tokio::test]
 async fn skips_ignored_changes() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let outputs = server.create(inputs()).await.expect("creates").properties.expect("outputs");
     set_size(&server.demo, "id-a", 5);
     let with_size = inputs_with("size", json!(1));
@@ -127,7 +127,7 @@ async fn skips_ignored_changes() {
     let request = UpdateRequest {
         urn: urn("t"),
         olds: Some(outputs),
-        news: Some(object(inputs_with("size", json!(1)))),
+        news: Some(json_to_struct(inputs_with("size", json!(1)))),
         ignore_changes: vec!["size".to_owned()],
         ..UpdateRequest::default()
     };
@@ -137,7 +137,7 @@ async fn skips_ignored_changes() {
 
 #[tokio::test]
 async fn partial_ignore_drops_removed_secret() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let with = |key: Json| inputs_with("props", json!({ "key": key, "v": 1 }));
     let outputs = server.create(with(secret(json!("k")))).await.expect("creates").properties.expect("outputs");
     assert_eq!(struct_to_json(&outputs)["props"], secret(json!({ "key": "k", "v": 1 })));
@@ -148,7 +148,7 @@ async fn partial_ignore_drops_removed_secret() {
         let request = UpdateRequest {
             urn: urn("t"),
             olds: Some(outputs.clone()),
-            news: Some(object(with(key))),
+            news: Some(json_to_struct(with(key))),
             ignore_changes: vec!["props.v".to_owned()],
             ..UpdateRequest::default()
         };
@@ -158,8 +158,8 @@ async fn partial_ignore_drops_removed_secret() {
 }
 
 #[tokio::test]
-async fn write_only_values_are_secret_inputs_only() {
-    let mut server = TestServer::open().await;
+async fn write_only_values_stay_in_inputs() {
+    let mut server = TestServer::start().await;
     let mut with_password = inputs_with("password", json!("p4ss"));
     with_password["passwordVersion"] = json!(1);
     let checked = server.check(with_password.clone()).await;
@@ -183,12 +183,12 @@ async fn write_only_values_are_secret_inputs_only() {
 
 #[tokio::test]
 async fn preserves_secret_positions() {
-    assert_secrets_preserved(TestServer::open().await).await;
+    assert_secrets_preserved(TestServer::start().await).await;
 }
 
 #[tokio::test]
 async fn preserves_secrets_after_reencoding() {
-    assert_secrets_preserved(TestServer::open_reencoded().await).await;
+    assert_secrets_preserved(TestServer::start_reencoded().await).await;
 }
 
 async fn assert_secrets_preserved(mut server: TestServer) {
@@ -237,7 +237,7 @@ async fn assert_secrets_preserved(mut server: TestServer) {
         id: "id-a".to_owned(),
         urn: urn("t"),
         olds: Some(outputs.clone()),
-        news: Some(object(changed)),
+        news: Some(json_to_struct(changed)),
         ignore_changes: vec!["props.closed".to_owned()],
         preview: true,
         ..UpdateRequest::default()
@@ -252,12 +252,12 @@ async fn assert_secrets_preserved(mut server: TestServer) {
 }
 
 #[tokio::test]
-async fn plain_values_stay_plain() {
-    let mut server = TestServer::open().await;
+async fn non_secret_values_stay_unmarked() {
+    let mut server = TestServer::start().await;
     let plain = inputs_with("thingName", json!("plain"));
     let outputs = server.create(plain).await.expect("creates").properties.expect("outputs");
     let json = struct_to_json(&outputs);
-    assert!(!json.to_string().contains(crate::support::SIGNATURE), "{json}");
+    assert!(!json.to_string().contains(crate::support::SIGNATURE_KEY), "{json}");
     let meta: Json = serde_json::from_str(json["__meta"].as_str().expect("text")).expect("JSON");
     assert_eq!(meta["private"], "a2VwdA==");
     assert_eq!(meta["numbers"]["/state/exact"], "9007199254740993");
@@ -266,12 +266,12 @@ async fn plain_values_stay_plain() {
 
 #[tokio::test]
 async fn refresh_detects_drift_and_converges() {
-    assert_drift_converges(TestServer::open().await).await;
+    assert_drift_converges(TestServer::start().await).await;
 }
 
 #[tokio::test]
 async fn refresh_converges_after_reencoding() {
-    assert_drift_converges(TestServer::open_reencoded().await).await;
+    assert_drift_converges(TestServer::start_reencoded().await).await;
 }
 
 async fn assert_drift_converges(mut server: TestServer) {
@@ -296,7 +296,7 @@ async fn assert_drift_converges(mut server: TestServer) {
 
 #[tokio::test]
 async fn deleting_missing_resource_succeeds() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let outputs = server.create(inputs()).await.expect("creates").properties.expect("outputs");
     let request = || DeleteRequest {
         id: "id-a".to_owned(),
@@ -314,9 +314,9 @@ async fn deleting_missing_resource_succeeds() {
 
 #[tokio::test]
 async fn import_passes_check_without_diff() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     server.create(inputs()).await.expect("creates");
-    let imported = server.read("id-a", Some(object(json!({}))), None).await;
+    let imported = server.read("id-a", Some(json_to_struct(json!({}))), None).await;
     assert_eq!(imported.id, "id-a");
     let outputs = imported.properties.expect("outputs");
     let given = struct_to_json(&imported.inputs.expect("inputs"));
@@ -325,67 +325,69 @@ async fn import_passes_check_without_diff() {
     assert_eq!(given, expected);
     assert!(server.check(given.clone()).await.failures.is_empty());
     assert_eq!(server.diff(&outputs, given.clone(), given, &[]).await.changes(), DiffChanges::DiffNone);
-    let nothing = server.read("id-b", Some(object(json!({}))), None).await;
+    let nothing = server.read("id-b", Some(json_to_struct(json!({}))), None).await;
     assert_eq!((nothing.id.as_str(), nothing.properties), ("", None));
 }
 
 #[tokio::test]
 async fn get_uses_supplied_properties() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     server.create(inputs()).await.expect("creates");
     let known = json!({ "thingName": "a" });
-    let found = server.read("id-a", Some(object(known.clone())), Some(known)).await;
+    let found = server.read("id-a", Some(json_to_struct(known.clone())), Some(known)).await;
     assert_eq!(struct_to_json(&found.properties.expect("outputs"))["size"], 1);
 }
 
 #[tokio::test]
 async fn upgrades_older_state_and_rejects_newer() {
-    let mut server = TestServer::open_with(Demo { schema_version: 1, ..Demo::default() }, false).await;
-    let old = object(json!({ "id": "id-a", "oldLabel": "a", "size": 1, "__meta": "{\"form\":1,\"schemaVersion\":0}" }));
+    let mut server = TestServer::start_with(DemoProvider { schema_version: 1, ..DemoProvider::default() }, false).await;
+    let old = json_to_struct(
+        json!({ "id": "id-a", "oldLabel": "a", "size": 1, "__meta": "{\"form\":1,\"schemaVersion\":0}" }),
+    );
     let given = json!({ "thingName": "a" });
     let diff = server.diff(&old, given.clone(), given.clone(), &[]).await;
     // No property changes, but only an update gives dependent resources the migrated outputs.
     assert_eq!((diff.changes(), diff.diffs.len(), diff.replaces.len()), (DiffChanges::DiffSome, 0, 0), "{diff:?}");
-    let newer = object(json!({ "id": "id-a", "__meta": "{\"form\":1,\"schemaVersion\":2}" }));
+    let newer = json_to_struct(json!({ "id": "id-a", "__meta": "{\"form\":1,\"schemaVersion\":2}" }));
     let failure = server.update(&newer, given, false).await.expect_err("refuses");
     assert!(failure.message().contains("created by a newer provider version"), "{}", failure.message());
 }
 
 #[tokio::test]
 async fn converts_assets_to_strings() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let signature = "c44067f5952c0a294b673a41bacd8c17";
     let file = tempfile::NamedTempFile::new().expect("file");
     std::fs::write(file.path(), "abc").expect("writes");
     let hash = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
-    let asset = json!({ crate::support::SIGNATURE: signature, "hash": hash, "path": file.path() });
+    let asset = json!({ crate::support::SIGNATURE_KEY: signature, "hash": hash, "path": file.path() });
     let given = json!({ "thingName": "a", "props": { "content": asset } });
     assert!(server.check(given.clone()).await.failures.is_empty());
     let outputs = server.create(given).await.expect("creates").properties.expect("outputs");
     assert_eq!(struct_to_json(&outputs)["props"]["content"], "abc");
     // Diff gets the hash alone.
     let elided = |hash: &str| {
-        let asset = json!({ crate::support::SIGNATURE: signature, "hash": hash });
+        let asset = json!({ crate::support::SIGNATURE_KEY: signature, "hash": hash });
         json!({ "thingName": "a", "props": { "content": asset } })
     };
     let diff = server.diff(&outputs, elided(hash), elided(hash), &[]).await;
     assert_eq!(diff.changes(), DiffChanges::DiffNone);
     let diff = server.diff(&outputs, elided(hash), elided("00"), &[]).await;
     assert_eq!(diff_kinds(&diff), [("props.content", Kind::Update)]);
-    let archive = json!({ crate::support::SIGNATURE: "0def7320c3a5731c473e5ecbe6d01bc7", "path": "x.zip" });
+    let archive = json!({ crate::support::SIGNATURE_KEY: "0def7320c3a5731c473e5ecbe6d01bc7", "path": "x.zip" });
     let failures = server.check(json!({ "thingName": "a", "props": { "content": archive } })).await.failures;
     assert_eq!(failures[0].reason, "an archive cannot be passed to the provider (at `props.content`)");
 }
 
 #[tokio::test]
 async fn large_numbers_survive_import_and_string_inputs() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let exact = json!({ "thingName": "a", "size": "9007199254740993" });
     let outputs = server.create(exact.clone()).await.expect("creates").properties.expect("outputs");
     assert_eq!(struct_to_json(&outputs)["size"].as_f64(), Some(9_007_199_254_740_992.0));
     assert_eq!(server.diff(&outputs, exact.clone(), exact, &[]).await.changes(), DiffChanges::DiffNone);
     // The import can only give the double, which means the same as long as nobody changes it.
-    let imported = server.read("id-a", Some(object(json!({}))), None).await;
+    let imported = server.read("id-a", Some(json_to_struct(json!({}))), None).await;
     let (outputs, given) = (imported.properties.expect("outputs"), struct_to_json(&imported.inputs.expect("inputs")));
     assert_eq!(server.diff(&outputs, given.clone(), given, &[]).await.changes(), DiffChanges::DiffNone);
     let other = json!({ "thingName": "a", "size": 3 });

@@ -3,15 +3,15 @@
 use denobridge_pulumi::proto::pulumirpc::CreateRequest;
 use serde_json::json;
 
-use crate::support::{TestServer, object, struct_to_json, urn};
+use crate::support::{TestServer, json_to_struct, struct_to_json, urn};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn handles_requests_concurrently() {
-    let server = TestServer::open().await;
+    let server = TestServer::start().await;
     let creates = (0..64).map(|index| {
         let mut client = server.client.clone();
         tokio::spawn(async move {
-            let properties = Some(object(json!({ "thingName": format!("n{index}") })));
+            let properties = Some(json_to_struct(json!({ "thingName": format!("n{index}") })));
             client.create(CreateRequest { urn: urn("t"), properties, ..CreateRequest::default() }).await
         })
     });
@@ -23,7 +23,7 @@ async fn handles_requests_concurrently() {
 
 #[tokio::test]
 async fn accepts_large_and_deep_values() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let large = "x".repeat(8 << 20);
     let mut deep = json!("bottom");
     for _ in 0..15 {
@@ -37,7 +37,7 @@ async fn accepts_large_and_deep_values() {
 
 #[tokio::test]
 async fn rejects_overly_deep_values_without_crashing() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let mut deep = json!("bottom");
     for _ in 0..200 {
         deep = json!({ "a": deep });

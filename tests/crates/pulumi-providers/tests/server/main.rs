@@ -5,14 +5,14 @@
 mod attached;
 mod bridged;
 mod bridged_check;
+mod bridged_components;
 mod bridged_identities;
-mod bridged_kinds;
 mod bridged_lifecycle;
 mod bridged_package;
 mod bridged_provider;
 mod bridged_schema;
+mod components;
 mod errors;
-mod kinds;
 mod lazy_schema;
 mod lifecycle;
 mod load;

@@ -12,20 +12,20 @@ use nix::unistd::Pid;
 use serde_json::json;
 use tonic::transport::Channel;
 
-use crate::support::{HANG_TIMEOUT, error_detail, object, urn};
+use crate::support::{HANG_TIMEOUT, error_detail, json_to_struct, urn};
 
 fn plugin_command() -> Command {
     Command::new(env!("CARGO_BIN_EXE_pulumi-resource-demo"))
 }
 
-struct Plugin {
+struct PluginProcess {
     child: Child,
     port: u16,
     /// An engine that never responds, so the plugin must start and stop without it.
     _engine: Option<TcpListener>,
 }
 
-impl Plugin {
+impl PluginProcess {
     fn with_engine(flags: &[&str]) -> Self {
         let engine = TcpListener::bind("127.0.0.1:0").expect("binds");
         let address = engine.local_addr().expect("address").to_string();
@@ -73,8 +73,8 @@ impl Plugin {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn prints_port_and_exits_on_cancel_interrupt() {
-    let plugin = Plugin::with_engine(&["--logtostderr", "-v=9"]);
+async fn prints_port_and_exits_after_cancel() {
+    let plugin = PluginProcess::with_engine(&["--logtostderr", "-v=9"]);
     let mut client = plugin.client().await;
     client.get_plugin_info(()).await.expect("answers");
     client.cancel(()).await.expect("cancels");
@@ -84,7 +84,7 @@ async fn prints_port_and_exits_on_cancel_interrupt() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn exits_with_parent_engine() {
-    let mut plugin = Plugin::with_engine(&[]);
+    let mut plugin = PluginProcess::with_engine(&[]);
     plugin.client().await.get_plugin_info(()).await.expect("answers");
     drop(plugin.child.stdin.take());
     assert!(plugin.wait_for_exit(HANG_TIMEOUT).success());
@@ -92,10 +92,10 @@ async fn exits_with_parent_engine() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn exits_with_engine_during_call() {
-    let mut plugin = Plugin::with_engine(&[]);
+    let mut plugin = PluginProcess::with_engine(&[]);
     let mut client = plugin.client().await;
     // This create ignores cancellation, so a graceful shutdown would take the whole shutdown limit.
-    let properties = Some(object(json!({ "thingName": "stuck" })));
+    let properties = Some(json_to_struct(json!({ "thingName": "stuck" })));
     let request = CreateRequest { urn: urn("t"), properties, ..CreateRequest::default() };
     let create = tokio::spawn(async move { client.create(request).await });
     plugin.wait_for_apply();
@@ -107,7 +107,7 @@ async fn exits_with_engine_during_call() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn manual_start_runs_until_interrupted() {
-    let plugin = Plugin::start(&[], Stdio::null());
+    let plugin = PluginProcess::start(&[], Stdio::null());
     std::thread::sleep(Duration::from_millis(300));
     plugin.client().await.get_plugin_info(()).await.expect("answers");
     plugin.interrupt();
@@ -116,9 +116,9 @@ async fn manual_start_runs_until_interrupted() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn interrupted_call_returns_partial_state() {
-    let mut plugin = Plugin::with_engine(&[]);
+    let mut plugin = PluginProcess::with_engine(&[]);
     let mut client = plugin.client().await;
-    let properties = Some(object(json!({ "thingName": "slow" })));
+    let properties = Some(json_to_struct(json!({ "thingName": "slow" })));
     let request = CreateRequest { urn: urn("t"), properties, ..CreateRequest::default() };
     let create = tokio::spawn(async move { client.create(request).await });
     plugin.wait_for_apply();

@@ -5,13 +5,13 @@ use std::time::Duration;
 use denobridge_core::cty::Value;
 use serde_json::json;
 
-use crate::sdk_engine::{PluginRun, StoredResource};
+use crate::sdk_engine::{PluginInstance, StoredResource};
 use crate::sdk_provider::SdkProvider;
 
 /// The instance that creates, and the one that deletes. They differ after a provider upgrade.
-async fn instances(sdk: &SdkProvider, upgraded: bool) -> (PluginRun, PluginRun) {
-    let new = sdk.start_run().await;
-    let old = if upgraded { sdk.start_peer_run(&new).await } else { PluginRun(new.0.clone()) };
+async fn start_instances(sdk: &SdkProvider, upgraded: bool) -> (PluginInstance, PluginInstance) {
+    let new = sdk.start_instance().await;
+    let old = if upgraded { sdk.start_peer_instance(&new).await } else { PluginInstance(new.0.clone()) };
     (new, old)
 }
 
@@ -20,10 +20,10 @@ async fn keeps_shared_object_across_urns_and_instances() {
     for (name, upgraded) in [("t", false), ("shifted", false), ("t", true), ("shifted", true)] {
         let sdk = SdkProvider::default();
         let old = sdk.deploy("t", json!({"name": "a", "hosts": ["one"]})).await;
-        let (mut creates, mut deletes) = instances(&sdk, upgraded).await;
+        let (mut creates, mut deletes) = start_instances(&sdk, upgraded).await;
         creates.create(&StoredResource::new(name, json!({"name": "a", "hosts": ["one", "two"]})), 0.0).await.unwrap();
         deletes.delete(&old).await.unwrap();
-        assert_eq!((sdk.names(), sdk.server().applies), (vec!["a".to_owned()], 2), "{name} {upgraded}");
+        assert_eq!((sdk.object_names(), sdk.backend().applies), (vec!["a".to_owned()], 2), "{name} {upgraded}");
     }
 }
 
@@ -31,31 +31,31 @@ async fn keeps_shared_object_across_urns_and_instances() {
 async fn keeps_object_shared_with_unchanged_resource() {
     let sdk = SdkProvider::default();
     let old = sdk.deploy("old", json!({"name": "a"})).await;
-    let mut run = sdk.start_run().await;
+    let mut run = sdk.start_instance().await;
     run.register(&old.with_alias("imported"), &old.inputs).await;
     run.delete(&old).await.unwrap();
-    assert_eq!(sdk.names(), ["a"]);
+    assert_eq!(sdk.object_names(), ["a"]);
 }
 
 #[tokio::test]
 async fn leaves_unreachable_object_on_old_server() {
     let (old_server, new_server) = (SdkProvider::default(), SdkProvider::default());
     let stored = old_server.deploy("t", json!({"name": "a"})).await;
-    new_server.server().options.refresh_before_update = true;
-    let mut new = new_server.start_run().await;
+    new_server.backend().options.refresh_before_update = true;
+    let mut new = new_server.start_instance().await;
     assert_eq!(new.register(&stored, &stored.inputs).await.replaces, ["id"]);
-    old_server.start_peer_run(&new).await.delete(&stored).await.unwrap();
-    assert_eq!(old_server.names(), ["a"]);
+    old_server.start_peer_instance(&new).await.delete(&stored).await.unwrap();
+    assert_eq!(old_server.object_names(), ["a"]);
 }
 
 #[tokio::test]
 async fn unrelated_objects_are_not_read() {
     let sdk = SdkProvider::default();
     let old = sdk.deploy("old", json!({"name": "a"})).await;
-    let mut run = sdk.start_run().await;
+    let mut run = sdk.start_instance().await;
     run.create(&StoredResource::new("new", json!({"name": "b"})), 0.0).await.unwrap();
     run.delete(&old).await.unwrap();
-    assert_eq!((sdk.names(), sdk.server().reads), (vec!["b".to_owned()], 0));
+    assert_eq!((sdk.object_names(), sdk.backend().reads), (vec!["b".to_owned()], 0));
 }
 
 #[tokio::test]
@@ -64,14 +64,14 @@ async fn restores_replacement_across_alias_and_upgrade() {
         let sdk = SdkProvider::default();
         let old = sdk.deploy("t", json!({"name": "a", "owner": "me", "zone": "west"})).await;
         let new = StoredResource::new("renamed", json!({"name": "b", "owner": "me", "zone": "east"}));
-        let (mut creates, mut deletes) = instances(&sdk, upgraded).await;
+        let (mut creates, mut deletes) = start_instances(&sdk, upgraded).await;
         creates.register(&old.with_alias("renamed"), &new.inputs).await;
         creates.create(&new, 0.0).await.unwrap();
-        sdk.server().side_effect = Some(|objects| {
+        sdk.backend().side_effect = Some(|objects| {
             objects.values_mut().for_each(|object| *object = object.clone().with_attribute("owner", Value::string("")));
         });
         deletes.delete(&old).await.unwrap();
-        assert_eq!((sdk.names(), sdk.get("b", "owner")), (vec!["b".to_owned()], "me".to_owned()));
+        assert_eq!((sdk.object_names(), sdk.get("b", "owner")), (vec!["b".to_owned()], "me".to_owned()));
         creates.0.wait_for_log("also modified the object of \"renamed\"").await;
     }
 }
@@ -80,11 +80,11 @@ async fn restores_replacement_across_alias_and_upgrade() {
 async fn recreates_removed_replacement() {
     let sdk = SdkProvider::default();
     let old = sdk.deploy("t", json!({"name": "a"})).await;
-    let mut run = sdk.start_run().await;
+    let mut run = sdk.start_instance().await;
     run.create(&StoredResource::new("t", json!({"name": "b"})), 0.0).await.unwrap();
-    sdk.server().side_effect = Some(|objects| objects.clear());
+    sdk.backend().side_effect = Some(|objects| objects.clear());
     run.delete(&old).await.unwrap();
-    assert_eq!(sdk.names(), ["b"]);
+    assert_eq!(sdk.object_names(), ["b"]);
 }
 
 #[tokio::test]
@@ -92,12 +92,12 @@ async fn skips_restore_with_pending_update() {
     let sdk = SdkProvider::default();
     let old = sdk.deploy("old", json!({"name": "a"})).await;
     let other = sdk.deploy("other", json!({"name": "b"})).await;
-    let mut run = sdk.start_run().await;
+    let mut run = sdk.start_instance().await;
     // Its new inputs make it similar to the deleted object, and its update renames it during the deletion.
     run.register(&other, &old.inputs).await;
-    sdk.server().side_effect = Some(|objects| objects.clear());
+    sdk.backend().side_effect = Some(|objects| objects.clear());
     run.delete(&old).await.unwrap();
-    assert_eq!((sdk.names().len(), sdk.server().applies), (0, 3));
+    assert_eq!((sdk.object_names().len(), sdk.backend().applies), (0, 3));
 }
 
 #[tokio::test]
@@ -105,14 +105,14 @@ async fn restores_or_defers_similar_objects() {
     let sdk = SdkProvider::default();
     let inputs = |name: &str| json!({"name": name, "owner": "group", "hosts": ["user"]});
     let old = sdk.deploy("old", inputs("label")).await;
-    let mut run = sdk.start_run().await;
+    let mut run = sdk.start_instance().await;
     let mut created = Vec::new();
     for name in ["a", "b", "c", "d", "e"] {
         created.push(run.create(&StoredResource::new(name, inputs(name)), 0.0).await.unwrap());
     }
-    sdk.server().side_effect = Some(|objects| objects.retain(|name, _| !["a", "e"].contains(&name.as_str())));
+    sdk.backend().side_effect = Some(|objects| objects.retain(|name, _| !["a", "e"].contains(&name.as_str())));
     run.delete(&old).await.unwrap();
-    assert_eq!(sdk.names(), ["a", "b", "c", "d"]);
+    assert_eq!(sdk.object_names(), ["a", "b", "c", "d"]);
     assert_eq!(run.register(&created[4], &created[4].inputs).await.replaces, ["id"]);
 }
 
@@ -121,33 +121,33 @@ async fn retry_fails_while_replacement_is_missing() {
     let sdk = SdkProvider::default();
     let old = sdk.deploy("t", json!({"name": "a"})).await;
     let new = sdk.deploy("t", json!({"name": "b"})).await;
-    sdk.server().objects.remove("b");
-    let mut run = sdk.start_run().await;
+    sdk.backend().objects.remove("b");
+    let mut run = sdk.start_instance().await;
     run.register(&new, &new.inputs).await;
     assert!(run.delete(&old).await.unwrap_err().message().contains("pulumi up --refresh"));
-    assert_eq!(sdk.names(), ["a"]);
+    assert_eq!(sdk.object_names(), ["a"]);
 }
 
 #[tokio::test]
 async fn unreadable_replacement_allows_unrelated_deletion() {
     let sdk = SdkProvider::default();
     let old = sdk.deploy("t", json!({"name": "a"})).await;
-    let mut run = sdk.start_run().await;
+    let mut run = sdk.start_instance().await;
     run.create(&StoredResource::new("t", json!({"name": "b"})), 0.0).await.unwrap();
-    sdk.server().unreadable = true;
+    sdk.backend().unreadable = true;
     run.delete(&old).await.unwrap();
-    assert_eq!(sdk.names(), ["b"]);
+    assert_eq!(sdk.object_names(), ["b"]);
 }
 
 #[tokio::test]
 async fn waits_for_concurrent_create() {
     let sdk = SdkProvider::default();
     let old = sdk.deploy("second", json!({"name": "a"})).await;
-    let gate = sdk.server().gate.clone().try_lock_owned().unwrap();
-    let (mut creates, mut deletes) = instances(&sdk, false).await;
+    let gate = sdk.backend().gate.clone().try_lock_owned().unwrap();
+    let (mut creates, mut deletes) = start_instances(&sdk, false).await;
     let new = StoredResource::new("first", old.inputs.clone());
     let open_gate = async {
-        while sdk.server().applies < 2 {
+        while sdk.backend().applies < 2 {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
         let delete = deletes.delete(&old);
@@ -157,5 +157,5 @@ async fn waits_for_concurrent_create() {
         delete.await.unwrap();
     };
     tokio::join!(creates.create(&new, 0.0), open_gate).0.unwrap();
-    assert_eq!(sdk.names(), ["a"]);
+    assert_eq!(sdk.object_names(), ["a"]);
 }

@@ -8,7 +8,7 @@ use serde_json::Value as Json;
 use tonic::Status;
 
 use crate::sdk_provider::SdkProvider;
-use crate::support::{TestServer, UNKNOWN, error_detail, object, struct_to_json};
+use crate::support::{TestServer, UNKNOWN_SENTINEL, error_detail, json_to_struct, struct_to_json};
 
 /// A resource in the stack's state.
 #[derive(Clone, Debug)]
@@ -43,32 +43,32 @@ impl StoredResource {
 }
 
 /// One plugin process of one deployment.
-pub(crate) struct PluginRun(pub TestServer);
+pub(crate) struct PluginInstance(pub TestServer);
 
 impl SdkProvider {
-    pub(crate) async fn start_run(&self) -> PluginRun {
-        PluginRun(TestServer::serve(Arc::new(self.clone())).await)
+    pub(crate) async fn start_instance(&self) -> PluginInstance {
+        PluginInstance(TestServer::serve(Arc::new(self.clone())).await)
     }
 
     /// Another provider instance in the same deployment.
-    pub(crate) async fn start_peer_run(&self, other: &PluginRun) -> PluginRun {
-        PluginRun(other.0.serve_peer(Arc::new(self.clone())).await)
+    pub(crate) async fn start_peer_instance(&self, other: &PluginInstance) -> PluginInstance {
+        PluginInstance(other.0.serve_peer(Arc::new(self.clone())).await)
     }
 
     /// Creates a resource in a deployment of its own.
     pub(crate) async fn deploy(&self, name: &str, inputs: Json) -> StoredResource {
-        self.start_run().await.create(&StoredResource::new(name, inputs), 0.0).await.unwrap()
+        self.start_instance().await.create(&StoredResource::new(name, inputs), 0.0).await.unwrap()
     }
 }
 
-impl PluginRun {
+impl PluginInstance {
     /// Returns the checked inputs. A resource without outputs is new.
     pub(crate) async fn check(&mut self, stored: &StoredResource, inputs: &Json) -> Json {
         let request = CheckRequest {
             urn: stored.urn.clone(),
-            olds: (stored.outputs != Struct::default()).then(|| object(stored.inputs.clone())),
+            olds: (stored.outputs != Struct::default()).then(|| json_to_struct(stored.inputs.clone())),
             old_outputs: Some(stored.outputs.clone()),
-            news: Some(object(inputs.clone())),
+            news: Some(json_to_struct(inputs.clone())),
             ..Default::default()
         };
         let response = self.0.client.check(request).await.unwrap().into_inner();
@@ -80,8 +80,8 @@ impl PluginRun {
         let request = DiffRequest {
             urn: stored.urn.clone(),
             olds: Some(stored.outputs.clone()),
-            old_inputs: Some(object(stored.inputs.clone())),
-            news: Some(object(inputs)),
+            old_inputs: Some(json_to_struct(stored.inputs.clone())),
+            news: Some(json_to_struct(inputs)),
             ignore_changes: ignored.iter().map(ToString::to_string).collect(),
             ..Default::default()
         };
@@ -99,14 +99,14 @@ impl PluginRun {
     }
 
     /// Whether the engine would delete a resource whose `zone` depends on the resource being replaced.
-    pub(crate) async fn probe_deletes(&mut self, stored: &StoredResource) -> bool {
+    pub(crate) async fn would_delete_dependent(&mut self, stored: &StoredResource) -> bool {
         let mut inputs = stored.inputs.clone();
-        inputs["zone"] = UNKNOWN.into();
+        inputs["zone"] = UNKNOWN_SENTINEL.into();
         !self.diff(stored, inputs, &[]).await.replaces.is_empty()
     }
 
     pub(crate) async fn create(&mut self, new: &StoredResource, timeout: f64) -> Result<StoredResource, Status> {
-        let properties = Some(object(new.inputs.clone()));
+        let properties = Some(json_to_struct(new.inputs.clone()));
         let request = CreateRequest { urn: new.urn.clone(), properties, timeout, ..Default::default() };
         Ok(StoredResource {
             outputs: self.0.client.create(request).await?.into_inner().properties.unwrap(),
@@ -118,8 +118,8 @@ impl PluginRun {
         let request = UpdateRequest {
             urn: stored.urn.clone(),
             olds: Some(stored.outputs.clone()),
-            old_inputs: Some(object(stored.inputs.clone())),
-            news: Some(object(inputs.clone())),
+            old_inputs: Some(json_to_struct(stored.inputs.clone())),
+            news: Some(json_to_struct(inputs.clone())),
             ..Default::default()
         };
         let outputs = self.0.client.update(request).await?.into_inner().properties.unwrap();
@@ -128,7 +128,7 @@ impl PluginRun {
 
     /// Refreshes a resource, or imports `id` if the resource is new.
     pub(crate) async fn read(&mut self, stored: &StoredResource, id: &str) -> StoredResource {
-        let (properties, inputs) = (Some(stored.outputs.clone()), Some(object(stored.inputs.clone())));
+        let (properties, inputs) = (Some(stored.outputs.clone()), Some(json_to_struct(stored.inputs.clone())));
         let request =
             ReadRequest { urn: stored.urn.clone(), id: id.to_owned(), properties, inputs, ..Default::default() };
         let response = self.0.client.read(request).await.unwrap().into_inner();
@@ -143,7 +143,7 @@ impl PluginRun {
         let request = DeleteRequest {
             urn: stored.urn.clone(),
             properties: Some(stored.outputs.clone()),
-            old_inputs: Some(object(stored.inputs.clone())),
+            old_inputs: Some(json_to_struct(stored.inputs.clone())),
             resource_status_token: "step".to_owned(),
             ..Default::default()
         };

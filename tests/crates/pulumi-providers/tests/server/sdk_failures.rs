@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::sdk_engine::StoredResource;
 use crate::sdk_provider::SdkProvider;
-use crate::support::{HANG_TIMEOUT, STOP_GRACE, object, secret, struct_to_json};
+use crate::support::{HANG_TIMEOUT, STOP_GRACE_PERIOD, json_to_struct, secret, struct_to_json};
 
 #[tokio::test]
 async fn retry_completes_failed_update() {
@@ -15,35 +15,35 @@ async fn retry_completes_failed_update() {
         let sdk = SdkProvider::default();
         let old = sdk.deploy("t", json!({"name": "a", "owner": "old", "password": "old"})).await;
         let wanted = json!({"name": "b", "owner": "new", "password": secret(json!("canary"))});
-        sdk.server().fail_after = Some(written);
-        sdk.server().unreadable = unreadable;
-        let failed = old.after_failure(&sdk.start_run().await.update(&old, &wanted).await.unwrap_err());
+        sdk.backend().fail_after = Some(written);
+        sdk.backend().unreadable = unreadable;
+        let failed = old.after_failure(&sdk.start_instance().await.update(&old, &wanted).await.unwrap_err());
         assert_eq!(failed.output("owner"), "old");
         assert!(!struct_to_json(&failed.outputs).to_string().contains("canary"));
 
-        sdk.server().unreadable = false;
-        let mut run = sdk.start_run().await;
+        sdk.backend().unreadable = false;
+        let mut run = sdk.start_instance().await;
         let diff = run.register(&failed, &wanted).await;
         assert_eq!(diff.diffs, ["name", "owner", "password"][written.len()..]);
         let done = run.update(&failed, &wanted).await.unwrap();
-        assert_eq!((sdk.names(), sdk.get("b", "owner")), (vec!["b".to_owned()], "new".to_owned()));
+        assert_eq!((sdk.object_names(), sdk.get("b", "owner")), (vec!["b".to_owned()], "new".to_owned()));
         assert!(!done.output("__meta").to_string().contains("unconfirmed"));
     }
 }
 
 #[tokio::test]
-async fn destroy_after_failed_rename_spares_other_object() {
+async fn destroy_after_failed_rename_keeps_other_object() {
     for unreadable in [false, true] {
         let sdk = SdkProvider::default();
         sdk.deploy("other", json!({"name": "theirs"})).await;
         let mine = sdk.deploy("t", json!({"name": "mine"})).await;
-        sdk.server().fail_after = Some(&[]);
-        sdk.server().unreadable = unreadable;
-        let failed =
-            mine.after_failure(&sdk.start_run().await.update(&mine, &json!({"name": "theirs"})).await.unwrap_err());
-        sdk.server().unreadable = false;
-        sdk.start_run().await.delete(&failed).await.unwrap();
-        assert_eq!(sdk.names(), ["theirs"]);
+        sdk.backend().fail_after = Some(&[]);
+        sdk.backend().unreadable = unreadable;
+        let failed = mine
+            .after_failure(&sdk.start_instance().await.update(&mine, &json!({"name": "theirs"})).await.unwrap_err());
+        sdk.backend().unreadable = false;
+        sdk.start_instance().await.delete(&failed).await.unwrap();
+        assert_eq!(sdk.object_names(), ["theirs"]);
     }
 }
 
@@ -55,24 +55,24 @@ async fn detects_unmarked_failed_update() {
     let wanted = json!({"name": "theirs", "password": "new", "owner": "added"});
     let planned = SdkProvider::default().deploy("t", wanted.clone()).await;
     let failed = StoredResource { outputs: planned.outputs, ..mine };
-    let mut run = sdk.start_run().await;
+    let mut run = sdk.start_instance().await;
     assert_eq!(run.register(&failed, &wanted).await.diffs, ["name", "owner", "password"]);
     assert!(run.0.wait_for_log("has outdated values for").await.message.contains("`name`"));
-    assert_eq!(sdk.start_run().await.read(&failed, "id").await.output("name"), "mine");
-    sdk.start_run().await.delete(&failed).await.unwrap();
-    assert_eq!(sdk.names(), ["theirs"]);
+    assert_eq!(sdk.start_instance().await.read(&failed, "id").await.output("name"), "mine");
+    sdk.start_instance().await.delete(&failed).await.unwrap();
+    assert_eq!(sdk.object_names(), ["theirs"]);
 }
 
 #[tokio::test]
-async fn unmarked_failed_create_refreshes_without_replacing() {
+async fn refreshes_unmarked_failed_create() {
     let sdk = SdkProvider::default();
     let stored = sdk.deploy("t", json!({"name": "a", "owner": "wanted"})).await;
     sdk.set("a", "owner", Value::string(""));
-    let mut run = sdk.start_run().await;
+    let mut run = sdk.start_instance().await;
     assert!(run.register(&stored, &stored.inputs).await.replaces.is_empty());
-    sdk.server().unreadable = true;
+    sdk.backend().unreadable = true;
     assert!(run.update(&stored, &stored.inputs).await.unwrap_err().message().contains("Unreachable"));
-    sdk.server().unreadable = false;
+    sdk.backend().unreadable = false;
     run.update(&stored, &stored.inputs).await.unwrap();
     assert_eq!(sdk.get("a", "owner"), "wanted");
 }
@@ -81,38 +81,38 @@ async fn unmarked_failed_create_refreshes_without_replacing() {
 async fn failed_create_stays_tainted_until_replaced() {
     let sdk = SdkProvider::default();
     let new = StoredResource::new("t", json!({"name": "a"}));
-    sdk.server().fail_after = Some(&[]);
-    let failed = new.after_failure(&sdk.start_run().await.create(&new, 0.0).await.unwrap_err());
-    let refreshed = sdk.start_run().await.read(&failed, "id-1").await;
-    let retried = failed.after_failure(&sdk.start_run().await.update(&failed, &new.inputs).await.unwrap_err());
+    sdk.backend().fail_after = Some(&[]);
+    let failed = new.after_failure(&sdk.start_instance().await.create(&new, 0.0).await.unwrap_err());
+    let refreshed = sdk.start_instance().await.read(&failed, "id-1").await;
+    let retried = failed.after_failure(&sdk.start_instance().await.update(&failed, &new.inputs).await.unwrap_err());
     for stored in [&failed, &refreshed, &retried] {
-        let diff = sdk.start_run().await.register(stored, &new.inputs).await;
+        let diff = sdk.start_instance().await.register(stored, &new.inputs).await;
         assert_eq!((diff.replaces, diff.delete_before_replace), (vec!["id".to_owned()], true));
     }
     let mut edited = struct_to_json(&failed.outputs);
     edited["__meta"] = "{}".into();
-    let cleared = StoredResource { outputs: object(edited), ..new.clone() };
-    assert!(sdk.start_run().await.register(&cleared, &new.inputs).await.replaces.is_empty());
-    sdk.server().unreadable = true;
-    sdk.start_run().await.delete(&failed).await.unwrap();
-    assert!(sdk.names().is_empty());
+    let cleared = StoredResource { outputs: json_to_struct(edited), ..new.clone() };
+    assert!(sdk.start_instance().await.register(&cleared, &new.inputs).await.replaces.is_empty());
+    sdk.backend().unreadable = true;
+    sdk.start_instance().await.delete(&failed).await.unwrap();
+    assert!(sdk.object_names().is_empty());
 }
 
 #[tokio::test]
 async fn undecodable_response_keeps_object_untainted() {
     let sdk = SdkProvider::default();
     let new = StoredResource::new("t", json!({"name": "a"}));
-    sdk.server().garbled = true;
-    let stored = new.after_failure(&sdk.start_run().await.create(&new, 0.0).await.unwrap_err());
+    sdk.backend().garbled = true;
+    let stored = new.after_failure(&sdk.start_instance().await.create(&new, 0.0).await.unwrap_err());
     assert_eq!(stored.output("thingId"), "id-1");
-    assert!(sdk.start_run().await.register(&stored, &new.inputs).await.replaces.is_empty());
+    assert!(sdk.start_instance().await.register(&stored, &new.inputs).await.replaces.is_empty());
 }
 
 #[tokio::test]
 async fn timeout_waits_for_create_without_cancelling() {
     let sdk = SdkProvider::default();
-    let gate = sdk.server().gate.clone().try_lock_owned().unwrap();
-    let mut run = sdk.start_run().await;
+    let gate = sdk.backend().gate.clone().try_lock_owned().unwrap();
+    let mut run = sdk.start_instance().await;
     let log = run.0.log.clone();
     tokio::spawn(async move {
         let warned = || log.lock().unwrap().iter().any(|line| line.message.contains("customTimeouts.create"));
@@ -121,29 +121,29 @@ async fn timeout_waits_for_create_without_cancelling() {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
         // A native provider's call would be abandoned after this period.
-        tokio::time::sleep(STOP_GRACE * 2).await;
+        tokio::time::sleep(STOP_GRACE_PERIOD * 2).await;
         drop(gate);
     });
     let stored = run.create(&StoredResource::new("t", json!({"name": "a"})), 0.1).await.unwrap();
-    assert_eq!((stored.output("thingId"), sdk.server().cancelled), (json!("id-1"), false));
+    assert_eq!((stored.output("thingId"), sdk.backend().cancelled), (json!("id-1"), false));
     run.0.wait_for_log("customTimeouts.create").await;
 }
 
 #[tokio::test]
 async fn ctrl_c_cancels_create_and_awaits_result() {
     let sdk = SdkProvider::default();
-    let gate = sdk.server().gate.clone().try_lock_owned().unwrap();
-    let mut run = sdk.start_run().await;
+    let gate = sdk.backend().gate.clone().try_lock_owned().unwrap();
+    let mut run = sdk.start_instance().await;
     let mut client = run.0.client.clone();
     let create = tokio::spawn(async move {
         run.create(&StoredResource::new("t", json!({"name": "a"})), 0.0).await.map(|it| (it, run))
     });
-    while sdk.server().applies == 0 && !create.is_finished() {
+    while sdk.backend().applies == 0 && !create.is_finished() {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
     client.cancel(()).await.unwrap();
-    tokio::time::sleep(STOP_GRACE * 2).await;
+    tokio::time::sleep(STOP_GRACE_PERIOD * 2).await;
     drop(gate);
     assert_eq!(create.await.unwrap().unwrap().0.output("thingId"), "id-1");
-    assert!(sdk.server().cancelled);
+    assert!(sdk.backend().cancelled);
 }

@@ -14,10 +14,10 @@ use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, DynamicValue, Pr
 use denobridge_pulumi::{Conventions, LifecycleOptions, PackageError, PackageSource, Parameter, ServedPackage};
 use denobridge_sdk_gen::{BridgedOptions, generate_bridged};
 
-use crate::bridged_schema::{attribute, block, build_schema};
+use crate::bridged_schema::{attribute, build_schema, nested_block};
 
 #[derive(Default)]
-pub(crate) struct Server {
+pub(crate) struct FakeBackend {
     pub objects: BTreeMap<String, Value>,
     /// Makes the next apply fail after it has written only these attributes.
     pub fail_after: Option<&'static [&'static str]>,
@@ -36,23 +36,23 @@ pub(crate) struct Server {
 }
 
 #[derive(Clone, Default)]
-pub(crate) struct SdkProvider(Arc<Mutex<Server>>);
+pub(crate) struct SdkProvider(Arc<Mutex<FakeBackend>>);
 
 impl SdkProvider {
-    pub(crate) fn server(&self) -> MutexGuard<'_, Server> {
+    pub(crate) fn backend(&self) -> MutexGuard<'_, FakeBackend> {
         self.0.lock().unwrap()
     }
 
-    pub(crate) fn names(&self) -> Vec<String> {
-        self.server().objects.keys().cloned().collect()
+    pub(crate) fn object_names(&self) -> Vec<String> {
+        self.backend().objects.keys().cloned().collect()
     }
 
     pub(crate) fn get(&self, name: &str, attribute: &str) -> String {
-        get_string(&self.server().objects[name], attribute)
+        get_string(&self.backend().objects[name], attribute)
     }
 
     pub(crate) fn set(&self, name: &str, attribute: &str, value: Value) {
-        let objects = &mut self.server().objects;
+        let objects = &mut self.backend().objects;
         objects.insert(name.to_owned(), objects[name].clone().with_attribute(attribute, value));
     }
 }
@@ -70,7 +70,7 @@ fn schema() -> ProviderSchema {
     let rule = vec![attribute("protocol", Type::String, "r"), attribute("note", Type::String, "o")];
     let spec =
         vec![attribute("verbs", Type::set(Type::String), "o"), attribute("labels", Type::map(Type::String), "o")];
-    let blocks = vec![block("rule", Nesting::Set, 0, rule), block("spec", Nesting::List, 1, spec)];
+    let blocks = vec![nested_block("rule", Nesting::Set, 0, rule), nested_block("spec", Nesting::List, 1, spec)];
     ProviderSchema { resources: [("sdk_thing".into(), build_schema(attributes, blocks))].into(), ..Default::default() }
 }
 
@@ -86,17 +86,17 @@ fn get_string(object: &Value, name: &str) -> String {
     object.attribute(name).and_then(Value::as_str).unwrap_or_default().to_owned()
 }
 
-fn error(summary: &str, attribute: &str) -> Diagnostics {
+fn attribute_error(summary: &str, attribute: &str) -> Diagnostics {
     Diagnostic::error(summary, "").at(Path::root().attribute(attribute)).into()
 }
 
-fn or_default(object: Value, name: &str, default: Value) -> Value {
+fn with_default(object: Value, name: &str, default: Value) -> Value {
     if get_attribute(&object, name).is_null() { object.with_attribute(name, default) } else { object }
 }
 
 fn plan_state(prior: &Value, proposed: Value) -> Value {
     let mut planned =
-        or_default(or_default(proposed, "id", Value::unknown(Type::String)), "inherit", Value::bool(true));
+        with_default(with_default(proposed, "id", Value::unknown(Type::String)), "inherit", Value::bool(true));
     let rules = get_attribute(&planned, "rule");
     let normalised = rules.children().map(|rule| match rule.attribute("protocol").and_then(Value::as_str) {
         Some(protocol) => rule.clone().with_attribute("protocol", Value::string(protocol.to_lowercase())),
@@ -109,7 +109,7 @@ fn plan_state(prior: &Value, proposed: Value) -> Value {
     planned = planned.with_attribute("tags_all", Value::map(Type::String, tags));
     match get_attribute(&planned, "spec").as_elements() {
         Some([spec]) if spec.is_known() && !prior.is_null() && !same_value(prior, &planned) => {
-            let spec = or_default(spec.clone(), "labels", Value::map::<&str>(Type::String, []));
+            let spec = with_default(spec.clone(), "labels", Value::map::<&str>(Type::String, []));
             planned.with_attribute("spec", Value::list(spec.ty(), [spec]))
         }
         _ => planned,
@@ -135,9 +135,9 @@ impl Provider for SdkProvider {
         let config = decode(&request.config);
         let rules = get_attribute(&config, "rule");
         let diagnostics = if !rules.is_known() || !rules.children().all(Value::is_known) {
-            error("Value Conversion Error", "rule")
+            attribute_error("Value Conversion Error", "rule")
         } else if !get_attribute(&config, "zone").is_null() && !get_attribute(&config, "zone_id").is_null() {
-            error("Conflicting configuration arguments", "zone")
+            attribute_error("Conflicting configuration arguments", "zone")
         } else {
             Diagnostics::new()
         };
@@ -152,7 +152,11 @@ impl Provider for SdkProvider {
         let planned = plan_state(&decode(&request.prior_state), decode(&request.proposed_new_state));
         let untyped = get_attribute(&planned, "manifest").children().any(|value| value.ty() == Type::Dynamic);
         Ok(PlanResourceChangeResponse {
-            diagnostics: if untyped { error("Map elements differ in type", "manifest") } else { Diagnostics::new() },
+            diagnostics: if untyped {
+                attribute_error("Map elements differ in type", "manifest")
+            } else {
+                Diagnostics::new()
+            },
             planned_state: planned.into(),
             requires_replace: vec![Path::root().attribute("zone")],
             legacy_type_system: true,
@@ -165,10 +169,10 @@ impl Provider for SdkProvider {
         call: &Call,
         request: ApplyResourceChangeRequest,
     ) -> Result<ApplyResourceChangeResponse, CallError> {
-        self.server().applies += 1;
-        let gate = Arc::clone(&self.server().gate);
+        self.backend().applies += 1;
+        let gate = Arc::clone(&self.backend().gate);
         drop(gate.lock().await);
-        let mut server = self.server();
+        let mut server = self.backend();
         server.cancelled = call.cancellation().is_cancelled();
         let (prior, planned) = (decode(&request.prior_state), decode(&request.planned_state));
         let existing = server.objects.remove(&get_string(&prior, "name"));
@@ -176,7 +180,7 @@ impl Provider for SdkProvider {
             server.side_effect.inspect(|side_effect| side_effect(&mut server.objects));
             return Ok(ApplyResourceChangeResponse::default());
         }
-        let state = or_default(unknowns_as_null(&planned), "id", Value::string(format!("id-{}", server.applies)));
+        let state = with_default(unknowns_as_null(&planned), "id", Value::string(format!("id-{}", server.applies)));
         let failure = server.fail_after.take();
         let object = match failure.zip(existing) {
             Some((written, old)) => {
@@ -191,16 +195,16 @@ impl Provider for SdkProvider {
         } else {
             state.into()
         };
-        let diagnostics = failure.map(|_| error("Refused", "owner")).unwrap_or_default();
+        let diagnostics = failure.map(|_| attribute_error("Refused", "owner")).unwrap_or_default();
         Ok(ApplyResourceChangeResponse { new_state, diagnostics, legacy_type_system: true, ..Default::default() })
     }
 
     async fn read_resource(&self, _: &Call, request: ReadResourceRequest) -> Result<ReadResourceResponse, CallError> {
-        let (mut server, state) = (self.server(), decode(&request.current_state));
+        let (mut server, state) = (self.backend(), decode(&request.current_state));
         server.reads += 1;
         let found = server.objects.get(&get_string(&state, "name")).cloned();
         let found = found.map(|found| found.with_attribute("password", get_attribute(&state, "password")).into());
-        let diagnostics = if server.unreadable { error("Unreachable", "id") } else { Diagnostics::new() };
+        let diagnostics = if server.unreadable { attribute_error("Unreachable", "id") } else { Diagnostics::new() };
         Ok(ReadResourceResponse { new_state: found.unwrap_or_default(), diagnostics, ..Default::default() })
     }
 
@@ -209,7 +213,7 @@ impl Provider for SdkProvider {
         _: &Call,
         request: ImportResourceStateRequest,
     ) -> Result<ImportResourceStateResponse, CallError> {
-        let state = self.server().objects[&request.id].clone().into();
+        let state = self.backend().objects[&request.id].clone().into();
         let imported = ImportedResource { type_name: request.type_name, state, ..Default::default() };
         Ok(ImportResourceStateResponse { imported_resources: vec![imported], ..Default::default() })
     }
@@ -229,6 +233,6 @@ impl PackageSource for SdkProvider {
     }
 
     fn lifecycle_options(&self, _: &Parameter) -> LifecycleOptions {
-        self.server().options
+        self.backend().options
     }
 }

@@ -8,7 +8,7 @@ use serde_json::json;
 
 use crate::sdk_engine::StoredResource;
 use crate::sdk_provider::SdkProvider;
-use crate::support::UNKNOWN;
+use crate::support::UNKNOWN_SENTINEL;
 
 #[tokio::test]
 async fn deletes_first_only_for_unchanged_name() {
@@ -18,9 +18,9 @@ async fn deletes_first_only_for_unchanged_name() {
         (json!({"zone": "east"}), false),
         (json!({"zone": "east", "name": "t-0123abc"}), true),
         (json!({"zone": "east", "name": "other"}), false),
-        (json!({"zone": "east", "name": UNKNOWN}), false),
+        (json!({"zone": "east", "name": UNKNOWN_SENTINEL}), false),
     ] {
-        let mut run = sdk.start_run().await;
+        let mut run = sdk.start_instance().await;
         assert_eq!(run.register(&stored, &inputs).await.delete_before_replace, expected, "{inputs}");
         if expected {
             assert_eq!(run.0.wait_for_log("has the same `name`").await.severity(), LogSeverity::Info);
@@ -31,10 +31,14 @@ async fn deletes_first_only_for_unchanged_name() {
 #[tokio::test]
 async fn terraform_order_deletes_first_unless_auto_named() {
     let sdk = SdkProvider::default();
-    sdk.server().options.replacement_order = Some(ReplacementOrder::Terraform);
+    sdk.backend().options.replacement_order = Some(ReplacementOrder::Terraform);
     let stored = sdk.deploy("t", json!({"name": "t-0123abc", "zone": "west"})).await;
     for (inputs, expected) in [(json!({"zone": "east"}), false), (json!({"zone": "east", "name": "other"}), true)] {
-        assert_eq!(sdk.start_run().await.register(&stored, &inputs).await.delete_before_replace, expected, "{inputs}");
+        assert_eq!(
+            sdk.start_instance().await.register(&stored, &inputs).await.delete_before_replace,
+            expected,
+            "{inputs}"
+        );
     }
 }
 
@@ -44,22 +48,22 @@ async fn delete_first_hint_requires_old_object() {
         let sdk = SdkProvider::default();
         let old = sdk.deploy("t", json!({"name": "a", "zone": "west"})).await;
         let new = StoredResource::new("t", json!({"name": "b", "zone": "east"}));
-        let mut run = sdk.start_run().await;
+        let mut run = sdk.start_instance().await;
         run.register(&old, &new.inputs).await;
         if deleted {
             run.delete(&old).await.unwrap();
         }
-        sdk.server().fail_after = Some(&[]);
+        sdk.backend().fail_after = Some(&[]);
         let error = run.create(&new, 0.0).await.unwrap_err();
         assert_eq!(error.message().contains("`deleteBeforeReplace: true`"), !deleted, "{error}");
     }
 }
 
 #[tokio::test]
-async fn deletes_dependents_first_only_with_proof() {
+async fn deletes_only_confirmed_dependents_first() {
     let sdk = SdkProvider::default();
     let parent = sdk.deploy("parent", json!({"name": "app", "zone": "west"})).await;
-    let mut run = sdk.start_run().await;
+    let mut run = sdk.start_instance().await;
     run.register(&parent, &json!({"name": "app", "zone": "east"})).await;
     for (name, zone, deleted) in [
         ("child", "id-1", true),
@@ -71,7 +75,7 @@ async fn deletes_dependents_first_only_with_proof() {
         ("hashed", "9f86d0", false),
     ] {
         let dependent = sdk.deploy(name, json!({"name": name, "zone": zone})).await;
-        assert_eq!(run.probe_deletes(&dependent).await, deleted, "{name}");
+        assert_eq!(run.would_delete_dependent(&dependent).await, deleted, "{name}");
         if !deleted {
             let warning = run.0.wait_for_log(&format!("{name:?} may be lost")).await;
             assert!(warning.message.contains("when \"parent\" is deleted"), "{warning:?}");
@@ -82,29 +86,29 @@ async fn deletes_dependents_first_only_with_proof() {
     // The forecast does not apply to the next replacement.
     let later = sdk.deploy("later", json!({"name": "later", "zone": "west"})).await;
     run.check(&StoredResource::new("next", json!({})), &json!({})).await;
-    assert!(!run.probe_deletes(&later).await);
+    assert!(!run.would_delete_dependent(&later).await);
 }
 
 #[tokio::test]
-async fn forecast_expires_at_first_replacement_step() {
+async fn keeps_unrelated_resource_after_replacement_starts() {
     let sdk = SdkProvider::default();
     let parent = sdk.deploy("parent", json!({"name": "a", "zone": "west"})).await;
     let unrelated = sdk.deploy("unrelated", json!({"name": "unrelated", "zone": "west"})).await;
     let new = StoredResource::new("parent", json!({"name": "b", "zone": "east"}));
-    let mut run = sdk.start_run().await;
+    let mut run = sdk.start_instance().await;
     run.register(&parent, &new.inputs).await;
     run.create(&new, 0.0).await.unwrap();
-    assert!(!run.probe_deletes(&unrelated).await);
+    assert!(!run.would_delete_dependent(&unrelated).await);
 }
 
 #[tokio::test]
-async fn probe_after_registration_is_not_change() {
+async fn keeps_dependent_during_parallel_diff() {
     // With PULUMI_PARALLEL_DIFF, the engine probes dependents whose own Diff is still running.
     let sdk = SdkProvider::default();
     let child = sdk.deploy("child", json!({"name": "child", "zone": "app"})).await;
-    let mut run = sdk.start_run().await;
+    let mut run = sdk.start_instance().await;
     run.check(&child, &child.inputs).await;
-    assert!(!run.probe_deletes(&child).await);
+    assert!(!run.would_delete_dependent(&child).await);
 }
 
 #[tokio::test]
@@ -112,33 +116,33 @@ async fn explicit_order_causes_no_warning() {
     let sdk = SdkProvider::default();
     let parent = sdk.deploy("parent", json!({"name": "a", "zone": "west"})).await;
     let child = sdk.deploy("child", json!({"name": "child", "zone": "a-logs"})).await;
-    let mut run = sdk.start_run().await;
+    let mut run = sdk.start_instance().await;
     assert!(!run.register(&parent, &json!({"name": "b", "zone": "east"})).await.delete_before_replace);
-    assert!(!run.probe_deletes(&child).await);
+    assert!(!run.would_delete_dependent(&child).await);
     run.0.wait_for_log("\"child\" may be lost").await;
     assert!(run.0.log.lock().unwrap().iter().all(|line| line.severity() != LogSeverity::Warning));
 }
 
 #[tokio::test]
-async fn recreates_lost_dependent_under_alias() {
+async fn recreates_deleted_dependent_under_alias() {
     let sdk = SdkProvider::default();
     let child = sdk.deploy("child", json!({"name": "child", "zone": "app"})).await;
-    let mut run = sdk.start_run().await;
-    assert!(!run.probe_deletes(&child).await);
-    sdk.server().objects.clear();
+    let mut run = sdk.start_instance().await;
+    assert!(!run.would_delete_dependent(&child).await);
+    sdk.backend().objects.clear();
     assert_eq!(run.register(&child.with_alias("other"), &child.inputs).await.replaces, ["id"]);
 }
 
 #[tokio::test]
-async fn finds_unprobed_lost_dependent_by_name() {
+async fn finds_deleted_dependent_by_name() {
     let sdk = SdkProvider::default();
     let parent = sdk.deploy("parent", json!({"name": "app", "zone": "west"})).await;
     let child = sdk.deploy("child", json!({"name": "child", "owner": "app"})).await;
     let lookalike = sdk.deploy("lookalike", json!({"name": "lookalike", "owner": "app", "zone": "north"})).await;
     sdk.set("lookalike", "zone", Value::string("drifted"));
-    let mut run = sdk.start_run().await;
+    let mut run = sdk.start_instance().await;
     run.register(&parent, &json!({"name": "app", "zone": "east"})).await;
-    sdk.server().side_effect = Some(|objects| drop(objects.remove("child")));
+    sdk.backend().side_effect = Some(|objects| drop(objects.remove("child")));
     run.delete(&parent).await.unwrap();
     assert_eq!(run.register(&child, &child.inputs).await.replaces, ["id"]);
     assert_eq!(run.register(&lookalike, &lookalike.inputs).await.changes(), DiffChanges::DiffNone);
@@ -148,13 +152,13 @@ async fn finds_unprobed_lost_dependent_by_name() {
 async fn rechecks_unreadable_dependent_without_blocking() {
     let sdk = SdkProvider::default();
     let child = sdk.deploy("child", json!({"name": "child", "zone": "app"})).await;
-    let mut run = sdk.start_run().await;
-    assert!(!run.probe_deletes(&child).await);
-    sdk.server().objects.clear();
-    sdk.server().unreadable = true;
+    let mut run = sdk.start_instance().await;
+    assert!(!run.would_delete_dependent(&child).await);
+    sdk.backend().objects.clear();
+    sdk.backend().unreadable = true;
     assert_eq!(run.register(&child, &child.inputs).await.changes(), DiffChanges::DiffNone);
     run.0.wait_for_log("could not check whether \"child\"").await;
-    sdk.server().unreadable = false;
+    sdk.backend().unreadable = false;
     assert_eq!(run.register(&child, &child.inputs).await.replaces, ["id"]);
 }
 
@@ -162,7 +166,7 @@ async fn rechecks_unreadable_dependent_without_blocking() {
 async fn explicit_default_skips_refresh() {
     let sdk = SdkProvider::default();
     let stored = sdk.deploy("t", json!({"name": "a"})).await;
-    sdk.server().unreadable = true;
-    let diff = sdk.start_run().await.register(&stored, &json!({"name": "a", "inherit": true})).await;
+    sdk.backend().unreadable = true;
+    let diff = sdk.start_instance().await.register(&stored, &json!({"name": "a", "inherit": true})).await;
     assert_eq!(diff.changes(), DiffChanges::DiffNone);
 }

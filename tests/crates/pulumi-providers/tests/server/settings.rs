@@ -9,13 +9,13 @@ use denobridge_pulumi::proto::pulumirpc::{
 use serde_json::json;
 use tonic::Code;
 
-use crate::support::{TestServer, UNKNOWN, error_detail, object, secret, struct_to_json};
+use crate::support::{TestServer, UNKNOWN_SENTINEL, error_detail, json_to_struct, secret, struct_to_json};
 
-const PROVIDER: &str = "urn:pulumi:dev::project::pulumi:providers:demo::default";
+const PROVIDER_URN: &str = "urn:pulumi:dev::project::pulumi:providers:demo::default";
 
 #[tokio::test]
 async fn handshake_declares_capabilities() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let answer = server.client.handshake(ProviderHandshakeRequest::default()).await.expect("shakes").into_inner();
     assert!(answer.accept_secrets && answer.accept_resources && !answer.accept_outputs);
     server.client.attach(PluginAttach { address: String::new() }).await.expect("attaches");
@@ -24,7 +24,7 @@ async fn handshake_declares_capabilities() {
 
 #[tokio::test]
 async fn caches_packages_by_name() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let arguments = |words: &[&str]| ParameterizeRequest {
         parameters: Some(Parameters::Args(ParametersArgs { args: words.iter().map(ToString::to_string).collect() })),
     };
@@ -53,8 +53,9 @@ async fn caches_packages_by_name() {
     );
 }
 
-async fn check(server: &mut TestServer, news: serde_json::Value) -> (serde_json::Value, Vec<(String, String)>) {
-    let request = CheckRequest { urn: PROVIDER.to_owned(), news: Some(object(news)), ..CheckRequest::default() };
+async fn check_config(server: &mut TestServer, news: serde_json::Value) -> (serde_json::Value, Vec<(String, String)>) {
+    let request =
+        CheckRequest { urn: PROVIDER_URN.to_owned(), news: Some(json_to_struct(news)), ..CheckRequest::default() };
     let answer = server.client.check_config(request).await.expect("checks").into_inner();
     let failures = answer.failures.into_iter().map(|failure| (failure.property, failure.reason)).collect();
     (struct_to_json(&answer.inputs.expect("inputs")), failures)
@@ -62,9 +63,9 @@ async fn check(server: &mut TestServer, news: serde_json::Value) -> (serde_json:
 
 #[tokio::test]
 async fn check_config_returns_inputs_unchanged() {
-    let mut server = TestServer::open().await;
-    let given = json!({ "version": "1.2.3", "endpoint": UNKNOWN, "regions": "[\"a\"]", "apiKey": "canary" });
-    let (inputs, failures) = check(&mut server, given.clone()).await;
+    let mut server = TestServer::start().await;
+    let given = json!({ "version": "1.2.3", "endpoint": UNKNOWN_SENTINEL, "regions": "[\"a\"]", "apiKey": "canary" });
+    let (inputs, failures) = check_config(&mut server, given.clone()).await;
     assert_eq!(failures, []);
     let mut expected = given;
     expected["apiKey"] = secret(json!("canary"));
@@ -73,8 +74,8 @@ async fn check_config_returns_inputs_unchanged() {
 
 #[tokio::test]
 async fn failures_name_invalid_settings() {
-    let mut server = TestServer::open().await;
-    let (_, failures) = check(&mut server, json!({ "regions": { "a": 1 }, "nope": 1, "__internal": {} })).await;
+    let mut server = TestServer::start().await;
+    let (_, failures) = check_config(&mut server, json!({ "regions": { "a": 1 }, "nope": 1, "__internal": {} })).await;
     let failures: Vec<_> = failures.iter().map(|(name, reason)| format!("{name}: {reason}")).collect();
     assert_eq!(
         failures,
@@ -84,16 +85,16 @@ async fn failures_name_invalid_settings() {
             "endpoint: missing required configuration value; set it with `pulumi config set demo:endpoint VALUE`",
         ]
     );
-    let (_, failures) = check(&mut server, json!({ "endpoint": "e", "regions": "a, b" })).await;
+    let (_, failures) = check_config(&mut server, json!({ "endpoint": "e", "regions": "a, b" })).await;
     assert_eq!(failures, [("regions".to_owned(), "expected valid JSON".to_owned())]);
 }
 
 #[tokio::test]
 async fn configure_accepts_every_encoding() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     for regions in [json!(["a", "b"]), json!("[\"a\",\"b\"]"), json!(secret(json!("[\"a\",\"b\"]")))] {
         let args = json!({ "version": "1.2.3", "endpoint": secret(json!("e")), "regions": regions });
-        let request = ConfigureRequest { args: Some(object(args)), ..ConfigureRequest::default() };
+        let request = ConfigureRequest { args: Some(json_to_struct(args)), ..ConfigureRequest::default() };
         let answer = server.client.configure(request).await.expect("configures").into_inner();
         assert!(answer.accept_secrets && answer.supports_preview);
         let settings = server.demo.settings.lock().expect("lock").take().expect("configured");
@@ -105,10 +106,10 @@ async fn configure_accepts_every_encoding() {
 
 #[tokio::test]
 async fn missing_keys_use_structured_error() {
-    let mut server = TestServer::open().await;
+    let mut server = TestServer::start().await;
     let request = ConfigureRequest {
-        args: Some(object(json!({}))),
-        urn: Some(PROVIDER.to_owned()),
+        args: Some(json_to_struct(json!({}))),
+        urn: Some(PROVIDER_URN.to_owned()),
         ..ConfigureRequest::default()
     };
     let failure = server.client.configure(request).await.expect_err("refuses");

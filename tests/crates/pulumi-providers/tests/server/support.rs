@@ -19,17 +19,17 @@ use tonic::transport::Channel;
 use tonic::transport::server::TcpIncoming;
 use tonic::{Request, Response, Status};
 
-use denobridge_pulumi_providers::demo::{Demo, DemoSource, TOKEN};
+use denobridge_pulumi_providers::demo::{DemoProvider, DemoSource, RESOURCE_TOKEN};
 
 pub(crate) const HANG_TIMEOUT: Duration = Duration::from_secs(30);
-pub(crate) const STOP_GRACE: Duration = Duration::from_millis(500);
-pub(crate) const SIGNATURE: &str = "4dabf18193072939515e22adb298388d";
-pub(crate) const UNKNOWN: &str = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
+pub(crate) const STOP_GRACE_PERIOD: Duration = Duration::from_millis(500);
+pub(crate) const SIGNATURE_KEY: &str = "4dabf18193072939515e22adb298388d";
+pub(crate) const UNKNOWN_SENTINEL: &str = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
 
 /// A running plugin with an engine that listens to it.
 #[derive(Clone)]
 pub(crate) struct TestServer {
-    pub demo: Arc<Demo>,
+    pub demo: Arc<DemoProvider>,
     pub client: ResourceProviderClient<Channel>,
     pub log: Arc<Mutex<Vec<LogRequest>>>,
     engine_address: String,
@@ -37,15 +37,15 @@ pub(crate) struct TestServer {
 }
 
 impl TestServer {
-    pub(crate) async fn open() -> Self {
-        Self::open_with(Demo::default(), false).await
+    pub(crate) async fn start() -> Self {
+        Self::start_with(DemoProvider::default(), false).await
     }
 
-    pub(crate) async fn open_reencoded() -> Self {
-        Self::open_with(Demo::default(), true).await
+    pub(crate) async fn start_reencoded() -> Self {
+        Self::start_with(DemoProvider::default(), true).await
     }
 
-    pub(crate) async fn open_with(demo: Demo, reencoded: bool) -> Self {
+    pub(crate) async fn start_with(demo: DemoProvider, reencoded: bool) -> Self {
         let demo = Arc::new(demo);
         Self { demo: Arc::clone(&demo), ..Self::serve(Arc::new(DemoSource { demo, reencoded })).await }
     }
@@ -54,25 +54,25 @@ impl TestServer {
     pub(crate) async fn serve(source: Arc<dyn PackageSource>) -> Self {
         let log = Arc::default();
         let engine_address = start_engine(Arc::clone(&log)).await;
-        Self::serve_engine(source, engine_address, log).await
+        Self::serve_with_engine(source, engine_address, log).await
     }
 
     /// Starts another plugin for the same engine.
     pub(crate) async fn serve_peer(&self, source: Arc<dyn PackageSource>) -> Self {
-        Self::serve_engine(source, self.engine_address.clone(), Arc::clone(&self.log)).await
+        Self::serve_with_engine(source, self.engine_address.clone(), Arc::clone(&self.log)).await
     }
 
-    async fn serve_engine(
+    async fn serve_with_engine(
         source: Arc<dyn PackageSource>,
         engine_address: String,
         log: Arc<Mutex<Vec<LogRequest>>>,
     ) -> Self {
-        let (address, end) = start(source, Some(engine_address.clone()));
+        let (address, end) = start_plugin(source, Some(engine_address.clone()));
         Self { demo: Arc::default(), client: connect(address).await, log, engine_address, _end: Arc::new(end) }
     }
 
     pub(crate) async fn check(&mut self, news: Json) -> CheckResponse {
-        let request = CheckRequest { urn: urn("t"), news: Some(object(news)), ..CheckRequest::default() };
+        let request = CheckRequest { urn: urn("t"), news: Some(json_to_struct(news)), ..CheckRequest::default() };
         self.client.check(request).await.expect("checks").into_inner()
     }
 
@@ -86,7 +86,7 @@ impl TestServer {
         preview: bool,
         timeout: f64,
     ) -> Result<CreateResponse, Status> {
-        let properties = Some(object(inputs));
+        let properties = Some(json_to_struct(inputs));
         let request = CreateRequest { urn: urn("t"), properties, preview, timeout, ..CreateRequest::default() };
         self.client.create(request).await.map(Response::into_inner)
     }
@@ -96,8 +96,8 @@ impl TestServer {
             id: "id".to_owned(),
             urn: urn("t"),
             olds: Some(olds.clone()),
-            news: Some(object(news)),
-            old_inputs: Some(object(old_inputs)),
+            news: Some(json_to_struct(news)),
+            old_inputs: Some(json_to_struct(old_inputs)),
             ignore_changes: ignore.iter().map(ToString::to_string).collect(),
             ..DiffRequest::default()
         };
@@ -109,7 +109,7 @@ impl TestServer {
             id: "id".to_owned(),
             urn: urn("t"),
             olds: Some(olds.clone()),
-            news: Some(object(news)),
+            news: Some(json_to_struct(news)),
             preview,
             ..UpdateRequest::default()
         };
@@ -117,7 +117,7 @@ impl TestServer {
     }
 
     pub(crate) async fn read(&mut self, id: &str, properties: Option<Struct>, inputs: Option<Json>) -> ReadResponse {
-        let inputs = inputs.map(object);
+        let inputs = inputs.map(json_to_struct);
         let request = ReadRequest { id: id.to_owned(), urn: urn("t"), properties, inputs, ..ReadRequest::default() };
         self.client.read(request).await.expect("reads").into_inner()
     }
@@ -136,12 +136,12 @@ impl TestServer {
 }
 
 /// Starts a plugin, which ends when the sender is dropped. Without the address of an engine it was started by hand.
-pub(crate) fn start(
+pub(crate) fn start_plugin(
     source: Arc<dyn PackageSource>,
     engine_address: Option<String>,
 ) -> (SocketAddr, oneshot::Sender<()>) {
     let mut options = Options::new("demo", "9.9.9", engine_address);
-    options.stop_grace = STOP_GRACE;
+    options.stop_grace = STOP_GRACE_PERIOD;
     let server = PulumiServer::bind(options, source).expect("binds");
     let address = server.address().expect("address");
     let (end, ended) = oneshot::channel::<()>();
@@ -153,7 +153,7 @@ pub(crate) fn start(
 }
 
 /// Waits for the provider's first apply, which records a password before it blocks.
-pub(crate) async fn wait_for_apply_start(demo: &Demo) {
+pub(crate) async fn wait_for_apply_start(demo: &DemoProvider) {
     let started = std::time::Instant::now();
     while demo.passwords.lock().expect("lock").is_empty() {
         assert!(started.elapsed() < HANG_TIMEOUT, "no apply started");
@@ -167,7 +167,7 @@ pub(crate) async fn connect(address: SocketAddr) -> ResourceProviderClient<Chann
 }
 
 pub(crate) fn urn(name: &str) -> String {
-    format!("urn:pulumi:dev::project::{TOKEN}::{name}")
+    format!("urn:pulumi:dev::project::{RESOURCE_TOKEN}::{name}")
 }
 
 struct MockEngine(Arc<Mutex<Vec<LogRequest>>>);
@@ -212,22 +212,22 @@ async fn start_engine(log: Arc<Mutex<Vec<LogRequest>>>) -> String {
     address
 }
 
-pub(crate) fn object(json: Json) -> Struct {
-    match value(json).kind {
+pub(crate) fn json_to_struct(json: Json) -> Struct {
+    match json_to_value(json).kind {
         Some(Kind::StructValue(object)) => object.into(),
         other => panic!("not an object: {other:?}"),
     }
 }
 
-fn value(json: Json) -> Value {
+fn json_to_value(json: Json) -> Value {
     let kind = match json {
         Json::Null => Kind::NullValue(0),
         Json::Bool(value) => Kind::BoolValue(value),
         Json::Number(number) => Kind::NumberValue(number.as_f64().expect("double")),
         Json::String(text) => Kind::StringValue(text),
-        Json::Array(items) => Kind::ListValue(ListValue { values: items.into_iter().map(value).collect() }),
+        Json::Array(items) => Kind::ListValue(ListValue { values: items.into_iter().map(json_to_value).collect() }),
         Json::Object(entries) => {
-            let fields = entries.into_iter().map(|(name, json)| (name, value(json))).collect();
+            let fields = entries.into_iter().map(|(name, json)| (name, json_to_value(json))).collect();
             Kind::StructValue(prost_types::Struct { fields })
         }
     };
@@ -255,7 +255,7 @@ fn value_to_json(value: &Value) -> Json {
 }
 
 pub(crate) fn secret(value: Json) -> Json {
-    json!({ SIGNATURE: "1b47061264138c4ac30d75fd1eb44270", "value": value })
+    json!({ SIGNATURE_KEY: "1b47061264138c4ac30d75fd1eb44270", "value": value })
 }
 
 pub(crate) fn error_detail<M: prost::Message + Default>(status: &Status) -> M {

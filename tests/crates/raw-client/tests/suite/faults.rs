@@ -1,10 +1,10 @@
 //! What goes wrong inside the provider is an answer, and the process lives on.
 
 use denobridge_core::cty::{Type, Value};
-use denobridge_raw_client::{Client, Plugin, call_every_procedure, to_wire, with_timeout};
+use denobridge_raw_client::{Client, PluginProcess, call_every_procedure, to_wire, with_timeout};
 use denobridge_terraform::proto::tfplugin6 as pb;
 
-use super::support::{PROGRAM, call_plan, visible_text};
+use super::support::{PROGRAM, call_inputs, visible_text};
 
 /// The procedures in which none of the provider's own code runs.
 const FRAMEWORK_ONLY_PROCEDURES: [&str; 6] = [
@@ -24,17 +24,17 @@ fn is_repeat_call(name: &str) -> bool {
 /// Over the wire: a panic in each procedure, before the framework can catch it.
 #[tokio::test]
 async fn procedure_panics_return_errors() {
-    let plugin = Plugin::start_with(PROGRAM, &[("KINDS_FUSES", "1")]).await;
+    let plugin = PluginProcess::start_with(PROGRAM, &[("KINDS_FUSES", "1")]).await;
     // The schema's fuse goes first: every other procedure needs the schema.
-    let schema = plugin.provider().await.get_provider_schema(pb::get_provider_schema::Request {}).await.unwrap();
+    let schema = plugin.provider_client().await.get_provider_schema(pb::get_provider_schema::Request {}).await.unwrap();
     assert_eq!(schema.into_inner().diagnostics[0].summary, "The provider panicked");
-    let answers = call_every_procedure(&plugin, &call_plan("x")).await;
+    let answers = call_every_procedure(&plugin, &call_inputs("x")).await;
     for (name, answer) in &answers {
         let answer = answer.as_ref().unwrap_or_else(|status| panic!("{name}: {status}"));
         let of_the_schema = ["GetProviderSchema", "GetResourceIdentitySchemas", "GetFunctions"].contains(name);
         assert_eq!(answer.failed, !of_the_schema && !is_repeat_call(name), "{name}: {answer:#?}");
     }
-    let answers = call_every_procedure(&plugin, &call_plan("y")).await;
+    let answers = call_every_procedure(&plugin, &call_inputs("y")).await;
     let mut failed: Vec<_> = answers.iter().filter(|(_, answer)| answer.as_ref().unwrap().failed).collect();
     // Configured once, however that went.
     failed.retain(|(name, _)| **name != "ConfigureProvider");
@@ -44,10 +44,10 @@ async fn procedure_panics_return_errors() {
 /// Over the wire: a panic in each method of each component.
 #[tokio::test]
 async fn component_panics_return_errors() {
-    let plugin = Plugin::start(PROGRAM).await;
+    let plugin = PluginProcess::start(PROGRAM).await;
     let mut panicked = std::collections::BTreeSet::new();
     for word in ["panic", "panic in validation", "panic in planning", "later panic"] {
-        let answers = call_every_procedure(&plugin, &call_plan(word)).await;
+        let answers = call_every_procedure(&plugin, &call_inputs(word)).await;
         for (name, answer) in &answers {
             let answer = answer.as_ref().unwrap_or_else(|status| panic!("{word}: {name}: {status}"));
             if answer.failed && answer.said.iter().any(|said| said.contains("The provider panicked: deliberate")) {
@@ -55,15 +55,15 @@ async fn component_panics_return_errors() {
             }
         }
     }
-    panicked.extend(call_with_panicking_object(&mut plugin.provider().await).await);
-    let mut expected: Vec<&str> = call_every_procedure(&plugin, &call_plan("x")).await.into_keys().collect();
+    panicked.extend(call_with_panicking_object(&mut plugin.provider_client().await).await);
+    let mut expected: Vec<&str> = call_every_procedure(&plugin, &call_inputs("x")).await.into_keys().collect();
     expected.retain(|name| !FRAMEWORK_ONLY_PROCEDURES.contains(name) && !is_repeat_call(name));
     panicked.retain(|name| !is_repeat_call(name));
     // Configured once; a panic in it has its own test.
     expected.retain(|name| *name != "ConfigureProvider");
     assert_eq!(panicked.into_iter().collect::<Vec<_>>(), expected);
     assert!(
-        visible_text(&call_every_procedure(&plugin, &call_plan("x")).await).contains("Provider already configured")
+        visible_text(&call_every_procedure(&plugin, &call_inputs("x")).await).contains("Provider already configured")
     );
 }
 
@@ -106,8 +106,8 @@ async fn call_with_panicking_object(provider: &mut Client) -> Vec<&'static str> 
 /// Over the wire: what the provider's own configuration does.
 #[tokio::test]
 async fn configure_panic_returns_error() {
-    let plugin = Plugin::start(PROGRAM).await;
-    let mut script = call_plan("x");
+    let plugin = PluginProcess::start(PROGRAM).await;
+    let mut script = call_inputs("x");
     script.provider["does"] = "panic".into();
     let answers = call_every_procedure(&plugin, &script).await;
     let configured = answers["ConfigureProvider"].as_ref().unwrap();
@@ -118,8 +118,8 @@ async fn configure_panic_returns_error() {
 /// Over the wire: Stop ends an apply that waits, and what was made by then comes back; the server keeps serving.
 #[tokio::test]
 async fn stopped_apply_returns_partial_state() {
-    let plugin = Plugin::start_with(PROGRAM, &[("TF_LOG", "INFO")]).await;
-    let mut provider = plugin.provider().await;
+    let plugin = PluginProcess::start_with(PROGRAM, &[("TF_LOG", "INFO")]).await;
+    let mut provider = plugin.provider_client().await;
     let null = || Value::null(Type::String);
     let unknown = || Value::unknown(Type::String);
     let text = Value::string;
@@ -146,6 +146,6 @@ async fn stopped_apply_returns_partial_state() {
     let ty = Type::object(["does", "secret", "id", "key", "password"].map(|name| (name, Type::String)));
     let state = denobridge_raw_client::from_wire(applied.new_state, &ty);
     assert_eq!(state.attribute("id"), Some(&text("1")), "what was made is kept");
-    let answers = call_every_procedure(&plugin, &call_plan("x")).await;
+    let answers = call_every_procedure(&plugin, &call_inputs("x")).await;
     assert!(!answers["ApplyResourceChange"].as_ref().unwrap().failed, "the server keeps serving");
 }

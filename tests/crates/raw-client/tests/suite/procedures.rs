@@ -1,8 +1,8 @@
 //! Every procedure is there and does its work.
 
-use denobridge_raw_client::{CallPlan, Plugin, call_every_procedure};
+use denobridge_raw_client::{CallInputs, PluginProcess, call_every_procedure};
 
-use super::support::{PROGRAM, call_plan, visible_text};
+use super::support::{PROGRAM, call_inputs, visible_text};
 
 /// How many procedures protocol 6.11 has; three of them are called twice.
 const CALL_COUNT: usize = 36 + 3;
@@ -10,8 +10,8 @@ const CALL_COUNT: usize = 36 + 3;
 /// Streams, actions, list resources and state stores included.
 #[tokio::test]
 async fn every_procedure_succeeds() {
-    let plugin = Plugin::start(PROGRAM).await;
-    let answers = call_every_procedure(&plugin, &call_plan("x")).await;
+    let plugin = PluginProcess::start(PROGRAM).await;
+    let answers = call_every_procedure(&plugin, &call_inputs("x")).await;
     assert_eq!(answers.len(), CALL_COUNT, "{:?}", answers.keys());
     for (name, answer) in &answers {
         let answer = answer.as_ref().unwrap_or_else(|status| panic!("{name}: {status}"));
@@ -37,9 +37,9 @@ async fn every_procedure_succeeds() {
 /// Requests about nothing are answered as well, with diagnostics.
 #[tokio::test]
 async fn empty_requests_return_diagnostics() {
-    let plugin = Plugin::start(PROGRAM).await;
+    let plugin = PluginProcess::start(PROGRAM).await;
     let answers =
-        call_every_procedure(&plugin, &CallPlan { provider: serde_json::json!({}), ..CallPlan::default() }).await;
+        call_every_procedure(&plugin, &CallInputs { provider: serde_json::json!({}), ..CallInputs::default() }).await;
     for (name, answer) in &answers {
         let answer = answer.as_ref().unwrap_or_else(|status| panic!("{name}: {status}"));
         let about_nothing =

@@ -3,7 +3,7 @@
 use std::io::Write as _;
 
 use bytes::Bytes;
-use denobridge_raw_client::{CallResults, Plugin, call_every_procedure, with_timeout};
+use denobridge_raw_client::{CallResults, PluginProcess, call_every_procedure, with_timeout};
 use denobridge_terraform::proto::tfplugin6 as pb;
 use http_body_util::{BodyExt as _, Full};
 use prost::Message as _;
@@ -11,7 +11,7 @@ use tonic::body::Body;
 use tonic::codegen::{Service as _, http};
 use tonic::transport::Channel;
 
-use super::support::{PROGRAM, call_plan};
+use super::support::{PROGRAM, call_inputs};
 
 const PROXY_PROGRAM: &str = env!("CARGO_BIN_EXE_terraform-provider-tapped");
 const ECHO_PROGRAM: &str = env!("CARGO_BIN_EXE_terraform-provider-echo");
@@ -29,9 +29,9 @@ const OBSERVED_PROCEDURES: [&str; 9] = [
     "InvokeAction",
 ];
 
-async fn start_proxy(program: &str, observer: &str, more: &[(&str, &str)]) -> Plugin {
+async fn start_proxy(program: &str, observer: &str, more: &[(&str, &str)]) -> PluginProcess {
     let variables = [&[("TAP_PROGRAM", program), ("TAP_OBSERVER", observer)], more].concat();
-    Plugin::start_with(PROXY_PROGRAM, &variables).await
+    PluginProcess::start_with(PROXY_PROGRAM, &variables).await
 }
 
 /// An answer, as it stood on the wire.
@@ -91,7 +91,7 @@ fn unknown_field_request() -> Bytes {
     encode_frame(b"\xc2\x3e\x06future")
 }
 
-fn paths(protocol: &str) -> Vec<String> {
+fn procedure_paths(protocol: &str) -> Vec<String> {
     let of_provider = OBSERVED_PROCEDURES.iter().chain(&[
         "GetProviderSchema",
         "GetSchema",
@@ -113,14 +113,14 @@ fn paths(protocol: &str) -> Vec<String> {
 async fn forwards_bytes_unchanged_in_both_protocols() {
     for protocol in ["5", "6"] {
         let of_protocol = [("ECHO_PROTOCOL", protocol)];
-        let direct = Plugin::start_with(ECHO_PROGRAM, &of_protocol).await;
+        let direct = PluginProcess::start_with(ECHO_PROGRAM, &of_protocol).await;
         let none = start_proxy(ECHO_PROGRAM, "", &of_protocol).await;
         let quiet = start_proxy(ECHO_PROGRAM, "quiet", &of_protocol).await;
         for plugin in [&none, &quiet] {
             assert_eq!(plugin.fields[1], protocol, "the provider chooses");
         }
         let channels = (direct.connect().await, none.connect().await, quiet.connect().await);
-        for path in paths(protocol) {
+        for path in procedure_paths(protocol) {
             let expected = call(&channels.0, &path, unknown_field_request()).await;
             assert!(path.contains("Fail") || expected.body.windows(6).any(|window| window == b"future"), "{path}");
             assert_eq!(call(&channels.1, &path, unknown_field_request()).await, expected, "{path}");
@@ -131,7 +131,7 @@ async fn forwards_bytes_unchanged_in_both_protocols() {
 
 #[tokio::test]
 async fn appends_observer_diagnostics_to_original_bytes() {
-    let direct = Plugin::start(ECHO_PROGRAM).await;
+    let direct = PluginProcess::start(ECHO_PROGRAM).await;
     let loud = start_proxy(ECHO_PROGRAM, "loud", &[]).await;
     let (direct, loud) = (direct.connect().await, loud.connect().await);
     for procedure in OBSERVED_PROCEDURES {
@@ -166,7 +166,7 @@ fn gzip(message: &[u8]) -> Vec<u8> {
 
 #[tokio::test]
 async fn forwards_compressed_messages_unchanged() {
-    let direct = Plugin::start(ECHO_PROGRAM).await;
+    let direct = PluginProcess::start(ECHO_PROGRAM).await;
     let (quiet, loud) = (start_proxy(ECHO_PROGRAM, "quiet", &[]).await, start_proxy(ECHO_PROGRAM, "loud", &[]).await);
     let (direct, quiet, loud) = (direct.connect().await, quiet.connect().await, loud.connect().await);
     let mut request = encode_frame(&gzip(&unknown_field_request()[5..])).to_vec();
@@ -228,12 +228,12 @@ fn format_results(answers: &CallResults) -> Vec<String> {
 
 #[tokio::test]
 async fn full_session_matches_direct_connection() {
-    let expected = format_results(&call_every_procedure(&Plugin::start(PROGRAM).await, &call_plan("y")).await);
+    let expected = format_results(&call_every_procedure(&PluginProcess::start(PROGRAM).await, &call_inputs("y")).await);
     for observer in ["", "quiet"] {
         let plugin = start_proxy(PROGRAM, observer, &[]).await;
-        assert_eq!(format_results(&call_every_procedure(&plugin, &call_plan("y")).await), expected, "{observer:?}");
+        assert_eq!(format_results(&call_every_procedure(&plugin, &call_inputs("y")).await), expected, "{observer:?}");
     }
-    let loud = call_every_procedure(&start_proxy(PROGRAM, "loud", &[]).await, &call_plan("y")).await;
+    let loud = call_every_procedure(&start_proxy(PROGRAM, "loud", &[]).await, &call_inputs("y")).await;
     for (name, answer) in &loud {
         let said = &answer.as_ref().unwrap().said;
         let is_observed = OBSERVED_PROCEDURES.contains(&name.split(' ').next().unwrap_or_default());

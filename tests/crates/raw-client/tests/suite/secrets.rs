@@ -1,17 +1,17 @@
 //! A secret in every sensitive position of every procedure, with every detail logged, is found nowhere that people read.
 
-use denobridge_raw_client::{Plugin, call_every_procedure};
+use denobridge_raw_client::{PluginProcess, call_every_procedure};
 
-use super::support::{CANARY, PROGRAM, call_plan, visible_text};
+use super::support::{CANARY, PROGRAM, call_inputs, visible_text};
 
 /// Runs a plugin through every procedure and looks at all that it wrote and said.
 async fn assert_no_leaks(words: &[&str]) -> String {
-    let plugin = Plugin::start_with(PROGRAM, &[("TF_LOG", "TRACE")]).await;
+    let plugin = PluginProcess::start_with(PROGRAM, &[("TF_LOG", "TRACE")]).await;
     let mut texts = String::new();
     for word in words {
-        texts.push_str(&visible_text(&call_every_procedure(&plugin, &call_plan(word)).await));
+        texts.push_str(&visible_text(&call_every_procedure(&plugin, &call_inputs(word)).await));
     }
-    let (stdout, stderr) = plugin.output_to_end().await;
+    let (stdout, stderr) = plugin.kill_and_read_output().await;
     assert!(stderr.contains("working with"), "the components log at this level: {stderr}");
     for (place, text) in [("standard output", &stdout), ("standard error", &stderr), ("messages", &texts)] {
         let seen: Vec<&str> = text.lines().filter(|line| line.contains(CANARY)).collect();

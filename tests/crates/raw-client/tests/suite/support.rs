@@ -1,7 +1,7 @@
 //! The provider under test, and what to ask it.
 
 use denobridge_core::cty::Value;
-use denobridge_raw_client::{CallPlan, CallResults};
+use denobridge_raw_client::{CallInputs, CallResults};
 use serde_json::json;
 
 /// The provider under test.
@@ -11,11 +11,11 @@ pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_terraform-provider-kinds");
 pub(crate) const CANARY: &str = "c4nary";
 
 /// Every component asked to do `word`, with a secret wherever one can be.
-pub(crate) fn call_plan(word: &str) -> CallPlan {
+pub(crate) fn call_inputs(word: &str) -> CallInputs {
     let config = |secret: &str| json!({ "does": word, "secret": format!("{CANARY}-{secret}") });
     let mut resource = config("resource");
     resource["password"] = json!(format!("{CANARY}-password"));
-    CallPlan {
+    CallInputs {
         provider: json!({ "does": if word == "x" { "x" } else { "" }, "token": format!("{CANARY}-token") }),
         resource: Some(("kinds_thing", resource)),
         import_id: if word.starts_with("panic") { "panic" } else { "7" },

@@ -10,7 +10,7 @@
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
-use denobridge_registry_testing::{Authority, Package, Registry, SigningKey};
+use denobridge_registry_testing::{CertificateAuthority, Package, Registry, SigningKey};
 
 #[tokio::main]
 async fn main() -> io::Result<()> {
@@ -18,15 +18,15 @@ async fn main() -> io::Result<()> {
     let usage = || io::Error::other("usage: loopback-registry FOLDER [NAMESPACE/TYPE VERSION EXECUTABLE]…");
     let folder = arguments.next().ok_or_else(usage)?;
     let rest: Vec<PathBuf> = arguments.collect();
-    let authority = Authority::new();
+    let authority = CertificateAuthority::new();
     let registry = Registry::start(&authority).await;
     let key = SigningKey::new();
     for provider in rest.chunks(3) {
         let [name, version, executable] = provider else { return Err(usage()) };
         let package = Package::new(&name.to_string_lossy(), &version.to_string_lossy());
-        registry.publish(&package.executable_from(executable), &[&key]);
+        registry.publish(&package.with_executable_from(executable), &[&key]);
     }
-    fs::write(folder.join("ca.pem"), authority.certificate())?;
+    fs::write(folder.join("ca.pem"), authority.certificate_pem())?;
     write_atomic(&folder.join("host"), &registry.host())?;
     tokio::task::spawn_blocking(|| io::copy(&mut io::stdin(), &mut io::sink())).await??;
     Ok(())

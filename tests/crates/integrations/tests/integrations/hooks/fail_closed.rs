@@ -4,7 +4,7 @@ use denobridge_integrations::Hook;
 use denobridge_integrations::configuration::Values;
 use serde_json::{Value as Json, json};
 
-use super::fixture::{Fixture, existing_state, format_diagnostics, hard_fake, new};
+use super::fixture::{Fixture, existing_state, format_diagnostics, hard_integration, new};
 use crate::support::FakeIntegration;
 
 /// The behaviour of an integration that subscribes to `hooks` and does not implement `pre-apply`.
@@ -25,7 +25,7 @@ async fn unusable_hard_integration_denies_configure() {
         (&["pre-plan"], json!({"types": ["random_*"]}), None, "filter matches nothing"),
         (&["pre-apply"], json!({"actions": []}), None, "filter matches nothing"),
     ] {
-        let mut fake = hard_fake(subscription_behavior(subscribed, &filter));
+        let mut fake = hard_integration(subscription_behavior(subscribed, &filter));
         fake.integration.hooks = configured.map(|hook| [hook].into());
         let bed = Fixture::new(&[&fake]);
         let diagnostics = bed.configure(false).await;
@@ -41,7 +41,7 @@ async fn unusable_hard_integration_denies_configure() {
 
 #[tokio::test]
 async fn hard_integration_keeps_last_hook() {
-    let fake = hard_fake(subscription_behavior(&["pre-apply"], &Json::Null));
+    let fake = hard_integration(subscription_behavior(&["pre-apply"], &Json::Null));
     let bed = Fixture::new(&[&fake]);
     bed.configure(true).await;
     for name in ["a", "b"] {
@@ -70,7 +70,7 @@ async fn report_omits_values_hidden_from_integrations() {
         bed.plan(None, Some(new("private-name"))).await;
         bed.read(existing_state("private-name")).await;
         bed.finish().await;
-        let report = Json::from(bed.report()).to_string();
+        let report = Json::from(bed.read_report()).to_string();
         assert!(!report.contains("private-name") && !report.contains("id-1"), "{report}");
         assert_eq!(report.contains("attic"), values == Values::Redacted, "{report}");
     }

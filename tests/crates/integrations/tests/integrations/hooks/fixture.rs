@@ -17,7 +17,7 @@ use serde_json::Value as Json;
 
 use crate::support::{FakeIntegration, TestLauncher};
 
-pub(super) const ADDRESS: &str = "registry.terraform.io/acme/store";
+pub(super) const PROVIDER_ADDRESS: &str = "registry.terraform.io/acme/store";
 
 /// Keeps things in memory of nobody: it answers as a provider does, and remembers what it was asked.
 #[derive(Default)]
@@ -179,12 +179,12 @@ pub(super) async fn wait_for_call(fake: &FakeIntegration, method: &str) {
 }
 
 /// Lets a `held` fake respond.
-pub(super) fn release(fake: &FakeIntegration) {
+pub(super) fn release_response(fake: &FakeIntegration) {
     std::fs::write(fake.integration.directory.join("release"), "").unwrap();
 }
 
 /// The ConfigureProvider error after the fake integration rejects a plan.
-pub(super) const REJECTED_PLAN: &str = "error [fake] apply: blocked because this integration rejected the plan | over budget\n\n\
+pub(super) const REJECTED_PLAN_ERROR: &str = "error [fake] apply: blocked because this integration rejected the plan | over budget\n\n\
     If Terraform also reports \"Invalid provider configuration\", this error is the cause.";
 
 /// A host with a provider about which integrations are asked.
@@ -197,11 +197,11 @@ pub(super) struct Fixture {
 
 impl Fixture {
     pub(super) fn new(fakes: &[&FakeIntegration]) -> Self {
-        Self::in_folder(fakes, StubProvider::default(), Arc::new(tempfile::tempdir().unwrap()))
+        Self::in_dir(fakes, StubProvider::default(), Arc::new(tempfile::tempdir().unwrap()))
     }
 
     /// A process of the run of that folder.
-    pub(super) fn in_folder(fakes: &[&FakeIntegration], store: StubProvider, folder: Arc<tempfile::TempDir>) -> Self {
+    pub(super) fn in_dir(fakes: &[&FakeIntegration], store: StubProvider, folder: Arc<tempfile::TempDir>) -> Self {
         Self::for_host(fakes, store, folder, HostKind::Terraform)
     }
 
@@ -212,7 +212,7 @@ impl Fixture {
         kind: HostKind,
     ) -> Self {
         let engine = Engine::new(engine_options(fakes, &folder));
-        Self::with_engine(engine, ADDRESS, store, folder, kind)
+        Self::with_engine(engine, PROVIDER_ADDRESS, store, folder, kind)
     }
 
     /// The provider of this address with an engine that there is already.
@@ -259,10 +259,10 @@ impl Fixture {
         prior: Option<Value>,
         proposed: Option<Value>,
     ) -> PlanResourceChangeResponse {
-        let proposed = or_null(proposed);
+        let proposed = value_or_null(proposed);
         let request = PlanResourceChangeRequest {
             type_name: "store_thing".into(),
-            prior_state: or_null(prior),
+            prior_state: value_or_null(prior),
             config: proposed.clone(),
             proposed_new_state: proposed,
             ..Default::default()
@@ -280,10 +280,10 @@ impl Fixture {
         prior: Option<Value>,
         planned: Option<Value>,
     ) -> ApplyResourceChangeResponse {
-        let planned = or_null(planned);
+        let planned = value_or_null(planned);
         let request = ApplyResourceChangeRequest {
             type_name: "store_thing".into(),
-            prior_state: or_null(prior),
+            prior_state: value_or_null(prior),
             config: planned.clone(),
             planned_state: planned,
             ..Default::default()
@@ -302,13 +302,13 @@ impl Fixture {
         self.hooks.engine().shutdown(ShutdownReason::Complete).await;
     }
 
-    pub(super) fn report(&self) -> Vec<Json> {
+    pub(super) fn read_report(&self) -> Vec<Json> {
         let text = std::fs::read_to_string(self.folder.path().join("report/run-1.jsonl")).unwrap();
         text.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
     }
 }
 
-fn or_null(value: Option<Value>) -> DynamicValue {
+fn value_or_null(value: Option<Value>) -> DynamicValue {
     value.unwrap_or_else(|| Value::null(resource_type())).into()
 }
 
@@ -320,7 +320,7 @@ pub(super) fn new(name: &str) -> Value {
     resource_value(Value::null(Type::String), name, "hall")
 }
 
-pub(super) fn hard_fake(on: Json) -> FakeIntegration {
+pub(super) fn hard_integration(on: Json) -> FakeIntegration {
     let mut fake = FakeIntegration::new(on);
     fake.integration.fail_mode = FailMode::Hard;
     fake
@@ -334,7 +334,7 @@ pub(super) fn format_diagnostics(diagnostics: &Diagnostics) -> Vec<String> {
 
 /// Hook, and action where there is one, of everything that was asked between the beginning and the end.
 pub(super) fn received_hooks(fake: &FakeIntegration) -> Vec<String> {
-    let events = fake.received().into_iter().filter(|line| line["params"].get("run").is_some());
+    let events = fake.received_messages().into_iter().filter(|line| line["params"].get("run").is_some());
     let events = events.filter(|line| line["method"] != "initialize");
     let event = |line: Json| match line["params"]["action"].as_str() {
         Some(action) => format!("{} {action}", line["method"].as_str().unwrap()),

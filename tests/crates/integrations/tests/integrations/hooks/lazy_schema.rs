@@ -9,22 +9,22 @@ use denobridge_core::{Call, CallError, Provider};
 use denobridge_integrations::Integrated;
 use serde_json::json;
 
-use super::fixture::{Fixture, StubProvider, hard_fake, new, schema};
+use super::fixture::{Fixture, StubProvider, hard_integration, new, schema};
 
 #[derive(Clone)]
-struct Decoder {
+struct RecordingDecoder {
     result: Result<Schema, CatalogError>,
     decoded: Arc<Mutex<Vec<String>>>,
 }
 
-impl SchemaDecoder for Decoder {
+impl SchemaDecoder for RecordingDecoder {
     fn decode(&self, _: SchemaKind, name: &str) -> Result<Schema, CatalogError> {
         self.decoded.lock().unwrap().push(name.to_owned());
         self.result.clone()
     }
 }
 
-struct LazyProvider(Arc<StubProvider>, Decoder);
+struct LazyProvider(Arc<StubProvider>, RecordingDecoder);
 
 #[async_trait]
 impl Layer for LazyProvider {
@@ -41,7 +41,7 @@ impl Layer for LazyProvider {
 #[tokio::test]
 async fn decodes_only_planned_type_and_fails_closed() {
     for result in [Ok(schema().resources["store_thing"].clone()), Err(CatalogError::Invalid("invalid".to_owned()))] {
-        let (fake, decoder) = (hard_fake(json!({})), Decoder { result, decoded: Arc::default() });
+        let (fake, decoder) = (hard_integration(json!({})), RecordingDecoder { result, decoded: Arc::default() });
         let mut bed = Fixture::new(&[&fake]);
         let lazy = Layered(LazyProvider(Arc::clone(&bed.store), decoder.clone()));
         bed.provider = Layered(Integrated::new(Arc::new(lazy), Arc::clone(&bed.hooks)));

@@ -20,8 +20,8 @@ use serde_json::{Value as Json, json};
 
 use crate::support::FakeIntegration;
 use fixture::{
-    Fixture, StubProvider, existing_state, format_diagnostics, hard_fake, named_pulumi_call, new, pulumi_call,
-    received_hooks, release, resource_type, wait_for_call,
+    Fixture, StubProvider, existing_state, format_diagnostics, hard_integration, named_pulumi_call, new, pulumi_call,
+    received_hooks, release_response, resource_type, wait_for_call,
 };
 
 #[tokio::test]
@@ -87,7 +87,7 @@ async fn reports_drift_except_after_import() {
     bed.read(found).await;
     bed.finish().await;
     let after: Vec<Json> =
-        fake.received().into_iter().filter(|line| line["method"] == "post_refresh_resource").collect();
+        fake.received_messages().into_iter().filter(|line| line["method"] == "post_refresh_resource").collect();
     assert_eq!((&after[0]["params"]["drift"], &after[0]["params"]["import"]), (&json!(["place"]), &json!(false)));
     assert_eq!((&after[1]["params"]["drift"], &after[1]["params"]["import"]), (&json!([]), &json!(true)));
 }
@@ -102,26 +102,26 @@ async fn stage_completion_includes_counts() {
     bed.plan(Some(existing_state("a")), Some(existing_state("b"))).await;
     bed.plan(Some(existing_state("c")), None).await;
     bed.finish().await;
-    let end = fake.received().into_iter().find(|line| line["method"] == "plan_stage_complete").unwrap();
+    let end = fake.received_messages().into_iter().find(|line| line["method"] == "plan_stage_complete").unwrap();
     let counts = json!({"create": 2, "update": 0, "replace": 1, "delete": 1, "no_op": 0, "read": 0, "failed": 0});
     assert_eq!(end["params"]["counts"], counts);
     assert_eq!(end["params"]["summary"], "2 to create, 1 to replace, 1 to delete");
     assert_eq!(end["params"]["workspace"], "default");
-    assert_eq!(fake.received().last().unwrap()["params"], json!({"reason": "complete"}));
+    assert_eq!(fake.received_messages().last().unwrap()["params"], json!({"reason": "complete"}));
 }
 
 #[tokio::test]
 async fn failure_events_include_redacted_diagnostics() {
     let fake = FakeIntegration::new(json!({}));
     let store = StubProvider { broken: true, ..StubProvider::default() };
-    let bed = Fixture::in_folder(&[&fake], store, Arc::new(tempfile::tempdir().unwrap()));
+    let bed = Fixture::in_dir(&[&fake], store, Arc::new(tempfile::tempdir().unwrap()));
     bed.configure(true).await;
     bed.apply(None, Some(new("a"))).await;
     bed.finish().await;
-    let after = fake.received().into_iter().find(|line| line["method"] == "post_apply_resource").unwrap();
+    let after = fake.received_messages().into_iter().find(|line| line["method"] == "post_apply_resource").unwrap();
     let expected = json!([{"severity": "error", "summary": "disk full", "detail": "for (sensitive)", "attribute": ""}]);
     assert_eq!(after["params"]["diagnostics"], expected);
-    let end = fake.received().into_iter().find(|line| line["method"] == "apply_stage_complete").unwrap();
+    let end = fake.received_messages().into_iter().find(|line| line["method"] == "apply_stage_complete").unwrap();
     assert_eq!(end["params"]["summary"], "1 failed");
 }
 
@@ -140,7 +140,7 @@ async fn responses_cannot_change_requests_or_plans() {
 #[tokio::test]
 async fn pre_hook_denial_blocks_operation() {
     let no = json!({"result": {"status": "fail", "message": "no", "messages": ["really\nnot"]}});
-    let fake = hard_fake(json!({"pre_apply_resource": no}));
+    let fake = hard_integration(json!({"pre_apply_resource": no}));
     let bed = Fixture::new(&[&fake]);
     bed.configure(true).await;
     let answer = bed.apply(None, Some(new("a"))).await;
@@ -153,7 +153,7 @@ async fn pre_hook_denial_blocks_operation() {
 #[tokio::test]
 async fn post_apply_failure_preserves_state() {
     let no = json!({"result": {"status": "fail", "message": "no"}});
-    let fake = hard_fake(json!({"post_apply_resource": no, "post_plan_resource": no}));
+    let fake = hard_integration(json!({"post_apply_resource": no, "post_plan_resource": no}));
     let bed = Fixture::new(&[&fake]);
     bed.configure(false).await;
     let plan = bed.plan(None, Some(new("a"))).await;
@@ -166,8 +166,9 @@ async fn post_apply_failure_preserves_state() {
 
 #[tokio::test]
 async fn halt_blocks_later_operations() {
-    let fake =
-        hard_fake(json!({"post_apply_resource": {"result": {"status": "pass", "action": "halt", "message": "stop"}}}));
+    let fake = hard_integration(
+        json!({"post_apply_resource": {"result": {"status": "pass", "action": "halt", "message": "stop"}}}),
+    );
     let other = FakeIntegration::new(json!({}));
     let bed = Fixture::new(&[&fake]);
     bed.configure(true).await;
@@ -176,7 +177,7 @@ async fn halt_blocks_later_operations() {
     let expected = "error [fake] store_thing b: skipped because this integration halted the run | Reason: stop";
     assert_eq!(format_diagnostics(&halted.diagnostics), [expected]);
     // Another provider of the same run, which has not heard of that integration.
-    let neighbour = Fixture::in_folder(&[&other], StubProvider::default(), Arc::clone(&bed.folder));
+    let neighbour = Fixture::in_dir(&[&other], StubProvider::default(), Arc::clone(&bed.folder));
     assert_eq!(format_diagnostics(&neighbour.plan(None, Some(new("c"))).await.diagnostics).len(), 1);
     bed.finish().await;
     neighbour.finish().await;
@@ -240,7 +241,7 @@ async fn schema_and_validation_start_no_process() {
     let request = ValidateResourceConfigRequest { type_name: "store_thing".into(), ..Default::default() };
     bed.provider.validate_resource_config(&Call::new(), request).await.unwrap();
     bed.finish().await;
-    assert!(fake.methods().is_empty(), "{:?}", fake.methods());
+    assert!(fake.called_methods().is_empty(), "{:?}", fake.called_methods());
 }
 
 #[tokio::test]
@@ -251,18 +252,19 @@ async fn out_of_scope_events_start_no_process() {
     bed.configure(false).await;
     bed.plan(None, Some(new("a"))).await;
     bed.finish().await;
-    assert!(fake.methods().is_empty(), "{:?}", fake.methods());
+    assert!(fake.called_methods().is_empty(), "{:?}", fake.called_methods());
 }
 
 #[tokio::test]
 async fn rejected_plan_blocks_apply() {
-    let fake = hard_fake(json!({"plan_stage_complete": {"result": {"status": "fail", "message": "over budget"}}}));
+    let fake =
+        hard_integration(json!({"plan_stage_complete": {"result": {"status": "fail", "message": "over budget"}}}));
     let plan = Fixture::new(&[&fake]);
     plan.configure(false).await;
     plan.plan(None, Some(new("a"))).await;
     plan.finish().await;
-    let apply = Fixture::in_folder(&[&fake], StubProvider::default(), Arc::clone(&plan.folder));
-    let expected = fixture::REJECTED_PLAN;
+    let apply = Fixture::in_dir(&[&fake], StubProvider::default(), Arc::clone(&plan.folder));
+    let expected = fixture::REJECTED_PLAN_ERROR;
     assert_eq!(format_diagnostics(&apply.configure(true).await), [expected]);
     assert!(apply.store.asked.lock().unwrap().is_empty());
     apply.finish().await;
@@ -270,11 +272,12 @@ async fn rejected_plan_blocks_apply() {
 
 #[tokio::test]
 async fn infers_apply_from_first_change() {
-    let fake = hard_fake(json!({"plan_stage_complete": {"result": {"status": "fail", "message": "over budget"}}}));
+    let fake =
+        hard_integration(json!({"plan_stage_complete": {"result": {"status": "fail", "message": "over budget"}}}));
     let bed = Fixture::new(&[&fake]);
     bed.configure(false).await;
     bed.finish().await;
-    let apply = Fixture::in_folder(&[&fake], StubProvider::default(), Arc::clone(&bed.folder));
+    let apply = Fixture::in_dir(&[&fake], StubProvider::default(), Arc::clone(&bed.folder));
     apply.configure(false).await;
     assert!(format_diagnostics(&apply.apply(None, Some(new("a"))).await.diagnostics)[0].contains("over budget"));
     apply.finish().await;
@@ -318,7 +321,7 @@ async fn report_is_complete_and_redacted() {
         "the result counts nevertheless"
     );
     bed.finish().await;
-    let report = bed.report();
+    let report = bed.read_report();
     let of = |kind: &str, hook: &str| {
         let found = report.iter().find(|line| line["kind"] == kind && line["hook"] == hook);
         found.unwrap_or_else(|| panic!("{kind} {hook}")).clone()
@@ -329,11 +332,11 @@ async fn report_is_complete_and_redacted() {
     assert_eq!(said, ["run-1", "store_thing a", "fake", "pass", "noted"]);
     assert_eq!(answer["metadata"], json!({"monthly": 12}));
     assert_eq!(of("answer", "post_plan_resource").get("metadata"), None);
-    assert!(!format!("{report:?}{:?}", fake.received()).contains("hunter2"));
+    assert!(!format!("{report:?}{:?}", fake.received_messages()).contains("hunter2"));
 }
 
 #[tokio::test]
-async fn unavailable_integration_warns_once_or_always_fails() {
+async fn unavailable_integration_respects_fail_mode() {
     let mut soft = FakeIntegration::new(json!({}));
     soft.integration.program = Program::Command(vec!["./is-not-there".into()]);
     let mut hard = FakeIntegration::new(json!({}));
@@ -377,7 +380,7 @@ async fn timeout_warns_or_fails_each_call() {
 }
 
 #[tokio::test]
-async fn repeated_timeouts_report_disabling_once() {
+async fn reports_disabled_integration_once() {
     let silent = json!({"pre_plan_resource": {"silent": true}, "post_plan_resource": {"silent": true}});
     let mut fake = FakeIntegration::new(silent).with_timeout(300);
     fake.integration.hooks = Some([Hook::PrePlan, Hook::PostPlan].into());
@@ -405,7 +408,7 @@ async fn calls_integrations_concurrently() {
         for fake in &fakes {
             wait_for_call(fake, "pre_plan_resource").await;
         }
-        fakes.iter().for_each(release);
+        fakes.iter().for_each(release_response);
     };
     let (response, ()) = tokio::join!(bed.plan(None, Some(new("a"))), release_together);
     assert_eq!(response.diagnostics, Diagnostics::new());
@@ -421,13 +424,13 @@ async fn replan_events_are_opt_in() {
     bed.plan(None, Some(new("a"))).await;
     bed.apply(None, Some(new("a"))).await;
     bed.finish().await;
-    let end = quiet.received().into_iter().find(|line| line["method"] == "apply_stage_complete").unwrap();
+    let end = quiet.received_messages().into_iter().find(|line| line["method"] == "apply_stage_complete").unwrap();
     assert_eq!(end["params"]["summary"], "1 created");
     let plans = |fake: &FakeIntegration| {
         received_hooks(fake).into_iter().filter(|event| event.contains("_plan_resource")).count()
     };
     assert_eq!((plans(&quiet), plans(&eager)), (0, 2));
-    let event = eager.received().into_iter().find(|line| line["method"] == "pre_plan_resource").unwrap();
+    let event = eager.received_messages().into_iter().find(|line| line["method"] == "pre_plan_resource").unwrap();
     assert_eq!(
         (&event["params"]["run"]["phase"], &event["params"]["run"]["stage"]),
         (&json!("apply"), &json!("apply"))
@@ -449,7 +452,7 @@ async fn pulumi_change_is_planned_and_applied_once() {
         received_hooks(&fake)[2..],
         ["plan_stage_start", "pre_plan_resource", "post_plan_resource update", "plan_stage_complete"]
     );
-    let event = fake.received().into_iter().find(|line| line["method"] == "pre_plan_resource").unwrap();
+    let event = fake.received_messages().into_iter().find(|line| line["method"] == "pre_plan_resource").unwrap();
     let resource = &event["params"]["resource"];
     let expected = json!(["store:index:Thing web", "urn", "web", "urn:pulumi:dev::shop::store:index:Thing::web"]);
     assert_eq!(json!([resource["address"], resource["address_source"], resource["name"], resource["urn"]]), expected);
@@ -511,15 +514,15 @@ async fn pulumi_plans_every_change_without_preview() {
 
 /// A host may end a provider's process while it asks about the end of its plan. Only who is hard is waited for.
 #[tokio::test]
-async fn pending_hard_verdict_blocks_apply() {
+async fn pending_hard_response_blocks_apply() {
     let silent = || json!({"plan_stage_complete": {"silent": true}});
-    let never = hard_fake(silent()).with_timeout(600_000);
-    let (agreed, soft) = (hard_fake(json!({})), FakeIntegration::new(silent()).with_timeout(600_000));
+    let never = hard_integration(silent()).with_timeout(600_000);
+    let (agreed, soft) = (hard_integration(json!({})), FakeIntegration::new(silent()).with_timeout(600_000));
     for (fakes, is_denied) in [(vec![&never], true), (vec![&agreed, &soft], false)] {
         let bed = Fixture::new(&fakes);
         bed.configure(false).await;
         let run = RunFolder::at(bed.folder.path().join("run"), "run-1").unwrap();
-        let is_asked = || fakes[0].methods().contains(&"plan_stage_complete".to_owned());
+        let is_asked = || fakes[0].called_methods().contains(&"plan_stage_complete".to_owned());
         let cut_off = async {
             while !is_asked() || run.apply_denied().is_some() != is_denied {
                 tokio::time::sleep(std::time::Duration::from_millis(10)).await;
@@ -537,7 +540,7 @@ async fn pending_hard_verdict_blocks_apply() {
 }
 
 #[tokio::test]
-async fn redacts_responses_of_full_value_integrations() {
+async fn redacts_responses_despite_full_values() {
     let mut fake = FakeIntegration::new(json!({"pre_plan_resource": {
         "log": {"level": "warn", "message": "saw hunter2-hunter2"},
         "result": {"status": "warn", "message": "it is hunter2-hunter2", "metadata": {"found": "hunter2-hunter2"}},
@@ -550,14 +553,14 @@ async fn redacts_responses_of_full_value_integrations() {
         proposed_new_state: new("a").into(),
         ..Default::default()
     };
-    let log = Arc::new(crate::support::Log::default());
+    let log = Arc::new(crate::support::CapturedLog::default());
     let call = Call::new().with_log(Arc::clone(&log) as _);
     let answer = bed.provider.plan_resource_change(&call, request).await.unwrap();
     bed.finish().await;
-    assert!(format!("{:?}", fake.received()).contains("hunter2-hunter2"), "it sees full values");
+    assert!(format!("{:?}", fake.received_messages()).contains("hunter2-hunter2"), "it sees full values");
     assert!(log.contains("saw (sensitive)"), "{:?}", log.lines());
     assert!(format_diagnostics(&answer.diagnostics)[0].contains("it is (sensitive)"));
-    let said = format!("{:?} {:?} {:?}", bed.report(), log.lines(), format_diagnostics(&answer.diagnostics));
+    let said = format!("{:?} {:?} {:?}", bed.read_report(), log.lines(), format_diagnostics(&answer.diagnostics));
     assert!(said.contains("\"found\": String(\"(sensitive)\")") && !said.contains("hunter2"), "{said}");
 }
 
@@ -568,19 +571,19 @@ async fn hidden_values_also_hide_id() {
     let bed = Fixture::new(&[&fake]);
     bed.read(existing_state("a")).await;
     bed.finish().await;
-    let event = fake.received().into_iter().find(|line| line["method"] == "post_refresh_resource").unwrap();
+    let event = fake.received_messages().into_iter().find(|line| line["method"] == "post_refresh_resource").unwrap();
     assert_eq!(event["params"]["resource"]["id"], Json::Null);
     assert!(!event.to_string().contains("id-1"), "{event}");
 }
 
 #[tokio::test]
-async fn interrupt_wait_is_bounded_by_grace_period() {
-    let mut fake = hard_fake(json!({"pre_apply_resource": {"silent": true}})).with_timeout(600_000);
+async fn interrupt_respects_grace_period() {
+    let mut fake = hard_integration(json!({"pre_apply_resource": {"silent": true}})).with_timeout(600_000);
     fake.limits.grace = std::time::Duration::from_millis(300);
     let bed = Fixture::new(&[&fake]);
     bed.configure(true).await;
     let interrupt = async {
-        while !fake.methods().contains(&"pre_apply_resource".to_owned()) {
+        while !fake.called_methods().contains(&"pre_apply_resource".to_owned()) {
             tokio::time::sleep(std::time::Duration::from_millis(10)).await;
         }
         bed.provider.stop_provider(&Call::new(), StopProviderRequest {}).await.ok();
@@ -590,5 +593,5 @@ async fn interrupt_wait_is_bounded_by_grace_period() {
     assert_eq!(format_diagnostics(&answer.diagnostics), [expected]);
     assert_eq!(*bed.store.asked.lock().unwrap(), ["configure"]);
     bed.finish().await;
-    assert_eq!(fake.received().last().unwrap()["params"], json!({"reason": "interrupted"}));
+    assert_eq!(fake.received_messages().last().unwrap()["params"], json!({"reason": "interrupted"}));
 }

@@ -13,8 +13,8 @@ use denobridge_integrations::{Engine, RemoteEngineOptions};
 use serde_json::{Value as Json, json};
 
 use super::fixture::{
-    Fixture, StubProvider, engine_options, existing_state, format_diagnostics, hard_fake, new, received_hooks, release,
-    wait_for_call,
+    Fixture, StubProvider, engine_options, existing_state, format_diagnostics, hard_integration, new, received_hooks,
+    release_response, wait_for_call,
 };
 use crate::support::{FakeIntegration, wait_until};
 
@@ -47,7 +47,7 @@ impl<'f> SupervisedRun<'f> {
         Self { fakes: fakes.to_vec(), folder, wrapper: wrapper.await.unwrap(), said }
     }
 
-    fn engine(&self, fakes: &[&FakeIntegration], kind: HostKind) -> Arc<Engine> {
+    fn connect_engine(&self, fakes: &[&FakeIntegration], kind: HostKind) -> Arc<Engine> {
         let options = engine_options(fakes, &self.folder);
         let endpoint = Endpoint::of(&options.run).unwrap().unwrap();
         let (configuration, run, host) = (options.configuration, options.run, HostProcess::of_process());
@@ -56,8 +56,8 @@ impl<'f> SupervisedRun<'f> {
     }
 
     /// A provider process of the run.
-    pub(super) fn process(&self, address: &str, kind: HostKind) -> Fixture {
-        let engine = self.engine(&self.fakes, kind);
+    pub(super) fn connect_provider(&self, address: &str, kind: HostKind) -> Fixture {
+        let engine = self.connect_engine(&self.fakes, kind);
         Fixture::with_engine(engine, address, StubProvider::default(), Arc::clone(&self.folder), kind)
     }
 
@@ -66,12 +66,12 @@ impl<'f> SupervisedRun<'f> {
     }
 }
 
-fn events(fake: &FakeIntegration) -> Vec<Json> {
-    let events = fake.received().into_iter().filter(|line| line["params"].get("run").is_some());
+fn received_events(fake: &FakeIntegration) -> Vec<Json> {
+    let events = fake.received_messages().into_iter().filter(|line| line["params"].get("run").is_some());
     events.filter(|line| line["method"] != "initialize").collect()
 }
 
-fn params<'e>(events: &'e [Json], hook: &str) -> Vec<&'e Json> {
+fn hook_params<'e>(events: &'e [Json], hook: &str) -> Vec<&'e Json> {
     events.iter().filter(|event| event["method"] == hook).map(|event| &event["params"]).collect()
 }
 
@@ -80,14 +80,20 @@ async fn merges_stages_and_counts_across_providers() {
     let fake = FakeIntegration::new(json!({}));
     let around = SupervisedRun::new(&[&fake], "terraform apply").await;
     let kind = HostKind::Terraform;
-    let (one, other) = (around.process(super::fixture::ADDRESS, kind), around.process(OTHER_PROVIDER, kind));
+    let (one, other) = (
+        around.connect_provider(super::fixture::PROVIDER_ADDRESS, kind),
+        around.connect_provider(OTHER_PROVIDER, kind),
+    );
     one.configure(false).await;
     other.configure(false).await;
     one.plan(None, Some(new("a"))).await;
     one.finish().await;
     other.plan(None, Some(new("b"))).await;
     other.finish().await;
-    let (one, other) = (around.process(super::fixture::ADDRESS, kind), around.process(OTHER_PROVIDER, kind));
+    let (one, other) = (
+        around.connect_provider(super::fixture::PROVIDER_ADDRESS, kind),
+        around.connect_provider(OTHER_PROVIDER, kind),
+    );
     one.configure(true).await;
     one.apply(None, Some(new("a"))).await;
     one.finish().await;
@@ -115,17 +121,20 @@ async fn merges_stages_and_counts_across_providers() {
             "apply_stage_complete",
         ]
     );
-    let events = events(&fake);
+    let events = received_events(&fake);
     let numbers: Vec<u64> = events.iter().map(|event| event["params"]["run"]["seq"].as_u64().unwrap()).collect();
     assert_eq!(numbers, (1..=14).collect::<Vec<_>>(), "one sequence");
     for hook in ["plan_stage_complete", "apply_stage_complete"] {
-        let complete = params(&events, hook)[0];
+        let complete = hook_params(&events, hook)[0];
         assert_eq!((&complete["counts"]["create"], &complete["run"]["provider"]), (&json!(2), &Json::Null));
         assert_eq!((&complete["operation"], &complete["run"]["id"]), (&json!("apply"), &json!("run-1")));
     }
-    let providers = params(&events, "pre_apply_resource");
+    let providers = hook_params(&events, "pre_apply_resource");
     let address = |event: &Json| event["run"]["provider"]["address"].clone();
-    assert_eq!((address(providers[0]), address(providers[1])), (json!(super::fixture::ADDRESS), json!(OTHER_PROVIDER)));
+    assert_eq!(
+        (address(providers[0]), address(providers[1])),
+        (json!(super::fixture::PROVIDER_ADDRESS), json!(OTHER_PROVIDER))
+    );
 }
 
 #[tokio::test]
@@ -134,12 +143,12 @@ async fn scoped_integration_starts_with_its_provider() {
     fake.integration.providers = vec!["other".into()];
     let around = SupervisedRun::new(&[&fake], "terraform plan").await;
     let (one, other) = (
-        around.process(super::fixture::ADDRESS, HostKind::Terraform),
-        around.process(OTHER_PROVIDER, HostKind::Terraform),
+        around.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Terraform),
+        around.connect_provider(OTHER_PROVIDER, HostKind::Terraform),
     );
     one.configure(false).await;
     one.plan(None, Some(new("a"))).await;
-    assert!(fake.received().is_empty(), "nothing is started for others");
+    assert!(fake.received_messages().is_empty(), "nothing is started for others");
     other.configure(false).await;
     one.finish().await;
     other.finish().await;
@@ -152,18 +161,19 @@ async fn scoped_integration_starts_with_its_provider() {
 
 #[tokio::test]
 async fn plan_rejection_precedes_apply_events() {
-    let fake = hard_fake(json!({"plan_stage_complete": {"result": {"status": "fail", "message": "over budget"}}}));
+    let fake =
+        hard_integration(json!({"plan_stage_complete": {"result": {"status": "fail", "message": "over budget"}}}));
     let around = SupervisedRun::new(&[&fake], "terraform apply").await;
-    for address in [super::fixture::ADDRESS, OTHER_PROVIDER] {
-        let plan = around.process(address, HostKind::Terraform);
+    for address in [super::fixture::PROVIDER_ADDRESS, OTHER_PROVIDER] {
+        let plan = around.connect_provider(address, HostKind::Terraform);
         plan.configure(false).await;
         plan.plan(None, Some(new("a"))).await;
         plan.finish().await;
     }
     assert!(around.diagnostic_summaries().is_empty(), "the plan of all providers is not complete yet");
-    for address in [super::fixture::ADDRESS, OTHER_PROVIDER] {
-        let apply = around.process(address, HostKind::Terraform);
-        let expected = super::fixture::REJECTED_PLAN;
+    for address in [super::fixture::PROVIDER_ADDRESS, OTHER_PROVIDER] {
+        let apply = around.connect_provider(address, HostKind::Terraform);
+        let expected = super::fixture::REJECTED_PLAN_ERROR;
         assert_eq!(format_diagnostics(&apply.configure(true).await), [expected]);
         assert!(apply.store.asked.lock().unwrap().is_empty());
         apply.finish().await;
@@ -177,20 +187,23 @@ async fn plan_rejection_precedes_apply_events() {
 #[tokio::test]
 async fn plan_rejection_survives_provider_disconnect() {
     let no = json!({"held": true, "result": {"status": "fail", "message": "over budget"}});
-    let fake = hard_fake(json!({"plan_stage_complete": no}));
+    let fake = hard_integration(json!({"plan_stage_complete": no}));
     let around = SupervisedRun::new(&[&fake], "terraform apply").await;
     let kind = HostKind::Terraform;
-    let plan = around.process(super::fixture::ADDRESS, kind);
+    let plan = around.connect_provider(super::fixture::PROVIDER_ADDRESS, kind);
     plan.configure(false).await;
     plan.plan(None, Some(new("a"))).await;
     plan.finish().await;
-    let (one, other) = (around.process(super::fixture::ADDRESS, kind), around.process(OTHER_PROVIDER, kind));
+    let (one, other) = (
+        around.connect_provider(super::fixture::PROVIDER_ADDRESS, kind),
+        around.connect_provider(OTHER_PROVIDER, kind),
+    );
     tokio::select! {
     _ = one.configure(true) => panic!("the provider did not wait for the verdict"),
     () = wait_for_call(&fake, "plan_stage_complete") => {}
     }
     one.finish().await;
-    release(&fake);
+    release_response(&fake);
     let said = format_diagnostics(&other.configure(true).await);
     assert!(said[0].contains("rejected the plan"), "{said:?}");
     other.finish().await;
@@ -200,10 +213,11 @@ async fn plan_rejection_survives_provider_disconnect() {
 
 #[tokio::test]
 async fn stage_start_denial_blocks_every_provider() {
-    let fake = hard_fake(json!({"plan_stage_start": {"result": {"status": "fail", "message": "not on fridays"}}}));
+    let fake =
+        hard_integration(json!({"plan_stage_start": {"result": {"status": "fail", "message": "not on fridays"}}}));
     let around = SupervisedRun::new(&[&fake], "terraform plan").await;
-    for address in [super::fixture::ADDRESS, OTHER_PROVIDER] {
-        let plan = around.process(address, HostKind::Terraform);
+    for address in [super::fixture::PROVIDER_ADDRESS, OTHER_PROVIDER] {
+        let plan = around.connect_provider(address, HostKind::Terraform);
         assert_eq!(
             format_diagnostics(&plan.configure(false).await),
             ["error [fake] plan-stage-start: not on fridays | \
@@ -221,14 +235,14 @@ async fn only_destroy_has_two_plan_stages() {
         let fake = FakeIntegration::new(json!({}));
         let around = SupervisedRun::new(&[&fake], command).await;
         for _ in 0..2 {
-            let plan = around.process(super::fixture::ADDRESS, HostKind::Terraform);
+            let plan = around.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Terraform);
             plan.configure(false).await;
             plan.plan(None, Some(new("a"))).await;
             plan.finish().await;
         }
         around.wrapper.finish().await;
-        let events = events(&fake);
-        let complete = params(&events, "plan_stage_complete");
+        let events = received_events(&fake);
+        let complete = hook_params(&events, "plan_stage_complete");
         let seen: Vec<(u64, u64)> = complete
             .iter()
             .map(|one| (one["run"]["pass"].as_u64().unwrap(), one["counts"]["create"].as_u64().unwrap()))
@@ -241,8 +255,10 @@ async fn only_destroy_has_two_plan_stages() {
 async fn preview_completes_when_providers_disconnect() {
     let fake = FakeIntegration::new(json!({}));
     let around = SupervisedRun::new(&[&fake], "pulumi up").await;
-    let (one, other) =
-        (around.process(super::fixture::ADDRESS, HostKind::Pulumi), around.process(OTHER_PROVIDER, HostKind::Pulumi));
+    let (one, other) = (
+        around.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Pulumi),
+        around.connect_provider(OTHER_PROVIDER, HostKind::Pulumi),
+    );
     one.configure(false).await;
     other.configure(false).await;
     // Pulumi says so at the end of every deployment; nobody has interrupted anything.
@@ -251,13 +267,13 @@ async fn preview_completes_when_providers_disconnect() {
     assert!(!received_hooks(&fake).contains(&"plan_stage_complete".to_owned()));
     other.finish().await;
     wait_until("the plan is complete", || received_hooks(&fake).contains(&"plan_stage_complete".to_owned())).await;
-    let update = around.process(super::fixture::ADDRESS, HostKind::Pulumi);
+    let update = around.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Pulumi);
     update.configure(false).await;
     update.finish().await;
     around.wrapper.finish().await;
     let stages = ["init_stage_start", "init_stage_complete", "plan_stage_start", "plan_stage_complete"];
     assert_eq!(received_hooks(&fake), [&stages[..], &["apply_stage_start", "apply_stage_complete"]].concat());
-    assert_eq!(fake.received().last().unwrap()["params"]["reason"], "complete");
+    assert_eq!(fake.received_messages().last().unwrap()["params"]["reason"], "complete");
 }
 
 #[tokio::test]
@@ -266,7 +282,7 @@ async fn redacts_provider_secrets_from_responses() {
         "status": "warn", "message": "hunter2-hunter2 is short", "metadata": {"token": "hunter2-hunter2"} }}}));
     fake.integration.values = denobridge_integrations::configuration::Values::Full;
     let around = SupervisedRun::new(&[&fake], "terraform plan").await;
-    let plan = around.process(super::fixture::ADDRESS, HostKind::Terraform);
+    let plan = around.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Terraform);
     plan.configure(false).await;
     let answer = plan.plan(None, Some(new("a"))).await;
     let said = format_diagnostics(&answer.diagnostics);
@@ -291,7 +307,7 @@ async fn uses_addresses_from_terraform_output() {
         let hook = json!({"resource": resource, "action": action, "id_key": "id", "id_value": id});
         json!({"type": kind, "hook": hook}).to_string().into_bytes()
     };
-    let apply = around.process(super::fixture::ADDRESS, HostKind::Terraform);
+    let apply = around.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Terraform);
     apply.configure(true).await;
     stream.take(&line("apply_start", "module.m.store_thing.web", "create", ""));
     // Terraform says nothing before it plans again, so this may be anything else.
@@ -306,7 +322,7 @@ async fn uses_addresses_from_terraform_output() {
         .await;
     apply.finish().await;
     around.wrapper.finish().await;
-    let events = events(&fake);
+    let events = received_events(&fake);
     let about = |event: &Json| {
         let resource = &event["resource"];
         let text = |name: &str| resource[name].as_str().unwrap_or("-").to_owned();
@@ -314,23 +330,23 @@ async fn uses_addresses_from_terraform_output() {
     };
     let seen: Vec<String> = ["pre_apply_resource", "post_apply_resource"]
         .iter()
-        .flat_map(|hook| params(&events, hook).into_iter().map(about).collect::<Vec<_>>())
+        .flat_map(|hook| hook_params(&events, hook).into_iter().map(about).collect::<Vec<_>>())
         .collect();
     let found = "module.m.store_thing.web web module.m stream";
     // The second could be either of two, and stays so: that it then has the id of the first says nothing.
     assert_eq!(seen, [found, "- - - none", found, found, "- - - none", found]);
-    assert_eq!(about(params(&events, "post_plan_resource")[0]), "- - - none");
+    assert_eq!(about(hook_params(&events, "post_plan_resource")[0]), "- - - none");
 }
 
 #[tokio::test]
-async fn disconnect_denies_if_hard_warns_if_soft() {
+async fn disconnect_respects_fail_mode() {
     for fail_mode in [FailMode::Hard, FailMode::Soft] {
         let mut fake = FakeIntegration::new(json!({}));
         fake.integration.fail_mode = fail_mode;
         let around = SupervisedRun::new(&[&fake], "terraform plan").await;
-        let plan = around.process(super::fixture::ADDRESS, HostKind::Terraform);
+        let plan = around.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Terraform);
         plan.configure(false).await;
-        let late = around.process(OTHER_PROVIDER, HostKind::Terraform);
+        let late = around.connect_provider(OTHER_PROVIDER, HostKind::Terraform);
         around.wrapper.finish().await;
         let began = std::time::Instant::now();
         let first = format_diagnostics(&plan.plan(None, Some(new("a"))).await.diagnostics);
@@ -348,14 +364,14 @@ async fn disconnect_denies_if_hard_warns_if_soft() {
 
 #[tokio::test]
 async fn rejects_mismatched_configuration() {
-    let fake = hard_fake(json!({}));
+    let fake = hard_integration(json!({}));
     let around = SupervisedRun::new(&[&fake], "terraform plan").await;
-    let mut changed = hard_fake(json!({}));
+    let mut changed = hard_integration(json!({}));
     changed.integration.values = denobridge_integrations::configuration::Values::Full;
-    let engine = around.engine(&[&changed], HostKind::Terraform);
+    let engine = around.connect_engine(&[&changed], HostKind::Terraform);
     let plan = Fixture::with_engine(
         engine,
-        super::fixture::ADDRESS,
+        super::fixture::PROVIDER_ADDRESS,
         StubProvider::default(),
         Arc::clone(&around.folder),
         HostKind::Terraform,
@@ -363,12 +379,12 @@ async fn rejects_mismatched_configuration() {
     let said = format_diagnostics(&plan.configure(false).await);
     assert!(said[0].contains("loaded a different integration configuration"), "{said:?}");
     around.wrapper.finish().await;
-    assert!(fake.received().is_empty());
+    assert!(fake.received_messages().is_empty());
 }
 
 #[tokio::test]
 async fn missing_heartbeat_counts_as_disconnect() {
-    let fake = hard_fake(json!({}));
+    let fake = hard_integration(json!({}));
     let folder = Arc::new(tempfile::tempdir().unwrap());
     let options = engine_options(&[&fake], &folder);
     let socket = options.run.path().join("wrapper.sock");
@@ -379,7 +395,7 @@ async fn missing_heartbeat_counts_as_disconnect() {
     let (configuration, run, host) = (options.configuration, options.run, HostProcess::of_process());
     let (kind, patience) = (HostKind::Terraform, Duration::from_secs(1));
     let engine = Engine::within(endpoint, RemoteEngineOptions { configuration, run, host, kind, patience });
-    let plan = Fixture::with_engine(engine, super::fixture::ADDRESS, StubProvider::default(), folder, kind);
+    let plan = Fixture::with_engine(engine, super::fixture::PROVIDER_ADDRESS, StubProvider::default(), folder, kind);
     let said = format_diagnostics(&plan.configure(false).await);
     assert!(said[0].contains("timed out after 1s |"), "{said:?}");
     assert!(said[0].ends_with("\nhint: set DENOBRIDGE_RUN_TIMEOUT to a larger number of seconds"), "{said:?}");
@@ -390,7 +406,7 @@ async fn reports_page_write_failure_at_exit() {
     let around = SupervisedRun::new(&[], "terraform plan").await;
     let directory = around.folder.path().join("report");
     std::fs::create_dir_all(directory.join("run-1.html")).unwrap();
-    let process = around.process(OTHER_PROVIDER, HostKind::Terraform);
+    let process = around.connect_provider(OTHER_PROVIDER, HostKind::Terraform);
     process.configure(false).await;
     process.finish().await;
     around.wrapper.finish().await;

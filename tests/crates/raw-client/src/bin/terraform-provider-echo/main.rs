@@ -38,7 +38,7 @@ async fn main() {
         Some((accepted, listener))
     });
     let ending = async { while !is_shut_down().await {} };
-    Server::builder().serve_with_incoming_shutdown(Echo, incoming, ending).await.unwrap();
+    Server::builder().serve_with_incoming_shutdown(EchoService, incoming, ending).await.unwrap();
     let _ = std::fs::remove_dir_all(folder);
 }
 
@@ -51,9 +51,9 @@ async fn is_shut_down() -> bool {
 static SHUTDOWN: std::sync::atomic::AtomicBool = std::sync::atomic::AtomicBool::new(false);
 
 #[derive(Clone)]
-struct Echo;
+struct EchoService;
 
-impl Service<http::Request<Body>> for Echo {
+impl Service<http::Request<Body>> for EchoService {
     type Response = http::Response<Body>;
     type Error = Infallible;
     type Future = BoxFuture<'static, Result<Self::Response, Infallible>>;
@@ -95,7 +95,7 @@ async fn respond(request: http::Request<Body>) -> http::Response<Body> {
     echoed.extend_from_slice(&body);
     let encoding = head.headers.get("x-answer-in").cloned();
     let framed = |message: &[u8]| encode_frame(message, encoding.as_ref().map(|encoding| encoding.to_str().unwrap()));
-    let mut frames = framed(&unknown_field(&echoed));
+    let mut frames = framed(&encode_unknown_field(&echoed));
     if path.contains("InvokeAction") {
         // A kind of event that does not exist yet, and the end of the action.
         let end = pb::invoke_action::Event { r#type: Some(Event::Completed(Completed::default())) };
@@ -116,7 +116,7 @@ async fn respond(request: http::Request<Body>) -> http::Response<Body> {
 }
 
 /// Encodes field 1000 as a length-delimited value.
-fn unknown_field(bytes: &[u8]) -> Vec<u8> {
+fn encode_unknown_field(bytes: &[u8]) -> Vec<u8> {
     let mut field = Vec::new();
     prost::encoding::encode_key(1000, prost::encoding::WireType::LengthDelimited, &mut field);
     prost::encoding::encode_varint(bytes.len() as u64, &mut field);

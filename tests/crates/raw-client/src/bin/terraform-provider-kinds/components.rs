@@ -11,7 +11,7 @@ use denobridge_framework::erased::*;
 use denobridge_framework::provider::Configured;
 use denobridge_framework::{ConfigureContext, Context, PrivateData};
 
-use super::schema;
+use super::component_schema;
 
 /// The generated secret.
 const GENERATED_SECRET: &str = "c4nary-made";
@@ -20,7 +20,7 @@ pub(super) fn str_or_empty(value: Option<&Value>) -> &str {
     value.and_then(Value::as_str).unwrap_or_default()
 }
 
-pub(super) fn behavior_of(value: &Value) -> &str {
+pub(super) fn get_behavior(value: &Value) -> &str {
     str_or_empty(value.attribute("does"))
 }
 
@@ -39,7 +39,7 @@ fn format_secrets(value: &Value) -> String {
 pub(super) fn run_behavior(context: &Context, value: &Value) -> Diagnostics {
     let secrets = format_secrets(value);
     context.call().log(LogLevel::Trace, "kinds", &format!("working with{secrets}"));
-    match behavior_of(value) {
+    match get_behavior(value) {
         "panic" => panic!("deliberate, with{secrets}"),
         "fail" => Diagnostic::error("", format!("cannot use{secrets}")).into(),
         _ => Diagnostics::new(),
@@ -49,7 +49,7 @@ pub(super) fn run_behavior(context: &Context, value: &Value) -> Diagnostics {
 pub(super) async fn configure(context: ConfigureContext) -> Configured {
     let secrets = format_secrets(&context.config);
     context.call.log(LogLevel::Trace, "kinds", &format!("configured with{secrets}"));
-    match behavior_of(&context.config) {
+    match get_behavior(&context.config) {
         "panic" => panic!("deliberate, with{secrets}"),
         "fail" => Configured { diagnostics: Diagnostic::error("", secrets).into(), ..Configured::default() },
         _ => Configured::default(),
@@ -76,18 +76,18 @@ pub(super) fn shout_signature() -> FunctionSignature {
 
 /// Whether a validation is to panic: the other components panic later.
 fn validate_config(config: &Value) -> Diagnostics {
-    if behavior_of(config) == "panic in validation" {
+    if get_behavior(config) == "panic in validation" {
         panic!("deliberate, with{}", format_secrets(config))
     }
     Diagnostics::new()
 }
 
-pub(super) struct Lookup;
+pub(super) struct LookupDataSource;
 
 #[async_trait]
-impl ErasedDataSource for Lookup {
+impl ErasedDataSource for LookupDataSource {
     fn schema(&self) -> Schema {
-        schema(Vec::new())
+        component_schema(Vec::new())
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
@@ -100,9 +100,9 @@ impl ErasedDataSource for Lookup {
     }
 }
 
-pub(super) struct Token;
+pub(super) struct TokenResource;
 
-impl Token {
+impl TokenResource {
     fn run_stored_behavior(&self, context: &Context, private: &PrivateData) -> Diagnostics {
         let word: String = private.get("does").ok().flatten().unwrap_or_default();
         run_behavior(context, &Value::object([("does", Value::string(word.trim_start_matches("later ")))]))
@@ -110,9 +110,9 @@ impl Token {
 }
 
 #[async_trait]
-impl ErasedEphemeralResource for Token {
+impl ErasedEphemeralResource for TokenResource {
     fn schema(&self) -> Schema {
-        schema(Vec::new())
+        component_schema(Vec::new())
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
@@ -122,7 +122,7 @@ impl ErasedEphemeralResource for Token {
     async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> Opened {
         let diagnostics = run_behavior(context, &config);
         let kept =
-            private.set("does", &behavior_of(&config)).and_then(|()| private.set("secret", &format_secrets(&config)));
+            private.set("does", &get_behavior(&config)).and_then(|()| private.set("secret", &format_secrets(&config)));
         if let Err(error) = kept {
             return Opened { diagnostics: Diagnostic::error("", error.to_string()).into(), ..Opened::default() };
         }
@@ -144,7 +144,7 @@ pub(super) struct RebootAction;
 #[async_trait]
 impl ErasedAction for RebootAction {
     fn schema(&self) -> Schema {
-        schema(Vec::new())
+        component_schema(Vec::new())
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
@@ -152,7 +152,7 @@ impl ErasedAction for RebootAction {
     }
 
     async fn plan(&self, _: &Context, config: &Value) -> ActionPlan {
-        if behavior_of(config) == "panic in planning" {
+        if get_behavior(config) == "panic in planning" {
             panic!("deliberate, with{}", format_secrets(config))
         }
         ActionPlan::default()
@@ -160,7 +160,7 @@ impl ErasedAction for RebootAction {
 
     async fn invoke(&self, context: &Context, config: Value, progress: &Progress) -> Diagnostics {
         progress.report(format!("going on with{}", format_secrets(&config)));
-        if behavior_of(&config) == "slow" {
+        if get_behavior(&config) == "slow" {
             context.call().cancellation().cancelled().await;
             return Diagnostic::error("stopped", "").into();
         }
@@ -168,12 +168,12 @@ impl ErasedAction for RebootAction {
     }
 }
 
-pub(super) struct ThingLister;
+pub(super) struct TestListResource;
 
 #[async_trait]
-impl ErasedListResource for ThingLister {
+impl ErasedListResource for TestListResource {
     fn schema(&self) -> Schema {
-        schema(Vec::new())
+        component_schema(Vec::new())
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
@@ -183,7 +183,7 @@ impl ErasedListResource for ThingLister {
     async fn list(&self, context: &Context, query: ListQuery, found: &ListSink) -> Diagnostics {
         for number in 0..3 {
             let id = Value::string(number.to_string());
-            let object = super::resource::object(query.config.attribute("secret").cloned(), id.clone());
+            let object = super::resource::resource_state(query.config.attribute("secret").cloned(), id.clone());
             let listed = Listed {
                 identity: Value::object([("id", id)]),
                 display_name: format!("thing {number}"),

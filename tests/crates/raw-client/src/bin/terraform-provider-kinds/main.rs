@@ -20,16 +20,16 @@ use denobridge_framework::erased::{argument_error, async_function};
 use denobridge_framework::{BuildError, ProviderBuilder};
 use denobridge_terraform::{ServeOptions, refuse_direct_start, serve, started_by_host};
 
-use components::{Lookup, RebootAction, ThingLister, Token};
+use components::{LookupDataSource, RebootAction, TestListResource, TokenResource};
 use resource::TestResource;
-use store::Store;
+use store::MemoryStateStore;
 
 #[tokio::main]
 async fn main() -> ExitCode {
     if !started_by_host() {
         return refuse_direct_start("terraform-provider-kinds");
     }
-    let provider: Arc<dyn Provider> = match provider() {
+    let provider: Arc<dyn Provider> = match build_provider() {
         Ok(provider) if std::env::var_os("KINDS_FUSES").is_some() => {
             Arc::new(Surrounded(panic_layer::PanicLayer::new(provider)))
         }
@@ -48,7 +48,7 @@ async fn main() -> ExitCode {
     }
 }
 
-fn provider() -> Result<impl Provider + use<>, BuildError> {
+fn build_provider() -> Result<impl Provider + use<>, BuildError> {
     let token = attribute("token", |a| (a.optional, a.sensitive) = (true, true));
     ProviderBuilder::new("kinds")
         .config_schema(Schema {
@@ -57,11 +57,11 @@ fn provider() -> Result<impl Provider + use<>, BuildError> {
         })
         .configure(components::configure)
         .resource("kinds_thing", Box::new(TestResource))
-        .data_source("kinds_lookup", Box::new(Lookup))
-        .ephemeral_resource("kinds_token", Box::new(Token))
+        .data_source("kinds_lookup", Box::new(LookupDataSource))
+        .ephemeral_resource("kinds_token", Box::new(TokenResource))
         .action("kinds_reboot", Box::new(RebootAction))
-        .list_resource("kinds_thing", Box::new(ThingLister))
-        .state_store("kinds_store", Box::<Store>::default())
+        .list_resource("kinds_thing", Box::new(TestListResource))
+        .state_store("kinds_store", Box::<MemoryStateStore>::default())
         .function(
             "shout",
             async_function(components::shout_signature(), async |arguments| {
@@ -86,7 +86,7 @@ fn behavior_attribute() -> Attribute {
 }
 
 /// `does` and `secret` are configured, `id` and `key` are computed.
-fn schema(more: Vec<Attribute>) -> Schema {
+fn component_schema(more: Vec<Attribute>) -> Schema {
     let mut attributes = vec![
         behavior_attribute(),
         attribute("secret", |a| (a.optional, a.sensitive) = (true, true)),

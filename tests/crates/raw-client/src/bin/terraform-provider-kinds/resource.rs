@@ -8,14 +8,14 @@ use denobridge_framework::erased::*;
 use denobridge_framework::{Context, PlanEdit};
 use serde_json::json;
 
-use super::components::{behavior_of, fill_computed, run_behavior};
-use super::{attribute, schema};
+use super::components::{fill_computed, get_behavior, run_behavior};
+use super::{attribute, component_schema};
 
 /// `does`, `secret`, `id`, `key` and the write-only `password`.
 pub(super) struct TestResource;
 
 /// One of its objects.
-pub(super) fn object(secret: Option<Value>, id: Value) -> Value {
+pub(super) fn resource_state(secret: Option<Value>, id: Value) -> Value {
     let null = || Value::null(Type::String);
     let secret = secret.unwrap_or_else(null);
     Value::object([("does", null()), ("secret", secret), ("id", id), ("key", null()), ("password", null())])
@@ -29,11 +29,11 @@ fn applied_state(planned: Value) -> Value {
 #[async_trait]
 impl ErasedResource for TestResource {
     fn schema(&self) -> Schema {
-        schema(vec![attribute("password", |a| (a.optional, a.write_only) = (true, true))])
+        component_schema(vec![attribute("password", |a| (a.optional, a.write_only) = (true, true))])
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        if behavior_of(config) == "panic in validation" {
+        if get_behavior(config) == "panic in validation" {
             panic!("deliberate")
         }
         Diagnostics::new()
@@ -51,14 +51,14 @@ impl ErasedResource for TestResource {
     }
 
     async fn modify_plan(&self, _: &Context, plan: &mut PlanEdit) -> Diagnostics {
-        if behavior_of(plan.planned()) == "panic in planning" {
+        if get_behavior(plan.planned()) == "panic in planning" {
             panic!("deliberate")
         }
         Diagnostics::new()
     }
 
     async fn create(&self, context: &Context, request: Create<'_>) -> Outcome {
-        if behavior_of(&request.config) == "slow" {
+        if get_behavior(&request.config) == "slow" {
             context.call().log(denobridge_core::call::LogLevel::Info, "kinds", "waiting to be stopped");
             context.call().cancellation().cancelled().await;
             let stopped = Diagnostic::error("stopped", "The object is there in part.");
@@ -89,7 +89,7 @@ impl ErasedResource for TestResource {
     async fn import(&self, context: &Context, request: Import<'_>) -> Outcome {
         let ImportTarget::Id(id) = request.target;
         let diagnostics = run_behavior(context, &Value::object([("does", Value::string(id))]));
-        Outcome { state: Some(fill_computed(object(None, Value::string(id)))), diagnostics }
+        Outcome { state: Some(fill_computed(resource_state(None, Value::string(id)))), diagnostics }
     }
 
     async fn upgrade_identity(&self, _: &Context, request: UpgradeIdentity) -> Result<Value, Diagnostics> {
@@ -111,7 +111,10 @@ impl ErasedResource for TestResource {
         if request.state["does"] == json!("fail") {
             return Outcome::failed(Diagnostic::error("", format!("cannot use {secret}")));
         }
-        Outcome::of(fill_computed(object(request.state["secret"].as_str().map(Value::string), Value::string("1"))))
+        Outcome::of(fill_computed(resource_state(
+            request.state["secret"].as_str().map(Value::string),
+            Value::string("1"),
+        )))
     }
 
     fn generates_config(&self) -> bool {
@@ -129,6 +132,6 @@ impl ErasedResource for TestResource {
         let part = |name: &str| Value::string(request.state[name].as_str().unwrap_or_default());
         let secret = Some(part("secret"));
         let diagnostics = run_behavior(context, &Value::object(["does", "secret"].map(|name| (name, part(name)))));
-        Outcome { state: Some(fill_computed(object(secret, Value::string("1")))), diagnostics }
+        Outcome { state: Some(fill_computed(resource_state(secret, Value::string("1")))), diagnostics }
     }
 }

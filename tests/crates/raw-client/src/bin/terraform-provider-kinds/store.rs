@@ -11,21 +11,21 @@ use denobridge_framework::Context;
 use denobridge_framework::erased::ErasedStateStore;
 use parking_lot::Mutex;
 
-use super::components::{behavior_of, run_behavior};
-use super::schema;
+use super::component_schema;
+use super::components::{get_behavior, run_behavior};
 
 /// Stores states in memory and applies the configured `does` to each request.
 #[derive(Default)]
-pub(super) struct Store {
+pub(super) struct MemoryStateStore {
     config: Mutex<Option<Value>>,
     states: Mutex<BTreeMap<String, Bytes>>,
 }
 
-impl Store {
+impl MemoryStateStore {
     fn run_behavior(&self, context: &Context) -> Diagnostics {
         let config = self.config.lock().clone();
         let Some(config) = config else { return Diagnostic::error("not configured", "").into() };
-        let word = behavior_of(&config).trim_start_matches("later ").to_owned();
+        let word = get_behavior(&config).trim_start_matches("later ").to_owned();
         run_behavior(context, &config.with_attribute("does", Value::string(word)))
     }
 
@@ -36,13 +36,13 @@ impl Store {
 }
 
 #[async_trait]
-impl ErasedStateStore for Store {
+impl ErasedStateStore for MemoryStateStore {
     fn schema(&self) -> Schema {
-        schema(Vec::new())
+        component_schema(Vec::new())
     }
 
     async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        if behavior_of(config) == "panic in validation" {
+        if get_behavior(config) == "panic in validation" {
             panic!("deliberate")
         }
         Diagnostics::new()

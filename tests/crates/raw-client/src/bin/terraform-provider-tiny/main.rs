@@ -21,17 +21,20 @@ use denobridge_terraform::{Protocol, ServeOptions, refuse_direct_start, serve, s
 use futures::StreamExt as _;
 use futures::stream;
 
-const ADDRESS: &str = "registry.terraform.io/example/tiny";
+const PROVIDER_ADDRESS: &str = "registry.terraform.io/example/tiny";
 
 #[tokio::main]
 async fn main() -> ExitCode {
     let options = match std::env::var("TINY_PROTOCOL").as_deref() {
-        Ok("5") => ServeOptions::new(ADDRESS).with_protocols([Protocol::V5]),
-        _ => ServeOptions::new(ADDRESS),
+        Ok("5") => ServeOptions::new(PROVIDER_ADDRESS).with_protocols([Protocol::V5]),
+        _ => ServeOptions::new(PROVIDER_ADDRESS),
     };
-    let schema =
-        if std::env::var_os("TINY_NESTED").is_some() { schema::provider_with_nested() } else { schema::provider() };
-    let provider = Arc::new(TinyProvider { schema: Arc::new(schema), states: store::States::default() });
+    let schema = if std::env::var_os("TINY_NESTED").is_some() {
+        schema::nested_provider_schema()
+    } else {
+        schema::provider_schema()
+    };
+    let provider = Arc::new(TinyProvider { schema: Arc::new(schema), states: store::MemoryStateStore::default() });
     let asked_for = |option: &str| std::env::args().any(|argument| argument == option);
     if asked_for("--install") {
         return install_override();
@@ -54,7 +57,7 @@ async fn main() -> ExitCode {
 
 /// Adds this provider to the CLI configuration.
 fn install_override() -> ExitCode {
-    let written = DevOverride::of_this_program(ADDRESS)
+    let written = DevOverride::of_this_program(PROVIDER_ADDRESS)
         .and_then(|provider| install::write(&provider, &install::configuration_file()?));
     match written {
         Ok(Installed::Written(path) | Installed::Unchanged(path)) => {
@@ -70,7 +73,7 @@ fn install_override() -> ExitCode {
 
 struct TinyProvider {
     schema: Arc<ProviderSchema>,
-    states: store::States,
+    states: store::MemoryStateStore,
 }
 
 /// A value of a component's type. The hosts of the tests send nothing else.
@@ -79,7 +82,7 @@ fn decode(value: &DynamicValue, schema: &Schema) -> Result<Value, CallError> {
 }
 
 impl TinyProvider {
-    fn resource(&self, type_name: &str) -> &Schema {
+    fn resource_schema(&self, type_name: &str) -> &Schema {
         &self.schema.resources[type_name]
     }
 }
@@ -125,7 +128,7 @@ impl Provider for TinyProvider {
     }
 
     async fn read_resource(&self, _: &Call, request: ReadResourceRequest) -> Result<ReadResourceResponse, CallError> {
-        let state = decode(&request.current_state, self.resource(&request.type_name))?;
+        let state = decode(&request.current_state, self.resource_schema(&request.type_name))?;
         Ok(ReadResourceResponse {
             new_state: note::read(state).into(),
             private: request.private,
@@ -139,7 +142,7 @@ impl Provider for TinyProvider {
         _: &Call,
         request: PlanResourceChangeRequest,
     ) -> Result<PlanResourceChangeResponse, CallError> {
-        let schema = self.resource(&request.type_name);
+        let schema = self.resource_schema(&request.type_name);
         let prior = decode(&request.prior_state, schema)?;
         let proposed = decode(&request.proposed_new_state, schema)?;
         Ok(note::plan(&prior, proposed, request.prior_private))
@@ -150,7 +153,7 @@ impl Provider for TinyProvider {
         call: &Call,
         request: ApplyResourceChangeRequest,
     ) -> Result<ApplyResourceChangeResponse, CallError> {
-        let schema = self.resource(&request.type_name);
+        let schema = self.resource_schema(&request.type_name);
         let planned = decode(&request.planned_state, schema)?;
         if &*request.type_name == "tiny_slow" {
             if let Some(marker) = std::env::var_os("TINY_APPLY_MARKER") {

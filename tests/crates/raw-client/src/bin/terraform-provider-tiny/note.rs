@@ -5,7 +5,7 @@ use denobridge_core::cty::{Path, Type, Value};
 use denobridge_core::provider::{ApplyResourceChangeResponse, PlanResourceChangeResponse};
 use denobridge_core::{Diagnostic, Diagnostics};
 
-fn text<'v>(value: &'v Value, attribute: &str) -> Option<&'v str> {
+fn get_str<'v>(value: &'v Value, attribute: &str) -> Option<&'v str> {
     value.attribute(attribute).and_then(Value::as_str)
 }
 
@@ -26,9 +26,9 @@ pub(super) fn load_note(path: &str) -> Value {
 
 /// The current state, or null if the file was deleted.
 pub(super) fn read(state: Value) -> Value {
-    let Some(path) = text(&state, "path") else { return state };
+    let Some(path) = get_str(&state, "path") else { return state };
     match std::fs::read_to_string(path) {
-        Ok(content) if text(&state, "text").unwrap_or_default() != content => {
+        Ok(content) if get_str(&state, "text").unwrap_or_default() != content => {
             state.with_attribute("text", Value::string(content))
         }
         Ok(_) => state,
@@ -54,10 +54,10 @@ pub(super) fn plan(prior: &Value, proposed: Value, private: Bytes) -> PlanResour
 
 /// Writes or removes the file.
 pub(super) fn apply(prior: &Value, planned: Value) -> ApplyResourceChangeResponse {
-    let (state, done) = match (text(prior, "path"), text(&planned, "path")) {
+    let (state, done) = match (get_str(prior, "path"), get_str(&planned, "path")) {
         (Some(path), None) => (planned, std::fs::remove_file(path)),
         (_, Some(path)) => {
-            let done = std::fs::write(path, text(&planned, "text").unwrap_or_default());
+            let done = std::fs::write(path, get_str(&planned, "text").unwrap_or_default());
             let id = Value::string(path);
             (if done.is_ok() { planned.with_attribute("id", id) } else { prior.clone() }, done)
         }

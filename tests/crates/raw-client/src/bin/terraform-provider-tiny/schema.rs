@@ -36,7 +36,7 @@ fn schema_map(schemas: impl IntoIterator<Item = (&'static str, Schema)>) -> BTre
 }
 
 /// The whole schema.
-pub(super) fn provider() -> ProviderSchema {
+pub(super) fn provider_schema() -> ProviderSchema {
     let note = || schema([required("path"), optional("text"), computed("id", Type::String)]);
     let endpoint = Schema {
         version: 0,
@@ -87,7 +87,7 @@ pub(super) fn provider() -> ProviderSchema {
 }
 
 /// The schema plus a resource that needs protocol 6 and limits its number of blocks.
-pub(super) fn provider_with_nested() -> ProviderSchema {
+pub(super) fn nested_provider_schema() -> ProviderSchema {
     let mut folder = Attribute::nested("notes", Nesting::List, vec![required("path")]);
     folder.optional = true;
     let mut described = schema([folder]);
@@ -98,7 +98,7 @@ pub(super) fn provider_with_nested() -> ProviderSchema {
         min_items: 1,
         max_items: 2,
     });
-    let mut offered = provider();
+    let mut offered = provider_schema();
     offered.resources.insert("tiny_folder".into(), described);
     offered
 }

@@ -14,9 +14,9 @@ const CHUNK_SIZE: usize = 4;
 
 /// All states by name.
 #[derive(Default)]
-pub(super) struct States(Mutex<BTreeMap<String, Bytes>>);
+pub(super) struct MemoryStateStore(Mutex<BTreeMap<String, Bytes>>);
 
-impl States {
+impl MemoryStateStore {
     /// The names in order.
     pub(super) fn names(&self) -> Vec<String> {
         self.0.lock().keys().cloned().collect()

@@ -6,9 +6,9 @@ use std::process::Stdio;
 use denobridge_terraform::proto::tfplugin6 as pb;
 use tokio::process::Command;
 
-use super::support::{ClientCertificate, MAGIC_COOKIE, PROGRAM, Plugin, client, with_timeout};
+use super::support::{ClientCertificate, MAGIC_COOKIE, PROGRAM, PluginProcess, client, with_timeout};
 
-async fn accepts_client(plugin: &Plugin, shown: Option<&ClientCertificate>) -> bool {
+async fn accepts_client(plugin: &PluginProcess, shown: Option<&ClientCertificate>) -> bool {
     // With TLS 1.3 a client learns only from its first read that it was refused.
     match plugin.try_connect(shown).await {
         Err(_) => false,
@@ -22,54 +22,54 @@ async fn accepts_client(plugin: &Plugin, shown: Option<&ClientCertificate>) -> b
 /// The socket is for its owner only.
 #[tokio::test]
 async fn handshake_has_six_fields() {
-    let plugin = Plugin::start(PROGRAM).await;
+    let plugin = PluginProcess::start(PROGRAM).await;
     assert_eq!(plugin.fields.len(), 6, "{:?}", plugin.fields);
     assert_eq!(plugin.fields[..3], ["1", "6", "unix"]);
     assert_eq!(plugin.fields[4], "grpc");
     assert!(!plugin.fields[5].ends_with('='));
-    assert_eq!(std::fs::metadata(plugin.socket()).unwrap().permissions().mode() & 0o777, 0o600);
+    assert_eq!(std::fs::metadata(plugin.socket_path()).unwrap().permissions().mode() & 0o777, 0o600);
 }
 
 #[tokio::test]
 async fn accepts_host_p521_certificate() {
-    let plugin = Plugin::start(PROGRAM).await;
-    let schema = plugin.provider().await.get_provider_schema(pb::get_provider_schema::Request {}).await.unwrap();
+    let plugin = PluginProcess::start(PROGRAM).await;
+    let schema = plugin.provider_client().await.get_provider_schema(pb::get_provider_schema::Request {}).await.unwrap();
     assert!(schema.get_ref().resource_schemas.contains_key("tiny_note"));
 }
 
 /// A client with another certificate is refused.
 #[tokio::test]
 async fn rejects_untrusted_certificate() {
-    let plugin = Plugin::start(PROGRAM).await;
+    let plugin = PluginProcess::start(PROGRAM).await;
     assert!(!accepts_client(&plugin, Some(&ClientCertificate::UNTRUSTED)).await);
     assert!(!accepts_client(&plugin, Some(&ClientCertificate::WRONG_KEY)).await);
     // The refusal is about that client alone.
-    plugin.provider().await.get_provider_schema(pb::get_provider_schema::Request {}).await.unwrap();
+    plugin.provider_client().await.get_provider_schema(pb::get_provider_schema::Request {}).await.unwrap();
 }
 
 #[tokio::test]
 async fn rejects_client_without_certificate() {
-    let plugin = Plugin::start(PROGRAM).await;
+    let plugin = PluginProcess::start(PROGRAM).await;
     assert!(!accepts_client(&plugin, None).await);
 }
 
 #[tokio::test]
 async fn accepts_host_without_tls() {
-    let plugin = Plugin::start_plain(PROGRAM).await;
+    let plugin = PluginProcess::start_without_tls(PROGRAM).await;
     assert_eq!(plugin.fields[5], "");
     assert!(accepts_client(&plugin, None).await);
 }
 
 #[tokio::test]
 async fn declines_multiplexing() {
-    let plugin = Plugin::start_with(PROGRAM, &[("PLUGIN_MULTIPLEX_GRPC", "true")]).await;
+    let plugin = PluginProcess::start_with(PROGRAM, &[("PLUGIN_MULTIPLEX_GRPC", "true")]).await;
     assert_eq!(plugin.fields.last().map(String::as_str), Some("false"));
     assert_eq!(plugin.fields.len(), 7);
 }
 
 /// The cookie is checked before anything else.
 #[tokio::test]
-async fn missing_cookie_prints_plugin_notice() {
+async fn rejects_missing_magic_cookie() {
     for cookie in [None, Some("another")] {
         let mut command = Command::new(PROGRAM);
         command.env_clear().stdin(Stdio::null());

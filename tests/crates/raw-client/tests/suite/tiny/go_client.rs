@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use denobridge_raw_client::go_host::{self, differences};
+use denobridge_raw_client::go_host::{self, mismatched_procedures};
 use serde_json::Value as Json;
 
 use super::support::PROGRAM;
@@ -24,7 +24,7 @@ fn expected_v6_responses() -> Json {
 /// With the host's own libraries: AutoMTLS, and an answer from every procedure.
 #[tokio::test]
 async fn serves_every_protocol_6_procedure() {
-    let differences = differences(&run_go_host("6").await, &expected_v6_responses());
+    let differences = mismatched_procedures(&run_go_host("6").await, &expected_v6_responses());
     assert!(differences.is_empty(), "{differences:#?}");
 }
 
@@ -60,6 +60,6 @@ async fn serves_every_protocol_5_procedure() {
     procedures["GetSchema"].as_object_mut().unwrap().remove("state_store_schemas").unwrap();
     procedures["PrepareProviderConfig"] =
         serde_json::json!({ "prepared_config": { "endpoint": [{ "url": "http://localhost" }] } });
-    let differences = differences(&run_go_host("5").await, &expected);
+    let differences = mismatched_procedures(&run_go_host("5").await, &expected);
     assert!(differences.is_empty(), "{differences:#?}");
 }

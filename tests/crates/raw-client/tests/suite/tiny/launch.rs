@@ -16,7 +16,7 @@ use futures::StreamExt as _;
 use futures::future::{BoxFuture, FutureExt as _, Shared};
 use futures::stream;
 
-use super::support::{ApplyMarker, PROGRAM, TIMEOUT, note, note_type, wait_and_remove_file, with_timeout};
+use super::support::{ApplyMarker, PROGRAM, TIMEOUT, note_type, planned_note, wait_and_remove_file, with_timeout};
 
 /// Keeps what providers log.
 #[derive(Default)]
@@ -32,28 +32,29 @@ impl LogSink for CapturedLog {
     }
 }
 
-pub(super) fn options(program: impl Into<PathBuf>) -> LaunchOptions {
+pub(super) fn launch_options(program: impl Into<PathBuf>) -> LaunchOptions {
     LaunchOptions::new("example/tiny", program, Arc::new(CapturedLog::default()), Arc::new(PlainSpawner))
 }
 
-async fn start(protocol: u32) -> ForeignProvider {
+async fn start_provider(protocol: u32) -> ForeignProvider {
     let environment = vec![("TINY_PROTOCOL".into(), protocol.to_string().into())];
-    let provider = with_timeout("launch", launch(LaunchOptions { environment, ..options(PROGRAM) })).await.unwrap();
+    let provider =
+        with_timeout("launch", launch(LaunchOptions { environment, ..launch_options(PROGRAM) })).await.unwrap();
     assert_eq!(provider.protocol(), protocol);
     provider
 }
 
 async fn start_with_marker(program: impl Into<PathBuf>) -> (ForeignProvider, ApplyMarker) {
     let marker = ApplyMarker::new();
-    let (name, path) = marker.variable();
+    let (name, path) = marker.env_var();
     let environment = vec![(name.into(), path.into())];
-    (with_timeout("launch", launch(LaunchOptions { environment, ..options(program) })).await.unwrap(), marker)
+    (with_timeout("launch", launch(LaunchOptions { environment, ..launch_options(program) })).await.unwrap(), marker)
 }
 
 /// Awaits a future after the first attempt to spawn, and before the handshake timeout starts.
-struct AfterSpawn(Shared<BoxFuture<'static, ()>>);
+struct HookedSpawner(Shared<BoxFuture<'static, ()>>);
 
-impl Spawner for AfterSpawn {
+impl Spawner for HookedSpawner {
     fn spawn(&self, command: std::process::Command) -> BoxFuture<'static, std::io::Result<SpawnedProcess>> {
         let hook = self.0.clone();
         PlainSpawner.spawn(command).then(|started| hook.map(|()| started)).boxed()
@@ -71,7 +72,8 @@ fn write_script(directory: &FilePath, text: &str) -> PathBuf {
 async fn launch_error(text: &str) -> String {
     let directory = tempfile::tempdir().unwrap();
     let program = write_script(directory.path(), text);
-    let launched = with_timeout("launch", launch(LaunchOptions { start_limit: TIMEOUT, ..options(program) })).await;
+    let launched =
+        with_timeout("launch", launch(LaunchOptions { start_limit: TIMEOUT, ..launch_options(program) })).await;
     launched.err().unwrap().to_string()
 }
 
@@ -90,7 +92,7 @@ async fn both_protocols_behave_identically() {
     let directory = tempfile::tempdir().unwrap();
     let mut schemas = Vec::new();
     for protocol in [5, 6] {
-        let provider = start(protocol).await;
+        let provider = start_provider(protocol).await;
         let call = Call::new();
         let schema = provider.get_provider_schema(&call, GetProviderSchemaRequest {}).await.unwrap();
         assert_eq!(schema.diagnostics, Diagnostics::new());
@@ -111,7 +113,7 @@ async fn run_lifecycle(provider: &ForeignProvider, path: &str) {
     let call = Call::new();
     let type_name: Arc<str> = "tiny_note".into();
     let null = || DynamicValue::from(Value::null(note_type()));
-    let proposed = note(path, "hello");
+    let proposed = planned_note(path, "hello");
     let config = proposed.clone().with_attribute("id", Value::null(Type::String));
     let configured = ConfigureProviderRequest { terraform_version: "1.2.3".to_owned(), ..Default::default() };
     let empty = Value::object([("endpoint", Value::list(Type::object([("url", Type::String)]), []))]);
@@ -169,7 +171,7 @@ async fn run_lifecycle(provider: &ForeignProvider, path: &str) {
 #[tokio::test]
 async fn calls_non_resource_components() {
     for protocol in [5, 6] {
-        let provider = start(protocol).await;
+        let provider = start_provider(protocol).await;
         let call = Call::new();
         let config = Value::object([("text", Value::string("four")), ("length", Value::null(Type::Number))]);
         let request =
@@ -220,7 +222,7 @@ async fn calls_non_resource_components() {
 
 #[tokio::test]
 async fn writes_and_reads_chunked_state() {
-    let provider = start(6).await;
+    let provider = start_provider(6).await;
     let call = Call::new();
     let chunk = |bytes: &'static [u8], start: i64| StateChunk {
         bytes: bytes.into(),
@@ -240,14 +242,14 @@ async fn writes_and_reads_chunked_state() {
     assert_eq!(bytes, b"abcdef");
     let states = provider.get_states(&call, GetStatesRequest { type_name: "tiny_store".into() }).await.unwrap();
     assert_eq!(states.state_ids, ["s"]);
-    let of_5 = start(5).await;
+    let of_5 = start_provider(5).await;
     let unknown = of_5.get_states(&call, GetStatesRequest::default()).await.unwrap_err();
     assert_eq!(unknown, CallError::Unimplemented { procedure: "GetStates" });
 }
 
 #[tokio::test]
 async fn schema_mismatch_never_reaches_provider() {
-    let provider = start(6).await;
+    let provider = start_provider(6).await;
     let request = ReadResourceRequest {
         type_name: "tiny_note".into(),
         current_state: Value::string("s3cret").into(),
@@ -265,12 +267,12 @@ async fn schema_mismatch_never_reaches_provider() {
 async fn cancelled_call_returns_partial_state() {
     let (provider, marker) = start_with_marker(PROGRAM).await;
     let call = Call::new();
-    let planned = note("x", "y").with_attribute("id", Value::unknown(Type::String));
+    let planned = planned_note("x", "y").with_attribute("id", Value::unknown(Type::String));
     let apply = ApplyResourceChangeRequest {
         type_name: "tiny_slow".into(),
         prior_state: Value::null(note_type()).into(),
         planned_state: planned.into(),
-        config: note("x", "y").with_attribute("id", Value::null(Type::String)).into(),
+        config: planned_note("x", "y").with_attribute("id", Value::null(Type::String)).into(),
         ..Default::default()
     };
     let cancellation = call.cancellation().clone();
@@ -287,11 +289,11 @@ async fn cancelled_call_returns_partial_state() {
 
 #[tokio::test]
 async fn call_times_out_at_deadline() {
-    let provider = start(6).await;
+    let provider = start_provider(6).await;
     let call = Call::new().with_deadline(Some(Instant::now() + Duration::from_millis(100)));
     let apply = ApplyResourceChangeRequest {
         type_name: "tiny_slow".into(),
-        planned_state: note("x", "y").into(),
+        planned_state: planned_note("x", "y").into(),
         ..Default::default()
     };
     let error = with_timeout("apply", provider.apply_resource_change(&call, apply)).await.unwrap_err();
@@ -307,7 +309,7 @@ async fn crash_error_includes_recent_stderr() {
     provider.get_provider_schema(&call, GetProviderSchemaRequest {}).await.unwrap();
     let apply = ApplyResourceChangeRequest {
         type_name: "tiny_slow".into(),
-        planned_state: note("x", "y").into(),
+        planned_state: planned_note("x", "y").into(),
         ..Default::default()
     };
     let applied = provider.apply_resource_change(&call, apply);
@@ -336,8 +338,9 @@ async fn reports_handshake_failures() {
     let directory = tempfile::tempdir().unwrap();
     let printed = directory.path().join("printed");
     let arguments = vec!["-c".into(), "echo starting >&2; : > \"$0\"; exec sleep 60".into(), printed.clone().into()];
-    let spawner = Arc::new(AfterSpawn(async move { wait_and_remove_file(&printed).await }.boxed().shared()));
-    let silent = LaunchOptions { arguments, spawner, start_limit: Duration::from_millis(300), ..options("/bin/sh") };
+    let spawner = Arc::new(HookedSpawner(async move { wait_and_remove_file(&printed).await }.boxed().shared()));
+    let silent =
+        LaunchOptions { arguments, spawner, start_limit: Duration::from_millis(300), ..launch_options("/bin/sh") };
     let silent = with_timeout("launch", launch(silent)).await.err().unwrap().to_string();
     let expected =
         "provider example/tiny did not complete the plugin handshake within 0.3s\nRecent output:\n  starting";
@@ -348,7 +351,7 @@ async fn reports_handshake_failures() {
     let nobody = launch_error("echo '1|6|unix|/nowhere/socket|grpc|'; exec sleep 60").await;
     assert!(nobody.starts_with("failed to connect to provider example/tiny: "), "{nobody}");
     assert!(nobody.contains("No such file or directory"), "{nobody}");
-    let missing = launch(options("/nowhere/terraform-provider-x")).await.err().unwrap();
+    let missing = launch(launch_options("/nowhere/terraform-provider-x")).await.err().unwrap();
     assert!(matches!(missing, LaunchError::NotStarted { .. }));
     let expected = "failed to start provider example/tiny (/nowhere/terraform-provider-x): No such file or directory";
     assert!(missing.to_string().starts_with(expected), "{missing}");
@@ -363,10 +366,10 @@ async fn retries_busy_executable() {
         (std::fs::OpenOptions::new().append(true).open(&program).unwrap(), program)
     };
     let (writing, program) = being_written("terraform-provider-x");
-    let spawner = Arc::new(AfterSpawn(async move { drop(writing) }.boxed().shared()));
-    with_timeout("launch", launch(LaunchOptions { spawner, ..options(&program) })).await.unwrap();
+    let spawner = Arc::new(HookedSpawner(async move { drop(writing) }.boxed().shared()));
+    with_timeout("launch", launch(LaunchOptions { spawner, ..launch_options(&program) })).await.unwrap();
     let (_writing, program) = being_written("terraform-provider-y");
-    let busy = launch(options(&program)).await.err().unwrap().to_string();
+    let busy = launch(launch_options(&program)).await.err().unwrap().to_string();
     assert!(busy.contains("Text file busy"), "{busy}");
 }
 
@@ -374,7 +377,7 @@ async fn retries_busy_executable() {
 async fn forwards_logs_and_exits_on_drop() {
     let log = Arc::new(CapturedLog::default());
     let environment = vec![("TF_LOG".into(), "info".into())];
-    let started = LaunchOptions { environment, log: Arc::clone(&log) as Arc<dyn LogSink>, ..options(PROGRAM) };
+    let started = LaunchOptions { environment, log: Arc::clone(&log) as Arc<dyn LogSink>, ..launch_options(PROGRAM) };
     let provider = with_timeout("launch", launch(started)).await.unwrap();
     let configured = ConfigureProviderRequest { terraform_version: "1.2.3".to_owned(), ..Default::default() };
     let empty = Value::object([("endpoint", Value::list(Type::object([("url", Type::String)]), []))]);

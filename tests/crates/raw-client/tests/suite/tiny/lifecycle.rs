@@ -19,16 +19,16 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 use tokio::process::Command;
 use tonic::Code;
 
-use super::support::{MAGIC_COOKIE, PROGRAM, Plugin, start_debug, with_timeout};
+use super::support::{MAGIC_COOKIE, PROGRAM, PluginProcess, start_debug, with_timeout};
 
-fn send_signal(plugin: &Plugin, signal: Signal) {
+fn send_signal(plugin: &PluginProcess, signal: Signal) {
     let process = i32::try_from(plugin.child.id().unwrap()).unwrap();
     kill_process(Pid::from_raw(process).unwrap(), signal).unwrap();
 }
 
 #[tokio::test]
 async fn health_check_serves_only_plugin_service() {
-    let plugin = Plugin::start(PROGRAM).await;
+    let plugin = PluginProcess::start(PROGRAM).await;
     let mut health = HealthClient::new(plugin.connect().await);
     let check = |service: &str| HealthCheckRequest { service: service.to_owned() };
     let answered = health.check(check("plugin")).await.unwrap().into_inner();
@@ -38,7 +38,7 @@ async fn health_check_serves_only_plugin_service() {
 
 #[tokio::test]
 async fn shutdown_closes_streams_and_removes_socket() {
-    let mut plugin = Plugin::start(PROGRAM).await;
+    let mut plugin = PluginProcess::start(PROGRAM).await;
     let channel = plugin.connect().await;
     let mut stdio = GrpcStdioClient::new(channel.clone()).stream_stdio(()).await.unwrap().into_inner();
     let announced = futures::stream::pending::<ConnInfo>();
@@ -51,19 +51,19 @@ async fn shutdown_closes_streams_and_removes_socket() {
     assert_eq!(with_timeout("the end of the broker", broker.message()).await.unwrap(), None);
     let status = with_timeout("the exit", plugin.child.wait()).await.unwrap();
     assert_eq!(status.code(), Some(0));
-    assert!(!plugin.socket().parent().unwrap().exists());
+    assert!(!plugin.socket_path().parent().unwrap().exists());
 }
 
 #[tokio::test]
 async fn ignores_sigint_and_exits_on_sigterm() {
-    let mut plugin = Plugin::start(PROGRAM).await;
-    let mut provider = plugin.provider().await;
+    let mut plugin = PluginProcess::start(PROGRAM).await;
+    let mut provider = plugin.provider_client().await;
     send_signal(&plugin, Signal::INT);
     provider.get_provider_schema(pb::get_provider_schema::Request {}).await.unwrap();
     send_signal(&plugin, Signal::TERM);
     let status = with_timeout("the end", plugin.child.wait()).await.unwrap();
     assert_eq!(status.code(), Some(0));
-    assert!(!plugin.socket().exists());
+    assert!(!plugin.socket_path().exists());
 }
 
 #[tokio::test]
@@ -89,10 +89,10 @@ async fn exits_when_host_exits() {
 #[tokio::test]
 async fn logs_json_at_configured_level() {
     for (level, expected) in [("INFO", true), ("WARN", false)] {
-        let plugin = Plugin::start_with(PROGRAM, &[("TF_LOG", level)]).await;
-        let mut provider = plugin.provider().await;
+        let plugin = PluginProcess::start_with(PROGRAM, &[("TF_LOG", level)]).await;
+        let mut provider = plugin.provider_client().await;
         provider.configure_provider(pb::configure_provider::Request::default()).await.unwrap();
-        let stderr = plugin.stderr_to_end().await;
+        let stderr = plugin.kill_and_read_stderr().await;
         assert_eq!(stderr.contains("{\"@level\":\"info\",\"@message\":\"configured\",\"@module\":\"tiny\""), expected);
     }
 }
@@ -100,8 +100,8 @@ async fn logs_json_at_configured_level() {
 /// A host configures a plugin once.
 #[tokio::test]
 async fn rejects_second_configure() {
-    let plugin = Plugin::start(PROGRAM).await;
-    let mut provider = plugin.provider().await;
+    let plugin = PluginProcess::start(PROGRAM).await;
+    let mut provider = plugin.provider_client().await;
     let request = pb::configure_provider::Request::default();
     assert!(provider.configure_provider(request.clone()).await.unwrap().get_ref().diagnostics.is_empty());
     let again = provider.configure_provider(request).await.unwrap().into_inner();

@@ -5,13 +5,13 @@ use denobridge_terraform::proto::tfplugin6 as pb;
 use tonic::Code;
 
 use super::support::{
-    ApplyMarker, PROGRAM, Plugin, diagnostic_texts, from_wire, note, note_type, to_wire, with_timeout,
+    ApplyMarker, PROGRAM, PluginProcess, diagnostic_texts, from_wire, note_type, planned_note, to_wire, with_timeout,
 };
 
 #[tokio::test]
 async fn implements_every_unary_procedure() {
-    let plugin = Plugin::start(PROGRAM).await;
-    let mut provider = plugin.provider().await;
+    let plugin = PluginProcess::start(PROGRAM).await;
+    let mut provider = plugin.provider_client().await;
     macro_rules! implemented {
         ($($procedure:ident)*) => {
             $(if let Err(status) = provider.$procedure(pb::$procedure::Request::default()).await {
@@ -40,8 +40,8 @@ async fn implements_every_unary_procedure() {
 
 #[tokio::test]
 async fn unknown_type_returns_diagnostics() {
-    let plugin = Plugin::start(PROGRAM).await;
-    let mut provider = plugin.provider().await;
+    let plugin = PluginProcess::start(PROGRAM).await;
+    let mut provider = plugin.provider_client().await;
     let mut validate = async |type_name: &str| {
         let request = pb::validate_resource_config::Request { type_name: type_name.to_owned(), ..Default::default() };
         provider.validate_resource_config(request).await.unwrap().into_inner().diagnostics
@@ -63,8 +63,8 @@ async fn unknown_type_returns_diagnostics() {
 
 #[tokio::test]
 async fn panic_returns_error_and_process_survives() {
-    let plugin = Plugin::start(PROGRAM).await;
-    let mut provider = plugin.provider().await;
+    let plugin = PluginProcess::start(PROGRAM).await;
+    let mut provider = plugin.provider_client().await;
     let mut request = pb::validate_resource_config::Request { type_name: "tiny_bomb".to_owned(), ..Default::default() };
     let said = provider.validate_resource_config(request.clone()).await.unwrap().into_inner().diagnostics;
     assert_eq!(said[0].summary, "The provider panicked");
@@ -72,7 +72,7 @@ async fn panic_returns_error_and_process_survives() {
     request.type_name = "tiny_note".to_owned();
     let said = provider.validate_resource_config(request).await.unwrap().into_inner().diagnostics;
     assert!(said.is_empty(), "{said:?}");
-    let stderr = plugin.stderr_to_end().await;
+    let stderr = plugin.kill_and_read_stderr().await;
     assert!(
         stderr.starts_with("panic: a request handler panicked; see the returned diagnostic for details\n\nat "),
         "{stderr}"
@@ -81,11 +81,11 @@ async fn panic_returns_error_and_process_survives() {
 
 #[tokio::test]
 async fn plans_and_applies_resource() {
-    let plugin = Plugin::start(PROGRAM).await;
-    let mut provider = plugin.provider().await;
+    let plugin = PluginProcess::start(PROGRAM).await;
+    let mut provider = plugin.provider_client().await;
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("note.txt");
-    let proposed = note(path.to_str().unwrap(), "hello");
+    let proposed = planned_note(path.to_str().unwrap(), "hello");
     let plan = pb::plan_resource_change::Request {
         type_name: "tiny_note".to_owned(),
         proposed_new_state: to_wire(&proposed),
@@ -108,7 +108,7 @@ async fn plans_and_applies_resource() {
     assert_eq!(state.attribute("id").and_then(Value::as_str), path.to_str());
     assert_eq!(std::fs::read_to_string(&path).unwrap(), "hello");
 
-    let moved = note(folder.path().join("other.txt").to_str().unwrap(), "hello");
+    let moved = planned_note(folder.path().join("other.txt").to_str().unwrap(), "hello");
     let plan = pb::plan_resource_change::Request {
         type_name: "tiny_note".to_owned(),
         prior_state: applied.new_state,
@@ -125,11 +125,11 @@ async fn plans_and_applies_resource() {
 #[tokio::test]
 async fn stop_cancels_apply_and_keeps_state() {
     let marker = ApplyMarker::new();
-    let plugin = Plugin::start_with(PROGRAM, &[marker.variable()]).await;
-    let mut provider = plugin.provider().await;
+    let plugin = PluginProcess::start_with(PROGRAM, &[marker.env_var()]).await;
+    let mut provider = plugin.provider_client().await;
     let apply = pb::apply_resource_change::Request {
         type_name: "tiny_slow".to_owned(),
-        planned_state: to_wire(&note("x", "y")),
+        planned_state: to_wire(&planned_note("x", "y")),
         ..Default::default()
     };
     for round in ["first", "second"] {
@@ -153,8 +153,8 @@ async fn stop_cancels_apply_and_keeps_state() {
 
 #[tokio::test]
 async fn functions_return_result_or_error() {
-    let plugin = Plugin::start(PROGRAM).await;
-    let mut provider = plugin.provider().await;
+    let plugin = PluginProcess::start(PROGRAM).await;
+    let mut provider = plugin.provider_client().await;
     let mut call = async |name: &str, argument: &str| {
         let arguments = to_wire(&Value::string(argument)).into_iter().collect();
         let request = pb::call_function::Request { name: name.to_owned(), arguments };
@@ -170,8 +170,8 @@ async fn functions_return_result_or_error() {
 
 #[tokio::test]
 async fn metadata_and_schema_agree() {
-    let plugin = Plugin::start(PROGRAM).await;
-    let mut provider = plugin.provider().await;
+    let plugin = PluginProcess::start(PROGRAM).await;
+    let mut provider = plugin.provider_client().await;
     let schema = provider.get_provider_schema(pb::get_provider_schema::Request {}).await.unwrap().into_inner();
     let metadata = provider.get_metadata(pb::get_metadata::Request {}).await.unwrap().into_inner();
     let names: Vec<_> = metadata.resources.into_iter().map(|resource| resource.type_name).collect();
@@ -188,12 +188,12 @@ async fn metadata_and_schema_agree() {
 }
 
 #[tokio::test]
-async fn accepts_messages_above_grpc_default_limit() {
-    let plugin = Plugin::start(PROGRAM).await;
-    let mut provider = plugin.provider().await;
+async fn accepts_large_messages() {
+    let plugin = PluginProcess::start(PROGRAM).await;
+    let mut provider = plugin.provider_client().await;
     let plan = pb::plan_resource_change::Request {
         type_name: "tiny_note".to_owned(),
-        proposed_new_state: to_wire(&note("x", &"x".repeat(20 << 20))),
+        proposed_new_state: to_wire(&planned_note("x", &"x".repeat(20 << 20))),
         ..Default::default()
     };
     let planned = provider.plan_resource_change(plan).await.unwrap().into_inner();
@@ -203,8 +203,8 @@ async fn accepts_messages_above_grpc_default_limit() {
 
 #[tokio::test]
 async fn opens_renews_and_closes_ephemeral_resource() {
-    let plugin = Plugin::start(PROGRAM).await;
-    let mut provider = plugin.provider().await;
+    let plugin = PluginProcess::start(PROGRAM).await;
+    let mut provider = plugin.provider_client().await;
     let ty = Type::object(["for", "token"].map(|name| (name, Type::String)));
     let config = Value::object([("for", Value::string("me")), ("token", Value::null(Type::String))]);
     let type_name = || "tiny_token".to_owned();

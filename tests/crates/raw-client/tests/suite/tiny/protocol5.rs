@@ -8,12 +8,12 @@ use tonic::Code;
 use tonic::transport::Channel;
 
 use super::support::{
-    ApplyMarker, PROGRAM, Plugin, diagnostic_texts, from_wire, note, note_type, to_wire, with_timeout,
+    ApplyMarker, PROGRAM, PluginProcess, diagnostic_texts, from_wire, note_type, planned_note, to_wire, with_timeout,
 };
 
 /// The plugin as a host starts it that speaks protocol 5 only.
-async fn start() -> (Plugin, ProviderClient<Channel>) {
-    let plugin = Plugin::start_with(PROGRAM, &[("PLUGIN_PROTOCOL_VERSIONS", "5")]).await;
+async fn start_v5_plugin() -> (PluginProcess, ProviderClient<Channel>) {
+    let plugin = PluginProcess::start_with(PROGRAM, &[("PLUGIN_PROTOCOL_VERSIONS", "5")]).await;
     assert_eq!(plugin.fields[1], "5");
     let client = ProviderClient::new(plugin.connect().await);
     (plugin, client)
@@ -23,11 +23,12 @@ async fn start() -> (Plugin, ProviderClient<Channel>) {
 async fn negotiates_highest_common_version() {
     for (offered, limited_to, chosen) in [("5,6", "", "6"), ("6,5", "", "6"), ("5", "", "5"), ("6,5", "5", "5")] {
         let plugin =
-            Plugin::start_with(PROGRAM, &[("PLUGIN_PROTOCOL_VERSIONS", offered), ("TINY_PROTOCOL", limited_to)]).await;
+            PluginProcess::start_with(PROGRAM, &[("PLUGIN_PROTOCOL_VERSIONS", offered), ("TINY_PROTOCOL", limited_to)])
+                .await;
         assert_eq!(plugin.fields[1], chosen, "{offered} {limited_to}");
         let schema = pb::get_provider_schema::Request {};
         let of_5 = ProviderClient::new(plugin.connect().await).get_schema(schema).await.err();
-        let of_6 = plugin.provider().await.get_provider_schema(schema).await.err();
+        let of_6 = plugin.provider_client().await.get_provider_schema(schema).await.err();
         let codes = [of_5, of_6].map(|refused| refused.map(|status| status.code()));
         let refused = Some(Code::Unimplemented);
         assert_eq!(codes, if chosen == "5" { [None, refused] } else { [refused, None] }, "{offered} {limited_to}");
@@ -37,7 +38,7 @@ async fn negotiates_highest_common_version() {
 /// For protocol 5: an answer from every procedure.
 #[tokio::test]
 async fn implements_every_procedure() {
-    let (_plugin, mut provider) = start().await;
+    let (_plugin, mut provider) = start_v5_plugin().await;
     macro_rules! implemented {
         ($($procedure:ident($message:ident))*) => {
             $(if let Err(status) = provider.$procedure(pb::$message::Request::default()).await {
@@ -66,7 +67,7 @@ async fn implements_every_procedure() {
 
 #[tokio::test]
 async fn schema_and_metadata_omit_state_stores() {
-    let (_plugin, mut provider) = start().await;
+    let (_plugin, mut provider) = start_v5_plugin().await;
     let schema = provider.get_schema(pb::get_provider_schema::Request {}).await.unwrap().into_inner();
     assert_eq!(diagnostic_texts(&schema.diagnostics), []);
     let again = provider.get_schema(pb::get_provider_schema::Request {}).await.unwrap().into_inner();
@@ -82,10 +83,10 @@ async fn schema_and_metadata_omit_state_stores() {
 
 #[tokio::test]
 async fn plans_and_applies_resource() {
-    let (_plugin, mut provider) = start().await;
+    let (_plugin, mut provider) = start_v5_plugin().await;
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("note.txt");
-    let proposed = note(path.to_str().unwrap(), "hello");
+    let proposed = planned_note(path.to_str().unwrap(), "hello");
     let plan = pb::plan_resource_change::Request {
         type_name: "tiny_note".to_owned(),
         proposed_new_state: to_wire(&proposed),
@@ -108,7 +109,7 @@ async fn plans_and_applies_resource() {
 
 #[tokio::test]
 async fn prepare_config_returns_input_unchanged() {
-    let (_plugin, mut provider) = start().await;
+    let (_plugin, mut provider) = start_v5_plugin().await;
     let endpoints = Value::null(Type::list(Type::object([("url", Type::String)])));
     let config = to_wire(&Value::object([("endpoint", endpoints)]));
     let request = pb::validate_provider_config::Request { config: config.clone() };
@@ -119,11 +120,11 @@ async fn prepare_config_returns_input_unchanged() {
 #[tokio::test]
 async fn stop_cancels_running_calls() {
     let marker = ApplyMarker::new();
-    let plugin = Plugin::start_with(PROGRAM, &[("PLUGIN_PROTOCOL_VERSIONS", "5"), marker.variable()]).await;
+    let plugin = PluginProcess::start_with(PROGRAM, &[("PLUGIN_PROTOCOL_VERSIONS", "5"), marker.env_var()]).await;
     let mut provider = ProviderClient::new(plugin.connect().await);
     let apply = pb::apply_resource_change::Request {
         type_name: "tiny_slow".to_owned(),
-        planned_state: to_wire(&note("x", "y")),
+        planned_state: to_wire(&planned_note("x", "y")),
         ..Default::default()
     };
     let mut other = provider.clone();
@@ -136,8 +137,8 @@ async fn stop_cancels_running_calls() {
 }
 
 #[tokio::test]
-async fn lists_and_actions_stream() {
-    let (_plugin, mut provider) = start().await;
+async fn streams_lists_and_actions() {
+    let (_plugin, mut provider) = start_v5_plugin().await;
     let request = pb::list_resource::Request { type_name: "tiny_note".to_owned(), limit: 2, ..Default::default() };
     let events: Vec<_> = provider.list_resource(request).await.unwrap().into_inner().try_collect().await.unwrap();
     assert_eq!(events.iter().map(|event| event.display_name.as_str()).collect::<Vec<_>>(), ["a.txt", "b.txt"]);

@@ -3,7 +3,7 @@
 use denobridge_core::cty::{Type, Value};
 use denobridge_terraform::proto::tfplugin6 as pb;
 
-use super::support::{PROGRAM, Plugin, note, to_wire};
+use super::support::{PROGRAM, PluginProcess, planned_note, to_wire};
 
 const CANARY: &str = "c4nary-s3cret";
 
@@ -15,8 +15,8 @@ fn mistyped_value() -> Option<pb::DynamicValue> {
 /// A secret is found in no diagnostic and no output, whichever way a procedure goes wrong.
 #[tokio::test]
 async fn diagnostics_and_logs_omit_values() {
-    let plugin = Plugin::start_with(PROGRAM, &[("TF_LOG", "TRACE")]).await;
-    let mut provider = plugin.provider().await;
+    let plugin = PluginProcess::start_with(PROGRAM, &[("TF_LOG", "TRACE")]).await;
+    let mut provider = plugin.provider_client().await;
     let note_type = || "tiny_note".to_owned();
     let mut said: Vec<Vec<pb::Diagnostic>> = Vec::new();
     macro_rules! call {
@@ -37,7 +37,7 @@ async fn diagnostics_and_logs_omit_values() {
     call!(read_data_source { type_name: "tiny_length".to_owned(), config: mistyped_value() });
     call!(open_ephemeral_resource { type_name: "tiny_token".to_owned(), config: mistyped_value() });
     // A value that is right, in a change that is not: the folder does not exist.
-    let nowhere = to_wire(&note("nowhere/note.txt", CANARY));
+    let nowhere = to_wire(&planned_note("nowhere/note.txt", CANARY));
     call!(apply_resource_change { type_name: note_type(), planned_state: nowhere });
     assert!(said.iter().all(|said| !said.is_empty()), "{said:#?}");
 
@@ -45,7 +45,7 @@ async fn diagnostics_and_logs_omit_values() {
     let function =
         pb::call_function::Request { name: "shout".to_owned(), arguments: to_wire(&list).into_iter().collect() };
     let failed = provider.call_function(function).await.unwrap().into_inner().error.unwrap();
-    let (stdout, stderr) = plugin.output_to_end().await;
+    let (stdout, stderr) = plugin.kill_and_read_output().await;
     for text in [format!("{said:?}"), failed.text, stdout, stderr] {
         assert!(!text.contains(CANARY), "{text}");
     }

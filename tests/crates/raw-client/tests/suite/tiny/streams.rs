@@ -5,12 +5,12 @@ use denobridge_terraform::proto::tfplugin6 as pb;
 use futures::TryStreamExt as _;
 use pb::invoke_action::event::Type as Event;
 
-use super::support::{PROGRAM, Plugin, diagnostic_texts, from_wire, note_type};
+use super::support::{PROGRAM, PluginProcess, diagnostic_texts, from_wire, note_type};
 
 #[tokio::test]
 async fn list_returns_identities_and_optional_objects() {
-    let plugin = Plugin::start(PROGRAM).await;
-    let mut provider = plugin.provider().await;
+    let plugin = PluginProcess::start(PROGRAM).await;
+    let mut provider = plugin.provider_client().await;
     for include_resource_object in [false, true] {
         let request = pb::list_resource::Request {
             type_name: "tiny_note".to_owned(),
@@ -33,9 +33,9 @@ async fn list_returns_identities_and_optional_objects() {
 }
 
 /// Progress texts, then the messages of the completion.
-async fn invoke(plugin: &Plugin, action: &str) -> (Vec<String>, Vec<pb::Diagnostic>) {
+async fn invoke_action(plugin: &PluginProcess, action: &str) -> (Vec<String>, Vec<pb::Diagnostic>) {
     let request = pb::invoke_action::Request { action_type: action.to_owned(), ..Default::default() };
-    let events = plugin.provider().await.invoke_action(request).await.unwrap().into_inner();
+    let events = plugin.provider_client().await.invoke_action(request).await.unwrap().into_inner();
     let mut events: Vec<_> = events.map_ok(|event| event.r#type.unwrap()).try_collect().await.unwrap();
     let Some(Event::Completed(completed)) = events.pop() else { panic!("the last event is not the completion") };
     let progress = events.into_iter().map(|event| match event {
@@ -47,15 +47,15 @@ async fn invoke(plugin: &Plugin, action: &str) -> (Vec<String>, Vec<pb::Diagnost
 
 #[tokio::test]
 async fn action_reports_progress_and_always_completes() {
-    let plugin = Plugin::start(PROGRAM).await;
-    let (progress, said) = invoke(&plugin, "tiny_ring").await;
+    let plugin = PluginProcess::start(PROGRAM).await;
+    let (progress, said) = invoke_action(&plugin, "tiny_ring").await;
     assert_eq!((progress, said), (vec!["ding".to_owned(), "dong".to_owned()], vec![]));
-    let (progress, said) = invoke(&plugin, "tiny_mute").await;
+    let (progress, said) = invoke_action(&plugin, "tiny_mute").await;
     assert_eq!((progress.len(), said[0].summary.as_str()), (2, "Action ended without a result"));
-    let (progress, said) = invoke(&plugin, "tiny_crash").await;
+    let (progress, said) = invoke_action(&plugin, "tiny_crash").await;
     assert_eq!((progress.len(), said[0].summary.as_str()), (2, "The provider panicked"));
     assert!(said[0].detail.ends_with("Panic message: the bell broke"));
-    let (progress, said) = invoke(&plugin, "tiny_other").await;
+    let (progress, said) = invoke_action(&plugin, "tiny_other").await;
     assert_eq!(progress, Vec::<String>::new());
     assert_eq!(
         diagnostic_texts(&said),
@@ -65,8 +65,8 @@ async fn action_reports_progress_and_always_completes() {
 
 #[tokio::test]
 async fn writes_and_reads_chunked_state() {
-    let plugin = Plugin::start(PROGRAM).await;
-    let mut provider = plugin.provider().await;
+    let plugin = PluginProcess::start(PROGRAM).await;
+    let mut provider = plugin.provider_client().await;
     let names = || ("tiny_store".to_owned(), "default".to_owned());
     let (type_name, state_id) = names();
     let chunk = |bytes: &'static str, start: i64, meta| pb::write_state_bytes::RequestChunk {

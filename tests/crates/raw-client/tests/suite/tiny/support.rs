@@ -5,7 +5,7 @@ use std::process::Stdio;
 
 use denobridge_core::cty::{Type, Value};
 pub(super) use denobridge_raw_client::{
-    ClientCertificate, MAGIC_COOKIE, Plugin, TIMEOUT, client, diagnostic_texts, from_wire, to_wire, with_timeout,
+    ClientCertificate, MAGIC_COOKIE, PluginProcess, TIMEOUT, client, diagnostic_texts, from_wire, to_wire, with_timeout,
 };
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
@@ -42,7 +42,7 @@ impl ApplyMarker {
     }
 
     /// The environment variable that enables the marker.
-    pub(super) fn variable(&self) -> (&str, &str) {
+    pub(super) fn env_var(&self) -> (&str, &str) {
         ("TINY_APPLY_MARKER", self.0.to_str().unwrap())
     }
 
@@ -68,6 +68,6 @@ pub(super) fn note_type() -> Type {
 }
 
 /// A resource that is to be created.
-pub(super) fn note(path: &str, text: &str) -> Value {
+pub(super) fn planned_note(path: &str, text: &str) -> Value {
     Value::object([("id", Value::unknown(Type::String)), ("path", Value::string(path)), ("text", Value::string(text))])
 }

@@ -14,7 +14,7 @@ use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
 
-use super::launch::options;
+use super::launch::launch_options;
 use super::support::{ApplyMarker, PROGRAM, start_debug, with_timeout};
 
 const NOT_INSTALLED_MESSAGE: &str = "Terraform is not installed: run `cargo xtask tools`";
@@ -23,12 +23,12 @@ const NOT_INSTALLED_MESSAGE: &str = "Terraform is not installed: run `cargo xtas
 const PINNED_TERRAFORM: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../.tools/bin/terraform");
 
 /// A root module in a folder of its own.
-struct Module {
+struct TestModule {
     folder: TempDir,
     variables: Vec<(String, String)>,
 }
 
-impl Module {
+impl TestModule {
     /// With the provider found through dev_overrides.
     fn new(body: &str) -> Self {
         let module = Self::without_overrides(body);
@@ -42,11 +42,11 @@ impl Module {
     fn without_overrides(body: &str) -> Self {
         let module = Self { folder: tempfile::tempdir().unwrap(), variables: Vec::new() };
         std::fs::write(module.path("terraformrc"), "").unwrap();
-        module.write(body);
+        module.write_config(body);
         module
     }
 
-    fn write(&self, body: &str) {
+    fn write_config(&self, body: &str) {
         let required = "terraform {\n  required_providers { tiny = { source = \"example/tiny\" } }\n}\n";
         std::fs::write(self.path("main.tf"), format!("{required}provider \"tiny\" {{}}\n{body}")).unwrap();
     }
@@ -98,74 +98,74 @@ impl Module {
         }
     }
 
-    fn state(&self) -> Json {
+    fn read_state(&self) -> Json {
         serde_json::from_slice(&std::fs::read(self.path("terraform.tfstate")).unwrap()).unwrap()
     }
 
-    fn content(&self, name: &str) -> Option<String> {
+    fn read_file(&self, name: &str) -> Option<String> {
         std::fs::read_to_string(self.path(name)).ok()
     }
 }
 
-fn note(path: &str, text: &str) -> String {
+fn note_config(path: &str, text: &str) -> String {
     format!("resource \"tiny_note\" \"a\" {{\n  path = \"{path}\"\n  text = {text}\n}}\n")
 }
 
 #[tokio::test]
 async fn runs_full_resource_lifecycle() {
-    let module = Module::new(&note("a.txt", "\"one\""));
+    let module = TestModule::new(&note_config("a.txt", "\"one\""));
     module.apply().await;
-    assert_eq!(module.content("a.txt").as_deref(), Some("one"));
+    assert_eq!(module.read_file("a.txt").as_deref(), Some("one"));
     assert!(!module.has_changes().await);
 
-    module.write(&note("a.txt", "\"two\""));
+    module.write_config(&note_config("a.txt", "\"two\""));
     let text = module.apply().await;
     assert!(text.contains("0 added, 1 changed, 0 destroyed"), "{text}");
-    assert_eq!(module.content("a.txt").as_deref(), Some("two"));
+    assert_eq!(module.read_file("a.txt").as_deref(), Some("two"));
 
     std::fs::write(module.path("a.txt"), "drift").unwrap();
     assert!(module.has_changes().await);
     module.apply().await;
-    assert_eq!(module.content("a.txt").as_deref(), Some("two"));
+    assert_eq!(module.read_file("a.txt").as_deref(), Some("two"));
 
-    module.write(&note("b.txt", "\"two\""));
+    module.write_config(&note_config("b.txt", "\"two\""));
     let text = module.apply().await;
     assert!(text.contains("# forces replacement") && text.contains("1 added, 0 changed, 1 destroyed"), "{text}");
-    assert_eq!((module.content("a.txt"), module.content("b.txt").as_deref()), (None, Some("two")));
+    assert_eq!((module.read_file("a.txt"), module.read_file("b.txt").as_deref()), (None, Some("two")));
 
     module.run_success(&["destroy", "-auto-approve", "-input=false"]).await;
-    assert_eq!(module.content("b.txt"), None);
-    assert_eq!(module.state()["resources"], Json::Array(vec![]));
+    assert_eq!(module.read_file("b.txt"), None);
+    assert_eq!(module.read_state()["resources"], Json::Array(vec![]));
 }
 
 #[tokio::test]
-async fn functions_data_sources_and_imports_work_together() {
-    let body = note("a.txt", "provider::tiny::shout(\"hé\")")
+async fn combines_functions_data_sources_and_imports() {
+    let body = note_config("a.txt", "provider::tiny::shout(\"hé\")")
         + "data \"tiny_length\" \"l\" { text = tiny_note.a.text }\noutput \"length\" { value = data.tiny_length.l.length }\n";
-    let module = Module::new(&body);
+    let module = TestModule::new(&body);
     std::fs::write(module.path("a.txt"), "HÉ").unwrap();
     module.run_success(&["import", "-input=false", "tiny_note.a", "a.txt"]).await;
     let text = module.apply().await;
     assert!(text.contains("0 added, 0 changed, 0 destroyed"), "{text}");
-    assert_eq!(module.state()["outputs"]["length"]["value"], 2);
+    assert_eq!(module.read_state()["outputs"]["length"]["value"], 2);
 }
 
 #[tokio::test]
 async fn ephemeral_value_is_not_persisted() {
-    let body = "ephemeral \"tiny_token\" \"t\" { for = \"me\" }\n".to_owned() + &note("a.txt", "\"one\"");
-    let module = Module::new(&body);
+    let body = "ephemeral \"tiny_token\" \"t\" { for = \"me\" }\n".to_owned() + &note_config("a.txt", "\"one\"");
+    let module = TestModule::new(&body);
     let text = module.apply().await;
     assert!(text.contains("ephemeral.tiny_token.t: Opening complete"), "{text}");
     assert!(!text.contains("t0ken"), "{text}");
-    assert!(!module.state().to_string().contains("t0ken"));
+    assert!(!module.read_state().to_string().contains("t0ken"));
 }
 
 #[tokio::test]
 async fn ctrl_c_stops_apply_and_keeps_state() {
-    let module = Module::new("resource \"tiny_slow\" \"a\" { path = \"x\" }\n");
+    let module = TestModule::new("resource \"tiny_slow\" \"a\" { path = \"x\" }\n");
     let mut command = module.command(&["apply", "-auto-approve", "-input=false"]);
     let marker = ApplyMarker::new();
-    command.envs([marker.variable()]);
+    command.envs([marker.env_var()]);
     // A group of its own, to which the interrupt goes as from a terminal: to terraform and the plugin alike.
     let mut terraform =
         command.process_group(0).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect(NOT_INSTALLED_MESSAGE);
@@ -185,13 +185,13 @@ async fn ctrl_c_stops_apply_and_keeps_state() {
     let text = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(1), "{text}");
     assert!(text.contains("The resource exists in part."), "{text}");
-    let instance = &module.state()["resources"][0]["instances"][0];
+    let instance = &module.read_state()["resources"][0]["instances"][0];
     assert_eq!((&instance["status"], &instance["attributes"]["id"]), (&"tainted".into(), &"half done".into()));
 }
 
 #[tokio::test]
 async fn shows_panic_message() {
-    let module = Module::new("resource \"tiny_bomb\" \"a\" { path = \"x\" }\n");
+    let module = TestModule::new("resource \"tiny_bomb\" \"a\" { path = \"x\" }\n");
     let crash = "Stack trace from the terraform-provider-tiny plugin:\n\npanic: a request handler panicked; see the returned \
          diagnostic for details";
     let mut said = String::new();
@@ -211,16 +211,16 @@ async fn shows_panic_message() {
 
 #[tokio::test]
 async fn works_without_tls() {
-    let mut module = Module::new(&note("a.txt", "\"one\""));
+    let mut module = TestModule::new(&note_config("a.txt", "\"one\""));
     module.variables.push(("TF_DISABLE_PLUGIN_TLS".to_owned(), "1".to_owned()));
     module.apply().await;
-    assert_eq!(module.content("a.txt").as_deref(), Some("one"));
+    assert_eq!(module.read_file("a.txt").as_deref(), Some("one"));
 }
 
 /// Debug mode.
 #[tokio::test]
 async fn reattaches_to_running_provider() {
-    let mut module = Module::without_overrides(&note("a.txt", "\"one\""));
+    let mut module = TestModule::without_overrides(&note_config("a.txt", "\"one\""));
     let (mut server, reattach) = start_debug(module.folder.path()).await;
     let described: Json = serde_json::from_str(&reattach).unwrap();
     let socket = described["registry.terraform.io/example/tiny"]["Addr"]["String"].as_str().unwrap().to_owned();
@@ -228,10 +228,10 @@ async fn reattaches_to_running_provider() {
 
     // One process serves all of it, and is configured each time.
     module.apply().await;
-    assert_eq!(module.content("a.txt").as_deref(), Some("one"));
+    assert_eq!(module.read_file("a.txt").as_deref(), Some("one"));
     assert!(!module.has_changes().await);
     module.run_success(&["destroy", "-auto-approve", "-input=false"]).await;
-    assert_eq!(module.content("a.txt"), None);
+    assert_eq!(module.read_file("a.txt"), None);
 
     let process = i32::try_from(server.id().unwrap()).unwrap();
     kill_process(Pid::from_raw(process).unwrap(), Signal::INT).unwrap();
@@ -242,31 +242,31 @@ async fn reattaches_to_running_provider() {
 /// The issue's "and protocol 5 for schemas that fit it": Terraform speaks what the plugin's handshake says.
 #[tokio::test]
 async fn runs_full_lifecycle_over_protocol_5() {
-    let body = note("a.txt", "provider::tiny::shout(\"one\")")
+    let body = note_config("a.txt", "provider::tiny::shout(\"one\")")
         + "data \"tiny_length\" \"l\" { text = tiny_note.a.text }\n\
            ephemeral \"tiny_token\" \"t\" { for = \"me\" }\n\
            output \"length\" { value = data.tiny_length.l.length }\n";
-    let mut module = Module::new(&body);
+    let mut module = TestModule::new(&body);
     module.variables.push(("TINY_PROTOCOL".to_owned(), "5".to_owned()));
     module.variables.push(("TF_LOG_PROVIDER".to_owned(), "DEBUG".to_owned()));
     let text = module.apply().await;
     // What go-plugin writes when it has read the handshake.
     assert!(text.contains("using plugin: version=5"), "{text}");
     module.variables.pop();
-    assert_eq!(module.content("a.txt").as_deref(), Some("ONE"));
-    assert_eq!(module.state()["outputs"]["length"]["value"], 3);
+    assert_eq!(module.read_file("a.txt").as_deref(), Some("ONE"));
+    assert_eq!(module.read_state()["outputs"]["length"]["value"], 3);
     assert!(!module.has_changes().await);
 
-    module.write(&note("b.txt", "\"two\""));
+    module.write_config(&note_config("b.txt", "\"two\""));
     let text = module.apply().await;
     assert!(text.contains("# forces replacement") && text.contains("1 added, 0 changed, 1 destroyed"), "{text}");
     module.run_success(&["destroy", "-auto-approve", "-input=false"]).await;
-    assert_eq!((module.content("a.txt"), module.content("b.txt")), (None, None));
+    assert_eq!((module.read_file("a.txt"), module.read_file("b.txt")), (None, None));
 }
 
 #[tokio::test]
 async fn reports_features_unsupported_by_protocol_5() {
-    let mut module = Module::new(&note("a.txt", "\"one\""));
+    let mut module = TestModule::new(&note_config("a.txt", "\"one\""));
     module.variables.push(("TINY_NESTED".to_owned(), "1".to_owned()));
     module.run_success(&["plan", "-input=false"]).await;
     module.variables.push(("TINY_PROTOCOL".to_owned(), "5".to_owned()));
@@ -280,7 +280,7 @@ async fn reports_features_unsupported_by_protocol_5() {
 /// JSON lines with level, message and fields.
 #[tokio::test]
 async fn provider_log_appears_in_json_log() {
-    let mut module = Module::new(&note("a.txt", "\"one\""));
+    let mut module = TestModule::new(&note_config("a.txt", "\"one\""));
     let log = module.path("log");
     module.variables.push(("TF_LOG".to_owned(), "JSON".to_owned()));
     module.variables.push(("TF_LOG_PATH".to_owned(), log.to_str().unwrap().to_owned()));
@@ -296,31 +296,32 @@ async fn provider_log_appears_in_json_log() {
 /// A self-install helper for dev_overrides.
 #[tokio::test]
 async fn uses_installed_dev_override() {
-    let module = Module::without_overrides(&note("a.txt", "\"one\""));
+    let module = TestModule::without_overrides(&note_config("a.txt", "\"one\""));
     let mut install = Command::new(PROGRAM);
     install.arg("--install").env("TF_CLI_CONFIG_FILE", module.path("terraformrc"));
     let output = with_timeout("the installation", install.output()).await.unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let text = module.apply().await;
     assert!(text.contains("Provider development overrides are in effect"), "{text}");
-    assert_eq!(module.content("a.txt").as_deref(), Some("one"));
+    assert_eq!(module.read_file("a.txt").as_deref(), Some("one"));
 
     std::fs::write(module.path("terraformrc"), "disable_checkpoint = true\n").unwrap();
     let output = with_timeout("the installation", install.output()).await.unwrap();
     assert_eq!(output.status.code(), Some(1));
     assert!(String::from_utf8_lossy(&output.stderr).contains("contains other settings"));
-    assert_eq!(module.content("terraformrc").as_deref(), Some("disable_checkpoint = true\n"));
+    assert_eq!(module.read_file("terraformrc").as_deref(), Some("disable_checkpoint = true\n"));
 }
 
 /// Terraform counts blocks as our own check of configurations does.
 #[tokio::test]
-async fn block_count_errors_match_framework_validation() {
+async fn block_count_errors_match_terraform() {
     let environment = vec![("TINY_NESTED".into(), "1".into())];
-    let provider = with_timeout("launch", launch(LaunchOptions { environment, ..options(PROGRAM) })).await.unwrap();
+    let provider =
+        with_timeout("launch", launch(LaunchOptions { environment, ..launch_options(PROGRAM) })).await.unwrap();
     let schema = provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await.unwrap().schema;
     provider.shutdown().await;
     let block = &schema.resources["tiny_folder"].block;
-    let mut module = Module::new("");
+    let mut module = TestModule::new("");
     module.variables.push(("TINY_NESTED".to_owned(), "1".to_owned()));
     for (count, said) in
         [(0, Some("Insufficient page blocks")), (1, None), (2, None), (3, Some("Too many page blocks"))]
@@ -330,7 +331,7 @@ async fn block_count_errors_match_framework_validation() {
         assert_eq!(conform_config(block, &written).is_err(), said.is_some(), "{count} blocks by our own check");
 
         let pages = "page { number = 1 }\n".repeat(count);
-        module.write(&format!("resource \"tiny_folder\" \"a\" {{\n{pages}}}\n"));
+        module.write_config(&format!("resource \"tiny_folder\" \"a\" {{\n{pages}}}\n"));
         let (code, text) = module.run(&["validate"]).await;
         assert_eq!(code, Some(i32::from(said.is_some())), "{count} blocks: {text}");
         assert!(said.is_none_or(|said| text.contains(said)), "{count} blocks: {text}");

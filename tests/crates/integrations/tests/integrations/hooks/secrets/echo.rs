@@ -13,7 +13,7 @@ use futures::StreamExt as _;
 
 use crate::hooks::fixture::Fixture;
 
-pub(super) const TYPE: &str = "echo_thing";
+pub(super) const TYPE_NAME: &str = "echo_thing";
 
 fn schema() -> Schema {
     let attributes = vec![
@@ -28,7 +28,7 @@ fn schema() -> Schema {
 }
 
 /// An object with one attribute set.
-pub(super) fn object(name: &str, value: Value) -> Value {
+pub(super) fn object_with(name: &str, value: Value) -> Value {
     let ty = schema().implied_type();
     let nulls = ty.as_object().unwrap().attributes.iter().map(|(name, ty)| (Arc::clone(name), Value::null(ty.clone())));
     Value::object(nulls).with_attribute(name, value)
@@ -37,23 +37,25 @@ pub(super) fn object(name: &str, value: Value) -> Value {
 struct EchoProvider(String);
 
 impl EchoProvider {
-    fn key(&self) -> &str {
+    fn map_key(&self) -> &str {
         if self.0.len() < SHORTEST { "key" } else { &self.0 }
     }
 
-    fn state(&self, input: &DynamicValue) -> DynamicValue {
+    fn echo_state(&self, input: &DynamicValue) -> DynamicValue {
         let copy = Value::string(&self.0);
         let state = input.decode(&schema().implied_type()).unwrap().without_marks_deep();
-        let copies = Value::map(Type::String, [(self.key(), copy.clone())]);
+        let copies = Value::map(Type::String, [(self.map_key(), copy.clone())]);
         state.with_attribute("id", copy).with_attribute("copies", copies).into()
     }
 
-    fn path(&self) -> Path {
-        Path::root().attribute("copies").key(self.key())
+    fn attribute_path(&self) -> Path {
+        Path::root().attribute("copies").key(self.map_key())
     }
 
     fn warning(&self) -> Diagnostics {
-        Diagnostic::warning(format!("echo {}", self.0), serde_json::json!([self.0]).to_string()).at(self.path()).into()
+        Diagnostic::warning(format!("echo {}", self.0), serde_json::json!([self.0]).to_string())
+            .at(self.attribute_path())
+            .into()
     }
 }
 
@@ -64,7 +66,7 @@ impl Provider for EchoProvider {
         _: &Call,
         _: GetProviderSchemaRequest,
     ) -> Result<GetProviderSchemaResponse, CallError> {
-        let types = || [(Arc::from(TYPE), schema())].into();
+        let types = || [(Arc::from(TYPE_NAME), schema())].into();
         let schema = ProviderSchema {
             provider: schema(),
             resources: types(),
@@ -85,7 +87,7 @@ impl Provider for EchoProvider {
     }
 
     async fn read_resource(&self, _: &Call, request: ReadResourceRequest) -> Result<ReadResourceResponse, CallError> {
-        let new_state = self.state(&request.current_state);
+        let new_state = self.echo_state(&request.current_state);
         Ok(ReadResourceResponse { new_state, diagnostics: self.warning(), ..Default::default() })
     }
 
@@ -94,7 +96,7 @@ impl Provider for EchoProvider {
         _: &Call,
         request: PlanResourceChangeRequest,
     ) -> Result<PlanResourceChangeResponse, CallError> {
-        let (planned_state, requires_replace) = (self.state(&request.config), vec![self.path()]);
+        let (planned_state, requires_replace) = (self.echo_state(&request.config), vec![self.attribute_path()]);
         Ok(PlanResourceChangeResponse {
             planned_state,
             requires_replace,
@@ -108,7 +110,7 @@ impl Provider for EchoProvider {
         _: &Call,
         request: ApplyResourceChangeRequest,
     ) -> Result<ApplyResourceChangeResponse, CallError> {
-        let new_state = self.state(&request.config);
+        let new_state = self.echo_state(&request.config);
         Ok(ApplyResourceChangeResponse { new_state, diagnostics: self.warning(), ..Default::default() })
     }
 
@@ -117,7 +119,7 @@ impl Provider for EchoProvider {
         _: &Call,
         request: ReadDataSourceRequest,
     ) -> Result<ReadDataSourceResponse, CallError> {
-        let state = self.state(&request.config);
+        let state = self.echo_state(&request.config);
         Ok(ReadDataSourceResponse { state, diagnostics: self.warning(), ..Default::default() })
     }
 
@@ -126,7 +128,7 @@ impl Provider for EchoProvider {
         _: &Call,
         request: OpenEphemeralResourceRequest,
     ) -> Result<OpenEphemeralResourceResponse, CallError> {
-        let result = self.state(&request.config);
+        let result = self.echo_state(&request.config);
         Ok(OpenEphemeralResourceResponse { result, diagnostics: self.warning(), ..Default::default() })
     }
 
@@ -138,7 +140,7 @@ impl Provider for EchoProvider {
 }
 
 /// A provider that repeats `text`, behind the hooks of `bed`.
-pub(super) fn provider(bed: &Fixture, text: &str) -> impl Provider {
+pub(super) fn hooked_provider(bed: &Fixture, text: &str) -> impl Provider {
     Layered(Integrated::new(Arc::new(EchoProvider(text.to_owned())), Arc::clone(&bed.hooks)))
 }
 
@@ -159,7 +161,7 @@ impl Procedure {
         [Self::Refresh, Self::Plan, Self::Read, Self::Apply, Self::Invoke, Self::Open];
 
     pub(super) async fn call(self, provider: &impl Provider, call: &Call, value: &Value) {
-        let (type_name, config) = (TYPE.into(), DynamicValue::from(value.clone()));
+        let (type_name, config) = (TYPE_NAME.into(), DynamicValue::from(value.clone()));
         let unmarked = value.clone().without_marks_deep().into();
         match self {
             Self::Configure => {
@@ -171,7 +173,8 @@ impl Procedure {
                 provider.read_resource(call, request).await.unwrap();
             }
             Self::Plan => {
-                let prior_state = object("copies", Value::map(Type::String, [("old", Value::string("old"))])).into();
+                let prior_state =
+                    object_with("copies", Value::map(Type::String, [("old", Value::string("old"))])).into();
                 let request = PlanResourceChangeRequest {
                     type_name,
                     prior_state,

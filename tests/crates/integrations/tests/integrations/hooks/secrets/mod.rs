@@ -9,26 +9,26 @@ use denobridge_integrations::configuration::Values;
 use denobridge_integrations::protocol::HostKind;
 use serde_json::{Value as Json, json};
 
-use crate::hooks::fixture::{ADDRESS, Fixture, new};
+use crate::hooks::fixture::{Fixture, PROVIDER_ADDRESS, new};
 use crate::hooks::supervisor::{OTHER_PROVIDER, SupervisedRun};
 use crate::support::FakeIntegration;
-use echo::{Procedure, object};
+use echo::{Procedure, object_with};
 
-const KEY: &str = "-----BEGIN KEY-----\nMIIcanary0123456789\n-----END KEY-----\n";
+const PRIVATE_KEY: &str = "-----BEGIN KEY-----\nMIIcanary0123456789\n-----END KEY-----\n";
 
 /// The events, the log and every report file.
-fn outputs(fake: &FakeIntegration, bed: &Fixture) -> String {
+fn collect_outputs(fake: &FakeIntegration, bed: &Fixture) -> String {
     let reports = std::fs::read_dir(bed.folder.path().join("report")).unwrap().map(|entry| entry.unwrap().path());
     let files = reports.chain([fake.record_path()]).map(|path| std::fs::read_to_string(path).unwrap());
     files.chain(fake.log.lines()).collect::<Vec<_>>().join("\n")
 }
 
 fn last_event(fake: &FakeIntegration, hook: &str) -> Json {
-    fake.received().into_iter().rfind(|line| line["method"] == hook).unwrap()["params"].take()
+    fake.received_messages().into_iter().rfind(|line| line["method"] == hook).unwrap()["params"].take()
 }
 
-fn props(name: &str, value: Value) -> Value {
-    object("props", Value::object([(name, value)]))
+fn object_with_prop(name: &str, value: Value) -> Value {
+    object_with("props", Value::object([(name, value)]))
 }
 
 #[tokio::test]
@@ -36,20 +36,26 @@ async fn redacts_secrets_across_providers() {
     for source in Procedure::WITH_HOOKS.into_iter().chain([Procedure::Configure]) {
         let fake = FakeIntegration::new(json!({}));
         let run = SupervisedRun::new(&[&fake], "terraform apply").await;
-        let [owner, running, later] =
-            [ADDRESS, OTHER_PROVIDER, OTHER_PROVIDER].map(|address| run.process(address, HostKind::Terraform));
+        let [owner, running, later] = [PROVIDER_ADDRESS, OTHER_PROVIDER, OTHER_PROVIDER]
+            .map(|address| run.connect_provider(address, HostKind::Terraform));
         running.plan(None, Some(new("first"))).await;
         // An ephemeral result is secret without being declared.
-        let password = if matches!(source, Procedure::Open) { "" } else { KEY };
-        source.call(&echo::provider(&owner, KEY), &Call::new(), &object("password", Value::string(password))).await;
+        let password = if matches!(source, Procedure::Open) { "" } else { PRIVATE_KEY };
+        source
+            .call(
+                &echo::hooked_provider(&owner, PRIVATE_KEY),
+                &Call::new(),
+                &object_with("password", Value::string(password)),
+            )
+            .await;
         owner.finish().await;
         for consumer in [running, later] {
-            consumer.plan(None, Some(new(KEY))).await;
+            consumer.plan(None, Some(new(PRIVATE_KEY))).await;
             assert_eq!(last_event(&fake, "pre_plan_resource")["proposed_state"]["name"], "(sensitive)", "{source:?}");
             consumer.finish().await;
         }
         run.wrapper.finish().await;
-        assert!(!outputs(&fake, &owner).contains("canary"), "{source:?}");
+        assert!(!collect_outputs(&fake, &owner).contains("canary"), "{source:?}");
     }
 }
 
@@ -58,7 +64,7 @@ async fn loads_state_secrets_before_provider_starts() {
     let fake = FakeIntegration::new(json!({}));
     let run = SupervisedRun::new(&[&fake], "terraform plan").await;
     let instance = json!({
-        "attributes": {"props": {"value": {"keys": ["ordinary", KEY]}, "type": ["map", ["list", "string"]]}},
+        "attributes": {"props": {"value": {"keys": ["ordinary", PRIVATE_KEY]}, "type": ["map", ["list", "string"]]}},
         "sensitive_attributes": [[
             {"type": "get_attr", "value": "props"},
             {"type": "index", "value": {"value": "keys", "type": "string"}},
@@ -67,9 +73,9 @@ async fn loads_state_secrets_before_provider_starts() {
     });
     let state = json!({"resources": [{"instances": [instance]}]});
     std::fs::write(run.folder.path().join("terraform.tfstate"), state.to_string()).unwrap();
-    let bed = run.process(ADDRESS, HostKind::Terraform);
+    let bed = run.connect_provider(PROVIDER_ADDRESS, HostKind::Terraform);
     bed.configure(false).await;
-    for (name, shown) in [(KEY, "(sensitive)"), ("ordinary", "ordinary")] {
+    for (name, shown) in [(PRIVATE_KEY, "(sensitive)"), ("ordinary", "ordinary")] {
         bed.read(new(name)).await;
         assert_eq!(last_event(&fake, "pre_refresh_resource")["prior_state"]["name"], shown);
     }
@@ -82,13 +88,13 @@ async fn responses_preserve_marks_on_unmatchable_values() {
     let mut fake = FakeIntegration::new(json!({}));
     fake.integration.values = Values::Full;
     let bed = Fixture::new(&[&fake]);
-    let value = props("flag", Value::bool(true).with_marks(Marks::SECRET));
+    let value = object_with_prop("flag", Value::bool(true).with_marks(Marks::SECRET));
     for procedure in Procedure::WITH_HOOKS {
-        procedure.call(&echo::provider(&bed, "id-1"), &Call::new(), &value).await;
+        procedure.call(&echo::hooked_provider(&bed, "id-1"), &Call::new(), &value).await;
     }
     bed.finish().await;
     assert_eq!(last_event(&fake, "post_apply_resource")["new_state"]["props"], json!({}));
-    assert!(!outputs(&fake, &bed).contains(r#""flag":true"#));
+    assert!(!collect_outputs(&fake, &bed).contains(r#""flag":true"#));
 }
 
 #[tokio::test]
@@ -97,27 +103,27 @@ async fn short_and_guessed_secrets_stay_scoped() {
         json!({"post_plan_resource": {"result": {"status": "warn", "message": "no public-read"}}}),
     );
     let run = SupervisedRun::new(&[&fake], "terraform apply").await;
-    let bed = run.process(ADDRESS, HostKind::Terraform);
+    let bed = run.connect_provider(PROVIDER_ADDRESS, HostKind::Terraform);
     let sources = [
-        props("token_scope", Value::string("public")),
-        props("region", Value::string("public")),
-        props("pin", Value::string("read").with_marks(Marks::SECRET)),
-        object("password", Value::string("no")),
-        object("password", Value::string("long first line\nread")),
+        object_with_prop("token_scope", Value::string("public")),
+        object_with_prop("region", Value::string("public")),
+        object_with_prop("pin", Value::string("read").with_marks(Marks::SECRET)),
+        object_with("password", Value::string("no")),
+        object_with("password", Value::string("long first line\nread")),
     ];
     for source in &sources {
         for procedure in [Procedure::Configure, Procedure::Refresh, Procedure::Open] {
-            procedure.call(&echo::provider(&bed, "id-1"), &Call::new(), source).await;
+            procedure.call(&echo::hooked_provider(&bed, "id-1"), &Call::new(), source).await;
         }
     }
-    let bucket = props("acl", Value::string("public-read"));
-    Procedure::Plan.call(&echo::provider(&bed, "public-read"), &Call::new(), &bucket).await;
+    let bucket = object_with_prop("acl", Value::string("public-read"));
+    Procedure::Plan.call(&echo::hooked_provider(&bed, "public-read"), &Call::new(), &bucket).await;
     bed.finish().await;
     run.wrapper.finish().await;
     let event = last_event(&fake, "post_plan_resource");
     assert_eq!(event["planned_state"]["props"]["acl"], "public-read");
     assert_eq!(event["diagnostics"][0]["summary"], "echo public-read");
-    assert!(outputs(&fake, &bed).contains("no public-read"));
+    assert!(collect_outputs(&fake, &bed).contains("no public-read"));
 }
 
 #[tokio::test]
@@ -125,8 +131,8 @@ async fn preserves_attribute_names_and_similar_values() {
     let fake = FakeIntegration::new(json!({}));
     let bed = Fixture::new(&[&fake]);
     let secrets = Value::tuple(["copies", "source", "key", "0"].map(Value::string));
-    let value = props("source_range", Value::string("0.0.0.0/0")).with_attribute("password", secrets);
-    Procedure::Plan.call(&echo::provider(&bed, "id-1"), &Call::new(), &value).await;
+    let value = object_with_prop("source_range", Value::string("0.0.0.0/0")).with_attribute("password", secrets);
+    Procedure::Plan.call(&echo::hooked_provider(&bed, "id-1"), &Call::new(), &value).await;
     bed.finish().await;
     let event = last_event(&fake, "post_plan_resource");
     assert_eq!(event["planned_state"]["props"], json!({"source_range": "0.0.0.0/0"}));

@@ -10,9 +10,9 @@ use proptest::strategy::{Strategy as _, ValueTree as _};
 use proptest::test_runner::TestRunner;
 use serde_json::json;
 
-use super::echo::{self, Procedure, object};
-use super::outputs;
-use crate::hooks::fixture::{ADDRESS, Fixture, received_hooks};
+use super::collect_outputs;
+use super::echo::{self, Procedure, object_with};
+use crate::hooks::fixture::{Fixture, PROVIDER_ADDRESS, received_hooks};
 use crate::hooks::supervisor::SupervisedRun;
 use crate::support::FakeIntegration;
 
@@ -20,17 +20,17 @@ use crate::support::FakeIntegration;
 const CANARY: char = '^';
 
 /// Every way in which a request declares a secret.
-const POSITIONS: [fn(Value) -> Value; 10] = [
-    |secret| object("password", secret),
-    |secret| object("password_wo", Value::tuple([secret])),
-    |secret| object("id", mark_sensitive(secret)),
-    |secret| object("name", mark_sensitive(secret)),
-    |secret| object("props", Value::object([("name", mark_sensitive(secret))])),
-    |secret| object("props", mark_sensitive(Value::object([("path", secret)]))),
-    |secret| object("props", Value::list(Type::String, [Value::string("first"), mark_sensitive(secret)])),
-    |secret| object("props", Value::set(Type::String, [mark_sensitive(secret)])),
-    |secret| object("props", Value::map(Type::String, [("pin", mark_sensitive(secret))])),
-    |secret| object("props", Value::tuple([Value::object([("deep", secret.with_marks(Marks::SENSITIVE))])])),
+const SECRET_POSITIONS: [fn(Value) -> Value; 10] = [
+    |secret| object_with("password", secret),
+    |secret| object_with("password_wo", Value::tuple([secret])),
+    |secret| object_with("id", mark_sensitive(secret)),
+    |secret| object_with("name", mark_sensitive(secret)),
+    |secret| object_with("props", Value::object([("name", mark_sensitive(secret))])),
+    |secret| object_with("props", mark_sensitive(Value::object([("path", secret)]))),
+    |secret| object_with("props", Value::list(Type::String, [Value::string("first"), mark_sensitive(secret)])),
+    |secret| object_with("props", Value::set(Type::String, [mark_sensitive(secret)])),
+    |secret| object_with("props", Value::map(Type::String, [("pin", mark_sensitive(secret))])),
+    |secret| object_with("props", Value::tuple([Value::object([("deep", secret.with_marks(Marks::SENSITIVE))])])),
 ];
 
 fn mark_sensitive(value: Value) -> Value {
@@ -38,7 +38,7 @@ fn mark_sensitive(value: Value) -> Value {
 }
 
 /// One secret from each range of lengths, with characters that formatting escapes or collapses.
-fn secrets(runner: &mut TestRunner) -> Vec<String> {
+fn generate_secrets(runner: &mut TestRunner) -> Vec<String> {
     let middles = ["0,1", "2,3", "4", "5,78", "79,2500", "10238"];
     let generated = middles.map(|length| {
         let pattern = format!(r#"[a-zA-Z0-9 \t"\\<&/%]{{{length}}}[a-z]"#);
@@ -58,16 +58,18 @@ fn assert_redacted(output: &str, secret: &str, case: &str) {
 #[tokio::test]
 async fn redacts_every_length_position_and_hook() {
     let mut runner = TestRunner::deterministic();
-    for (position, place) in POSITIONS.iter().enumerate() {
-        for secret in secrets(&mut runner) {
+    for (position, place) in SECRET_POSITIONS.iter().enumerate() {
+        for secret in generate_secrets(&mut runner) {
             let quote = json!({"status": "pass", "message": format!("saw {secret}"), "metadata": {"saw": secret}});
             let fake = FakeIntegration::new(json!({"post_plan_resource": {"result": quote}}));
             let run =
                 if position % 2 == 0 { Some(SupervisedRun::new(&[&fake], "terraform apply").await) } else { None };
-            let bed =
-                run.as_ref().map_or_else(|| Fixture::new(&[&fake]), |run| run.process(ADDRESS, HostKind::Terraform));
+            let bed = run.as_ref().map_or_else(
+                || Fixture::new(&[&fake]),
+                |run| run.connect_provider(PROVIDER_ADDRESS, HostKind::Terraform),
+            );
             let call = Call::new().with_log(Arc::clone(&fake.log) as _);
-            let provider = echo::provider(&bed, &secret);
+            let provider = echo::hooked_provider(&bed, &secret);
             for procedure in Procedure::WITH_HOOKS {
                 procedure.call(&provider, &call, &place(Value::string(&secret))).await;
             }
@@ -79,14 +81,16 @@ async fn redacts_every_length_position_and_hook() {
                 received_hooks(&fake).iter().filter(|hook| hook.starts_with("post_")).count(),
                 Procedure::WITH_HOOKS.len()
             );
-            assert_redacted(&outputs(&fake, &bed), &secret, &format!("position {position}"));
+            assert_redacted(&collect_outputs(&fake, &bed), &secret, &format!("position {position}"));
         }
     }
 }
 
 #[tokio::test]
 async fn redacts_output_before_truncation() {
-    for secret in secrets(&mut TestRunner::deterministic()).into_iter().filter(|secret| secret.len() >= SHORTEST) {
+    for secret in
+        generate_secrets(&mut TestRunner::deterministic()).into_iter().filter(|secret| secret.len() >= SHORTEST)
+    {
         let across = |limit: usize| format!("{}{secret}", ".".repeat(limit - 3));
         let behaviours = [
             json!({"result": {"status": "warn", "message": across(2000)}}),
@@ -100,10 +104,11 @@ async fn redacts_output_before_truncation() {
             let fake = FakeIntegration::new(json!({"post_plan_resource": behaviour}));
             let bed = Fixture::new(&[&fake]);
             let call = Call::new().with_log(Arc::clone(&fake.log) as _);
-            let value = object("password", Value::string(&secret)).with_attribute("name", Value::string(across(80)));
-            Procedure::Plan.call(&echo::provider(&bed, &secret), &call, &value).await;
+            let value =
+                object_with("password", Value::string(&secret)).with_attribute("name", Value::string(across(80)));
+            Procedure::Plan.call(&echo::hooked_provider(&bed, &secret), &call, &value).await;
             bed.finish().await;
-            let output = outputs(&fake, &bed);
+            let output = collect_outputs(&fake, &bed);
             assert!(output.contains(&".".repeat(100)), "behaviour {index} produced no output");
             assert_redacted(&output, &secret, &format!("behaviour {index}"));
         }

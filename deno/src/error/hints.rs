@@ -1,0 +1,112 @@
+//! Suggested fixes for script errors.
+
+use super::{Exit, Output, ScriptError, ScriptErrorKind};
+use crate::limits::setting;
+use std::time::Duration;
+
+impl ScriptError {
+    /// The suggested fix, in full sentences.
+    pub fn advice(&self) -> Option<String> {
+        use ScriptErrorKind as Kind;
+        match &self.kind {
+            Kind::Deno(error) => Some(error.advice()),
+            Kind::Unreachable { is_remote: true, reason, .. } if reason.contains("certificate") => Some(match denobridge_download::certificate_hint(reason) {
+                Some(hint) => format!("The server's certificate is invalid: {hint}."),
+                None => "The server's certificate is not trusted. If you use a private certificate authority, add it to the \
+                         system trust store or set SSL_CERT_FILE."
+                    .to_owned(),
+            }),
+            Kind::Unreachable { is_remote: true, .. } => Some(
+                "Check `path`, the provider's `remote.url`, and your proxy settings (HTTPS_PROXY and NO_PROXY)."
+                    .to_owned(),
+            ),
+            Kind::Unreachable { .. } => None,
+            Kind::NotAdmitted { .. } => Some("Set `remote.token` in the provider configuration.".to_owned()),
+            Kind::Folder { .. } => Some("Set `path` to a script file, such as \"scripts/main.ts\".".to_owned()),
+            Kind::NoPath => Some(
+                "Set `path` to a file relative to the working directory, such as \"scripts/main.ts\", or to an \
+                 `https:`, `jsr:` or `npm:` URL."
+                    .to_owned(),
+            ),
+            Kind::UnknownTransport(_) => None,
+            Kind::UnusablePath { .. } => Some("Check `path` and `config_file`.".to_owned()),
+            Kind::Missing { .. } => {
+                Some("Check `path`. Relative paths are resolved from the working directory.".to_owned())
+            }
+            Kind::NotStarted { .. } => {
+                Some("Check that `deno_binary_path` points to a Deno 2 executable for this platform.".to_owned())
+            }
+            kind if kind.is_http_script() => Some(
+                "The script requires `deno serve`. Set `transport` to \"auto\" or \"http\" on the resource or in \
+                 the provider configuration."
+                    .to_owned(),
+            ),
+            Kind::EndedAtStart { exit: Exit { code: Some(0), .. }, .. } => {
+                Some("The script must keep reading requests from stdin until it receives \"shutdown\".".to_owned())
+            }
+            // Deno rejected an unknown permission.
+            Kind::EndedAtStart { output, .. }
+                if output.stderr.iter().any(|line| UNKNOWN_FLAG_MESSAGES.iter().any(|flag| line.contains(flag))) =>
+            {
+                Some(
+                    "Each `permissions` entry must be a Deno permission without the flag prefix, such as \"read\", \
+                     \"net=example.com:443\" or \"env=HOME\"."
+                        .to_owned(),
+                )
+            }
+            Kind::EndedAtStart { output, .. } | Kind::Ended { output, .. } if is_disk_full(output) => Some(
+                "Deno's cache is out of disk space. Free up space or set DENO_DIR to a directory on another disk, \
+                 then try again."
+                    .to_owned(),
+            ),
+            Kind::EndedAtStart { .. } | Kind::Ended { .. } | Kind::OutputClosed { .. } => None,
+            Kind::StartTimeout { .. } => Some(format!(
+                "Check that the script reads requests from stdin. If it needs more time, increase `{}` in the \
+                 provider's `limits`.",
+                setting::START
+            )),
+            Kind::NotConfigured { reason } => self
+                .configure_error(reason)
+                .advice()
+                .or_else(|| Some("Check the provider's `config` and `sensitive_config`.".to_owned())),
+            Kind::NotServing { .. } => Some("Add a GET /health route that returns status 204.".to_owned()),
+            Kind::NotHealthy { .. } => Some("Return {\"ok\": true} from the script's \"health\" method.".to_owned()),
+            // The caller that cancelled reports the reason.
+            Kind::CallTimeout { cancelled: true, .. } => None,
+            Kind::CallTimeout { of_call: true, .. } => {
+                Some("If the script needs more time, increase the timeout for this operation.".to_owned())
+            }
+            Kind::CallTimeout { .. } => {
+                Some(format!("If the script needs more time, increase `{}` in the provider's `limits`.", setting::CALL))
+            }
+            Kind::Refused { .. } => None,
+            Kind::PermissionDenied { denied, .. } => Some(format!(
+                "To grant access, add \"{}\" to `permissions.allow` (Deno's flag {}).",
+                denied.allow_entry(),
+                denied.flag()
+            )),
+            Kind::BrokenAnswer { .. } => {
+                Some("Write only JSON-RPC messages to stdout. Use console.error for logging.".to_owned())
+            }
+            Kind::TooLarge { .. } => {
+                Some(format!("Return less data, or increase `{}` in the provider's `limits`.", setting::MESSAGE_BYTES))
+            }
+            Kind::Cancelled { grace: Duration::ZERO } | Kind::ShutDown => None,
+            Kind::Cancelled { .. } => Some(format!(
+                "If the script needs more time to stop, increase `{}` in the provider's `limits`.",
+                setting::STOP
+            )),
+        }
+    }
+}
+
+/// Deno's errors for unknown permission flags.
+const UNKNOWN_FLAG_MESSAGES: [&str; 2] = ["unexpected argument '--allow-", "unexpected argument '--deny-"];
+
+/// Whether Deno failed to cache a module because of a full disk, a quota or a file size limit, on Unix or Windows. Does
+/// not match the script's own write errors.
+fn is_disk_full(output: &Output) -> bool {
+    const DISK_FULL_MESSAGES: [&str; 4] = ["(os error 28)", "(os error 122)", "(os error 27)", "(os error 112)"];
+    let caching = output.stderr.iter().any(|line| line.contains("Failed caching"));
+    caching && output.stderr.iter().any(|line| DISK_FULL_MESSAGES.iter().any(|words| line.contains(words)))
+}

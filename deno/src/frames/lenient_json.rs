@@ -1,0 +1,106 @@
+//! Parses JSON that JavaScript produces but serde_json rejects, so one bad value does not lose a whole response.
+
+use serde_json::Value;
+
+/// The maximum nesting depth. It exceeds that of any storable value, so conversion can report which value is too deep,
+/// but is low enough for safe recursion.
+const MAX_DEPTH: usize = 192;
+
+/// Parses one value. A lone surrogate (`"\ud800"`, which `JSON.stringify` emits for a split character) becomes U+FFFD, as
+/// in the hosts' parsers. Values nested deeper than [`MAX_DEPTH`] become null.
+pub(super) fn parse(bytes: &[u8]) -> Result<Value, serde_json::Error> {
+    serde_json::from_slice(bytes).or_else(|error| {
+        let mended = repair_json(bytes);
+        let mut deserializer = serde_json::Deserializer::from_slice(&mended);
+        deserializer.disable_recursion_limit();
+        // Report the first error, whose position refers to the original input.
+        serde::Deserialize::deserialize(&mut deserializer).map_err(|_| error)
+    })
+}
+
+fn repair_json(bytes: &[u8]) -> Vec<u8> {
+    let mut mended = Vec::with_capacity(bytes.len());
+    let (mut depth, mut in_text, mut index) = (0_usize, false, 0);
+    while let Some(&byte) = bytes.get(index) {
+        let kept = depth <= MAX_DEPTH;
+        let mut next = index + 1;
+        match byte {
+            b'"' => in_text = !in_text,
+            b'\\' if in_text => {
+                let (length, is_lone) = scan_escape(&bytes[index..]);
+                next = index + length;
+                if is_lone && kept {
+                    mended.extend_from_slice(br"\ufffd");
+                    index = next;
+                    continue;
+                }
+            }
+            b'{' | b'[' if !in_text => {
+                depth += 1;
+                if depth == MAX_DEPTH + 1 {
+                    mended.extend_from_slice(b"null");
+                }
+            }
+            b'}' | b']' if !in_text => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+        if kept && depth <= MAX_DEPTH {
+            mended.extend_from_slice(&bytes[index..next.min(bytes.len())]);
+        }
+        index = next;
+    }
+    mended
+}
+
+/// Returns the length of the leading escape or surrogate pair, and whether it is a lone surrogate.
+fn scan_escape(bytes: &[u8]) -> (usize, bool) {
+    match (parse_utf16_unit(bytes), parse_utf16_unit(bytes.get(6..).unwrap_or_default())) {
+        (Some(0xD800..=0xDBFF), Some(0xDC00..=0xDFFF)) => (12, false),
+        (Some(0xD800..=0xDFFF), _) => (6, true),
+        _ => (2, false),
+    }
+}
+
+/// The UTF-16 unit that `\uXXXX` at the start of `bytes` stands for.
+fn parse_utf16_unit(bytes: &[u8]) -> Option<u16> {
+    let digits = bytes.strip_prefix(br"\u")?.get(..4)?;
+    u16::from_str_radix(std::str::from_utf8(digits).ok()?, 16).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn replaces_lone_surrogates() {
+        let text = br#"{"a":"\ud800","b":"x\udc00\n\ud83d\ude00","c":"\\ud800","d":"\ud800\ud83d\ude00"}"#;
+        let expected = json!({"a": "\u{fffd}", "b": "x\u{fffd}\n\u{1f600}", "c": "\\ud800", "d": "\u{fffd}\u{1f600}"});
+        assert_eq!(parse(text).unwrap(), expected);
+    }
+
+    #[test]
+    fn truncates_values_beyond_max_depth() {
+        let nested =
+            |depth: usize| format!("{{\"deep\":{}1{},\"after\":[\"]\"]}}", "[".repeat(depth), "]".repeat(depth));
+        let depth = |mut value: &Value| {
+            let mut depth = 0;
+            while let Value::Array(items) = value {
+                depth += 1;
+                value = &items[0];
+            }
+            (depth, value.clone())
+        };
+        let value = parse(nested(150).as_bytes()).unwrap();
+        assert_eq!((depth(&value["deep"]), &value["after"]), ((150, json!(1)), &json!(["]"])));
+        for deeper in [MAX_DEPTH, 100_000] {
+            let value = parse(nested(deeper).as_bytes()).unwrap();
+            assert_eq!((depth(&value["deep"]), &value["after"]), ((MAX_DEPTH - 1, Value::Null), &json!(["]"])));
+        }
+    }
+
+    #[test]
+    fn rejects_invalid_json() {
+        assert!(parse(br#"{"a":01}"#).is_err() && parse(b"[\"\xff\"]").is_err());
+    }
+}

@@ -1,0 +1,185 @@
+//! Translates between JSON-RPC calls and the HTTP contract.
+
+use crate::message::{METHOD_NOT_FOUND, RpcError};
+use denobridge_core::mask::Secrets;
+use serde_json::{Map, Value, json};
+
+/// The HTTP request for a call.
+#[derive(Debug, PartialEq)]
+pub(super) struct Request {
+    /// Relative to the script's URL, without a leading slash.
+    pub(super) path: String,
+    pub(super) body: Value,
+    kind: ResponseKind,
+}
+
+/// Determines how the response is interpreted.
+#[derive(Debug, Clone, PartialEq)]
+enum ResponseKind {
+    /// Its body is the result.
+    Plain,
+    /// The body is the result of a data source.
+    DataSource,
+    /// The body is ignored.
+    Done {
+        optional: bool,
+    },
+    /// Status 204 leaves the state unchanged.
+    Update {
+        state: Value,
+        sensitive: Value,
+    },
+    ModifyPlan,
+    MigrateState,
+    /// `private` is what JSON-RPC calls `privateData`.
+    Lease {
+        optional: bool,
+    },
+    /// Progress comes line by line.
+    Invoke,
+}
+
+/// Fields that the original contract lacks. They are omitted when null.
+const EXTENSION_FIELDS: [&str; 6] =
+    ["writeOnlyProps", "nextWriteOnlyProps", "sensitiveState", "currentSensitiveState", "unknownPaths", "config"];
+
+impl Request {
+    /// `left_out` lists the params to send as null.
+    pub(super) fn new(method: &str, params: &Value, left_out: &[&str]) -> Self {
+        let mut members = params.as_object().cloned().unwrap_or_default();
+        for name in left_out {
+            if let Some(member) = members.get_mut(*name) {
+                *member = Value::Null;
+            }
+        }
+        // A script that requests the configuration expects both fields.
+        let is_older = method != "configure";
+        members.retain(|name, value| !(value.is_null() && is_older && EXTENSION_FIELDS.contains(&name.as_str())));
+        let private = members.get("privateData").cloned().unwrap_or_default();
+        let (path, body, kind) = match method {
+            // Resources have an ID, and data sources do not.
+            "read" if members.contains_key("id") => {
+                members.retain(|name, _| matches!(name.as_str(), "id" | "props"));
+                ("read", Value::Object(members), ResponseKind::Plain)
+            }
+            "read" => ("read", Value::Object(members), ResponseKind::DataSource),
+            "update" => {
+                let given = |name: &str| params.get(name).cloned().unwrap_or_default();
+                let kind =
+                    ResponseKind::Update { state: given("currentState"), sensitive: given("currentSensitiveState") };
+                ("update", Value::Object(members), kind)
+            }
+            "delete" => ("delete", Value::Object(members), ResponseKind::Done { optional: false }),
+            "modifyPlan" => ("modify-plan", Value::Object(modify_plan_body(members)), ResponseKind::ModifyPlan),
+            "migrateState" => ("migrate-state", Value::Object(members), ResponseKind::MigrateState),
+            "open" => ("open", Value::Object(members), ResponseKind::Lease { optional: false }),
+            "renew" => ("renew", private, ResponseKind::Lease { optional: true }),
+            "close" => ("close", private, ResponseKind::Done { optional: true }),
+            "invoke" => ("invoke", Value::Object(members), ResponseKind::Invoke),
+            other => return Self { path: kebab_case(other), body: Value::Object(members), kind: ResponseKind::Plain },
+        };
+        Self { path: path.to_owned(), body, kind }
+    }
+
+    /// Whether the response is a stream of progress lines.
+    pub(super) fn is_streamed(&self) -> bool {
+        self.kind == ResponseKind::Invoke
+    }
+
+    fn is_optional(&self) -> bool {
+        matches!(
+            self.kind,
+            ResponseKind::ModifyPlan
+                | ResponseKind::MigrateState
+                | ResponseKind::Lease { optional: true }
+                | ResponseKind::Done { optional: true }
+        )
+    }
+
+    /// Converts a successful response. `body` is null if it was empty.
+    pub(super) fn convert_result(&self, status: u16, body: Value) -> Value {
+        match &self.kind {
+            ResponseKind::Plain | ResponseKind::MigrateState => body,
+            ResponseKind::DataSource => json!({ "result": body }),
+            ResponseKind::Done { .. } | ResponseKind::Invoke => json!({ "done": true }),
+            ResponseKind::Update { state, sensitive } if status == NO_CONTENT => {
+                json!({ "state": state, "sensitiveState": sensitive })
+            }
+            ResponseKind::Update { .. } => body,
+            ResponseKind::ModifyPlan => convert_prop_names(body),
+            ResponseKind::Lease { .. } => rename_private_field(body),
+        }
+    }
+
+    pub(super) fn convert_error(&self, status: u16, body: &str, secrets: &Secrets) -> RpcError {
+        if status == NOT_FOUND && self.is_optional() {
+            let message = format!("route /{} not found", self.path);
+            return RpcError { code: METHOD_NOT_FOUND, message, data: None, object: None };
+        }
+        let parsed: Option<Value> = serde_json::from_str(body).ok();
+        let said = match parsed.as_ref().map(|body| body.get("error").unwrap_or(body)) {
+            Some(Value::String(text)) => text.clone(),
+            Some(Value::Null) => String::new(),
+            Some(other) => other.to_string(),
+            None => secrets.mask(body).trim().chars().take(MAX_ERROR_BODY_CHARS).collect(),
+        };
+        let mut message = if said.is_empty() { format!("/{} returned status {status}", self.path) } else { said };
+        if status == UNPROCESSABLE && matches!(self.kind, ResponseKind::Update { .. }) {
+            message.push_str(
+                "\nThe resource cannot be updated in place. To plan a replacement, return `requiresReplacement: \
+                 true` from \"/modify-plan\".",
+            );
+        }
+        RpcError { code: status.into(), message, data: None, object: None }
+    }
+}
+
+const NO_CONTENT: u16 = 204;
+const NOT_FOUND: u16 = 404;
+const UNPROCESSABLE: u16 = 422;
+/// The maximum number of characters shown from a non-JSON error body.
+const MAX_ERROR_BODY_CHARS: usize = 2000;
+
+/// Sends `""` as the ID on create, and omits other null fields.
+fn modify_plan_body(members: Map<String, Value>) -> Map<String, Value> {
+    // The state is sent whenever the props are, null or not.
+    let has_current = members.get("currentProps").is_some_and(|props| !props.is_null());
+    let kept = members.into_iter().filter_map(|(name, value)| match (name.as_str(), &value) {
+        ("id", Value::Null) => Some((name, Value::from(""))),
+        ("currentState", Value::Null) if has_current => Some((name, value)),
+        (_, Value::Null) => None,
+        _ => Some((name, value)),
+    });
+    kept.collect()
+}
+
+fn convert_prop_names(mut body: Value) -> Value {
+    let diagnostics = body.get_mut("diagnostics").and_then(Value::as_array_mut);
+    for diagnostic in diagnostics.into_iter().flatten().filter_map(Value::as_object_mut) {
+        if let Some(name @ Value::String(_)) = diagnostic.swap_remove("propName") {
+            diagnostic.entry("propPath").or_insert_with(|| json!(["props", name]));
+        }
+    }
+    body
+}
+
+fn rename_private_field(mut body: Value) -> Value {
+    if let Some(members) = body.as_object_mut()
+        && let Some(private) = members.swap_remove("private")
+    {
+        members.entry("privateData").or_insert(private);
+    }
+    body
+}
+
+/// `modifyPlan` as a path: `modify-plan`.
+fn kebab_case(method: &str) -> String {
+    let mut path = String::with_capacity(method.len() + 2);
+    for character in method.chars() {
+        if character.is_ascii_uppercase() {
+            path.push('-');
+        }
+        path.push(character.to_ascii_lowercase());
+    }
+    path
+}

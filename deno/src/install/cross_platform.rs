@@ -1,0 +1,36 @@
+//! Downloads Deno for another platform, to include it in a standalone release.
+
+use std::fs::{self, File};
+use std::io::{self, Cursor};
+use std::path::Path;
+
+use denobridge_download::Downloader;
+
+use super::client::ReleaseClient;
+use super::installer::download_and_verify;
+use super::release::ReleaseResolver;
+use super::{InstallError, Source, platform};
+use crate::limits::Limits;
+use crate::version::VersionRequest;
+
+/// Downloads and verifies a release, and writes its executable to `path`. The platform has Rust's names.
+pub async fn download_for_platform(
+    source: &Source,
+    version: &VersionRequest,
+    (system, architecture): (&str, &str),
+    path: &Path,
+) -> Result<(), InstallError> {
+    let target = platform::target_triple(system, architecture);
+    let target = target.ok_or_else(|| InstallError::Platform(format!("{system} on {architecture}")))?;
+    let downloader =
+        Downloader::system().map_err(|reason| InstallError::Unreachable { address: "Deno".into(), reason })?;
+    let client = ReleaseClient { downloader: &downloader, timeout: Limits::default().download };
+    let release = ReleaseResolver { client, source, target }.find(version).await?;
+    download_and_verify(client, &release, path).await?;
+    let (address, archive) = (release.archive, fs::read(path).map_err(InstallError::io(path))?);
+    let unpack = || -> io::Result<u64> {
+        let mut archive = zip::ZipArchive::new(Cursor::new(archive))?;
+        io::copy(&mut archive.by_name(if system == "windows" { "deno.exe" } else { "deno" })?, &mut File::create(path)?)
+    };
+    unpack().map(drop).map_err(|error| InstallError::Archive { address, reason: error.to_string() })
+}

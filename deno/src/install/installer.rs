@@ -1,0 +1,146 @@
+//! Finds, downloads, verifies and atomically installs one release.
+
+use super::super::version::VersionRequest;
+use super::cache::{Cache, ClaimOutcome, InUse};
+use super::client::ReleaseClient;
+use super::platform::{self, executable_name};
+use super::release::{ChecksumSource, Release, ReleaseResolver, parse_checksum};
+use super::{InstallError, Source};
+use denobridge_download::{Downloader, progress};
+use sha2::{Digest, Sha256};
+use std::fs::{self, File};
+use std::io;
+use std::path::Path;
+use std::time::Duration;
+
+/// Installs releases of Deno.
+pub struct Installer {
+    client: Downloader,
+    source: Source,
+    cache: Cache,
+    target: &'static str,
+}
+
+impl Installer {
+    /// Creates an installer for this platform.
+    ///
+    /// # Errors
+    /// Fails if Deno has no release for the platform, or TLS cannot be initialized.
+    pub fn new(source: Source, cache: Cache) -> Result<Self, InstallError> {
+        let (system, architecture) = (std::env::consts::OS, std::env::consts::ARCH);
+        let target = platform::target_triple(system, architecture)
+            .ok_or_else(|| InstallError::Platform(format!("{system} on {architecture}")))?;
+        let client =
+            Downloader::system().map_err(|reason| InstallError::Unreachable { address: "Deno".into(), reason })?;
+        Ok(Self { client, source, cache, target })
+    }
+
+    /// Returns a matching version, and installs it if needed.
+    ///
+    /// # Errors
+    /// Fails if the release cannot be found, downloaded, verified or unpacked, or if there is no progress for `limit`.
+    pub async fn install(&self, wish: &VersionRequest, limit: Duration) -> Result<InUse, InstallError> {
+        if matches!(wish, VersionRequest::Latest)
+            && let Some(latest) = self.cache.cached_latest()
+            && let Some(installed) = self.cache.take(&latest)
+        {
+            return Ok(installed);
+        }
+        let client = ReleaseClient { downloader: &self.client, timeout: limit };
+        let releases = ReleaseResolver { client, source: &self.source, target: self.target };
+        let release = progress::waiting("Looking up the Deno release", releases.find(wish)).await?;
+        loop {
+            match self.cache.claim(&release.version, limit).await? {
+                ClaimOutcome::Installed(installed) => return Ok(self.cache_if_latest(wish, installed)),
+                ClaimOutcome::Missing(_lock) => {
+                    self.download(client, &release).await?;
+                    self.cache.prune(&release.version);
+                }
+            }
+        }
+    }
+
+    fn cache_if_latest(&self, wish: &VersionRequest, installed: InUse) -> InUse {
+        if matches!(wish, VersionRequest::Latest) {
+            self.cache.store_latest(&installed.version);
+        }
+        installed
+    }
+
+    async fn download(&self, client: ReleaseClient<'_>, release: &Release) -> Result<(), InstallError> {
+        let staging = self.cache.create_staging_dir()?;
+        let archive = staging.path().join("archive.zip");
+        download_and_verify(client, release, &archive).await?;
+        let unpacked = staging.path().join("unpacked");
+        let (address, place) = (release.archive.clone(), self.cache.version_dir(&release.version));
+        let work = move || {
+            unpack(&archive, &unpacked, &address)?;
+            move_into_place(&unpacked, &place)
+        };
+        let outcome = tokio::task::spawn_blocking(work).await;
+        outcome.map_err(|error| InstallError::io(self.cache.dir())(io::Error::other(error)))?
+    }
+}
+
+/// Downloads the archive of a release and verifies its checksum.
+pub(super) async fn download_and_verify(
+    client: ReleaseClient<'_>,
+    release: &Release,
+    archive: &Path,
+) -> Result<(), InstallError> {
+    let expected = match &release.checksum {
+        ChecksumSource::Known(sum) => sum.clone(),
+        ChecksumSource::File(address) => {
+            let text = progress::waiting("Downloading the checksum of Deno", client.get_text(address, None)).await?;
+            let reason = "expected a SHA-256 checksum".to_owned();
+            parse_checksum(&text).ok_or_else(|| InstallError::Answer { address: address.clone(), reason })?
+        }
+    };
+    client.download_archive(&release.archive, archive).await?;
+    let path = archive.to_owned();
+    let found = tokio::task::spawn_blocking(move || sha256(&path)).await.unwrap_or_else(|error| Err(error.into()));
+    let found = found.map_err(InstallError::io(archive))?;
+    if found != expected {
+        return Err(InstallError::Checksum { address: release.archive.clone(), expected, found });
+    }
+    Ok(())
+}
+
+fn sha256(path: &Path) -> io::Result<String> {
+    let mut hasher = Sha256::new();
+    io::copy(&mut File::open(path)?, &mut hasher)?;
+    Ok(hex::encode(hasher.finalize()))
+}
+
+/// Unpacks the executable, the only file in a Deno archive.
+fn unpack(archive: &Path, folder: &Path, address: &str) -> Result<(), InstallError> {
+    let unusable =
+        |error: zip::result::ZipError| InstallError::Archive { address: address.to_owned(), reason: error.to_string() };
+    let mut archive =
+        zip::ZipArchive::new(File::open(archive).map_err(InstallError::io(archive))?).map_err(unusable)?;
+    let mut packed = archive.by_name(&executable_name()).map_err(unusable)?;
+    let path = folder.join(executable_name());
+    fs::create_dir(folder).map_err(InstallError::io(folder))?;
+    let mut file = File::create(&path).map_err(InstallError::io(&path))?;
+    io::copy(&mut packed, &mut file).map_err(InstallError::io(&path))?;
+    #[cfg(unix)]
+    {
+        let mode = std::os::unix::fs::PermissionsExt::from_mode(0o755);
+        file.set_permissions(mode).map_err(InstallError::io(&path))?;
+    }
+    // Sync before the rename, so that a crash cannot leave a partial installation.
+    file.sync_all().map_err(InstallError::io(&path))?;
+    // A fork on another thread may hold the descriptor until its `exec`, and running the file would fail with `ETXTBSY`.
+    // The lock is released when the last copy of the descriptor is closed.
+    file.lock().map_err(InstallError::io(&path))?;
+    drop(file);
+    File::open(&path).and_then(|file| file.lock_shared()).map_err(InstallError::io(&path))
+}
+
+fn move_into_place(unpacked: &Path, place: &Path) -> Result<(), InstallError> {
+    if place.exists() {
+        // The existing folder has no executable.
+        fs::remove_dir_all(place).map_err(InstallError::io(place))?;
+    }
+    fs::rename(unpacked, place).map_err(InstallError::io(place))
+}

@@ -1,0 +1,323 @@
+//! The lenient JSON-RPC protocol of scripts: stray output is logged, and a call fails only if its response is lost.
+
+use super::ProgressSink;
+use super::locking::LockRequest;
+use crate::error::{Exit, Output, PartialResponse, ScriptErrorKind};
+use crate::log::LogLevel;
+use crate::message::{self, Message, RpcError};
+use crate::object_id::{self, ReportedId};
+use crate::script_log::ScriptLog;
+use crate::stderr;
+use denobridge_process::rpc::{Call, Protocol, Session, Tail};
+use parking_lot::Mutex;
+use serde_json::{Value, json};
+use std::process::ExitStatus;
+use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::time::Duration;
+use tokio::sync::mpsc::UnboundedSender;
+
+/// The state that callers share with the background tasks of one script process.
+pub(super) struct Connection {
+    pub(super) session: Session<Self>,
+    pub(super) log: ScriptLog,
+    pub(super) stderr: Tail,
+    /// Set once `shutdown` is sent. Protocol errors are then logged at debug level.
+    pub(super) stopping: AtomicBool,
+    /// Whether the script requested cancellation notifications.
+    pub(super) supports_cancel: AtomicBool,
+    /// A retired process accepts no new calls, but may still respond to pending ones.
+    retired: AtomicBool,
+    /// Recent stdout lines that were not responses.
+    stray: Tail,
+    /// A partially received response.
+    unfinished: Mutex<Option<Box<PartialResponse>>>,
+}
+
+/// The receivers of a call's notifications.
+#[derive(Default)]
+pub(super) struct PendingCall {
+    pub(super) progress: Option<ProgressSink>,
+    pub(super) reported_id: Option<ReportedId>,
+    pub(super) locks: Option<UnboundedSender<LockRequest>>,
+}
+
+/// The cancellation notification, named as in the Language Server Protocol.
+const CANCEL_METHOD: &str = "$/cancelRequest";
+/// The number of stray lines that an error shows.
+const MAX_STRAY_LINES: u64 = 8;
+/// The maximum length of quoted output, in characters.
+const MAX_EXCERPT_LENGTH: usize = 200;
+const UNKNOWN_EXIT: Exit = Exit { code: None, signal: None };
+
+impl Protocol for Connection {
+    type Response = Value;
+    type Error = ScriptErrorKind;
+    type Context = PendingCall;
+
+    const FIRST_ID: u64 = 0;
+    const REQUIRES_STDIN: bool = false;
+    const DISCONNECT_GRACE: Duration = Duration::from_secs(1);
+    const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
+
+    fn session(&self) -> &Session<Self> {
+        &self.session
+    }
+
+    fn disconnected(&self) {
+        self.close(ScriptErrorKind::OutputClosed { output: self.recent_output() });
+    }
+
+    fn exited(&self, status: Option<ExitStatus>) {
+        let exit = status.map_or(UNKNOWN_EXIT, Exit::from);
+        self.close(ScriptErrorKind::Ended { exit, output: self.recent_output(), unfinished: self.partial_response() });
+    }
+}
+
+impl Connection {
+    pub(super) fn new(log: ScriptLog) -> Self {
+        let (session, stderr, stopping, supports_cancel, retired, stray, unfinished) = Default::default();
+        Self { session, log, stderr, stopping, supports_cancel, retired, stray, unfinished }
+    }
+
+    pub(super) fn is_usable(&self) -> bool {
+        !self.retired.load(SeqCst) && !self.session.outbox.is_closed()
+    }
+
+    pub(super) fn send(
+        &self,
+        method: &str,
+        params: &Value,
+        pending: PendingCall,
+    ) -> Result<Call<'_, Self>, ScriptErrorKind> {
+        let call = Call::send(self, pending, |id| message::encode_request(id, method, params).into())?;
+        if call.sent { Ok(call) } else { Err(self.close_reason()) }
+    }
+
+    /// Logs a recoverable protocol error.
+    fn warn(&self, text: &str) {
+        self.log.write(if self.stopping.load(SeqCst) { LogLevel::Debug } else { LogLevel::Warning }, text);
+    }
+
+    pub(super) fn kill(&self) {
+        self.retired.store(true, SeqCst);
+        self.session.kill.cancel();
+    }
+
+    /// Waits until the process is reaped and its pending calls have failed.
+    pub(super) async fn wait_for_exit(&self) -> Exit {
+        self.session.wait().await.map_or(UNKNOWN_EXIT, Exit::from)
+    }
+
+    /// Fails all pending and future calls. The first error wins.
+    pub(super) fn close(&self, error: ScriptErrorKind) {
+        let mut calls = self.session.calls();
+        self.session.outbox.close();
+        // An object ID in the error can only be attributed to a call if no other is pending.
+        if calls.only().is_some() {
+            calls.fail_all(&error);
+        }
+        calls.close(error.without_object_id());
+    }
+
+    pub(super) fn close_reason(&self) -> ScriptErrorKind {
+        self.session.calls().closed().cloned().unwrap_or(ScriptErrorKind::ShutDown)
+    }
+
+    pub(super) fn timeout_error(&self, limit: Duration, of_call: bool, cancelled: bool) -> ScriptErrorKind {
+        ScriptErrorKind::CallTimeout {
+            limit,
+            of_call,
+            cancelled,
+            output: self.recent_output(),
+            unfinished: self.partial_response(),
+        }
+    }
+
+    pub(super) fn recent_output(&self) -> Box<Output> {
+        Box::new(Output { stderr: self.stderr.all(), stdout: self.stray.last(MAX_STRAY_LINES) })
+    }
+
+    fn partial_response(&self) -> Option<Box<PartialResponse>> {
+        let mut begun = self.unfinished.lock().clone()?;
+        begun.excerpt = self.log.redact(&begun.excerpt);
+        Some(begun)
+    }
+
+    pub(super) fn set_partial_response(&self, begun: Option<Box<PartialResponse>>) {
+        *self.unfinished.lock() = begun;
+    }
+
+    pub(super) fn handle_stderr_line(&self, level: LogLevel, line: &str) {
+        for piece in stderr::split_chunks(&self.log.redact(line)) {
+            self.log.write(level, piece);
+            self.stderr.push(piece.to_owned());
+        }
+    }
+
+    /// Redacts and truncates output for use in a message.
+    pub(super) fn excerpt(&self, text: &str) -> String {
+        let mut text = self.log.redact(text);
+        if let Some((cut, _)) = text.char_indices().nth(MAX_EXCERPT_LENGTH) {
+            text.replace_range(cut.., "…");
+        }
+        text
+    }
+
+    /// Logs a stdout line that is not a message. No call fails, because its response can still arrive.
+    pub(super) fn handle_stray_line(&self, line: &str) {
+        let line = self.excerpt(line);
+        self.warn(&format!("ignoring non-JSON-RPC output on stdout: {line}"));
+        self.stray.push(line);
+    }
+
+    /// Fails the call whose ID appears in a malformed message, or else all pending calls.
+    pub(super) fn handle_malformed_message(&self, line: &str, reason: String, head: &str, object: Option<String>) {
+        let line = self.log.redact(line);
+        self.warn(&format!("malformed message on stdout ({reason}): {line}"));
+        let error = ScriptErrorKind::BrokenAnswer { line, reason, object: object.map(Into::into) };
+        self.retired.store(true, SeqCst);
+        let mut calls = self.session.calls();
+        match extract_request_id(head).filter(|id| calls.get(*id).is_some()).or(calls.only()) {
+            Some(id) => _ = calls.complete(id, Err(error)),
+            None => calls.fail_all(&error.without_object_id()),
+        }
+    }
+
+    /// Whether `value` is the response to a pending call.
+    pub(super) fn is_pending_response(&self, value: &Value) -> bool {
+        message::response_id(value).is_some_and(|id| self.session.calls().get(id).is_some())
+    }
+
+    pub(super) fn handle_message(&self, message: Message) {
+        match message {
+            Message::Response { id, outcome } => self.handle_response(id, outcome),
+            Message::Call { id, method, params } => self.handle_call(id.as_ref(), &method, &params),
+            Message::Other(value) => self.handle_stray_line(&value.to_string()),
+        }
+    }
+
+    fn handle_response(&self, id: Option<u64>, outcome: Result<Value, RpcError>) {
+        // An error without an ID means that the script could not parse a request. With several calls pending, guessing
+        // which one could lose a response that is still to come.
+        let Some(id) = id.or_else(|| self.session.calls().only().filter(|_| outcome.is_err())) else {
+            return self.warn("ignoring response without a request ID");
+        };
+        if !self.session.calls().complete(id, outcome.map_err(ScriptErrorKind::from_rpc_error)) {
+            self.warn(&format!("ignoring response with unknown request ID {id}"));
+            self.stray.push(format!("(response with unknown request ID {id})"));
+        }
+    }
+
+    /// Handles a notification from the script, and responds if it was sent as a request.
+    fn handle_call(&self, id: Option<&Value>, method: &str, params: &Value) {
+        let mut unknown = None;
+        match (method, id) {
+            ("invokeProgress", _) => self.handle_progress(params),
+            ("reportId", _) => self.handle_report_id(params),
+            ("lock", Some(id)) => return self.handle_lock(id, params),
+            _ => {
+                self.log.write(LogLevel::Debug, &format!("ignoring call to unknown method `{method}`"));
+                unknown = Some(method);
+            }
+        }
+        if let Some(id) = id {
+            self.session.outbox.send(message::encode_response(id, unknown));
+        }
+    }
+
+    /// Passes the request to its call, which responds once it holds the lock.
+    fn handle_lock(&self, id: &Value, params: &Value) {
+        let call = params.get("requestId").and_then(message::parse_id);
+        let locks = call.and_then(|call| self.session.calls().get(call)?.locks.clone());
+        let request = params["key"].as_str().map(|key| LockRequest { id: id.clone(), key: key.to_owned() });
+        if locks.zip(request).is_none_or(|(locks, request)| locks.send(request).is_err()) {
+            let reason = "`lock` requires a string `key` and the `requestId` of a running call";
+            self.session.outbox.send(message::encode_error(id, reason));
+        }
+    }
+
+    /// Never guesses the call: a resource that stored another one's ID would later delete the wrong object.
+    fn handle_report_id(&self, params: &Value) {
+        let Some(id) = params.get("id").and_then(object_id::parse) else {
+            return self.log.warn("ignored `reportId`: `id` must be a non-empty string or a number");
+        };
+        let calls = self.session.calls();
+        let call = match params.get("requestId").filter(|request| !request.is_null()) {
+            Some(request) => message::parse_id(request),
+            // A retired process may still be running a call that timed out.
+            None => calls.only().filter(|_| !self.retired.load(SeqCst)),
+        };
+        let receiver = call.and_then(|call| calls.get(call)?.reported_id.clone());
+        drop(calls);
+        match receiver {
+            Some(receiver) => receiver.set(id),
+            None => self.log.warn(&self.log.redact(&format!(
+                "ignored `reportId` for {id:?}: `requestId` does not identify a running \"create\" call"
+            ))),
+        }
+    }
+
+    /// Routes progress by the optional `requestId`, which concurrent scripts must set.
+    fn handle_progress(&self, params: &Value) {
+        let text = match params.get("message") {
+            Some(Value::String(text)) => self.log.redact(text),
+            Some(other) => self.log.redact(&other.to_string()),
+            None => return,
+        };
+        let calls = self.session.calls();
+        let sink = match params.get("requestId").and_then(Value::as_u64) {
+            Some(id) => calls.get(id).and_then(|call| call.progress.clone()),
+            None => {
+                let mut sinks = calls.contexts().filter_map(|call| call.progress.clone());
+                sinks.next().filter(|_| sinks.next().is_none())
+            }
+        };
+        drop(calls);
+        match sink {
+            Some(sink) => sink(text),
+            None => self.log.write(LogLevel::Info, &text),
+        }
+    }
+}
+
+/// Retires the process if it is dropped before the call is done.
+pub(super) struct CallGuard<'a> {
+    pub(super) shared: &'a Connection,
+    /// `None` for an HTTP request.
+    pub(super) id: Option<u64>,
+    /// Whether the process serves one call at a time.
+    pub(super) exclusive: bool,
+    pub(super) done: bool,
+}
+
+impl CallGuard<'_> {
+    /// Sends the cancellation notification if the script supports it. The script may still respond.
+    pub(super) fn notify_cancelled(&self) {
+        if let Some(id) = self.id.filter(|_| self.shared.supports_cancel.load(SeqCst)) {
+            self.shared.session.outbox.send(message::encode_notification(CANCEL_METHOD, &json!({ "id": id })));
+        }
+    }
+}
+
+impl Drop for CallGuard<'_> {
+    fn drop(&mut self) {
+        if self.done {
+            return;
+        }
+        if self.exclusive {
+            self.shared.kill();
+        } else {
+            // A cancelled call that outlives its grace period is notified twice, which is harmless.
+            self.notify_cancelled();
+            self.shared.retired.store(true, SeqCst);
+        }
+    }
+}
+
+/// Extracts the request ID from the start of a malformed message.
+fn extract_request_id(head: &str) -> Option<u64> {
+    let (_, after) = head.split_once("\"id\"")?;
+    let digits = after.trim_start().strip_prefix(':')?.trim_start().trim_start_matches('"');
+    let end = digits.find(|character: char| !character.is_ascii_digit()).unwrap_or(digits.len());
+    digits[..end].parse().ok()
+}

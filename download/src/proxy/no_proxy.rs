@@ -1,0 +1,109 @@
+//! The hosts that bypass the proxy: loopback addresses, and the entries of `NO_PROXY` in Go's syntax.
+
+use std::net::IpAddr;
+
+use ipnet::IpNet;
+use reqwest::Url;
+
+/// A parsed `NO_PROXY`. A malformed entry matches nothing.
+pub(super) struct NoProxy(Vec<NoProxyEntry>);
+
+struct NoProxyEntry {
+    hosts: HostPattern,
+    /// `None` matches every port.
+    port: Option<u16>,
+}
+
+enum HostPattern {
+    All,
+    Network(IpNet),
+    /// A domain and its subdomains.
+    Domain(String),
+    /// Only the subdomains of a domain.
+    Subdomains(String),
+}
+
+impl NoProxy {
+    pub(super) fn parse(list: &str) -> Self {
+        Self(list.split(',').filter_map(|entry| NoProxyEntry::parse(entry.trim())).collect())
+    }
+
+    pub(super) fn matches(&self, url: &Url) -> bool {
+        let host = url.host_str().unwrap_or_default();
+        let address = parse_ip_address(host);
+        if host == "localhost" || address.is_some_and(|address| address.is_loopback()) {
+            return true;
+        }
+        let is_below = |domain: &str| host.strip_suffix(domain).is_some_and(|rest| rest.ends_with('.'));
+        let on_port = |entry: &&NoProxyEntry| entry.port.is_none() || entry.port == url.port_or_known_default();
+        self.0.iter().filter(on_port).any(|entry| match (&entry.hosts, address) {
+            (HostPattern::All, _) => true,
+            (HostPattern::Network(network), Some(address)) => network.contains(&address),
+            (HostPattern::Domain(domain), None) => host == domain || is_below(domain),
+            (HostPattern::Subdomains(domain), None) => is_below(domain),
+            _ => false,
+        })
+    }
+}
+
+impl NoProxyEntry {
+    fn parse(text: &str) -> Option<Self> {
+        if text == "*" {
+            return Some(Self { hosts: HostPattern::All, port: None });
+        }
+        if let Some(network) = text.parse().ok().or_else(|| parse_ip_address(text).map(IpNet::from)) {
+            return Some(Self { hosts: HostPattern::Network(network), port: None });
+        }
+        let (host, port) = match text.rsplit_once(':') {
+            Some((host, port)) => (host, Some(port.parse().ok()?)),
+            None => (text, None),
+        };
+        let ascii = |domain: &str| idna::domain_to_ascii(domain).ok().filter(|domain| !domain.is_empty());
+        let hosts = match (parse_ip_address(host), host.strip_prefix("*.").or_else(|| host.strip_prefix('.'))) {
+            (Some(address), _) => HostPattern::Network(address.into()),
+            (None, Some(domain)) => HostPattern::Subdomains(ascii(domain)?),
+            (None, None) => HostPattern::Domain(ascii(host)?),
+        };
+        Some(Self { hosts, port })
+    }
+}
+
+/// Parses an IP address, with or without the brackets of IPv6.
+fn parse_ip_address(host: &str) -> Option<IpAddr> {
+    let bare = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host);
+    bare.parse().ok().as_ref().map(IpAddr::to_canonical)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn matches_hosts_like_go() {
+        for (list, direct, proxied) in [
+            ("", "localhost 127.0.0.1 127.9.9.9:8443 [::1]", "a.example localhost.example a.example."),
+            ("x, *", "a.example 192.0.2.1", ""),
+            ("a.example", "a.example b.a.example:8443", "ba.example a.example.org"),
+            (".a.example", "b.a.example", "a.example"),
+            ("*.a.example", "c.b.a.example", "a.example"),
+            (" other ,, A.Example ", "a.example", "b.example"),
+            ("a.example:443", "a.example b.a.example", "a.example:8443"),
+            ("bücher.example", "bücher.example", "bucher.example"),
+            ("192.0.2.1", "192.0.2.1:8443", "192.0.2.10"),
+            ("192.0.2.1:8443", "192.0.2.1:8443", "192.0.2.1"),
+            ("192.0.2.7/24", "192.0.2.200", "198.51.100.1 a.example"),
+            ("2001:db8::1", "[2001:db8:0::1]", "[2001:db8::2]"),
+            ("[2001:db8::1]:8443", "[2001:db8::1]:8443", "[2001:db8::1]"),
+            ("2001:db8::/32", "[2001:db8::2]", "192.0.2.1"),
+            (".2.1, :443, a.example:x, https://a.example, 192.0.2.0/99", "", "192.0.2.1 a.example"),
+        ] {
+            let exceptions = NoProxy::parse(list);
+            for (hosts, expected) in [(direct, true), (proxied, false)] {
+                for host in hosts.split_whitespace() {
+                    let url = Url::parse(&format!("https://{host}/")).unwrap();
+                    assert_eq!(exceptions.matches(&url), expected, "{host} with NO_PROXY={list}");
+                }
+            }
+        }
+    }
+}

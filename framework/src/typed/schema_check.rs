@@ -1,0 +1,107 @@
+//! Checks that a custom schema matches its model.
+
+use std::sync::Arc;
+
+use denobridge_core::cty::{Path, PathStep, Type};
+use denobridge_core::schema::{Attribute, AttributeType, Block, IdentitySchema, Schema};
+
+use crate::model::Model;
+use crate::schema::{SchemaFault, SchemaProblem};
+
+/// Returns all mismatches between `schema` and model `M`, with their paths.
+pub(super) fn find_mismatches<M: Model>(component: &str, schema: &Schema) -> Vec<SchemaProblem> {
+    let mut found = SchemaChecker { component, model: M::NAME, path: Path::root(), problems: Vec::new() };
+    found.compare_blocks(&schema.block, &M::definition().build());
+    found.problems
+}
+
+/// Describes the identity attributes that cannot be copied from a state of type `state`.
+pub(super) fn unmatched_identity_attributes(identity: &IdentitySchema, state: &Type) -> Vec<String> {
+    let held = |name: &str| state.as_object().and_then(|object| object.attributes.get(name));
+    let uncopied = identity.attributes.iter().filter(|attribute| held(&attribute.name) != Some(&attribute.ty));
+    let describe = |name| {
+        format!(
+            "the identity attribute \"{name}\" has no attribute of the same name and type in the model; rename it or implement `identity`"
+        )
+    };
+    uncopied.map(|attribute| describe(&attribute.name)).collect()
+}
+
+struct SchemaChecker<'c> {
+    component: &'c str,
+    model: &'static str,
+    path: Path,
+    problems: Vec<SchemaProblem>,
+}
+
+impl SchemaChecker<'_> {
+    fn with_path(&mut self, name: &Arc<str>, look: impl FnOnce(&mut Self)) {
+        self.path.push(PathStep::Attribute(Arc::clone(name)));
+        look(self);
+        self.path.pop();
+    }
+
+    fn report(&mut self, fault: SchemaFault) {
+        self.problems.push(SchemaProblem { component: self.component.to_owned(), path: self.path.clone(), fault });
+    }
+
+    fn compare_types(&mut self, schema: Type, held: Type) {
+        if schema != held {
+            self.report(SchemaFault::ModelType { model: self.model, schema, held });
+        }
+    }
+
+    fn compare_blocks(&mut self, schema: &Block, held: &Block) {
+        self.compare_attributes(&schema.attributes, &held.attributes, &|name| held.nested_block(name).is_some());
+        for nested in &schema.blocks {
+            self.with_path(&nested.name, |found| match held.nested_block(&nested.name) {
+                Some(held) if held.nesting == nested.nesting => found.compare_blocks(&nested.block, &held.block),
+                Some(held) => found.compare_types(nested.implied_type(), held.implied_type()),
+                None => match held.attribute(&nested.name) {
+                    Some(held) => found.compare_types(nested.implied_type(), held.implied_type()),
+                    None => found.report(SchemaFault::NotInModel { model: found.model }),
+                },
+            });
+        }
+        let missing = held
+            .blocks
+            .iter()
+            .filter(|held| schema.nested_block(&held.name).is_none() && schema.attribute(&held.name).is_none());
+        for held in missing {
+            self.with_path(&held.name, |found| found.report(SchemaFault::NotInSchema { model: found.model }));
+        }
+        let missing = held
+            .attributes
+            .iter()
+            .filter(|held| schema.attribute(&held.name).is_none() && schema.nested_block(&held.name).is_none());
+        for held in missing {
+            self.with_path(&held.name, |found| found.report(SchemaFault::NotInSchema { model: found.model }));
+        }
+    }
+
+    fn compare_attributes(&mut self, schema: &[Attribute], held: &[Attribute], is_block: &dyn Fn(&str) -> bool) {
+        for attribute in schema {
+            let other = held.iter().find(|held| held.name == attribute.name);
+            self.with_path(&attribute.name, |found| match (other, &attribute.ty) {
+                (Some(held), AttributeType::Nested(nested)) => match &held.ty {
+                    AttributeType::Nested(inner) if inner.nesting == nested.nesting => {
+                        found.compare_attributes(&nested.attributes, &inner.attributes, &|_| false);
+                        found.report_missing(&nested.attributes, &inner.attributes);
+                    }
+                    _ => found.compare_types(nested.implied_type(), held.implied_type()),
+                },
+                (Some(held), AttributeType::Plain(_)) => {
+                    found.compare_types(attribute.implied_type(), held.implied_type())
+                }
+                (None, _) if is_block(&attribute.name) => {}
+                (None, _) => found.report(SchemaFault::NotInModel { model: found.model }),
+            });
+        }
+    }
+
+    fn report_missing(&mut self, schema: &[Attribute], held: &[Attribute]) {
+        for held in held.iter().filter(|held| schema.iter().all(|attribute| attribute.name != held.name)) {
+            self.with_path(&held.name, |found| found.report(SchemaFault::NotInSchema { model: found.model }));
+        }
+    }
+}

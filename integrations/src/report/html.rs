@@ -1,0 +1,233 @@
+//! Renders a report as a self-contained HTML page that needs no JavaScript.
+
+use std::fmt::Write as _;
+use std::io::{self, BufRead};
+use std::time::{Duration, UNIX_EPOCH};
+
+use super::history::{ResponseEntry, RunHistory};
+use super::request::{RequestEntry, RequestKind, RequestStatus};
+use super::rows::{self, Row};
+
+const STYLE: &str = include_str!("page.css");
+
+/// Renders the page from JSONL input.
+///
+/// # Errors
+/// Reading the input failed.
+pub(super) fn render(lines: impl BufRead) -> io::Result<String> {
+    let story = RunHistory::read(lines)?;
+    let mut page = String::with_capacity(64 << 10);
+    let title = story.facts.iter().find(|(name, _)| *name == "id").map_or("", |(_, id)| id);
+    // Writing to a `String` cannot fail.
+    let _ = write!(
+        page,
+        "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n<meta name=\"viewport\" \
+         content=\"width=device-width\">\n<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src \
+         'unsafe-inline'\">\n<title>Run {}</title>\n<style>\n{STYLE}</style>\n</head>\n<body>\n",
+        escape_html(title)
+    );
+    let rows = rows::group_requests(&story.requests);
+    write_header(&mut page, &story, &rows);
+    write_stages(&mut page, &story);
+    write_resources(&mut page, &rows);
+    write_integrations(&mut page, &story);
+    page.push_str("</body>\n</html>\n");
+    Ok(page)
+}
+
+fn write_header(page: &mut String, story: &RunHistory, rows: &[Row<'_>]) {
+    let problems = [
+        (RequestStatus::Denied, "denied"),
+        (RequestStatus::Failed, "failed"),
+        (RequestStatus::Incomplete, "not completed"),
+    ];
+    let counts = problems.into_iter().filter_map(|(status, word)| {
+        let count = rows.iter().filter(|row| row.status() == status).count();
+        (count > 0).then(|| format!("{count} {word}"))
+    });
+    let verdict = match counts.collect::<Vec<_>>().join(", ").as_str() {
+        "" => "<span class=\"good\">no denials</span>".to_owned(),
+        counts => format!("<span class=\"bad\">{counts}</span>"),
+    };
+    let _ = write!(page, "<h1>Run report</h1>\n<p class=\"verdict\">{verdict}</p>\n<dl>\n");
+    for (name, value) in &story.facts {
+        let _ = writeln!(page, "<dt>{name}</dt><dd>{}</dd>", escape_html(value));
+    }
+    if let Some((first, last)) = story.times {
+        let _ = writeln!(page, "<dt>started</dt><dd>{}</dd>", format_timestamp(first));
+        let _ = writeln!(page, "<dt>duration</dt><dd>{}</dd>", format_duration((last - first) * 1e3));
+    }
+    page.push_str("</dl>\n");
+}
+
+fn write_stages(page: &mut String, story: &RunHistory) {
+    if story.stages.is_empty() {
+        return;
+    }
+    page.push_str("<h2>Stages</h2>\n<table id=\"stages\">\n<tr><th>stage</th><th>provider</th><th>summary</th><th>duration</th></tr>\n");
+    for stage in &story.stages {
+        let _ = writeln!(
+            page,
+            "<tr><td>{}</td><td>{}</td><td>{}</td><td>{}</td></tr>",
+            escape_html(&stage.stage),
+            escape_html(&stage.provider),
+            escape_html(&stage.summary),
+            format_duration(stage.milliseconds)
+        );
+    }
+    page.push_str("</table>\n");
+}
+
+fn write_resources(page: &mut String, rows: &[Row<'_>]) {
+    page.push_str(
+        "<h2>Resources and stages</h2>\n<table id=\"resources\">\n<tr><th>resource</th><th>planned</th><th>result</th><th>provider time</th>\
+         <th>integration results</th></tr>\n",
+    );
+    rows.iter().for_each(|resource| write_row(page, resource));
+    page.push_str("</table>\n");
+}
+
+/// The entry of a request in the "result" column. Successful plans and reads have none.
+fn result_cell(request: &RequestEntry) -> Option<String> {
+    let (class, suffix) = match request.status() {
+        _ if request.failed => ("bad", " failed"),
+        // An objection after a change does not undo the change.
+        _ if request.completed && matches!(request.step, RequestKind::Apply | RequestKind::Invoke) => ("good", ""),
+        RequestStatus::Denied => ("bad", " denied"),
+        RequestStatus::Incomplete => ("warned", " not completed"),
+        _ => return None,
+    };
+    Some(format!("<span class=\"{class}\">{}{suffix}</span>", escape_html(request.operation())))
+}
+
+fn write_row(page: &mut String, row: &Row<'_>) {
+    let requests = || row.requests.iter().copied();
+    let milliseconds = requests().filter_map(|request| request.milliseconds).reduce(|sum, next| sum + next);
+    let _ = write!(
+        page,
+        "<tr><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>",
+        escape_html(row.name),
+        escape_html(row.planned_action().unwrap_or_default()),
+        requests().filter_map(result_cell).collect::<Vec<_>>().join(", "),
+        milliseconds.map(format_duration).unwrap_or_default()
+    );
+    if let Some(refresh) = requests().rfind(|request| !request.drift.is_empty()) {
+        let _ = write!(page, "<p>drifted: {}</p>", escape_html(&refresh.drift.join(", ")));
+    }
+    for diagnostic in requests().flat_map(|request| &request.diagnostics) {
+        let _ = write!(page, "<p>provider diagnostic: {}</p>", escape_html(diagnostic));
+    }
+    let answers = requests().flat_map(|request| &request.answers);
+    let (worth, quiet): (Vec<_>, Vec<_>) = answers.partition(|answer| is_notable(answer));
+    worth.iter().for_each(|answered| write_response(page, answered));
+    if !quiet.is_empty() {
+        let _ = write!(page, "<details><summary>{} informational</summary>", quiet.len());
+        quiet.iter().for_each(|answered| write_response(page, answered));
+        page.push_str("</details>");
+    }
+    page.push_str("</td></tr>\n");
+}
+
+fn write_response(page: &mut String, answered: &ResponseEntry) {
+    let class = match answered.effect.as_str() {
+        "noted" => "quiet",
+        _ if answered.is_denial() => "bad",
+        _ => "warned",
+    };
+    let _ = write!(
+        page,
+        "<p class=\"{class}\"><b>{}</b> {} at {} ({})",
+        escape_html(&answered.integration),
+        escape_html(&answered.effect),
+        escape_html(&answered.hook.replace('_', " ")),
+        format_duration(answered.milliseconds)
+    );
+    for message in &answered.messages {
+        let _ = write!(page, "<br>{}", escape_html(message));
+    }
+    if let Some(metadata) = &answered.metadata {
+        let _ = write!(page, "<br><code>{}</code>", escape_html(metadata));
+    }
+    page.push_str("</p>");
+}
+
+fn write_integrations(page: &mut String, story: &RunHistory) {
+    if story.integrations.is_empty() {
+        return;
+    }
+    page.push_str(
+        "<h2>Integrations</h2>\n<table id=\"integrations\">\n<tr><th>integration</th><th>calls</th><th>findings</th>\
+         <th>failed calls</th><th>median time</th><th>max time</th></tr>\n",
+    );
+    for (name, tally) in &story.integrations {
+        let (median, longest) = tally.median_and_max();
+        let _ = writeln!(
+            page,
+            "<tr><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>{}</td></tr>",
+            escape_html(name),
+            tally.asked,
+            tally.spoke,
+            tally.unanswered,
+            format_duration(median),
+            format_duration(longest)
+        );
+    }
+    page.push_str("</table>\n");
+}
+
+/// Whether a response is expanded by default, because it had an effect or has metadata.
+fn is_notable(answer: &ResponseEntry) -> bool {
+    answer.effect != "noted" || answer.metadata.is_some()
+}
+
+fn format_duration(milliseconds: f64) -> String {
+    if milliseconds >= 1000.0 { format!("{:.1} s", milliseconds / 1e3) } else { format!("{milliseconds:.1} ms") }
+}
+
+/// Formats a Unix timestamp in UTC.
+fn format_timestamp(seconds: f64) -> String {
+    // humantime cannot format dates after the year 9999.
+    let time = UNIX_EPOCH + Duration::try_from_secs_f64(seconds.clamp(0.0, 253_402_300_799.0)).unwrap_or_default();
+    humantime::format_rfc3339_seconds(time).to_string().replace('T', " ").replace('Z', " UTC")
+}
+
+/// Escapes text for HTML content and attributes.
+fn escape_html(text: &str) -> String {
+    let mut escaped = String::with_capacity(text.len());
+    for character in text.chars() {
+        match character {
+            '&' => escaped.push_str("&amp;"),
+            '<' => escaped.push_str("&lt;"),
+            '>' => escaped.push_str("&gt;"),
+            '"' => escaped.push_str("&quot;"),
+            '\'' => escaped.push_str("&#39;"),
+            _ => escaped.push(character),
+        }
+    }
+    escaped
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn formats_timestamps_in_utc() {
+        assert_eq!(format_timestamp(0.0), "1970-01-01 00:00:00 UTC");
+        assert_eq!(format_timestamp(951_782_399.0), "2000-02-28 23:59:59 UTC");
+        assert_eq!(format_timestamp(951_782_400.0), "2000-02-29 00:00:00 UTC");
+        assert_eq!(format_timestamp(1_795_907_212.87), "2026-11-28 23:06:52 UTC");
+    }
+
+    #[test]
+    fn shows_plans_and_denying_integration() {
+        let run = r#"{"id":"1-2","host":"terraform","operation":"apply","provider":{"address":"acme/store"}}"#;
+        let lines = [
+            format!(r#"{{"kind":"event","time":100.0,"hook":"post_plan_resource","subject":"thing <a>","params":{{"run":{run},"resource":{{}},"action":"create","duration_ms":12}}}}"#),
+            r#"{"kind":"answer","time":100.5,"hook":"post_plan_resource","subject":"thing <a>","integration":"policy","status":"fail","effect":"denied","messages":["no & never"],"duration_ms":0.5}"#.to_owned(),
+            format!(r#"{{"kind":"event","time":101.0,"hook":"plan_stage_complete","subject":"plan-stage-complete","params":{{"run":{run},"summary":"1 to create","duration_ms":1500}}}}"#),
+            r#"{"kind":"answer","time":102,"hook":"post"#.to_owned(),
+        ];
+        insta::assert_snapshot!(render(lines.join("\n").as_bytes()).unwrap().split_once("<body>").unwrap().1);
+    }
+}

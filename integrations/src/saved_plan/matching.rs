@@ -1,0 +1,126 @@
+//! Relates the events of an apply to the saved plan, so that they get its addresses and sensitivity marks.
+
+use denobridge_core::cty::{Path, PathStep, Value, ValueKind, json};
+use denobridge_core::mask::MASK;
+use serde_json::Value as Json;
+
+use super::InstanceChange;
+use crate::protocol::Action;
+use crate::redaction::{KnownSecrets, path_text};
+
+impl InstanceChange {
+    /// Whether a provider's event with these params could be about this change. `applied` is the action being applied.
+    pub(crate) fn matches(&self, applied: Option<Action>, params: &Json) -> bool {
+        let is_step = match (self.action, applied) {
+            (_, None) | (Some(Action::Replace), Some(Action::Create | Action::Delete)) => true,
+            (planned, applied) => planned == applied,
+        };
+        is_step && self.states().iter().all(|(name, value)| is_compatible(&params[name], value))
+    }
+
+    pub(crate) fn has_sensitive_values(&self) -> bool {
+        !self.prior.marks_deep().union(self.planned.marks_deep()).is_empty()
+    }
+
+    /// Removes every position that the plan marks as sensitive from an event's params, and lists it under `redacted`.
+    pub(crate) fn redact(&self, params: &mut Json, secrets: &KnownSecrets) {
+        // The provider does not know the marks, so it cannot recognise copies of the short values.
+        let known = secrets.scoped();
+        self.register_secrets(&known);
+        if let Some(diagnostics) = params.get_mut("diagnostics").and_then(Json::as_array_mut) {
+            let fields = diagnostics.iter_mut().filter_map(Json::as_object_mut).flatten();
+            for (_, text) in fields.filter(|(name, _)| matches!(name.as_str(), "summary" | "detail")) {
+                *text = known.scrub_json(text.take());
+            }
+        }
+        // A failed change returns the prior state as its new state.
+        for (name, value) in self.states().into_iter().chain([("new_state", &self.prior)]) {
+            let Some(state) = params.get_mut(name) else { continue };
+            let mut removed = Vec::new();
+            remove_marked(state, value, &Path::root(), &mut removed);
+            redact_copies(state, &known, &Path::root(), &mut removed);
+            if removed.iter().any(|path| path == "id") {
+                params["resource"]["id"] = Json::Null;
+            }
+            if !removed.is_empty() {
+                // An identity repeats attribute values.
+                params["resource"]["identity"] = Json::Null;
+            }
+            if let Some(listed) = params["redacted"][name].as_array_mut() {
+                removed.retain(|path| !listed.contains(path));
+                listed.extend(removed);
+            }
+        }
+    }
+
+    /// The states that an event can have, each with its counterpart in the plan.
+    fn states(&self) -> [(&'static str, &Value); 5] {
+        [
+            ("prior_state", &self.prior),
+            ("proposed_state", &self.proposed),
+            ("planned_state", &self.planned),
+            ("new_state", &self.planned),
+            ("config", &self.planned),
+        ]
+    }
+}
+
+/// Whether nothing in `sent` contradicts `planned`. Redacted, null and unknown parts match anything.
+fn is_compatible(sent: &Json, planned: &Value) -> bool {
+    match (sent, planned.kind()) {
+        (Json::String(text), _) if text.contains(MASK) => true,
+        (Json::String(text), ValueKind::String(other)) => **text == **other,
+        (Json::Number(_), ValueKind::Number(_)) | (Json::Bool(_), ValueKind::Bool(_)) => {
+            json::from_json(sent, &planned.ty()).is_ok_and(|sent| sent.kind() == planned.kind())
+        }
+        (Json::Array(items), ValueKind::List(_, others)) => {
+            items.iter().zip(others.iter()).all(|(item, other)| is_compatible(item, other))
+        }
+        (Json::Object(members), ValueKind::Object(others) | ValueKind::Map(_, others)) => members
+            .iter()
+            .all(|(name, member)| others.get(name.as_str()).is_none_or(|other| is_compatible(member, other))),
+        _ => true,
+    }
+}
+
+/// Replaces the marked parts of `sent`. Returns whether all of it was removed.
+fn remove_marked(sent: &mut Json, planned: &Value, path: &Path, removed: &mut Vec<Json>) -> bool {
+    if !planned.marks().is_empty() && !sent.is_null() {
+        *sent = Json::Null;
+        removed.push(path_text(path).into());
+        return true;
+    }
+    match (sent, planned.kind()) {
+        (Json::Array(items), ValueKind::List(_, others) | ValueKind::Tuple(others)) => {
+            for (index, (item, other)) in (0..).zip(items.iter_mut().zip(others.iter())) {
+                remove_marked(item, other, &path.clone().index(index), removed);
+            }
+        }
+        (Json::Object(members), kind @ (ValueKind::Object(others) | ValueKind::Map(_, others))) => {
+            let step = if matches!(kind, ValueKind::Map(..)) { PathStep::Key } else { PathStep::Attribute };
+            members.retain(|name, member| {
+                let Some((name, other)) = others.get_key_value(name.as_str()) else { return true };
+                !remove_marked(member, other, &path.clone().then(step(name.clone())), removed)
+            });
+        }
+        _ => {}
+    }
+    false
+}
+
+/// Replaces the strings in `sent` that repeat a known secret.
+fn redact_copies(sent: &mut Json, known: &KnownSecrets, path: &Path, replaced: &mut Vec<Json>) {
+    match sent {
+        Json::String(text) if known.would_redact(text) => {
+            *sent = MASK.into();
+            replaced.push(path_text(path).into());
+        }
+        Json::Array(items) => {
+            (0..).zip(items).for_each(|(index, item)| redact_copies(item, known, &path.clone().index(index), replaced));
+        }
+        Json::Object(fields) => fields.iter_mut().for_each(|(name, field)| {
+            redact_copies(field, known, &path.clone().attribute(name.as_str()), replaced);
+        }),
+        _ => {}
+    }
+}

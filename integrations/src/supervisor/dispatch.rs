@@ -1,0 +1,86 @@
+//! Passes a provider's event to the integrations.
+
+use std::sync::Arc;
+
+use denobridge_core::call::LogSink;
+use serde_json::Value as Json;
+
+use super::json_output::ReportedAddress;
+use super::stages::StageTracker;
+use super::wire::HookRequest;
+use crate::engine::{Engine, HookCall, Label, Outcome, Recipients};
+use crate::protocol::{AddressSource, Run};
+use crate::redaction::{KnownSecrets, View};
+
+/// Calls an instance hook. An error means that no integration was called.
+pub(super) async fn dispatch_event(
+    engine: &Engine,
+    operation: &StageTracker,
+    mut ask: HookRequest,
+    secrets: &KnownSecrets,
+    located: Option<&ReportedAddress>,
+    log: Option<&Arc<dyn LogSink>>,
+) -> Result<Outcome, String> {
+    operation.assign_run_fields(&mut ask.run);
+    for message in &mut ask.messages {
+        add_run_context(message, &ask.run, located);
+    }
+    let label = Label::from_address(located.map_or(&ask.label, |located| &located.address));
+    let question = HookCall {
+        hook: ask.hook,
+        run: &ask.run,
+        host: &ask.host,
+        who: Recipients::ForProvider(&ask.provider),
+        number: ask.number,
+        type_name: ask.type_name.as_deref(),
+        id: ask.resource_id.as_deref(),
+        action: ask.action,
+        label: &label,
+        secrets: Some(secrets),
+        repeated: ask.repeated,
+        log,
+    };
+    let views = payloads_by_view(engine, &question, &ask)?;
+    let message = |view: &View<'_>| {
+        let found = views.iter().find(|(other, _)| other == view);
+        found.map(|(_, message)| *message)
+    };
+    Ok(engine.call_hook(&question, message).await)
+}
+
+/// Pairs each view with its payload. Fails if one is missing.
+fn payloads_by_view<'a>(
+    engine: &'a Engine,
+    question: &HookCall<'_>,
+    ask: &'a HookRequest,
+) -> Result<Vec<(View<'a>, &'a Json)>, String> {
+    let message = |at: usize| ask.messages.get(at).ok_or_else(|| "the request is missing an event payload".to_owned());
+    let mut views = Vec::new();
+    if let Some(view) = engine.report_view(question) {
+        views.push((view, message(ask.report.unwrap_or(usize::MAX))?));
+    }
+    for integration in engine.configuration().integrations.iter().filter(|one| question.is_allowed_for(one)) {
+        let at = ask.views.iter().find(|(name, _)| *name == integration.name).map_or(usize::MAX, |(_, at)| *at);
+        views.push((View::from(&**integration), message(at)?));
+    }
+    Ok(views)
+}
+
+/// Adds the run-wide fields and the resource's address to a payload.
+fn add_run_context(message: &mut Json, run: &Run, located: Option<&ReportedAddress>) {
+    if let Some(members) = message.get_mut("run").and_then(Json::as_object_mut) {
+        members.insert("id".into(), (*run.id).into());
+        members.insert("seq".into(), run.seq.into());
+        members.insert("operation".into(), serde_json::to_value(run.operation).unwrap_or_default());
+    }
+    let Some(located) = located else { return };
+    let Some(resource) = message.get_mut("resource").and_then(Json::as_object_mut) else { return };
+    if resource.get("urn").is_some_and(Json::is_string) {
+        return;
+    }
+    let text = |text: &Arc<str>| Json::from(&**text);
+    resource.insert("address".into(), text(&located.address));
+    resource.insert("name".into(), text(&located.name));
+    resource.insert("module_path".into(), located.module.as_ref().map(text).unwrap_or_default());
+    resource.insert("address_source".into(), serde_json::to_value(AddressSource::Stream).unwrap_or_default());
+}

@@ -1,0 +1,254 @@
+//! Extracts exact resource addresses from Terraform's `-json` output.
+//!
+//! Providers receive no addresses, but Terraform prints a start event before each call. A call is matched by type and ID or,
+//! without an ID, to the only unclaimed operation of its type. An ambiguous call gets no address.
+
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use serde::Deserialize;
+use serde_json::Value as Json;
+use tokio::sync::Notify;
+
+use crate::protocol::{Action, PlannedChange};
+
+/// An address that Terraform reported.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ReportedAddress {
+    pub(super) address: Arc<str>,
+    pub(super) name: Arc<str>,
+    pub(super) module: Option<Arc<str>>,
+}
+
+/// The output parsed so far.
+#[derive(Default)]
+pub struct Stream {
+    told: Mutex<StreamState>,
+    summarized: Notify,
+}
+
+#[derive(Default)]
+struct StreamState {
+    /// Addresses by type and ID. Ambiguous entries are `None`.
+    by_id: HashMap<(String, String), Option<ReportedAddress>>,
+    /// Operations in progress, by address and action.
+    begun: BTreeMap<(String, String), ActiveOperation>,
+    planned: Vec<PlannedChange>,
+    is_planned: bool,
+}
+
+struct ActiveOperation {
+    type_name: String,
+    located: ReportedAddress,
+    is_taken: bool,
+}
+
+/// The relevant fields of an output line.
+#[derive(Deserialize)]
+struct OutputLine {
+    #[serde(rename = "type")]
+    kind: String,
+    #[serde(default)]
+    hook: Option<HookPayload>,
+    #[serde(default)]
+    change: Option<HookPayload>,
+    #[serde(default)]
+    changes: Option<Json>,
+}
+
+#[derive(Deserialize)]
+struct HookPayload {
+    resource: ResourcePayload,
+    #[serde(default)]
+    action: String,
+    #[serde(default)]
+    id_key: String,
+    #[serde(default)]
+    id_value: String,
+}
+
+#[derive(Deserialize)]
+struct ResourcePayload {
+    addr: String,
+    #[serde(default)]
+    module: String,
+    resource_type: String,
+    resource_name: String,
+}
+
+impl Stream {
+    /// Parses one output line. Unrecognized lines are ignored.
+    pub fn take(&self, line: &[u8]) {
+        let Ok(line) = serde_json::from_slice::<OutputLine>(line) else { return };
+        let mut told = self.told.lock();
+        match (line.kind.as_str(), line.hook, line.change) {
+            ("refresh_start" | "refresh_complete", Some(hook), _) => told.record_id(&hook),
+            ("apply_start", Some(hook), _) => told.begin_operation(hook),
+            ("apply_complete" | "apply_errored", Some(hook), _) => told.end_operation(&hook),
+            ("planned_change", _, Some(change)) => told.record_change(&change),
+            ("change_summary", ..) if line.changes.is_some_and(|changes| changes["operation"] == "plan") => {
+                told.is_planned = true;
+                self.summarized.notify_one();
+            }
+            _ => {}
+        }
+    }
+
+    /// Waits for the next plan summary.
+    pub(super) async fn wait_for_summary(&self) {
+        self.summarized.notified().await;
+    }
+
+    /// The planned changes, once the summary has been printed.
+    pub(super) fn planned_changes(&self) -> Option<Vec<PlannedChange>> {
+        let told = self.told.lock();
+        told.is_planned.then(|| told.planned.clone())
+    }
+
+    /// Finds a call's address by type and ID, or by type and action.
+    pub(super) fn find_address(
+        &self,
+        type_name: &str,
+        id: Option<&str>,
+        action: Option<&str>,
+    ) -> Option<ReportedAddress> {
+        let mut told = self.told.lock();
+        // A new resource may reuse another resource's ID.
+        if let Some(id) = id.filter(|_| action != Some("create"))
+            && let Some(located) = told.by_id.get(&(type_name.to_owned(), id.to_owned()))
+        {
+            return located.clone();
+        }
+        let action = action?;
+        let mut fitting = told
+            .begun
+            .iter_mut()
+            .filter(|((_, doing), begun)| doing == action && begun.type_name == type_name && !begun.is_taken);
+        let (_, only) = fitting.next()?;
+        if fitting.next().is_some() {
+            return None;
+        }
+        only.is_taken = true;
+        Some(only.located.clone())
+    }
+}
+
+impl StreamState {
+    fn record_id(&mut self, hook: &HookPayload) {
+        // Terraform may display another attribute as the ID. Providers only report `id`.
+        if hook.id_key != "id" || hook.id_value.is_empty() {
+            return;
+        }
+        let located = ReportedAddress::from(&hook.resource);
+        let known = self.by_id.entry((hook.resource.resource_type.clone(), hook.id_value.clone()));
+        known
+            .and_modify(|known| {
+                if known.as_ref().is_some_and(|known| *known != located) {
+                    *known = None;
+                }
+            })
+            .or_insert(Some(located));
+    }
+
+    fn begin_operation(&mut self, hook: HookPayload) {
+        self.record_id(&hook);
+        let located = ReportedAddress::from(&hook.resource);
+        let begun = ActiveOperation { type_name: hook.resource.resource_type, located, is_taken: false };
+        self.begun.insert((hook.resource.addr, hook.action), begun);
+    }
+
+    fn end_operation(&mut self, hook: &HookPayload) {
+        self.begun.remove(&(hook.resource.addr.clone(), hook.action.clone()));
+        self.record_id(hook);
+    }
+
+    fn record_change(&mut self, change: &HookPayload) {
+        let action = match change.action.as_str() {
+            "create" => Action::Create,
+            "update" => Action::Update,
+            "replace" => Action::Replace,
+            "delete" => Action::Delete,
+            // A read, a move, an import: nothing is changed.
+            _ => return,
+        };
+        self.planned.push(PlannedChange { address: change.resource.addr.as_str().into(), action });
+    }
+}
+
+impl From<&ResourcePayload> for ReportedAddress {
+    fn from(resource: &ResourcePayload) -> Self {
+        Self {
+            address: resource.addr.as_str().into(),
+            name: resource.resource_name.as_str().into(),
+            module: Some(resource.module.as_str()).filter(|module| !module.is_empty()).map(Into::into),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn output_line(kind: &str, address: &str, action: &str, id: &str) -> Vec<u8> {
+        let module = address.rsplit_once(".t.").map(|(module, _)| module).unwrap_or_default();
+        let resource = serde_json::json!({
+            "addr": address, "module": module, "resource_type": "t", "resource_name": "a", "resource_key": null,
+            "implied_provider": "t", "resource": "t.a",
+        });
+        let what = serde_json::json!({ "resource": resource, "action": action, "id_key": "id", "id_value": id });
+        let member = if kind == "planned_change" { "change" } else { "hook" };
+        serde_json::json!({ "@level": "info", "type": kind, member: what }).to_string().into_bytes()
+    }
+
+    fn address_string(located: Option<ReportedAddress>) -> Option<String> {
+        located.map(|located| located.address.to_string())
+    }
+
+    #[test]
+    fn locates_object_by_unique_id() {
+        let stream = Stream::default();
+        stream.take(&output_line("refresh_start", "t.a", "", "1"));
+        stream.take(&output_line("refresh_start", "module.m[0].t.a", "", "2"));
+        assert_eq!(address_string(stream.find_address("t", Some("1"), None)).as_deref(), Some("t.a"));
+        let found = stream.find_address("t", Some("2"), Some("update")).unwrap();
+        assert_eq!(
+            (&*found.address, found.module.as_deref(), &*found.name),
+            ("module.m[0].t.a", Some("module.m[0]"), "a")
+        );
+        assert_eq!(stream.find_address("other", Some("1"), None), None);
+        stream.take(&output_line("apply_start", "t.b", "update", "1"));
+        assert_eq!(stream.find_address("t", Some("1"), Some("update")), None, "two objects have it");
+    }
+
+    #[test]
+    fn locates_sole_active_operation_without_id() {
+        let stream = Stream::default();
+        assert_eq!(stream.find_address("t", None, Some("create")), None);
+        stream.take(&output_line("apply_start", "t.a", "create", ""));
+        assert_eq!(stream.find_address("t", None, Some("delete")), None);
+        assert_eq!(address_string(stream.find_address("t", None, Some("create"))).as_deref(), Some("t.a"));
+        assert_eq!(stream.find_address("t", None, Some("create")), None, "another call has taken it");
+        stream.take(&output_line("apply_start", "t.b", "create", ""));
+        stream.take(&output_line("apply_start", "t.c", "create", ""));
+        assert_eq!(stream.find_address("t", None, Some("create")), None, "it could be either");
+        stream.take(&output_line("apply_complete", "t.b", "create", "9"));
+        assert_eq!(address_string(stream.find_address("t", None, Some("create"))).as_deref(), Some("t.c"));
+        assert_eq!(address_string(stream.find_address("t", Some("9"), None)).as_deref(), Some("t.b"));
+    }
+
+    #[test]
+    fn reports_planned_changes_after_summary() {
+        let stream = Stream::default();
+        stream.take(&output_line("planned_change", "t.a", "create", ""));
+        stream.take(&output_line("planned_change", "t.b", "read", ""));
+        stream.take(b"not json");
+        stream.take(br#"{"type":"change_summary","changes":{"add":1,"operation":"apply"}}"#);
+        assert_eq!(stream.planned_changes(), None);
+        stream.take(br#"{"type":"change_summary","changes":{"add":1,"operation":"plan"}}"#);
+        assert_eq!(
+            stream.planned_changes(),
+            Some(vec![PlannedChange { address: "t.a".into(), action: Action::Create }])
+        );
+    }
+}

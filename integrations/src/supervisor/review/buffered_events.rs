@@ -1,0 +1,59 @@
+//! The plan events that providers send during a checked Pulumi preview.
+//!
+//! A provider's event has the schema's types and the secrets, but only the engine knows the action. An event is therefore
+//! held until the preview ends, and delivered if the engine agrees with it.
+
+use std::collections::{HashMap, HashSet};
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+
+use crate::Hook;
+use crate::protocol::Action;
+use crate::saved_plan::InstanceChange;
+use crate::supervisor::wire::HookRequest;
+
+/// Events by URN.
+#[derive(Default)]
+pub(super) struct BufferedEvents(HashMap<String, Vec<HookRequest>>);
+
+/// The events that the update's own preview will repeat.
+#[derive(Default)]
+pub(super) struct PreviewedEvents(HashSet<u64>);
+
+impl BufferedEvents {
+    /// Discards an event without a URN, because a saved plan replaces it.
+    pub(super) fn add(&mut self, ask: HookRequest) {
+        if let Some(urn) = ask.messages.first().and_then(|params| params["resource"]["urn"].as_str()) {
+            self.0.entry(urn.to_owned()).or_default().push(ask);
+        }
+    }
+
+    /// The provider's events for a step. Returns none if the provider planned another action.
+    pub(super) fn take(&mut self, change: &InstanceChange, previewed: &mut PreviewedEvents) -> Vec<HookRequest> {
+        let urn = change.resource.urn.as_deref().filter(|_| change.action != Some(Action::Delete));
+        let mut asks = urn.and_then(|urn| self.0.remove(urn)).unwrap_or_default();
+        let results = || asks.iter().filter(|ask| ask.hook == Hook::PostPlan);
+        if results().next().is_some() {
+            previewed.0.extend(results().map(fingerprint));
+            let agreeing = results().rfind(|ask| ask.action == change.action).map(|ask| ask.number);
+            asks.retain(|ask| Some(ask.number) == agreeing);
+        }
+        previewed.0.extend(asks.iter().map(fingerprint));
+        asks
+    }
+}
+
+impl PreviewedEvents {
+    pub(super) fn contains(&self, ask: &HookRequest) -> bool {
+        self.0.contains(&fingerprint(ask))
+    }
+}
+
+fn fingerprint(ask: &HookRequest) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    (ask.hook, ask.action).hash(&mut hasher);
+    for params in &ask.messages {
+        params["resource"]["urn"].hash(&mut hasher);
+        ["prior_state", "proposed_state", "planned_state"].iter().for_each(|name| params[name].hash(&mut hasher));
+    }
+    hasher.finish()
+}

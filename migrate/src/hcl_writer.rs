@@ -1,0 +1,182 @@
+//! Writes HCL syntax, which both Terraform and Pulumi's code generators read.
+
+use std::fmt::Write as _;
+
+use denobridge_core::cty::{Path, PathStep};
+pub(crate) use denobridge_core::hcl::quote as quoted;
+use denobridge_core::mask::names_a_secret;
+
+/// Brackets whose content fits into this many characters stay on one line.
+pub(crate) const MAX_INLINE_WIDTH: usize = 60;
+
+/// A string of this length does not occur inside another one by chance, so a template can refer to its source.
+pub(crate) const MIN_DISTINCTIVE_LENGTH: usize = 12;
+
+pub(crate) enum Expression {
+    Code(String),
+    List(Vec<Expression>),
+    Object(Vec<(String, Expression)>),
+    Call(&'static str, Box<Expression>),
+}
+
+/// A part of a template.
+pub(crate) enum TemplatePart<'t> {
+    Text(&'t str),
+    Code(String),
+}
+
+impl Expression {
+    pub(crate) fn code(code: impl ToString) -> Self {
+        Self::Code(code.to_string())
+    }
+
+    pub(crate) fn string(text: &str) -> Self {
+        Self::Code(quoted(text))
+    }
+
+    /// The concatenation of strings.
+    pub(crate) fn template(mut parts: Vec<TemplatePart<'_>>) -> Self {
+        parts.retain(|part| !matches!(part, TemplatePart::Text("")));
+        let part = |(position, part): (usize, &TemplatePart<'_>)| match part {
+            // A `$` before an interpolation would escape it.
+            TemplatePart::Text(text) if text.ends_with('$') && position + 1 < parts.len() => {
+                format!("${{{}}}", quoted(text))
+            }
+            TemplatePart::Text(text) => {
+                let quoted = quoted(text);
+                quoted[1..quoted.len() - 1].to_owned()
+            }
+            TemplatePart::Code(code) => format!("${{{code}}}"),
+        };
+        match parts.as_slice() {
+            [TemplatePart::Code(code)] => Self::code(code),
+            _ => Self::Code(format!("\"{}\"", parts.iter().enumerate().map(part).collect::<String>())),
+        }
+    }
+
+    pub(crate) fn render(&self, depth: usize) -> String {
+        let lines = |lines: Vec<String>| {
+            let indent = "  ".repeat(depth);
+            lines.iter().map(|line| format!("\n{indent}  {line}")).collect::<String>() + "\n" + &indent
+        };
+        match self {
+            Self::Code(code) => code.clone(),
+            Self::Call(function, argument) => format!("{function}({})", argument.render(depth)),
+            Self::List(items) => {
+                let items: Vec<_> = items.iter().map(|item| item.render(depth + 1)).collect();
+                match items.join(", ") {
+                    inline if inline.len() <= MAX_INLINE_WIDTH && !inline.contains('\n') => format!("[{inline}]"),
+                    _ => format!("[{}]", lines(items.into_iter().map(|item| item + ",").collect())),
+                }
+            }
+            Self::Object(entries) if entries.is_empty() => "{}".to_owned(),
+            Self::Object(entries) => {
+                let entry = |(key, value): &(String, Self)| {
+                    let key = if is_identifier(key) { key.clone() } else { quoted(key) };
+                    format!("{key} = {}", value.render(depth + 1))
+                };
+                format!("{{{}}}", lines(entries.iter().map(entry).collect()))
+            }
+        }
+    }
+}
+
+/// The attributes and blocks of a file or a block.
+#[derive(Default)]
+pub(crate) struct Body(String);
+
+impl Body {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub(crate) fn add_attribute(&mut self, name: &str, value: &Expression) {
+        let _ = writeln!(self.0, "{name} = {}", value.render(0));
+    }
+
+    /// Adds a list of references or paths, unless it is empty.
+    pub(crate) fn add_references(&mut self, name: &str, items: impl IntoIterator<Item = impl ToString>) {
+        let items: Vec<_> = items.into_iter().map(Expression::code).collect();
+        if !items.is_empty() {
+            self.add_attribute(name, &Expression::List(items));
+        }
+    }
+
+    pub(crate) fn add_block(&mut self, kind: &str, labels: &[&str], content: &Self) {
+        let separator = if self.is_empty() { "" } else { "\n" };
+        let labels: String = labels.iter().map(|label| format!(" {}", quoted(label))).collect();
+        let lines: String = content.0.lines().map(|line| format!("  {line}").trim_end().to_owned() + "\n").collect();
+        let _ = writeln!(self.0, "{separator}{kind}{labels} {{\n{lines}}}");
+    }
+
+    pub(crate) fn append(&mut self, other: &Self) {
+        if !self.is_empty() && !other.is_empty() {
+            self.0.push('\n');
+        }
+        self.0.push_str(&other.0);
+    }
+
+    pub(crate) fn into_string(self) -> String {
+        self.0
+    }
+}
+
+pub(crate) fn is_identifier(text: &str) -> bool {
+    text.starts_with(|first: char| first.is_ascii_alphabetic() || first == '_')
+        && text.chars().all(|it| it.is_ascii_alphanumeric() || it == '_')
+        && !matches!(text, "null" | "true" | "false" | "for")
+}
+
+/// A static traversal, such as `rule[0].tags["Name"]`.
+pub(crate) fn format_traversal(path: &Path) -> String {
+    let step = |step: &PathStep| match step {
+        PathStep::Attribute(name) if is_identifier(name) => format!(".{name}"),
+        PathStep::Attribute(key) | PathStep::Key(key) => format!("[{}]", quoted(key)),
+        PathStep::Index(index) => format!("[{index}]"),
+        PathStep::Element(_) => String::new(),
+    };
+    path.steps().iter().map(step).collect::<String>().trim_start_matches('.').to_owned()
+}
+
+/// Whether a provider setting may be a credential. Many providers do not declare their credentials as sensitive.
+pub(crate) fn is_credential(name: &str) -> bool {
+    names_a_secret(name) || name.ends_with("_key")
+}
+
+/// The dependencies that code must list, because neither a reference nor another dependency implies them. All indexes
+/// are in dependency order.
+pub(crate) fn explicit_dependencies<'a>(
+    dependencies: &[usize],
+    referenced: &[usize],
+    dependencies_of: impl Fn(usize) -> &'a [usize],
+) -> Vec<usize> {
+    let mut implied = std::collections::HashSet::new();
+    let mut explicit = Vec::new();
+    for &dependency in dependencies.iter().rev() {
+        if !implied.contains(&dependency) {
+            implied.extend(dependencies_of(dependency).iter().copied());
+            explicit.extend(Some(dependency).filter(|it| !referenced.contains(it)));
+        }
+    }
+    explicit.reverse();
+    explicit
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn string_literals_round_trip() {
+        for text in ["", "a\"b\\c", "${x} %{if}", "line\r\n\t\u{7}\u{85}", "$ $$ é 😀"] {
+            let parsed = hcl_edit::parser::parse_expr(&quoted(text)).unwrap();
+            assert_eq!(parsed.as_str(), Some(text));
+        }
+    }
+
+    #[test]
+    fn implied_dependencies_are_not_listed() {
+        let all: [&[usize]; 4] = [&[], &[0], &[], &[]];
+        assert_eq!(explicit_dependencies(&[0, 1, 2, 3], &[3], |index| all[index]), [1, 2]);
+    }
+}

@@ -1,0 +1,183 @@
+//! Follows the names in an expression to variables, local values, module outputs and resources.
+
+use std::rc::Rc;
+
+use hcl_edit::expr::{Expression, ForExpr, ObjectKey};
+use serde_json::Value as Json;
+
+use super::visitor::{OriginVisitor, join_path, split_path};
+use super::{Reference, Selector};
+use crate::address::{Address, AddressStep, InstanceKey, ModulePath};
+use crate::terraform::configuration::Block;
+use crate::terraform::syntax::strip_interpolation;
+
+/// The names that an expression can use.
+#[derive(Clone)]
+pub(super) struct Scope<'c> {
+    pub module: ModulePath,
+    /// The block that `count` and `each` belong to, and the instance's key if it is known.
+    pub instance: Option<(&'c Block, Option<InstanceKey>)>,
+    /// The innermost `for` expression, the selected part of its collection, and the scope around it.
+    pub iteration: Option<Rc<(&'c ForExpr, Selector, Scope<'c>)>>,
+}
+
+impl Scope<'_> {
+    pub(super) fn for_module(module: ModulePath) -> Self {
+        Self { module, instance: None, iteration: None }
+    }
+}
+
+/// Takes the instance key of a block from the start of a path.
+fn split_instance_key<'p>(block: &Block, path: &'p [Selector]) -> (Option<InstanceKey>, &'p [Selector]) {
+    match split_path(path) {
+        Some((Selector::Name(_), _)) if !block.is_repeated() => (None, path),
+        Some((Selector::Name(name), rest)) if block.has_argument("for_each") => {
+            (Some(InstanceKey::Name(name.clone())), rest)
+        }
+        Some((Selector::Index(index), rest)) if block.has_argument("count") => (Some(InstanceKey::Index(*index)), rest),
+        Some((_, rest)) => (None, rest),
+        None => (None, path),
+    }
+}
+
+impl<'c> OriginVisitor<'c> {
+    pub(super) fn visit_name(&mut self, scope: &Scope<'c>, root: &str, path: &[Selector]) {
+        let mut iterations =
+            std::iter::successors(scope.iteration.as_deref(), |(.., outer)| outer.iteration.as_deref());
+        let binds = |iteration: &ForExpr| {
+            iteration.intro.key_var.iter().chain([&iteration.intro.value_var]).any(|name| name.as_str() == root)
+        };
+        if let Some((iteration, selected, outer)) = iterations.find(|(iteration, ..)| binds(iteration)) {
+            return match iteration.intro.value_var.as_str() == root {
+                true => self.visit(outer, &iteration.intro.collection_expr, &join_path([selected.clone()], path)),
+                false => self.record_constant(None, path),
+            };
+        }
+        let [Selector::Name(name), path @ ..] = path else { return self.record_constant(None, path) };
+        let key = scope.instance.as_ref().and_then(|(_, key)| key.clone());
+        match (root, name.as_str(), path) {
+            ("var", ..) => {
+                let Some(variable) = self.find_block(scope, &format!("var.{name}")) else {
+                    return self.record_constant(None, path);
+                };
+                self.with_sensitivity(variable.is_sensitive(), |trace| {
+                    trace.visit_variable(scope, name, variable, path)
+                });
+            }
+            ("local", ..) => {
+                let path = join_path([Selector::Name(name.clone())], path);
+                self.visit_block(&Scope::for_module(scope.module.clone()), self.find_block(scope, "local"), &path);
+            }
+            ("each", "key", _) | ("count", "index", _) => self.record_constant(key.map(Json::from), path),
+            ("each", "value", _) => {
+                let selected = if let Some(InstanceKey::Name(key)) = key { Selector::Name(key) } else { Selector::Any };
+                let path = join_path([Selector::Name("for_each".to_owned()), selected], path);
+                self.visit_block(
+                    &Scope::for_module(scope.module.clone()),
+                    scope.instance.as_ref().map(|(block, _)| *block),
+                    &path,
+                );
+            }
+            ("module", ..) => self.visit_output(scope, name, path),
+            ("data" | "ephemeral", _, [Selector::Name(label), path @ ..]) => {
+                let block = self.find_block(scope, &format!("{root}.{name}.{label}"));
+                let instance = block.map(|block| (block, split_instance_key(block, path).0));
+                self.found.data.insert(format!("{}{root}.{name}.{label}", scope.module.without_keys()));
+                (self.found.reads_data, self.found.reads_state) = (true, true);
+                let scope = Scope { instance, ..Scope::for_module(scope.module.clone()) };
+                self.record_computed(|trace| trace.visit_block(&scope, block, &[Selector::Everything]));
+            }
+            _ => {
+                let Some(block) = self.find_block(scope, &format!("{root}.{name}")) else {
+                    return self.record_constant(None, path);
+                };
+                let (key, path) = split_instance_key(block, path);
+                if let ("terraform_data", [Selector::Name(name), rest @ ..]) = (root, path)
+                    && matches!(name.as_str(), "input" | "output")
+                {
+                    // This resource does not move, and only passes its input on.
+                    let scope = Scope { instance: Some((block, key)), ..Scope::for_module(scope.module.clone()) };
+                    self.found.reads_state = true;
+                    self.visit_argument(&scope, block, "input", rest);
+                    // `ignore_changes` can keep an older input.
+                    return self.record_constant(None, &[]);
+                }
+                let resource = AddressStep { name: name.clone(), key };
+                let resource = Address { module: scope.module.clone(), type_name: root.to_owned(), resource };
+                self.found.reads_state = true;
+                self.found.references.push(Reference { resource, path: path.to_vec() });
+            }
+        }
+    }
+
+    fn visit_variable(&mut self, scope: &Scope<'c>, name: &str, variable: &'c Block, path: &[Selector]) {
+        let is_set =
+            matches!(variable.argument("type"), Some(Expression::FuncCall(ty)) if ty.name.name.as_str() == "set");
+        // `for_each` selects an element of a set by its value.
+        let path = &split_path(path)
+            .filter(|_| is_set)
+            .map_or(path.to_vec(), |(_, rest)| join_path([Selector::Element], rest));
+        let mut has_default = variable.has_argument("default");
+        if let Some((step, parent)) = scope.module.0.split_last() {
+            let mut caller = Scope::for_module(ModulePath(parent.to_vec()));
+            if let Some(call) =
+                self.find_block(&caller, &format!("module.{}", step.name)).filter(|call| call.has_argument(name))
+            {
+                caller.instance = Some((call, step.key.clone()));
+                self.visit_argument(&caller, call, name, path);
+                has_default &= variable.body["nullable"] == false;
+            }
+        } else {
+            self.found.variables.insert(name.to_owned());
+            self.found.passed_variable = path.is_empty().then(|| name.to_owned());
+            self.found.is_open |= !has_default || self.tracer.assigned.contains(name);
+        }
+        if has_default {
+            self.visit_argument(scope, variable, "default", path);
+        }
+        match variable.argument("type") {
+            // JSON syntax writes a type as a string.
+            Some(Expression::String(ty)) => self.found.is_open |= strip_interpolation(ty).contains("optional"),
+            Some(ty) => self.visit_optional_defaults(scope, ty, path),
+            None => {}
+        }
+    }
+
+    /// Adds the defaults of a type constraint's optional attributes.
+    fn visit_optional_defaults(&mut self, scope: &Scope<'c>, ty: &'c Expression, path: &[Selector]) {
+        let Expression::FuncCall(call) = ty else { return };
+        let arguments: Vec<_> = call.args.iter().collect();
+        match (call.name.name.as_str(), arguments.as_slice(), split_path(path)) {
+            ("optional", [inner, default @ ..], _) => {
+                default.iter().for_each(|default| self.visit(scope, default, path));
+                self.visit_optional_defaults(scope, inner, path);
+            }
+            ("object", [Expression::Object(attributes)], Some((selector, rest))) => {
+                for (key, attribute) in attributes {
+                    let is_other =
+                        matches!((key, selector), (ObjectKey::Ident(a), Selector::Name(b)) if a.as_str() != b);
+                    if !is_other {
+                        self.visit_optional_defaults(scope, attribute.expr(), rest);
+                    }
+                }
+            }
+            ("list" | "map" | "set", [element], Some((_, rest))) => self.visit_optional_defaults(scope, element, rest),
+            _ => {}
+        }
+    }
+
+    fn visit_output(&mut self, scope: &Scope<'c>, name: &str, path: &[Selector]) {
+        let Some(call) = self.find_block(scope, &format!("module.{name}")) else {
+            return self.record_constant(None, path);
+        };
+        let (key, path) = split_instance_key(call, path);
+        let mut child = Scope::for_module(scope.module.clone());
+        child.module.0.push(AddressStep { name: name.to_owned(), key });
+        let [Selector::Name(output), path @ ..] = path else { return self.record_constant(None, path) };
+        let output = self.find_block(&child, &format!("output.{output}"));
+        let path = join_path([Selector::Name("value".to_owned())], path);
+        self.with_sensitivity(output.is_some_and(Block::is_sensitive), |trace| {
+            trace.visit_block(&child, output, &path)
+        });
+    }
+}

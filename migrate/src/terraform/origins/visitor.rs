@@ -1,0 +1,384 @@
+//! Follows a path through the operators and functions of an expression.
+
+use std::rc::Rc;
+
+use hcl_edit::expr::{
+    BinaryOperator, Expression, ForExpr, FuncCall, Object, ObjectKey, TraversalOperator, UnaryOperator,
+};
+use hcl_edit::template::{Directive, Element};
+use serde_json::{Value as Json, json};
+
+use super::scope::Scope;
+use super::{Selector, Tracer, ValueOrigins};
+use crate::terraform::configuration::Block;
+
+/// Limits on the expressions that one trace visits. Beyond them, the value has an unknown origin.
+const MAX_VISITS: usize = 20_000;
+const MAX_DEPTH: usize = 150;
+
+/// Each method adds the origins of the part of a value that `path` selects.
+pub(super) struct OriginVisitor<'c> {
+    pub tracer: Tracer<'c>,
+    pub found: ValueOrigins,
+    visits: usize,
+    depth: usize,
+    /// The current expression is inside a sensitive one.
+    is_sensitive: bool,
+}
+
+pub(super) fn join_path(first: impl IntoIterator<Item = Selector>, rest: &[Selector]) -> Vec<Selector> {
+    first.into_iter().chain(rest.iter().cloned()).collect()
+}
+
+/// Splits a path into the selector for a collection and the path in its elements.
+pub(super) fn split_path(path: &[Selector]) -> Option<(&Selector, &[Selector])> {
+    path.split_first().map(|(first, rest)| (first, if *first == Selector::Everything { path } else { rest }))
+}
+
+impl<'c> OriginVisitor<'c> {
+    pub(super) fn new(tracer: Tracer<'c>) -> Self {
+        Self { tracer, found: ValueOrigins::default(), visits: 0, depth: 0, is_sensitive: false }
+    }
+
+    pub(super) fn find_block(&self, scope: &Scope<'c>, name: &str) -> Option<&'c Block> {
+        self.tracer.configuration.block(&scope.module, name)
+    }
+
+    /// Runs a trace whose results are not origins of the current value.
+    fn trace_isolated(&mut self, trace: impl FnOnce(&mut Self)) -> ValueOrigins {
+        let outer = std::mem::take(&mut self.found);
+        trace(self);
+        let inner = std::mem::replace(&mut self.found, outer);
+        self.found.variables.extend(inner.variables.iter().cloned());
+        self.found.reads_data |= inner.reads_data;
+        self.found.reads_state |= inner.reads_state;
+        inner
+    }
+
+    /// The value of an expression, if it is certain.
+    fn evaluate(&mut self, scope: &Scope<'c>, expression: &'c Expression) -> Option<Json> {
+        let origins = self.trace_isolated(|trace| trace.visit(scope, expression, &[]));
+        origins.single_value().filter(|_| origins.variables.is_empty()).cloned()
+    }
+
+    fn is_empty(&mut self, scope: &Scope<'c>, expression: &'c Expression) -> bool {
+        self.trace_isolated(|trace| trace.visit(scope, expression, &[])).is_empty()
+    }
+
+    fn key_selector(&mut self, scope: &Scope<'c>, key: &'c Expression) -> Selector {
+        match self.evaluate(scope, key) {
+            Some(Json::String(name)) => Selector::Name(name),
+            other => other.and_then(|index| index.as_i64()).map_or(Selector::Any, Selector::Index),
+        }
+    }
+
+    /// Records that the value is computed from the results of `trace`.
+    pub(super) fn record_computed(&mut self, trace: impl FnOnce(&mut Self)) {
+        let inner = self.trace_isolated(trace);
+        self.found.is_open = true;
+        self.found.parts.extend(inner.references.into_iter().chain(inner.parts));
+        self.found.fragments.extend(inner.constants.iter().filter_map(|it| Some(it.as_str()?.to_owned())));
+        self.found.fragments.extend(inner.fragments);
+        self.found.public.extend(inner.public);
+        self.found.data.extend(inner.data);
+        self.found.transformed.extend(inner.transformed);
+        self.found.is_sensitive |= inner.is_sensitive;
+    }
+
+    pub(super) fn with_sensitivity(&mut self, is_sensitive: bool, trace: impl FnOnce(&mut Self)) {
+        let outer = self.is_sensitive;
+        self.is_sensitive |= is_sensitive;
+        self.found.is_sensitive |= is_sensitive;
+        trace(self);
+        self.is_sensitive = outer;
+    }
+
+    fn record_literal(&mut self, text: &str) {
+        self.found.public.extend((!self.is_sensitive).then(|| text.to_owned()));
+    }
+
+    fn visit_computed(&mut self, scope: &Scope<'c>, operands: impl IntoIterator<Item = &'c Expression>) {
+        self.record_computed(|trace| {
+            operands.into_iter().for_each(|it| trace.visit(scope, it, &[Selector::Everything]))
+        });
+    }
+
+    fn visit_transformed(&mut self, scope: &Scope<'c>, operands: impl IntoIterator<Item = &'c Expression>) {
+        let known = self.found.parts.len();
+        self.visit_computed(scope, operands);
+        self.found.transformed.extend(self.found.parts[known..].to_vec());
+    }
+
+    pub(super) fn record_constant(&mut self, value: Option<Json>, path: &[Selector]) {
+        match value {
+            Some(value) if value.is_null() || matches!(path, [] | [Selector::Everything]) => {
+                self.found.constants.push(value);
+            }
+            // `flatten` tries several depths.
+            Some(_) if path.first() == Some(&Selector::Element) || path.first() == Some(&Selector::Any) => {}
+            _ => self.found.is_open = true,
+        }
+    }
+
+    /// Only an empty collection is a constant.
+    fn record_collection(&mut self, is_empty: bool) {
+        self.record_constant(is_empty.then(|| json!([])), &[]);
+    }
+
+    pub(super) fn visit_block(&mut self, scope: &Scope<'c>, block: Option<&'c Block>, path: &[Selector]) {
+        match (block, split_path(path)) {
+            (Some(block), Some((Selector::Name(name), rest))) => self.visit_argument(scope, block, name, rest),
+            (Some(block), Some((_, rest))) => {
+                let names =
+                    block.argument_names().filter(|name| !matches!(name.as_str(), "count" | "for_each" | "depends_on"));
+                names.for_each(|name| self.visit_argument(scope, block, name, rest));
+            }
+            _ => self.found.is_open = true,
+        }
+    }
+
+    pub(super) fn visit_argument(&mut self, scope: &Scope<'c>, block: &'c Block, name: &str, path: &[Selector]) {
+        match block.argument(name) {
+            Some(expression) => self.visit(scope, expression, path),
+            None => self.record_constant((!block.has_argument(name)).then_some(Json::Null), path),
+        }
+    }
+
+    pub(super) fn visit(&mut self, scope: &Scope<'c>, expression: &'c Expression, path: &[Selector]) {
+        if self.visits >= MAX_VISITS || self.depth >= MAX_DEPTH {
+            return self.record_constant(None, path);
+        }
+        (self.visits, self.depth) = (self.visits + 1, self.depth + 1);
+        match expression {
+            Expression::Null(_) => self.record_constant(Some(Json::Null), path),
+            Expression::Bool(flag) => self.record_constant(Some((*flag.value()).into()), path),
+            Expression::Number(number) => {
+                self.record_literal(&number.value().to_string());
+                self.record_constant(number.value().to_string().parse().ok(), path);
+            }
+            Expression::String(text) => {
+                self.record_literal(text);
+                self.record_constant(Some(text.as_str().into()), path);
+            }
+            Expression::Parenthesis(inner) => self.visit(scope, inner.inner(), path),
+            Expression::Array(items) => match split_path(path) {
+                None => self.record_collection(items.is_empty()),
+                // Native syntax writes a single block like a list of blocks.
+                Some((Selector::Name(_), _)) => items.iter().for_each(|item| self.visit(scope, item, path)),
+                Some((Selector::Index(index), rest)) => {
+                    let item = usize::try_from(*index).ok().and_then(|index| items.get(index));
+                    match item {
+                        Some(item) => self.visit(scope, item, rest),
+                        None => self.found.constants.push(Json::Null),
+                    }
+                }
+                Some((_, rest)) => items.iter().for_each(|item| self.visit(scope, item, rest)),
+            },
+            Expression::Object(entries) => self.visit_object(scope, entries, path),
+            Expression::StringTemplate(template) => match template.as_single_element() {
+                Some(Element::Interpolation(only)) => self.visit(scope, &only.expr, path),
+                _ => self.record_computed(|trace| template.iter().for_each(|it| trace.visit_template(scope, it))),
+            },
+            Expression::HeredocTemplate(heredoc) => {
+                self.record_computed(|trace| heredoc.template.iter().for_each(|it| trace.visit_template(scope, it)));
+            }
+            Expression::Variable(name) => self.visit_name(scope, name.as_str(), path),
+            Expression::Conditional(conditional) => {
+                let condition = self.evaluate(scope, &conditional.cond_expr).and_then(|it| it.as_bool());
+                let branches = [(true, &conditional.true_expr), (false, &conditional.false_expr)].into_iter();
+                branches.filter(|(when, _)| condition != Some(!when)).for_each(|(_, it)| self.visit(scope, it, path));
+            }
+            Expression::FuncCall(call) => {
+                self.with_sensitivity(call.name.name.as_str() == "sensitive", |trace| {
+                    trace.visit_call(scope, call, path)
+                });
+            }
+            Expression::Traversal(traversal) => {
+                let operators: Vec<_> = traversal.operators.iter().map(|operator| operator.value()).collect();
+                match self.traversal_path(scope, &operators, path) {
+                    Some(path) => self.visit(scope, &traversal.expr, &path),
+                    None => self.visit_computed(scope, [expression]),
+                }
+            }
+            Expression::UnaryOp(operation) => {
+                let operand = self.evaluate(scope, &operation.expr).and_then(|it| it.as_bool());
+                let negated = operand.filter(|_| *operation.operator.value() == UnaryOperator::Not).map(|it| !it);
+                self.record_constant(negated.map(Json::from), path);
+            }
+            Expression::BinaryOp(operation) if is_arithmetic(*operation.operator.value()) => {
+                self.visit_transformed(scope, [&operation.lhs_expr, &operation.rhs_expr]);
+            }
+            Expression::BinaryOp(operation) => {
+                let [left, right] = [&operation.lhs_expr, &operation.rhs_expr].map(|it| self.evaluate(scope, it));
+                self.record_constant(
+                    evaluate_condition(*operation.operator.value(), left, right).map(Json::from),
+                    path,
+                );
+            }
+            Expression::ForExpr(iteration) => self.visit_for_expr(scope, iteration, path),
+        }
+        self.depth -= 1;
+    }
+
+    fn visit_object(&mut self, scope: &Scope<'c>, entries: &'c Object, path: &[Selector]) {
+        let Some((selector, rest)) = split_path(path) else { return self.record_collection(entries.is_empty()) };
+        if matches!(selector, Selector::Index(_) | Selector::Element) {
+            // JSON syntax can write a list of one block as an object.
+            return self.visit_object(scope, entries, rest);
+        }
+        let mut is_present = !matches!(selector, Selector::Name(_));
+        for (key, value) in entries {
+            let key = match key {
+                ObjectKey::Ident(name) => Selector::Name(name.as_str().to_owned()),
+                ObjectKey::Expression(Expression::String(name)) => Selector::Name(name.as_str().to_owned()),
+                ObjectKey::Expression(_) => Selector::Any,
+            };
+            if let (Selector::Name(name), Selector::Everything) = (&key, selector) {
+                self.record_literal(name);
+            }
+            is_present |= key == *selector;
+            if key == *selector || key == Selector::Any || !matches!(selector, Selector::Name(_)) {
+                self.visit(scope, value.expr(), rest);
+            }
+        }
+        if !is_present {
+            self.found.constants.push(Json::Null);
+        }
+    }
+
+    fn visit_template(&mut self, scope: &Scope<'c>, element: &'c Element) {
+        match element {
+            Element::Literal(text) => {
+                self.record_literal(text);
+                self.found.fragments.push(text.as_str().to_owned());
+            }
+            Element::Interpolation(inner) => self.visit(scope, &inner.expr, &[Selector::Everything]),
+            Element::Directive(directive) => match &**directive {
+                Directive::If(choice) => {
+                    let otherwise = choice.else_expr.iter().flat_map(|it| it.template.iter());
+                    choice.if_expr.template.iter().chain(otherwise).for_each(|it| self.visit_template(scope, it));
+                }
+                Directive::For(repeat) => {
+                    self.visit(scope, &repeat.for_expr.collection_expr, &[Selector::Everything]);
+                    repeat.for_expr.template.iter().for_each(|it| self.visit_template(scope, it));
+                }
+            },
+        }
+    }
+
+    /// The path from the start of a traversal. Returns `None` if `path` selects the whole result of a splat.
+    fn traversal_path(
+        &mut self,
+        scope: &Scope<'c>,
+        operators: &[&'c TraversalOperator],
+        path: &[Selector],
+    ) -> Option<Vec<Selector>> {
+        let Some((operator, rest)) = operators.split_first() else { return Some(path.to_vec()) };
+        let selector = match operator {
+            TraversalOperator::GetAttr(name) => Selector::Name(name.as_str().to_owned()),
+            TraversalOperator::Index(key) => self.key_selector(scope, key),
+            TraversalOperator::LegacyIndex(index) => Selector::Index(i64::try_from(*index.value()).ok()?),
+            TraversalOperator::FullSplat(_) | TraversalOperator::AttrSplat(_) => {
+                let applies_inside = |next: &TraversalOperator| {
+                    matches!(operator, TraversalOperator::FullSplat(_)) || !matches!(next, TraversalOperator::Index(_))
+                };
+                let (inside, after) = rest.split_at(rest.iter().take_while(|next| applies_inside(next)).count());
+                let path = self.traversal_path(scope, after, path)?;
+                let (element, path) = split_path(&path)?;
+                let element = if let Selector::Index(_) = element { element.clone() } else { Selector::Element };
+                return Some(join_path([element], &self.traversal_path(scope, inside, path)?));
+            }
+        };
+        Some(join_path([selector], &self.traversal_path(scope, rest, path)?))
+    }
+
+    fn visit_for_expr(&mut self, scope: &Scope<'c>, iteration: &'c ForExpr, path: &[Selector]) {
+        let Some((selector, mut rest)) = split_path(path) else {
+            let is_empty = self.is_empty(scope, &iteration.intro.collection_expr);
+            return self.record_collection(is_empty);
+        };
+        let key_name = iteration.key_expr.as_ref().and_then(Expression::as_variable);
+        let keeps_keys = key_name.is_some() && key_name == iteration.intro.key_var.as_deref();
+        let selected = match selector {
+            Selector::Name(_) if keeps_keys => selector.clone(),
+            _ => Selector::Any,
+        };
+        if iteration.grouping {
+            rest = split_path(rest).map_or(&[], |(_, rest)| rest);
+        } else if iteration.key_expr.is_none() && matches!(selector, Selector::Name(_)) {
+            // A `dynamic` block generates a single block.
+            rest = path;
+        }
+        let inner = Scope { iteration: Some(Rc::new((iteration, selected, scope.clone()))), ..scope.clone() };
+        self.visit(&inner, &iteration.value_expr, rest);
+    }
+
+    fn visit_call(&mut self, scope: &Scope<'c>, call: &'c FuncCall, path: &[Selector]) {
+        let arguments: Vec<_> = call.args.iter().collect();
+        let name = if call.name.namespace.is_empty() { call.name.name.as_str() } else { "" };
+        let mut visit = |arguments: &[&'c Expression], path: &[Selector]| {
+            for (position, argument) in arguments.iter().enumerate() {
+                let is_expanded = call.args.expand_final() && position + 1 == call.args.len();
+                self.visit(scope, argument, &join_path(is_expanded.then_some(Selector::Element), path));
+            }
+        };
+        let moved = || split_path(path).map(|(_, rest)| join_path([Selector::Any], rest)).unwrap_or_default();
+        match (name, arguments.as_slice()) {
+            ("try" | "coalesce" | "coalescelist" | "merge" | "sensitive" | "nonsensitive", all)
+            | ("tobool" | "tomap" | "tonumber" | "tostring", all) => visit(all, path),
+            (
+                "compact" | "concat" | "distinct" | "reverse" | "setunion" | "sort" | "tolist" | "toset" | "values",
+                all,
+            ) => {
+                visit(all, &moved());
+            }
+            ("slice", [list, ..]) => visit(&[list], &moved()),
+            ("zipmap", [_, values]) => visit(&[values], &moved()),
+            ("flatten", all) => {
+                let depths = if path.is_empty() { 0..1 } else { 0..3 };
+                depths.for_each(|depth| visit(all, &join_path(vec![Selector::Element; depth], &moved())));
+            }
+            ("element" | "one", [list, ..]) => visit(&[list], &join_path([Selector::Any], path)),
+            ("lookup", [map, key, default @ ..]) => {
+                visit(default, path);
+                let key = self.key_selector(scope, key);
+                self.visit(scope, map, &join_path([key], path));
+            }
+            ("base64encode", [plain]) => {
+                self.found.encoded = Some(Box::new(self.trace_isolated(|trace| trace.visit(scope, plain, &[]))));
+                self.visit_transformed(scope, arguments);
+            }
+            ("keys", [map]) if self.is_empty(scope, map) => self.record_constant(Some(json!([])), path),
+            ("length", [collection]) if self.is_empty(scope, collection) => self.record_constant(Some(0.into()), path),
+            ("format" | "formatlist" | "join" | "jsonencode" | "templatefile" | "templatestring" | "yamlencode", _)
+            // Modules use this function to fill placeholders in a document.
+            | ("replace", _) => {
+                self.visit_computed(scope, arguments);
+            }
+            _ => self.visit_transformed(scope, arguments),
+        }
+    }
+}
+
+fn is_arithmetic(operator: BinaryOperator) -> bool {
+    use BinaryOperator::{Div, Minus, Mod, Mul, Plus};
+    matches!(operator, Div | Minus | Mod | Mul | Plus)
+}
+
+/// The result of a logical operator or a comparison, if its known operands decide it.
+fn evaluate_condition(operator: BinaryOperator, left: Option<Json>, right: Option<Json>) -> Option<bool> {
+    let has = |flag: bool| [&left, &right].into_iter().any(|operand| *operand == Some(flag.into()));
+    match operator {
+        BinaryOperator::And if has(false) => Some(false),
+        BinaryOperator::Or if has(true) => Some(true),
+        BinaryOperator::And | BinaryOperator::Or => right?.as_bool().and(left?.as_bool()),
+        BinaryOperator::Greater => Some(left?.as_f64()? > right?.as_f64()?),
+        BinaryOperator::Eq | BinaryOperator::NotEq => {
+            let (left, right) = (left?, right?);
+            // A variable's type constraint may have converted a value of another type.
+            let is_comparable = left.is_null() || right.is_null() || left.is_string() && right.is_string();
+            is_comparable.then_some((left == right) == (operator == BinaryOperator::Eq))
+        }
+        _ => None,
+    }
+}

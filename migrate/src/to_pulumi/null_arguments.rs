@@ -1,0 +1,127 @@
+//! Finds the arguments that are null in the configuration, where only Terraform can evaluate them.
+//!
+//! The state has a value for an optional, computed attribute whether or not its argument is set. A program that set it
+//! would take control of it: for example, it would fix a generated name, or delete rules that other resources add.
+//! A plan that creates the resource again shows the difference, because an unset attribute is unknown in it.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+
+use denobridge_pulumi::property_value::json;
+use denobridge_sdk_gen::{Field, Source as FieldSource};
+use serde_json::{Value as Json, json};
+
+use super::inputs::is_unset;
+use super::plan::Resource;
+use super::source::SourceWorkspace;
+use crate::Result;
+use crate::address::Address;
+use crate::console::Console;
+use crate::rehearsal::PlannedChange;
+use crate::report::MigrationReport;
+use crate::terraform::origins::{Selector, ValueOrigins};
+use crate::terraform::scratch::ScratchBackend;
+use crate::terraform::state::Instance;
+
+/// An argument that has a stored value, but may be null.
+struct NullCandidate {
+    field: Field,
+    origins: ValueOrigins,
+    /// The expression has a null branch, and no other branch that evidently gives the stored value.
+    is_suspicious: bool,
+}
+
+/// Sets [`Resource::unset`]. An argument that stays in doubt keeps its value.
+pub(super) async fn mark_unset(
+    decoded: &mut [(Resource, &Instance)],
+    source: &SourceWorkspace<'_>,
+    report: &mut MigrationReport,
+    console: &mut Console,
+) {
+    let mut doubtful: Vec<_> = decoded
+        .iter_mut()
+        .map(|(resource, instance)| (null_candidates(resource, source), resource, *instance))
+        .collect();
+    doubtful.retain(|(doubts, ..)| !doubts.is_empty());
+    let addresses: HashSet<_> = doubtful.iter().map(|(_, resource, _)| resource.address.clone()).collect();
+    let blocks: BTreeSet<_> = addresses.iter().map(Address::block_address).collect();
+    let mut created = Vec::new();
+    if source.options.verify && !addresses.is_empty() {
+        console.print_step(&format!(
+            "Running `{} plan` to find the arguments that are null",
+            source.workspace.flavor.program()
+        ));
+        created = plan_creation(source, &addresses, &blocks).await.unwrap_or_default();
+    }
+    let created: HashMap<_, _> = created.iter().map(|change| (change.id.as_str(), change)).collect();
+    for (doubts, resource, instance) in doubtful {
+        let planned = created.get(resource.address.to_string().as_str());
+        let has_new_parent = instance.dependencies.iter().any(|block| blocks.contains(block));
+        for NullCandidate { field, origins, is_suspicious } in doubts {
+            let subject = format!("{}.{}", resource.address.block_address(), field.terraform);
+            match planned.map(|change| change.unknown.iter().any(|name| **name == *field.terraform)) {
+                Some(false) => {}
+                // Otherwise the value can also be unknown because it comes from another new resource.
+                Some(true) if !(has_new_parent && origins.reads_state) => {
+                    resource.unset.push(field.pulumi.to_string());
+                    if origins.variables.iter().any(|name| !source.variables.loaded.contains(name)) {
+                        report.warn_for_resource(
+                            subject,
+                            "these arguments are omitted, because they are null with the variables' defaults".into(),
+                        );
+                    }
+                }
+                _ if is_suspicious => {
+                    report.warn_for_resource(
+                        subject,
+                        "these arguments may be null, but the program has their stored values".into(),
+                    );
+                }
+                _ => {}
+            }
+        }
+    }
+}
+
+fn null_candidates(resource: &Resource, source: &SourceWorkspace<'_>) -> Vec<NullCandidate> {
+    let settable = resource.converter.settable(&resource.terraform.value);
+    let doubt = |field: &Field| {
+        let value = settable.get(&*field.pulumi)?;
+        let origins = source.tracer().trace_resource(&resource.address, &[Selector::Name(field.terraform.to_string())]);
+        let is_absent = |it: &Json| it.is_null() || (matches!(field.source, FieldSource::Block(_)) && *it == json!([]));
+        let has_null = origins.constants.iter().any(is_absent);
+        // An unset collection is often stored as an empty one.
+        let stored = Some(json::encode_value(value.plain())).filter(|stored| *stored != json!([]));
+        let is_explained = !origins.references.is_empty() || stored.is_some_and(|it| origins.constants.contains(&it));
+        let may_be_null = has_null || (origins.is_open && !origins.variables.is_empty());
+        (may_be_null && !is_unset(field, value, &origins)).then(|| NullCandidate {
+            field: field.clone(),
+            is_suspicious: has_null && !is_explained,
+            origins,
+        })
+    };
+    let is_declared = source.configuration.resource_body(&resource.address).is_some();
+    resource
+        .converter
+        .names()
+        .fields()
+        .filter(|field| is_declared && field.optional && field.computed)
+        .filter_map(doubt)
+        .collect()
+}
+
+/// Plans the `blocks` against a copy of the state that lacks the `instances`.
+async fn plan_creation(
+    source: &SourceWorkspace<'_>,
+    instances: &HashSet<Address>,
+    blocks: &BTreeSet<String>,
+) -> Result<Vec<PlannedChange>> {
+    let scratch = ScratchBackend::new(
+        &source.workspace,
+        &source.state.to_json_without(instances)?,
+        source.configuration.has_encryption(),
+    )
+    .await?;
+    let flags: Vec<_> =
+        blocks.iter().map(|block| format!("-target={block}")).chain(["-refresh=false".to_owned()]).collect();
+    scratch.plan(&flags).await
+}

@@ -1,0 +1,50 @@
+//! The folder `.denobridge-migrate` in the destination, which holds backups and generated code.
+
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use crate::{Error, Result};
+
+pub(crate) struct WorkDir(PathBuf);
+
+impl WorkDir {
+    /// Creates the folder, and the destination if necessary. Git ignores the folder.
+    pub(crate) fn create(destination: &Path) -> Result<Self> {
+        let path = destination.join(".denobridge-migrate");
+        std::fs::create_dir_all(&path).map_err(Error::io("create", &path))?;
+        std::fs::write(path.join(".gitignore"), "*\n").map_err(Error::io("write to", &path))?;
+        Ok(Self(path))
+    }
+
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
+        self.0.join(name)
+    }
+
+    /// Writes a state to a new file that only its owner can read.
+    pub(crate) fn write_backup(&self, state: &str) -> Result<PathBuf> {
+        let seconds = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
+        let write = || -> std::io::Result<PathBuf> {
+            let prefix = format!("backup-{seconds}-");
+            let mut file = tempfile::Builder::new().prefix(&prefix).suffix(".json").tempfile_in(&self.0)?;
+            file.write_all(state.as_bytes())?;
+            file.as_file().sync_all()?;
+            Ok(file.keep()?.1)
+        };
+        write().map_err(Error::io("write a backup to", &self.0))
+    }
+}
+
+/// A temporary folder that only its owner can open.
+pub(crate) fn private_temp_dir() -> Result<tempfile::TempDir> {
+    let mut builder = tempfile::Builder::new();
+    #[cfg(unix)]
+    builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
+    builder.prefix("denobridge-migrate-").tempdir().map_err(Error::io("create a folder in", &std::env::temp_dir()))
+}
+
+/// The error for a destination that changed during the migration.
+pub(crate) fn concurrent_change_error() -> Error {
+    Error::new("the destination state changed during the migration, so it was not written")
+        .hint("wait for other operations to finish, then run this command again")
+}

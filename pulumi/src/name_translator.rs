@@ -1,0 +1,98 @@
+//! Translates attribute names in provider messages to Pulumi names.
+//!
+//! Providers use Terraform names (`call_timeout`), but a Pulumi user must write `callTimeout` to fix the error.
+//!
+//! The rest of the message is unchanged, so users can still search the web for it.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use denobridge_sdk_gen::{ObjectNames, Shape};
+
+/// Maps Terraform attribute names to Pulumi names.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct NameTranslator {
+    names: BTreeMap<Arc<str>, Option<Arc<str>>>,
+    /// Also translate names in double quotes, which Go providers use.
+    in_quotes: bool,
+}
+
+impl NameTranslator {
+    /// Collects names from these tables and their nested objects. Ambiguous names are not translated.
+    pub(crate) fn from_tables(tables: &[&ObjectNames], in_quotes: bool) -> Self {
+        let mut wording = Self { in_quotes, ..Self::default() };
+        tables.iter().for_each(|names| wording.add_names(names));
+        wording
+    }
+
+    fn add_names(&mut self, names: &ObjectNames) {
+        for field in names.fields() {
+            let named =
+                self.names.entry(Arc::clone(&field.terraform)).or_insert_with(|| Some(Arc::clone(&field.pulumi)));
+            if named.as_ref().is_some_and(|name| *name != field.pulumi) {
+                *named = None;
+            }
+            let mut shape = &field.shape;
+            while let Some(element) = shape.element() {
+                shape = element;
+            }
+            if let Shape::Object(inner) = shape {
+                self.add_names(inner);
+            }
+        }
+    }
+
+    /// Translates the quoted names and paths in `text`.
+    pub(crate) fn translate<'t>(&self, text: &'t str) -> Cow<'t, str> {
+        let worded = self.translate_quoted(Cow::Borrowed(text), "`");
+        if self.in_quotes { self.translate_quoted(worded, "\"") } else { worded }
+    }
+
+    fn translate_quoted<'t>(&self, text: Cow<'t, str>, quote: &str) -> Cow<'t, str> {
+        if !text.contains(quote) {
+            return text;
+        }
+        let parts = text.split(quote).enumerate().map(|(position, part)| {
+            let quoted = position % 2 == 1 && !part.is_empty() && part.bytes().all(is_path_byte);
+            if quoted { Cow::Owned(self.translate_path(part)) } else { Cow::Borrowed(part) }
+        });
+        Cow::Owned(parts.collect::<Vec<_>>().join(quote))
+    }
+
+    fn translate_path(&self, path: &str) -> String {
+        let name = |step: &str| {
+            let (name, rest) = step.split_at(step.find('[').unwrap_or(step.len()));
+            format!("{}{rest}", self.names.get(name).and_then(Option::as_deref).unwrap_or(name))
+        };
+        path.split('.').map(name).collect::<Vec<_>>().join(".")
+    }
+}
+
+fn is_path_byte(byte: u8) -> bool {
+    byte.is_ascii_lowercase() || byte.is_ascii_digit() || matches!(byte, b'_' | b'.' | b'[' | b']')
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn translates_names_in_backticks() {
+        let names = [("call_timeout".into(), Some("callTimeout".into())), ("two_things".into(), None)];
+        let mut wording = NameTranslator { names: names.into(), in_quotes: false };
+        let said = "raise `limits[0].call_timeout`, call_timeout or `two_things` (`call_timeout = 3`)";
+        assert_eq!(
+            wording.translate(said),
+            "raise `limits[0].callTimeout`, call_timeout or `two_things` (`call_timeout = 3`)"
+        );
+        assert_eq!(wording.translate("a lone ` and `call_timeout"), "a lone ` and `call_timeout");
+        let in_go = "\"call_timeout\": conflicts with \"limits.call_timeout\", not with \"call timeout\"";
+        assert_eq!(wording.translate(in_go), in_go);
+        wording.in_quotes = true;
+        assert_eq!(
+            wording.translate(in_go),
+            "\"callTimeout\": conflicts with \"limits.callTimeout\", not with \"call timeout\""
+        );
+    }
+}

@@ -1,0 +1,55 @@
+//! Handles provider configuration requests.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use denobridge_core::call::PulumiMethod;
+use tokio_util::sync::CancellationToken;
+
+use super::InstanceState;
+use super::subjects::HasSubject as _;
+use crate::errors::RequestError;
+use crate::lifecycle::{diff_config, mark_changed_settings};
+use crate::property_value::wire;
+use crate::proto::pulumirpc::{
+    CheckRequest, CheckResponse, ConfigureRequest, ConfigureResponse, DiffRequest, DiffResponse,
+};
+
+pub(super) async fn check(
+    shared: Arc<InstanceState>,
+    token: CancellationToken,
+    request: CheckRequest,
+) -> Result<CheckResponse, RequestError> {
+    let operation = shared.engine_request(PulumiMethod::CheckConfig, token, &request, 0.0).await?;
+    let (inputs, failures) = operation.check_config(wire::decode(request.news)?).await?;
+    Ok(CheckResponse { inputs: Some(wire::encode(&inputs)), failures })
+}
+
+pub(super) async fn diff(
+    shared: Arc<InstanceState>,
+    _: CancellationToken,
+    request: DiffRequest,
+) -> Result<DiffResponse, RequestError> {
+    let subject = request.subject();
+    let response = diff_config(&wire::decode(request.old_inputs)?, &wire::decode(request.news)?);
+    mark_changed_settings(&shared.deployment, &shared.engine, &subject, &response.diffs);
+    Ok(response)
+}
+
+pub(super) async fn configure(
+    shared: Arc<InstanceState>,
+    token: CancellationToken,
+    request: ConfigureRequest,
+) -> Result<ConfigureResponse, RequestError> {
+    let operation = shared.engine_request(PulumiMethod::Configure, token, &request, 0.0).await?;
+    operation.configure(wire::decode(request.args)?).await?;
+    shared.is_configured.store(true, Ordering::Relaxed);
+    // Repeat the capabilities for engines that do not call Handshake.
+    Ok(ConfigureResponse {
+        accept_secrets: true,
+        supports_preview: true,
+        accept_resources: true,
+        supports_autonaming_configuration: true,
+        ..ConfigureResponse::default()
+    })
+}

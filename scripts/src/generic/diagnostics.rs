@@ -1,0 +1,294 @@
+//! Builds diagnostics from failed calls, invalid responses and the diagnostics that scripts report.
+
+use std::sync::Arc;
+
+use denobridge_core::call::LogLevel;
+use denobridge_core::cty::{Path, PathStep, Value, ValueKind};
+use denobridge_core::mask::Secrets;
+use denobridge_core::url::redact_urls;
+use denobridge_core::{Call, Diagnostic, Diagnostics, Severity};
+use serde_json::Value as Json;
+
+use super::response::{InvalidResponse, ScriptDiagnostic};
+use denobridge_deno::{ScriptError, ScriptErrorKind};
+
+/// The hint for a stored object whose script is missing.
+const MISSING_SCRIPT_HINT: &str = "Relative paths are resolved from the working directory.\n\n\
+ hint: if the script has moved, update `path` and apply once without a refresh (`-refresh=false` in Terraform). \
+ If it cannot be restored, remove the object from the state.";
+
+/// A script method that the provider calls.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ScriptMethod {
+    Create,
+    Read,
+    Update,
+    Delete,
+    ModifyPlan,
+    /// `read` of a data source.
+    ReadData,
+    Open,
+    Renew,
+    Close,
+    Invoke,
+    CallFunction,
+    List,
+    Evaluate,
+    MigrateState,
+}
+
+impl ScriptMethod {
+    /// The method's name in the contract.
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Self::Create => "create",
+            Self::Read | Self::ReadData => "read",
+            Self::Update => "update",
+            Self::Delete => "delete",
+            Self::ModifyPlan => "modifyPlan",
+            Self::Open => "open",
+            Self::Renew => "renew",
+            Self::Close => "close",
+            Self::Invoke => "invoke",
+            Self::CallFunction => "call",
+            Self::List => "list",
+            Self::Evaluate => "evaluate",
+            Self::MigrateState => "migrateState",
+        }
+    }
+
+    /// The diagnostic summary for a failure.
+    fn error_summary(self) -> &'static str {
+        match self {
+            Self::Create => "Failed to create resource",
+            Self::Read => "Failed to read resource",
+            Self::Update => "Failed to update resource",
+            Self::Delete => "Failed to delete resource",
+            Self::ModifyPlan => "Failed to modify the plan",
+            Self::ReadData => "Failed to read data",
+            Self::Open => "Failed to open data",
+            Self::Renew => "Failed to renew",
+            Self::Close => "Failed to close",
+            Self::Invoke => "Failed to invoke action",
+            Self::CallFunction => "Failed to call function",
+            Self::List => "Failed to list resources",
+            Self::Evaluate => "Failed to evaluate a schema function",
+            Self::MigrateState => "Failed to migrate the state",
+        }
+    }
+
+    /// The response fields that hold the method's plain and sensitive outputs, if it has any.
+    pub(super) fn result_fields(self) -> Option<(&'static str, &'static str)> {
+        match self {
+            Self::Create | Self::Read | Self::Update => Some(("state", "sensitiveState")),
+            Self::ReadData | Self::Open => Some(("result", "sensitiveResult")),
+            Self::Delete
+            | Self::ModifyPlan
+            | Self::Renew
+            | Self::Close
+            | Self::Invoke
+            | Self::CallFunction
+            | Self::List
+            | Self::Evaluate
+            | Self::MigrateState => None,
+        }
+    }
+
+    pub(super) fn error(self, detail: impl Into<String>) -> Diagnostic {
+        Diagnostic::error(self.error_summary(), detail)
+    }
+
+    /// The diagnostic for a failed call. `advice` from the script's owner overrides the default hint.
+    pub(super) fn error_diagnostic(self, error: &ScriptError, advice: Option<String>) -> Diagnostic {
+        let mut detail = format!("{}.\n\n{}", error.summary(), error.detail());
+        let advice = match &error.kind {
+            _ if advice.is_some() => advice,
+            // These methods use the path in the state, not the one in the configuration.
+            ScriptErrorKind::Missing { .. } if matches!(self, Self::Read | Self::Delete) => {
+                Some(MISSING_SCRIPT_HINT.to_owned())
+            }
+            _ => error.advice().map(|advice| format!("hint: {advice}")),
+        };
+        if let Some(advice) = advice {
+            detail = format!("{detail}\n\n{advice}");
+        }
+        let (summary, attribute) = match &error.kind {
+            ScriptErrorKind::Deno(_) | ScriptErrorKind::NotStarted { .. } => ("Failed to start Deno", None),
+            ScriptErrorKind::Missing { .. } => (self.error_summary(), Some("path")),
+            ScriptErrorKind::PermissionDenied { .. } => (self.error_summary(), Some("permissions")),
+            _ => (self.error_summary(), None),
+        };
+        let diagnostic = Diagnostic::error(summary, detail);
+        match attribute {
+            Some(name) => diagnostic.at(Path::root().attribute(name)),
+            None => diagnostic,
+        }
+    }
+
+    pub(super) fn invalid_response(self, script: &str, wrong: &InvalidResponse) -> Diagnostic {
+        self.error(format!(
+            "Script {script} returned an invalid response to \"{}\": {wrong}.\n\n\
+             hint: this is a bug in the script; `denobridge contract` prints the expected format",
+            self.name()
+        ))
+    }
+}
+
+/// Converts a script's diagnostics to provider diagnostics.
+pub(super) struct DiagnosticConverter<'r> {
+    /// Receives messages with an unsupported severity as log lines.
+    pub call: &'r Call,
+    /// The script's path as configured.
+    pub script: &'r str,
+    /// The resource's attributes, to distinguish indexes from names in paths.
+    pub object: &'r Value,
+    /// The secrets to redact.
+    pub secrets: &'r Secrets,
+    /// The paths of unknown values, each starting with an attribute name.
+    pub unknown: &'r [Vec<Json>],
+    /// Whether to keep full paths, for typed components that map them to their own attributes.
+    pub whole_paths: bool,
+}
+
+impl DiagnosticConverter<'_> {
+    /// The diagnostics to show, in the script's order.
+    pub(super) fn convert_all(&self, reported: Vec<ScriptDiagnostic>) -> Diagnostics {
+        reported.into_iter().filter_map(|reported| self.convert(reported)).collect()
+    }
+
+    fn convert(&self, reported: ScriptDiagnostic) -> Option<Diagnostic> {
+        let ScriptDiagnostic { severity, summary, detail, prop_path } = reported;
+        let severity = match severity.to_ascii_lowercase().as_str() {
+            "error" => Severity::Error,
+            "warning" => Severity::Warning,
+            // Neither the contract nor Terraform supports other severities.
+            other => {
+                let message = self.redact(format!("{}: {other}: {summary}: {detail}", redact_urls(self.script)));
+                self.call.log(LogLevel::Info, "script", &message);
+                return None;
+            }
+        };
+        let path = self.convert_path(&prop_path);
+        if summary == ZOD_ISSUE_SUMMARY && self.is_unknown_path(&prop_path) {
+            return None;
+        }
+        // A validation message such as "Too small" does not name its field.
+        let field: Path = prop_path.iter().map(script_path_step).collect();
+        let names_field = summary == ZOD_ISSUE_SUMMARY && !field.is_root();
+        let detail = self.redact(if names_field { format!("`{field}`: {detail}") } else { detail });
+        let (attribute, detail) = if self.whole_paths { (path, detail) } else { display_location(path, detail) };
+        Some(Diagnostic { severity, summary: self.redact(summary), detail, attribute })
+    }
+
+    fn redact(&self, text: String) -> String {
+        self.secrets.mask(&text).into_owned()
+    }
+
+    /// Converts a script's `propPath` to an attribute path.
+    fn convert_path(&self, prop_path: &[Json]) -> Path {
+        let Some((first, rest)) = prop_path.split_first() else { return Path::root() };
+        let name = attribute_name(first.as_str().unwrap_or_default());
+        if let ("props", [library_name, inner @ ..]) = (name, rest)
+            && library_name == "writeOnly"
+            && self.object.attribute("write_only_props").is_some()
+        {
+            return self.attribute_path("write_only_props", inner);
+        }
+        if self.object.attribute(name).is_some() {
+            return self.attribute_path(name, rest);
+        }
+        // Some scripts omit the leading attribute name.
+        let props = self.object.attribute("props").and_then(Value::as_entries);
+        if props.is_some_and(|props| props.contains_key(name)) {
+            return self.attribute_path("props", prop_path);
+        }
+        Path::root()
+    }
+
+    fn attribute_path(&self, attribute: &str, rest: &[Json]) -> Path {
+        let mut path = Path::root().attribute(attribute);
+        let mut value = self.object.attribute(attribute);
+        for segment in rest {
+            let step = path_step(value, segment);
+            value = value.and_then(|value| value.step(&step));
+            path.push(step);
+        }
+        path
+    }
+
+    /// Whether a path is at or inside an unknown value.
+    fn is_unknown_path(&self, prop_path: &[Json]) -> bool {
+        let segment = |json: &Json| json.as_str().map_or_else(|| json.to_string(), str::to_owned);
+        let steps: Vec<String> = prop_path.iter().map(segment).collect();
+        let root = steps.first().map(|first| attribute_name(first)).unwrap_or_default();
+        self.unknown.iter().any(|unknown| {
+            unknown.len() <= steps.len()
+                && unknown.first().and_then(Json::as_str).map(attribute_name) == Some(root)
+                && unknown.iter().zip(&steps).skip(1).all(|(unknown, step)| segment(unknown) == *step)
+        })
+    }
+}
+
+/// The summary that the Go provider's TypeScript library uses for Zod issues.
+const ZOD_ISSUE_SUMMARY: &str = "Zod Validation Issue";
+
+/// The attribute that corresponds to a field of the contract.
+fn attribute_name(name: &str) -> &str {
+    match name {
+        "nextProps" | "currentProps" => "props",
+        "writeOnlyProps" | "nextWriteOnlyProps" => "write_only_props",
+        "sensitiveState" | "currentSensitiveState" => "sensitive_state",
+        "currentState" => "state",
+        other => other,
+    }
+}
+
+/// A step of a path as a script would write it.
+fn script_path_step(segment: &Json) -> PathStep {
+    match path_step(None, segment) {
+        PathStep::Key(name) => PathStep::Attribute(name),
+        index => index,
+    }
+}
+
+/// Converts a path segment, using the type of `value` or else the segment's format.
+fn path_step(value: Option<&Value>, segment: &Json) -> PathStep {
+    let (name, index) = match segment {
+        Json::String(text) => (Arc::from(text.as_str()), text.parse().ok()),
+        other => (Arc::from(other.to_string()), other.as_i64()),
+    };
+    match (value.map(Value::kind), index) {
+        (Some(ValueKind::Object(_)), _) => PathStep::Attribute(name),
+        (Some(ValueKind::Map(..)), _) => PathStep::Key(name),
+        (_, Some(index)) => PathStep::Index(index),
+        (_, None) => PathStep::Key(name),
+    }
+}
+
+/// Truncates a path so that Terraform can show its source line. Terraform only locates an attribute and its direct
+/// elements, which must be addressed by key.
+pub(crate) fn truncate_path(path: &Path) -> Path {
+    let mut shown: Path = path.steps().iter().take(2).cloned().collect();
+    if let [_, PathStep::Attribute(name)] = shown.steps() {
+        let name = Arc::clone(name);
+        shown.pop();
+        shown.push(PathStep::Key(name));
+    }
+    shown
+}
+
+/// Truncates a path for display, and adds the full path to the detail.
+pub(crate) fn display_location(path: Path, detail: String) -> (Path, String) {
+    let shown = truncate_path(&path);
+    if path.steps().len() <= 2 {
+        return (shown, detail);
+    }
+    (shown, append_note(&detail, &format!("Attribute path: {path}")))
+}
+
+/// Adds a paragraph to a diagnostic's detail, keeping any hint last.
+pub(super) fn append_note(detail: &str, note: &str) -> String {
+    let (text, hint) = detail.split_at(detail.find("\nhint: ").unwrap_or(detail.len()));
+    let paragraphs = [text.trim_end(), note, hint.trim_start()];
+    paragraphs.into_iter().filter(|paragraph| !paragraph.is_empty()).collect::<Vec<_>>().join("\n\n")
+}

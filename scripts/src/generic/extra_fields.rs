@@ -1,0 +1,119 @@
+//! Fields that belong to an object's props but that its attributes cannot show, because the host requires an attribute to
+//! equal its configuration. They are stored in private data.
+
+use denobridge_core::Diagnostic;
+use denobridge_core::cty::{Type, Value, ValueKind};
+use denobridge_framework::PrivateData;
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+
+use super::values;
+
+/// Values by path. A step is a field name or an array index.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct ExtraFields(Vec<(Vec<String>, Json)>);
+
+impl ExtraFields {
+    /// The fields that `full` has and `base` omits, and the path of the first value that `full` changes.
+    pub(crate) fn diff(base: &Value, full: &Json) -> (Self, Option<Vec<String>>) {
+        let (mut additions, mut changed) = (Self::default(), None);
+        additions.collect(Some(base), full, &[], &mut changed);
+        (additions, changed)
+    }
+
+    fn collect(&mut self, base: Option<&Value>, full: &Json, path: &[String], changed: &mut Option<Vec<String>>) {
+        let Some(base) = base.filter(|base| !base.is_null()) else {
+            return self.0.extend((!full.is_null()).then(|| (path.to_vec(), full.clone())));
+        };
+        let children: Vec<(String, &Json)> = match (base.kind(), full) {
+            _ if !base.is_known() || values::equals_json(base, full) => return,
+            (ValueKind::Map(..) | ValueKind::Object(_), Json::Object(fields)) => {
+                fields.iter().map(|(name, field)| (name.clone(), field)).collect()
+            }
+            (_, Json::Array(items)) if base.as_elements().is_some_and(|base| base.len() == items.len()) => {
+                items.iter().enumerate().map(|(index, item)| (index.to_string(), item)).collect()
+            }
+            _ => {
+                changed.get_or_insert_with(|| path.to_vec());
+                return;
+            }
+        };
+        for (step, full) in children {
+            self.collect(child(base, &step), full, &[path, std::slice::from_ref(&step)].concat(), changed);
+        }
+    }
+
+    pub(crate) fn load(private: &PrivateData, key: &str) -> Self {
+        private.get(key).ok().flatten().unwrap_or_default()
+    }
+
+    pub(crate) fn store(&self, private: &mut PrivateData, key: &str) -> Result<(), Diagnostic> {
+        private.remove(key);
+        if self.is_empty() {
+            return Ok(());
+        }
+        private.set(key, self).map_err(|error| Diagnostic::error("Failed to store default values", error.to_string()))
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// `base` with each field that it omits, if the field's parent exists.
+    pub(crate) fn apply_to(&self, base: &Value) -> Value {
+        let base = if base.is_null() && !self.is_empty() { Value::object::<&str>([]) } else { base.clone() };
+        self.0.iter().fold(base, |base, (path, value)| insert_at_path(&base, path, value))
+    }
+
+    /// The reverse of [`Self::apply_to`]. A field whose value has changed since stays, and so shows as drift.
+    pub(crate) fn remove_from(&self, full: &Value, base: &Value) -> Value {
+        let mut json = values::to_json(full);
+        for (path, value) in &self.0 {
+            let Some((name, parents)) = path.split_last() else { continue };
+            let (own, found) = (get_at_path(base, path), get_at_path(full, path));
+            if own.is_some_and(|own| !own.is_null()) || !found.is_some_and(|found| values::equals_json(found, value)) {
+                continue;
+            }
+            let parent = parents.iter().try_fold(&mut json, |json, step| match json {
+                Json::Array(items) => items.get_mut(step.parse::<usize>().ok()?),
+                other => other.get_mut(step),
+            });
+            if let Some(Json::Object(fields)) = parent {
+                match own {
+                    Some(_) => fields.insert(name.clone(), Json::Null),
+                    None => fields.shift_remove(name),
+                };
+            }
+        }
+        if base.is_null() && json.as_object().is_some_and(serde_json::Map::is_empty) {
+            return base.clone();
+        }
+        values::reconcile(base, &json).unwrap_or_else(|_| full.clone())
+    }
+}
+
+fn child<'v>(value: &'v Value, step: &str) -> Option<&'v Value> {
+    match value.as_elements() {
+        Some(items) => items.get(step.parse::<usize>().ok()?),
+        None => value.as_entries()?.get(step),
+    }
+}
+
+fn get_at_path<'v>(value: &'v Value, path: &[String]) -> Option<&'v Value> {
+    path.iter().try_fold(value, |value, step| child(value, step))
+}
+
+fn insert_at_path(base: &Value, path: &[String], value: &Json) -> Value {
+    let Some((step, rest)) = path.split_first() else {
+        return values::from_json(value).ok().filter(|_| base.is_null()).unwrap_or_else(|| base.clone());
+    };
+    let new = insert_at_path(child(base, step).unwrap_or(&Value::null(Type::Dynamic)), rest, value);
+    let rebuilt = match (base.as_entries(), base.as_elements()) {
+        (Some(fields), _) if !new.is_null() => Value::object(fields.clone()).with_attribute(step.as_str(), new),
+        (_, Some(items)) => Value::tuple(
+            items.iter().enumerate().map(|(index, item)| if step.parse() == Ok(index) { &new } else { item }.clone()),
+        ),
+        _ => return base.clone(),
+    };
+    rebuilt.with_marks(base.marks())
+}

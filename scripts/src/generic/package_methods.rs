@@ -1,0 +1,47 @@
+//! The methods that only typed packages call. `object` is the generic object that identifies the script and its secrets.
+
+use denobridge_core::cty::{Type, Value};
+use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_framework::Context;
+use serde_json::{Value as Json, json};
+
+use super::call::ScriptCall;
+use super::diagnostics::ScriptMethod;
+
+/// Calls functions that the script's schema names, and returns one result for each call.
+pub(crate) async fn evaluate(context: &Context, object: &Value, calls: &[Json]) -> Result<Vec<Value>, Diagnostics> {
+    let call = ScriptCall::new(context, ScriptMethod::Evaluate, object, &[])?;
+    let (response, diagnostics) = call.request(&json!({ "calls": calls })).await?;
+    if diagnostics.has_errors() {
+        return Err(diagnostics);
+    }
+    let results =
+        response.get_value("results", &Value::null(Type::Dynamic)).map_err(|wrong| call.invalid_response(&wrong))?;
+    match results.as_elements() {
+        Some(results) if results.len() == calls.len() => Ok(results.to_vec()),
+        _ => Err(call.contract_violation("did not return one item in `results` for each call in \"evaluate\".").into()),
+    }
+}
+
+/// Calls `migrateState`. Returns no attributes if the script lacks the method or reports an error.
+pub(crate) async fn migrate_state(
+    context: &Context,
+    object: &Value,
+    attributes: &Json,
+    from_version: i64,
+) -> Result<(Option<Json>, Diagnostics), Diagnostic> {
+    let call = ScriptCall::new(context, ScriptMethod::MigrateState, object, &[])?;
+    let (response, diagnostics) =
+        match call.send(&json!({ "attributes": attributes, "fromVersion": from_version })).await {
+            Ok(json) => call.parse_response(json, &[])?,
+            Err(error) if error.is_method_not_found() => return Ok((None, Diagnostics::new())),
+            Err(error) => return Err(call.error_diagnostic(&error)),
+        };
+    match response.get("attributes") {
+        _ if diagnostics.has_errors() => Ok((None, diagnostics)),
+        Some(attributes @ Json::Object(_)) => Ok((Some(attributes.clone()), diagnostics)),
+        _ => Err(call.contract_violation(
+            "did not return an object from \"migrateState\".\n\nhint: return the migrated attributes",
+        )),
+    }
+}

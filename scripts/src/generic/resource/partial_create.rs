@@ -1,0 +1,30 @@
+//! The mark on an object whose creation failed.
+//!
+//! Terraform taints such an object and replaces it. Pulumi retries with an update whose inputs may be unchanged, and
+//! the mark makes that update reach the script. A successful update or refresh clears it, so the plan is empty after
+//! `terraform untaint`.
+
+use denobridge_framework::{PlanEdit, PlanKind, PrivateData, PrivateDataError};
+
+const KEY: &str = "unfinished";
+
+pub(super) fn mark(private: &mut PrivateData) -> Result<(), PrivateDataError> {
+    private.set(KEY, &true)
+}
+
+pub(super) fn clear(private: &mut PrivateData) {
+    private.remove(KEY);
+}
+
+pub(super) fn is_marked(private: &PrivateData) -> bool {
+    private.contains(KEY)
+}
+
+/// Plans an update if the object is marked, and returns whether it is.
+pub(super) fn plan_update(plan: &mut PlanEdit) -> bool {
+    let marked = plan.kind() == PlanKind::Update && is_marked(&plan.private);
+    if marked {
+        plan.expect_changes();
+    }
+    marked
+}

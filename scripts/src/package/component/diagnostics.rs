@@ -1,0 +1,100 @@
+//! Maps the diagnostics of generic components to typed attributes.
+
+use denobridge_core::cty::{Path, PathStep};
+use denobridge_core::{Diagnostic, Diagnostics};
+
+use super::AttributeLayout;
+use super::layout::WRITE_ONLY_VERSION;
+use crate::generic;
+use crate::package::schema::{Property, TypeMismatch, resolve_path};
+
+impl AttributeLayout {
+    /// Rewrites the attribute paths of a generic component's diagnostics.
+    pub(crate) fn remap_diagnostics(&self, diagnostics: Diagnostics) -> Diagnostics {
+        let moved = diagnostics.into_iter().map(|diagnostic| {
+            let path = self.remap_path(&diagnostic.attribute);
+            let (attribute, detail) = generic::display_location(path, diagnostic.detail);
+            Diagnostic { attribute, detail, ..diagnostic }
+        });
+        moved.collect()
+    }
+
+    /// Converts a generic attribute path to a typed one, or to the root if there is none.
+    pub(crate) fn remap_path(&self, path: &Path) -> Path {
+        let Some((PathStep::Attribute(first), rest)) = path.steps().split_first() else { return Path::root() };
+        let steps: Vec<String> = rest.iter().filter_map(step_name).collect();
+        let within = |properties: &[Property]| resolve_path(properties, &steps).path;
+        match &**first {
+            "props" => within(&self.props),
+            "write_only_props" => within(&self.write_only),
+            "state" | "result" => within(&self.state),
+            "sensitive_state" | "sensitive_result" => within(&self.sensitive),
+            "id" => Path::root().attribute("id"),
+            "write_only_props_version" if self.tracks_write_only_props() => Path::root().attribute(WRITE_ONLY_VERSION),
+            _ => Path::root(),
+        }
+    }
+}
+
+fn step_name(step: &PathStep) -> Option<String> {
+    match step {
+        PathStep::Attribute(name) | PathStep::Key(name) => Some(name.to_string()),
+        PathStep::Index(index) => Some(index.to_string()),
+        PathStep::Element(_) => None,
+    }
+}
+
+/// The error for a response that violates the schema. `kept` describes what was stored anyway.
+pub(super) fn mismatch_error(mismatches: &[TypeMismatch], file: &str, method: &str, kept: &str) -> Option<Diagnostic> {
+    let told: Vec<String> = match mismatches {
+        [] => return None,
+        [mismatch] => vec![format!("{mismatch}.")],
+        several => several.iter().map(|mismatch| format!("\n  - {mismatch}")).collect(),
+    };
+    let detail = format!(
+        "The response of script {file} to \"{method}\" does not match its schema: {}{kept}\n\nhint: correct the returned \
+         value or the schema",
+        told.concat()
+    );
+    Some(Diagnostic::error("The response does not match the schema", detail))
+}
+
+/// Warns about response fields that have no attribute.
+pub(super) fn undeclared_fields_warning(names: &[String], file: &str, method: &str) -> Option<Diagnostic> {
+    if names.is_empty() {
+        return None;
+    }
+    let detail = format!(
+        "Script {file} returned fields from \"{method}\" that its schema does not declare: {}. They are not \
+         stored.\n\n\
+         hint: add the fields to the schema, or remove them from the response",
+        names.join(", ")
+    );
+    Some(Diagnostic::warning("Undeclared response fields ignored", detail))
+}
+
+/// Warns about server-chosen props that are missing because `read` failed after `method`.
+pub(super) fn failed_read_warning(paths: &[Path], file: &str, method: &str) -> Diagnostic {
+    let detail = format!(
+        "Script {file} could not read the object after \"{method}\", so {} {} stored as null until the next refresh. \
+         Dependent resources receive null too.\n\n\
+         hint: wait in \"{method}\" until the object can be read, or return these values in its state",
+        format_paths(paths),
+        if paths.len() == 1 { "is" } else { "are" }
+    );
+    Diagnostic::warning("Server-chosen values are missing", detail)
+}
+
+/// Warns about props that fall back to their defaults because `read` omitted them.
+pub(super) fn reset_to_default_warning(paths: &[Path], file: &str) -> Option<Diagnostic> {
+    let detail = format!(
+        "Script {file} did not return {} from \"read\", so the default replaces the stored value.\n\n\
+         hint: return every prop that has a default. If the API cannot return it, mark it \"x-unreadable\": true",
+        format_paths(paths)
+    );
+    (!paths.is_empty()).then(|| Diagnostic::warning("Props reset to their defaults", detail))
+}
+
+fn format_paths(paths: &[Path]) -> String {
+    paths.iter().map(|path| format!("`{path}`")).collect::<Vec<_>>().join(", ")
+}

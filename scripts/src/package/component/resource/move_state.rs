@@ -1,0 +1,65 @@
+//! Moves state from the generic resource to a typed one.
+
+use denobridge_core::cty::{Value, json};
+use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_framework::erased::Move;
+use denobridge_framework::{ErasedResource, Outcome, PrivateData};
+use serde_json::{Map, Value as Json};
+
+use super::{TypedResource, part, private_data};
+use crate::generic::{self, ScriptResource};
+use crate::package::schema::TypeMismatch;
+
+/// Converts a generic object to this type. Fails on a mismatch rather than lose data.
+pub(super) fn move_from_generic(resource: &TypedResource, request: Move<'_>) -> Result<Outcome, Diagnostic> {
+    let refused = |reason: String| move_error(resource, &reason);
+    let generic = decode_state(&request.state)
+        .map_err(|reason| refused(format!("Failed to read the stored state: {reason}.")))?;
+    let layout = &resource.component.layout;
+    let mut reasons: Vec<String> = Vec::new();
+    for (member, value) in part(&generic, "props").as_entries().into_iter().flatten() {
+        if !value.is_null() && !layout.props.iter().any(|property| property.script == *member) {
+            reasons.push(format!("`props.{member}` has no matching attribute"));
+        }
+    }
+    for property in layout.props.iter().filter(|property| property.is_required_in_config()) {
+        if part(part(&generic, "props"), &property.script).is_null() {
+            reasons.push(format!("`props.{}` is required but missing", property.script));
+        }
+    }
+    let left_out = layout.missing_props(part(&generic, "props"));
+    // The first read supplies the outputs that are missing.
+    let mismatches = [resource.prop_mismatches(&generic), resource.state_mismatches(&generic, &left_out)].concat();
+    reasons.extend(mismatches.iter().filter(|mismatch| mismatch.found.is_some()).map(TypeMismatch::to_string));
+    if !reasons.is_empty() {
+        let list: String = reasons.iter().map(|reason| format!("\n  - {reason}.")).collect();
+        return Err(refused(format!("The stored state does not match the schema of the target type:{list}")));
+    }
+    private_data::store_omitted_props(request.private, &left_out)?;
+    if let Ok(source) = PrivateData::decode(&request.source_private) {
+        generic::copy_hashes(&source, request.private).map_err(|error| refused(error.to_string()))?;
+    }
+    Ok(Outcome { state: Some(resource.convert_generic_object(&generic)), diagnostics: Diagnostics::new() })
+}
+
+fn move_error(resource: &TypedResource, reason: &str) -> Diagnostic {
+    let detail = format!(
+        "Cannot move a {} to the resource type defined by {}. {reason}\n\n\
+         hint: change `props` to match the target schema, apply, then retry the move",
+        generic::RESOURCE,
+        resource.component.script.file
+    );
+    Diagnostic::error("Failed to move resource", detail)
+}
+
+/// Decodes a generic resource's state. Older versions and the Go provider may store different attributes.
+fn decode_state(stored: &Json) -> Result<Value, String> {
+    let Json::Object(members) = stored else { return Err("expected an object".to_owned()) };
+    let schema = ScriptResource.schema();
+    let known: Map<String, Json> = members
+        .iter()
+        .filter(|(name, _)| schema.block.attribute(name).is_some())
+        .map(|(name, value)| (name.clone(), value.clone()))
+        .collect();
+    json::from_json(&Json::Object(known), &schema.implied_type()).map_err(|error| error.to_string())
+}

@@ -1,0 +1,134 @@
+//! Provider settings that an environment variable supplies if the configuration omits them.
+
+use std::sync::Arc;
+
+use denobridge_core::cty::{Path, Value};
+use denobridge_core::{Diagnostic, Diagnostics};
+use serde_json::Value as Json;
+
+use super::schema::{OnMissing, Property, SchemaLocation, Shape, from_script, read_object};
+use crate::generic::{attribute, values};
+
+/// Whether the consumer lets the package read a variable.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum EnvAccess {
+    Granted,
+    Denied,
+    Missing,
+}
+
+/// The permissions that the variables in a `config` schema need. Without them, a package could name any variable.
+pub(super) fn required_permissions(config: Option<&Json>) -> Vec<String> {
+    let properties =
+        config.and_then(|schema| read_object(schema, &SchemaLocation::new("", "")).ok()).unwrap_or_default();
+    properties.iter().filter_map(|property| Some(env_permission(property.facts.variable.as_ref()?))).collect()
+}
+
+fn env_permission(variable: &str) -> String {
+    format!("env={variable}")
+}
+
+fn omitted_settings<'p>(properties: &'p [Property], config: &Value) -> Vec<(&'p Property, &'p str)> {
+    let omitted = properties.iter().filter(|property| attribute(config, &property.terraform).is_null());
+    omitted.filter_map(|property| Some((property, property.facts.variable.as_deref()?))).collect()
+}
+
+/// Makes the settings that a variable may supply unknown. Validation must also succeed without credentials.
+pub(super) fn mark_unknown(properties: &[Property], config: &Value) -> Value {
+    omitted_settings(properties, config).into_iter().fold(config.clone(), |config, (property, _)| {
+        config.with_attribute(Arc::clone(&property.terraform), Value::unknown(property.shape.ty()))
+    })
+}
+
+/// Fills the omitted settings from the environment. `access` receives a permission such as `env=TOKEN`.
+pub(super) fn fill_from_env(
+    properties: &[Property],
+    config: &Value,
+    read: impl Fn(&str) -> Option<String>,
+    access: impl Fn(&str) -> EnvAccess,
+) -> Result<Value, Diagnostics> {
+    let (mut filled, mut errors) = (config.clone(), Diagnostics::new());
+    for (property, variable) in omitted_settings(properties, config) {
+        let (name, request) = (&property.terraform, env_permission(variable));
+        let access = access(&request);
+        let (summary, detail) = match read(variable).filter(|text| !text.is_empty() && access != EnvAccess::Denied) {
+            None if property.is_required_in_config() => {
+                let condition =
+                    if access == EnvAccess::Granted { String::new() } else { format!(", and grant {request:?}") };
+                (
+                    "Missing provider setting",
+                    format!("Set `{name}`, or set the environment variable {variable}{condition}."),
+                )
+            }
+            None => continue,
+            // Continuing with a default could select another server.
+            Some(_) if access == EnvAccess::Missing => (
+                "Environment variable not granted",
+                format!(
+                    "{variable} is set, but the package may not read it for `{name}`.\n\n\
+                     hint: grant the permission {request:?}, or deny it to ignore the variable"
+                ),
+            ),
+            Some(text) => match parse_env_value(&property.shape, &text) {
+                Some(value) => {
+                    filled = filled.with_attribute(Arc::clone(name), value);
+                    continue;
+                }
+                None => (
+                    "Invalid environment variable",
+                    format!("{variable} must be {} in JSON syntax.", property.shape.display_name()),
+                ),
+            },
+        };
+        errors.push(Diagnostic::error(summary, detail).at(Path::root().attribute(Arc::clone(name))));
+    }
+    if errors.is_empty() { Ok(filled) } else { Err(errors) }
+}
+
+fn parse_env_value(shape: &Shape, text: &str) -> Option<Value> {
+    let json = match shape {
+        Shape::String => text.into(),
+        Shape::Dynamic { .. } => serde_json::from_str(text).unwrap_or_else(|_| Json::from(text)),
+        _ => serde_json::from_str(text).ok()?,
+    };
+    let mut mismatches = Vec::new();
+    let value = from_script(shape, &values::from_json(&json).ok()?, OnMissing::UseNull, &mut mismatches);
+    mismatches.is_empty().then_some(value)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn fill_setting(setting: Json, given: Json, text: &str, access: EnvAccess) -> Result<Json, String> {
+        let schema = json!({ "properties": { "a": setting }, "required": ["a"] });
+        let properties = read_object(&schema, &SchemaLocation::new("", "")).unwrap();
+        let config = values::from_json(&json!({ "a": given })).unwrap();
+        let filled = fill_from_env(&properties, &config, |name| (name == "A").then(|| text.to_owned()), |_| access);
+        filled
+            .map(|config| values::to_json(&config)["a"].clone())
+            .map_err(|errors| errors.iter().map(|it| it.detail.clone()).collect())
+    }
+
+    #[test]
+    fn converts_env_var_to_setting_type() {
+        let of =
+            |ty: &str, text| fill_setting(json!({ "type": ty, "x-env": "A" }), Json::Null, text, EnvAccess::Granted);
+        assert_eq!(
+            [of("string", "1"), of("integer", "1"), of("boolean", "true")],
+            [json!("1"), json!(1), json!(true)].map(Ok)
+        );
+        assert_eq!(of("integer", "canary"), Err("A must be an integer in JSON syntax.".to_owned()));
+        assert_eq!(of("string", ""), Err("Set `a`, or set the environment variable A.".to_owned()));
+    }
+
+    #[test]
+    fn env_var_requires_permission() {
+        let setting = || json!({ "type": "string", "default": "d", "x-env": "A" });
+        assert!(fill_setting(setting(), Json::Null, "v", EnvAccess::Missing).unwrap_err().contains("\"env=A\""));
+        assert_eq!(fill_setting(setting(), Json::Null, "v", EnvAccess::Denied), Ok(Json::Null));
+        assert_eq!(fill_setting(setting(), json!("given"), "v", EnvAccess::Missing), Ok(json!("given")));
+    }
+}

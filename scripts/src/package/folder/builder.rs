@@ -1,0 +1,135 @@
+//! Assembles a package from its manifest and collected schemas.
+
+use std::collections::BTreeMap;
+
+use denobridge_core::Call;
+use denobridge_core::call::LogLevel;
+use denobridge_core::well_known::DEFAULT_VERSION;
+
+use super::{FolderError, LoadOptions, LoadedPackage, Manifest, check_name, name_of};
+use crate::package::collect::{CollectedScript, Outcome};
+use crate::package::{Description, Kind, PackageScript, ScriptPackage, env_fallback};
+
+/// The module name in log lines.
+const LOG_MODULE: &str = "package";
+
+/// The inputs of a package other than its script schemas.
+pub(crate) struct PackageBuilder<'a> {
+    /// The package's location, for messages.
+    pub place: &'a str,
+    pub manifest: Manifest,
+    /// The fallback for the package name.
+    pub stem: &'a str,
+    /// Where Deno finds each script.
+    pub locations: BTreeMap<String, String>,
+    /// Deno's configuration for them.
+    pub config_file: Option<String>,
+    /// Explicitly listed files, which must declare a schema.
+    pub named: Vec<String>,
+}
+
+impl PackageBuilder<'_> {
+    /// Builds the package from collected schemas.
+    pub(crate) fn build(
+        self,
+        call: &Call,
+        collected: Vec<CollectedScript>,
+        wishes: &LoadOptions,
+    ) -> Result<LoadedPackage, FolderError> {
+        let scripts = self.build_scripts(call, collected, wishes)?;
+        self.build_with_scripts(scripts, wishes)
+    }
+
+    /// The package that consists of `scripts`.
+    pub(super) fn build_with_scripts(
+        self,
+        scripts: Vec<PackageScript>,
+        wishes: &LoadOptions,
+    ) -> Result<LoadedPackage, FolderError> {
+        let package = ScriptPackage {
+            name: self.resolve_name(wishes.name.as_deref())?,
+            version: self.manifest.version.clone().unwrap_or_else(|| DEFAULT_VERSION.to_owned()),
+            description: self.manifest.description.clone(),
+            config: self.manifest.config.clone(),
+            config_file: self.config_file,
+            scripts,
+        };
+        Ok(LoadedPackage { package, manifest: self.manifest })
+    }
+
+    /// The name from the command line, the manifest or the directory, in that order.
+    fn resolve_name(&self, wanted: Option<&str>) -> Result<String, FolderError> {
+        let name = wanted.or(self.manifest.name.as_deref()).map_or_else(|| name_of(self.stem), str::to_owned);
+        check_name(&name).map_err(|problem| FolderError::NoName { problem })?;
+        Ok(name)
+    }
+
+    /// The scripts that declare a schema, with their requested permissions.
+    fn build_scripts(
+        &self,
+        call: &Call,
+        collected: Vec<CollectedScript>,
+        wishes: &LoadOptions,
+    ) -> Result<Vec<PackageScript>, FolderError> {
+        let level = if wishes.is_known { LogLevel::Debug } else { LogLevel::Info };
+        let (mut scripts, mut problems, mut others) = (Vec::new(), Vec::new(), Vec::new());
+        for CollectedScript { file, outcome } in collected {
+            let why = match outcome {
+                Outcome::Described(description) => {
+                    scripts.push(self.build_script(file, *description, &wishes.allow));
+                    continue;
+                }
+                Outcome::Failed(error) => {
+                    problems.push(format!("{file}: {error}"));
+                    continue;
+                }
+                Outcome::Undescribed => "does not implement the `schema` method",
+                Outcome::NotAScript => "is not a provider script",
+            };
+            if self.named.contains(&file) {
+                problems.push(format!("{file} {why}, so it cannot be part of a package"));
+            } else {
+                call.log(level, LOG_MODULE, &format!("{file} {why}; skipping"));
+                others.push(format!("\n{file} {why}"));
+            }
+        }
+        if !problems.is_empty() {
+            return Err(FolderError::Scripts { problems });
+        }
+        if scripts.is_empty() {
+            return Err(FolderError::Nothing { place: self.place.to_owned(), others });
+        }
+        scripts.sort_by(|left, right| left.file.cmp(&right.file));
+        self.check_permissions(&scripts)?;
+        Ok(scripts)
+    }
+
+    pub(super) fn build_script(&self, file: String, description: Description, allow: &[String]) -> PackageScript {
+        let mut asks = Vec::new();
+        // Functions run without any permission.
+        if description.kind != Kind::Function {
+            asks = self.manifest.asks(&file);
+            for entry in env_fallback::required_permissions(self.manifest.config.as_ref())
+                .into_iter()
+                .chain(allow.iter().cloned())
+            {
+                if !asks.contains(&entry) {
+                    asks.push(entry);
+                }
+            }
+        }
+        let location = self.locations.get(&file).cloned().unwrap_or_default();
+        PackageScript { location, description, asks, file }
+    }
+
+    fn check_permissions(&self, scripts: &[PackageScript]) -> Result<(), FolderError> {
+        let is_script = |file: &&String| scripts.iter().any(|script| script.file == **file);
+        match self.manifest.files_with_permissions().find(|file| !is_script(file)) {
+            None => Ok(()),
+            Some(file) => Err(FolderError::PermissionsForNothing {
+                file: file.clone(),
+                scripts: scripts.iter().map(|script| script.file.clone()).collect(),
+            }),
+        }
+    }
+}

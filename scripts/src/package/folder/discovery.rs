@@ -1,0 +1,188 @@
+//! Discovers the scripts in a package directory.
+
+use std::collections::BTreeMap;
+use std::path::{Component, Path, PathBuf};
+
+use globset::{GlobBuilder, GlobMatcher};
+
+use super::FolderError;
+use denobridge_deno::library::VENDOR_DIR as LIBRARY_FOLDER;
+
+const SCRIPT_EXTENSIONS: [&str; 4] = [".ts", ".mts", ".js", ".mjs"];
+
+/// More files than this suggest that the user specified the wrong directory.
+const MAX_FILES: usize = 5_000;
+
+/// A file that may be a script.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct ScriptCandidate {
+    /// Its path in the folder, with `/`.
+    pub file: String,
+    /// Whether the file is listed explicitly, and so must declare a schema.
+    pub is_named: bool,
+}
+
+/// How to treat a missing script or an unreadable subfolder.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum OnMissing {
+    Fail,
+    Skip,
+}
+
+/// The sorted candidate files: those that match `named`, or else all whose names are not excluded.
+pub(super) fn find_candidates(
+    folder: &Path,
+    named: Option<&[String]>,
+    missing: OnMissing,
+) -> Result<Vec<ScriptCandidate>, FolderError> {
+    let found = DirWalker { folder, files: Vec::new() }.walk(missing)?;
+    let Some(named) = named else {
+        return Ok(found.into_iter().map(|file| ScriptCandidate { file, is_named: false }).collect());
+    };
+    let mut files: BTreeMap<String, bool> = BTreeMap::new();
+    for name in named {
+        let nothing = || FolderError::NoSuchScript { folder: folder.to_owned(), named: name.clone() };
+        let plain = name.strip_prefix("./").unwrap_or(name);
+        if is_glob(plain) {
+            let matcher = compile_glob(plain)?;
+            let mut matching = found.iter().filter(|file| matcher.is_match(file)).peekable();
+            if matching.peek().is_none() && missing == OnMissing::Fail {
+                return Err(nothing());
+            }
+            for file in matching {
+                files.entry(file.clone()).or_insert(false);
+            }
+        } else if stays_inside_dir(plain) && folder.join(plain).is_file() {
+            files.insert(plain.to_owned(), true);
+        } else if missing == OnMissing::Fail {
+            return Err(nothing());
+        }
+    }
+    Ok(files.into_iter().map(|(file, is_named)| ScriptCandidate { file, is_named }).collect())
+}
+
+/// Whether `name` is a glob pattern.
+pub(crate) fn is_glob(name: &str) -> bool {
+    name.contains(['*', '?', '[', '{'])
+}
+
+fn stays_inside_dir(path: &str) -> bool {
+    Path::new(path).components().all(|part| matches!(part, Component::Normal(_)))
+}
+
+fn compile_glob(name: &str) -> Result<GlobMatcher, FolderError> {
+    // `*` does not match `/`, but `**` does.
+    let glob = GlobBuilder::new(name).literal_separator(true).backslash_escape(false).build();
+    let glob =
+        glob.map_err(|error| FolderError::Pattern { pattern: name.to_owned(), problem: error.kind().to_string() })?;
+    Ok(glob.compile_matcher())
+}
+
+/// Whether a file or directory is excluded by its name.
+fn is_excluded(name: &str) -> bool {
+    name.starts_with(['_', '.']) || name == "node_modules" || name == LIBRARY_FOLDER
+}
+
+fn is_test_file(name: &str) -> bool {
+    let stem = SCRIPT_EXTENSIONS.iter().find_map(|ending| name.strip_suffix(ending)).unwrap_or(name);
+    stem.ends_with("_test") || stem.ends_with(".test")
+}
+
+fn may_be_script(name: &str) -> bool {
+    SCRIPT_EXTENSIONS.iter().any(|ending| name.ends_with(ending))
+        && !name.ends_with(".d.ts")
+        && !name.ends_with(".d.mts")
+}
+
+/// A recursive directory traversal.
+struct DirWalker<'a> {
+    folder: &'a Path,
+    files: Vec<String>,
+}
+
+impl DirWalker<'_> {
+    fn walk(mut self, missing: OnMissing) -> Result<Vec<String>, FolderError> {
+        let mut open = vec![(self.folder.to_owned(), String::new())];
+        while let Some((folder, prefix)) = open.pop() {
+            match self.visit_dir(&folder, &prefix, &mut open) {
+                Err(FolderError::Unreadable { .. }) if missing == OnMissing::Skip && !prefix.is_empty() => {}
+                result => result?,
+            }
+        }
+        self.files.sort();
+        Ok(self.files)
+    }
+
+    fn visit_dir(&mut self, folder: &Path, prefix: &str, open: &mut Vec<(PathBuf, String)>) -> Result<(), FolderError> {
+        let unreadable =
+            |error: std::io::Error| FolderError::Unreadable { path: folder.to_owned(), reason: error.to_string() };
+        for entry in std::fs::read_dir(folder).map_err(unreadable)? {
+            let entry = entry.map_err(unreadable)?;
+            let Ok(name) = entry.file_name().into_string() else { continue };
+            // Symlinks to directories are skipped because they may form a cycle.
+            if entry.file_type().map_err(unreadable)?.is_dir() {
+                if !is_excluded(&name) {
+                    open.push((entry.path(), format!("{prefix}{name}/")));
+                }
+            } else if may_be_script(&name) && !is_excluded(&name) && !is_test_file(&name) {
+                self.files.push(format!("{prefix}{name}"));
+                if self.files.len() > MAX_FILES {
+                    return Err(FolderError::TooMany { folder: self.folder.to_owned(), most: MAX_FILES });
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn temp_dir_with(files: &[&str]) -> tempfile::TempDir {
+        let folder = tempfile::tempdir().unwrap();
+        for file in files {
+            let path = folder.path().join(file);
+            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+            std::fs::write(path, "").unwrap();
+        }
+        folder
+    }
+
+    fn candidate_names(folder: &Path, named: &[&str]) -> Result<Vec<String>, String> {
+        let named: Vec<String> = named.iter().map(|name| (*name).to_owned()).collect();
+        let named = Some(named).filter(|named| !named.is_empty());
+        find_candidates(folder, named.as_deref(), OnMissing::Fail)
+            .map(|found| found.into_iter().map(|found| found.file).collect())
+            .map_err(|error| error.to_string().replace(folder.to_str().unwrap(), "DIR"))
+    }
+
+    #[test]
+    fn excludes_non_script_file_names() {
+        let folder = temp_dir_with(&[
+            "bucket.ts",
+            "deeper/zone.mjs",
+            "deeper/_shared/zone.ts",
+            "_api.ts",
+            ".hidden.ts",
+            "node_modules/x/index.js",
+            "denobridge-sdk/mod.ts",
+            "bucket_test.ts",
+            "bucket.test.ts",
+            "types.d.ts",
+            "README.md",
+        ]);
+        assert_eq!(candidate_names(folder.path(), &[]).unwrap(), ["bucket.ts", "deeper/zone.mjs"]);
+    }
+
+    #[test]
+    fn selects_by_pattern_or_explicit_name() {
+        let folder = temp_dir_with(&["a.ts", "b.ts", "deeper/c.ts", "_d.ts", "deeper/e_test.ts"]);
+        let found = |named: &[&str]| candidate_names(folder.path(), named);
+        assert_eq!(found(&["*.ts"]).unwrap(), ["a.ts", "b.ts"]);
+        assert_eq!(found(&["**/*.ts"]).unwrap(), ["a.ts", "b.ts", "deeper/c.ts"]);
+        assert_eq!(found(&["./a.ts", "[ab].ts", "_d.ts"]).unwrap(), ["_d.ts", "a.ts", "b.ts"]);
+        let wrong = [found(&["a.ts", "x.ts"]), found(&["../a.ts"]), found(&["x/*.ts"]), found(&["[a.ts"])];
+        insta::assert_snapshot!(wrong.map(Result::unwrap_err).join("\n"));
+    }
+}

@@ -1,0 +1,81 @@
+//! Loads a package at run time, when a broken file must not block the resources of other scripts.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use denobridge_core::Call;
+
+use super::isolation::{HostTool, ScriptIndex, remove_invalid_scripts};
+use super::{FolderError, LoadOptions, LoadedPackage, OnMissing, PackageDir};
+use crate::package::collect::{CollectError, CollectedScript, Collector, CollectorOptions, Outcome};
+
+/// The first attempt gets this fraction of the timeout, so that an unrelated file that hangs causes only a short delay.
+const FIRST_ATTEMPT_DIVISOR: u32 = 6;
+
+/// The files that were left out of a package, with an error message for each.
+pub type SkippedFiles = BTreeMap<String, String>;
+
+/// Like [`super::open`], but skips unusable files. `known` lists the scripts that the package had earlier.
+///
+/// # Errors
+/// The folder or its manifest cannot be read, or Deno is unavailable.
+pub async fn open_lenient(
+    call: &Call,
+    place: &Path,
+    wishes: &LoadOptions,
+    options: &CollectorOptions,
+    known: &ScriptIndex,
+    host: HostTool,
+) -> Result<(LoadedPackage, SkippedFiles), FolderError> {
+    let folder = PackageDir::discover(place, OnMissing::Skip)?;
+    let collected = collect_with_retry(call, &folder, options, known).await;
+    let collected = collected.map_err(|error| FolderError::Unasked { reason: error.to_string() })?;
+    let place = folder.root.display().to_string();
+    let assembly = folder.builder(&place);
+    let (mut scripts, mut skipped) = (Vec::new(), SkippedFiles::new());
+    for CollectedScript { file, outcome } in collected {
+        let reason = match outcome {
+            Outcome::Described(description) => {
+                scripts.push(assembly.build_script(file, *description, &wishes.allow));
+                continue;
+            }
+            Outcome::Failed(reason) => reason,
+            _ if known.contains(&file) || assembly.named.contains(&file) => "the file declares no schema".to_owned(),
+            _ => continue,
+        };
+        skipped.insert(file.clone(), format!("{file}: {reason}"));
+    }
+    let mut opened = assembly.build_with_scripts(scripts, wishes)?;
+    remove_invalid_scripts(call, &mut opened.package, known, host, &mut skipped).await;
+    Ok((opened, skipped))
+}
+
+/// Loads all files together, then retries each failed script alone, in case it is slow or another file made it fail.
+async fn collect_with_retry(
+    call: &Call,
+    folder: &PackageDir,
+    options: &CollectorOptions,
+    known: &ScriptIndex,
+) -> Result<Vec<CollectedScript>, CollectError> {
+    let files = folder.files();
+    let quick = Collector::new(CollectorOptions { limit: options.limit / FIRST_ATTEMPT_DIVISOR, ..options.clone() });
+    let first_attempt = quick.collect(call, &folder.root, None, &files).await.unwrap_or_default();
+    let collector = Collector::new(options.clone());
+    let mut collected = Vec::new();
+    for file in files {
+        let first = first_attempt.iter().find(|first| first.file == file);
+        let is_final = |first: &&CollectedScript| !matches!(first.outcome, Outcome::Failed(_)) || known.excludes(&file);
+        if let Some(first) = first.filter(is_final) {
+            collected.push(first.clone());
+            continue;
+        }
+        match collector.collect(call, &folder.root, None, std::slice::from_ref(&file)).await {
+            Ok(alone) => collected.extend(alone),
+            Err(error @ (CollectError::Ended { .. } | CollectError::Late { .. })) => {
+                collected.push(CollectedScript { file, outcome: Outcome::Failed(error.to_string()) });
+            }
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(collected)
+}

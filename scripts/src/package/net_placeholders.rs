@@ -1,0 +1,79 @@
+//! Permission entries such as `net={url}`, which stand for the host in a provider setting.
+
+use std::sync::Arc;
+
+use denobridge_core::Diagnostic;
+use denobridge_core::cty::{Path, Value};
+use denobridge_deno::permission::PermissionRule;
+use reqwest::Url;
+
+use super::schema::Property;
+use crate::generic::attribute;
+
+fn referenced_setting(rule: &PermissionRule) -> Option<&str> {
+    rule.target.as_deref()?.strip_prefix('{')?.strip_suffix('}').filter(|_| rule.kind == "net")
+}
+
+/// The names of the settings that `entries` refer to.
+pub(super) fn referenced_settings(entries: &[String]) -> Vec<String> {
+    PermissionRule::parse(entries).iter().filter_map(referenced_setting).map(str::to_owned).collect()
+}
+
+/// Replaces each setting with its host and port. An entry for a setting without a value is dropped.
+pub(super) fn expand_placeholders(
+    entries: &[String],
+    properties: &[Property],
+    config: &Value,
+) -> Result<Vec<String>, Diagnostic> {
+    if referenced_settings(entries).is_empty() {
+        return Ok(entries.to_vec());
+    }
+    let mut resolved = Vec::new();
+    for rule in PermissionRule::parse(entries) {
+        let Some(name) = referenced_setting(&rule) else {
+            resolved.push(rule.to_string());
+            continue;
+        };
+        let Some(property) = properties.iter().find(|property| *property.script == *name) else {
+            let detail = format!("The permission \"{rule}\" names a setting that the package does not declare.");
+            return Err(Diagnostic::error("Invalid permission", detail).at(Path::root().attribute("permissions")));
+        };
+        let Some(text) = attribute(config, &property.terraform).as_str() else { continue };
+        let invalid = || {
+            let detail = format!("`{}` must be a URL, or a host name with an optional port.", property.terraform);
+            Diagnostic::error("Invalid attribute value", detail)
+                .at(Path::root().attribute(Arc::clone(&property.terraform)))
+        };
+        resolved.push(format!("net={}", parse_endpoint(text).ok_or_else(invalid)?));
+    }
+    Ok(resolved)
+}
+
+/// The one host that a URL or `HOST:PORT` names.
+fn parse_endpoint(text: &str) -> Option<String> {
+    let url = Url::parse(&if text.contains("://") { text.to_owned() } else { format!("tcp://{text}") }).ok()?;
+    // Deno reads commas and asterisks as lists and wildcards.
+    let is_plain = |host: &&str| host.chars().all(|it| it.is_ascii_alphanumeric() || "-._[]:".contains(it));
+    let host = url.host_str().filter(is_plain).filter(|host| !host.is_empty())?;
+    Some(url.port_or_known_default().map_or_else(|| host.to_owned(), |port| format!("{host}:{port}")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn parses_single_host_endpoints() {
+        for (text, expected) in [
+            ("https://user:pw@Git.example.org/api", Some("git.example.org:443")),
+            ("http://[::1]:3000", Some("[::1]:3000")),
+            ("cache.example.org:6379", Some("cache.example.org:6379")),
+            ("redis://cache", Some("cache")),
+            ("https://a,b", None),
+            ("*.example.org", None),
+            ("", None),
+        ] {
+            assert_eq!(parse_endpoint(text).as_deref(), expected, "{text}");
+        }
+    }
+}

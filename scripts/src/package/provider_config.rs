@@ -1,0 +1,291 @@
+//! A package's provider configuration: its own settings, `permissions` and `deno`.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use denobridge_core::cty::{Path, Type, Value};
+use denobridge_core::planning::{empty_block, mark_sensitive};
+use denobridge_core::schema::{Attribute, Block, Nesting, Schema};
+use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_framework::ConfigureContext;
+use denobridge_framework::provider::Configured;
+use denobridge_framework::schema::{SchemaKind, is_reserved};
+use denobridge_sdk_gen::native::{self, Level};
+
+use super::bundled_deno::BundledDeno;
+use super::component::PackageData;
+use super::env_fallback::{self, EnvAccess};
+use super::error::SchemaErrorKind;
+use super::hints::{PackageHints, rewrite_setting_names};
+use super::names::camel_case;
+use super::permissions::{PermissionGrant, covers_entry, effective_permissions};
+use super::schema::{
+    AttributeRole, Property, SchemaLocation, Shape, build_attribute, markdown_description, object_with_defaults,
+    read_object, to_script_object, without_computed,
+};
+use super::validation::{self, ObjectValidator};
+use super::{ScriptPackage, TypedError, net_placeholders};
+use crate::generic::{Runtime, Settings, permissions_schema, provider_schema};
+use denobridge_deno::Permissions;
+
+/// The attribute that grants permissions.
+const PERMISSIONS_ATTRIBUTE: &str = "permissions";
+/// The attribute that holds the Deno settings.
+const DENO_ATTRIBUTE: &str = "deno";
+
+/// The configuration of a package's provider.
+pub(super) struct ProviderConfig {
+    package: ScriptPackage,
+    /// The provider's name in Terraform.
+    provider: String,
+    schema: Schema,
+    /// The settings that the package declares for its scripts.
+    properties: Vec<Property>,
+    checker: Option<ObjectValidator>,
+    bundled_deno: Option<BundledDeno>,
+}
+
+impl ProviderConfig {
+    /// Reads the package's `config` schema. `provider` is the Terraform type prefix.
+    pub(super) fn from_package(package: &ScriptPackage, provider: &str) -> Result<Self, TypedError> {
+        let place = SchemaLocation::new("denobridge.json", "config");
+        let (mut properties, checker) = match &package.config {
+            Some(schema) => {
+                let properties = read_object(schema, &place)?;
+                let checker = ObjectValidator::new(schema, &properties, &place)?;
+                (properties, Some(checker))
+            }
+            None => (Vec::new(), None),
+        };
+        let mut names: BTreeMap<Arc<str>, Arc<str>> = BTreeMap::new();
+        for property in &mut properties {
+            let is_ours = [PERMISSIONS_ATTRIBUTE, DENO_ATTRIBUTE].contains(&&*property.terraform);
+            if is_ours || is_reserved(SchemaKind::Provider, &property.terraform) {
+                property.prefix_terraform_name(provider);
+            }
+            if is_ours || !native::is_property_name(Level::Provider, &property.script) {
+                property.prefix_pulumi_name(&camel_case(provider));
+            }
+            if let Some(other) = names.insert(Arc::clone(&property.terraform), Arc::clone(&property.script)) {
+                let (other, name) = (other.to_string(), property.terraform.to_string());
+                return Err(place.property(&property.script).error(SchemaErrorKind::SameName { other, name }));
+            }
+        }
+        let requested = package.scripts.iter().flat_map(|script| net_placeholders::referenced_settings(&script.asks));
+        for name in requested {
+            if !properties.iter().any(|property| *property.script == name && property.shape == Shape::String) {
+                let reason = format!("the permission \"net={{{name}}}\" requires a string setting of that name");
+                return Err(place.error(SchemaErrorKind::Invalid(reason)));
+            }
+        }
+        let schema = schema(package, &properties);
+        Ok(Self {
+            package: package.clone(),
+            provider: provider.to_owned(),
+            schema,
+            properties,
+            checker,
+            bundled_deno: BundledDeno::from_package(package),
+        })
+    }
+
+    pub(super) fn schema(&self) -> Schema {
+        self.schema.clone()
+    }
+
+    /// Validates the known parts of a configuration.
+    pub(super) fn validate(&self, config: &Value) -> Diagnostics {
+        let mut diagnostics =
+            self.parse_settings(&self.apply_defaults(&env_fallback::mark_unknown(&self.properties, config))).1;
+        diagnostics.extend(self.validate_permissions(config.attribute(PERMISSIONS_ATTRIBUTE)));
+        diagnostics
+    }
+
+    /// Validates the consumer's entries, and the requests of which any part is granted.
+    fn validate_permissions(&self, permissions: Option<&Value>) -> Option<Diagnostic> {
+        let grant = parse_grant(permissions);
+        let requests = self.package.scripts.iter().flat_map(|script| &script.asks);
+        let requests =
+            requests.filter(|request| !effective_permissions(std::slice::from_ref(request), &grant).is_empty());
+        let allow = grant.allow.iter().chain(requests).cloned().collect();
+        Permissions { all: false, allow, deny: permission_list(permissions, "deny") }
+            .validate(".".as_ref())
+            .err()
+            .map(Into::into)
+    }
+
+    /// Applies defaults before validation, because a required setting may have one.
+    fn apply_defaults(&self, config: &Value) -> Value {
+        object_with_defaults(&self.properties, config)
+    }
+
+    /// Parses and validates a configuration that has its defaults.
+    fn parse_settings(&self, config: &Value) -> (Option<Settings>, Diagnostics) {
+        let given = to_script_object(&self.properties, config, &|_| true);
+        let problems: Vec<_> = self.checker.iter().flat_map(|checker| checker.check(&given)).collect();
+        let mut diagnostics = validation::to_diagnostics(&problems);
+        let settings = Settings::from_config(&self.to_generic(config))
+            .map_err(|error| diagnostics.push(nest_under_deno(error)))
+            .ok();
+        (settings, diagnostics)
+    }
+
+    /// Creates the script pool for a configuration.
+    pub(super) fn configure(&self, runtime: &Runtime, context: &ConfigureContext) -> Configured {
+        self.try_configure(runtime, context).unwrap_or_else(|diagnostics| Configured { data: None, diagnostics })
+    }
+
+    fn try_configure(&self, runtime: &Runtime, context: &ConfigureContext) -> Result<Configured, Diagnostics> {
+        let grants = context.config.attribute(PERMISSIONS_ATTRIBUTE);
+        let is_known = grants.is_none_or(Value::is_wholly_known);
+        let config = self.apply_defaults(&match is_known {
+            true => self.with_env_fallbacks(&context.config)?,
+            false => env_fallback::mark_unknown(&self.properties, &context.config),
+        });
+        let (settings, mut diagnostics) = self.parse_settings(&config);
+        let Some(mut settings) = settings.filter(|_| !diagnostics.has_errors()) else { return Err(diagnostics) };
+        let warnings = super::schema_warnings(&self.package).into_iter();
+        diagnostics.extend(warnings.map(|warning| Diagnostic::warning("Ignored schema keyword", warning)));
+        // Running a script with incomplete permissions would cause spurious failures.
+        settings.is_unknown |= !is_known || self.has_unknown_host(&config);
+        let with_hosts = |entries: &[String]| net_placeholders::expand_placeholders(entries, &self.properties, &config);
+        let mut package = self.package.clone();
+        for script in &mut package.scripts {
+            script.asks = with_hosts(&script.asks)?;
+        }
+        let grant = PermissionGrant { allow: with_hosts(&permission_list(grants, "allow"))?, ..parse_grant(grants) };
+        let deny = with_hosts(&permission_list(grants, "deny"))?;
+        let permissions = package.scripts.iter().map(|script| {
+            let allow = effective_permissions(&script.asks, &grant);
+            (script.file.clone(), Permissions { all: false, allow, deny: deny.clone() })
+        });
+        let permissions = permissions.collect();
+        let adviser = PackageHints::new(&package, &self.provider, grant).with_denials(deny);
+        let mut scripts = runtime.create_runner(settings, context.call.log_sink());
+        // `try` and `check` supply their own hints, which name command-line flags.
+        if scripts.owner.is_none() {
+            diagnostics.extend(adviser.missing_grants_warning().filter(|_| is_known));
+            scripts.owner = Some(Arc::new(adviser));
+        }
+        let data = PackageData { scripts: Arc::new(scripts), permissions };
+        Ok(Configured { data: Some(Arc::new(data)), diagnostics })
+    }
+
+    fn with_env_fallbacks(&self, config: &Value) -> Result<Value, Diagnostics> {
+        let grants = config.attribute(PERMISSIONS_ATTRIBUTE);
+        let requests: Vec<_> = self.package.scripts.iter().flat_map(|script| &script.asks).cloned().collect();
+        let (allow, deny) = (effective_permissions(&requests, &parse_grant(grants)), permission_list(grants, "deny"));
+        let access = |request: &str| match (covers_entry(&deny, request), covers_entry(&allow, request)) {
+            (true, _) => EnvAccess::Denied,
+            (false, true) => EnvAccess::Granted,
+            (false, false) => EnvAccess::Missing,
+        };
+        env_fallback::fill_from_env(&self.properties, config, |name| std::env::var(name).ok(), access)
+    }
+
+    fn has_unknown_host(&self, config: &Value) -> bool {
+        let mut names =
+            self.package.scripts.iter().flat_map(|script| net_placeholders::referenced_settings(&script.asks));
+        let is_unknown = |property: &Property| config.attribute(&property.terraform).is_some_and(|it| !it.is_known());
+        names.any(|name| self.properties.iter().any(|property| *property.script == name && is_unknown(property)))
+    }
+
+    /// The configuration that the generic provider would have.
+    fn to_generic(&self, config: &Value) -> Value {
+        let nothing = empty_block(&provider_schema().block);
+        let generic = match config.attribute(DENO_ATTRIBUTE) {
+            Some(deno) if !deno.is_known() => nothing.with_attribute("deno_binary_path", Value::unknown(Type::String)),
+            Some(deno) => deno
+                .as_entries()
+                .into_iter()
+                .flatten()
+                .fold(nothing, |generic, (name, value)| generic.with_attribute(Arc::clone(name), value.clone())),
+            None => nothing,
+        };
+        let generic = match &self.bundled_deno {
+            Some(deno) => deno.apply_default(generic),
+            None => generic,
+        };
+        if self.package.config.is_none() {
+            return generic;
+        }
+        let marked = mark_sensitive(&self.schema.block, config);
+        let is_secret = |property: &Property| property.facts.sensitive;
+        let secret = to_script_object(&self.properties, &marked, &is_secret);
+        let is_nothing = secret.as_entries().is_some_and(BTreeMap::is_empty);
+        let secret = if is_nothing { Value::null(Type::Dynamic) } else { secret };
+        generic
+            .with_attribute("config", to_script_object(&self.properties, &marked, &|property| !is_secret(property)))
+            .with_attribute("sensitive_config", secret)
+    }
+}
+
+fn schema(package: &ScriptPackage, properties: &[Property]) -> Schema {
+    let asks: Vec<String> = package
+        .scripts
+        .iter()
+        .filter(|script| !script.asks.is_empty())
+        .map(|script| {
+            let flags: Vec<String> = script.asks.iter().map(|flag| format!("`{flag}`")).collect();
+            format!("{} for `{}`", flags.join(", "), script.file)
+        })
+        .collect();
+    let asks = match asks.is_empty() {
+        true => "The package requests no permissions.".to_owned(),
+        false => format!("The package requests {}.", asks.join("; ")),
+    };
+    let text = format!(
+        "The permissions to grant to the package's scripts. A script only receives permissions that are both \
+         requested and granted. {asks}"
+    );
+    let optional = |attribute: Attribute, text: &str| Attribute {
+        optional: true,
+        description: markdown_description(Some(text)),
+        ..attribute
+    };
+    let texts = [
+        ("all", "Whether to grant all permissions that the package requests."),
+        ("allow", "The requested permissions to grant. For example, `env` grants every `env=…` request."),
+        ("deny", "The permissions to deny to all scripts, even if requested."),
+    ];
+    let permissions = permissions_schema().into_iter().map(|attribute| {
+        let text = texts.iter().find(|(name, _)| **name == *attribute.name).map(|(_, text)| *text).unwrap_or_default();
+        optional(attribute, text)
+    });
+    let deno = provider_schema().block.attributes.into_iter();
+    let deno = deno.filter(|attribute| !matches!(&*attribute.name, "config" | "sensitive_config"));
+    let own = [
+        optional(Attribute::nested(PERMISSIONS_ATTRIBUTE, Nesting::Single, permissions.collect()), &text),
+        optional(Attribute::nested(DENO_ATTRIBUTE, Nesting::Single, deno.collect()), "Settings for the Deno runtime."),
+    ];
+    let attributes = properties.iter().map(setting_attribute);
+    let description = markdown_description(package.description.as_deref());
+    Schema { version: 0, block: Block { attributes: attributes.chain(own).collect(), description, ..Block::default() } }
+}
+
+fn setting_attribute(property: &Property) -> Attribute {
+    let mut setting = without_computed(build_attribute(property, AttributeRole::Input));
+    if let Some(variable) = &property.facts.variable {
+        (setting.required, setting.optional) = (false, true);
+        let text = format!("{} Defaults to the environment variable `{variable}`.", setting.description.text);
+        setting.description = markdown_description(Some(text.trim_start()));
+    }
+    setting
+}
+
+/// Moves a generic provider setting under `deno`.
+fn nest_under_deno(diagnostic: Diagnostic) -> Diagnostic {
+    let inside = Path::root().attribute(DENO_ATTRIBUTE);
+    let attribute = diagnostic.attribute.steps().iter().cloned().fold(inside, Path::then);
+    Diagnostic { attribute, detail: rewrite_setting_names(&diagnostic.detail), ..diagnostic }
+}
+
+fn parse_grant(permissions: Option<&Value>) -> PermissionGrant {
+    let all = permissions.and_then(|given| given.attribute("all")).and_then(Value::as_bool).unwrap_or(false);
+    PermissionGrant { all, allow: permission_list(permissions, "allow") }
+}
+
+fn permission_list(permissions: Option<&Value>, name: &str) -> Vec<String> {
+    let items = permissions.and_then(|given| given.attribute(name)).and_then(Value::as_elements).unwrap_or_default();
+    items.iter().filter_map(Value::as_str).map(str::to_owned).collect()
+}

@@ -1,0 +1,118 @@
+//! Finding which elements of two arrays correspond.
+
+use denobridge_core::matching::{Candidates, Lookalikes};
+
+use super::features::ElementFeatures;
+
+type MatchPredicate<'f> = dyn Fn(usize, usize) -> bool + 'f;
+
+/// A maximum matching: for each of `left` positions, a distinct one of `right` positions that `fits`. `candidates` is
+/// called if some element does not fit in place, and must propose every pair that fits.
+///
+/// Taking the first fit is not enough, because an element that omits server-chosen fields fits several others.
+pub(super) fn maximum_matching(
+    left: usize,
+    right: usize,
+    candidates: impl FnOnce() -> Candidates,
+    fits: &MatchPredicate<'_>,
+) -> Vec<Option<usize>> {
+    let mut owners: Vec<_> = (0..right).map(|at| (at < left && fits(at, at)).then_some(at)).collect();
+    let unmatched: Vec<_> = (0..left).filter(|at| owners.get(*at).is_none_or(Option::is_none)).collect();
+    if !unmatched.is_empty() && owners.contains(&None) {
+        let mut search = AugmentingSearch::new(&mut owners, candidates());
+        unmatched.into_iter().for_each(|position| search.augment(position, fits));
+    }
+    let mut pairs = vec![None; left];
+    for (partner, owner) in owners.into_iter().enumerate() {
+        if let Some(owner) = owner {
+            pairs[owner] = Some(partner);
+        }
+    }
+    pairs
+}
+
+/// A depth-first search for augmenting paths.
+struct AugmentingSearch<'o> {
+    owners: &'o mut [Option<usize>],
+    /// The partners without an owner.
+    free: Candidates,
+    /// The partners whose owner may be able to move to another one.
+    movable: Candidates,
+}
+
+impl<'o> AugmentingSearch<'o> {
+    fn new(owners: &'o mut [Option<usize>], candidates: Candidates) -> Self {
+        let (mut free, mut movable) = (candidates.clone(), candidates);
+        for (partner, owner) in owners.iter().enumerate() {
+            if owner.is_some() { free.remove(partner) } else { movable.remove(partner) }
+        }
+        Self { owners, free, movable }
+    }
+
+    /// Assigns `position` to a free partner, or to one whose owner can move to another.
+    fn augment(&mut self, mut position: usize, fits: &MatchPredicate<'_>) {
+        let (mut moves, mut visited) = (Vec::new(), Vec::new());
+        let free = loop {
+            if let Some(free) = self.free.take(position, |partner| fits(position, partner)) {
+                break free;
+            }
+            let partner = loop {
+                if let Some(partner) = self.movable.take(position, |partner| fits(position, partner)) {
+                    break partner;
+                }
+                // No later search can succeed through the partners of a failed one, so they stay removed.
+                let Some((previous, _)) = moves.pop() else { return };
+                position = previous;
+            };
+            moves.push((position, partner));
+            visited.push(partner);
+            let Some(owner) = self.owners[partner] else { return };
+            position = owner;
+        };
+        for (position, partner) in moves.into_iter().chain([(position, free)]) {
+            self.owners[partner] = Some(position);
+        }
+        visited.into_iter().chain([free]).for_each(|partner| self.movable.restore(partner));
+    }
+}
+
+/// Pairs the positions that `pairs` leaves open, the most similar first. Dissimilar elements pair only in place.
+pub(super) fn pair_similar(
+    pairs: &mut [Option<usize>],
+    described: &ElementFeatures,
+    similarity: &dyn Fn(usize, usize) -> usize,
+) {
+    let mut taken = vec![false; described.subjects.len()];
+    pairs.iter().flatten().for_each(|&partner| taken[partner] = true);
+    let open: Vec<_> = (0..pairs.len()).filter(|&position| pairs[position].is_none()).collect();
+    let free: Vec<_> = (0..taken.len()).filter(|&partner| !taken[partner]).collect();
+    let patterns: Vec<_> = open.iter().map(|&position| described.patterns[position].clone()).collect();
+    let subjects: Vec<_> = free.iter().map(|&partner| described.subjects[partner].clone()).collect();
+    let mut lookalikes = Lookalikes::new(&patterns, &subjects);
+    let rank = |pattern: usize, subject: usize| {
+        let (score, in_place) = (similarity(open[pattern], free[subject]), open[pattern] == free[subject]);
+        (score > 0 || in_place).then_some((score, in_place, pattern, subject))
+    };
+    let mut ranked = Vec::new();
+    for (pattern, position) in open.iter().enumerate() {
+        let mut proposed = lookalikes.of(pattern);
+        proposed.extend(free.binary_search(position).ok().filter(|in_place| !proposed.contains(in_place)));
+        ranked.extend(proposed.into_iter().filter_map(|subject| rank(pattern, subject)));
+    }
+    ranked.sort_unstable();
+    for (score, _, pattern, subject) in ranked.into_iter().rev() {
+        if pairs[open[pattern]].is_some() {
+            continue;
+        }
+        let mut chosen = Some(subject);
+        if taken[free[subject]] {
+            // Elements that look alike get the same short list. Others may be just as similar as the taken one.
+            let others = if lookalikes.is_exhaustive() { Vec::new() } else { lookalikes.of(pattern) };
+            chosen = others.into_iter().find(|other| rank(pattern, *other).is_some_and(|rank| rank.0 >= score));
+        }
+        if let Some(subject) = chosen {
+            (pairs[open[pattern]], taken[free[subject]]) = (Some(free[subject]), true);
+            lookalikes.remove(subject);
+        }
+    }
+}

@@ -1,0 +1,146 @@
+//! Flattens a schema: resolves references, merges `allOf` and extracts nullability.
+
+use serde_json::{Map, Value as Json};
+
+use super::SchemaLocation;
+use crate::package::TypedError;
+use crate::package::error::SchemaErrorKind;
+
+/// A schema without references.
+#[derive(Clone, Debug, Default)]
+pub(super) struct FlatSchema {
+    /// The keywords, without `$ref` and `allOf`.
+    pub keywords: Map<String, Json>,
+    /// Whether null is allowed.
+    pub nullable: bool,
+    /// Whether the schema refers to itself, which stops the traversal.
+    pub recursive: bool,
+    /// The references that led here.
+    pub followed: Vec<String>,
+}
+
+/// Flattens the schemas of one document.
+pub(super) struct SchemaDocument<'d> {
+    /// The base for resolving references.
+    pub root: &'d Json,
+}
+
+impl SchemaDocument<'_> {
+    /// `followed` lists the enclosing references.
+    pub(super) fn flatten(
+        &self,
+        schema: &Json,
+        followed: &[String],
+        place: &SchemaLocation<'_>,
+    ) -> Result<FlatSchema, TypedError> {
+        let mut flat = FlatSchema { followed: followed.to_vec(), ..FlatSchema::default() };
+        self.merge_schema(schema, followed, &mut flat, place)?;
+        if !flat.recursive {
+            self.extract_nullability(&mut flat, place)?;
+        }
+        Ok(flat)
+    }
+
+    /// `inside` lists only enclosing references, because those of siblings do not indicate recursion.
+    fn merge_schema(
+        &self,
+        schema: &Json,
+        inside: &[String],
+        flat: &mut FlatSchema,
+        place: &SchemaLocation<'_>,
+    ) -> Result<(), TypedError> {
+        let keywords = match schema {
+            Json::Bool(true) => return Ok(()),
+            Json::Bool(false) => return Err(place.error(SchemaErrorKind::Never)),
+            Json::Object(keywords) => keywords,
+            _ => return Err(place.error(SchemaErrorKind::NoSchema)),
+        };
+        if let Some(reference) = keywords.get("$ref").and_then(Json::as_str) {
+            if inside.iter().any(|known| known == reference) {
+                flat.recursive = true;
+            } else {
+                let target = self.resolve_ref(reference).map_err(|fault| place.error(fault))?;
+                flat.followed.push(reference.to_owned());
+                let inside = [inside, &[reference.to_owned()]].concat();
+                self.merge_schema(target, &inside, flat, place)?;
+            }
+        }
+        for part in keywords.get("allOf").and_then(Json::as_array).into_iter().flatten() {
+            // Conditionals do not describe a type.
+            if part.get("if").is_none() {
+                self.merge_schema(part, inside, flat, place)?;
+            }
+        }
+        for (name, value) in keywords {
+            if !matches!(name.as_str(), "$ref" | "allOf" | "$defs" | "definitions") {
+                merge_keyword(&mut flat.keywords, name, value);
+            }
+        }
+        Ok(())
+    }
+
+    fn resolve_ref(&self, reference: &str) -> Result<&Json, SchemaErrorKind> {
+        let Some(pointer) = reference.strip_prefix('#') else {
+            return Err(SchemaErrorKind::ForeignReference(reference.to_owned()));
+        };
+        let pointer = percent_encoding::percent_decode_str(pointer).decode_utf8_lossy();
+        self.root.pointer(&pointer).ok_or_else(|| SchemaErrorKind::UnknownReference(reference.to_owned()))
+    }
+
+    /// Removes null from `type`, `enum`, `anyOf` and `oneOf`, and sets `nullable`.
+    fn extract_nullability(&self, flat: &mut FlatSchema, place: &SchemaLocation<'_>) -> Result<(), TypedError> {
+        if let Some(Json::Array(types)) = flat.keywords.get("type") {
+            let mut left: Vec<Json> = types.iter().filter(|name| *name != "null").cloned().collect();
+            flat.nullable |= left.len() < types.len();
+            let one = (left.len() == 1).then(|| left.remove(0));
+            flat.keywords.insert("type".to_owned(), one.unwrap_or(Json::Array(left)));
+        }
+        if let Some(Json::Array(values)) = flat.keywords.get_mut("enum") {
+            let count = values.len();
+            values.retain(|value| !value.is_null());
+            flat.nullable |= values.len() < count;
+        }
+        for name in ["anyOf", "oneOf"] {
+            let Some(Json::Array(branches)) = flat.keywords.get(name) else { continue };
+            let mut left: Vec<Json> = branches.iter().filter(|branch| !is_null_schema(branch)).cloned().collect();
+            flat.nullable |= left.len() < branches.len();
+            if left.len() != 1 {
+                flat.keywords.insert(name.to_owned(), Json::Array(left));
+                continue;
+            }
+            flat.keywords.shift_remove(name);
+            // Outer keywords apply to the whole value and take precedence.
+            let outside = std::mem::take(&mut flat.keywords);
+            let inner = self.flatten(&left.remove(0), &flat.followed, place)?;
+            *flat = FlatSchema { nullable: flat.nullable || inner.nullable, ..inner };
+            outside.iter().for_each(|(name, value)| merge_keyword(&mut flat.keywords, name, value));
+            return Ok(());
+        }
+        Ok(())
+    }
+}
+
+fn is_null_schema(schema: &Json) -> bool {
+    schema.get("type").is_some_and(|name| name == "null") || schema.get("const").is_some_and(Json::is_null)
+}
+
+/// Merges a keyword into others that apply to the same value.
+fn merge_keyword(keywords: &mut Map<String, Json>, name: &str, value: &Json) {
+    match (name, keywords.get_mut(name), value) {
+        ("properties", Some(Json::Object(known)), Json::Object(more)) => {
+            for (property, schema) in more {
+                let both = match known.get(property) {
+                    Some(other) if other != schema => serde_json::json!({ "allOf": [other, schema] }),
+                    _ => schema.clone(),
+                };
+                known.insert(property.clone(), both);
+            }
+        }
+        ("required", Some(Json::Array(known)), Json::Array(more)) => known.extend(more.iter().cloned()),
+        // `integer` is the narrower type.
+        ("type", Some(Json::String(known)), Json::String(more)) if known == "integer" && more == "number" => {}
+        _ => {
+            keywords.insert(name.to_owned(), value.clone());
+        }
+    }
+}

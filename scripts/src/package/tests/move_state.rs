@@ -1,0 +1,104 @@
+//! From the generic resource to a typed one, without a change of anything.
+
+use denobridge_core::planning::Action;
+use denobridge_framework::host::{Host, HostOptions, MovedFrom, StoredState};
+use serde_json::{Value as Json, json};
+
+use super::{PackageFixture, state_json, value};
+use crate::generic::{self, Runtime, ScriptedOptions};
+use denobridge_process::children::{Watcher, WatcherProgram};
+use denobridge_test_support::deno;
+
+fn description() -> Json {
+    json!({
+        "kind": "resource",
+        "props": { "properties": { "bucketName": { "type": "string" }, "maxSize": { "type": "integer" }, "region": { "type": "string" } }, "required": ["bucketName"] },
+        "writeOnlyProps": { "properties": { "masterPassword": { "type": "string" } } },
+        "state": { "properties": { "made": { "type": "boolean" }, "region": { "type": "string" } } },
+    })
+}
+
+/// An object of the generic resource with the same script.
+async fn generic_object(stage: &PackageFixture, props: Json) -> MovedFrom {
+    let runtime = Runtime::with_watcher(Watcher::new(WatcherProgram::None));
+    let provider = generic::provider(ScriptedOptions { runtime, deno: Some(deno()) }).unwrap();
+    let host = Host::start(provider, HostOptions::default()).await.unwrap();
+    host.configure(&value(&json!({ "deno_binary_path": deno() }))).await.expect_ok();
+    let resource = host.resource(generic::RESOURCE, "r").unwrap();
+    let permissions = json!({ "allow": PackageFixture::requested_permissions(&stage.folder) });
+    let written = json!({
+        "path": stage.script_path(), "permissions": permissions, "props": props,
+        "write_only_props": { "masterPassword": "one-1" },
+    });
+    let config = resource.config(&value(&written)).unwrap();
+    let plan = resource.plan(&config, None).await.expect_some();
+    let state = resource.apply(&plan, &config).await.expect_some();
+    let stored: StoredState =
+        serde_json::from_value(serde_json::to_value(resource.store(&state).unwrap()).unwrap()).unwrap();
+    MovedFrom {
+        provider_address: "registry.example.com/somebody/denobridge".to_owned(),
+        type_name: generic::RESOURCE.to_owned(),
+        schema_version: 0,
+        attributes: stored.attributes,
+        private: state.private,
+        identity: None,
+        identity_schema_version: 0,
+    }
+}
+
+#[tokio::test]
+async fn preserves_all_values() {
+    let stage = PackageFixture::new(description()).await;
+    let made = json!({ "result": { "id": "b-1", "state": { "made": true, "region": "eu" } } });
+    stage.set_responses(&json!({ "create": made }));
+    let source = generic_object(&stage, json!({ "bucketName": "a", "maxSize": 3 })).await;
+    stage.take_calls();
+    let state = stage.resource().move_from(&source).await.expect_some();
+    assert_eq!(
+        state_json(&state),
+        json!({ "bucket_name": "a", "id": "b-1", "made": true, "max_size": 3, "region": "eu", "write_only_props_version": 1 })
+    );
+    let given = json!({ "bucket_name": "a", "max_size": 3, "master_password": "one-1" });
+    assert_eq!(stage.plan_ok(&stage.config(&given), Some(&state)).await.action, Action::NoOp);
+    let other = json!({ "bucket_name": "a", "max_size": 3, "master_password": "two-2" });
+    assert_eq!(stage.plan_ok(&stage.config(&other), Some(&state)).await.action, Action::Update);
+    stage.take_calls();
+    stage.refresh(&state).await;
+    assert!(stage.take_calls()[0].contains(r#""props":{"bucketName":"a","maxSize":3}"#), "the region is the script's");
+}
+
+#[tokio::test]
+async fn rejects_mismatched_fields_by_name() {
+    let stage = PackageFixture::new(description()).await;
+    stage.set_responses(&json!({ "create": { "result": { "id": "b-1", "state": { "made": "yes" } } } }));
+    let source = generic_object(&stage, json!({ "maxSize": "big", "colour": "red" })).await;
+    let said = stage.resource().move_from(&source).await.report.diagnostics;
+    insta::assert_snapshot!(stage.render_diagnostics(&said), @"
+    error at []: Failed to move resource
+    Cannot move a denobridge_resource to the resource type defined by bucket.ts. The stored state does not match the schema of the target type:
+      - `props.colour` has no matching attribute.
+      - `props.bucketName` is required but missing.
+      - `props.maxSize` must be an integer, not a string.
+      - `state.made` must be a boolean, not a string.
+
+    hint: change `props` to match the target schema, apply, then retry the move
+    ");
+}
+
+#[tokio::test]
+async fn older_state_keeps_compatible_values() {
+    let mut newer = description();
+    newer["stateVersion"] = json!(2);
+    let stage = PackageFixture::new(newer).await;
+    let stored = StoredState {
+        type_name: "infra_bucket".to_owned(),
+        schema_version: 1,
+        attributes: json!({ "id": "b-1", "bucket_name": "a", "max_size": "big", "gone": true }),
+        private: String::new(),
+        identity: None,
+        identity_schema_version: 0,
+        tainted: false,
+    };
+    let state = stage.resource().load(&stored).await.expect_some();
+    assert_eq!(state_json(&state), json!({ "bucket_name": "a", "id": "b-1" }));
+}

@@ -1,0 +1,100 @@
+//! Gives the identical nested objects of a component one type, for packages with [services](super::services).
+//!
+//! Providers unroll recursive structures, so a few components can have most of a schema's types. Types are not shared
+//! between components, because their names would then depend on the package's filters.
+
+use std::collections::VecDeque;
+use std::rc::Rc;
+
+use rustc_hash::FxHashMap;
+
+use super::module::Module;
+use super::naming::with_suffix;
+use super::template::{NamedType, TypeDefinition, TypeMap};
+use crate::languages::last_segment;
+use crate::package::spec::{ResourceSpec, ReturnSpec, TypeSpec};
+
+/// Keeps the shallowest type of each shape, and drops the types that nothing refers to.
+pub(super) fn deduplicate_types(module: &mut Module) -> serde_json::Result<()> {
+    let types = std::mem::take(&mut module.types);
+    let mut pending = VecDeque::new();
+    module.for_each_type(&mut |ty| pending.extend(referenced_tokens(ty)));
+    let mut shapes = TypeInterner::new(&types);
+    let (mut kept, mut renamed) = (FxHashMap::default(), FxHashMap::default());
+    while let Some(token) = pending.pop_front() {
+        let Some(ty) = types.get(&token) else { continue };
+        let shared = kept.entry(shapes.intern(&token)?).or_insert_with(|| {
+            let shared = unreserved_token(&token, module, &types);
+            let (definition, references) = (Rc::clone(&ty.definition), ty.references.clone());
+            pending.extend(references.iter().cloned());
+            module.types.insert(Rc::clone(&shared), NamedType { definition, references });
+            shared
+        });
+        renamed.insert(token, Rc::clone(shared));
+    }
+    module.rename_references(&renamed);
+    Ok(())
+}
+
+/// The Go SDK declares `XResult` for the outputs of the function `x`, so no type can have that name.
+fn unreserved_token(token: &Rc<str>, module: &Module, types: &TypeMap<TypeDefinition>) -> Rc<str> {
+    let function = last_segment(token).strip_suffix("Result");
+    let mut free = Rc::clone(token);
+    if module.functions.keys().any(|other| Some(last_segment(other)) == function) {
+        while types.contains_key(&free) {
+            free = with_suffix(&free, "Item").into();
+        }
+    }
+    free
+}
+
+/// Numbers types so that identical ones have the same number.
+struct TypeInterner<'t> {
+    types: &'t TypeMap<TypeDefinition>,
+    by_token: FxHashMap<Rc<str>, usize>,
+    /// By the type's JSON and the numbers of the types that it refers to.
+    by_content: FxHashMap<(&'t str, Vec<usize>), usize>,
+}
+
+impl<'t> TypeInterner<'t> {
+    fn new(types: &'t TypeMap<TypeDefinition>) -> Self {
+        Self { types, by_token: FxHashMap::default(), by_content: FxHashMap::default() }
+    }
+
+    fn intern(&mut self, token: &Rc<str>) -> serde_json::Result<usize> {
+        if let Some(number) = self.by_token.get(token) {
+            return Ok(*number);
+        }
+        // A type of another component equals no other type.
+        let number = match self.types.get(token) {
+            Some(ty) => {
+                let references = ty.references.iter().map(|token| self.intern(token)).collect::<Result<_, _>>()?;
+                *self.by_content.entry((ty.definition.template()?.json(), references)).or_insert(self.by_token.len())
+            }
+            None => self.by_token.len(),
+        };
+        self.by_token.insert(Rc::clone(token), number);
+        Ok(number)
+    }
+}
+
+/// The types that a resource's outputs refer to, in property order.
+pub(super) fn output_types(resource: &ResourceSpec) -> Vec<Rc<str>> {
+    resource.properties.values().flat_map(|property| referenced_tokens(&property.ty)).collect()
+}
+
+/// Makes the `resource` of a list's results refer to the [types](output_types) of the listed resource.
+pub(super) fn reuse_resource_types(list: &mut Module, resource_types: &[Rc<str>]) -> Option<()> {
+    let ReturnSpec::Object(outputs) = list.functions.values().next()?.outputs.as_ref()? else { return None };
+    let result = list.types.get(&referenced_tokens(&outputs.properties.get("results")?.ty).pop()?)?;
+    // `resource` sorts after `identity`.
+    let token = result.references.last().filter(|_| result.definition.spec.properties.contains_key("resource"))?;
+    let object = list.types.get_mut(&Rc::clone(token)).filter(|it| it.references.len() == resource_types.len())?;
+    object.references = resource_types.to_vec();
+    Some(())
+}
+
+/// The named types that a type refers to directly.
+pub(super) fn referenced_tokens(ty: &TypeSpec) -> Vec<Rc<str>> {
+    ty.token().map(Rc::from).into_iter().chain(ty.children().flat_map(referenced_tokens)).collect()
+}

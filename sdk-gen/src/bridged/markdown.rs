@@ -1,0 +1,180 @@
+//! Rewrites Markdown descriptions as the Go bridge does. Notes become block quotes, links that would break in Pulumi's
+//! documentation become plain text, and identifiers get a spelling for each language.
+
+use super::references::ReferenceRewriter;
+
+/// Cleans a description. Code blocks are left alone.
+pub(super) fn clean_description(text: &str, references: &ReferenceRewriter) -> String {
+    clean_with(text, &|prose| references.rewrite(prose))
+}
+
+/// Like [`clean_description`], but without markup. Names have their TypeScript spelling.
+pub(super) fn clean_plain_text(text: &str, references: &ReferenceRewriter) -> String {
+    clean_with(text, &|prose| references.rewrite_plain(prose))
+}
+
+fn clean_with(text: &str, rewrite: &dyn Fn(&str) -> String) -> String {
+    // Every rule needs one of these characters, and most descriptions have none.
+    if !text.bytes().any(|byte| matches!(byte, b'`' | b'_' | b'>' | b'[' | b'\n')) {
+        return text.trim().to_owned();
+    }
+    let mut out = String::with_capacity(text.len());
+    let mut rest = text;
+    while let Some((start, end)) = find_code_block(rest) {
+        let (before, after) = rest.split_at(end);
+        let (prose, code) = before.split_at(start);
+        out.push_str(&clean_prose(prose, rewrite));
+        out.push_str(code);
+        rest = after;
+    }
+    out.push_str(&clean_prose(rest, rewrite));
+    out.trim().to_owned()
+}
+
+/// Formats a description for an object type: each line ends in a newline, with no trailing blank line.
+pub(super) fn terminate_lines(text: &str) -> String {
+    if text.is_empty() {
+        return String::new();
+    }
+    let text = match text.rsplit_once('\n') {
+        Some((before, last)) if last.trim().is_empty() => before,
+        _ => text,
+    };
+    format!("{text}\n")
+}
+
+fn clean_prose(text: &str, rewrite: &dyn Fn(&str) -> String) -> String {
+    if text.is_empty() {
+        return String::new();
+    }
+    let text = text.replace("-> ", "> ").replace("~> ", "> ").replace("!> ", "> ");
+    let text = ["\n(Required)\n", "\n(Optional)\n"]
+        .iter()
+        .fold(text.as_str(), |text, prefix| text.strip_prefix(prefix).unwrap_or(text));
+    rewrite(&rewrite_links(&resolve_link_definitions(text)))
+}
+
+/// The range of the first fenced code block. The closing fence must end its line.
+fn find_code_block(text: &str) -> Option<(usize, usize)> {
+    const FENCE: &str = "```";
+    let mut from = 0;
+    while let Some(start) = text.get(from..)?.find(FENCE).map(|at| from + at) {
+        let opened = start + FENCE.len();
+        let line_end = text.get(opened..)?.find('\n').map_or(text.len(), |at| opened + at);
+        let mut inside = line_end;
+        while let Some(closing) = text.get(inside..)?.find(FENCE).map(|at| inside + at) {
+            let after = closing + FENCE.len();
+            if let Some(end) = blank_line_end(text, after) {
+                return Some((start, end));
+            }
+            inside = closing + 1;
+        }
+        from = start + 1;
+    }
+    None
+}
+
+/// The last line ending that is separated from `from` only by whitespace.
+fn blank_line_end(text: &str, from: usize) -> Option<usize> {
+    let rest = text.get(from..)?;
+    let blank = rest.len() - rest.trim_start_matches([' ', '\t', '\n', '\r', '\x0c']).len();
+    if blank == rest.len() {
+        return Some(text.len());
+    }
+    rest.get(..blank)?.rfind('\n').map(|at| from + at)
+}
+
+/// Resolves link definitions such as `[1]: /docs/providers/aws/index.html` against Terraform's site.
+fn resolve_link_definitions(text: &str) -> String {
+    const PATH: &str = "]: /docs/providers/";
+    let mut parts = text.split(PATH);
+    let mut out = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let number = out.trim_end_matches(|digit: char| ('1'..='9').contains(&digit));
+        let path = |character: char| matches!(character, 'a'..='z' | '1'..='9' | '_' | '/');
+        let page = part.trim_start_matches(path).strip_prefix('.');
+        let is_page = page.is_some_and(|end| end.starts_with(|character: char| character.is_ascii_lowercase()))
+            && part.starts_with(|first| path(first) && first != '/');
+        let is_footer = number.len() < out.len() && number.ends_with('[') && is_page;
+        out.push_str(if is_footer { "]: https://www.terraform.io/docs/providers/" } else { PATH });
+        out.push_str(part);
+    }
+    out
+}
+
+/// Keeps absolute link targets, resolves root-relative ones against Terraform's site, and drops the rest.
+fn rewrite_links(text: &str) -> String {
+    let mut out = String::with_capacity(text.len());
+    let mut rest = text;
+    while let Some(start) = rest.find('[') {
+        let (before, from) = rest.split_at(start);
+        out.push_str(before);
+        match parse_link(from) {
+            Some((label, target, after)) => {
+                if target.starts_with("http") {
+                    out.push_str(&from[..from.len() - after.len()]);
+                } else if target.starts_with('/') {
+                    out.push_str(&format!("[{label}](https://www.terraform.io{target})"));
+                } else {
+                    out.push_str(label);
+                }
+                rest = after;
+            }
+            None => {
+                out.push('[');
+                rest = &from[1..];
+            }
+        }
+    }
+    out.push_str(rest);
+    out
+}
+
+/// Parses a leading link into its label, its target and the remaining text.
+fn parse_link(text: &str) -> Option<(&str, &str, &str)> {
+    let (label, rest) = text.strip_prefix('[')?.split_once(']')?;
+    let (target, after) = rest.strip_prefix('(')?.split_once(')')?;
+    Some((label, target, after))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn clean_text(text: &str) -> String {
+        clean_description(text, &ReferenceRewriter::default())
+    }
+
+    #[test]
+    fn rewrites_links_and_notes() {
+        let cases = [
+            ("~> **NOTE** x", "> **NOTE** x"),
+            (
+                "see [a](https://x.y/z) and [b](/docs/b)",
+                "see [a](https://x.y/z) and [b](https://www.terraform.io/docs/b)",
+            ),
+            ("see [a](#b) and [c](d.html).", "see a and c."),
+            ("[not a link] [a](b)", "[not a link] a"),
+            ("[1]: /docs/providers/aws/d/x.html", "[1]: https://www.terraform.io/docs/providers/aws/d/x.html"),
+            ("[a]: /docs/providers/aws/d/x.html", "[a]: /docs/providers/aws/d/x.html"),
+        ];
+        for (text, expected) in cases {
+            assert_eq!(clean_text(text), expected);
+        }
+    }
+
+    #[test]
+    fn preserves_code_blocks() {
+        let text = "-> a\n```hcl\n-> b [x](y)\n```\n-> c";
+        assert_eq!(clean_text(text), "> a\n```hcl\n-> b [x](y)\n```\n> c");
+        // A fence in the middle of a line closes nothing.
+        assert_eq!(clean_text("``` a ``` -> b"), "``` a ``` > b");
+    }
+
+    #[test]
+    fn terminates_each_line() {
+        assert_eq!(terminate_lines("a\nb"), "a\nb\n");
+        assert_eq!(terminate_lines("a\n  "), "a\n");
+        assert_eq!(terminate_lines(""), "");
+    }
+}

@@ -1,0 +1,127 @@
+//! Records a bridged package so that replay can regenerate it.
+
+use std::sync::Arc;
+
+use denobridge_core::provider::catalog_of;
+use denobridge_core::recording::Recorder;
+use denobridge_core::{Call, Provider};
+use denobridge_pulumi::{Conventions, PackageError, ServedPackage};
+use denobridge_sdk_gen::{BasePlugin, BridgedOptions, ExtraBridgedOptions, SchemaError, generate_bridged_with};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::resolve::ResolvedProvider;
+use super::{PackageSettings, PluginIdentity, parameter};
+
+/// The inputs, other than the provider schema, from which a bridged package is generated.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecordedPackage {
+    /// The display name, such as `hashicorp/random 3.6.3`.
+    pub title: String,
+    /// The provider type, from the address or file name.
+    pub name: String,
+    /// The provider's publisher.
+    #[serde(default)]
+    pub namespace: Option<String>,
+    /// The provider's version.
+    pub version: String,
+    /// The parameter as stored in SDKs.
+    pub parameter: String,
+}
+
+/// Marks a recording as one in which bridged providers create first by default. Earlier recordings replay in Terraform's
+/// order.
+pub(super) fn record_default_order(recorder: &Recorder) {
+    recorder.note("create-first", serde_json::Map::new());
+}
+
+impl RecordedPackage {
+    pub(super) fn new(found: &ResolvedProvider, parameter: &[u8]) -> Self {
+        Self {
+            title: found.title.clone(),
+            name: found.name.clone(),
+            namespace: found.namespace.clone(),
+            version: found.version.to_string(),
+            // The parameter is JSON, so the conversion is lossless.
+            parameter: String::from_utf8_lossy(parameter).into_owned(),
+        }
+    }
+
+    /// Appends the package to a recording.
+    pub fn note(&self, recorder: &Recorder) {
+        recorder.note("package", [("package".to_owned(), json!(self))].into_iter().collect());
+    }
+
+    /// Regenerates the package for a replay provider.
+    ///
+    /// # Errors
+    /// Fails if the parameter is invalid or the provider schema cannot be converted.
+    pub async fn served(
+        &self,
+        call: &Call,
+        plugin: &PluginIdentity,
+        provider: Arc<dyn Provider>,
+    ) -> Result<ServedPackage, PackageError> {
+        let wanted = parameter::decode(self.parameter.as_bytes());
+        let wanted =
+            wanted.map_err(|reason| PackageError::InvalidParameter(format!("invalid package parameter: {reason}")))?;
+        let served = self.create_package(call, plugin, provider, &wanted.view, None).await?;
+        // A recorded run loads every type in Parameterize, so its replay must fail at the same request.
+        served.package.schema.generate().map_err(|error| self.unavailable_error(&error))?;
+        Ok(served)
+    }
+
+    /// Creates the package without decoding its types. If the `identifiers` repair renames nothing, SDKs store
+    /// `parameter_without_identifiers` instead of the recorded parameter.
+    pub(super) async fn create_package(
+        &self,
+        call: &Call,
+        plugin: &PluginIdentity,
+        provider: Arc<dyn Provider>,
+        view: &PackageSettings,
+        parameter_without_identifiers: Option<Vec<u8>>,
+    ) -> Result<ServedPackage, PackageError> {
+        let catalog = catalog_of(call, &*provider).await.map_err(|reason| self.unavailable_error(&reason))?;
+        let options = self.bridged_options(plugin, view);
+        let mut refinements = ExtraBridgedOptions::default();
+        refinements.modules = view.modules;
+        refinements.plugin_download_url = plugin.download_url();
+        let package = generate_bridged_with(&catalog, &options, refinements, parameter_without_identifiers);
+        let package = package.map_err(|error| match error {
+            SchemaError::InvalidPackageName { .. } => {
+                self.unavailable_error(&format!("{error}\nhint: choose another name with --provider-name"))
+            }
+            SchemaError::TokenCollision { first, second, token } => self.unavailable_error(&format!(
+                "{first} and {second} both map to the Pulumi token {token:?}\n\
+                 hint: omit the one that your program does not use with --exclude"
+            )),
+            other => self.unavailable_error(&other),
+        })?;
+        Ok(ServedPackage {
+            provider,
+            package,
+            name: options.package_name().to_owned(),
+            version: options.version.clone(),
+            conventions: Conventions::GoBridge,
+            takes_over: Vec::new(),
+        })
+    }
+
+    fn unavailable_error(&self, reason: &dyn std::fmt::Display) -> PackageError {
+        let title = &self.title;
+        PackageError::Unavailable(format!("failed to generate a Pulumi package for the provider {title}: {reason}"))
+    }
+
+    pub(super) fn bridged_options(&self, plugin: &PluginIdentity, view: &PackageSettings) -> BridgedOptions {
+        let PluginIdentity { name, version } = plugin.clone();
+        BridgedOptions {
+            namespace: self.namespace.clone(),
+            package: view.package.clone(),
+            includes: view.includes.iter().cloned().collect(),
+            excludes: view.excludes.iter().cloned().collect(),
+            parameterization: Some(BasePlugin { name, version, parameter: self.parameter.clone().into_bytes() }),
+            repairs: view.repairs.clone(),
+            ..BridgedOptions::new(&self.name, self.version.clone())
+        }
+    }
+}

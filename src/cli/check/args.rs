@@ -1,0 +1,62 @@
+//! The arguments of `denobridge check`.
+
+use std::path::PathBuf;
+
+use clap::{ArgGroup, Args};
+use serde_json::Value as Json;
+
+use crate::cli::local::input;
+
+#[derive(Debug, Args)]
+#[command(group = ArgGroup::new("example").args(["props", "props_file"]))]
+pub(crate) struct CheckArgs {
+    /// The package: a directory, or a single script
+    pub(super) package: PathBuf,
+    /// Create real objects without asking; required without a terminal
+    #[arg(long, short)]
+    pub(super) yes: bool,
+    /// Check only this resource, by file name or Terraform type; repeatable
+    #[arg(long, value_name = "NAME")]
+    pub(super) resource: Vec<String>,
+    /// The initial props, overriding the `examples` of the props schema; needs a single resource
+    #[arg(long, value_name = "JSON")]
+    props: Option<String>,
+    /// Read --props from a file
+    #[arg(long, value_name = "FILE")]
+    props_file: Option<PathBuf>,
+    /// Props to apply as an update after --props; repeatable
+    #[arg(long, value_name = "JSON", requires = "example")]
+    then: Vec<String>,
+    /// The provider settings that the package declares, as a JSON object
+    #[arg(long, value_name = "JSON")]
+    pub(super) config: Option<String>,
+    /// Sensitive provider settings, which are redacted from the output
+    #[arg(long, value_name = "JSON")]
+    pub(super) sensitive_config: Option<String>,
+    /// Grant some of the permissions that the package requests, such as read,net=example.com; repeatable
+    #[arg(long, value_name = "LIST")]
+    pub(super) allow: Vec<String>,
+    /// Grant all permissions that the package requests, and no others
+    #[arg(long, visible_alias = "allow-all")]
+    pub(super) allow_requested: bool,
+    /// Deny these permissions; repeatable
+    #[arg(long, value_name = "LIST")]
+    pub(super) deny: Vec<String>,
+    /// Skip the import step, for resources that cannot be read by id alone
+    #[arg(long)]
+    pub(super) skip_import: bool,
+    /// The Deno executable [default: `deno` on PATH]
+    #[arg(long, value_name = "PATH")]
+    pub(super) deno: Option<String>,
+    /// Print script requests, responses and logs
+    #[arg(long, short)]
+    pub(super) verbose: bool,
+}
+
+impl CheckArgs {
+    /// The example props given on the command line, if any.
+    pub(super) fn examples(&self) -> Result<Vec<Json>, String> {
+        let first = input::read_props(self.props.as_deref(), self.props_file.as_deref())?;
+        first.map(Ok).into_iter().chain(self.then.iter().map(|text| input::parse_object("--then", text))).collect()
+    }
+}

@@ -1,0 +1,64 @@
+//! The executable that a project runs for one plugin.
+
+use std::fmt;
+use std::path::PathBuf;
+
+use super::{BinaryKind, HostError, SystemEnv};
+
+/// The result of resolving a plugin as its tool does.
+#[derive(Debug)]
+pub(in crate::cli) struct ResolvedPlugin {
+    /// The plugin's name or address, and its version if known.
+    pub plugin: String,
+    pub outcome: PluginStatus,
+    /// The setting that takes precedence over the installed plugin.
+    pub overridden_by: Option<String>,
+}
+
+/// What happens when the tool starts a plugin.
+#[derive(Debug, PartialEq, Eq)]
+pub(in crate::cli) enum PluginStatus {
+    Runs(BinaryKind, PathBuf),
+    /// The tool connects to a process that is already running.
+    Attaches,
+    NotInstalled,
+    /// Terraform rejects the installed package.
+    ChecksumMismatch,
+}
+
+impl PluginStatus {
+    /// The outcome of starting `file`.
+    pub(crate) fn from_file(file: Option<PathBuf>, machine: &SystemEnv) -> Result<Self, HostError> {
+        let Some(file) = file else { return Ok(Self::NotInstalled) };
+        Ok(BinaryKind::identify(&file, machine.current_exe()?)?
+            .map_or(Self::NotInstalled, |build| Self::Runs(build, file)))
+    }
+}
+
+impl ResolvedPlugin {
+    /// Whether the project runs any build of denobridge for this plugin.
+    pub(crate) fn is_denobridge(&self) -> bool {
+        matches!(self.outcome, PluginStatus::Runs(BinaryKind::Current | BinaryKind::Other, _))
+    }
+}
+
+impl fmt::Display for ResolvedPlugin {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{} ", self.plugin)?;
+        match &self.outcome {
+            PluginStatus::Runs(BinaryKind::Current, file) => {
+                write!(formatter, "runs this denobridge: {}", file.display())
+            }
+            PluginStatus::Runs(BinaryKind::Other, file) => {
+                write!(formatter, "runs another denobridge build: {}", file.display())
+            }
+            PluginStatus::Runs(BinaryKind::ThirdParty, file) => {
+                write!(formatter, "does not run denobridge: {}", file.display())
+            }
+            PluginStatus::Attaches => write!(formatter, "attaches to a running process"),
+            PluginStatus::NotInstalled => write!(formatter, "is not installed"),
+            PluginStatus::ChecksumMismatch => write!(formatter, "does not match the checksums in the lock file"),
+        }?;
+        self.overridden_by.iter().try_for_each(|setting| write!(formatter, " (selected by {setting})"))
+    }
+}

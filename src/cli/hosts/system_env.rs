@@ -1,0 +1,107 @@
+//! The process environment that determines where the tools look for plugins. Tests supply their own.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+use denobridge_registry::Environment;
+
+use super::HostError;
+
+/// The environment of a command.
+pub(in crate::cli) struct SystemEnv {
+    /// Environment variables. On Windows, the names are in uppercase.
+    pub variables: BTreeMap<String, OsString>,
+    /// The home folder in the user database, which can differ from `HOME`.
+    pub account_home: Option<PathBuf>,
+    pub working_folder: PathBuf,
+    /// The denobridge executable.
+    pub program: Option<PathBuf>,
+}
+
+impl SystemEnv {
+    /// The environment of this process.
+    pub(crate) fn current() -> Self {
+        Self {
+            variables: index_by_name(std::env::vars_os(), cfg!(windows)),
+            account_home: user_home_dir(),
+            working_folder: std::env::current_dir().unwrap_or_else(|_| PathBuf::from(".")),
+            program: std::env::current_exe().ok(),
+        }
+    }
+
+    /// The value of a variable, unless it is empty. `name` must be in uppercase.
+    pub(crate) fn var(&self, name: &str) -> Option<&OsString> {
+        self.variables.get(name).filter(|value| !value.is_empty())
+    }
+
+    /// The value of a variable as an absolute path.
+    pub(crate) fn var_path(&self, name: &str) -> Option<PathBuf> {
+        self.var(name).map(|path| self.working_folder.join(path))
+    }
+
+    /// Finds an executable on `PATH`.
+    pub(crate) fn find_on_path(&self, name: &str) -> Option<PathBuf> {
+        which::which_in_global(name, self.var("PATH")).ok()?.next()
+    }
+
+    /// The denobridge executable.
+    pub(crate) fn current_exe(&self) -> Result<&Path, HostError> {
+        self.program.as_deref().ok_or(HostError::NoProgram)
+    }
+
+    /// The environment for reading the Terraform CLI configuration.
+    pub(crate) fn terraform_env(&self) -> Environment {
+        let unicode = |(name, value): (&String, &OsString)| Some((name.clone(), value.to_str()?.to_owned()));
+        Environment::new(self.variables.iter().filter_map(unicode), &self.working_folder)
+    }
+}
+
+/// Indexes variables. Windows ignores the case of names, and usually spells `PATH` as `Path`.
+fn index_by_name(
+    variables: impl Iterator<Item = (OsString, OsString)>,
+    ignore_case: bool,
+) -> BTreeMap<String, OsString> {
+    let key = |name: OsString| if ignore_case { name.to_ascii_uppercase() } else { name };
+    variables.map(|(name, value)| (key(name).to_string_lossy().into_owned(), value)).collect()
+}
+
+#[cfg(unix)]
+fn user_home_dir() -> Option<PathBuf> {
+    use uzers::os::unix::UserExt as _;
+    let user = uzers::get_user_by_uid(uzers::get_current_uid())?;
+    Some(user.home_dir().to_owned()).filter(|home| !home.as_os_str().is_empty())
+}
+
+#[cfg(not(unix))]
+fn user_home_dir() -> Option<PathBuf> {
+    std::env::home_dir()
+}
+
+#[cfg(test)]
+impl SystemEnv {
+    /// A machine whose home folder, working folder and denobridge executable are in `home`.
+    pub(crate) fn with_home(home: &Path) -> Self {
+        let program = home.join("denobridge");
+        std::fs::write(&program, "this build").unwrap();
+        let variables = [("HOME", home.to_owned()), ("APPDATA", home.to_owned()), ("PATH", home.join("bin"))];
+        Self {
+            variables: variables.into_iter().map(|(name, path)| (name.to_owned(), path.into())).collect(),
+            account_home: Some(home.to_owned()),
+            working_folder: home.to_owned(),
+            program: Some(program),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn variable_names_ignore_case_only_on_windows() {
+        let path = |is_windows| index_by_name([("Path".into(), "bin".into())].into_iter(), is_windows).remove("PATH");
+        assert_eq!(path(true), Some("bin".into()));
+        assert_eq!(path(false), None);
+    }
+}

@@ -1,0 +1,150 @@
+//! Locates the configuration file for a command's working directory.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+use denobridge_integrations::configuration::{Discovery, GATE, Search, SeveralFiles, VARIABLE};
+use thiserror::Error;
+
+/// The reason no configuration file can be used.
+#[derive(Debug, Error)]
+pub(super) enum DiscoveryError {
+    /// A file was discovered, but discovery is not enabled.
+    #[error(
+        "found {}, but automatically discovered files are not trusted to start programs\n\
+         hint: select the file with `--integrations` or {VARIABLE}, or set {GATE}=1 to trust discovered files",
+        .0.display()
+    )]
+    Untrusted(PathBuf),
+    /// No file was found.
+    #[error(
+        "no integrations.toml, .json or .hcl file found in {}, its parent directories or the user configuration \
+         directory\n\
+         hint: select a file with `--integrations` or {VARIABLE}, or run the command without `denobridge run`",
+        .0.display()
+    )]
+    NotFound(PathBuf),
+    /// The environment disables integrations.
+    #[error(
+        "integrations are disabled because {VARIABLE} is empty\n\
+     hint: unset the variable, or run the command without `denobridge run`"
+    )]
+    Disabled,
+    #[error(transparent)]
+    MultipleFiles(#[from] SeveralFiles),
+}
+
+/// The file, as an absolute path.
+pub(super) fn find_config(named: Option<&Path>, words: &[String]) -> Result<PathBuf, DiscoveryError> {
+    let here = std::env::current_dir().unwrap_or_default();
+    find_config_from(&here, named, words, &|name| std::env::var_os(name))
+}
+
+fn find_config_from(
+    here: &Path,
+    named: Option<&Path>,
+    words: &[String],
+    variable: &dyn Fn(&str) -> Option<OsString>,
+) -> Result<PathBuf, DiscoveryError> {
+    if let Some(named) = named {
+        return Ok(here.join(named));
+    }
+    let working_directory = here.join(chdir_arg(words).unwrap_or_default());
+    if variable(VARIABLE).is_some_and(|value| value.is_empty()) {
+        return Err(DiscoveryError::Disabled);
+    }
+    match (Search { variable, named: None, working_directory: &working_directory }).find()? {
+        Discovery::File(file) => Ok(file),
+        Discovery::Gated(file) => Err(DiscoveryError::Untrusted(file)),
+        Discovery::Nothing => Err(DiscoveryError::NotFound(working_directory)),
+    }
+}
+
+/// The tool that a command line calls.
+fn tool_name(words: &[String]) -> Option<String> {
+    let program = Path::new(words.first()?);
+    program.file_stem().map(|name| name.to_string_lossy().into_owned())
+}
+
+/// The directory from Terraform's `-chdir=DIR`, or Pulumi's `-C DIR` or `--cwd DIR`.
+fn chdir_arg(words: &[String]) -> Option<&str> {
+    match tool_name(words)?.as_str() {
+        // Terraform accepts the flag only before the subcommand.
+        "terraform" | "tofu" => words
+            .iter()
+            .skip(1)
+            .take_while(|word| word.starts_with('-'))
+            .find_map(|word| word.trim_start_matches('-').strip_prefix("chdir=")),
+        "pulumi" => words.iter().enumerate().skip(1).find_map(|(at, word)| match word.as_str() {
+            "-C" | "--cwd" => words.get(at + 1).map(String::as_str),
+            word => {
+                word.strip_prefix("--cwd=").or_else(|| word.strip_prefix("-C").map(|path| path.trim_start_matches('=')))
+            }
+        }),
+        _ => None,
+    }
+}
+
+/// Whether the command streams JSON events to stdout, as Terraform does with `-json`.
+pub(super) fn emits_json_events(words: &[String]) -> bool {
+    let has_json =
+        || words.iter().any(|word| matches!(word.as_str(), "-json" | "--json" | "-json=true" | "--json=true"));
+    let makes = || words.iter().any(|word| matches!(word.as_str(), "plan" | "apply" | "destroy" | "refresh"));
+    matches!(tool_name(words).as_deref(), Some("terraform" | "tofu")) && has_json() && makes()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn split_args(line: &str) -> Vec<String> {
+        line.split(' ').map(str::to_owned).collect()
+    }
+
+    #[test]
+    fn reads_directory_from_tool_flags() {
+        let of = |line: &str| chdir_arg(&split_args(line)).map(str::to_owned);
+        assert_eq!(of("terraform -chdir=a/b plan").as_deref(), Some("a/b"));
+        assert_eq!(of("/usr/bin/tofu -version -chdir=x").as_deref(), Some("x"));
+        assert_eq!(of("terraform plan -chdir=x"), None);
+        assert_eq!(of("pulumi -C x up").as_deref(), Some("x"));
+        assert_eq!(of("pulumi up --cwd=x").as_deref(), Some("x"));
+        assert_eq!(of("pulumi up --cwd x").as_deref(), Some("x"));
+        assert_eq!(of("pulumi -Cx up").as_deref(), Some("x"));
+        assert_eq!(of("make -C x"), None);
+    }
+
+    #[test]
+    fn only_terraform_writes_events() {
+        for (line, expected) in [
+            ("terraform apply -json", true),
+            ("tofu plan --json", true),
+            ("terraform plan", false),
+            ("terraform show -json", false),
+            ("pulumi up --json", false),
+        ] {
+            assert_eq!(emits_json_events(&split_args(line)), expected, "{line}");
+        }
+    }
+
+    #[test]
+    fn missing_file_errors_include_hint() {
+        let folder = tempfile::tempdir().unwrap();
+        let root = folder.path().join("root");
+        std::fs::create_dir(&root).unwrap();
+        let find = |named: Option<&str>, given: &[(&str, &str)]| {
+            let variable = |name: &str| {
+                let home = (name == "HOME" || name == "XDG_CONFIG_HOME").then(|| folder.path().join("home").into());
+                given.iter().find(|(other, _)| *other == name).map(|(_, value)| (*value).into()).or(home)
+            };
+            find_config_from(folder.path(), named.map(Path::new), &split_args("terraform -chdir=root plan"), &variable)
+                .map_err(|error| error.to_string())
+        };
+        assert!(find(None, &[]).unwrap_err().contains("--integrations"));
+        assert!(find(None, &[(VARIABLE, "")]).unwrap_err().contains("is empty"));
+        assert_eq!(find(Some("mine.toml"), &[]), Ok(folder.path().join("mine.toml")));
+        std::fs::write(root.join("integrations.toml"), "").unwrap();
+        assert!(find(None, &[]).unwrap_err().contains("TF_EXPERIMENT_integration_sdk=1"));
+        assert_eq!(find(None, &[(GATE, "1")]), Ok(root.join("integrations.toml")));
+    }
+}

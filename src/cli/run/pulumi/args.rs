@@ -1,0 +1,170 @@
+//! Parses a `pulumi` command line, and derives the matching preview.
+
+/// The long flags whose value may be the next argument. The value of an unknown flag counts as an operand.
+const VALUE_FLAGS: [&str; 28] = [
+    "client",
+    "color",
+    "config",
+    "config-file",
+    "cwd",
+    "event-log",
+    "exclude",
+    "exec-agent",
+    "exec-kind",
+    "memprofilerate",
+    "message",
+    "otel-traces",
+    "output",
+    "override-env",
+    "parallel",
+    "plan",
+    "policy-pack",
+    "policy-pack-config",
+    "profiling",
+    "replace",
+    "save-plan",
+    "secrets-provider",
+    "stack",
+    "target",
+    "target-replace",
+    "tracing",
+    "tracing-header",
+    "verbose",
+];
+
+/// The flags without a value that may precede the subcommand.
+const GLOBAL_SWITCHES: [&str; 6] =
+    ["disable-integrity-checking", "emoji", "fully-qualify-stack-names", "logflow", "logtostderr", "non-interactive"];
+
+const SHORT_FLAGS: [(char, &str); 16] = [
+    ('C', "cwd"),
+    ('Q', "fully-qualify-stack-names"),
+    ('c', "config"),
+    ('d', "debug"),
+    ('e', "emoji"),
+    ('f', "skip-preview"),
+    ('h', "help"),
+    ('j', "json"),
+    ('m', "message"),
+    ('p', "parallel"),
+    ('r', "refresh"),
+    ('s', "stack"),
+    ('t', "target"),
+    ('v', "verbose"),
+    ('x', "exclude"),
+    ('y', "yes"),
+];
+
+/// The flags that do not change the plan, and that a preview rejects or must not act on.
+pub(super) const NON_PREVIEW_FLAGS: [&str; 14] = [
+    "attach-debugger",
+    "continue-on-error",
+    "event-log",
+    "expect-no-changes",
+    "json",
+    "neo",
+    "output",
+    "plan",
+    "remove",
+    "secrets-provider",
+    "show-secrets",
+    "skip-preview",
+    "strict",
+    "yes",
+];
+
+#[derive(Debug, Default)]
+pub(super) struct PulumiArgs {
+    /// The subcommand and the other arguments that are not flags.
+    pub(super) operands: Vec<String>,
+    /// Whether the first operand may instead be the value of an unknown flag.
+    pub(super) is_ambiguous: bool,
+    /// The long names of the flags, with their values.
+    flags: Vec<(String, Option<String>)>,
+}
+
+impl PulumiArgs {
+    pub(super) fn parse(arguments: &[String]) -> Self {
+        let (mut line, mut words) = (Self::default(), arguments.iter().cloned());
+        while let Some(word) = words.next() {
+            if word == "--" {
+                line.operands.extend(words.by_ref());
+            } else if let Some(flag) = word.strip_prefix("--") {
+                line.flags.push(match flag.split_once('=') {
+                    Some((name, value)) => (name.to_owned(), Some(value.to_owned())),
+                    None => (flag.to_owned(), VALUE_FLAGS.contains(&flag).then(|| words.next()).flatten()),
+                });
+            } else if let Some(letters) = word.strip_prefix('-').filter(|letters| !letters.is_empty()) {
+                line.add_short_flags(letters, &mut words);
+            } else if !word.is_empty() {
+                let may_take_value = |(name, value): &(String, Option<String>)| {
+                    value.is_none() && !GLOBAL_SWITCHES.contains(&name.as_str())
+                };
+                line.is_ambiguous |= line.operands.is_empty() && line.flags.last().is_some_and(may_take_value);
+                line.operands.push(word);
+            }
+        }
+        line
+    }
+
+    /// Adds flags such as `-yf`, `-sdev`, `-s dev` and `-r=false`.
+    fn add_short_flags(&mut self, letters: &str, words: &mut impl Iterator<Item = String>) {
+        for (at, letter) in letters.char_indices() {
+            let known = SHORT_FLAGS.iter().find(|(short, _)| *short == letter);
+            let name = known.map_or_else(|| letter.to_string(), |(_, name)| (*name).to_owned());
+            let rest = &letters[at + letter.len_utf8()..];
+            let value = match rest.strip_prefix('=') {
+                Some(value) => Some(value.to_owned()),
+                None if !VALUE_FLAGS.contains(&name.as_str()) => None,
+                None if rest.is_empty() => words.next(),
+                None => Some(rest.to_owned()),
+            };
+            let is_last = value.is_some();
+            self.flags.push((name, value));
+            if is_last {
+                return;
+            }
+        }
+    }
+
+    /// The last value of a flag. A boolean flag without a value is `true`.
+    pub(super) fn value(&self, name: &str) -> Option<&str> {
+        self.flags.iter().rfind(|(other, _)| other == name).map(|(_, value)| value.as_deref().unwrap_or("true"))
+    }
+
+    pub(super) fn preview_flags(&self) -> impl Iterator<Item = String> {
+        self.flags_except(&NON_PREVIEW_FLAGS)
+    }
+
+    /// The same command without its forced replacements.
+    pub(super) fn without_replacements(&self) -> Vec<String> {
+        self.operands.iter().cloned().chain(self.flags_except(&["replace"])).collect()
+    }
+
+    fn flags_except(&self, names: &[&str]) -> impl Iterator<Item = String> {
+        let kept = self.flags.iter().filter(|(name, _)| !names.contains(&name.as_str()));
+        kept.map(|(name, value)| {
+            value.as_ref().map_or_else(|| format!("--{name}"), |value| format!("--{name}={value}"))
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn preview_keeps_flags_that_affect_plan() {
+        for (line, operands, flags) in [
+            ("-C up destroy -yf", "destroy", "--cwd=up"),
+            ("up -ysdev -r=false -t a --replace b", "up", "--stack=dev --refresh=false --target=a --replace=b"),
+            ("--stack preview up --plan p --event-log=e -m --help", "up", "--stack=preview --message=--help"),
+            ("'' up", "up", ""),
+            ("up --unknown value", "up value", "--unknown"),
+        ] {
+            let line = PulumiArgs::parse(&shlex::split(line).unwrap());
+            assert_eq!(line.operands.join(" "), operands);
+            assert_eq!(line.preview_flags().collect::<Vec<_>>().join(" "), flags);
+        }
+    }
+}

@@ -1,0 +1,209 @@
+//! Runs one Terraform, OpenTofu or Pulumi command between the checks of its plan.
+
+use std::cell::Cell;
+use std::ffi::OsString;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use denobridge_integrations::configuration::VARIABLE;
+use denobridge_integrations::run_state::{COMMAND_ENV_VAR, CommandDir, RUN_VARIABLE, RunFolder};
+use denobridge_integrations::supervisor::{CheckResult, CheckedCommand, Subject, is_terraform};
+use serde::{Deserialize, Serialize};
+
+use super::child::{self, SignalListener, Termination};
+use super::pipe::Pipe;
+use super::{RunError, print_line, pulumi, shim, terraform};
+
+/// What a run requires of its commands.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct RunPolicy {
+    /// The integration configuration file.
+    pub(super) file: PathBuf,
+    /// Whether any integration is hard.
+    pub(super) enforces: bool,
+    /// Whether `--allow-unchecked` is set.
+    pub(super) allows_unchecked: bool,
+}
+
+/// A program whose commands can be checked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Tool {
+    Terraform,
+    Pulumi,
+}
+
+impl Tool {
+    /// Recognizes a program by its name, or by the name of the file that it links to.
+    pub(super) fn detect(program: &Path) -> Option<Self> {
+        let by_name = |program: &Path| match program.file_stem()? {
+            name if name == "pulumi" => Some(Self::Pulumi),
+            _ => is_terraform(program).then_some(Self::Terraform),
+        };
+        by_name(program).or_else(|| by_name(&which::which(program).ok()?.canonicalize().ok()?))
+    }
+}
+
+/// Why a command ends before its last step.
+pub(super) enum EarlyExit {
+    /// An earlier step failed or was interrupted, and has said why.
+    Terminated(Termination),
+    Failed(RunError),
+}
+
+impl From<RunError> for EarlyExit {
+    fn from(error: RunError) -> Self {
+        Self::Failed(error)
+    }
+}
+
+/// One command of a run.
+pub(super) struct CommandRunner<'a> {
+    pub(super) rules: &'a RunPolicy,
+    pub(super) run: &'a RunFolder,
+    pub(super) program: &'a Path,
+    pub(super) arguments: &'a [OsString],
+    /// Captures the standard output of a command with `-json`.
+    pub(super) pipe: Option<&'a Pipe>,
+    pub(super) signals: SignalListener,
+    /// Called for each signal.
+    pub(super) interrupt: &'a dyn Fn(),
+}
+
+/// A command that is registered with the run.
+pub(super) struct Session {
+    connection: CheckedCommand,
+    pub(super) folder: CommandDir,
+}
+
+impl CommandRunner<'_> {
+    pub(super) async fn run_tool(mut self, tool: Tool) -> Result<Termination, RunError> {
+        let ended = match tool {
+            Tool::Terraform => terraform::run(&mut self).await,
+            Tool::Pulumi => pulumi::run(&mut self).await,
+        };
+        match ended {
+            Ok(ended) | Err(EarlyExit::Terminated(ended)) => Ok(ended),
+            Err(EarlyExit::Failed(error)) => Err(error),
+        }
+    }
+
+    /// Runs any other program. The commands that it starts are checked through the shims.
+    pub(super) async fn run_script(mut self) -> Result<Termination, RunError> {
+        let mut command = self.original_command(None);
+        shim::install(&mut command, self.run, self.rules).map_err(RunError::Folder)?;
+        let ended = self.run_final_step(command, self.pipe).await?;
+        if self.rules.enforces && ended == Termination::Code(0) && !shim::was_used(self.run) {
+            print_line(
+                "warning: no plan was checked, because the command did not start terraform, tofu or pulumi through PATH",
+            );
+        }
+        Ok(ended)
+    }
+
+    pub(super) fn arguments(&self) -> Vec<String> {
+        self.arguments.iter().map(|word| word.to_string_lossy().into_owned()).collect()
+    }
+
+    /// The program with the run's environment, but without arguments.
+    pub(super) fn command(&self, session: Option<&Session>) -> Command {
+        let mut command = Command::new(self.program);
+        shim::uninstall(&mut command);
+        // Pass the file explicitly, so that providers do not depend on discovery.
+        command.env(RUN_VARIABLE, self.run.path()).env(VARIABLE, &self.rules.file);
+        command.envs(session.map(|session| (COMMAND_ENV_VAR, session.folder.path())));
+        command
+    }
+
+    /// The command as the user typed it.
+    pub(super) fn original_command(&self, session: Option<&Session>) -> Command {
+        let mut command = self.command(session);
+        command.args(self.arguments);
+        command
+    }
+
+    /// Runs the command unchanged, because it applies nothing or no integration can deny it.
+    pub(super) async fn pass_through(&mut self) -> Result<Termination, EarlyExit> {
+        Ok(self.run_final_step(self.original_command(None), self.pipe).await?)
+    }
+
+    /// Refuses a command that cannot be checked, unless the user has allowed that.
+    pub(super) async fn reject_unchecked(&mut self, reason: &str) -> Result<Termination, EarlyExit> {
+        if !self.rules.allows_unchecked {
+            return Err(RunError::Unchecked(reason.to_owned()).into());
+        }
+        print_line(&format!("warning: integrations cannot check the plan of this command: {reason}"));
+        self.pass_through().await
+    }
+
+    pub(super) async fn start_session(&self) -> Result<Session, RunError> {
+        let folder = CommandDir::create(self.run).map_err(RunError::Folder)?;
+        let connection = CheckedCommand::begin(self.run, &folder).await.map_err(RunError::Decision)?;
+        Ok(Session { connection, folder })
+    }
+
+    /// Runs the last step.
+    pub(super) async fn run_final_step(
+        &mut self,
+        command: Command,
+        pipe: Option<&Pipe>,
+    ) -> Result<Termination, RunError> {
+        child::run(command, pipe, &mut self.signals, self.interrupt).await.map_err(|reason| self.spawn_error(reason))
+    }
+
+    /// Runs a step that others follow. Stops after a signal, even if the step succeeds.
+    pub(super) async fn run_step(&mut self, command: Command, pipe: Option<&Pipe>) -> Result<Termination, EarlyExit> {
+        let is_interrupted = Cell::new(false);
+        let interrupt = || {
+            is_interrupted.set(true);
+            (self.interrupt)();
+        };
+        let ended = child::run(command, pipe, &mut self.signals, interrupt).await;
+        match ended.map_err(|reason| self.spawn_error(reason))? {
+            Termination::Code(_) if is_interrupted.get() => Err(EarlyExit::Terminated(Termination::Code(1))),
+            ended => Ok(ended),
+        }
+    }
+
+    /// Awaits `work`, unless a signal arrives first.
+    pub(super) async fn run_until_signal<T>(&mut self, work: impl Future<Output = T>) -> Result<T, EarlyExit> {
+        self.signals.run_until_signal(work).await.map_err(|ended| {
+            (self.interrupt)();
+            EarlyExit::Terminated(ended)
+        })
+    }
+
+    pub(super) async fn check_plan(
+        &mut self,
+        session: &mut Session,
+        subject: &Subject,
+    ) -> Result<CheckResult, EarlyExit> {
+        let decision = self.signals.run_interruptible(session.connection.check(subject), self.interrupt).await;
+        Ok(decision.map_err(EarlyExit::Terminated)?.map_err(RunError::Decision)?)
+    }
+
+    /// Checks a plan that is about to be applied, and stops unless it is accepted.
+    pub(super) async fn enforce_plan(
+        &mut self,
+        session: &mut Session,
+        subject: &Subject,
+    ) -> Result<CheckResult, EarlyExit> {
+        let decision = self.check_plan(session, subject).await?;
+        if !decision.is_accepted {
+            print_line("denobridge run: the plan was not applied (see above)");
+            return Err(EarlyExit::Terminated(Termination::Code(1)));
+        }
+        Ok(decision)
+    }
+
+    fn spawn_error(&self, reason: io::Error) -> RunError {
+        RunError::Program { program: self.program.into(), reason }
+    }
+}
+
+impl Drop for Session {
+    /// A plan holds secrets in plaintext.
+    fn drop(&mut self) {
+        let _ = std::fs::remove_dir_all(self.folder.path());
+    }
+}

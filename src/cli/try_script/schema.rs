@@ -1,0 +1,66 @@
+//! Loads a script's schema the way a typed package does.
+
+use std::path::{Path, PathBuf};
+
+use denobridge_core::call::Call;
+use denobridge_core::url::redact_urls;
+use denobridge_deno::command::{Location, NO_CONFIG};
+use tokio_util::sync::CancellationToken;
+
+use crate::cli::local::package::ProviderSettings;
+use crate::script_package::Outcome;
+
+/// A script and the result of requesting its schema.
+pub(super) struct ScriptSchemaResult {
+    pub location: Location,
+    pub outcome: Outcome,
+}
+
+/// Requests the schema. The script runs without permissions.
+pub(super) async fn load_schema(
+    script: &str,
+    config_file: Option<&str>,
+    settings: &ProviderSettings,
+    stop: &CancellationToken,
+) -> Result<ScriptSchemaResult, String> {
+    let (collector, call) = (settings.collector()?, Call::new().with_cancellation(stop.clone()));
+    let here = std::env::current_dir().map_err(|error| error.to_string())?;
+    let location = Location::parse(script, &here).map_err(|error| error.to_string())?;
+    let collected = match &location {
+        Location::Remote(address) => {
+            let config_file = config_file.filter(|path| *path != NO_CONFIG).map(|path| here.join(path));
+            collector.collect_remote(&call, config_file.as_deref(), std::slice::from_ref(address)).await
+        }
+        Location::File(path) => {
+            let folder = path.parent().map_or_else(PathBuf::new, PathBuf::from);
+            // `--config-file` is relative to the working directory, not to the script.
+            let config_file = config_file.map(|path| here.join(path).display().to_string());
+            collector.collect(&call, &folder, config_file.as_deref(), &[file_name(path)]).await
+        }
+    };
+    let collected = collected.map_err(|error| redact_urls(&error.to_string()))?.pop();
+    Ok(ScriptSchemaResult { location, outcome: collected.map_or(Outcome::NotAScript, |script| script.outcome) })
+}
+
+/// The last component of a path or URL.
+pub(super) fn file_name(path: &Path) -> String {
+    path.file_name().unwrap_or_default().to_string_lossy().into_owned()
+}
+
+/// The output of `denobridge try SCRIPT schema`.
+pub(super) fn render_schema(script: &str, outcome: Outcome) -> Result<String, String> {
+    let script = redact_urls(script);
+    match outcome {
+        Outcome::Described(description) => {
+            serde_json::to_string_pretty(&description).map_err(|error| error.to_string())
+        }
+        Outcome::Undescribed => Err(format!(
+            "{script} does not declare a schema\n  \
+             hint: pass a schema to the script library's provider class, or implement the `schema` method"
+        )),
+        Outcome::NotAScript => {
+            Err(format!("{script} is not a provider script: it does not define a provider or respond to requests"))
+        }
+        Outcome::Failed(reason) => Err(format!("{script}: {}", redact_urls(&reason))),
+    }
+}

@@ -1,0 +1,118 @@
+//! Integrations selected in the embedded provider's configuration.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
+
+use async_trait::async_trait;
+use denobridge_core::cty::{Path as ValuePath, Value};
+use denobridge_core::provider::{ConfigureProviderRequest, ConfigureProviderResponse, GetProviderSchemaRequest, Layer};
+use denobridge_core::{Call, CallError, Diagnostic, Provider};
+use denobridge_integrations::configuration::VARIABLE;
+use denobridge_integrations::protocol::HostKind;
+use denobridge_scripts::generic::INTEGRATIONS_SETTING as SETTING;
+use parking_lot::Mutex;
+
+use super::Integrations;
+
+/// The loaded integrations, by configuration file.
+pub(crate) struct IntegrationCache {
+    kind: HostKind,
+    /// Whether the environment selects or disables integrations, which overrides the provider's setting.
+    is_decided: bool,
+    opened: Mutex<BTreeMap<PathBuf, Arc<Integrations>>>,
+}
+
+impl IntegrationCache {
+    pub(crate) fn new(kind: HostKind) -> Self {
+        Self { kind, is_decided: std::env::var_os(VARIABLE).is_some(), opened: Mutex::default() }
+    }
+
+    fn get_or_load(&self, file: &Path) -> Arc<Integrations> {
+        let file = std::env::current_dir().unwrap_or_default().join(file);
+        let mut opened = self.opened.lock();
+        Arc::clone(opened.entry(file.clone()).or_insert_with(|| Integrations::from_file(self.kind, Ok(file))))
+    }
+
+    /// The integrations loaded so far.
+    pub(crate) fn all(&self) -> Vec<Arc<Integrations>> {
+        self.opened.lock().values().cloned().collect()
+    }
+}
+
+/// A provider layer that uses the integrations from its configuration, falling back to those of the process.
+pub(crate) struct IntegrationLayer {
+    files: Arc<IntegrationCache>,
+    address: String,
+    /// Without any integrations.
+    provider: Arc<dyn Provider>,
+    /// With the process's integrations, if any.
+    otherwise: Arc<dyn Provider>,
+    /// With the integrations from the first configured file.
+    chosen: OnceLock<(String, Arc<dyn Provider>)>,
+}
+
+impl IntegrationLayer {
+    pub(crate) fn new(
+        files: Arc<IntegrationCache>,
+        address: &str,
+        provider: Arc<dyn Provider>,
+        otherwise: Arc<dyn Provider>,
+    ) -> Self {
+        Self { files, address: address.to_owned(), provider, otherwise, chosen: OnceLock::new() }
+    }
+
+    /// Activates the file that `config` selects.
+    fn activate(&self, config: &Value) -> Result<(), Diagnostic> {
+        let Some(value) = config.attribute(SETTING).filter(|value| !value.is_null()) else { return Ok(()) };
+        let refused =
+            |summary: &str, detail: String| Diagnostic::error(summary, detail).at(ValuePath::root().attribute(SETTING));
+        let Some(file) = value.as_str() else {
+            let detail = "The path to the integration configuration file must be known before planning.\n\
+             hint: use the path of an existing file";
+            return Err(refused("Unknown integration configuration path", detail.to_owned()));
+        };
+        if self.files.is_decided {
+            return Ok(());
+        }
+        let open = || {
+            (
+                file.to_owned(),
+                self.files.get_or_load(Path::new(file)).wrap_provider(Arc::clone(&self.provider), &self.address, None),
+            )
+        };
+        let (chosen, _) = self.chosen.get_or_init(open);
+        match chosen == file {
+            true => Ok(()),
+            false => Err(refused(
+                "Integration configuration path changed",
+                format!(
+                    "The provider is already configured with {chosen}. The path cannot change while the \
+                     provider is running."
+                ),
+            )),
+        }
+    }
+}
+
+#[async_trait]
+impl Layer for IntegrationLayer {
+    fn inner(&self) -> &dyn Provider {
+        self.chosen.get().map_or(&*self.otherwise, |(_, provider)| &**provider)
+    }
+
+    async fn configure_provider(
+        &self,
+        call: &Call,
+        request: ConfigureProviderRequest,
+    ) -> Result<ConfigureProviderResponse, CallError> {
+        let schema = self.provider.get_provider_schema(call, GetProviderSchemaRequest {}).await?.schema;
+        // The provider itself rejects a configuration that does not match its schema.
+        if let Ok(config) = request.config.decode(&schema.provider.implied_type())
+            && let Err(diagnostic) = self.activate(&config)
+        {
+            return Ok(ConfigureProviderResponse { diagnostics: diagnostic.into() });
+        }
+        self.inner().configure_provider(call, request).await
+    }
+}

@@ -1,0 +1,129 @@
+//! A Terraform provider that loads a package's scripts from their source folder each time it starts.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use denobridge_core::provider::{GetProviderSchemaRequest, GetProviderSchemaResponse};
+use denobridge_core::{Call, CallError, Diagnostic, Provider};
+use denobridge_process::files::write_atomically;
+use denobridge_registry::EXECUTABLE_PREFIX;
+use denobridge_scripts::generic::Runtime;
+use denobridge_scripts::package::unavailable::{guarded_provider, placeholder_scripts};
+use serde::{Deserialize, Serialize};
+
+use super::folder::{HostTool, LoadOptions, LoadedPackage, ScriptIndex, SkippedFiles, open_lenient};
+use super::{CollectorOptions, PackageScript, RecordedScripts, Release, ScriptPackage};
+use crate::layers::Layers;
+use crate::sidecar::{FORMAT_VERSION, Sidecar, SidecarError};
+
+/// Terraform waits 60 seconds for a provider to start.
+const START_TIMEOUT: Duration = Duration::from_secs(55);
+
+/// The longest timeout for one script, which leaves time to load the others.
+const SCRIPT_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// A package installed by `denobridge dev`.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct DevPackage {
+    /// The provider's source address.
+    pub address: String,
+    /// The package name at the time of installation.
+    pub name: String,
+    /// The absolute path of the package's folder or only script.
+    pub source: PathBuf,
+    /// Permissions requested in addition to those in the manifest.
+    pub allow: Vec<String>,
+    /// The file with the last valid schema of each script. It is outside the provider's folder, whose checksum is locked.
+    pub snapshot: PathBuf,
+}
+
+#[derive(Serialize, Deserialize)]
+struct SidecarContent {
+    form: u32,
+    live: Option<DevPackage>,
+}
+
+impl DevPackage {
+    /// The live package that this process serves, if any.
+    pub(crate) fn for_current_process() -> Result<Option<Self>, SidecarError> {
+        let Some(sidecar) = Sidecar::for_current_process()? else { return Ok(None) };
+        Ok(sidecar.read::<SidecarContent>()?.live)
+    }
+
+    /// The live package that the provider in `folder` serves, if any.
+    pub(crate) fn from_dir(folder: &Path, name: &str) -> Result<Option<Self>, SidecarError> {
+        let executable = folder.join(format!("{EXECUTABLE_PREFIX}{name}"));
+        let Some(sidecar) = Sidecar::locate(Some(&executable), None)? else { return Ok(None) };
+        Ok(sidecar.read::<SidecarContent>()?.live)
+    }
+
+    /// The content of the sidecar file.
+    pub(crate) fn to_sidecar_json(&self) -> std::io::Result<Vec<u8>> {
+        Ok(serde_json::to_vec_pretty(&SidecarContent { form: FORMAT_VERSION, live: Some(self.clone()) })?)
+    }
+
+    /// Loads the scripts. If the whole package is unusable, the returned provider reports why.
+    pub(crate) async fn provider(&self, runtime: Runtime, layers: &Layers) -> Arc<dyn Provider> {
+        let reason = match tokio::time::timeout(START_TIMEOUT, self.load(runtime, layers)).await {
+            Ok(Ok(provider)) => return provider,
+            Ok(Err(reason)) => reason.to_string(),
+            Err(_) => format!("the scripts did not load within {START_TIMEOUT:?}"),
+        };
+        let detail = format!("{reason}\n\nhint: fix or restore the package, then check it with `denobridge dev PATH`");
+        Arc::new(LoadErrorProvider(Diagnostic::error(
+            format!("Cannot load the package {}", self.source.display()),
+            detail,
+        )))
+    }
+
+    async fn load(
+        &self,
+        runtime: Runtime,
+        layers: &Layers,
+    ) -> Result<Arc<dyn Provider>, Box<dyn std::error::Error + Send + Sync>> {
+        std::fs::metadata(&self.source)?;
+        let mut options = CollectorOptions::from_environment()?;
+        options.limit = options.limit.min(SCRIPT_TIMEOUT);
+        let wishes = LoadOptions { name: Some(self.name.clone()), allow: self.allow.clone(), is_known: true };
+        let known = self.read_snapshot().as_ref().map(ScriptIndex::from_package).unwrap_or_default();
+        let (LoadedPackage { package, manifest }, skipped) =
+            open_lenient(&Call::new(), &self.source, &wishes, &options, &known, HostTool::Terraform).await?;
+        let placeholders = self.update_snapshot(&package, &skipped);
+        if let Some(recorder) = layers.recorder() {
+            let package = package.with_scripts(package.scripts.iter().chain(&placeholders));
+            RecordedScripts::from(&Release::new(self.address.clone(), manifest, package)).note(recorder);
+        }
+        Ok(guarded_provider(&package, &placeholders, &skipped, runtime)?)
+    }
+
+    fn read_snapshot(&self) -> Option<ScriptPackage> {
+        serde_json::from_slice(&std::fs::read(&self.snapshot).ok()?).ok()
+    }
+
+    /// Stores the current schemas, and returns the earlier scripts that are now unavailable.
+    pub(crate) fn update_snapshot(&self, package: &ScriptPackage, skipped: &SkippedFiles) -> Vec<PackageScript> {
+        let earlier = self.read_snapshot().map(|snapshot| snapshot.scripts).unwrap_or_default();
+        let placeholders = placeholder_scripts(package, earlier, skipped);
+        if let Ok(json) = serde_json::to_vec(&package.with_scripts(placeholders.iter().chain(&package.scripts))) {
+            // The snapshot is a cache, so a read-only mirror is not an error.
+            let _ = write_atomically(&self.snapshot, &json);
+        }
+        placeholders
+    }
+}
+
+/// Reports a load error as a diagnostic. Terraform would show an early exit as a failed handshake.
+struct LoadErrorProvider(Diagnostic);
+
+#[async_trait]
+impl Provider for LoadErrorProvider {
+    async fn get_provider_schema(
+        &self,
+        _: &Call,
+        _: GetProviderSchemaRequest,
+    ) -> Result<GetProviderSchemaResponse, CallError> {
+        Ok(GetProviderSchemaResponse { diagnostics: self.0.clone().into(), ..Default::default() })
+    }
+}

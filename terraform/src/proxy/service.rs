@@ -1,0 +1,168 @@
+//! The proxy's gRPC service.
+
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+
+use bytes::Bytes;
+use denobridge_core::Provider;
+use denobridge_core::call::LogSink;
+use denobridge_core::provider::Layered;
+use futures::future::BoxFuture;
+use prost::Message as _;
+use tokio::sync::OnceCell;
+use tokio_util::sync::CancellationToken;
+use tonic::Status;
+use tonic::codegen::Service;
+
+use super::Observer;
+use super::body::{self, Request, Response};
+use super::call::append_fields;
+use super::upstream::UpstreamProvider;
+use crate::proto::plugin::Empty;
+use crate::proto::{tfplugin5 as pb5, tfplugin6 as pb};
+use crate::serve::FAREWELL_LIMIT;
+
+/// Routes all requests from the host.
+#[derive(Clone)]
+pub(super) struct ProxyService(Arc<ProxyState>);
+
+struct ProxyState {
+    provider: UpstreamProvider,
+    observed: Option<Interceptor>,
+    ending: CancellationToken,
+    closed: OnceCell<()>,
+}
+
+/// An observer with its layers around the provider.
+pub(super) struct Interceptor {
+    observer: Arc<dyn Observer>,
+    pub(super) mounted: Arc<dyn Provider>,
+    pub(super) provider: UpstreamProvider,
+    pub(super) log: Arc<dyn LogSink>,
+}
+
+impl ProxyService {
+    pub(super) fn new(
+        provider: UpstreamProvider,
+        observer: Option<Arc<dyn Observer>>,
+        log: Arc<dyn LogSink>,
+        ending: CancellationToken,
+    ) -> Self {
+        let observed = observer.map(|observer| {
+            let mounted = observer.mount(Arc::new(Layered(provider.clone())));
+            Interceptor { observer, mounted, provider: provider.clone(), log }
+        });
+        Self(Arc::new(ProxyState { provider, observed, ending, closed: OnceCell::new() }))
+    }
+
+    /// Finishes the observer and shuts down the provider. Runs at most once.
+    pub(super) async fn close(&self) {
+        let close = async {
+            if let Some(observed) = &self.0.observed {
+                // Work that outlasts the timeout can no longer be reported.
+                let _ = tokio::time::timeout(FAREWELL_LIMIT, observed.observer.finish()).await;
+            }
+            self.0.provider.client().shutdown().await;
+        };
+        self.0.closed.get_or_init(|| close).await;
+    }
+
+    async fn handle_request(&self, request: Request) -> Response {
+        let path = request.uri().path().to_owned();
+        let (service, procedure) = path.trim_start_matches('/').split_once('/').unwrap_or_default();
+        let is_provider = matches!(service, "tfplugin5.Provider" | "tfplugin6.Provider");
+        match (&self.0.observed, procedure) {
+            (_, "Shutdown") if service == "plugin.GRPCController" => {
+                self.close().await;
+                self.0.ending.cancel();
+                body::local_response(&Empty {})
+            }
+            (Some(observed), procedure) if is_provider => {
+                observed.handle_rpc(procedure, request).await.unwrap_or_else(Status::into_http)
+            }
+            _ => body::forward_or_status(self.0.provider.channel(), request).await,
+        }
+    }
+}
+
+impl Interceptor {
+    async fn handle_rpc(&self, procedure: &str, request: Request) -> Result<Response, Status> {
+        match procedure {
+            procedure if Self::is_observed(procedure) => self.handle_request(procedure, request).await,
+            "GetProviderSchema" | "GetSchema" | "GetMetadata" | "GetResourceIdentitySchemas" => {
+                self.capture_schema(procedure, request).await
+            }
+            _ => {
+                if matches!(procedure, "StopProvider" | "Stop") {
+                    self.observer.stopping().await;
+                }
+                Ok(body::forward_or_status(self.provider.channel(), request).await)
+            }
+        }
+    }
+
+    /// Forwards a schema request and caches the response for the layers.
+    async fn capture_schema(&self, procedure: &str, request: Request) -> Result<Response, Status> {
+        let (head, answered) = body::forward(self.provider.channel(), request).await?.into_parts();
+        let received = body::read_unary(&head.headers, answered).await?;
+        let Some(Ok(message)) = received.message else {
+            return Ok(body::build_response(head, received.bytes, received.trailers));
+        };
+        let more = match procedure {
+            "GetResourceIdentitySchemas" => Bytes::new(),
+            _ => self.extra_capabilities(procedure),
+        };
+        let answer = match more.as_ref() {
+            [] => body::build_response(head, received.bytes, received.trailers),
+            more => append_fields(head, &message, more, received.trailers),
+        };
+        let overheard = self.provider.client().captured_schemas();
+        match procedure {
+            "GetResourceIdentitySchemas" => overheard.set_identities(message),
+            "GetMetadata" => {}
+            _ => overheard.set_schema(message),
+        }
+        Ok(answer)
+    }
+
+    /// The capabilities to add to the provider's.
+    fn extra_capabilities(&self, procedure: &str) -> Bytes {
+        if !self.observer.wants_plans_of_deletions() {
+            return Bytes::new();
+        }
+        let server_capabilities = Some(pb::ServerCapabilities { plan_destroy: true, ..Default::default() });
+        let is_6 = self.provider.client().protocol() == 6;
+        let message = match (procedure, is_6) {
+            ("GetMetadata", true) => {
+                pb::get_metadata::Response { server_capabilities, ..Default::default() }.encode_to_vec()
+            }
+            ("GetMetadata", false) => {
+                pb5::get_metadata::Response { server_capabilities, ..Default::default() }.encode_to_vec()
+            }
+            (_, true) => {
+                pb::get_provider_schema::Response { server_capabilities, ..Default::default() }.encode_to_vec()
+            }
+            (_, false) => {
+                pb5::get_provider_schema::Response { server_capabilities, ..Default::default() }.encode_to_vec()
+            }
+        };
+        message.into()
+    }
+}
+
+impl Service<Request> for ProxyService {
+    type Response = Response;
+    type Error = Infallible;
+    type Future = BoxFuture<'static, Result<Response, Infallible>>;
+
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        // Each call waits for the provider's readiness itself.
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, request: Request) -> Self::Future {
+        let relay = self.clone();
+        Box::pin(async move { Ok(relay.handle_request(request).await) })
+    }
+}

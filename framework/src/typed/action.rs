@@ -106,10 +106,10 @@ pub struct InvokeRequest<'r, M> {
 }
 
 /// Adapts the typed component to its erased trait.
-pub(super) struct Bridge<A>(pub A);
+pub(super) struct Adapter<A>(pub A);
 
 #[async_trait]
-impl<A: Action> ErasedAction for Bridge<A> {
+impl<A: Action> ErasedAction for Adapter<A> {
     fn schema(&self) -> Schema {
         self.0.schema()
     }

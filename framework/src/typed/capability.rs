@@ -36,9 +36,9 @@ pub trait Capability: Send + Sync + 'static {
 }
 
 /// Adapts the typed component to its erased trait.
-pub(super) struct Bridge<C>(pub C);
+pub(super) struct Adapter<C>(pub C);
 
-impl<C: Capability> ErasedCapability for Bridge<C> {
+impl<C: Capability> ErasedCapability for Adapter<C> {
     fn settings(&self) -> Block {
         C::Settings::definition().build()
     }

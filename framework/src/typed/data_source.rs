@@ -92,10 +92,10 @@ pub struct ConfigRequest<'r, M> {
 }
 
 /// Adapts the typed component to its erased trait.
-pub(super) struct Bridge<D>(pub D);
+pub(super) struct Adapter<D>(pub D);
 
 #[async_trait]
-impl<D: DataSource> ErasedDataSource for Bridge<D> {
+impl<D: DataSource> ErasedDataSource for Adapter<D> {
     fn schema(&self) -> Schema {
         self.0.schema()
     }

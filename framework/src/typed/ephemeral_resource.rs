@@ -156,10 +156,10 @@ pub struct CloseRequest<'r, E: EphemeralResource> {
 }
 
 /// Adapts the typed component to its erased trait.
-pub(super) struct Bridge<E>(pub E);
+pub(super) struct Adapter<E>(pub E);
 
 #[async_trait]
-impl<E: EphemeralResource> ErasedEphemeralResource for Bridge<E> {
+impl<E: EphemeralResource> ErasedEphemeralResource for Adapter<E> {
     fn schema(&self) -> Schema {
         self.0.schema()
     }

@@ -79,16 +79,16 @@ impl From<FunctionFailure> for FunctionError {
 }
 
 /// Adapts the typed component to its erased trait.
-pub(super) struct Bridge<F>(PhantomData<fn() -> F>);
+pub(super) struct Adapter<F>(PhantomData<fn() -> F>);
 
-impl<F> Default for Bridge<F> {
+impl<F> Default for Adapter<F> {
     fn default() -> Self {
         Self(PhantomData)
     }
 }
 
 #[async_trait]
-impl<F: Function> ErasedFunction for Bridge<F> {
+impl<F: Function> ErasedFunction for Adapter<F> {
     fn signature(&self) -> FunctionSignature {
         F::signature()
     }

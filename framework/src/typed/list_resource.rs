@@ -115,10 +115,10 @@ impl<R: Resource> ListResult<R> {
 }
 
 /// Adapts the typed component to its erased trait.
-pub(super) struct Bridge<L>(pub L);
+pub(super) struct Adapter<L>(pub L);
 
 #[async_trait]
-impl<L: ListResource> ErasedListResource for Bridge<L> {
+impl<L: ListResource> ErasedListResource for Adapter<L> {
     fn schema(&self) -> Schema {
         self.0.schema()
     }

@@ -17,20 +17,20 @@ macro_rules! kinds {
                 $(#[$doc])*
                 #[must_use]
                 pub fn $make<C: $kind>(component: C) -> Self {
-                    Self::$kind(Arc::new($make::Bridge(component)))
+                    Self::$kind(Arc::new($make::Adapter(component)))
                 }
             )*
 
             /// Wraps a function defined with `#[function]`.
             #[must_use]
             pub fn function<F: Function>() -> Self {
-                Self::Function(Arc::new(function::Bridge::<F>::default()))
+                Self::Function(Arc::new(function::Adapter::<F>::default()))
             }
 
             /// A state store.
             #[must_use]
             pub fn state_store<S: StateStore>() -> Self {
-                Self::StateStore(Arc::new(state_store::Bridge::<S>::default()))
+                Self::StateStore(Arc::new(state_store::Adapter::<S>::default()))
             }
         }
 

@@ -101,15 +101,15 @@ pub trait StateStore: Sized + Send + Sync + 'static {
 }
 
 /// Adapts a typed state store to its erased trait. Empty until configured.
-pub(super) struct Bridge<S>(RwLock<Option<Arc<S>>>);
+pub(super) struct Adapter<S>(RwLock<Option<Arc<S>>>);
 
-impl<S> Default for Bridge<S> {
+impl<S> Default for Adapter<S> {
     fn default() -> Self {
         Self(RwLock::new(None))
     }
 }
 
-impl<S> Bridge<S> {
+impl<S> Adapter<S> {
     fn configured_store(&self, context: &Context) -> Result<Arc<S>, Diagnostics> {
         let store = self.0.read();
         store.clone().ok_or_else(|| {
@@ -120,7 +120,7 @@ impl<S> Bridge<S> {
 }
 
 #[async_trait]
-impl<S: StateStore> ErasedStateStore for Bridge<S> {
+impl<S: StateStore> ErasedStateStore for Adapter<S> {
     fn schema(&self) -> Schema {
         S::schema()
     }

@@ -37,7 +37,7 @@ impl InstanceChange {
         for (name, value) in self.states().into_iter().chain([("new_state", &self.prior)]) {
             let Some(state) = params.get_mut(name) else { continue };
             let mut removed = Vec::new();
-            remove_marked(state, value, &Path::root(), &mut removed);
+            redact_marked(state, value, &Path::root(), &mut removed);
             redact_copies(state, &known, &Path::root(), &mut removed);
             if removed.iter().any(|path| path == "id") {
                 params["resource"]["id"] = Json::Null;
@@ -84,7 +84,7 @@ fn is_compatible(sent: &Json, planned: &Value) -> bool {
 }
 
 /// Replaces the marked parts of `sent`. Returns whether all of it was removed.
-fn remove_marked(sent: &mut Json, planned: &Value, path: &Path, removed: &mut Vec<Json>) -> bool {
+fn redact_marked(sent: &mut Json, planned: &Value, path: &Path, removed: &mut Vec<Json>) -> bool {
     if !planned.marks().is_empty() && !sent.is_null() {
         *sent = Json::Null;
         removed.push(path_text(path).into());
@@ -93,14 +93,14 @@ fn remove_marked(sent: &mut Json, planned: &Value, path: &Path, removed: &mut Ve
     match (sent, planned.kind()) {
         (Json::Array(items), ValueKind::List(_, others) | ValueKind::Tuple(others)) => {
             for (index, (item, other)) in (0..).zip(items.iter_mut().zip(others.iter())) {
-                remove_marked(item, other, &path.clone().index(index), removed);
+                redact_marked(item, other, &path.clone().index(index), removed);
             }
         }
         (Json::Object(members), kind @ (ValueKind::Object(others) | ValueKind::Map(_, others))) => {
             let step = if matches!(kind, ValueKind::Map(..)) { PathStep::Key } else { PathStep::Attribute };
             members.retain(|name, member| {
                 let Some((name, other)) = others.get_key_value(name.as_str()) else { return true };
-                !remove_marked(member, other, &path.clone().then(step(name.clone())), removed)
+                !redact_marked(member, other, &path.clone().then(step(name.clone())), removed)
             });
         }
         _ => {}

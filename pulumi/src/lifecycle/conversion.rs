@@ -182,7 +182,7 @@ impl ResourceConverter {
         derived_inputs(state, self.names())
     }
 
-    /// Converts a Terraform instance. `configured` has the [settable](Self::configurable_parts) values that its configuration sets,
+    /// Converts a Terraform instance. `configured` has the [settable](Self::settable) values that its configuration sets,
     /// if the configuration is available. Values that the provider rejects are omitted from the inputs.
     pub async fn to_pulumi(
         &self,

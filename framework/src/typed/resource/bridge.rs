@@ -28,12 +28,12 @@ use crate::typed::values::{decode_exact, decode_model, ok_or_report, to_diagnost
 use crate::typed::{changes, schema_check};
 
 /// Adapts the typed component to its erased trait.
-pub(in crate::typed) struct Bridge<R>(pub R);
+pub(in crate::typed) struct Adapter<R>(pub R);
 
 type ErasedResult = Result<Outcome, Diagnostics>;
 
 #[async_trait]
-impl<R: Resource> ErasedResource for Bridge<R> {
+impl<R: Resource> ErasedResource for Adapter<R> {
     fn schema(&self) -> Schema {
         self.0.schema()
     }
@@ -181,7 +181,7 @@ impl<R: Resource> ErasedResource for Bridge<R> {
     }
 }
 
-impl<R: Resource> Bridge<R> {
+impl<R: Resource> Adapter<R> {
     async fn try_create(&self, context: &Context, request: Create<'_>) -> ErasedResult {
         let mut private = load(request.private, context.type_name())?;
         let mut warnings = Diagnostics::new();

@@ -20,7 +20,7 @@ use crate::context::Context;
 use crate::model::Model;
 use crate::plan::PlanModifier;
 
-pub(super) use bridge::Bridge;
+pub(super) use bridge::Adapter;
 use compat::{Change, Planned, Sought};
 pub use planning::ModifyPlanRequest;
 pub use requests::{CreateRequest, DeleteRequest, ImportByIdentityRequest, ImportRequest, ReadRequest, UpdateRequest};

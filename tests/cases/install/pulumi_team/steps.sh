@@ -9,7 +9,7 @@ state() { exported --stack dev | pick '{one["urn"]: [one.get("inputs"), one.get(
 
 step "the author has version 0.0.1"
 quiet denobridge install pulumi --as-version 0.0.1
-rm -r "$PULUMI_HOME/plugins/resource-denobridge-v$version"
+find "$PULUMI_HOME/plugins" -maxdepth 1 -name 'resource-denobridge-v*' ! -name '*-v0.0.1' -exec rm -r {} +
 stack
 quiet pu package add denobridge
 quiet pulumi package add denobridge --non-interactive -- ./notes

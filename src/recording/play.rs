@@ -15,6 +15,7 @@ use serde_json::{Value as Json, json};
 
 use super::read::Process;
 use crate::bridged::{AnyProvider, PluginIdentity, RecordedPackage};
+use crate::identity::RELEASES;
 use crate::lifecycle_flags::OrderArg;
 use crate::packages::{VERSION, lifecycle_flags, scripts_package};
 use crate::script_package::RecordedScripts;
@@ -151,12 +152,17 @@ fn compare_responses(recorded: &Result<Json, Json>, now: &Result<Json, Json>) ->
     found
 }
 
-/// A later version may add properties and types to a schema, or reword its descriptions, without breaking programs.
+/// A later version may add properties and types to a schema, or reword its texts, without breaking programs. The generic
+/// package has the version of denobridge.
 fn is_compatible_schema_change(difference: &Difference) -> bool {
     difference.path.contains("response.schema.")
         && match (&difference.recorded, &difference.now) {
             (None, Some(Json::Object(_))) => true,
-            (Some(Json::String(_)), Some(Json::String(_))) => difference.path.to_lowercase().ends_with("description"),
+            (Some(Json::String(recorded)), Some(Json::String(now))) => {
+                let path = difference.path.to_lowercase();
+                let is_upgrade = path.ends_with("schema.version") && now == VERSION && RELEASES.contains(&&**recorded);
+                is_upgrade || path.ends_with("description") || path.ends_with("deprecationmessage")
+            }
             _ => false,
         }
 }
@@ -225,4 +231,21 @@ async fn embedded_schema() -> Result<GetProviderSchemaResponse, String> {
     let provider = provider.map_err(|error| error.to_string())?;
     let schema = provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await;
     schema.map_err(|error| error.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ignores_upgrade_and_reworded_deprecation() {
+        let is_compatible = |path: &str, recorded: &str, now: &str| {
+            let path = format!("response.schema.{path}");
+            is_compatible_schema_change(&Difference { path, recorded: Some(recorded.into()), now: Some(now.into()) })
+        };
+        assert!(is_compatible("version", "0.1.0", VERSION));
+        assert!(is_compatible("resources.a.deprecationMessage", "<b>Use b</b>", "Use b"));
+        assert!(!is_compatible("version", "3.0.0", VERSION));
+        assert!(!is_compatible("resources.a.inputProperties.b.type", "string", "number"));
+    }
 }

@@ -1,6 +1,6 @@
 //! Typed managed resources.
 
-mod bridge;
+mod adapter;
 pub(super) mod compat;
 mod defaults;
 mod planning;
@@ -20,7 +20,7 @@ use crate::context::Context;
 use crate::model::Model;
 use crate::plan::PlanModifier;
 
-pub(super) use bridge::Adapter;
+pub(super) use adapter::Adapter;
 use compat::{Change, Planned, Sought};
 pub use planning::ModifyPlanRequest;
 pub use requests::{CreateRequest, DeleteRequest, ImportByIdentityRequest, ImportRequest, ReadRequest, UpdateRequest};

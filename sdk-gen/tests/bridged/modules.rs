@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use denobridge_core::cty::Type;
 use denobridge_core::schema::ProviderSchema;
-use denobridge_sdk_gen::{BridgedOptions, Package, SchemaError, generate_bridged};
+use denobridge_sdk_gen::{BridgedOptions, Package, SchemaError, generate_bridged, generate_bridged_lazily};
 use denobridge_test_fixtures::recorded;
 use denobridge_test_fixtures::unusual_names::{self, bridged_options, component_schema, generate_with_modules};
 use serde_json::{Value, json};
@@ -93,18 +93,15 @@ fn rejects_colliding_tokens() {
 
 #[test]
 fn resolves_flat_and_module_tokens() {
+    let flat = |schema: ProviderSchema| generate_bridged_lazily(&schema.into(), &bridged_options(), None).unwrap();
     let schema = schema_with_resources(&["odd_s3_bucket", "odd_vpc"]);
-    for package in [
-        generate_with_modules(&schema, &bridged_options()).unwrap(),
-        generate_bridged(&schema, &bridged_options()).unwrap(),
-    ] {
+    for package in [generate_with_modules(&schema, &bridged_options()).unwrap(), flat(schema)] {
         for token in ["odd:s3/bucket:Bucket", "odd:index/s3Bucket:S3Bucket"] {
             assert_eq!(&*package.names.resource(token).unwrap().type_name, "odd_s3_bucket");
         }
     }
     // `object` is a reserved class name, so both types would be `s3.S3Object`.
-    let ambiguous =
-        generate_bridged(&schema_with_resources(&["odd_s3_object", "odd_s3_s3_object"]), &bridged_options()).unwrap();
+    let ambiguous = flat(schema_with_resources(&["odd_s3_object", "odd_s3_s3_object"]));
     assert!(ambiguous.names.resource("odd:s3/s3Object:S3Object").is_none());
 }
 

@@ -2,9 +2,9 @@
 //!
 //! ```no_run
 //! # async fn example() {
-//! use denobridge_registry_testing::{Authority, Package, Registry, SigningKey};
+//! use denobridge_registry_testing::{CertificateAuthority, Package, Registry, SigningKey};
 //!
-//! let authority = Authority::new();
+//! let authority = CertificateAuthority::new();
 //! let registry = Registry::start(&authority).await;
 //! registry.publish(&Package::new("acme/random", "1.2.3"), &[&SigningKey::new()]);
 //! // SSL_CERT_FILE=authority.certificate() … HOST/acme/random

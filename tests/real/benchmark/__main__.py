@@ -86,7 +86,8 @@ def _project(session: Session, stack: Path, language: str, resources: dict[str, 
 
 def _home(session: Session, installation: Installation) -> Path:
     """A Pulumi home directory that has the plugin."""
-    command = [tool("bin/pulumi"), "package", "get-schema", installation.plugin, "--", provider_binary("local")]
+    provider = provider_binary("local")
+    command: list[str | Path] = [tool("bin/pulumi"), "package", "get-schema", installation.plugin, "--", provider]
     version = Package(json.loads(session.run(command, env=installation.env))).declaration()["version"]
     home = session.mkdir("home")
     directory = home / f"plugins/resource-terraform-provider-v{version.removeprefix('v')}"

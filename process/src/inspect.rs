@@ -61,7 +61,7 @@ mod portable {
     }
 
     #[cfg(any(test, not(unix)))]
-    pub fn parent_id() -> Option<u32> {
+    pub(super) fn parent_id() -> Option<u32> {
         query_process(std::process::id(), ProcessRefreshKind::nothing(), Process::parent)?.map(Pid::as_u32)
     }
 

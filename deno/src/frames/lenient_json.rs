@@ -10,8 +10,8 @@ const MAX_DEPTH: usize = 192;
 /// in the hosts' parsers. Values nested deeper than [`MAX_DEPTH`] become null.
 pub(super) fn parse(bytes: &[u8]) -> Result<Value, serde_json::Error> {
     serde_json::from_slice(bytes).or_else(|error| {
-        let mended = repair_json(bytes);
-        let mut deserializer = serde_json::Deserializer::from_slice(&mended);
+        let repaired = repair_json(bytes);
+        let mut deserializer = serde_json::Deserializer::from_slice(&repaired);
         deserializer.disable_recursion_limit();
         // Report the first error, whose position refers to the original input.
         serde::Deserialize::deserialize(&mut deserializer).map_err(|_| error)
@@ -19,7 +19,7 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Value, serde_json::Error> {
 }
 
 fn repair_json(bytes: &[u8]) -> Vec<u8> {
-    let mut mended = Vec::with_capacity(bytes.len());
+    let mut repaired = Vec::with_capacity(bytes.len());
     let (mut depth, mut in_text, mut index) = (0_usize, false, 0);
     while let Some(&byte) = bytes.get(index) {
         let kept = depth <= MAX_DEPTH;
@@ -30,7 +30,7 @@ fn repair_json(bytes: &[u8]) -> Vec<u8> {
                 let (length, is_lone) = scan_escape(&bytes[index..]);
                 next = index + length;
                 if is_lone && kept {
-                    mended.extend_from_slice(br"\ufffd");
+                    repaired.extend_from_slice(br"\ufffd");
                     index = next;
                     continue;
                 }
@@ -38,18 +38,18 @@ fn repair_json(bytes: &[u8]) -> Vec<u8> {
             b'{' | b'[' if !in_text => {
                 depth += 1;
                 if depth == MAX_DEPTH + 1 {
-                    mended.extend_from_slice(b"null");
+                    repaired.extend_from_slice(b"null");
                 }
             }
             b'}' | b']' if !in_text => depth = depth.saturating_sub(1),
             _ => {}
         }
         if kept && depth <= MAX_DEPTH {
-            mended.extend_from_slice(&bytes[index..next.min(bytes.len())]);
+            repaired.extend_from_slice(&bytes[index..next.min(bytes.len())]);
         }
         index = next;
     }
-    mended
+    repaired
 }
 
 /// Returns the length of the leading escape or surrogate pair, and whether it is a lone surrogate.

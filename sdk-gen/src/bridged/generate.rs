@@ -72,7 +72,7 @@ fn adapt_for_service(mut module: Module, component: &Component) -> Module {
 /// or naming the arguments would compile too, but would silently change the meaning of existing calls.
 fn make_signature_portable(function: &mut FunctionSpec) {
     if let Some(ReturnSpec::Value(ty)) = &mut function.outputs
-        && [TypeSpec::string(), TypeSpec::number(), TypeSpec::integer(), TypeSpec::boolean()].contains(ty)
+        && ty.is_primitive()
     {
         *ty = TypeSpec::any();
     }

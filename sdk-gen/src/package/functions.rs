@@ -81,9 +81,8 @@ pub(super) fn from_signature(
 
 /// See [`crate::PackageOptions::primitive_results_in_objects`]. The Invoke response already has this shape.
 pub(super) fn wrap_primitive_result(function: &mut FunctionSpec) {
-    let primitives = [TypeSpec::string(), TypeSpec::number(), TypeSpec::integer(), TypeSpec::boolean()];
     if let Some(ReturnSpec::Value(ty)) = &function.outputs
-        && primitives.contains(ty)
+        && ty.is_primitive()
     {
         let property = PropertySpec { ty: ty.clone(), ..PropertySpec::default() };
         let properties = Properties::from([(RESULT.to_owned(), property)]);

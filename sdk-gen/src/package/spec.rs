@@ -190,6 +190,10 @@ impl TypeSpec {
         Self { ty: Some("boolean"), ..Self::default() }
     }
 
+    pub(crate) fn is_primitive(&self) -> bool {
+        [Self::string(), Self::number(), Self::integer(), Self::boolean()].contains(self)
+    }
+
     pub(crate) fn any() -> Self {
         Self { reference: Some("pulumi.json#/Any".to_owned()), ..Self::default() }
     }

@@ -2,6 +2,8 @@
 //!
 //! The conversions need no configured provider. They only validate inputs and upgrade outdated state.
 
+mod discovery;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -27,6 +29,9 @@ use crate::package::{LoadedPackage, ServedPackage};
 use crate::property_value::{AssetContent, PropertyMap, PropertyValue};
 use crate::state::{self, ResourceStatus, StateMetadata};
 use crate::translate::align;
+
+#[doc(hidden)]
+pub use discovery::{ImportKey, Listing, Verification};
 
 /// The reason why a resource cannot be converted. The message contains no secret.
 #[derive(Debug, Error)]

@@ -3,14 +3,15 @@
 //!
 //! A Pulumi import only has an ID. If a bridged resource has an identity schema, a JSON object ID is parsed as its
 //! identity: `pulumi import aws:index/bucket:Bucket name '{"account": "1", "bucket": "b"}'`. Keys can use Terraform
-//! names or camel case.
+//! names or camel case. The ID of a native resource can be a JSON object itself, so its identity needs a wrapper:
+//! `{"identity": {"name": "a"}}`.
 
 use std::sync::Arc;
 
 use denobridge_core::DynamicValue;
 use denobridge_core::cty::{Path, Value, convert, json};
 use denobridge_core::planning::rules::{self, Rule, Violation};
-use denobridge_core::provider::{RawState, UpgradeResourceIdentityRequest};
+use denobridge_core::provider::{ListResourceEvent, RawState, UpgradeResourceIdentityRequest};
 use denobridge_core::schema::IdentitySchema;
 use serde_json::{Map, Value as Json};
 
@@ -18,6 +19,8 @@ use super::EngineRequest;
 use crate::errors::RequestError;
 use crate::state::StoredIdentity;
 use crate::translate::similar;
+
+const WRAPPER: &str = "identity";
 
 impl EngineRequest {
     pub(super) fn identity_schema(&self) -> Option<&IdentitySchema> {
@@ -85,15 +88,44 @@ impl EngineRequest {
 
     /// Parses an import ID as an identity. Returns `None` for an ordinary ID.
     pub(super) fn parse_import_identity(&self, id: &str) -> Result<Option<DynamicValue>, RequestError> {
-        let Some(schema) = self.identity_schema() else { return Ok(None) };
-        if !self.package.served.conventions.parses_identity_import_ids() {
+        let (Some(_), Ok(Json::Object(mut given))) = (self.identity_schema(), json::parse(id.as_bytes())) else {
             return Ok(None);
+        };
+        if !self.conventions().parses_identity_import_ids() {
+            let Some(Json::Object(inside)) = given.remove(WRAPPER).filter(|_| given.is_empty()) else {
+                return Ok(None);
+            };
+            given = inside;
         }
-        let Ok(Json::Object(given)) = json::parse(id.as_bytes()) else { return Ok(None) };
-        let value = identity_from_json(schema, given).map_err(|problem| {
+        self.parse_identity(given).map(Some)
+    }
+
+    pub(super) fn parse_identity(&self, given: Map<String, Json>) -> Result<DynamicValue, RequestError> {
+        let schema = self.identity_schema().ok_or_else(|| "the resource type has no identity".to_owned());
+        let value = schema.and_then(|schema| identity_from_json(schema, given)).map_err(|problem| {
             self.provider_error(&[format!("failed to parse the JSON import ID as a resource identity: {problem}")])
         })?;
-        Ok(Some(value.into()))
+        Ok(value.into())
+    }
+
+    /// The inverse of [`Self::parse_import_identity`]. A native identity that is only an ID stands for that ID.
+    pub(super) fn format_import_id(&self, identity: Map<String, Json>) -> String {
+        match identity.get("id") {
+            _ if self.conventions().parses_identity_import_ids() => Json::Object(identity).to_string(),
+            Some(Json::String(id)) if identity.len() == 1 => id.clone(),
+            _ => serde_json::json!({WRAPPER: identity}).to_string(),
+        }
+    }
+
+    /// The non-null attributes of a listed object's identity.
+    pub(super) fn listed_identity(&self, event: &ListResourceEvent) -> Result<Map<String, Json>, RequestError> {
+        let ty = self.identity_schema().map(IdentitySchema::implied_type);
+        let identity = ty.and_then(|ty| json::to_json(&event.identity.decode(&ty).ok()?, &ty).ok());
+        let Some(Json::Object(mut fields)) = identity else {
+            return Err(self.provider_error(&["the provider listed an object without a valid identity".to_owned()]));
+        };
+        fields.retain(|_, value| !value.is_null());
+        Ok(fields)
     }
 }
 

@@ -14,6 +14,7 @@ use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
 use super::EngineRequest;
 use super::changes::{is_zero, object_names};
+use super::plan::ResourcePlan;
 use super::prior_state::PriorState;
 use crate::errors::RequestError;
 use crate::property_value::{PropertyMap, PropertyValue};
@@ -36,15 +37,16 @@ struct OptionalInput {
 pub(super) type RejectedInput = (PropertyPath, String);
 
 /// The result of a search.
-struct SearchResult {
-    inputs: PropertyMap,
-    trial: TrialResult,
-    rejected: Vec<RejectedInput>,
+pub(super) struct SearchResult {
+    pub(super) inputs: PropertyMap,
+    pub(super) trial: TrialResult,
+    pub(super) rejected: Vec<RejectedInput>,
 }
 
 /// The result of validating and planning a candidate.
-struct TrialResult {
-    errors: Vec<CheckFailure>,
+pub(super) struct TrialResult {
+    pub(super) errors: Vec<CheckFailure>,
+    pub(super) plan: Option<ResourcePlan>,
     /// For each value that the plan changes, its top-level property. `None` if there is no plan.
     changes: Option<Vec<String>>,
 }
@@ -69,9 +71,24 @@ impl EngineRequest {
         found: &PriorState,
         all: &PropertyMap,
     ) -> Result<PropertyMap, RequestError> {
-        let outcome = self.search_inputs(Some(found), all, self.initial_choices(all)?).await?;
+        let outcome = self.search_minimal_inputs(found, all, &|_| false).await?;
         self.warn_unreadable_inputs(&outcome);
         Ok(outcome.inputs)
+    }
+
+    /// Like [`Self::minimize_inputs`], but starts without the top-level inputs that have their default value.
+    pub(super) async fn search_minimal_inputs(
+        &self,
+        found: &PriorState,
+        all: &PropertyMap,
+        is_default: &(dyn Fn(&Field) -> bool + Sync),
+    ) -> Result<SearchResult, RequestError> {
+        let mut choices = self.initial_choices(all)?;
+        for choice in choices.iter_mut().filter(|choice| choice.path.steps().len() == 1) {
+            let field = choice.path.first_property().and_then(|name| self.fields().by_pulumi(name));
+            choice.included &= !field.is_some_and(is_default);
+        }
+        self.search_inputs(Some(found), all, choices).await
     }
 
     /// Reduces `all` to valid inputs without planning, so the provider need not be configured. If the values are known to
@@ -180,9 +197,9 @@ impl EngineRequest {
             Err(RequestError::Provider(_)) => Vec::new(),
             Err(failure) => return Err(failure),
         };
-        let Some(found) = found else { return Ok(TrialResult { errors, changes: Some(Vec::new()) }) };
+        let Some(found) = found else { return Ok(TrialResult { errors, plan: None, changes: Some(Vec::new()) }) };
         let plan = if errors.len() <= max_errors { self.speculative_plan(found, inputs, &[]).await.ok() } else { None };
-        let changes = plan.map(|plan| {
+        let changes = plan.as_ref().map(|plan| {
             let (mut changes, mut recomputed) = (Vec::new(), Vec::new());
             for field in self.fields().fields().filter(|field| field.is_input() && plan.action != Action::NoOp) {
                 let [before, after] = [&found.value, &plan.planned].map(|state| outputs::field_property(field, state));
@@ -195,7 +212,7 @@ impl EngineRequest {
             // Recomputed values usually follow from another change. Without one, they are the change.
             if changes.is_empty() { recomputed } else { changes }
         });
-        Ok(TrialResult { errors, changes })
+        Ok(TrialResult { errors, plan, changes })
     }
 
     fn missing_inputs(&self, inputs: &PropertyMap) -> Vec<String> {

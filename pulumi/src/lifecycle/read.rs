@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use denobridge_core::DynamicValue;
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::rules;
 use denobridge_core::provider::{ImportResourceStateRequest, ReadResourceRequest};
@@ -136,9 +137,16 @@ impl EngineRequest {
 
     /// Returns the initial state of an import, or `None` if the resource does not exist.
     async fn import(&self, id: &str) -> Result<Option<PriorState>, RequestError> {
-        let schema = self.schema()?;
-        let identity = self.parse_import_identity(id)?;
-        let by_identity = identity.is_some();
+        self.import_state(id, self.parse_import_identity(id)?).await
+    }
+
+    /// Like [`Self::import`], but uses the identity instead of the ID if there is one.
+    pub(super) async fn import_state(
+        &self,
+        id: &str,
+        identity: Option<DynamicValue>,
+    ) -> Result<Option<PriorState>, RequestError> {
+        let (schema, by_identity) = (self.schema()?, identity.is_some());
         let request = ImportResourceStateRequest {
             type_name: Arc::clone(&self.type_name),
             id: if by_identity { String::new() } else { id.to_owned() },

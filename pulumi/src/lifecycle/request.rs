@@ -96,6 +96,8 @@ pub(crate) struct EngineRequest {
     pub(super) limits: Timeouts,
     pub(super) cancellation: CancellationToken,
     pub(super) deadline: Option<Instant>,
+    /// Errors have only the provider's message, with Terraform's names.
+    has_plain_messages: bool,
 }
 
 /// The method's name in messages.
@@ -141,6 +143,16 @@ impl EngineRequest {
         }
     }
 
+    /// A call of the list resource for a Terraform type, or `None` if the package cannot list the type.
+    pub(crate) fn for_list(
+        package: Arc<LoadedPackage>,
+        type_name: &str,
+        context: OperationContext,
+    ) -> Result<Option<Self>, RequestError> {
+        let token = package.served.package.names.token(ComponentKind::ListResource, type_name).map(ToString::to_string);
+        token.map(|token| Self::for_function(package, token, context)).transpose()
+    }
+
     /// An operation on the provider itself.
     pub(crate) fn for_provider(
         method: PulumiMethod,
@@ -175,7 +187,20 @@ impl EngineRequest {
             .with_extension(Arc::new(PulumiStep { verb }))
             .with_progress(Arc::clone(&log) as _)
             .with_log(log);
-        Self { deployment, package, subject, type_name, component, verb, engine, call, limits, cancellation, deadline }
+        Self {
+            deployment,
+            package,
+            subject,
+            type_name,
+            component,
+            verb,
+            engine,
+            call,
+            limits,
+            cancellation,
+            deadline,
+            has_plain_messages: false,
+        }
     }
 
     /// A later operation on the same resource, which outlives this request and has no timeout.
@@ -193,6 +218,11 @@ impl EngineRequest {
     /// The same operation for requests whose results are never applied. It logs no warnings.
     pub(super) fn speculative(&self) -> Self {
         Self { call: self.call.clone().with_preview(true).with_extension(Arc::new(Speculative)), ..self.clone() }
+    }
+
+    /// The same operation for a caller that is not the engine, and adds its own context to errors.
+    pub(super) fn with_plain_messages(self) -> Self {
+        Self { has_plain_messages: true, ..self }
     }
 
     /// Whether the provider is a third-party Terraform provider.
@@ -273,6 +303,9 @@ impl EngineRequest {
     }
 
     pub(super) fn format_message(&self, what: &str) -> String {
+        if self.has_plain_messages {
+            return self.translate_message(what);
+        }
         // Diff and Check never apply changes, so their messages do not mention the preview.
         let looks_ahead = self.is_preview() && !matches!(self.verb, "diff" | "check");
         let when = if looks_ahead { " during preview" } else { "" };
@@ -295,6 +328,9 @@ impl EngineRequest {
 
     /// Redacts a provider message and translates its attribute names to Pulumi names.
     pub(crate) fn translate_message(&self, text: &str) -> String {
+        if self.has_plain_messages {
+            return self.engine.masked(text).to_string();
+        }
         let provider = &self.package.served.package.names.provider;
         let wording = NameTranslator::from_tables(
             &[self.fields(), provider],

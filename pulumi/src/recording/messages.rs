@@ -28,7 +28,7 @@ impl CallTarget {
         let urn = text("urn");
         // The third part of a URN lists the parent types, then the resource type.
         let in_urn = urn.as_deref().and_then(|urn| urn.split("::").nth(2)?.rsplit('$').next().map(str::to_owned));
-        Self { token: text("tok").or_else(|| text("type")).or(in_urn), urn }
+        Self { token: ["tok", "token", "type"].into_iter().find_map(text).or(in_urn), urn }
     }
 }
 

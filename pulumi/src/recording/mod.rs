@@ -15,10 +15,29 @@ use serde_json::{Value as Json, json};
 use tonic::Status;
 
 use crate::package::LoadedPackage;
+use crate::service::ListPage;
 use secrets::MessageRedactor;
 
 pub use player::Player;
 pub(crate) use secrets::SecretNames;
+
+/// A response that a recording can hold.
+pub(crate) trait RecordedResponse {
+    fn to_json(&self, procedure: &str) -> Result<Json, String>;
+}
+
+impl<T: prost::Message> RecordedResponse for T {
+    fn to_json(&self, procedure: &str) -> Result<Json, String> {
+        messages::response_to_json(procedure, &self.encode_to_vec())
+    }
+}
+
+impl RecordedResponse for ListPage {
+    fn to_json(&self, procedure: &str) -> Result<Json, String> {
+        let messages: Result<Vec<_>, _> = self.0.iter().map(|message| message.to_json(procedure)).collect();
+        Ok(json!({"messages": messages?}))
+    }
+}
 
 /// An engine call that is being recorded.
 pub(crate) struct RecordedCall {
@@ -49,12 +68,10 @@ impl RecordedCall {
     }
 
     /// Writes the finished call, using the currently loaded packages.
-    pub(crate) fn finish(self, packages: &[Arc<LoadedPackage>], answer: Result<&impl prost::Message, &Status>) {
+    pub(crate) fn finish(self, packages: &[Arc<LoadedPackage>], answer: Result<&impl RecordedResponse, &Status>) {
         let Self { recorder, begun, procedure, mut request, about } = self;
         let answer = match answer {
-            Ok(answer) => {
-                Ok(messages::response_to_json(procedure, &answer.encode_to_vec()).unwrap_or_else(decode_error_to_json))
-            }
+            Ok(answer) => Ok(answer.to_json(procedure).unwrap_or_else(decode_error_to_json)),
             Err(status) => Err(messages::status_to_json(status)),
         };
         let concealing = MessageRedactor::new(recorder.placeholders(), packages, &about, procedure);

@@ -6,7 +6,7 @@ use prost::Message;
 use serde_json::Value as Json;
 use tonic::{Request, Response, Status};
 
-use super::messages;
+use super::{RecordedResponse, messages};
 use crate::deployment::EngineEnvironment;
 use crate::instances::InstanceHandle;
 use crate::package::PackageSource;
@@ -51,6 +51,7 @@ impl Player {
             "Update" => call!(update),
             "Delete" => call!(delete),
             "Invoke" => call!(invoke),
+            "List" => call!(list_page),
             "Call" => call!(call),
             "GetMapping" => call!(get_mapping),
             "GetMappings" => call!(get_mappings),
@@ -68,10 +69,10 @@ impl Player {
 
 fn encode_response(
     procedure: &str,
-    answer: Result<Response<impl Message>, Status>,
+    answer: Result<Response<impl RecordedResponse>, Status>,
 ) -> Result<Result<Json, Json>, String> {
     Ok(match answer {
-        Ok(response) => Ok(messages::response_to_json(procedure, &response.into_inner().encode_to_vec())?),
+        Ok(response) => Ok(response.into_inner().to_json(procedure)?),
         Err(status) => Err(messages::status_to_json(&status)),
     })
 }
@@ -98,9 +99,6 @@ mod tests {
     async fn skips_only_connection_rpcs() {
         let player = Player::new(Options::new("test", "1.0.0", None), Arc::new(EmptySource));
         assert_eq!(player.play("Cancel", &json!({})).await, Ok(None));
-        for procedure in ["List", "Construct"] {
-            let error = player.play(procedure, &json!({})).await.unwrap_err();
-            assert_eq!(error, format!("replaying {procedure} is not supported"));
-        }
+        assert_eq!(player.play("Construct", &json!({})).await.unwrap_err(), "replaying Construct is not supported");
     }
 }

@@ -5,6 +5,7 @@
 
 mod config;
 mod functions;
+mod listing;
 mod mappings;
 mod methods;
 mod packages;
@@ -35,9 +36,10 @@ use crate::package::{PackageSource, Parameter};
 use crate::proto::pulumirpc::parameterize_request::Parameters;
 use crate::proto::pulumirpc::resource_provider_server::ResourceProvider;
 use crate::proto::pulumirpc::*;
-use crate::recording::RecordedCall;
+use crate::recording::{RecordedCall, RecordedResponse};
 use crate::server::Options;
 
+pub(crate) use listing::ListPage;
 use packages::PackageRegistry;
 
 /// How long Cancel waits for logs to flush. The engine allows five seconds for Cancel.
@@ -55,6 +57,7 @@ pub(crate) struct InstanceState {
     tasks: TaskTracker,
     /// Whether the provider is configured.
     is_configured: AtomicBool,
+    pending_results: Mutex<listing::PendingResults>,
 }
 
 impl InstanceState {
@@ -72,6 +75,7 @@ impl InstanceState {
             running,
             tasks,
             is_configured,
+            pending_results: Mutex::default(),
         }
     }
 
@@ -189,6 +193,10 @@ impl InstanceState {
 pub(crate) struct Service;
 
 impl Service {
+    pub(crate) async fn list_page(&self, request: Request<ListRequest>) -> Result<Response<ListPage>, Status> {
+        self.spawn_request("List", request, listing::list).await
+    }
+
     /// Runs a request in its own task.
     async fn spawn_request<Q, T, F>(
         &self,
@@ -198,7 +206,7 @@ impl Service {
     ) -> Result<Response<T>, Status>
     where
         Q: prost::Message,
-        T: prost::Message + 'static,
+        T: RecordedResponse + Send + 'static,
         F: Future<Output = Result<T, RequestError>> + Send + 'static,
     {
         let shared = instance_state(&request)?;
@@ -382,8 +390,9 @@ impl ResourceProvider for Service {
 
     type ListStream = Pin<Box<dyn Stream<Item = Result<ListResponse, Status>> + Send>>;
 
-    async fn list(&self, _: Request<ListRequest>) -> Result<Response<Self::ListStream>, Status> {
-        unimplemented("List")
+    async fn list(&self, request: Request<ListRequest>) -> Result<Response<Self::ListStream>, Status> {
+        let ListPage(messages) = self.list_page(request).await?.into_inner();
+        Ok(Response::new(Box::pin(futures::stream::iter(messages.into_iter().map(Ok)))))
     }
 }
 

@@ -29,9 +29,9 @@ impl<'c> SchemaBuilder<'c> {
         Self { context, types, resources, functions, output_types }
     }
 
-    /// Like [`Self::add_module`], but shares identical types. `listed` is the resource whose objects a list returns.
-    pub(super) fn add_deduplicated(&mut self, mut module: Module, listed: Option<&str>) -> Result<(), SchemaError> {
-        if let Some(types) = listed.and_then(|token| self.output_types.get(token)) {
+    /// Like [`Self::add_module`], but shares identical types.
+    pub(super) fn add_deduplicated(&mut self, mut module: Module) -> Result<(), SchemaError> {
+        if let Some(types) = module.listed.as_deref().and_then(|token| self.output_types.get(token)) {
             dedup::reuse_resource_types(&mut module, types);
         }
         dedup::deduplicate_types(&mut module).map_err(|error| SchemaError::json(self.context.package, &error))?;
@@ -61,6 +61,12 @@ impl<'c> SchemaBuilder<'c> {
             self.resources.entry(token).or_insert(serde_json::to_string(&resource)?.into());
         }
         for (token, function) in module.functions {
+            // Resources are added before the functions that list them.
+            if let Some(resource) = module.listed.as_deref().and_then(|listed| self.resources.get_mut(listed)) {
+                let mut json = resource.strip_suffix('}').unwrap_or(resource).to_owned();
+                write_key("listInputs", &mut json);
+                *resource = format!("{json}{}}}", serde_json::to_string(&function.to_list_inputs())?).into();
+            }
             self.functions.entry(token).or_insert(serde_json::to_string(&function)?.into());
         }
         Ok(())

@@ -38,10 +38,7 @@ pub(super) fn package_schema(
         match skip_invalid(build_module(components, component, WriterContext { module: &component.module, ..context }))
         {
             Ok(Some(module)) if components.refinements.modules => {
-                let listed = components.resource(&component.type_name);
-                let listed = listed.filter(|_| component.kind == ComponentKind::ListResource);
-                document
-                    .add_deduplicated(adapt_for_service(module, component), listed.map(|resource| &*resource.token))?;
+                document.add_deduplicated(adapt_for_service(module, component))?;
             }
             Ok(module) => document.add_module(module.unwrap_or_default())?,
             // If several components fail, report the same one as `generate_bridged`.
@@ -108,6 +105,10 @@ fn build_module(
     Ok(match component.kind {
         ComponentKind::Resource => module::resource_module(context, &component.name, &names, &schema.block),
         ComponentKind::DataSource => module::data_source_module(context, &component.name, &names, &schema.block),
+        ComponentKind::ListResource => Module {
+            listed: components.resource(&component.type_name).map(|resource| resource.token.clone()),
+            ..extra_kinds::component_module(context, &component.name, &names, &schema)
+        },
         _ => extra_kinds::component_module(context, &component.name, &names, &schema),
     })
 }

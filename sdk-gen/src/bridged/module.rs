@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::sync::Arc;
 
 use denobridge_core::schema::{Block, FunctionSignature};
 use rustc_hash::FxHashMap;
@@ -22,6 +23,8 @@ pub(super) struct Module {
     pub(super) types: TypeMap<TypeDefinition>,
     pub(super) resources: BTreeMap<String, ResourceSpec>,
     pub(super) functions: BTreeMap<String, FunctionSpec>,
+    /// For a list function, the token of the resource whose objects it returns.
+    pub(super) listed: Option<Arc<str>>,
 }
 
 impl Module {

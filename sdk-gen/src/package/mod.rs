@@ -82,8 +82,18 @@ pub fn generate_refined(
         spec.functions.values_mut().for_each(functions::use_named_arguments);
     }
     elements::refine_element_types(&mut spec, &names, refinements);
+    add_list_inputs(&mut spec, &names);
     let schema = PackageSchema::from_spec(&options.name, &spec)?;
     Ok(Package { schema, names: Arc::new(names) })
+}
+
+fn add_list_inputs(spec: &mut PackageSpec, names: &PackageNames) {
+    for list in names.components().filter(|component| component.kind == ComponentKind::ListResource) {
+        let token = names.token(ComponentKind::Resource, &list.type_name);
+        if let Some(resource) = token.and_then(|token| spec.resources.get_mut(&**token)) {
+            resource.list_inputs = spec.functions.get(&*list.token).map(|function| function.to_list_inputs());
+        }
+    }
 }
 
 /// Adds all included components to the specification and returns their names.

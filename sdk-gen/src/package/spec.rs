@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use super::comments;
+use crate::native::{INCLUDE_RESOURCE, LIMIT};
 
 /// Properties by their Pulumi name.
 pub(crate) type Properties = BTreeMap<String, PropertySpec>;
@@ -92,6 +93,9 @@ pub(crate) struct ResourceSpec {
     /// The properties accepted when looking up an existing resource.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) state_inputs: Option<ObjectTypeSpec>,
+    /// The arguments of the List RPC, if the resource can be listed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) list_inputs: Option<ObjectTypeSpec>,
     /// Tokens of functions that are methods, by their name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) methods: BTreeMap<&'static str, String>,
@@ -376,6 +380,13 @@ impl ResourceSpec {
 }
 
 impl FunctionSpec {
+    /// The `listInputs` of the resource that this function lists. The List RPC has its own limit, and returns no objects.
+    pub(crate) fn to_list_inputs(&self) -> ObjectTypeSpec {
+        let ObjectTypeSpec { mut properties, required, .. } = self.inputs.clone().unwrap_or_default();
+        properties.retain(|name, _| name != INCLUDE_RESOURCE && name != LIMIT);
+        ObjectTypeSpec { properties, required, ..ObjectTypeSpec::default() }
+    }
+
     /// Visits the types of arguments and results.
     pub(crate) fn for_each_type(&mut self, visit: &mut impl FnMut(&mut TypeSpec)) {
         self.inputs.iter_mut().for_each(|inputs| inputs.for_each_type(visit));

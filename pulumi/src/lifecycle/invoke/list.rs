@@ -12,15 +12,56 @@ use crate::errors::RequestError;
 use crate::lifecycle::EngineRequest;
 use crate::lifecycle::check::CheckedInputs;
 use crate::property_value::{PropertyMap, PropertyValue};
-use crate::proto::pulumirpc::CheckFailure;
+use crate::proto::pulumirpc::{CheckFailure, list_response};
 use crate::translate::outputs;
 
 impl EngineRequest {
     pub(super) async fn list_resources(&self, checked: CheckedInputs, limit: i64) -> Result<PropertyMap, RequestError> {
         let include_resource = checked.own.attribute("include_resource").and_then(Value::as_bool).unwrap_or(false);
+        let events = self.list_events(checked.config, include_resource, limit).await?;
+        let said: Diagnostics = events.iter().flat_map(|event| event.diagnostics.iter().cloned()).collect();
+        self.check_diagnostics(&said)?;
+        let results = events
+            .iter()
+            .filter(|event| has_result(event))
+            .map(|event| self.convert_list_result(event, include_resource));
+        let results = results.map(|result| result.map(PropertyValue::Object)).collect::<Result<Vec<_>, _>>()?;
+        Ok(PropertyMap::from([("results".to_owned(), PropertyValue::Array(results))]))
+    }
+
+    /// The import ID and the name of each object, or `None` if the query or the provider's settings are unknown.
+    pub(crate) async fn list_import_ids(
+        &self,
+        query: &PropertyMap,
+        limit: i64,
+    ) -> Result<Option<Vec<list_response::Result>>, RequestError> {
+        self.register_secrets(&[query]);
+        if self.is_unconfigured() || query.values().any(PropertyValue::contains_unknown) {
+            return Ok(None);
+        }
+        let checked = self.check_inputs(query).await?.map_err(|failures| {
+            let describe = |it: CheckFailure| format!("argument `{}`: {}", it.property, it.reason);
+            self.provider_error(&failures.into_iter().map(describe).collect::<Vec<_>>())
+        })?;
+        let events = self.list_events(checked.config, false, limit).await?;
+        self.check_diagnostics(&events.iter().flat_map(|event| event.diagnostics.iter().cloned()).collect())?;
+        let result = |event: &ListResourceEvent| {
+            let id = self.format_import_id(self.listed_identity(event)?);
+            Ok(Some(list_response::Result { id, name: event.display_name.clone() }))
+        };
+        events.iter().filter(|event| has_result(event)).map(result).collect()
+    }
+
+    /// Reads the provider's stream until it has `limit` results.
+    pub(in crate::lifecycle) async fn list_events(
+        &self,
+        config: Value,
+        include_resource: bool,
+        limit: i64,
+    ) -> Result<Vec<ListResourceEvent>, RequestError> {
         let request = ListResourceRequest {
             type_name: Arc::clone(&self.type_name),
-            config: checked.config.into(),
+            config: config.into(),
             include_resource_object: include_resource,
             limit,
         };
@@ -42,15 +83,7 @@ impl EngineRequest {
                 Ok(events)
             }
         });
-        let events = events.await?;
-        let said: Diagnostics = events.iter().flat_map(|event| event.diagnostics.iter().cloned()).collect();
-        self.check_diagnostics(&said)?;
-        let results = events
-            .iter()
-            .filter(|event| has_result(event))
-            .map(|event| self.convert_list_result(event, include_resource));
-        let results = results.map(|result| result.map(PropertyValue::Object)).collect::<Result<Vec<_>, _>>()?;
-        Ok(PropertyMap::from([("results".to_owned(), PropertyValue::Array(results))]))
+        events.await
     }
 
     fn convert_list_result(
@@ -105,7 +138,7 @@ pub(super) fn result_limit(own: &Value) -> Result<i64, CheckFailure> {
 }
 
 /// Whether the event contains a result, rather than only diagnostics.
-fn has_result(event: &ListResourceEvent) -> bool {
+pub(in crate::lifecycle) fn has_result(event: &ListResourceEvent) -> bool {
     !event.diagnostics.has_errors()
         && (!event.identity.is_null() || event.resource_object.is_some() || !event.display_name.is_empty())
 }

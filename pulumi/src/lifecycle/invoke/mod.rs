@@ -15,6 +15,8 @@ use crate::property_value::{PropertyMap, PropertyValue, wire};
 use crate::proto::pulumirpc::CheckFailure;
 use crate::translate::outputs;
 
+pub(super) use list::has_result;
+
 #[derive(Debug)]
 pub(crate) enum InvokeOutcome {
     /// The result.

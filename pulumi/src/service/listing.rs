@@ -1,0 +1,90 @@
+//! Handles List, which `pulumi do TYPE list` calls.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use tokio_util::sync::CancellationToken;
+
+use super::InstanceState;
+use crate::errors::RequestError;
+use crate::lifecycle::EngineRequest;
+use crate::property_value::wire;
+use crate::proto::pulumirpc::list_response::{self, Computed, Continuation, Response};
+use crate::proto::pulumirpc::{ListRequest, ListResponse};
+
+/// The messages of one response stream.
+pub(crate) struct ListPage(pub(crate) Vec<ListResponse>);
+
+/// The results that did not fit on a page, by continuation token. A provider's list cannot be resumed, and a second one
+/// may have another order.
+#[derive(Default)]
+pub(super) struct PendingResults {
+    by_token: HashMap<String, Vec<list_response::Result>>,
+    issued: u64,
+}
+
+impl PendingResults {
+    fn next_page(&mut self, mut results: Vec<list_response::Result>, request: &ListRequest) -> ListPage {
+        let positive = |number: i64| usize::try_from(number).ok().filter(|it| *it > 0).unwrap_or(usize::MAX);
+        // `pulumi do` reduces the limit on later pages.
+        results.truncate(positive(request.limit));
+        let rest = results.split_off(positive(request.page_size).min(results.len()));
+        let mut responses: Vec<_> = results.into_iter().map(Response::Result).collect();
+        if !rest.is_empty() {
+            self.issued += 1;
+            self.by_token.insert(self.issued.to_string(), rest);
+            responses.push(Response::Continuation(Continuation { continuation_token: self.issued.to_string() }));
+        }
+        ListPage(responses.into_iter().map(|response| ListResponse { response: Some(response) }).collect())
+    }
+}
+
+pub(super) async fn list(
+    shared: Arc<InstanceState>,
+    token: CancellationToken,
+    mut request: ListRequest,
+) -> Result<ListPage, RequestError> {
+    if !request.continuation_token.is_empty() {
+        let mut pending = shared.pending_results.lock();
+        let expired =
+            || RequestError::InvalidRequest("the continuation token has expired\nhint: list again".to_owned());
+        let results = pending.by_token.remove(&request.continuation_token).ok_or_else(expired)?;
+        return Ok(pending.next_page(results, &request));
+    }
+    let name = request.token.split(':').next().unwrap_or_default();
+    let package = shared.packages.get(&shared.provider_call(token.clone()), Some(name)).await?;
+    let type_name = package.component(&request.token)?.map(|it| Arc::clone(&it.type_name)).unwrap_or_default();
+    let operation = EngineRequest::for_list(package, &type_name, shared.operation_context(token, 0.0))?;
+    let unlistable = || RequestError::InvalidRequest(format!("resource type `{}` cannot be listed", request.token));
+    let operation = operation.ok_or_else(unlistable)?;
+    shared.require_configured()?;
+    let limit = if request.limit < 1 { i64::MAX } else { request.limit };
+    Ok(match operation.list_import_ids(&wire::decode(request.query.take())?, limit).await? {
+        Some(results) => shared.pending_results.lock().next_page(results, &request),
+        None => ListPage(vec![ListResponse { response: Some(Response::Computed(Computed {})) }]),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pages_return_each_result_once() {
+        let result = |number: u8| list_response::Result { id: number.to_string(), name: String::new() };
+        let (mut pending, mut remaining) = (PendingResults::default(), Some((0..9).map(result).collect::<Vec<_>>()));
+        let (request, mut pages) = (ListRequest { limit: 5, page_size: 2, ..ListRequest::default() }, Vec::new());
+        while let Some(results) = remaining.take() {
+            let mut ids = String::new();
+            for message in pending.next_page(results, &request).0 {
+                match message.response.unwrap() {
+                    Response::Result(result) => ids += &result.id,
+                    Response::Continuation(next) => remaining = pending.by_token.remove(&next.continuation_token),
+                    Response::Computed(_) => ids += "?",
+                }
+            }
+            pages.push(ids);
+        }
+        assert_eq!(pages, ["01", "23", "4"]);
+    }
+}

@@ -68,7 +68,7 @@ pub(crate) struct Options {
     /// Run only the Rust formatting, link and licence checks, most unit tests and the end-to-end lifecycle cases.
     #[arg(long, conflicts_with_all = ["all", "cargo_test"])]
     quick: bool,
-    /// Has no effect: every test runs by default.
+    /// Also run the slowest real-provider tests, which do not fit into the time limit of CI.
     #[arg(long)]
     all: bool,
     /// Arguments for `cargo test`, such as a filter or `-p PACKAGE`.
@@ -145,6 +145,8 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
             "not run: linters, TypeScript tests, doctests, Rust tests in `tests` directories, the slowest unit tests, \
              most end-to-end cases, release compatibility and real providers\nhint: run `cargo xtask test` before you commit"
         );
+    } else if options.runs_every_suite() && !options.all {
+        println!("not run: the real-provider tests marked `slow`\nhint: pass --all to run them");
     }
     Ok(())
 }
@@ -185,11 +187,12 @@ fn select_jobs(project: &Project, tools: &ToolPaths, suite: &TestSuite, options:
     let [critical_cases, other_cases] = split_cases(end_to_end.tests());
     let mut doctests = project.cargo();
     set_test_env(doctests.args(["test", "--workspace", "--doc", "--no-fail-fast"]), tools)?;
+    let other_markers = if options.all { "not critical" } else { "not critical and not slow" };
     let first = [
         job("end-to-end cases: data loss and secrets", end_to_end, &critical_cases)?,
         Job::new("real providers: data loss and secrets", differential::test_command(project, tools, "critical")?),
         Job::new("compatibility with releases", released::test_command(project, tools)?),
-        Job::new("real providers: other tests", differential::test_command(project, tools, "not critical")?),
+        Job::new("real providers: other tests", differential::test_command(project, tools, other_markers)?),
         job("end-to-end cases: other cases", end_to_end, &other_cases)?,
         Job::new("doctests", doctests),
     ];

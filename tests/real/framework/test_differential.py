@@ -9,6 +9,8 @@ import json
 from collections import Counter
 from random import Random
 
+import pytest
+
 from harness.sandbox import tool
 
 SEQUENCES, STEPS = 6, 12
@@ -90,6 +92,7 @@ def explain(sequence, ours, theirs):
     return None
 
 
+@pytest.mark.slow
 def test_plans_match_the_go_framework(terraform, workspace):
     sequences = [Sequence(kind, seed) for kind in KINDS for seed in range(SEQUENCES)]
     outcomes, unexplained = Counter(), []

@@ -3,6 +3,7 @@
 import json
 import re
 
+import pytest
 import yaml
 
 from migrate.tools import CLEAN_PREVIEW, declaration
@@ -279,6 +280,7 @@ resource "aws_iam_role" "this" {
 """
 
 
+@pytest.mark.slow
 def test_provider_defaults_are_omitted(tools_for):
     tools = tools_for("aws_iam_role")
     tools.write("tf/main.tf", NETWORK.partition("resource")[0] + tools.workspace.expand(MODULE))

@@ -150,6 +150,7 @@ def test_random_and_tls_update_and_destroy(tools_for):
     full_cycle(tools, "cert", (" 17\n", " 18\n", " 19\n"))
 
 
+@pytest.mark.slow
 def test_aws(tools_for):
     tools = tools_for(*aws_stack.TYPES)
     config = aws_stack.prepare(tools.workspace)

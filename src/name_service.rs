@@ -7,7 +7,7 @@ use std::ffi::{c_char, c_int};
 
 /// Limits host and user lookups to the built-in sources. Call it before starting threads.
 #[allow(unsafe_code)]
-pub fn use_built_in_sources() {
+pub(crate) fn use_built_in_sources() {
     unsafe extern "C" {
         fn __nss_configure_lookup(database: *const c_char, sources: *const c_char) -> c_int;
     }

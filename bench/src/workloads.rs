@@ -3,6 +3,7 @@
 mod baseline;
 mod crud;
 mod framework;
+mod import;
 mod integrations;
 mod migrate;
 mod migrate_aws;
@@ -43,6 +44,8 @@ pub(crate) enum Workload {
     Migrate,
     /// Whole migrations of 50 AWS resources, compared with a Terraform plan.
     MigrateAws,
+    /// Importing 100 and 1,000 AWS objects, compared with `terraform query` and a plan.
+    Import,
     /// 50 scripts under Pulumi, with and without the limit on Deno processes.
     Pool,
     /// Adding the AWS provider and previewing 46 resources with generated SDKs, compared with the Go bridge.
@@ -77,6 +80,7 @@ impl Workload {
             Self::Secrets => scaling::run_secrets(bench),
             Self::Migrate => migrate::run(bench),
             Self::MigrateAws => migrate_aws::run(bench),
+            Self::Import => import::run(bench),
             Self::Pool => pool::run(bench),
             Self::Preview => preview::run_aws(bench),
             Self::AddGoogle => preview::run_google(bench),

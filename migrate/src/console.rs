@@ -40,10 +40,14 @@ impl Console {
         let _ = writeln!(std::io::stderr(), "{message}");
     }
 
-    /// Reports the number of converted resources, at most once per interval.
     pub(crate) fn report_progress(&mut self, done: usize, total: usize) {
+        self.report_count(("Converted", "resources"), done, total);
+    }
+
+    /// Reports the number of finished items, at most once per interval.
+    pub(crate) fn report_count(&mut self, (verb, noun): (&str, &str), done: usize, total: usize) {
         if done > 0 && self.last_progress.elapsed() >= PROGRESS_INTERVAL {
-            self.print_step(&format!("Converted {done} of {total} resources"));
+            self.print_step(&format!("{verb} {done} of {total} {noun}"));
         }
     }
 

@@ -1,28 +1,83 @@
-//! Generates the Terraform blocks that the destination's configuration lacks.
+//! Generates the Terraform blocks that a configuration lacks, for migrations and imports.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fmt::{self, Display};
+use std::ops::Range;
 
 use denobridge_core::cty::{Marks, Type, Value, ValueKind, json};
 use denobridge_core::mask::Secrets;
 use denobridge_core::schema::Nesting;
+use denobridge_pulumi::conversion::ImportKey;
 use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source};
 use serde_json::Value as Json;
 
-use super::plan::{MigrationPlan, Resource};
-use super::references::{AttributeIndex, ReferenceResolver};
-use crate::console::Console;
+use crate::address::Address;
 use crate::hcl_writer::{
     Body, Expression, TemplatePart, explicit_dependencies, format_traversal, is_credential, is_identifier,
 };
 use crate::names::{IdentifierAllocator, path_suffix, snake_case};
 use crate::portability::{MAX_INLINE_JSON_LENGTH, parse_json_document};
-use crate::report::MigrationReport;
 use crate::terraform::configuration::Configuration;
+use crate::terraform::lifecycle::Lifecycle;
 use crate::terraform::sensitivity::{inherit_marks, is_sensitive};
+use crate::terraform::state::ProviderAddress;
+
+/// An entry of `required_providers`: a source address and a version.
+pub(crate) type Requirement = (String, Option<String>);
+
+pub(crate) struct ProviderBlock<'a> {
+    pub local_name: &'a str,
+    pub address: &'a ProviderAddress,
+    pub names: &'a ObjectNames,
+    pub settings: &'a Value,
+    /// `None` if the root module requires the provider.
+    pub requirement: Option<&'a Requirement>,
+}
+
+impl ProviderBlock<'_> {
+    fn reference(&self) -> String {
+        format!("{}{}", self.local_name, self.address.alias_suffix())
+    }
+}
+
+pub(crate) struct ResourceBlock<'a> {
+    pub address: &'a Address,
+    pub names: &'a ObjectNames,
+    pub config: &'a Value,
+    pub provider: usize,
+    pub references: &'a dyn References,
+    /// Ascending indexes of earlier resources.
+    pub dependencies: &'a [usize],
+    pub lifecycle: Lifecycle,
+    /// Adds an `import` block.
+    pub import: Option<&'a ImportKey>,
+    /// The configuration has a block for the resource.
+    pub is_declared: bool,
+    pub is_in_state: bool,
+}
+
+/// Finds the attributes of earlier resources that the arguments of one resource refer to.
+pub(crate) trait References {
+    /// The index of the resource that the value at `path` comes from, and the code that refers to it.
+    fn find_exact(&self, path: &str, value: &Value) -> Option<(usize, &str)>;
+
+    /// The first generated value inside `text`, with its position, its resource and the code that refers to it.
+    fn find_embedded(&self, path: &str, text: &str) -> Option<(Range<usize>, usize, &str)>;
+}
+
+/// Provider blocks refer to no resource.
+impl References for () {
+    fn find_exact(&self, _: &str, _: &Value) -> Option<(usize, &str)> {
+        None
+    }
+
+    fn find_embedded(&self, _: &str, _: &str) -> Option<(Range<usize>, usize, &str)> {
+        None
+    }
+}
 
 /// A sensitive input variable.
-pub(super) struct Variable {
+pub(crate) struct Variable {
     pub name: String,
     value: Json,
     /// Whether the generated code uses it. The others supply the plan after an earlier run has generated the code.
@@ -38,55 +93,62 @@ impl Display for Variable {
     }
 }
 
-pub(super) struct GeneratedCode {
+pub(crate) struct GeneratedCode {
     pub main: String,
     /// Additions to an existing `required_providers` block, which only an override file can make.
     pub overrides: String,
     pub variables: Vec<Variable>,
+    /// For each resource, the path of each reference and the resource that it refers to.
+    pub references: Vec<Vec<(String, usize)>>,
 }
 
 impl GeneratedCode {
-    pub(super) fn new(
-        plan: &MigrationPlan<'_>,
+    /// `resources` are in dependency order. Variables replace sensitive values and copies of `secrets`.
+    pub(crate) fn new(
+        providers: &[ProviderBlock<'_>],
+        resources: &[ResourceBlock<'_>],
         configuration: &Configuration,
-        report: &mut MigrationReport,
-        console: &Console,
+        secrets: &Secrets,
     ) -> Self {
         let mut writer = BlockWriter {
-            secrets: console.secrets.long(),
+            secrets: secrets.long(),
+            identifiers: IdentifierAllocator::default(),
             declared: configuration.variable_names(),
-            ..BlockWriter::default()
+            variables: Vec::new(),
+            owner: String::new(),
+            is_new: false,
+            is_provider: true,
+            is_write_only: false,
+            sources: &(),
+            referenced: Vec::new(),
         };
-        let (mut blocks, mut required) = (Body::default(), BTreeMap::new());
-        let used: HashSet<_> = plan.resources.iter().filter(|it| !it.is_declared).map(|it| it.provider).collect();
+        let (mut blocks, mut required, mut references) = (Body::default(), BTreeMap::new(), Vec::new());
+        let used: HashSet<_> = resources.iter().filter(|it| !it.is_declared).map(|it| it.provider).collect();
         // Without its block, a provider would use its default server.
         let needed: HashSet<_> =
-            plan.resources.iter().filter(|it| !it.is_declared || !it.is_moved).map(|it| it.provider).collect();
-        for (index, provider) in plan.providers.all.iter().enumerate() {
-            let package = &plan.providers.packages[provider.package];
+            resources.iter().filter(|it| !it.is_declared || !it.is_in_state).map(|it| it.provider).collect();
+        for (index, provider) in providers.iter().enumerate() {
             let mut body = Body::default();
-            if let Some(alias) = &provider.block.alias {
+            if let Some(alias) = &provider.address.alias {
                 body.add_attribute("alias", &Expression::string(alias));
             }
-            let is_new = needed.contains(&index) && configuration.provider_body(&provider.block).is_none();
-            writer.begin_block(format!("provider {}", provider_reference(plan, index)), is_new, true);
-            writer.write_fields(&mut body, &package.converter.package().package.names.provider, &provider.settings, "");
+            let is_new = needed.contains(&index) && configuration.provider_body(provider.address).is_none();
+            (writer.owner, writer.is_new) = (format!("provider {}", provider.reference()), is_new);
+            writer.write_fields(&mut body, provider.names, provider.settings, "");
             if is_new && !body.is_empty() {
-                blocks.add_block("provider", &[&package.local_name], &body);
+                blocks.add_block("provider", &[provider.local_name], &body);
             }
-            required.extend(
-                package.requirement.iter().filter(|_| used.contains(&index)).map(|it| (&package.local_name, it)),
-            );
+            required.extend(provider.requirement.filter(|_| used.contains(&index)).map(|it| (provider.local_name, it)));
         }
-        for resource in &plan.resources {
-            let body = writer.resource_block(plan, resource);
+        writer.is_provider = false;
+        for resource in resources {
+            let body = writer.resource_block(resource, &providers[resource.provider], resources);
+            references.push(std::mem::take(&mut writer.referenced));
             if !resource.is_declared {
-                for name in writer.sources.unreferenced_arguments(&writer.referenced) {
-                    let warning =
-                        "these arguments are computed from other resources, but the code has their current values";
-                    report.warn_for_resource(format!("{}.{name}", resource.address), warning.to_owned());
-                }
                 blocks.add_block("resource", &[&resource.address.type_name, &resource.address.resource.name], &body);
+            }
+            if let Some(key) = resource.import {
+                blocks.add_block("import", &[], &import_block(resource.address, key));
             }
         }
         let (mut main, mut overrides) = (Body::default(), Body::default());
@@ -98,23 +160,35 @@ impl GeneratedCode {
             main.add_block("variable", &[&variable.name], &variable_block(variable));
         }
         main.append(&blocks);
-        Self { main: main.into_string(), overrides: overrides.into_string(), variables: writer.variables }
+        Self { main: main.into_string(), overrides: overrides.into_string(), variables: writer.variables, references }
     }
 
     /// The content of a `.tfvars.json` file for the variables that the destination does not set itself.
-    pub(super) fn to_tfvars(&self, is_set: impl Fn(&str) -> bool) -> Json {
+    pub(crate) fn to_tfvars(&self, is_set: impl Fn(&str) -> bool) -> Json {
         let unset = self.variables.iter().filter(|variable| !is_set(&variable.name));
         unset.map(|variable| (variable.name.clone(), variable.value.clone())).collect()
     }
 }
 
-fn provider_reference(plan: &MigrationPlan<'_>, index: usize) -> String {
-    let provider = &plan.providers.all[index];
-    let name = &plan.providers.packages[provider.package].local_name;
-    format!("{name}{}", provider.block.alias_suffix())
+fn import_block(address: &Address, key: &ImportKey) -> Body {
+    fn literal(json: &Json) -> Expression {
+        match json {
+            Json::String(text) => Expression::string(text),
+            Json::Array(items) => Expression::List(items.iter().map(literal).collect()),
+            Json::Object(fields) => Expression::Object(fields.iter().map(|(k, v)| (k.clone(), literal(v))).collect()),
+            other => Expression::code(other),
+        }
+    }
+    let mut body = Body::default();
+    body.add_attribute("to", &Expression::code(address));
+    match key {
+        ImportKey::Id(id) => body.add_attribute("id", &Expression::string(id)),
+        ImportKey::Identity(fields) => body.add_attribute("identity", &literal(&fields.clone().into())),
+    }
+    body
 }
 
-fn required_providers_block(required: &BTreeMap<&String, &(String, Option<String>)>) -> Body {
+fn required_providers_block(required: &BTreeMap<&str, &Requirement>) -> Body {
     let (mut providers, mut settings) = (Body::default(), Body::default());
     for (name, (source, version)) in required {
         let fields = [("source", Some(source)), ("version", version.as_ref())].into_iter();
@@ -155,64 +229,55 @@ fn type_constraint(ty: &Type) -> Expression {
 }
 
 /// Converts configurations to blocks, in which references and variables replace all secrets.
-#[derive(Default)]
-struct BlockWriter {
+struct BlockWriter<'a> {
     secrets: Secrets,
     identifiers: IdentifierAllocator,
     /// The variables of the destination.
     declared: HashSet<String>,
     variables: Vec<Variable>,
-    exports: Vec<AttributeIndex>,
     /// The address of the current resource or provider.
     owner: String,
     is_new: bool,
     is_provider: bool,
     is_write_only: bool,
-    sources: ReferenceResolver,
-    /// The index of each resource by URN.
-    positions: HashMap<String, usize>,
+    sources: &'a dyn References,
     /// The path of each reference, and the resource that it refers to.
     referenced: Vec<(String, usize)>,
 }
 
-impl BlockWriter {
-    fn begin_block(&mut self, owner: String, is_new: bool, is_provider: bool) {
-        (self.owner, self.is_new, self.is_provider) = (owner, is_new, is_provider);
-        self.referenced.clear();
-    }
-
-    fn resource_block(&mut self, plan: &MigrationPlan<'_>, resource: &Resource<'_>) -> Body {
-        let (address, names) = (&resource.address, resource.converter.names());
-        self.begin_block(address.to_string(), !resource.is_declared, false);
-        self.sources = ReferenceResolver::from_resource(resource, &self.positions);
-        self.positions.insert(resource.entry.urn.clone(), self.positions.len());
-        let mut body = Body::default();
-        let provider = provider_reference(plan, resource.provider);
-        if address.type_name.split('_').next() != Some(&provider) {
+impl<'a> BlockWriter<'a> {
+    fn resource_block(
+        &mut self,
+        resource: &ResourceBlock<'a>,
+        provider: &ProviderBlock<'_>,
+        all: &[ResourceBlock<'_>],
+    ) -> Body {
+        (self.owner, self.is_new, self.sources) =
+            (resource.address.to_string(), !resource.is_declared, resource.references);
+        let (mut body, provider) = (Body::default(), provider.reference());
+        if resource.address.type_name.split('_').next() != Some(&provider) {
             body.add_attribute("provider", &Expression::Code(provider));
         }
-        self.write_fields(&mut body, names, &resource.config, "");
+        self.write_fields(&mut body, resource.names, resource.config, "");
 
         let referenced: Vec<_> = self.referenced.iter().map(|(_, index)| *index).collect();
-        let listed = explicit_dependencies(&resource.dependencies, &referenced, |it| &plan.resources[it].dependencies);
-        let listed = listed.into_iter().map(|index| match &plan.resources[index].address {
+        let listed = explicit_dependencies(resource.dependencies, &referenced, |it| all[it].dependencies);
+        let listed = listed.into_iter().map(|index| match all[index].address {
             other if other.module.is_root() => other.block_address(),
             other => other.module.0.iter().take(1).map(|call| format!("module.{}", call.name)).collect(),
         });
         body.add_references("depends_on", listed.collect::<BTreeSet<_>>());
         let mut lifecycle = Body::default();
-        if resource.prevents_destroy() {
+        if resource.lifecycle.prevent_destroy {
             lifecycle.add_attribute("prevent_destroy", &Expression::code(true));
         }
-        if resource.retains {
+        if resource.lifecycle.retains {
             lifecycle.add_attribute("destroy", &Expression::code(false));
         }
-        lifecycle.add_references("ignore_changes", resource.ignore_changes.iter().map(format_traversal));
+        lifecycle.add_references("ignore_changes", resource.lifecycle.ignore_changes.iter().map(format_traversal));
         if !lifecycle.is_empty() {
             body.add_block("lifecycle", &[], &lifecycle);
         }
-
-        self.exports.push(AttributeIndex::from_resource(resource));
         body
     }
 
@@ -264,7 +329,7 @@ impl BlockWriter {
 
     /// Only nested attributes can be omitted from an object.
     fn convert_value(&mut self, value: &Value, shape: &Shape, omits_nulls: bool, path: &str) -> Expression {
-        if let Some((index, reference)) = self.sources.find_exact(&self.exports, path, value) {
+        if let Some((index, reference)) = self.sources.find_exact(path, value) {
             self.referenced.push((path.to_owned(), index));
             return Expression::code(reference);
         }
@@ -327,7 +392,7 @@ impl BlockWriter {
     /// A string with references to the generated values inside it.
     fn convert_template(&mut self, mut text: &str, path: &str) -> Expression {
         let mut parts = Vec::new();
-        while let Some((range, index, reference)) = self.sources.find_embedded(&self.exports, path, text) {
+        while let Some((range, index, reference)) = self.sources.find_embedded(path, text) {
             parts.extend([TemplatePart::Text(&text[..range.start]), TemplatePart::Code(reference.to_owned())]);
             self.referenced.push((path.to_owned(), index));
             text = &text[range.end..];

@@ -11,11 +11,15 @@
 //!
 //! Steps 3 to 6 require [`Options::write`]. Each can be repeated, so an interrupted run can simply be started again.
 //! Dropping the future of a migration stops the command that it is running.
+//!
+//! `denobridge import` finds objects that no state has, and uses the same generators and the same write.
 
 mod address;
 mod command;
 mod console;
+mod hcl_generator;
 mod hcl_writer;
+mod import;
 mod names;
 mod package;
 mod portability;
@@ -38,6 +42,8 @@ use denobridge_pulumi::conversion::ConversionError;
 use denobridge_pulumi::{Parameter, ServedPackage};
 use thiserror::Error;
 
+#[doc(hidden)]
+pub use import::{ImportOptions, ImportTarget, import};
 pub use terraform::Flavor;
 pub use to_pulumi::{to_pulumi, to_pulumi_with};
 pub use to_terraform::{to_terraform, to_terraform_with};

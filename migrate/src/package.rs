@@ -8,6 +8,7 @@ use denobridge_core::Call;
 use denobridge_core::well_known::{GO_PLUGIN_NAMES, PLUGIN_NAME};
 use denobridge_pulumi::conversion::Converter;
 use denobridge_pulumi::{Parameter, ServedPackage};
+use denobridge_sdk_gen::matches_filter;
 use serde_json::Value as Json;
 
 use crate::{Error, Host, Result};
@@ -19,6 +20,11 @@ pub(crate) const SUPPORTED_PLUGINS: [&str; 3] = [PLUGIN_NAME, GO_PLUGIN_NAMES[0]
 pub(crate) async fn load(host: &dyn Host, parameter: Parameter, folder: &Path) -> Result<Converter> {
     let existing = folder.ancestors().find(|folder| folder.is_dir()).unwrap_or(folder);
     Ok(Converter::new(&Call::new(), host.load(parameter, existing).await?).await?)
+}
+
+/// Whether a package argument is a path instead of a provider's address.
+pub(crate) fn is_path(argument: &str) -> bool {
+    argument.starts_with('.') || Path::new(argument).is_absolute()
 }
 
 /// The parameter that SDKs and stacks store to identify a package.
@@ -49,6 +55,19 @@ impl StoredParameter {
     /// The path or URL of a script package.
     pub(crate) fn script_location(&self) -> Option<&str> {
         self.0["script"].as_str()
+    }
+
+    /// Adds the `--include` patterns of `other` that this parameter lacks, if it has any patterns. Returns `None` if it
+    /// already includes the resource type.
+    pub(crate) fn including(mut self, type_name: &str, other: &Self) -> Option<Self> {
+        let own = self.0.get_mut("includes")?.as_array_mut().filter(|own| !own.is_empty())?;
+        if own.iter().filter_map(Json::as_str).any(|pattern| matches_filter(pattern, type_name)) {
+            return None;
+        }
+        let everything = vec![Json::from("*")];
+        let added = other.0["includes"].as_array().unwrap_or(&everything).iter().filter(|it| !own.contains(it));
+        own.extend(added.cloned().collect::<Vec<_>>());
+        Some(self)
     }
 
     /// The same package at another path.

@@ -36,7 +36,7 @@ impl PlannedChange {
         }
     }
 
-    fn format_line(&self, console: &Console) -> String {
+    pub(crate) fn format_line(&self, console: &Console) -> String {
         let Self { action, title, properties, .. } = self;
         match properties.as_slice() {
             [] => format!("{action} {title}"),

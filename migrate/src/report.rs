@@ -97,11 +97,15 @@ impl MigrationReport {
             [action.to_owned(), row.source.clone(), row.destination.clone(), row.options.join(", ")]
         };
         let headings = ["ACTION", "SOURCE", "DESTINATION", "OPTIONS"].map(str::to_owned);
-        let rows: Vec<_> = [headings].into_iter().chain(self.rows.iter().map(cells)).collect();
-        let [a, b, c] = [0, 1, 2].map(|column| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0));
-        let line = |[action, source, destination, options]: &[String; 4]| {
-            format!("{action:a$}  {source:b$}  {destination:c$}  {options}").trim_end().to_owned()
-        };
-        rows.iter().map(line).collect::<Vec<_>>().join("\n")
+        format_table(&Vec::from_iter([headings].into_iter().chain(self.rows.iter().map(cells))))
     }
+}
+
+/// Aligns the columns.
+pub(crate) fn format_table(rows: &[[String; 4]]) -> String {
+    let [a, b, c] = [0, 1, 2].map(|column| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0));
+    let line = |[first, second, third, last]: &[String; 4]| {
+        format!("{first:a$}  {second:b$}  {third:c$}  {last}").trim_end().to_owned()
+    };
+    rows.iter().map(line).collect::<Vec<_>>().join("\n")
 }

@@ -58,6 +58,8 @@ enum Command {
     Switch(switch::SwitchArgs),
     /// Move existing resources between Terraform and Pulumi, without changing infrastructure.
     Migrate(Box<migrate::MigrateArgs>),
+    /// Find existing infrastructure and generate code for it, without changing infrastructure.
+    Import(Box<migrate::import::ImportArgs>),
     /// Check the installed tools and plugins for problems.
     Doctor(doctor::DoctorArgs),
     /// Locate or clean the cache.
@@ -111,6 +113,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
         Command::Install(arguments) => install::run(&arguments),
         Command::Switch(arguments) => switch::run(&arguments),
         Command::Migrate(arguments) => block_on(migrate::run(*arguments)),
+        Command::Import(arguments) => block_on(migrate::import::run(*arguments)),
         Command::Doctor(arguments) => block_on(doctor::run(&arguments)),
         Command::Cache(arguments) => cache::run(&arguments),
         Command::Contract(arguments) => contract::run(&arguments),

@@ -9,6 +9,7 @@ from harness.workspace import Workspace
 
 # Prefixes of the tests for lost data and leaked secrets, which `cargo xtask test` runs first.
 CRITICAL = (
+    "discovery/",
     "migrate/test_behavior.py",
     "migrate/test_provider_settings.py",
     "migrate/test_rehearsal.py",

@@ -1,6 +1,6 @@
 //! The format of `pulumi stack export`. Existing entries are never re-encoded.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 
 use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
 use serde::{Deserialize, Serialize};
@@ -90,7 +90,7 @@ impl Deployment {
     }
 
     /// Appends entries to the document.
-    pub(crate) fn add_entries(&mut self, entries: Vec<ResourceEntry>) -> Result<()> {
+    pub(crate) fn add_entries(&mut self, entries: &[ResourceEntry]) -> Result<()> {
         let resources = &mut self.document["deployment"]["resources"];
         let mut all = if let Json::Array(existing) = resources.take() { existing } else { Vec::new() };
         for entry in entries {
@@ -98,6 +98,16 @@ impl Deployment {
         }
         *resources = all.into();
         Ok(())
+    }
+
+    /// Replaces the stored parameter of the providers with these URNs.
+    pub(crate) fn set_provider_parameters(&mut self, parameters: &HashMap<String, String>) {
+        for entry in self.document["deployment"]["resources"].as_array_mut().into_iter().flatten() {
+            let parameter = entry["urn"].as_str().and_then(|urn| parameters.get(urn));
+            if let Some((parameter, stored)) = parameter.zip(entry.pointer_mut("/inputs/__internal/parameterization")) {
+                *stored = parameter.as_str().into();
+            }
+        }
     }
 
     pub(crate) fn document(&self) -> &Json {

@@ -8,10 +8,10 @@ use hcl_edit::expr::Expression;
 use serde_json::{Map, Value as Json, json};
 
 use super::state::{ProviderAddress, provider_type};
-use super::syntax::{argument_names, argument_source, dynamic_blocks, iter_blocks, labeled_entries, parse_file};
+use super::syntax::{argument_names, argument_source, dynamic_blocks, iter_blocks, labeled_entries, parse, parse_file};
 use super::{Flavor, data_dir};
-use crate::Result;
 use crate::address::{Address, InstanceKey, ModulePath};
+use crate::{Error, Result};
 
 /// Limits the modules that call each other through local paths.
 const MAX_MODULE_DEPTH: usize = 32;
@@ -32,6 +32,7 @@ struct ModuleConfig {
     /// By `LOCAL_NAME` or `LOCAL_NAME.ALIAS`.
     providers: Map<String, Json>,
     required_providers: Option<Map<String, Json>>,
+    imports: Vec<Json>,
     has_encryption: bool,
 }
 
@@ -103,6 +104,15 @@ impl Configuration {
         Ok(configuration)
     }
 
+    /// A root module with one file of generated code.
+    pub(crate) fn from_code(code: &str) -> Result<Self> {
+        let mut root = ModuleConfig::default();
+        root.add_file(
+            &parse(code).map_err(|line| Error::new(format!("the generated code is invalid on line {line}")))?,
+        );
+        Ok(Self { modules: vec![(ModulePath::default(), root)], positions: [(ModulePath::default(), 0)].into() })
+    }
+
     fn module(&self, module: &ModulePath) -> Option<&ModuleConfig> {
         Some(&self.modules.get(*self.positions.get(&module.without_keys())?)?.1)
     }
@@ -155,6 +165,26 @@ impl Configuration {
         })
     }
 
+    /// The version constraints of all modules on the provider of this type.
+    pub(crate) fn version_constraints(&self, wanted: &str) -> Vec<&str> {
+        let entries = self
+            .modules
+            .iter()
+            .filter_map(|(_, files)| files.required_providers.as_ref()?.get(files.required_provider(wanted)?.0));
+        entries.filter_map(|entry| entry.as_str().or(entry["version"].as_str())).collect()
+    }
+
+    /// The addresses of the root module's `resource` blocks.
+    pub(crate) fn root_resources(&self) -> impl Iterator<Item = Address> {
+        let blocks = self.modules.iter().take(1).flat_map(|(_, root)| root.blocks.keys());
+        blocks.filter_map(|name| Address::parse(name)).filter(|it| !matches!(it.type_name.as_str(), "var" | "output"))
+    }
+
+    /// The bodies of the root module's `import` blocks.
+    pub(crate) fn imports(&self) -> &[Json] {
+        self.modules.first().map_or(&[], |(_, root)| &root.imports)
+    }
+
     /// The names of the root module's variables.
     pub(crate) fn variable_names(&self) -> HashSet<String> {
         self.modules
@@ -188,31 +218,34 @@ impl ModuleConfig {
     fn read(folder: &Path, flavor: Flavor) -> Result<Self> {
         let mut module = Self::default();
         for path in configuration_files(folder, flavor) {
-            let file = parse_file(&path)?;
-            let mut add = |name: String, body| module.blocks.entry(name).or_default().merge(body);
-            for (kind, prefix) in [("resource", ""), ("data", "data.")] {
-                for (type_name, named) in labeled_entries(&file[kind]) {
-                    labeled_entries(named).for_each(|(name, body)| add(format!("{prefix}{type_name}.{name}"), body));
-                }
-            }
-            for (kind, prefix) in [("module", "module"), ("variable", "var"), ("output", "output")] {
-                labeled_entries(&file[kind]).for_each(|(name, body)| add(format!("{prefix}.{name}"), body));
-            }
-            iter_blocks(&file["locals"]).for_each(|body| add("local".to_owned(), body));
-            for (name, body) in
-                labeled_entries(&file["provider"]).flat_map(|(name, all)| iter_blocks(all).map(move |it| (name, it)))
-            {
-                let key = body["alias"].as_str().map_or_else(|| name.clone(), |alias| format!("{name}.{alias}"));
-                merge(module.providers.entry(key).or_insert(Json::Null), body);
-            }
-            for required in iter_blocks(&file["terraform"]).filter_map(|settings| settings.get("required_providers")) {
-                let entries = labeled_entries(required).map(|(name, entry)| (name.clone(), entry.clone()));
-                module.required_providers.get_or_insert_default().extend(entries);
-            }
-            module.has_encryption |=
-                iter_blocks(&file["terraform"]).any(|settings| settings.get("encryption").is_some());
+            module.add_file(&parse_file(&path)?);
         }
         Ok(module)
+    }
+
+    fn add_file(&mut self, file: &Json) {
+        let mut add = |name: String, body| self.blocks.entry(name).or_default().merge(body);
+        for (kind, prefix) in [("resource", ""), ("data", "data.")] {
+            for (type_name, named) in labeled_entries(&file[kind]) {
+                labeled_entries(named).for_each(|(name, body)| add(format!("{prefix}{type_name}.{name}"), body));
+            }
+        }
+        for (kind, prefix) in [("module", "module"), ("variable", "var"), ("output", "output")] {
+            labeled_entries(&file[kind]).for_each(|(name, body)| add(format!("{prefix}.{name}"), body));
+        }
+        iter_blocks(&file["locals"]).for_each(|body| add("local".to_owned(), body));
+        for (name, body) in
+            labeled_entries(&file["provider"]).flat_map(|(name, all)| iter_blocks(all).map(move |it| (name, it)))
+        {
+            let key = body["alias"].as_str().map_or_else(|| name.clone(), |alias| format!("{name}.{alias}"));
+            merge(self.providers.entry(key).or_insert(Json::Null), body);
+        }
+        for required in iter_blocks(&file["terraform"]).filter_map(|settings| settings.get("required_providers")) {
+            let entries = labeled_entries(required).map(|(name, entry)| (name.clone(), entry.clone()));
+            self.required_providers.get_or_insert_default().extend(entries);
+        }
+        self.has_encryption |= iter_blocks(&file["terraform"]).any(|settings| settings.get("encryption").is_some());
+        self.imports.extend(iter_blocks(&file["import"]).cloned());
     }
 
     fn labeled_blocks(&self, kind: &str) -> impl Iterator<Item = (&str, &Block)> {
@@ -263,7 +296,7 @@ fn merge(target: &mut Json, body: &Json) {
 }
 
 /// The files that the tool loads, in the order in which it merges them.
-fn configuration_files(folder: &Path, flavor: Flavor) -> Vec<PathBuf> {
+pub(crate) fn configuration_files(folder: &Path, flavor: Flavor) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
     let mut files: Vec<_> = entries
         .filter_map(|entry| {

@@ -12,9 +12,13 @@ pub(crate) mod variables;
 
 use std::path::{Path, PathBuf};
 
+use denobridge_process::files::write_atomically;
 use denobridge_process::shell::Shell;
+use serde_json::Value as Json;
 
 use crate::command::Command;
+use crate::console::Console;
+use crate::hcl_generator::GeneratedCode;
 use crate::work_dir::private_temp_dir;
 use crate::{Error, Options, Overrides, Result};
 
@@ -111,8 +115,35 @@ impl<'a> Workspace<'a> {
         self.command("init").args(["-input=false"]).args(self.early_variable_flags()).run().await.map(drop)
     }
 
-    pub(crate) async fn format_code(&self, code: String) -> Result<String> {
-        self.command("fmt").args(["-"]).stdin(code).run().await
+    /// Formats generated code, and writes it to new files whose names start with `stem`.
+    pub(crate) async fn write_code(&self, stem: &str, code: &GeneratedCode, console: &mut Console) -> Result<()> {
+        for (suffix, text) in [("_override.tf", &code.overrides), (".tf", &code.main)] {
+            if text.is_empty() {
+                continue;
+            }
+            let formatted = self.command("fmt").args(["-"]).stdin(text.as_str()).run().await?;
+            let mut path = self.folder.join(format!("{stem}{suffix}"));
+            for number in 2.. {
+                // OpenTofu ignores a `.tf` file that has a `.tofu` file beside it.
+                if path.symlink_metadata().is_err() && !path.with_extension("tofu").exists() {
+                    break;
+                }
+                path = self.folder.join(format!("{stem}_{number}{suffix}"));
+            }
+            write_atomically(&path, formatted.as_bytes()).map_err(Error::io("write", &path))?;
+            console.print_step(&format!("Generated {}", path.display()));
+        }
+        Ok(())
+    }
+
+    /// The tool's major and minor version.
+    pub(crate) async fn version(&self) -> Result<(u64, u64)> {
+        let command = Command::new(self.flavor.program(), &std::env::temp_dir(), "version -json");
+        let output: Json =
+            serde_json::from_str(&command.env("CHECKPOINT_DISABLE", "1").run().await?).unwrap_or_default();
+        let mut numbers = output["terraform_version"].as_str().unwrap_or_default().split('.').map(|it| it.parse().ok());
+        let unknown = || Error::new(format!("the output of `{} version` has an unknown format", self.flavor.program()));
+        numbers.next().flatten().zip(numbers.next().flatten()).ok_or_else(unknown)
     }
 
     /// Whether this version of the tool accepts `destroy = false` in a resource's `lifecycle`.

@@ -28,7 +28,7 @@ pub(crate) fn parse_file(path: &Path) -> Result<Json> {
 }
 
 /// Parses native syntax. The error is a line number.
-fn parse(text: &str) -> std::result::Result<Json, usize> {
+pub(super) fn parse(text: &str) -> std::result::Result<Json, usize> {
     let mut scanner = Scanner { rest: text };
     let body = scanner.parse_body().filter(|_| scanner.rest.is_empty());
     body.ok_or_else(|| text[..text.len() - scanner.rest.len()].matches('\n').count() + 1)

@@ -9,7 +9,7 @@ use serde_json::{Map, Value as Json, json};
 
 use super::plan::{MigrationPlan, Provider, Resource, index_by_name};
 use super::variables::ConfigVariable;
-use crate::package::Plugin;
+use crate::package::{Plugin, StoredParameter};
 use crate::program::ConfigType;
 use crate::pulumi::deployment::{Deployment, MASKED_SECRET, ResourceEntry, STACK_TYPE, is_default_provider, urn_name};
 use crate::pulumi::{PreviewStep, StackConfig, random_uuid};
@@ -47,6 +47,16 @@ pub(super) struct NewEntries {
     pub warnings: BTreeSet<String>,
     /// The configuration keys of default providers that differ from the `provider` blocks.
     pub unmatched: BTreeSet<String>,
+    /// The new parameters of existing providers, by URN. A refresh or destroy starts a provider with its stored
+    /// parameter, which must therefore include the new types.
+    parameters: HashMap<String, String>,
+}
+
+impl NewEntries {
+    pub(super) fn add_to(&self, deployment: &mut Deployment) -> Result<()> {
+        deployment.set_provider_parameters(&self.parameters);
+        deployment.add_entries(&self.entries)
+    }
 }
 
 impl PendingEntries<'_> {
@@ -96,19 +106,35 @@ impl EntryBuilder<'_> {
             });
         }
         let (existing, declared) = (index_by_name(live()), index_by_name(&self.declared));
-        let mut urns: Vec<String> = Vec::new();
+        let (mut urns, mut parameters) = (Vec::<String>::new(), HashMap::new());
         for resource in &self.plan.resources {
             let failed = |error| Error::new(format!("cannot move {}: {error}", resource.address));
             let place = resource.find_entry(if resource.is_moved { &existing } else { &declared }).map_err(failed)?;
             urns.push(place.map_or_else(|| self.urn(&resource.token, resource.name()), |entry| entry.urn.clone()));
             if !resource.is_moved {
                 let entry = self.resource_entry(resource, place, &urns, &root, &mut additions).map_err(failed)?;
+                let provider = additions.existing.get(entry.provider_urn());
+                parameters
+                    .extend(provider.and_then(|it| Some((it.urn.clone(), self.extended_parameter(it, resource)?))));
                 additions.add(entry);
             }
         }
         add_parents(&mut additions)?;
         let PendingEntries { entries, positions, existing, warnings, unmatched, .. } = additions;
-        Ok(NewEntries { entries: sort_entries(entries, &positions, existing.into_keys()), urns, warnings, unmatched })
+        Ok(NewEntries {
+            entries: sort_entries(entries, &positions, existing.into_keys()),
+            urns,
+            warnings,
+            unmatched,
+            parameters,
+        })
+    }
+
+    /// The parameter for an existing provider whose own does not include the resource's type.
+    fn extended_parameter(&self, provider: &ResourceEntry, resource: &Resource) -> Option<String> {
+        let stored = StoredParameter::decode(provider.inputs.get("__internal")?["parameterization"].as_str()?)?;
+        let current = self.plugins[self.plan.providers[resource.provider].package].parameter.as_ref()?;
+        Some(stored.including(&resource.address.type_name, current)?.encode())
     }
 
     /// The entry for a resource, whose URN is the last of `urns`.

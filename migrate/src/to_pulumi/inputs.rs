@@ -11,19 +11,17 @@ use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source as FieldSource};
 use serde_json::Value as Json;
 
 use super::settings::evaluate_json;
-use super::source::SourceWorkspace;
 use crate::address::Address;
 use crate::terraform::origins::{Selector, Tracer, ValueOrigins};
 
 /// Reduces the `settable` values of a resource to those that its block may set.
 pub(super) fn configured_inputs(
-    source: &SourceWorkspace<'_>,
+    (tracer, secret_data): (Tracer<'_>, &HashSet<String>),
     address: &Address,
     names: &ObjectNames,
     settable: &PropertyMap,
 ) -> PropertyMap {
-    InputFilter { tracer: source.tracer(), secret_data: &source.secret_data, address, path: Vec::new() }
-        .filter_object(names, settable)
+    InputFilter { tracer, secret_data, address, path: Vec::new() }.filter_object(names, settable)
 }
 
 /// The selector for an element of a value with this shape.

@@ -7,6 +7,7 @@ mod entries;
 mod existing_program;
 mod expressions;
 mod identifiers;
+mod imported;
 mod inputs;
 mod null_arguments;
 mod packages;
@@ -14,7 +15,7 @@ mod plan;
 mod program;
 mod references;
 mod rehearsal;
-mod settings;
+pub(crate) mod settings;
 mod setup;
 mod source;
 mod templates;
@@ -23,8 +24,10 @@ mod variables;
 use std::collections::HashSet;
 
 use self::entries::EntryBuilder;
+pub(crate) use self::imported::{ImportedResources, write_imported};
 use self::plan::MigrationPlan;
-use self::rehearsal::Rehearsal;
+use self::program::ProgramSource;
+use self::rehearsal::{Baseline, Rehearsal};
 use self::setup::ProjectSetup;
 use self::source::SourceWorkspace;
 use crate::console::Console;
@@ -80,7 +83,8 @@ async fn migrate(
     if options.write && options.verify {
         defaults::omit_default_inputs(&mut plan, &source, console).await;
     }
-    let generated = &program::generate(&mut plan, &source, language, &mut report, console);
+    let code = ProgramSource { tracer: source.tracer(), addresses: &source.addresses, project: &options.pulumi_folder };
+    let generated = &program::generate(&mut plan, code, language, &mut report, console);
     report.variables = generated.variables.iter().map(ToString::to_string).collect();
     if let Language::Other(name) = language {
         report.warn(format!("code generation for {name} is untested; only the rehearsal checks the result"));
@@ -93,7 +97,7 @@ async fn migrate(
         host.require_plugin()?;
         let (folder, plugins) = (&WorkDir::create(&options.pulumi_folder)?, &plan.packages.plugins()?);
         let setup = ProjectSetup { options, stack, folder, plan: &plan, plugins, generated, language };
-        write_stack(&setup, existing, &workspace, overrides.accept_changes, console).await?
+        write_stack(&setup, existing, Baseline::Plan(&workspace), overrides.accept_changes, console).await?
     } else if options.verify {
         console.print_step("Running `pulumi preview`");
         Some(Ok(stack.preview(false).await?.iter().filter_map(PreviewStep::to_change).collect()))
@@ -110,7 +114,7 @@ async fn migrate(
 async fn write_stack(
     setup: &ProjectSetup<'_>,
     existing: Option<Deployment>,
-    workspace: &Workspace<'_>,
+    baseline: Baseline<'_>,
     accepts_changes: bool,
     console: &mut Console,
 ) -> Result<Option<Result<Vec<PlannedChange>>>> {
@@ -139,7 +143,7 @@ async fn write_stack(
         earlier = stack.preview(false).await.map_err(|error| error.hint(hint))?;
         let undeclared = placement.apply_preview(&earlier);
         if !undeclared.is_empty() {
-            return Err(setup.write_code_to_merge(&project, &undeclared).await?);
+            return Err(setup.write_code_to_merge(&project, &undeclared, baseline).await?);
         }
     }
     let (mut placed, mut changes) = (placement.build(&deployment)?, None);
@@ -152,7 +156,7 @@ async fn write_stack(
         let steps = rehearsal.preview(deployment.clone(), settings, &earlier).await;
         let found = steps.as_ref().map(|steps| rehearsal.changes(steps)).map_err(Error::clone);
         if !accepts_changes {
-            rehearsal.ensure_changes_expected(found.as_ref().map_err(rehearsal_error)?, workspace, console).await?;
+            rehearsal.ensure_changes_expected(found.as_ref().map_err(rehearsal_error)?, baseline, console).await?;
         }
         // Only a preview can supply the inputs of an explicit provider, which depend on the language.
         if steps.is_ok_and(|steps| placement.apply_preview(&steps).is_empty()) {
@@ -160,7 +164,7 @@ async fn write_stack(
         }
         changes = Some(found);
     }
-    console.print_list("Warnings:", placed.warnings);
+    console.print_list("Warnings:", &placed.warnings);
 
     console.print_step("Writing the state");
     let backup = stack.export_encrypted().await?;
@@ -168,7 +172,7 @@ async fn write_stack(
         return Err(concurrent_change_error());
     }
     let backup = setup.folder.write_backup(&backup)?;
-    deployment.add_entries(placed.entries)?;
+    placed.add_to(&mut deployment)?;
     stack.import(&deployment).await?;
     console.print(&format!("\nWrote the stack {}. Its previous state is in {}.", stack.name, backup.display()));
     Ok(changes)

@@ -15,7 +15,7 @@ use crate::package::{self, Plugin};
 use crate::pulumi::project::PackageEntry;
 use crate::report::MigrationReport;
 use crate::terraform::state::provider_type;
-use crate::{Error, Flavor, Result};
+use crate::{Error, Flavor, Host, Result};
 
 /// A provider with more resource types is added with only those in use, because its SDK would take minutes to generate.
 const LARGE_PROVIDER_THRESHOLD: usize = 100;
@@ -33,6 +33,31 @@ pub(super) struct Package {
 }
 
 impl Package {
+    /// Loads a package for the project in `folder` that has at least these resource types.
+    pub(super) async fn load(
+        host: &dyn Host,
+        folder: &Path,
+        mut arguments: Vec<String>,
+        added: Option<PackageEntry>,
+        types: &BTreeSet<&str>,
+    ) -> Result<Self> {
+        let is_extended = added.is_some() && extend_includes(&mut arguments, types);
+        let mut converter = package::load(host, Parameter::Arguments(arguments.clone()), folder).await?;
+        let size =
+            converter.package().package.names.tokens().filter(|(kind, _)| *kind == ComponentKind::Resource).count();
+        if size > LARGE_PROVIDER_THRESHOLD
+            && added.is_none()
+            && !arguments
+                .iter()
+                .any(|it| it.starts_with("--include") || it.starts_with("--exclude") || it == "--modules")
+        {
+            arguments.push(format!("--include={}", Vec::from_iter(types.iter().copied()).join(",")));
+            converter = package::load(host, Parameter::Arguments(arguments.clone()), folder).await?;
+        }
+        let location = arguments.iter().find(|it| package::is_path(it)).map(|path| without_dots(&folder.join(path)));
+        Ok(Self { converter, arguments, added, location, is_extended })
+    }
+
     pub(super) fn name(&self) -> &str {
         &self.converter.package().name
     }
@@ -70,6 +95,10 @@ pub(super) struct PackageCache {
 }
 
 impl PackageCache {
+    pub(super) fn from_package(package: Package) -> Self {
+        Self { all: vec![package], by_source: HashMap::new() }
+    }
+
     /// The index of the package for a provider's source address. Each is loaded once.
     pub(super) async fn get_or_load(
         &mut self,
@@ -140,28 +169,14 @@ async fn load_package(source: &str, context: &SourceWorkspace<'_>, report: &mut 
         arguments.push("--replacement-order=terraform".to_owned());
     }
     let types = context.resource_types(source);
-    let is_extended = added.is_some() && extend_includes(&mut arguments, &types);
-    let mut converter =
-        package::load(host, Parameter::Arguments(arguments.clone()), folder).await.map_err(|mut error| {
-            if error.0.contains("`provider_installation`") && source.starts_with(Flavor::Terraform.default_registry()) {
-                error =
-                    error.hint("include the hostname in its patterns; the Pulumi plugin assumes registry.opentofu.org");
-            }
-            error.hint(format!(
-                "to get the provider from another source, pass --package '{name}=ADDRESS VERSION' or {name}=PATH"
-            ))
-        })?;
-    let size = converter.package().package.names.tokens().filter(|(kind, _)| *kind == ComponentKind::Resource).count();
-    if size > LARGE_PROVIDER_THRESHOLD
-        && added.is_none()
-        && !arguments.iter().any(|it| it.starts_with("--include") || it.starts_with("--exclude") || it == "--modules")
-    {
-        arguments.push(format!("--include={}", Vec::from_iter(types).join(",")));
-        converter = package::load(host, Parameter::Arguments(arguments.clone()), folder).await?;
-    }
-    let is_path = |argument: &&String| argument.starts_with('.') || Path::new(argument).is_absolute();
-    let location = arguments.iter().find(is_path).map(|path| without_dots(&folder.join(path)));
-    let package = Package { converter, arguments, added, location, is_extended };
+    let package = Package::load(host, folder, arguments, added, &types).await.map_err(|mut error| {
+        if error.0.contains("`provider_installation`") && source.starts_with(Flavor::Terraform.default_registry()) {
+            error = error.hint("include the hostname in its patterns; the Pulumi plugin assumes registry.opentofu.org");
+        }
+        error.hint(format!(
+            "to get the provider from another source, pass --package '{name}=ADDRESS VERSION' or {name}=PATH"
+        ))
+    })?;
     if let Some([address, version]) = locked.as_deref()
         && address == source
         && package.location.is_none()

@@ -94,7 +94,8 @@ impl Resource {
         terraform.value = sensitivity::mark_secret_copies(&terraform.value, secrets);
         let mut settable = converter.settable(&terraform.value);
         settable.retain(|name, _| !unset.contains(name));
-        let configured = body.map(|_| inputs::configured_inputs(source, address, names, &settable));
+        let configured =
+            body.map(|_| inputs::configured_inputs((source.tracer(), &source.secret_data), address, names, &settable));
         let rejected;
         (*pulumi, rejected) = converter.to_pulumi_with_rejected(terraform, configured).await?;
         let config = root(&pulumi.inputs, names, Origin::Program).0;

@@ -11,14 +11,24 @@ use super::identifiers;
 use super::packages::Package;
 use super::plan::{MigrationPlan, Resource};
 use super::references::ReferenceResolver;
-use super::source::SourceWorkspace;
 use super::variables::{ConfigVariable, field_shape};
 use crate::address::{Address, ModulePath, Target};
 use crate::console::Console;
 use crate::program::{Declaration, Import, Language, Program, ROOT_SECTION};
 use crate::report::MigrationReport;
 use crate::terraform::configuration::Configuration;
+use crate::terraform::origins::Tracer;
 use crate::terraform::syntax::{iter_blocks, strip_interpolation};
+
+/// The Terraform configuration that a program is generated from.
+#[derive(Clone, Copy)]
+pub(super) struct ProgramSource<'a> {
+    pub tracer: Tracer<'a>,
+    /// Every instance, including those that stay.
+    pub addresses: &'a [Address],
+    /// The folder of the Pulumi project.
+    pub project: &'a std::path::Path,
+}
 
 /// A program, and the configuration that it needs.
 pub(super) struct GeneratedProgram {
@@ -30,13 +40,12 @@ pub(super) struct GeneratedProgram {
 /// which supplies its value.
 pub(super) fn generate(
     plan: &mut MigrationPlan,
-    source: &SourceWorkspace<'_>,
+    source: ProgramSource<'_>,
     language: &Language,
     report: &mut MigrationReport,
     console: &Console,
 ) -> GeneratedProgram {
-    let (existing, mut identifiers) =
-        (ExistingProgram::read(&source.options.pulumi_folder), identifiers::reserved_identifiers());
+    let (existing, mut identifiers) = (ExistingProgram::read(source.project), identifiers::reserved_identifiers());
     let import = |package: &Package| {
         let identifier = identifiers.allocate(&language.to_identifier(package.name()));
         Import { package: package.name().to_owned(), identifier }
@@ -44,7 +53,7 @@ pub(super) fn generate(
     let mut program = Program { imports: plan.packages.all.iter().map(import).collect(), ..Program::default() };
     existing.identifiers().for_each(|identifier| identifiers.reserve(identifier));
     let names =
-        identifiers::resource_identifiers(&plan.resources, &source.addresses, (language, &existing), &mut identifiers);
+        identifiers::resource_identifiers(&plan.resources, source.addresses, (language, &existing), &mut identifiers);
     let mut inputs: Vec<PropertyMap> =
         plan.resources.iter_mut().map(|it| std::mem::take(&mut it.pulumi.inputs)).collect();
 
@@ -52,7 +61,7 @@ pub(super) fn generate(
     let mut writer = ExpressionBuilder {
         language,
         secrets: console.secrets.long(),
-        tracer: source.tracer(),
+        tracer: source.tracer,
         resources,
         names: &names,
         references: ReferenceResolver::new(resources),
@@ -112,7 +121,7 @@ pub(super) fn generate(
         }
         let properties = writer.convert_properties(resource.converter.names(), inputs, |_| false);
         let listed =
-            ancestry.add(index, &writer.owner, &declared_dependencies(&resource.address, &source.configuration));
+            ancestry.add(index, &writer.owner, &declared_dependencies(&resource.address, source.tracer.configuration));
         for field in writer.owner.frozen.iter().filter_map(|name| resource.converter.names().by_pulumi(name)) {
             let warning = "these arguments are computed from other resources, but the program has their current values";
             report.warn_for_resource(

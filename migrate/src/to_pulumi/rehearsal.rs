@@ -4,15 +4,25 @@ use std::collections::HashMap;
 
 use super::entries::NewEntries;
 use super::plan::{MigrationPlan, Resource};
-use crate::Result;
+use crate::address::Address;
 use crate::console::Console;
 use crate::pulumi::deployment::Deployment;
 use crate::pulumi::scratch::ScratchBackend;
 use crate::pulumi::{PreviewStep, Stack, StackConfig};
 use crate::rehearsal::{PlannedChange, ensure_unchanged, values_may_match};
 use crate::terraform::Workspace;
+use crate::{Error, Result};
 
 const STACK_REFERENCE: &str = "::pulumi:pulumi:StackReference::";
+
+/// Tells which changes a preview may show.
+#[derive(Clone, Copy)]
+pub(super) enum Baseline<'a> {
+    /// Those that the source workspace plans too.
+    Plan(&'a Workspace<'a>),
+    /// Updates of the attributes that an import has reported for each resource.
+    Updates(&'a HashMap<&'a Address, &'a [String]>),
+}
 
 pub(super) struct Rehearsal<'a> {
     pub plan: &'a MigrationPlan,
@@ -39,7 +49,7 @@ impl Rehearsal<'_> {
         for name in references.filter_map(|step| step.new_state.as_ref()?.inputs.get("name")?.as_str()) {
             scratch.add_referenced_stack(self.stack, self.project, name).await?;
         }
-        deployment.add_entries(self.placed.entries.clone())?;
+        self.placed.add_to(&mut deployment)?;
         scratch.add_stack(self.project, self.stack.short_name(), &deployment)?;
         scratch.preview(self.stack, settings, self.needs_refresh()).await
     }
@@ -52,11 +62,11 @@ impl Rehearsal<'_> {
         steps.iter().filter_map(PreviewStep::to_change).filter(|change| !is_adopted(change)).collect()
     }
 
-    /// Fails if a moving resource has a change that Terraform does not plan.
+    /// Fails if a moving resource has a change that the baseline lacks.
     pub(super) async fn ensure_changes_expected(
         &self,
         changes: &[PlannedChange],
-        workspace: &Workspace<'_>,
+        baseline: Baseline<'_>,
         console: &mut Console,
     ) -> Result<()> {
         let moving = self.placed.urns.iter().zip(&self.plan.resources).filter(|(_, resource)| !resource.is_moved);
@@ -67,6 +77,10 @@ impl Rehearsal<'_> {
         if own.is_empty() {
             return Ok(());
         }
+        let workspace = match baseline {
+            Baseline::Plan(workspace) => workspace,
+            Baseline::Updates(reported) => return ensure_updates_reported(&own, reported, console),
+        };
         console.print_step(&format!("Running `{} plan` to compare the changes", workspace.flavor.program()));
         let source = workspace.plan(&[format!("-refresh={}", self.needs_refresh())], |command| command).await;
         let planned: HashMap<_, _> = source.iter().flatten().map(|change| (change.id.as_str(), change)).collect();
@@ -84,5 +98,28 @@ impl Rehearsal<'_> {
         };
         let unexpected: Vec<_> = own.iter().filter(|it| !is_expected(it)).map(|(change, _)| *change).collect();
         ensure_unchanged("pulumi preview", &unexpected, &source, console)
+    }
+}
+
+fn ensure_updates_reported(
+    changes: &[(&PlannedChange, &Resource)],
+    reported: &HashMap<&Address, &[String]>,
+    console: &Console,
+) -> Result<()> {
+    let is_reported = |(change, resource): &(&PlannedChange, &Resource)| {
+        let attributes = reported.get(&resource.address).copied().unwrap_or_default();
+        let is_listed = |name: &String| {
+            resource.converter.names().by_pulumi(name).is_some_and(|it| attributes.contains(&it.terraform.to_string()))
+        };
+        change.action == "update" && !attributes.is_empty() && change.properties.iter().all(is_listed)
+    };
+    let unexpected = changes.iter().filter(|it| !is_reported(it));
+    match unexpected.map(|(change, _)| format!("\n  {}", change.format_line(console))).collect::<String>() {
+        lines if lines.is_empty() => Ok(()),
+        lines => Err(Error::new(format!("no state was written, because `pulumi preview` would show changes:{lines}"))
+            .hint(
+                "correct the program and run this command again, or pass --accept-changes to write the state anyway. \
+                 Until then, do not run `pulumi up`, which would create the resources a second time",
+            )),
     }
 }

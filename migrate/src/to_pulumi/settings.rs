@@ -27,7 +27,7 @@ const MAX_ERROR_LINES: usize = 4;
 
 /// The settings of one provider block.
 #[derive(Default)]
-pub(super) struct ProviderSettings {
+pub(crate) struct ProviderSettings {
     /// Credentials are secret. The parts that could not be evaluated are unknown.
     pub values: PropertyMap,
     /// The settings that have expressions, and so may differ between workspaces.
@@ -39,7 +39,7 @@ pub(super) struct ProviderSettings {
 /// Returns the value of an expression in native syntax.
 type EvaluateFn<'e> = dyn FnMut(&str) -> Option<EvaluatedValue> + 'e;
 
-pub(super) struct SettingsEvaluator<'a> {
+pub(crate) struct SettingsEvaluator<'a> {
     pub workspace: &'a Workspace<'a>,
     pub tracer: Tracer<'a>,
     pub variables: &'a VariableSources,
@@ -53,7 +53,7 @@ struct RootExpression {
 
 impl SettingsEvaluator<'_> {
     /// Evaluates the settings of all providers with one command.
-    pub(super) async fn evaluate_settings(
+    pub(crate) async fn evaluate_settings(
         &self,
         providers: &[(&ProviderAddress, &ObjectNames)],
         report: &mut MigrationReport,
@@ -189,7 +189,7 @@ fn evaluate_argument(field: &Field, body: &Json, evaluate: &mut EvaluateFn<'_>) 
 }
 
 /// Many providers do not declare their credentials as sensitive.
-fn mark_credentials(name: &str, value: Value, shape: &Shape) -> Value {
+pub(crate) fn mark_credentials(name: &str, value: Value, shape: &Shape) -> Value {
     let is_text = value.as_str().is_some() || (*shape == Shape::String && !value.is_null());
     let has_password = value
         .as_str()

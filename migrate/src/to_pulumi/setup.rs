@@ -10,6 +10,7 @@ use super::existing_program::ExistingProgram;
 use super::packages::Package;
 use super::plan::MigrationPlan;
 use super::program::GeneratedProgram;
+use super::rehearsal::Baseline;
 use super::variables::ConfigVariable;
 use crate::console::Console;
 use crate::names::snake_case;
@@ -225,7 +226,12 @@ impl ProjectSetup<'_> {
     }
 
     /// Generates code for the user to merge into an existing program, and returns the error that says so.
-    pub(super) async fn write_code_to_merge(&self, project: &Project, undeclared: &[String]) -> Result<Error> {
+    pub(super) async fn write_code_to_merge(
+        &self,
+        project: &Project,
+        undeclared: &[String],
+        baseline: Baseline<'_>,
+    ) -> Result<Error> {
         let folder = self.folder.path("program");
         if folder.exists() {
             std::fs::remove_dir_all(&folder).map_err(Error::io("remove", &folder))?;
@@ -235,8 +241,13 @@ impl ProjectSetup<'_> {
         let problem =
             "no state was written, because `pulumi up` would delete resources that the program does not declare";
         let code = folder.display();
-        Ok(Error::new(format!("{problem}:\n  {list}"))
-            .hint(format!("map them to the program's names with --names, or add the code in {code} to the program")))
+        Ok(Error::new(format!("{problem}:\n  {list}")).hint(match baseline {
+            Baseline::Plan(_) => format!("map them to the program's names with --names, or add the code in {code} to the program"),
+            Baseline::Updates(_) => format!(
+                "add the code in {code} to the program, then run this command again. Until then, do not run `pulumi up`, \
+                 which would create the resources a second time"
+            ),
+        }))
     }
 }
 
@@ -248,7 +259,7 @@ fn write_new_files(mut files: ProjectFiles, folder: &Path) -> Result<()> {
     let differs = |file: &Path, content: &[u8]| file.exists() && std::fs::read(file).ok().as_deref() != Some(content);
     if let Some((file, _)) = files.iter().find(|(file, content)| differs(&folder.join(file), content)) {
         let error = Error::new(format!("the generated program would replace {}", folder.join(file).display()));
-        return Err(error.hint("move the file, or specify another folder with --to"));
+        return Err(error.hint("move the file, or specify another folder"));
     }
     files.iter().try_for_each(|(file, content)| {
         let target = folder.join(file);

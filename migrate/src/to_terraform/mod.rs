@@ -1,18 +1,16 @@
 //! Moves a Pulumi stack into a Terraform workspace.
 
+mod code;
 mod destination;
-mod hcl;
 mod instances;
 mod plan;
 mod providers;
 mod references;
 mod rehearsal;
 
-use std::path::{Path, PathBuf};
-
-use self::hcl::GeneratedCode;
 use self::plan::MigrationPlan;
 use crate::console::Console;
+use crate::hcl_generator::GeneratedCode;
 use crate::pulumi::Stack;
 use crate::pulumi::project::Project;
 use crate::rehearsal::{print_changes, rehearsal_error};
@@ -60,7 +58,7 @@ async fn migrate(host: &dyn Host, options: &Options, overrides: &Overrides, cons
     let mut plan = MigrationPlan::new(host, options, &deployment, &configuration, &state, &mut report, console).await?;
     let can_retain = plan.resources.iter().any(|it| it.entry.retain_on_delete) && workspace.supports_retain().await?;
     plan.add_to_report(can_retain, options, &configuration, &mut report);
-    let code = GeneratedCode::new(&plan, &configuration, &mut report, console);
+    let code = code::generate(&plan, &configuration, &mut report, console);
     report.variables = code.variables.iter().filter(|it| it.is_new).map(ToString::to_string).collect();
     if !report.print_summary(options, console)? {
         return Ok(());
@@ -170,28 +168,10 @@ async fn prepare_workspace(
             host.install_scripts(scripts, workspace.folder).await?;
         }
     }
-    for (suffix, text) in [("_override.tf", &code.overrides), (".tf", &code.main)] {
-        if !text.is_empty() {
-            let path = write_unique_file(workspace.folder, suffix, &workspace.format_code(text.clone()).await?)?;
-            console.print_step(&format!("Generated {}", path.display()));
-        }
-    }
+    workspace.write_code("migrated", code, console).await?;
     console.print_step(&format!("Running `{} init`", workspace.flavor.program()));
     workspace
         .init()
         .await
         .map_err(|error| error.hint("no state was written. Fix the error, then run this command again"))
-}
-
-/// Writes a file atomically, under the first free name.
-fn write_unique_file(folder: &Path, suffix: &str, text: &str) -> Result<PathBuf> {
-    let mut path = folder.join(format!("migrated{suffix}"));
-    for number in 2.. {
-        if !path.exists() {
-            break;
-        }
-        path = folder.join(format!("migrated_{number}{suffix}"));
-    }
-    denobridge_process::files::write_atomically(&path, text.as_bytes()).map_err(Error::io("write", &path))?;
-    Ok(path)
 }

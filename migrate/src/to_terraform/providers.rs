@@ -12,6 +12,7 @@ use denobridge_pulumi::property_value::json;
 
 use crate::address::ModulePath;
 use crate::console::Console;
+use crate::hcl_generator::Requirement;
 use crate::names::{IdentifierAllocator, snake_case};
 use crate::package::{self, SUPPORTED_PLUGINS, StoredParameter};
 use crate::pulumi::deployment::{ResourceEntry, is_default_provider};
@@ -29,8 +30,8 @@ pub(super) struct Package {
     /// The fully qualified source address.
     pub source: String,
     pub local_name: String,
-    /// The entry to add to `required_providers`, unless the root module has one: a source address and a version.
-    pub requirement: Option<(String, Option<String>)>,
+    /// The entry to add to `required_providers`, unless the root module has one.
+    pub requirement: Option<Requirement>,
     /// A script package that the destination has no provider for.
     pub scripts_to_install: Option<PathBuf>,
 }

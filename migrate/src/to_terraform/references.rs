@@ -11,6 +11,7 @@ use denobridge_core::cty::Value;
 use denobridge_sdk_gen::Shape;
 
 use super::plan::Resource;
+use crate::hcl_generator::References;
 use crate::hcl_writer::MIN_DISTINCTIVE_LENGTH;
 use crate::terraform::sensitivity::is_sensitive;
 
@@ -83,16 +84,21 @@ impl AttributeIndex {
 }
 
 /// The resources that the arguments of one resource can refer to.
-#[derive(Default)]
-pub(super) struct ReferenceResolver {
+pub(super) struct ReferenceResolver<'e> {
+    /// By the index of the resource.
+    exports: &'e [AttributeIndex],
     /// For each argument: its dependencies, and how often it has each string.
     arguments: HashMap<String, (Vec<usize>, HashMap<String, usize>)>,
     /// The dependencies, if the state does not record them for each input.
     unassigned: Vec<usize>,
 }
 
-impl ReferenceResolver {
-    pub(super) fn from_resource(resource: &Resource<'_>, positions: &HashMap<String, usize>) -> Self {
+impl<'e> ReferenceResolver<'e> {
+    pub(super) fn from_resource(
+        resource: &Resource<'_>,
+        positions: &HashMap<String, usize>,
+        exports: &'e [AttributeIndex],
+    ) -> Self {
         let recorded = &resource.entry.property_dependencies;
         let argument = |(name, urns): (&String, &Option<Vec<String>>)| {
             let name = &resource.converter.names().by_pulumi(name)?.terraform;
@@ -105,7 +111,7 @@ impl ReferenceResolver {
             Some((name.to_string(), (indexes.collect(), counts)))
         };
         let unassigned = if recorded.is_empty() { resource.dependencies.clone() } else { Vec::new() };
-        Self { arguments: recorded.iter().filter_map(argument).collect(), unassigned }
+        Self { exports, arguments: recorded.iter().filter_map(argument).collect(), unassigned }
     }
 
     /// The arguments that use a resource which is not among their `references`.
@@ -120,14 +126,11 @@ impl ReferenceResolver {
             .filter(move |(name, (all, _))| !all.iter().all(|it| refers(name, *it)))
             .map(|(name, _)| name)
     }
+}
 
-    /// The first generated value inside `text`, with its position, its resource and the code that refers to it.
-    pub(super) fn find_embedded<'e>(
-        &self,
-        exports: &'e [AttributeIndex],
-        path: &str,
-        text: &str,
-    ) -> Option<(Range<usize>, usize, &'e str)> {
+impl References for ReferenceResolver<'_> {
+    fn find_embedded(&self, path: &str, text: &str) -> Option<(Range<usize>, usize, &str)> {
+        let exports = self.exports;
         let (dependencies, _) = self.arguments.get(root_argument(path))?;
         let values = dependencies.iter().flat_map(|index| exports[*index].0.iter().map(move |value| (*index, value)));
         let found =
@@ -138,14 +141,8 @@ impl ReferenceResolver {
         found.min_by_key(|(range, index, _)| (range.start, Reverse(range.end), *index))
     }
 
-    /// The index of the resource that the value at `path` comes from, and the code that refers to it.
-    pub(super) fn find_exact<'e>(
-        &self,
-        exports: &'e [AttributeIndex],
-        path: &str,
-        value: &Value,
-    ) -> Option<(usize, &'e str)> {
-        let text = value.as_str()?;
+    fn find_exact(&self, path: &str, value: &Value) -> Option<(usize, &str)> {
+        let (text, exports) = (value.as_str()?, self.exports);
         let (dependencies, is_certain) = match self.arguments.get(root_argument(path)) {
             Some((dependencies, counts)) => (dependencies, counts.get(text) == Some(&1)),
             None => (&self.unassigned, false),

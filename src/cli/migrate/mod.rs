@@ -1,6 +1,7 @@
 //! `denobridge migrate`: moves resources between Terraform and Pulumi.
 
 mod host;
+pub(super) mod import;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -87,6 +88,15 @@ enum Tool {
     Opentofu,
 }
 
+impl From<Tool> for Flavor {
+    fn from(tool: Tool) -> Self {
+        match tool {
+            Tool::Terraform => Self::Terraform,
+            Tool::Opentofu => Self::OpenTofu,
+        }
+    }
+}
+
 fn parse_package_arg(text: &str) -> Result<(String, Vec<String>), &'static str> {
     let (name, arguments) = text.split_once('=').ok_or("expected NAME=ARGUMENTS")?;
     let arguments = shlex::split(arguments).ok_or("the arguments have an unclosed quote")?;
@@ -99,12 +109,17 @@ fn parse_package_arg(text: &str) -> Result<(String, Vec<String>), &'static str> 
 
 /// Prints what would move, and moves it if `--write` is given.
 pub(super) async fn run(MigrateArgs { direction }: MigrateArgs) -> ExitCode {
+    run_until_interrupted("migration", async |plugins| migrate(direction, plugins).await).await
+}
+
+/// Runs `work`, and stops the providers that it has started.
+async fn run_until_interrupted(noun: &str, work: impl AsyncFnOnce(&MigrationHost) -> Result<(), Error>) -> ExitCode {
     let plugins = MigrationHost::default();
     let outcome = match Signals::interrupts_and_termination() {
-        // Dropping the migration stops its commands and removes its temporary files.
+        // Dropping the work stops its commands and removes its temporary files.
         Ok(mut signals) => tokio::select! {
-            outcome = migrate(direction, &plugins) => outcome,
-            () = signals.next() => Err(Error::new("the migration was interrupted\nhint: run this command again to finish it")),
+            outcome = work(&plugins) => outcome,
+            () = signals.next() => Err(Error::new(format!("the {noun} was interrupted\nhint: run this command again to finish it"))),
         },
         Err(error) => Err(Error::new(format!("failed to listen for signals: {error}"))),
     };
@@ -146,10 +161,7 @@ impl CommonArgs {
         };
         let packages = self.package.into_iter().map(|(name, words)| (name, words.into_iter().map(located).collect()));
         Options {
-            flavor: match self.tool.unwrap_or_else(|| detect_tool(machine, &terraform_folder)) {
-                Tool::Terraform => Flavor::Terraform,
-                Tool::Opentofu => Flavor::OpenTofu,
-            },
+            flavor: self.tool.unwrap_or_else(|| detect_tool(machine, &terraform_folder)).into(),
             terraform_folder,
             pulumi_folder,
             stack: self.stack,

@@ -143,17 +143,22 @@ class Tools:
 
     def migrate(self, direction: str, source: str, destination: str, *flags: str, succeeds: bool = True) -> str:
         """Run a migration, which must not send any write to a server. Return its output."""
-        gate = self.workspace.gate = Gate(Reject())
         name = "opentofu" if self.executable == "tofu" else "terraform"
         arguments = [direction, "--from", source, "--to", destination, "--tool", name, *flags]
-        result = self.run(denobridge_binary(), "migrate", *arguments, succeeds=succeeds)
+        result = self.run_read_only("migrate", *arguments, succeeds=succeeds)
+        return result.stdout + result.stderr
+
+    def run_read_only(self, *arguments: str, succeeds: bool = True) -> subprocess.CompletedProcess[str]:
+        """Run a denobridge command that must not send any write to a server."""
+        gate = self.workspace.gate = Gate(Reject())
+        result = self.run(denobridge_binary(), *arguments, succeeds=succeeds)
         self.workspace.gate = Gate()
         if gate.triggered:
-            raise AssertionError("the migration sent a write to a server")
+            raise AssertionError(f"`{arguments[0]}` sent a write to a server")
         if result.returncode not in (0, 1):
-            raise AssertionError(f"the migration exited with {result.returncode}:\n{result.stderr}")
+            raise AssertionError(f"`{arguments[0]}` exited with {result.returncode}:\n{result.stderr}")
         self.transcript += result.stdout + result.stderr
-        return result.stdout + result.stderr
+        return result
 
     def terraform(self, folder: str, *arguments: str) -> str:
         return self.run(self.executable, f"-chdir={folder}", *arguments).stdout

@@ -1,0 +1,90 @@
+//! Parses the values that the user gives for provider settings and list arguments, and the file of IDs.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use denobridge_core::cty::{Value, json};
+use denobridge_core::suggest::similar;
+use denobridge_process::user_file;
+use denobridge_pulumi::conversion::{Converter, ImportKey};
+use denobridge_pulumi::property_value::PropertyMap;
+use denobridge_pulumi::translate::outputs;
+use denobridge_sdk_gen::{Field, ObjectNames, Shape};
+use serde_json::Value as Json;
+
+use super::Candidate;
+use crate::hcl_writer::is_identifier;
+use crate::{Error, Result};
+
+/// The input with this Terraform or Pulumi name.
+pub(super) fn find_input<'n>(names: &'n ObjectNames, name: &str) -> Option<&'n Field> {
+    names.by_terraform(name).or_else(|| names.by_pulumi(name)).filter(|field| field.is_input())
+}
+
+/// Adds a hint with the closest of the `known` names.
+pub(super) fn with_suggestion<'k>(error: Error, name: &str, known: impl Iterator<Item = &'k str>) -> Error {
+    similar(name, known).into_iter().fold(error, |error, name| error.hint(format!("did you mean {name}?")))
+}
+
+/// A string stands for itself, and any other value is JSON with Terraform's names. Errors do not quote the text.
+pub(super) fn parse_value(field: &Field, text: &str) -> Result<Value> {
+    let invalid =
+        |reason: &dyn std::fmt::Display| Error::new(format!("invalid value for `{}`: {reason}", field.terraform));
+    let json = match (&field.shape, serde_json::from_str(text)) {
+        (Shape::String, _) | (Shape::Dynamic, Err(_)) => text.into(),
+        (Shape::List(_) | Shape::Set(_), Ok(Json::Object(block))) => Json::Array(vec![block.into()]),
+        (_, Ok(json)) => json,
+        (_, Err(_)) => return Err(invalid(&"expected JSON")),
+    };
+    let ty = if field.shape == Shape::Dynamic { json::implied_type(&json) } else { field.ty.clone() };
+    json::from_json(&json, &ty).map_err(|error| invalid(&error))
+}
+
+/// Converts arguments with Terraform's names to properties.
+pub(super) fn to_properties(
+    arguments: impl IntoIterator<Item = (Arc<str>, Value)>,
+    names: &ObjectNames,
+) -> PropertyMap {
+    outputs::root(&Value::object(arguments), names)
+}
+
+/// Reads lines of the form `TYPE ID` or `TYPE.NAME ID`. An ID that is a JSON object is an identity.
+pub(super) fn read_ids(file: &Path, converter: &Converter) -> Result<Vec<Candidate>> {
+    let text = user_file::read_text(file).map_err(Error::io("read", file))?;
+    let lines = (1..).zip(text.lines().map(str::trim)).filter(|(_, line)| !line.is_empty() && !line.starts_with('#'));
+    let candidate = |(number, line): (usize, &str)| {
+        let invalid = |problem: &str| Error::io("read", file)(format!("line {number} {problem}"));
+        let (type_name, name, id) = parse_line(line).ok_or_else(|| invalid("is not `TYPE ID` or `TYPE.NAME ID`"))?;
+        let Some(type_name) = converter.resource_types().find(|known| ***known == *type_name) else {
+            let error = invalid(&format!("has the unknown resource type {type_name}"));
+            return Err(with_suggestion(error, type_name, converter.resource_types().map(|it| &**it)));
+        };
+        let identity = serde_json::from_str(id).ok().filter(|_| converter.identity_schema(type_name).is_some());
+        let key = identity.map_or_else(|| ImportKey::Id(id.to_owned()), ImportKey::Identity);
+        let (type_name, name) = (Arc::clone(type_name), name.map(str::to_owned));
+        Ok(Candidate { type_name, key, display_name: String::new(), name, is_explicit: true })
+    };
+    lines.map(candidate).collect()
+}
+
+fn parse_line(line: &str) -> Option<(&str, Option<&str>, &str)> {
+    let (address, id) = line.split_once(char::is_whitespace)?;
+    let (type_name, name) =
+        address.split_once('.').map_or((address, None), |(type_name, name)| (type_name, Some(name)));
+    let is_valid = |name: &str| is_identifier(&name.replace('-', "_")) && !name.starts_with('-');
+    name.is_none_or(is_valid).then_some((type_name, name, id.trim_start()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn id_is_the_rest_of_the_line() {
+        assert_eq!(parse_line("a_b  x y#z"), Some(("a_b", None, "x y#z")));
+        assert_eq!(parse_line("a_b.my-name\t{\"k\": 1}"), Some(("a_b", Some("my-name"), "{\"k\": 1}")));
+        for line in ["a_b", "a_b. x", "a_b.1 x", "a_b.c[0] x", "module.m.a_b.c x"] {
+            assert_eq!(parse_line(line), None, "{line}");
+        }
+    }
+}

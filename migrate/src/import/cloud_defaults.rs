@@ -1,0 +1,108 @@
+//! Recognizes the objects that the cloud creates by itself. No schema declares them.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
+
+use denobridge_pulumi::conversion::{Converter, ImportKey};
+use denobridge_sdk_gen::matches_filter;
+
+use super::parents::parent_type;
+use super::provider::Provider;
+use super::report::ImportReport;
+use super::{Resource, text_attribute};
+use crate::Result;
+use crate::console::Console;
+
+/// The objects that only a value gives away: a type, an attribute and a pattern.
+const KNOWN_DEFAULTS: [(&str, &str, &str); 4] = [
+    ("aws_iam_role", "path", "/aws-service-role/*"),
+    ("aws_route", "origin", "CreateRouteTable"),
+    ("aws_route53_record", "type", "SOA"),
+    ("aws_sns_topic_policy", "policy", "*\"__default_policy_ID\"*"),
+];
+
+/// An argument with the ID of a parent, and the attributes in which that parent has the IDs of its default children.
+struct DefaultChildren {
+    argument: Arc<str>,
+    parent: Arc<str>,
+    attributes: Vec<Arc<str>>,
+}
+
+/// Sets [`Resource::is_cloud_default`].
+pub(super) async fn mark(
+    resources: &mut [Resource],
+    provider: &mut Provider<'_>,
+    report: &mut ImportReport,
+    console: &mut Console,
+) -> Result<()> {
+    let mut rules = HashMap::new();
+    for type_name in resources.iter().map(Resource::type_name).collect::<HashSet<_>>() {
+        rules.insert(type_name.to_owned(), default_children(provider.converter(), type_name)?);
+    }
+    let parents = resources.iter().flat_map(|resource| {
+        rules[resource.type_name()].iter().filter_map(|rule| Some((&*rule.parent, resource.text(&rule.argument)?)))
+    });
+    let parents = Vec::from_iter(parents.collect::<BTreeSet<_>>());
+    let by_id: HashMap<_, _> = resources.iter().map(|it| ((it.type_name(), it.text("id")), &it.state.value)).collect();
+    // Lists can omit a default parent, such as the default VPC.
+    let read = async |provider: &Provider<'_>, (type_name, id): &(&str, &str)| {
+        if let Some(value) = by_id.get(&(*type_name, Some(*id))) {
+            return Ok(Some((*value).clone()));
+        }
+        let key = ImportKey::Id((*id).to_owned());
+        Ok(provider.converter().resource_type(type_name)?.import(&key).await?.map(|object| object.value))
+    };
+    let mut defaults = HashSet::new();
+    for ((type_name, id), parent) in
+        parents.iter().zip(provider.run_all(&parents, ("Read", "parents"), console, read).await?)
+    {
+        let Ok(Some(parent)) = parent else {
+            let warning =
+                format!("the default objects of {type_name} {id} are not excluded, because it cannot be read");
+            report.warnings.extend(provider.options().excludes_defaults.then_some(warning));
+            continue;
+        };
+        let attributes =
+            rules.values().flatten().filter(|rule| *rule.parent == **type_name).flat_map(|it| &it.attributes);
+        defaults.extend(attributes.filter_map(|name| text_attribute(&parent, name)).map(str::to_owned));
+    }
+
+    // The NS records that a zone starts with have the name of its SOA record.
+    let record = |it: &Resource, kind: &str| {
+        let is_match = it.type_name() == "aws_route53_record" && it.text("type") == Some(kind);
+        is_match.then(|| ["zone_id", "fqdn"].map(|name| it.text(name).map(|it| it.trim_end_matches('.').to_owned())))
+    };
+    let apexes: HashSet<_> = resources.iter().filter_map(|resource| record(resource, "SOA")).collect();
+    for resource in resources {
+        let is_known = |(type_name, attribute, pattern): &(&str, &str, &str)| {
+            resource.type_name() == *type_name && resource.text(attribute).is_some_and(|it| matches_filter(pattern, it))
+        };
+        resource.is_cloud_default = KNOWN_DEFAULTS.iter().any(is_known)
+            || resource.text("id").is_some_and(|id| defaults.contains(id))
+            || record(resource, "NS").is_some_and(|name| apexes.contains(&name));
+    }
+    Ok(())
+}
+
+/// Finds attributes such as a VPC's `default_security_group_id`.
+fn default_children(converter: &Converter, type_name: &str) -> Result<Vec<DefaultChildren>> {
+    let (child, mut rules) = (converter.resource_type(type_name)?, Vec::new());
+    for field in child.names().fields().filter(|field| field.is_input() && field.terraform.ends_with("_id")) {
+        let Some(parent) = parent_type(type_name, &field.terraform, converter.resource_types()) else { continue };
+        let names_child = |name: &str| {
+            let noun = name.strip_prefix("default").and_then(|name| name.strip_suffix("_id"));
+            noun.is_some_and(|noun| noun.starts_with('_') && type_name.ends_with(noun))
+        };
+        let resource = converter.resource_type(parent)?;
+        let attributes = resource.names().fields().filter(|it| !it.is_input() && names_child(&it.terraform));
+        let attributes: Vec<_> = attributes.map(|it| Arc::clone(&it.terraform)).collect();
+        if !attributes.is_empty() {
+            rules.push(DefaultChildren {
+                argument: Arc::clone(&field.terraform),
+                parent: Arc::clone(parent),
+                attributes,
+            });
+        }
+    }
+    Ok(rules)
+}

@@ -1,0 +1,130 @@
+//! Decides whether two states describe the same object.
+
+use std::collections::{BTreeMap, HashMap};
+
+use denobridge_core::cty::{Value, json};
+use denobridge_pulumi::conversion::{Converter, ImportKey, TerraformObject};
+use serde_json::{Map, Value as Json};
+
+/// The facts that identify an object.
+#[derive(Clone, Default)]
+pub(super) struct Fingerprint {
+    /// Each key identifies the object within its scope.
+    keys: Vec<String>,
+    /// The optional attributes of the identity, such as the account and the region.
+    scope: BTreeMap<String, Json>,
+}
+
+impl Fingerprint {
+    pub(super) fn from_key(converter: &Converter, type_name: &str, key: &ImportKey) -> Self {
+        match key {
+            ImportKey::Id(id) => Self::default().with_key(type_name, "id", id),
+            ImportKey::Identity(fields) => Self::from_identity(converter, type_name, Some(fields)),
+        }
+    }
+
+    pub(super) fn from_object(converter: &Converter, type_name: &str, object: &TerraformObject) -> Self {
+        Self::from_state(converter, type_name, &object.value, object.kept.identity.as_ref().map(|it| &it.raw))
+    }
+
+    /// Older states have no identity, and some types have no `id`.
+    pub(super) fn from_state(converter: &Converter, type_name: &str, value: &Value, identity: Option<&Json>) -> Self {
+        let known = Self::from_identity(converter, type_name, identity.and_then(Json::as_object));
+        let scalar = |name: &str| {
+            let value = value
+                .attribute(name)
+                .filter(|it| it.as_str().is_some_and(|it| !it.is_empty()) || it.as_number().is_some())?;
+            Some(
+                value
+                    .as_str()
+                    .map_or_else(|| json::to_json(value, &value.ty()).unwrap_or_default().to_string(), str::to_owned),
+            )
+        };
+        if let Some(id) = scalar("id") {
+            return known.with_key(type_name, "id", &id);
+        }
+        let Ok(resource) = converter.resource_type(type_name) else { return known };
+        let required = resource.names().fields().filter(|field| field.required && !field.sensitive);
+        known.with_key(
+            type_name,
+            "arguments",
+            &format!("{:?}", Vec::from_iter(required.map(|it| scalar(&it.terraform)))),
+        )
+    }
+
+    fn from_identity(converter: &Converter, type_name: &str, identity: Option<&Map<String, Json>>) -> Self {
+        let fields = identity.into_iter().flatten().filter(|(_, value)| !value.is_null() && *value != "");
+        let mut scope: BTreeMap<_, _> = fields.map(|(name, value)| (name.clone(), value.clone())).collect();
+        if scope.is_empty() {
+            return Self::default();
+        }
+        let text = format!("{scope:?}");
+        let attributes = converter.identity_schema(type_name).into_iter().flat_map(|schema| &schema.attributes);
+        for attribute in attributes.filter(|attribute| attribute.required_for_import) {
+            scope.remove(&*attribute.name);
+        }
+        Self { keys: Vec::new(), scope }.with_key(type_name, "identity", &text)
+    }
+
+    fn with_key(mut self, type_name: &str, kind: &str, text: &str) -> Self {
+        // A type such as `aws_default_vpc` manages the same objects as `aws_vpc`.
+        self.keys.push(format!("{} {kind} {text}", type_name.replacen("_default_", "_", 1)));
+        self
+    }
+
+    pub(super) fn matches(&self, other: &Self) -> bool {
+        self.keys.iter().any(|key| other.keys.contains(key))
+            && self.scope.iter().all(|(name, value)| other.scope.get(name).is_none_or(|it| it == value))
+    }
+}
+
+/// Finds values by the fingerprints of their objects.
+pub(super) struct FingerprintIndex<T> {
+    entries: Vec<(Fingerprint, T)>,
+    by_key: HashMap<String, Vec<usize>>,
+}
+
+impl<T> Default for FingerprintIndex<T> {
+    fn default() -> Self {
+        Self { entries: Vec::new(), by_key: HashMap::new() }
+    }
+}
+
+impl<T> FingerprintIndex<T> {
+    pub(super) fn insert(&mut self, fingerprint: Fingerprint, value: T) {
+        for key in &fingerprint.keys {
+            self.by_key.entry(key.clone()).or_default().push(self.entries.len());
+        }
+        self.entries.push((fingerprint, value));
+    }
+
+    pub(super) fn get(&self, fingerprint: &Fingerprint) -> Option<&T> {
+        let candidates = fingerprint.keys.iter().filter_map(|key| self.by_key.get(key)).flatten();
+        candidates.map(|index| &self.entries[*index]).find(|(it, _)| it.matches(fingerprint)).map(|(_, value)| value)
+    }
+
+    pub(super) fn values(&self) -> impl Iterator<Item = &T> {
+        self.entries.iter().map(|(_, value)| value)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn equal_ids_differ_between_regions() {
+        let object = |type_name, region: Option<&str>| {
+            let scope = region.map(|region| ("region".to_owned(), region.into())).into_iter().collect();
+            Fingerprint { keys: Vec::new(), scope }.with_key(type_name, "id", "app")
+        };
+        let mut index = FingerprintIndex::default();
+        index.insert(object("a_group", Some("east")), "east");
+        index.insert(object("a_default_network", None), "older");
+        assert_eq!(index.get(&object("a_group", Some("east"))), Some(&"east"));
+        assert_eq!(index.get(&object("a_group", None)), Some(&"east"));
+        assert_eq!(index.get(&object("a_network", Some("west"))), Some(&"older"));
+        assert_eq!(index.get(&object("a_group", Some("west"))), None);
+        assert_eq!(index.get(&object("a_role", Some("east"))), None);
+    }
+}

@@ -1,0 +1,84 @@
+//! Finds an object's import ID, for tools that cannot import by identity.
+//!
+//! The schema does not describe the ID's format. Most types take `id`, and the others join a few attributes. A format only
+//! counts if importing its ID returns the same object.
+
+use std::cell::RefCell;
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use denobridge_core::cty::Value;
+use denobridge_pulumi::conversion::{ResourceConverter, TerraformObject};
+use serde_json::{Map, Value as Json};
+
+use super::text_attribute;
+use crate::{Error, Result};
+
+const SEPARATORS: [&str; 6] = ["/", "_", ":", ",", "|", "@"];
+
+/// The most attributes to combine in pairs.
+const MAX_ATTRIBUTES: usize = 6;
+
+/// After this many objects of a type have no ID, the others only try the formats that have worked.
+const MAX_FAILED_SEARCHES: usize = 3;
+
+/// Attributes, and the separator between them.
+type Format = (Vec<String>, &'static str);
+
+/// The formats that have worked for each type, and its number of failed searches.
+#[derive(Default)]
+pub(super) struct IdFormats(RefCell<HashMap<Arc<str>, (Vec<Format>, usize)>>);
+
+impl IdFormats {
+    /// Returns the first ID for which `import` returns the object.
+    pub(super) async fn find(
+        &self,
+        resource: &ResourceConverter,
+        identity: &Map<String, Json>,
+        state: &Value,
+        import: impl AsyncFn(&str) -> Option<TerraformObject>,
+    ) -> Result<(String, TerraformObject)> {
+        let text = |name: &str| text_attribute(state, name).or_else(|| identity.get(name)?.as_str());
+        let inputs = resource.names().fields().filter(|field| field.is_input() && !field.sensitive && !field.computed);
+        let mut attributes: Vec<_> = identity.keys().map(String::as_str).collect();
+        attributes.extend(inputs.map(|field| &*field.terraform).filter(|name| !identity.contains_key(*name)));
+        attributes.retain(|name| text(name).is_some_and(|value| !value.contains(char::is_whitespace)));
+        // These are rarely part of an ID.
+        attributes.sort_by_key(|name| matches!(*name, "account_id" | "region"));
+        attributes.truncate(MAX_ATTRIBUTES);
+
+        let (known, failures) = self.0.borrow().get(resource.type_name()).cloned().unwrap_or_default();
+        let others = candidate_formats(&attributes).into_iter().take(if failures < MAX_FAILED_SEARCHES {
+            usize::MAX
+        } else {
+            1
+        });
+        let mut tried = std::collections::HashSet::new();
+        for format in known.iter().cloned().chain(others) {
+            let parts: Option<Vec<_>> = format.0.iter().map(|name| text(name)).collect();
+            let Some(id) = parts.map(|parts| parts.join(format.1)).filter(|id| tried.insert(id.clone())) else {
+                continue;
+            };
+            if let Some(object) = import(&id).await {
+                let mut all = self.0.borrow_mut();
+                let (known, _) = all.entry(Arc::clone(resource.type_name())).or_default();
+                known.extend((!known.contains(&format)).then_some(format));
+                return Ok((id, object));
+            }
+        }
+        self.0.borrow_mut().entry(Arc::clone(resource.type_name())).or_default().1 += 1;
+        Err(Error::new("its import ID is unknown, and this import cannot use identities")
+            .hint("pass the ID with --ids, or use Terraform or OpenTofu 1.12 or later"))
+    }
+}
+
+/// `id`, then each attribute, then each pair.
+fn candidate_formats(attributes: &[&str]) -> Vec<Format> {
+    let mut formats: Vec<Format> = ["id"].iter().chain(attributes).map(|it| (vec![(*it).to_owned()], "")).collect();
+    for (position, later) in attributes.iter().enumerate() {
+        for pair in attributes[..position].iter().flat_map(|earlier| [[earlier, later], [later, earlier]]) {
+            formats.extend(SEPARATORS.map(|separator| (pair.map(|name| (*name).to_owned()).to_vec(), separator)));
+        }
+    }
+    formats
+}

@@ -1,0 +1,254 @@
+//! The objects that the project and the other named states already manage.
+
+use std::collections::{HashMap, HashSet};
+use std::path::Path;
+use std::sync::Arc;
+
+use denobridge_core::cty::Value;
+use denobridge_process::user_file;
+use denobridge_pulumi::conversion::{Converter, ImportKey, PulumiObject};
+use denobridge_pulumi::property_value::json;
+use serde_json::Value as Json;
+
+use super::fingerprint::{Fingerprint, FingerprintIndex};
+use super::project::{Project, ProjectStates};
+use super::project_options;
+use super::provider::Provider;
+use crate::address::Address;
+use crate::console::Console;
+use crate::hcl_writer::MIN_DISTINCTIVE_LENGTH;
+use crate::program::token_class;
+use crate::pulumi::deployment::{Deployment, ResourceEntry};
+use crate::terraform::Workspace;
+use crate::terraform::configuration::Configuration;
+use crate::terraform::sensitivity::mark_without_schema;
+use crate::terraform::state::State;
+use crate::terraform::syntax::{argument_names, argument_source, literal_string, strip_interpolation};
+use crate::{Error, Overrides, Result};
+
+pub(super) struct ManagedObject {
+    pub type_name: Arc<str>,
+    /// The resource that manages the object.
+    pub owner: String,
+    pub value: Value,
+    /// The arguments that the resource sets, if its code is available.
+    pub arguments: Option<HashSet<String>>,
+}
+
+#[derive(Default)]
+pub(super) struct ManagedObjects {
+    index: FingerprintIndex<ManagedObject>,
+    /// The class and the owner of each Pulumi resource that the package cannot read, by ID.
+    foreign: HashMap<String, Vec<(String, String)>>,
+}
+
+impl ManagedObjects {
+    pub(super) async fn read(
+        project: &Project<'_>,
+        provider: &mut Provider<'_>,
+        console: &mut Console,
+    ) -> Result<Self> {
+        let mut managed = Self::default();
+        managed.add_project(&project.states, "", provider, console).await?;
+        for (path, flavor) in &provider.options().states {
+            let place = format!(" in {}", path.display());
+            if !path.is_dir() {
+                managed.add_file(path, &place, provider.converter()).await?;
+                continue;
+            }
+            let (options, overrides) = (project_options(path, *flavor, None), Overrides::default());
+            let states = ProjectStates::read(&options, &overrides).await?;
+            if states.deployment.is_none()
+                && states.state.resources.is_empty()
+                && states.configuration.imports().is_empty()
+            {
+                return Err(Error::new(format!("found no state{place}"))
+                    .hint("select its workspace or stack, or pass an exported state file to --state"));
+            }
+            managed.add_project(&states, &place, provider, console).await?;
+        }
+        Ok(managed)
+    }
+
+    pub(super) fn objects(&self) -> impl Iterator<Item = &ManagedObject> {
+        self.index.values()
+    }
+
+    /// The resource that manages an object. `id` is its `id` attribute, once it has been read.
+    pub(super) fn find_owner(&self, type_name: &str, fingerprint: &Fingerprint, id: Option<&str>) -> Option<&str> {
+        let foreign = || {
+            let (id, words) = (id?, type_name.replace('_', ""));
+            let is_same = |class: &String| id.len() >= MIN_DISTINCTIVE_LENGTH || words.ends_with(class);
+            self.foreign.get(id)?.iter().find(|(class, _)| is_same(class)).map(|(_, owner)| owner)
+        };
+        self.index.get(fingerprint).map(|object| &object.owner).or_else(foreign).map(String::as_str)
+    }
+
+    async fn add_file(&mut self, path: &Path, place: &str, converter: &Converter) -> Result<()> {
+        let text = user_file::read_text(path).map_err(Error::io("read", path))?;
+        let document: Json = serde_json::from_str(&text).unwrap_or_default();
+        if document["deployment"].is_object() {
+            self.add_stack(&Deployment::parse(&text).map_err(Error::io("read", path))?, place, converter).await;
+            return Ok(());
+        }
+        if document.get("resources").is_none() {
+            return Err(Error::io("read", path)("it is not a state, or it is encrypted")
+                .hint("pass the output of `terraform state pull` or `pulumi stack export`, or the project's folder"));
+        }
+        self.add_state(&State::parse(&text).map_err(Error::io("read", path))?, None, place, converter)
+    }
+
+    async fn add_project(
+        &mut self,
+        ProjectStates { workspace, configuration, state, deployment, .. }: &ProjectStates<'_>,
+        place: &str,
+        provider: &mut Provider<'_>,
+        console: &mut Console,
+    ) -> Result<()> {
+        self.add_state(state, Some(configuration), place, provider.converter())?;
+        if let Some(deployment) = deployment {
+            self.add_stack(deployment, place, provider.converter()).await;
+        }
+        // Only the provider knows which object an ID or a partial identity stands for.
+        let pending = pending_imports(workspace, configuration, state, provider.converter()).await?;
+        let read = async |provider: &Provider<'_>, (address, key): &(Address, ImportKey)| {
+            Ok(provider.converter().resource_type(&address.type_name)?.import(key).await?)
+        };
+        let objects = provider.run_all(&pending, ("Read", "`import` blocks"), console, read).await?;
+        for ((address, key), object) in pending.iter().zip(objects) {
+            let failed = |error| Error::new(format!("failed to read the `import` block for {address}{place}: {error}"));
+            let (converter, type_name) = (provider.converter(), address.type_name.as_str());
+            let (fingerprint, value) = match object.map_err(failed)? {
+                Some(object) => (Fingerprint::from_object(converter, type_name, &object), object.value),
+                None => (Fingerprint::from_key(converter, type_name, key), Value::tuple([])),
+            };
+            let (owner, arguments) = (format!("{address}{place}"), block_arguments(configuration, address));
+            self.index.insert(fingerprint, ManagedObject { type_name: type_name.into(), owner, value, arguments });
+        }
+        Ok(())
+    }
+
+    fn add_state(
+        &mut self,
+        state: &State,
+        configuration: Option<&Configuration>,
+        place: &str,
+        converter: &Converter,
+    ) -> Result<()> {
+        for (address, _, instance) in state.instances()? {
+            let value = mark_without_schema(instance);
+            let fingerprint =
+                Fingerprint::from_state(converter, &address.type_name, &value, instance.identity.as_ref());
+            let arguments = configuration.and_then(|configuration| block_arguments(configuration, &address));
+            let (type_name, owner) = (address.type_name.as_str().into(), format!("{address}{place}"));
+            self.index.insert(fingerprint, ManagedObject { type_name, owner, value, arguments });
+        }
+        Ok(())
+    }
+
+    async fn add_stack(&mut self, deployment: &Deployment, place: &str, converter: &Converter) {
+        for entry in
+            deployment.resources.iter().filter(|it| it.custom && !it.external && it.provided_package().is_none())
+        {
+            let owner = format!("{} {}{place}", entry.token, entry.name());
+            if let Some((fingerprint, object)) = convert_entry(entry, &owner, converter).await {
+                self.index.insert(fingerprint, object);
+            } else if let Ok(Some(resource)) = converter.resource(&entry.token, entry.name()) {
+                // An export may have encrypted outputs.
+                let (type_name, key) = (Arc::clone(resource.type_name()), ImportKey::Id(entry.id.clone()));
+                let (fingerprint, arguments) =
+                    (Fingerprint::from_key(converter, &type_name, &key), input_names(entry, &resource));
+                let value = Value::object([("id", Value::string(&entry.id))]);
+                self.index.insert(fingerprint, ManagedObject { type_name, owner, value, arguments: Some(arguments) });
+            } else {
+                let class = token_class(&entry.token).to_lowercase();
+                self.foreign.entry(entry.id.clone()).or_default().push((class, owner));
+            }
+        }
+    }
+}
+
+async fn convert_entry(
+    entry: &ResourceEntry,
+    owner: &str,
+    converter: &Converter,
+) -> Option<(Fingerprint, ManagedObject)> {
+    let resource = converter.resource(&entry.token, entry.name()).ok()??;
+    let stored =
+        PulumiObject { id: entry.id.clone(), outputs: json::decode(&entry.outputs).ok()?, ..PulumiObject::default() };
+    let (object, _) = resource.to_terraform(&stored, &[]).await.ok()?;
+    let (type_name, arguments) = (Arc::clone(resource.type_name()), Some(input_names(entry, &resource)));
+    let fingerprint = Fingerprint::from_object(converter, &type_name, &object);
+    Some((fingerprint, ManagedObject { type_name, owner: owner.to_owned(), value: object.value, arguments }))
+}
+
+fn input_names(entry: &ResourceEntry, resource: &denobridge_pulumi::conversion::ResourceConverter) -> HashSet<String> {
+    entry.inputs.keys().filter_map(|name| resource.names().by_pulumi(name)).map(|it| it.terraform.to_string()).collect()
+}
+
+fn block_arguments(configuration: &Configuration, address: &Address) -> Option<HashSet<String>> {
+    Some(argument_names(configuration.resource_body(address)?).into_iter().cloned().collect())
+}
+
+/// The `import` blocks for this provider that may not have been applied. Terraform evaluates those with expressions.
+async fn pending_imports(
+    workspace: &Workspace<'_>,
+    configuration: &Configuration,
+    state: &State,
+    converter: &Converter,
+) -> Result<Vec<(Address, ImportKey)>> {
+    let applied: HashSet<_> = state.instances()?.into_iter().map(|(address, ..)| address).collect();
+    let (types, mut pending) = (converter.resource_types().map(|it| &**it).collect::<HashSet<_>>(), Vec::new());
+    for block in configuration.imports() {
+        let target = strip_interpolation(block["to"].as_str().unwrap_or_default());
+        let Some(address) = Address::parse(target).or_else(|| Address::parse(&without_keys(target))) else { continue };
+        if !types.contains(address.type_name.as_str()) || applied.contains(&address) {
+            continue;
+        }
+        let argument = if block.get("identity").is_some() { "identity" } else { "id" };
+        let keys = match literal(&block[argument]).filter(|_| block.get("for_each").is_none()) {
+            Some(key) => Some(Json::Array(vec![key])),
+            None => {
+                let (key, all) = (argument_source(block, argument), argument_source(block, "for_each"));
+                let source = match block.get("for_each") {
+                    Some(_) => {
+                        format!("[for each in [for key, value in {all} : {{ key = key, value = value }}] : {key}]")
+                    }
+                    None => format!("[{key}]"),
+                };
+                workspace.evaluate(&[&source]).await?.pop().flatten().map(|evaluated| evaluated.value)
+            }
+        };
+        let Some(Json::Array(keys)) = keys else {
+            return Err(Error::new(format!(
+                "failed to evaluate the `import` block for {address}, so its objects are unknown"
+            ))
+            .hint("set its variables, or apply the block and delete it"));
+        };
+        pending.extend(keys.into_iter().map(|key| match key {
+            Json::Object(fields) => (address.clone(), ImportKey::Identity(fields)),
+            other => (address.clone(), ImportKey::Id(other.as_str().map_or_else(|| other.to_string(), str::to_owned))),
+        }));
+    }
+    Ok(pending)
+}
+
+/// The value of an argument without expressions.
+fn literal(written: &Json) -> Option<Json> {
+    match written {
+        Json::String(template) => literal_string(template).map(Json::String),
+        Json::Object(fields) => fields.iter().map(|(name, it)| Some((name.clone(), literal(it)?))).collect(),
+        Json::Array(items) => items.iter().map(literal).collect(),
+        other => Some(other.clone()),
+    }
+}
+
+/// Removes the brackets from an address, whose keys can be expressions.
+fn without_keys(address: &str) -> String {
+    let mut depth = 0;
+    let is_outside = |character: &char| {
+        depth += i32::from(*character == '[') - i32::from(*character == ']');
+        depth == 0 && *character != ']'
+    };
+    address.chars().filter(is_outside).collect()
+}

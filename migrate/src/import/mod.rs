@@ -1,0 +1,213 @@
+//! Turns existing objects into code whose plan shows no change.
+//!
+//! 1. [`project`] selects the provider and its settings, and [`managed`] reads the objects that states already have.
+//! 2. [`scan`] lists the objects, and [`verify`] imports each one and plans a minimal configuration for it.
+//! 3. [`naming`], [`cloud_defaults`] and the user's filters choose among them. [`overlap`] gives each object one owner.
+//! 4. [`references`] links the objects, and the generators of the migration write the code.
+//!
+//! Only the last step writes anything, and no step changes an object.
+
+mod arguments;
+mod cloud_defaults;
+mod fingerprint;
+mod import_id;
+mod managed;
+mod naming;
+mod overlap;
+mod parents;
+mod project;
+mod provider;
+mod references;
+mod report;
+mod scan;
+mod secrets;
+mod verify;
+mod write;
+
+use std::num::NonZeroUsize;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use denobridge_core::cty::Value;
+use denobridge_pulumi::conversion::{ImportKey, TerraformObject, Verification};
+use denobridge_sdk_gen::matches_filter;
+
+use self::managed::ManagedObjects;
+use self::project::Project;
+use self::provider::Provider;
+use self::report::ImportReport;
+use crate::address::{Address, AddressStep, ModulePath};
+use crate::console::Console;
+use crate::{Flavor, Host, Options, Overrides, Result};
+
+/// The tool to generate code for.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ImportTarget {
+    /// Terraform or OpenTofu.
+    #[default]
+    Terraform,
+    /// Pulumi.
+    Pulumi,
+}
+
+/// The settings of an import. All paths are absolute. `denobridge import --help` describes each field.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+#[allow(missing_docs)]
+pub struct ImportOptions {
+    pub provider: String,
+    pub version: Option<String>,
+    pub package_arguments: Vec<String>,
+    pub target: ImportTarget,
+    pub folder: PathBuf,
+    /// The tool for the Terraform project in `folder`.
+    pub flavor: Option<Flavor>,
+    pub stack: Option<String>,
+    pub language: Option<String>,
+    pub alias: Option<String>,
+    pub settings: Vec<(String, String)>,
+    pub types: Vec<String>,
+    pub excluded_types: Vec<String>,
+    pub list_arguments: Vec<(String, String)>,
+    pub parents: Vec<(String, String)>,
+    pub ids_file: Option<PathBuf>,
+    /// Other states, each with the tool for a Terraform project there.
+    pub states: Vec<(PathBuf, Flavor)>,
+    pub names: Vec<String>,
+    pub excluded_names: Vec<String>,
+    pub excludes_defaults: bool,
+    pub by_id: bool,
+    pub limit: Option<u32>,
+    pub parallel: Option<NonZeroUsize>,
+    pub timeout: Option<Duration>,
+    pub secrets_file: Option<PathBuf>,
+    pub json: bool,
+    pub write: bool,
+    pub overrides: Overrides,
+}
+
+/// An object that a list or the user has named.
+#[derive(Clone)]
+struct Candidate {
+    type_name: Arc<str>,
+    key: ImportKey,
+    display_name: String,
+    /// The resource name from the file of IDs.
+    name: Option<String>,
+    /// The file of IDs has the object.
+    is_explicit: bool,
+}
+
+/// An object with a valid configuration that does not replace it.
+struct Resource {
+    candidate: Candidate,
+    address: Address,
+    /// The key that gives `state`.
+    key: ImportKey,
+    state: TerraformObject,
+    verification: Verification,
+    is_cloud_default: bool,
+}
+
+impl Resource {
+    fn type_name(&self) -> &str {
+        &self.candidate.type_name
+    }
+
+    fn text(&self, attribute: &str) -> Option<&str> {
+        text_attribute(&self.state.value, attribute)
+    }
+
+    /// Whether the configuration sets a top-level attribute or block.
+    fn sets(&self, attribute: &str) -> bool {
+        self.verification.config.attribute(attribute).is_some_and(has_content)
+    }
+
+    fn matches_any(&self, patterns: &[String]) -> bool {
+        let (address, key) = (self.address.to_string(), report::format_key(&self.key));
+        let names = [&address, &self.address.resource.name, &self.candidate.display_name, &key];
+        let mut names = names.into_iter().map(String::as_str).chain(self.text("id"));
+        names.any(|name| matches_any(patterns, name))
+    }
+}
+
+/// A top-level attribute that is a string and not empty.
+fn text_attribute<'v>(object: &'v Value, attribute: &str) -> Option<&'v str> {
+    object.attribute(attribute)?.as_str().filter(|text| !text.is_empty())
+}
+
+fn has_content(value: &Value) -> bool {
+    !value.is_null() && value.as_str() != Some("") && value.as_elements().is_none_or(|items| !items.is_empty())
+}
+
+fn matches_any(patterns: &[String], text: &str) -> bool {
+    patterns.iter().any(|pattern| matches_filter(pattern, text))
+}
+
+fn root_address(type_name: &str, name: &str) -> Address {
+    Address { module: ModulePath::default(), type_name: type_name.to_owned(), resource: AddressStep::without_key(name) }
+}
+
+/// The options with which the migration's modules read and write the projects in `folder`.
+fn project_options(folder: &std::path::Path, flavor: Flavor, stack: Option<String>) -> Options {
+    Options {
+        terraform_folder: folder.to_owned(),
+        flavor,
+        pulumi_folder: folder.to_owned(),
+        stack,
+        targets: Vec::new(),
+        names: None,
+        packages: std::collections::BTreeMap::new(),
+        write: true,
+        partial: false,
+        verify: true,
+    }
+}
+
+/// Finds existing objects and prints them. With [`ImportOptions::write`], also generates their code.
+///
+/// # Errors
+/// An option is invalid, a tool fails, or nothing could be searched.
+pub async fn import(host: &dyn Host, options: &ImportOptions) -> Result<()> {
+    let mut console = Console::new();
+    run(host, options, &mut console).await.map_err(|error| console.redact_error(&error))
+}
+
+async fn run(host: &dyn Host, options: &ImportOptions, console: &mut Console) -> Result<()> {
+    let paths = project_options(&options.folder, options.flavor.unwrap_or(Flavor::Terraform), options.stack.clone());
+    let (mut project, converter) = Project::open(host, options, &paths, console).await?;
+    let explicit = options.ids_file.as_deref().map(|file| arguments::read_ids(file, &converter)).transpose()?;
+    let searches = scan::plan_searches(&converter, options)?;
+    let settings = project.settings(&converter, console).await?;
+    let mut provider = Provider::connect(host, options, project.scan_arguments(), converter, settings).await?;
+    let managed = ManagedObjects::read(&project, &mut provider, console).await?;
+
+    let mut report = ImportReport::default();
+    let candidates = scan::run(&mut provider, searches, explicit.unwrap_or_default(), &mut report, console).await?;
+    let needs_id = project.needs_import_ids();
+    let (mut resources, defaults) =
+        verify::run(&mut provider, candidates, &managed, needs_id, &mut report, console).await?;
+    secrets::register(&mut resources, provider.converter(), &mut report, console)?;
+    naming::assign(&mut resources, &project.used_addresses(provider.converter())?, &mut report, console);
+    cloud_defaults::mark(&mut resources, &mut provider, &mut report, console).await?;
+    for resource in resources.extract_if(.., |resource| !is_selected(resource, options)) {
+        report.add_excluded(&resource);
+    }
+    overlap::resolve(&mut resources, &managed, &mut provider, &defaults, &mut report, console).await?;
+    let references = references::infer(&mut resources, provider.converter());
+
+    resources.iter().for_each(|resource| report.add_imported(resource));
+    report.print(options, console)?;
+    if options.write && !resources.is_empty() {
+        write::run(project, provider.converter(), &resources, &references, console).await?;
+    }
+    Ok(())
+}
+
+fn is_selected(resource: &Resource, options: &ImportOptions) -> bool {
+    (options.names.is_empty() || resource.matches_any(&options.names))
+        && !resource.matches_any(&options.excluded_names)
+        && !(options.excludes_defaults && resource.is_cloud_default)
+}

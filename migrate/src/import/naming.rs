@@ -1,0 +1,81 @@
+//! Names the resources after their tags and display names. A name does not depend on the order of the results.
+
+use std::collections::{HashMap, HashSet};
+
+use ring::digest::{SHA256, digest};
+
+use super::report::{ImportReport, format_key, key_text};
+use super::{Resource, root_address};
+use crate::address::Address;
+use crate::console::Console;
+use crate::names::snake_case;
+
+const MAX_NAME_LENGTH: usize = 60;
+
+/// Sets each address. `used` has those of the project. Objects that would share a name all get a hash of their key.
+pub(super) fn assign(
+    resources: &mut Vec<Resource>,
+    used: &HashSet<Address>,
+    report: &mut ImportReport,
+    console: &Console,
+) {
+    let (secrets, mut counts) = (console.secrets.long(), HashMap::<Address, usize>::new());
+    for resource in resources.iter_mut() {
+        let label = labels(resource)
+            .into_iter()
+            .find(|it| it.contains(|it: char| it.is_ascii_alphanumeric()) && !secrets.contains(it));
+        let name = resource
+            .candidate
+            .name
+            .clone()
+            .unwrap_or_else(|| to_name(&label.unwrap_or_default(), resource.type_name()));
+        resource.address = root_address(resource.type_name(), &name);
+        *counts.entry(resource.address.clone()).or_default() += 1;
+    }
+    let mut taken = HashSet::new();
+    resources.retain_mut(|Resource { candidate, address, .. }| {
+        if candidate.name.is_none() && (counts[&*address] > 1 || used.contains(address)) {
+            let hash = digest(&SHA256, key_text(&candidate.key).as_bytes());
+            address.resource.name.push('_');
+            address.resource.name.extend(hash.as_ref()[..4].iter().map(|byte| format!("{byte:02x}")));
+        }
+        let is_free = !used.contains(address) && taken.insert(address.clone());
+        if !is_free {
+            report.add_left_out(candidate, format!("the name {address} is taken"));
+        }
+        is_free
+    });
+}
+
+/// The texts that can name an object, from best to worst.
+fn labels(resource: &Resource) -> Vec<String> {
+    let entry = |map: &str, key: &str| resource.state.value.attribute(map)?.as_entries()?.get(key)?.as_str();
+    let tags = [entry("tags", "Name"), entry("tags", "name"), entry("labels", "name")];
+    let (name, display_name) = (resource.text("name"), Some(resource.candidate.display_name.as_str()));
+    let labels = tags.into_iter().chain([resource.text("display_name"), name, display_name]).flatten();
+    labels.map(str::to_owned).chain([format_key(&resource.candidate.key)]).collect()
+}
+
+fn to_name(label: &str, type_name: &str) -> String {
+    let is_locator = label.starts_with("arn:") || label.contains("://");
+    let label = if is_locator { label.rsplit([':', '/']).find(|it| !it.is_empty()).unwrap_or(label) } else { label };
+    let starts_with_letter = label.chars().find(char::is_ascii_alphanumeric).is_some_and(|it| it.is_ascii_alphabetic());
+    let prefix = if starts_with_letter { "" } else { type_name.rsplit('_').next().unwrap_or_default() };
+    let mut name = snake_case(&format!("{prefix} {label}")).to_lowercase();
+    name.truncate(MAX_NAME_LENGTH);
+    name.trim_end_matches('_').to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn labels_become_identifiers() {
+        let labels = ["/app/key", "Main (vpc-1)", "http://host/1/jobs", "arn:aws:sns:r:1:events", "10.0.0.0/8", "é"];
+        assert_eq!(
+            labels.map(|label| to_name(label, "aws_route")),
+            ["app_key", "main_vpc_1", "jobs", "events", "route_10_0_0_0_8", "route"]
+        );
+    }
+}

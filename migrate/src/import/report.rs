@@ -1,0 +1,246 @@
+//! The result of a scan, as a table or as JSON.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
+use std::sync::Arc;
+
+use denobridge_pulumi::conversion::ImportKey;
+use serde::Serialize;
+use serde_json::{Map, Value as Json, json};
+
+use super::{Candidate, ImportOptions, Resource};
+use crate::console::Console;
+use crate::report::format_table;
+use crate::{Error, Result};
+
+/// The table counts more types that cannot be listed, instead of naming them.
+const MAX_NAMED_TYPES: usize = 40;
+
+/// The lines of a reason to show. A crash is followed by a long stack trace.
+const MAX_REASON_LINES: usize = 8;
+
+pub(super) enum TypeStatus {
+    Searched,
+    /// The objects of the type are missing or incomplete.
+    Failed(BTreeSet<String>),
+    NotSearched(String),
+    /// The provider has no list resource for the type.
+    Unlistable,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+enum ObjectStatus {
+    Import,
+    Managed,
+    Excluded,
+    LeftOut,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct ObjectRow {
+    #[serde(rename = "type")]
+    type_name: String,
+    status: ObjectStatus,
+    name: Option<String>,
+    display_name: String,
+    id: Option<String>,
+    identity: Option<Map<String, Json>>,
+    /// The attributes that the first plan updates.
+    updates: Vec<String>,
+    created_by_cloud: bool,
+    managed_by: Option<String>,
+    reason: Option<String>,
+    #[serde(skip)]
+    short_key: String,
+}
+
+#[derive(Default)]
+pub(super) struct ImportReport {
+    objects: Vec<ObjectRow>,
+    /// The selected types.
+    pub types: BTreeMap<Arc<str>, TypeStatus>,
+    pub warnings: BTreeSet<String>,
+}
+
+/// A text that differs for different keys.
+pub(super) fn key_text(key: &ImportKey) -> String {
+    match key {
+        ImportKey::Id(id) => id.clone(),
+        ImportKey::Identity(fields) => json!(BTreeMap::from_iter(fields)).to_string(),
+    }
+}
+
+/// A short text for a key. It omits the account and the region, unless the identity has nothing else.
+pub(super) fn format_key(key: &ImportKey) -> String {
+    let ImportKey::Identity(fields) = key else { return key_text(key) };
+    let parts = fields.iter().filter(|(name, _)| !matches!(name.as_str(), "account_id" | "region"));
+    let parts: Vec<_> = parts.map(|(_, it)| it.as_str().map_or_else(|| it.to_string(), str::to_owned)).collect();
+    if parts.is_empty() { key_text(key) } else { parts.join(" ") }
+}
+
+impl ImportReport {
+    pub(super) fn add_imported(&mut self, resource: &Resource) {
+        self.add_resource(resource, ObjectStatus::Import).updates.clone_from(&resource.verification.changes);
+        let omitted = |name| {
+            format!(
+                "the code omits part of `{name}` of {}, because the provider rejects the value that it read",
+                resource.address
+            )
+        };
+        self.warnings.extend(resource.verification.rejected.iter().map(omitted));
+    }
+
+    pub(super) fn add_excluded(&mut self, resource: &Resource) {
+        self.add_resource(resource, ObjectStatus::Excluded);
+    }
+
+    pub(super) fn add_managed(&mut self, candidate: &Candidate, owner: &str) {
+        self.add(candidate, ObjectStatus::Managed).managed_by = Some(owner.to_owned());
+    }
+
+    pub(super) fn add_left_out(&mut self, candidate: &Candidate, reason: impl Display) {
+        self.add(candidate, ObjectStatus::LeftOut).reason = Some(reason.to_string());
+    }
+
+    fn add_resource(&mut self, resource: &Resource, status: ObjectStatus) -> &mut ObjectRow {
+        let row = self.add(&resource.candidate, status);
+        (row.name, row.created_by_cloud) = (Some(resource.address.resource.name.clone()), resource.is_cloud_default);
+        if let ImportKey::Id(id) = &resource.key {
+            row.id = Some(id.clone());
+        }
+        row
+    }
+
+    fn add(
+        &mut self,
+        Candidate { type_name, key, display_name, .. }: &Candidate,
+        status: ObjectStatus,
+    ) -> &mut ObjectRow {
+        let (id, identity) = match key {
+            ImportKey::Id(id) => (Some(id.clone()), None),
+            ImportKey::Identity(fields) => (None, Some(fields.clone())),
+        };
+        let index = self.objects.len();
+        self.objects.push(ObjectRow {
+            type_name: type_name.to_string(),
+            status,
+            name: None,
+            display_name: display_name.clone(),
+            id,
+            identity,
+            updates: Vec::new(),
+            created_by_cloud: false,
+            managed_by: None,
+            reason: None,
+            short_key: format_key(key),
+        });
+        &mut self.objects[index]
+    }
+
+    /// Prints the report. Fails if no type was searched and no object was read, so that this never looks like success.
+    pub(super) fn print(mut self, options: &ImportOptions, console: &Console) -> Result<()> {
+        self.objects.sort_by_cached_key(|it| (it.status, it.type_name.clone(), it.name.clone(), it.short_key.clone()));
+        if options.json {
+            console.print(&format!("{:#}", self.to_json(console)));
+        } else {
+            self.print_text(options, console);
+        }
+        let has_results = self.types.values().any(|status| matches!(status, TypeStatus::Searched))
+            || self.objects.iter().any(|row| row.status != ObjectStatus::LeftOut);
+        if has_results { Ok(()) } else { Err(Error::new("no type could be searched, and no object could be imported")) }
+    }
+
+    fn to_json(&self, console: &Console) -> Json {
+        fn redact(json: &mut Json, console: &Console) {
+            match json {
+                Json::String(text) => *text = console.secrets.mask(text).into_owned(),
+                Json::Array(items) => items.iter_mut().for_each(|item| redact(item, console)),
+                Json::Object(fields) => {
+                    let values =
+                        fields.iter_mut().filter(|(name, _)| !matches!(name.as_str(), "type" | "status" | "updates"));
+                    values.for_each(|(_, value)| redact(value, console));
+                }
+                _ => {}
+            }
+        }
+        let types = self.types.iter().map(|(name, status)| {
+            let (status, reasons) = match status {
+                TypeStatus::Searched => ("searched", Vec::new()),
+                TypeStatus::Failed(reasons) => ("failed", Vec::from_iter(reasons)),
+                TypeStatus::NotSearched(reason) => ("not-searched", vec![reason]),
+                TypeStatus::Unlistable => ("unlistable", Vec::new()),
+            };
+            json!({"type": **name, "status": status, "reasons": reasons})
+        });
+        let mut json = json!({"objects": self.objects, "types": Vec::from_iter(types), "warnings": self.warnings});
+        redact(&mut json, console);
+        json
+    }
+
+    fn print_text(&self, options: &ImportOptions, console: &Console) {
+        let with_status = |status| self.objects.iter().filter(move |row| row.status == status);
+        let mask = |text: &str| console.secrets.mask(text).into_owned();
+        let shorten = |reason: &str| Vec::from_iter(mask(reason).lines().take(MAX_REASON_LINES)).join("\n");
+        let cells = |row: &ObjectRow| {
+            let updates = (!row.updates.is_empty()).then(|| format!("updates {}", row.updates.join(", ")));
+            let notes = updates.into_iter().chain(row.created_by_cloud.then(|| "created by the cloud".to_owned()));
+            let (name, key) = (row.name.clone().unwrap_or_default(), mask(&row.short_key).escape_debug().to_string());
+            [row.type_name.clone(), name, key, Vec::from_iter(notes).join("; ")]
+        };
+        let rows: Vec<_> = with_status(ObjectStatus::Import).map(cells).collect();
+        if !rows.is_empty() {
+            console.print(&format_table(&[vec![["TYPE", "NAME", "ID", "NOTES"].map(str::to_owned)], rows].concat()));
+        }
+        let left_out = |row: &ObjectRow| {
+            format!(
+                "{} {}: {}",
+                row.type_name,
+                mask(&row.short_key),
+                shorten(row.reason.as_deref().unwrap_or_default())
+            )
+        };
+        console.print_list("Left out:", with_status(ObjectStatus::LeftOut).map(left_out));
+
+        let (mut failed, mut skipped, mut unlistable) = (Vec::new(), BTreeMap::<_, Vec<&str>>::new(), Vec::new());
+        for (name, status) in &self.types {
+            match status {
+                TypeStatus::Searched => {}
+                TypeStatus::Failed(reasons) => failed.extend(reasons.first().map(|first| match reasons.len() - 1 {
+                    0 => format!("{name}: {}", shorten(first)),
+                    more => format!("{name}: {}\n--json shows {more} more errors", shorten(first)),
+                })),
+                TypeStatus::NotSearched(reason) => skipped.entry(reason).or_default().push(name),
+                TypeStatus::Unlistable => unlistable.push(&**name),
+            }
+        }
+        let searched = self.types.values().filter(|status| matches!(status, TypeStatus::Searched)).count();
+        console.print_list("Failed searches, whose objects may be missing:", failed);
+        let unlistable = match unlistable.len() {
+            0 => None,
+            1..=MAX_NAMED_TYPES => Some(unlistable.join(", ")),
+            count => Some(format!("{count} types, which --json names")),
+        };
+        let unlistable =
+            unlistable.map(|types| format!("{types}: the provider has no list for them; pass IDs with --ids"));
+        let skipped = skipped.into_iter().map(|(reason, types)| format!("{}: {reason}", types.join(", ")));
+        console.print_list("Not searched:", skipped.chain(unlistable));
+        console.print_list("Warnings:", self.warnings.iter().map(|warning| shorten(warning)));
+
+        let [new, managed, excluded, left_out] =
+            [ObjectStatus::Import, ObjectStatus::Managed, ObjectStatus::Excluded, ObjectStatus::LeftOut]
+                .map(|it| with_status(it).count());
+        let scope = if self.types.is_empty() {
+            String::new()
+        } else {
+            format!("Searched {searched} of {} selected types. ", self.types.len())
+        };
+        console.print(&format!(
+            "\n{scope}{new} to import, {managed} already managed, {excluded} excluded, {left_out} left out."
+        ));
+        if new > 0 && !options.write {
+            console.print("Nothing was written. Pass --write to generate the code.");
+        }
+    }
+}

@@ -1,0 +1,296 @@
+//! Lists the objects of the selected types. A type whose list needs a parent is listed once for each parent.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::sync::Arc;
+
+use denobridge_core::cty::{Value, json};
+use denobridge_pulumi::conversion::{Converter, ImportKey, Listing};
+use denobridge_sdk_gen::{ObjectNames, matches_filter};
+
+use super::arguments::{find_input, parse_value, to_properties, with_suggestion};
+use super::parents::{parent_attribute, parent_type};
+use super::provider::Provider;
+use super::report::{ImportReport, TypeStatus, format_key, key_text};
+use super::{Candidate, ImportOptions, matches_any};
+use crate::console::Console;
+use crate::{Error, Result};
+
+/// A child type whose name ends with one of these words holds data, of which one parent can have millions.
+const DATA_WORDS: [&str; 7] = ["blob", "document", "entity", "item", "message", "object", "stream"];
+
+/// Arguments by Terraform name.
+type Arguments = BTreeMap<Arc<str>, Value>;
+
+/// The searches for the selected types and their parents.
+#[derive(Default)]
+pub(super) struct SearchPlan {
+    /// Each type after its parent.
+    searches: Vec<Search>,
+    selected: BTreeSet<Arc<str>>,
+    skipped: BTreeMap<Arc<str>, TypeStatus>,
+}
+
+struct Search {
+    type_name: Arc<str>,
+    names: Arc<ObjectNames>,
+    /// Each combination of the user's arguments.
+    variants: Vec<Arguments>,
+    parent: Option<Parent>,
+    depth: usize,
+}
+
+struct Parent {
+    type_name: Arc<str>,
+    /// Pairs of an argument and the parent's attribute that supplies it.
+    attributes: Vec<(Arc<str>, Arc<str>)>,
+}
+
+/// Selects the types, and validates the options about them.
+pub(super) fn plan_searches(converter: &Converter, options: &ImportOptions) -> Result<SearchPlan> {
+    let types = || converter.resource_types().map(|name| &**name);
+    let mut patterns = options.types.iter().chain(&options.excluded_types);
+    if let Some(pattern) = patterns.find(|pattern| !types().any(|name| matches_filter(pattern, name))) {
+        return Err(with_suggestion(Error::new(format!("{pattern} matches no resource type")), pattern, types()));
+    }
+    let selects_all = options.types.is_empty() && options.ids_file.is_none();
+    let is_selected = |name: &&Arc<str>| {
+        (selects_all || matches_any(&options.types, name)) && !matches_any(&options.excluded_types, name)
+    };
+    let selected: BTreeSet<_> = converter.resource_types().filter(is_selected).cloned().collect();
+    let mut planner = Planner { converter, options, plan: SearchPlan::default(), used: HashSet::new() };
+    for type_name in &selected {
+        planner.add(type_name)?;
+    }
+    let mut flags = options.list_arguments.iter().chain(&options.parents);
+    if let Some((key, _)) = flags.find(|(key, _)| !planner.used.contains(key)) {
+        return Err(
+            Error::new(format!("{key} is not a list argument of any selected type")).hint("expected TYPE.ARGUMENT")
+        );
+    }
+    Ok(SearchPlan { selected, ..planner.plan })
+}
+
+struct Planner<'a> {
+    converter: &'a Converter,
+    options: &'a ImportOptions,
+    plan: SearchPlan,
+    /// The keys of `--list-arg` and `--parent` that apply to a type.
+    used: HashSet<&'a String>,
+}
+
+impl<'a> Planner<'a> {
+    /// Adds the search for a type, and returns its number of ancestors. Returns `None` if the type is skipped.
+    fn add(&mut self, type_name: &Arc<str>) -> Result<Option<usize>> {
+        let known = self.plan.searches.iter().find(|search| search.type_name == *type_name);
+        if known.is_some() || self.plan.skipped.contains_key(type_name) {
+            return Ok(known.map(|search| search.depth));
+        }
+        // This entry also ends a cycle of parents.
+        self.plan.skipped.insert(Arc::clone(type_name), TypeStatus::Unlistable);
+        let Some(names) = self.converter.list_arguments(type_name)? else { return Ok(None) };
+        let mut values = BTreeMap::<_, Vec<_>>::new();
+        for (argument, text) in self.flags_for(type_name, &names, &self.options.list_arguments) {
+            values.entry(Arc::clone(&argument.terraform)).or_default().push(parse_value(argument, text)?);
+        }
+        let (parent, depth) = match self.find_parent(type_name, &names, |name| values.contains_key(name))? {
+            Ok(found) => found,
+            Err(reason) => {
+                self.plan.skipped.insert(Arc::clone(type_name), TypeStatus::NotSearched(reason));
+                return Ok(None);
+            }
+        };
+        let variants = values.into_iter().fold(vec![Arguments::new()], |variants, (name, values)| {
+            let with = |(variant, value): (&Arguments, &Value)| {
+                variant.clone().into_iter().chain([(Arc::clone(&name), value.clone())]).collect()
+            };
+            variants.iter().flat_map(|variant| values.iter().map(move |value| (variant, value))).map(with).collect()
+        });
+        self.plan.skipped.remove(type_name);
+        self.plan.searches.push(Search { type_name: Arc::clone(type_name), names, variants, parent, depth });
+        Ok(Some(depth))
+    }
+
+    /// The flags of the form `TYPE.ARGUMENT=VALUE` that apply to a type.
+    fn flags_for<'n>(
+        &mut self,
+        type_name: &str,
+        names: &'n ObjectNames,
+        flags: &'a [(String, String)],
+    ) -> Vec<(&'n denobridge_sdk_gen::Field, &'a str)> {
+        let applicable = |(key, value): &'a (String, String)| {
+            let (_, argument) = key.split_once('.').filter(|(pattern, _)| matches_filter(pattern, type_name))?;
+            let field = find_input(names, argument)?;
+            self.used.insert(key);
+            Some((field, value.as_str()))
+        };
+        flags.iter().filter_map(applicable).collect()
+    }
+
+    /// The parent that supplies the missing arguments and the type's depth, or the reason to skip the type.
+    fn find_parent(
+        &mut self,
+        type_name: &str,
+        names: &ObjectNames,
+        is_given: impl Fn(&str) -> bool,
+    ) -> Result<std::result::Result<(Option<Parent>, usize), String>> {
+        let chosen = self.flags_for(type_name, names, &self.options.parents);
+        let is_chosen = |name: &Arc<str>| chosen.iter().any(|(field, _)| field.terraform == *name);
+        let missing = names.fields().filter(|it| (it.required || is_chosen(&it.terraform)) && !is_given(&it.terraform));
+        let missing: Vec<_> = missing.map(|field| &field.terraform).collect();
+        if missing.is_empty() {
+            return Ok(Ok((None, 0)));
+        }
+        let is_named = !chosen.is_empty() || self.options.types.iter().any(|pattern| pattern == type_name);
+        if !is_named && type_name.rsplit('_').next().is_some_and(|word| DATA_WORDS.contains(&word)) {
+            return Ok(Err("it can have very many objects; pass its exact name to --type to search it".to_owned()));
+        }
+        let mut sources = BTreeMap::new();
+        for (field, source) in &chosen {
+            let exists = |(parent, attribute): &(&str, &str)| {
+                self.converter.resource_type(parent).is_ok_and(|it| it.names().by_terraform(attribute).is_some())
+            };
+            let invalid = || Error::new(format!("{source} is not an attribute of a resource type"));
+            sources.insert(&field.terraform, source.split_once('.').filter(exists).ok_or_else(invalid)?);
+        }
+        let inferred = missing.iter().filter_map(|it| parent_type(type_name, it, self.converter.resource_types()));
+        let explicit = sources.values().map(|(parent, _)| Arc::from(*parent));
+        for parent in explicit.chain(inferred.cloned()).collect::<Vec<_>>() {
+            let resource = self.converter.resource_type(&parent)?;
+            let attribute = |argument: &&Arc<str>| {
+                let named = parent_type(type_name, argument, self.converter.resource_types());
+                let attribute = match sources.get(argument) {
+                    Some((source, attribute)) => (**source == *parent).then(|| Arc::from(*attribute)),
+                    None if named == Some(&parent) => parent_attribute(argument, resource.names()),
+                    // A label's `owner` is that of its repository.
+                    None => resource.names().by_terraform(argument).map(|field| Arc::clone(&field.terraform)),
+                };
+                Some((Arc::clone(argument), attribute?))
+            };
+            let Some(attributes) = missing.iter().map(attribute).collect() else { continue };
+            if let Some(depth) = self.add(&parent)? {
+                return Ok(Ok((Some(Parent { type_name: parent, attributes }), depth + 1)));
+            }
+        }
+        let missing: Vec<_> = missing.iter().map(|name| format!("`{name}`")).collect();
+        Ok(Err(format!("its list needs {}; pass --list-arg or --parent", missing.join(" and "))))
+    }
+}
+
+/// The objects of one type, and the reasons why there may be more.
+#[derive(Default)]
+struct TypeResults {
+    objects: Vec<Candidate>,
+    errors: BTreeSet<String>,
+}
+
+/// Returns the `explicit` objects and those of the selected types.
+pub(super) async fn run(
+    provider: &mut Provider<'_>,
+    SearchPlan { searches, selected, skipped }: SearchPlan,
+    explicit: Vec<Candidate>,
+    report: &mut ImportReport,
+    console: &mut Console,
+) -> Result<Vec<Candidate>> {
+    let limit = provider.options().limit.unwrap_or(u32::MAX);
+    let mut found: BTreeMap<_, _> = searches.iter().map(|it| (&it.type_name, TypeResults::default())).collect();
+    for depth in 0..searches.iter().map(|search| search.depth + 1).max().unwrap_or(0) {
+        let mut calls = Vec::new();
+        for search in searches.iter().filter(|search| search.depth == depth) {
+            let (all, errors) = match &search.parent {
+                Some(parent) => child_arguments(provider, search, parent, &found[&parent.type_name], console).await?,
+                None => (search.variants.clone(), BTreeSet::new()),
+            };
+            found.entry(&search.type_name).or_default().errors = errors;
+            calls.extend(all.into_iter().map(|arguments| (search, arguments)));
+        }
+        let list = async |provider: &Provider<'_>, (search, arguments): &(&Search, Arguments)| {
+            let arguments = to_properties(arguments.clone(), &search.names);
+            // One more result shows whether the limit cuts the list.
+            let listing = provider.converter().list(&search.type_name, &arguments, i64::from(limit) + 1).await?;
+            match &listing.error {
+                Some(error) if !provider.is_responding().await => Err(Error::new(error)),
+                _ => Ok(listing),
+            }
+        };
+        let listings = provider.run_all(&calls, ("Finished", "searches"), console, list).await?;
+        for ((search, _), listing) in calls.iter().zip(listings) {
+            found.entry(&search.type_name).or_default().add(&search.type_name, listing, limit, report);
+        }
+    }
+    report.types.extend(skipped.into_iter().filter(|(type_name, _)| selected.contains(type_name)));
+    let mut candidates = explicit;
+    for (type_name, TypeResults { objects, errors }) in found.into_iter().filter(|(it, _)| selected.contains(*it)) {
+        let status = if errors.is_empty() { TypeStatus::Searched } else { TypeStatus::Failed(errors) };
+        report.types.insert(Arc::clone(type_name), status);
+        candidates.extend(objects);
+    }
+    let mut seen = HashSet::new();
+    candidates.retain(|it| seen.insert((Arc::clone(&it.type_name), key_text(&it.key))));
+    candidates.sort_by_cached_key(|it| (Arc::clone(&it.type_name), !it.is_explicit, format_key(&it.key)));
+    Ok(candidates)
+}
+
+impl TypeResults {
+    fn add(&mut self, type_name: &Arc<str>, listing: Result<Listing>, limit: u32, report: &mut ImportReport) {
+        let Listing { mut objects, error, warnings, .. } = match listing {
+            Ok(listing) => listing,
+            Err(error) => return self.errors.extend([error.to_string()]),
+        };
+        if objects.len() > limit as usize {
+            objects.truncate(limit as usize);
+            self.errors.insert(format!("a list has more than {limit} objects; raise --limit, or pass --list-arg"));
+        }
+        self.errors.extend(error);
+        report.warnings.extend(warnings.into_iter().map(|warning| format!("{type_name}: {warning}")));
+        self.objects.extend(objects.into_iter().map(|(key, display_name)| Candidate {
+            type_name: Arc::clone(type_name),
+            key,
+            display_name,
+            name: None,
+            is_explicit: false,
+        }));
+    }
+}
+
+/// The arguments for each parent, and the reasons why parents are missing.
+async fn child_arguments(
+    provider: &mut Provider<'_>,
+    search: &Search,
+    parent: &Parent,
+    parents: &TypeResults,
+    console: &mut Console,
+) -> Result<(Vec<Arguments>, BTreeSet<String>)> {
+    let read = async |provider: &Provider<'_>, candidate: &Candidate| {
+        if let ImportKey::Identity(fields) = &candidate.key
+            && parent.attributes.iter().all(|(_, attribute)| fields.contains_key(&**attribute))
+        {
+            let identity = fields.clone().into();
+            return json::from_json(&identity, &json::implied_type(&identity)).map(Some).map_err(Error::new);
+        }
+        Ok(provider.converter().resource_type(&parent.type_name)?.import(&candidate.key).await?.map(|it| it.value))
+    };
+    let (mut all, mut errors, name) = (Vec::new(), BTreeSet::new(), &parent.type_name);
+    errors.extend((!parents.errors.is_empty()).then(|| format!("the search for its parent type {name} failed")));
+    for result in provider.run_all(&parents.objects, ("Read", "parents"), console, read).await? {
+        let supplied = |value: &Value| {
+            let argument = |(argument, attribute): &(Arc<str>, Arc<str>)| {
+                Some((Arc::clone(argument), value.attribute(attribute).filter(|it| !it.is_null())?.clone()))
+            };
+            parent.attributes.iter().map(argument).collect::<Option<Arguments>>()
+        };
+        match result.map(|value| value.and_then(|value| Some((supplied(&value)?, value)))) {
+            Ok(Some((supplied, value))) => {
+                // A parent in one region has no children in another.
+                let in_scope = |variant: &&Arguments| {
+                    let region = variant.get("region").zip(value.attribute("region"));
+                    region.is_none_or(|(wanted, actual)| wanted.as_str() == actual.as_str())
+                };
+                let variants = search.variants.iter().filter(in_scope).cloned();
+                all.extend(variants.map(|variant| variant.into_iter().chain(supplied.clone()).collect()));
+            }
+            Ok(None) => drop(errors.insert(format!("a parent of type {name} lacks the value for a list argument"))),
+            Err(error) => drop(errors.insert(format!("failed to read a parent of type {name}: {error}"))),
+        }
+    }
+    Ok((all, errors))
+}

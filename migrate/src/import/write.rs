@@ -1,0 +1,119 @@
+//! Generates the code, and writes it in the target's usual way.
+
+use std::io::Write as _;
+use std::path::Path;
+
+use denobridge_core::cty::Value;
+use denobridge_pulumi::conversion::Converter;
+
+use super::Resource;
+use super::project::{Project, ProjectStates, Target, TerraformTarget};
+use super::references::InferredReferences;
+use crate::console::Console;
+use crate::hcl_generator::{GeneratedCode, ProviderBlock, ResourceBlock};
+use crate::terraform::configuration::Configuration;
+use crate::terraform::lifecycle::Lifecycle;
+use crate::to_pulumi::{ImportedResources, write_imported};
+use crate::{Error, Result};
+
+/// `resources` are in dependency order.
+pub(super) async fn run(
+    project: Project<'_>,
+    converter: &Converter,
+    resources: &[Resource],
+    references: &[InferredReferences],
+    console: &mut Console,
+) -> Result<()> {
+    let types = resources
+        .iter()
+        .map(|it| converter.resource_type(it.type_name()))
+        .collect::<std::result::Result<Vec<_>, _>>()?;
+    let terraform = if let Target::Terraform(target) = &project.target { Some(target) } else { None };
+    let blocks =
+        resources.iter().zip(&types).zip(references).map(|((resource, converter), references)| ResourceBlock {
+            address: &resource.address,
+            names: converter.names(),
+            config: &resource.verification.config,
+            provider: 0,
+            references,
+            dependencies: &[],
+            lifecycle: Lifecycle::default(),
+            import: terraform.map(|_| &resource.key),
+            is_declared: false,
+            is_in_state: false,
+        });
+    let settings =
+        if terraform.is_some() { converter.settings(&project.new_settings).await? } else { Value::tuple([]) };
+    let provider = ProviderBlock {
+        local_name: terraform.map_or(&converter.package().name, |target| &target.local_name),
+        address: &project.provider,
+        names: &converter.package().package.names.provider,
+        settings: &settings,
+        requirement: terraform.and_then(|target| target.requirement.as_ref()),
+    };
+    let empty = Configuration::default();
+    let configuration = if terraform.is_some() { &project.states.configuration } else { &empty };
+    let code = GeneratedCode::new(&[provider], &Vec::from_iter(blocks), configuration, &console.secrets);
+    std::fs::create_dir_all(&project.options.folder).map_err(Error::io("create", &project.options.folder))?;
+
+    let (added, language) = match &project.target {
+        Target::Terraform(target) => return write_terraform(&project, target, &code, console).await,
+        Target::Pulumi { added, language } => (added.clone(), language),
+    };
+    let imported = ImportedResources {
+        arguments: project.arguments,
+        added,
+        provider: &project.provider,
+        settings: project.new_settings,
+        code: &code.main,
+        resources: resources.iter().map(|it| (&it.address, &it.state, it.verification.changes.as_slice())).collect(),
+        language,
+        accepts_changes: project.options.overrides.accept_changes,
+    };
+    let ProjectStates { stack, deployment, .. } = project.states;
+    write_imported(project.host, project.paths, (&stack, deployment), imported, console).await
+}
+
+async fn write_terraform(
+    project: &Project<'_>,
+    target: &TerraformTarget,
+    code: &GeneratedCode,
+    console: &mut Console,
+) -> Result<()> {
+    let (workspace, options) = (&project.states.workspace, project.options);
+    let program = workspace.flavor.program();
+    let secrets_file = options.secrets_file.as_ref().filter(|_| !code.variables.is_empty());
+    if let Some(file) = secrets_file.filter(|file| file.symlink_metadata().is_ok()) {
+        let error = Error::new(format!("nothing was written, because {} already exists", file.display()));
+        return Err(error.hint("pass a new file to --secrets-file"));
+    }
+    if target.installs_scripts {
+        console.print_step(&format!("Installing the package {}", target.local_name));
+        project.host.install_scripts(Path::new(&options.provider), workspace.folder).await?;
+    }
+    if let Some(file) = secrets_file {
+        write_private_file(file, &format!("{:#}\n", code.to_tfvars(|_| false))).map_err(Error::io("write", file))?;
+    }
+    workspace.write_code("imported", code, console).await?;
+    let title = match secrets_file {
+        Some(file) => format!("{} has the values of these variables in plaintext. Do not commit it:", file.display()),
+        None => "Set these variables to their current values before you plan. Another value would change the object:"
+            .to_owned(),
+    };
+    console.print_list(&title, code.variables.iter().map(ToString::to_string));
+    if target.needs_init {
+        console.print_step(&format!("Running `{program} init`"));
+        let hint = format!("the code was written. Fix the error, then run `{program} init`");
+        workspace.init().await.map_err(|error| error.hint(hint))?;
+    }
+    console.print(&format!("\nReview the code and run `{program} plan`. Applying that plan imports the objects."));
+    Ok(())
+}
+
+/// Writes a new file that only its owner can read.
+fn write_private_file(path: &Path, text: &str) -> std::io::Result<()> {
+    let mut file = tempfile::NamedTempFile::new_in(path.parent().unwrap_or(path))?;
+    file.write_all(text.as_bytes())?;
+    file.persist_noclobber(path)?;
+    Ok(())
+}

@@ -1,0 +1,118 @@
+//! Writes imported objects to a stack. The program is generated from their HCL, as if they moved from Terraform.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::sync::Arc;
+
+use denobridge_pulumi::conversion::TerraformObject;
+use denobridge_pulumi::property_value::PropertyMap;
+use denobridge_sdk_gen::ComponentKind;
+
+use super::destination::Destination;
+use super::packages::{Package, PackageCache};
+use super::plan::{MigrationPlan, Provider, Resource};
+use super::program::{self, ProgramSource};
+use super::rehearsal::Baseline;
+use super::settings::ProviderSettings;
+use super::setup::ProjectSetup;
+use super::{inputs, write_stack};
+use crate::address::Address;
+use crate::console::Console;
+use crate::program::Language;
+use crate::pulumi::Stack;
+use crate::pulumi::deployment::Deployment;
+use crate::pulumi::project::PackageEntry;
+use crate::rehearsal::print_changes;
+use crate::report::MigrationReport;
+use crate::terraform::configuration::Configuration;
+use crate::terraform::lifecycle::Lifecycle;
+use crate::terraform::origins::Tracer;
+use crate::terraform::sensitivity::mark_secret_copies;
+use crate::terraform::state::ProviderAddress;
+use crate::work_dir::WorkDir;
+use crate::{Error, Host, Options, Result};
+
+pub(crate) struct ImportedResources<'a> {
+    /// The arguments for `pulumi package add`.
+    pub arguments: Vec<String>,
+    /// The project's entry for the package.
+    pub added: Option<PackageEntry>,
+    pub provider: &'a ProviderAddress,
+    /// The settings that the stack's configuration must have.
+    pub settings: PropertyMap,
+    /// The generated HCL.
+    pub code: &'a str,
+    /// The address, state and expected updates of each resource, in dependency order.
+    pub resources: Vec<(&'a Address, &'a TerraformObject, &'a [String])>,
+    pub language: &'a Language,
+    pub accepts_changes: bool,
+}
+
+pub(crate) async fn write_imported(
+    host: &dyn Host,
+    options: &Options,
+    (stack, existing): (&Stack<'_>, Option<Deployment>),
+    imported: ImportedResources<'_>,
+    console: &mut Console,
+) -> Result<()> {
+    let ImportedResources { arguments, added, provider, settings, code, resources, language, accepts_changes } =
+        imported;
+    let types = resources.iter().map(|(address, ..)| address.type_name.as_str()).collect();
+    let package = Package::load(host, &options.pulumi_folder, arguments, added, &types).await?;
+    let configuration = Configuration::from_code(code)?;
+    let tracer = Tracer { configuration: &configuration, assigned: &configuration.variable_names() };
+
+    let (mut destination, secrets, mut converted) =
+        (Destination::new(existing.as_ref())?, console.secrets.long(), Vec::new());
+    for (done, (address, object, _)) in resources.iter().enumerate() {
+        console.report_progress(done, resources.len());
+        let object = TerraformObject { value: mark_secret_copies(&object.value, &secrets), ..(*object).clone() };
+        let resource = convert_resource(&package, tracer, address, object).await.and_then(|it| destination.claim(it));
+        converted.push(resource.map_err(|error| Error::new(format!("cannot import {address}: {error}")))?);
+    }
+    let settings = ProviderSettings { values: settings, ..ProviderSettings::default() };
+    let mut plan = MigrationPlan {
+        packages: PackageCache::from_package(package),
+        providers: vec![Provider { package: 0, block: provider.clone(), settings }],
+        resources: converted,
+    };
+    let addresses: Vec<_> = plan.resources.iter().map(|resource| resource.address.clone()).collect();
+    let source = ProgramSource { tracer, addresses: &addresses, project: &options.pulumi_folder };
+    let generated = &program::generate(&mut plan, source, language, &mut MigrationReport::default(), console);
+
+    let (folder, plugins) = (&WorkDir::create(&options.pulumi_folder)?, &plan.packages.plugins()?);
+    let setup = ProjectSetup { options, stack, folder, plan: &plan, plugins, generated, language };
+    let updates: HashMap<_, _> = resources.iter().map(|(address, _, changes)| (*address, *changes)).collect();
+    let changes = write_stack(&setup, existing, Baseline::Updates(&updates), accepts_changes, console).await?;
+    print_changes("pulumi preview", changes, console);
+    Ok(())
+}
+
+async fn convert_resource(
+    package: &Package,
+    tracer: Tracer<'_>,
+    address: &Address,
+    terraform: TerraformObject,
+) -> Result<Resource> {
+    let missing = || Error::new(format!("the package {} excludes its type", package.name()));
+    let token = package.converter.package().package.names.token(ComponentKind::Resource, &address.type_name);
+    let (token, destination) = (Arc::clone(token.ok_or_else(missing)?), address.pulumi_name());
+    let converter = package.converter.resource(&token, &destination)?.ok_or_else(missing)?;
+    let settable = converter.settable(&terraform.value);
+    let configured = inputs::configured_inputs((tracer, &HashSet::new()), address, converter.names(), &settable);
+    Ok(Resource {
+        address: address.clone(),
+        pulumi: converter.to_pulumi(&terraform, Some(configured)).await?,
+        destination,
+        token,
+        converter,
+        provider: 0,
+        terraform,
+        lifecycle: Lifecycle::default(),
+        ignore_changes: Vec::new(),
+        dependencies: Vec::new(),
+        references: BTreeMap::new(),
+        unset: Vec::new(),
+        is_moved: false,
+        is_selected: true,
+    })
+}

@@ -1,0 +1,61 @@
+//! Generates the configuration for the resources that move.
+
+use std::collections::HashMap;
+
+use super::plan::MigrationPlan;
+use super::references::{AttributeIndex, ReferenceResolver};
+use crate::console::Console;
+use crate::hcl_generator::{GeneratedCode, ProviderBlock, ResourceBlock};
+use crate::report::MigrationReport;
+use crate::terraform::configuration::Configuration;
+use crate::terraform::lifecycle::Lifecycle;
+
+pub(super) fn generate(
+    plan: &MigrationPlan<'_>,
+    configuration: &Configuration,
+    report: &mut MigrationReport,
+    console: &Console,
+) -> GeneratedCode {
+    let providers = plan.providers.all.iter().map(|provider| {
+        let package = &plan.providers.packages[provider.package];
+        ProviderBlock {
+            local_name: &package.local_name,
+            address: &provider.block,
+            names: &package.converter.package().package.names.provider,
+            settings: &provider.settings,
+            requirement: package.requirement.as_ref(),
+        }
+    });
+    let exports: Vec<_> = plan.resources.iter().map(AttributeIndex::from_resource).collect();
+    let (mut resolvers, mut earlier) = (Vec::new(), HashMap::new());
+    for (index, resource) in plan.resources.iter().enumerate() {
+        resolvers.push(ReferenceResolver::from_resource(resource, &earlier, &exports));
+        earlier.insert(resource.entry.urn.clone(), index);
+    }
+    let resources = plan.resources.iter().zip(&resolvers).map(|(resource, references)| ResourceBlock {
+        address: &resource.address,
+        names: resource.converter.names(),
+        config: &resource.config,
+        provider: resource.provider,
+        references,
+        dependencies: &resource.dependencies,
+        lifecycle: Lifecycle {
+            prevent_destroy: resource.prevents_destroy(),
+            retains: resource.retains,
+            ignore_changes: resource.ignore_changes.clone(),
+            ..Lifecycle::default()
+        },
+        import: None,
+        is_declared: resource.is_declared,
+        is_in_state: resource.is_moved,
+    });
+    let code =
+        GeneratedCode::new(&Vec::from_iter(providers), &Vec::from_iter(resources), configuration, &console.secrets);
+    for ((resource, resolver), references) in plan.resources.iter().zip(&resolvers).zip(&code.references) {
+        for name in resolver.unreferenced_arguments(references).filter(|_| !resource.is_declared) {
+            let warning = "these arguments are computed from other resources, but the code has their current values";
+            report.warn_for_resource(format!("{}.{name}", resource.address), warning.to_owned());
+        }
+    }
+    code
+}

@@ -1,0 +1,200 @@
+//! `denobridge import`: turns existing objects into code. It shares the migration's host and generators.
+
+use std::num::NonZeroUsize;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::Duration;
+
+use clap::{Args, ValueEnum};
+use denobridge_migrate::{Error, Flavor, ImportOptions, ImportTarget};
+
+use super::host::MigrationHost;
+use super::{absolute_path, detect_tool, run_until_interrupted};
+use crate::cli::hosts::SystemEnv;
+
+const SEARCH: &str = "Search options";
+const SELECTION: &str = "Selection options";
+const TERRAFORM: &str = "Terraform and OpenTofu options";
+const PULUMI: &str = "Pulumi options";
+
+/// Arguments of `denobridge import`.
+#[derive(Debug, Args)]
+pub(in crate::cli) struct ImportArgs {
+    /// A provider address such as hashicorp/aws, or the path to a script package or a provider executable.
+    provider: String,
+    /// The provider version for a new project. Defaults to the latest.
+    #[arg(id = "provider_version", value_name = "VERSION")]
+    version: Option<String>,
+    /// The tool to generate code for.
+    #[arg(long, value_name = "TOOL")]
+    to: Destination,
+    /// The folder of the project, which need not exist. An existing project supplies the provider's version and settings.
+    #[arg(long, value_name = "FOLDER", default_value = ".")]
+    dir: PathBuf,
+    /// A provider setting for a new project. Values other than strings are JSON. May be repeated.
+    #[arg(long, value_name = "SETTING=VALUE")]
+    config: Vec<String>,
+    /// Generate the code. Without this option, the command only shows what it found.
+    #[arg(long)]
+    write: bool,
+    /// Print the result as JSON.
+    #[arg(long, conflicts_with = "write")]
+    json: bool,
+
+    /// Search these resource types, in which `*` matches any text. Defaults to all, or to none with --ids. May be repeated.
+    #[arg(long = "type", value_name = "PATTERN", value_delimiter = ',', help_heading = SEARCH)]
+    types: Vec<String>,
+    /// Do not import the listed objects of these types. May be repeated.
+    #[arg(long, value_name = "PATTERN", value_delimiter = ',', help_heading = SEARCH)]
+    exclude_type: Vec<String>,
+    /// Import the objects in this file, which has a `TYPE ID` or `TYPE.NAME ID` on each line.
+    #[arg(long, value_name = "FILE", help_heading = SEARCH)]
+    ids: Option<PathBuf>,
+    /// An argument for the lists of these types, such as 'aws_*.region=eu-west-1'. Repeat it to list each value.
+    #[arg(long, value_name = "TYPE.ARGUMENT=VALUE", help_heading = SEARCH)]
+    list_arg: Vec<String>,
+    /// List a type once for each object of another type, which supplies this argument. May be repeated.
+    #[arg(long, value_name = "TYPE.ARGUMENT=TYPE.ATTRIBUTE", help_heading = SEARCH)]
+    parent: Vec<String>,
+    /// The most objects to read from one list.
+    #[arg(long, value_name = "COUNT", default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(1..), help_heading = SEARCH)]
+    limit: u32,
+    /// The most lists or objects to process at a time.
+    #[arg(long, value_name = "COUNT", default_value = "8", help_heading = SEARCH)]
+    parallel: NonZeroUsize,
+    /// The longest time for one list or one object.
+    #[arg(long, value_name = "SECONDS", default_value_t = 600, value_parser = clap::value_parser!(u64).range(1..), help_heading = SEARCH)]
+    timeout: u64,
+
+    /// Import only the objects whose name, display name or ID matches. May be repeated.
+    #[arg(long, value_name = "PATTERN", help_heading = SELECTION)]
+    name: Vec<String>,
+    /// Do not import the objects whose name, display name or ID matches. May be repeated.
+    #[arg(long, value_name = "PATTERN", help_heading = SELECTION)]
+    exclude_name: Vec<String>,
+    /// Do not import the objects that the cloud created, such as default security groups.
+    #[arg(long, help_heading = SELECTION)]
+    exclude_defaults: bool,
+    /// Skip the objects of another project: its folder, a Terraform state file or a Pulumi export. May be repeated.
+    #[arg(long, value_name = "PATH", help_heading = SELECTION)]
+    state: Vec<PathBuf>,
+
+    /// Use the `provider` block with this alias.
+    #[arg(long, value_name = "NAME", help_heading = TERRAFORM)]
+    alias: Option<String>,
+    /// Evaluate the provider's settings with this variable file. May be repeated.
+    #[arg(long, value_name = "FILE", help_heading = TERRAFORM)]
+    var_file: Vec<PathBuf>,
+    /// Write the values of the generated secret variables to this new .tfvars.json file, in plaintext.
+    #[arg(long, value_name = "FILE", help_heading = TERRAFORM)]
+    secrets_file: Option<PathBuf>,
+    /// Write `import` blocks with IDs, even if the installed tool can import by identity.
+    #[arg(long, help_heading = TERRAFORM)]
+    by_id: bool,
+
+    /// The stack. Defaults to the selected stack, or else to `dev`.
+    #[arg(long, short, help_heading = PULUMI)]
+    stack: Option<String>,
+    /// The language of a new project. Defaults to yaml.
+    #[arg(long, value_parser = ["yaml", "python", "typescript"], help_heading = PULUMI)]
+    language: Option<String>,
+    /// Write the state even if the rehearsal fails or shows other changes than the report.
+    #[arg(long, help_heading = PULUMI)]
+    accept_changes: bool,
+    /// Options for `pulumi package add`, such as --modules.
+    #[arg(last = true, value_name = "PACKAGE_OPTIONS")]
+    package_options: Vec<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Destination {
+    Terraform,
+    #[value(alias = "tofu")]
+    Opentofu,
+    Pulumi,
+}
+
+/// Prints the objects, and generates their code if `--write` is given.
+pub(in crate::cli) async fn run(arguments: ImportArgs) -> ExitCode {
+    let import = async |host: &MigrationHost| {
+        denobridge_migrate::import(host, &arguments.into_options(&SystemEnv::current())?).await
+    };
+    run_until_interrupted("import", import).await
+}
+
+impl ImportArgs {
+    fn ensure_options_apply(&self) -> Result<(), Error> {
+        let terraform = [
+            ("--alias", self.alias.is_some()),
+            ("--var-file", !self.var_file.is_empty()),
+            ("--secrets-file", self.secrets_file.is_some()),
+            ("--by-id", self.by_id),
+        ];
+        let pulumi = [
+            ("--stack", self.stack.is_some()),
+            ("--language", self.language.is_some()),
+            ("--accept-changes", self.accept_changes),
+            ("a package option", !self.package_options.is_empty()),
+        ];
+        let (others, tool) =
+            if self.to == Destination::Pulumi { (terraform, "terraform or opentofu") } else { (pulumi, "pulumi") };
+        if let Some((option, _)) = others.into_iter().find(|(_, is_set)| *is_set) {
+            return Err(Error::new(format!("{option} needs --to {tool}")));
+        }
+        if self.secrets_file.as_ref().is_some_and(|file| file.extension().is_none_or(|it| it != "json")) {
+            return Err(Error::new(
+                "the name of --secrets-file must end with .json\nhint: use secrets.auto.tfvars.json",
+            ));
+        }
+        Ok(())
+    }
+
+    fn into_options(self, machine: &SystemEnv) -> Result<ImportOptions, Error> {
+        self.ensure_options_apply()?;
+        let absolute = |path: &PathBuf| absolute_path(machine, path);
+        let mut options = ImportOptions::default();
+        options.folder = absolute(&self.dir);
+        options.flavor = Some(match self.to {
+            Destination::Terraform => Flavor::Terraform,
+            Destination::Opentofu => Flavor::OpenTofu,
+            Destination::Pulumi => detect_tool(machine, &options.folder).into(),
+        });
+        options.target = if self.to == Destination::Pulumi { ImportTarget::Pulumi } else { ImportTarget::Terraform };
+        options.provider = match self.provider.starts_with('.') {
+            true => absolute_path(machine, Path::new(&self.provider)).display().to_string(),
+            false => self.provider,
+        };
+        options.version = self.version;
+        options.package_arguments = self.package_options;
+        options.stack = self.stack;
+        options.language = self.language;
+        options.alias = self.alias;
+        options.settings = split_pairs("--config", &self.config)?;
+        options.types = self.types;
+        options.excluded_types = self.exclude_type;
+        options.list_arguments = split_pairs("--list-arg", &self.list_arg)?;
+        options.parents = split_pairs("--parent", &self.parent)?;
+        options.ids_file = self.ids.as_ref().map(absolute);
+        options.states =
+            self.state.iter().map(absolute).map(|it| (it.clone(), detect_tool(machine, &it).into())).collect();
+        options.names = self.name;
+        options.excluded_names = self.exclude_name;
+        options.excludes_defaults = self.exclude_defaults;
+        options.by_id = self.by_id;
+        options.limit = Some(self.limit);
+        options.parallel = Some(self.parallel);
+        options.timeout = Some(Duration::from_secs(self.timeout));
+        options.secrets_file = self.secrets_file.as_ref().map(absolute);
+        options.json = self.json;
+        options.write = self.write;
+        options.overrides.accept_changes = self.accept_changes;
+        options.overrides.variable_files = self.var_file.iter().map(absolute).collect();
+        Ok(options)
+    }
+}
+
+/// clap's error would quote the value, which may be a secret.
+fn split_pairs(flag: &str, values: &[String]) -> Result<Vec<(String, String)>, Error> {
+    let pair = |text: &String| text.split_once('=').map(|(key, value)| (key.to_owned(), value.to_owned()));
+    values.iter().map(pair).collect::<Option<_>>().ok_or_else(|| Error::new(format!("{flag} needs the form KEY=VALUE")))
+}

@@ -1,0 +1,81 @@
+"""Imports from a file of IDs, because the Vault provider cannot list."""
+
+import pytest
+
+from discovery.importer import Importer
+from harness.servers.vault import Vault
+
+SECRET = "hidden-database-password"
+SETTINGS = ["--config=skip_child_token=true"]
+IDS = """
+# The line of the mount has a name.
+vault_mount.store apps
+vault_generic_secret apps/database
+vault_policy read apps
+vault_auth_backend approle
+vault_approle_auth_backend_role auth/approle/role/deploy
+vault_mount missing
+"""
+
+
+@pytest.fixture(scope="module")
+def vault(own_session):
+    server = own_session.shared(Vault)
+    server.call("POST", "/v1/sys/mounts/apps", {"type": "kv", "description": "Settings"})
+    server.call("POST", "/v1/apps/database", {"password": SECRET})
+    server.call(
+        "PUT", "/v1/sys/policies/acl/read%20apps", {"policy": 'path "apps/*" {\n  capabilities = ["read"]\n}\n'}
+    )
+    server.call("POST", "/v1/sys/auth/approle", {"type": "approle"})
+    server.call("POST", "/v1/auth/approle/role/deploy", {"token_policies": ["read apps"], "token_ttl": 60})
+    return server
+
+
+@pytest.fixture
+def tools(tools_for, vault):
+    tools = tools_for("vault_mount")
+    tools.write("ids.txt", IDS)
+    return tools
+
+
+@pytest.mark.parametrize("target", ["terraform", "tofu", "yaml"])
+def test_code_plans_no_change(tools, target):
+    importer = Importer(tools, "vault", target)
+    output = importer.write(*SETTINGS, "--ids=ids.txt")
+    assert "5 to import, 0 already managed, 0 excluded, 1 left out." in output
+    assert "vault_mount missing: " in output
+    assert importer.changes() == {}
+    assert importer.leaks(SECRET) == []
+    assert "0 to import, 5 already managed" in importer.write(*SETTINGS, "--ids=ids.txt")
+
+
+def test_existing_program_must_declare_new_resources(tools):
+    importer = Importer(tools, "vault", "yaml")
+    importer.write(*SETTINGS, "--ids=ids.txt", "--name=store")
+    before = importer.code()
+    output = importer.run("--write", "--ids=ids.txt", "--name=read_apps", succeeds=False)
+    assert "no state was written" in output
+    assert (importer.code(), "read_apps" in tools.stack("project")) == (before, False)
+
+    added = tools.read("project/.denobridge-migrate/program/Main.yaml").partition("resources:\n")[2]
+    tools.write("project/Main.yaml", before + added)
+    importer.write("--ids=ids.txt", "--name=read_apps")
+    assert importer.changes() == {}
+
+
+@pytest.mark.parametrize(
+    ("flags", "expected"),
+    [
+        ([], "no type could be searched"),
+        (["--type=vault_mont"], "did you mean vault_mount?"),
+        (["--ids=bad.txt"], "line 2 has the unknown resource type vault_polcy"),
+        (["--ids=ids.txt", "--config=adress=hidden"], "the provider has no setting `adress`"),
+        (["--ids=ids.txt", "--list-arg=vault_mount.path=a"], "is not a list argument"),
+        (["--ids=ids.txt", "--state=bad.txt"], "it is not a state"),
+        (["--ids=ids.txt", "--stack=dev"], "--stack needs --to pulumi"),
+    ],
+)
+def test_invalid_input_writes_nothing(tools, flags, expected):
+    tools.write("bad.txt", "vault_mount apps\nvault_polcy a\n")
+    assert expected in Importer(tools, "vault").run("--write", *SETTINGS, *flags, succeeds=False)
+    assert not (tools.root / "project").exists()

@@ -83,6 +83,10 @@ impl EngineRequest {
         let is_unknown = matches!(decision.action, Action::Create | Action::Replace) || prior.identity.is_none();
         let (identity, wrong) = self.decode_identity(answer.planned_identity.as_ref(), is_unknown);
         violations.extend(wrong);
+        // For such state, SDKv2 plans an empty identity, and then rejects the real one as a change.
+        let is_placeholder =
+            |it: &Value| !prior.value.is_null() && prior.identity.is_none() && it.children().all(Value::is_null);
+        let identity = identity.filter(|identity| !is_placeholder(identity));
         self.ensure_no_violations(&violations)?;
         let planned = self.copy_secret_marks(&planned, &config, &prior.value);
         Ok(ResourcePlan {

@@ -371,3 +371,19 @@ def test_included_types_grow_with_the_project(tools_for):
     tools.write("pu/Main.yaml", tools.read("pu/Main.yaml") + offered)
     tools.migrate("to-pulumi", "more", "pu", "--write")
     assert tools.pulumi_outcome("pu", "up").applied == {}
+
+
+def test_updates_a_state_without_identity(tools_for):
+    tools = tools_for("kubernetes_config_map_v1", executable="tofu")
+    code = """
+        resource "kubernetes_config_map_v1" "settings" {
+          metadata { name = "@" }
+          data = { mode = "before" }
+        }
+    """
+    tools.write("tf/main.tf", tools.workspace.expand(code))
+    tools.create("tf")
+    assert "identity" not in tools.instances("tf")["kubernetes_config_map_v1.settings"]
+    tools.migrate("to-pulumi", "tf", "pu", "--write", "--no-verify")
+    tools.edit("pu/Main.yaml", "before", "after")
+    assert tools.pulumi_outcome("pu", "up").applied == {"settings": "update"}

@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use denobridge_pulumi::property_value::{PropertyMap, json};
+use denobridge_sdk_gen::PackageNames;
 
 use super::plan::{EntriesByName, Resource, index_by_name};
 use crate::address::Address;
@@ -14,6 +15,7 @@ use crate::{Error, Result};
 pub(super) struct Destination<'d> {
     existing: EntriesByName<'d>,
     names: HashSet<&'d str>,
+    tokens: HashSet<&'d str>,
     /// The managed objects by type, ID and outputs. Some providers give all their resources the same ID.
     by_state: HashMap<(&'d str, &'d str, String), &'d ResourceEntry>,
     claimed: HashMap<(Arc<str>, String), Address>,
@@ -36,6 +38,7 @@ impl<'d> Destination<'d> {
         Ok(Self {
             existing: index_by_name(entries()),
             names: entries().map(ResourceEntry::name).collect(),
+            tokens: entries().map(|entry| entry.token.as_str()).collect(),
             by_state,
             claimed: HashMap::new(),
         })
@@ -46,7 +49,18 @@ impl<'d> Destination<'d> {
     }
 
     /// Rejects a resource that would overwrite another one, or that would be managed twice.
-    pub(super) fn claim(&mut self, mut resource: Resource) -> Result<Resource> {
+    pub(super) fn claim(&mut self, mut resource: Resource, package: &PackageNames) -> Result<Resource> {
+        // Until an update applies the aliases, the stack's objects of this type cannot be compared.
+        let is_former = |token: &&&str| {
+            ***token != *resource.token && package.resource(token).is_some_and(|it| it.token == resource.token)
+        };
+        if let Some(token) = self.tokens.iter().find(is_former) {
+            return Err(Error::new(format!(
+                "the stack has {token}, but the package calls that type {}",
+                resource.token
+            ))
+            .hint("run `pulumi up` first"));
+        }
         let key = (Arc::clone(&resource.token), resource.destination.clone());
         if let Some(other) = self.claimed.insert(key, resource.address.clone()) {
             return Err(Error::new(format!("it has the same Pulumi name as {other}")).hint("change the name map"));

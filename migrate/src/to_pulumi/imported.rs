@@ -66,7 +66,9 @@ pub(crate) async fn write_imported(
     for (done, (address, object, _)) in resources.iter().enumerate() {
         console.report_progress(done, resources.len());
         let object = TerraformObject { value: mark_secret_copies(&object.value, &secrets), ..(*object).clone() };
-        let resource = convert_resource(&package, tracer, address, object).await.and_then(|it| destination.claim(it));
+        let resource = convert_resource(&package, tracer, address, object)
+            .await
+            .and_then(|it| destination.claim(it, package.names()));
         converted.push(resource.map_err(|error| Error::new(format!("cannot import {address}: {error}")))?);
     }
     let settings = ProviderSettings { values: settings, ..ProviderSettings::default() };
@@ -94,7 +96,7 @@ async fn convert_resource(
     terraform: TerraformObject,
 ) -> Result<Resource> {
     let missing = || Error::new(format!("the package {} excludes its type", package.name()));
-    let token = package.converter.package().package.names.token(ComponentKind::Resource, &address.type_name);
+    let token = package.names().token(ComponentKind::Resource, &address.type_name);
     let (token, destination) = (Arc::clone(token.ok_or_else(missing)?), address.pulumi_name());
     let converter = package.converter.resource(&token, &destination)?.ok_or_else(missing)?;
     let settable = converter.settable(&terraform.value);

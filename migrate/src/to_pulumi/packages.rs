@@ -7,7 +7,7 @@ use denobridge_core::well_known::PLUGIN_NAME;
 use denobridge_process::files::{relative, without_dots};
 use denobridge_pulumi::Parameter;
 use denobridge_pulumi::conversion::Converter;
-use denobridge_sdk_gen::{ComponentKind, matches_filter};
+use denobridge_sdk_gen::{ComponentKind, PackageNames, matches_filter};
 
 use super::source::SourceWorkspace;
 use crate::console::Console;
@@ -60,6 +60,10 @@ impl Package {
 
     pub(super) fn name(&self) -> &str {
         &self.converter.package().name
+    }
+
+    pub(super) fn names(&self) -> &PackageNames {
+        &self.converter.package().package.names
     }
 
     pub(super) fn version(&self) -> &str {
@@ -158,7 +162,13 @@ async fn load_package(source: &str, context: &SourceWorkspace<'_>, report: &mut 
     }
     let locked = host.locked_package(&options.terraform_folder, source)?;
     let given = options.packages.get(source).or(options.packages.get(name));
-    let added = project.and_then(|project| project.package(name)).filter(|_| given.is_none());
+    let added = project.and_then(|project| project.package(name));
+    let has_modules = |arguments: &[String]| arguments.iter().any(|argument| argument == "--modules");
+    if given.zip(added.as_ref()).is_some_and(|(given, added)| has_modules(given) != has_modules(&added.parameters)) {
+        return Err(Error::new(format!("--package and the project's package {name} disagree on --modules"))
+            .hint("omit --package, or run `pulumi package add` with the same arguments first"));
+    }
+    let added = added.filter(|_| given.is_none());
     let chosen = given.cloned().or(added.as_ref().map(|added| added.parameters.clone())).or(locked.clone());
     let mut arguments = chosen.unwrap_or_else(|| {
         report.warn(format!("the lock file does not list {source}, so its version is not pinned"));

@@ -208,7 +208,8 @@ impl MigrationPlan {
             let (address, mut ignored) = (resource.address.clone(), MigrationReport::default());
             let report = if resource.is_selected { &mut *report } else { &mut ignored };
             let converted = resource.convert(source, instance, &secrets, report, console).await;
-            match converted.and_then(|()| destination.claim(resource)) {
+            let package = &plan.packages.all[plan.providers[resource.provider].package];
+            match converted.and_then(|()| destination.claim(resource, package.names())) {
                 Ok(resource) => {
                     plan.resources.push(resource);
                     recorded.push(instance.dependencies.as_slice());

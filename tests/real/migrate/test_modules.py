@@ -31,3 +31,19 @@ def test_round_trip_with_modules(tools_for, language):
     tools.copy_configuration("tf", "back")
     assert CLEAN_PLAN in tools.migrate("to-terraform", "pu", "back", "--write")
     assert tools.instances("back").keys() == tools.instances("tf").keys()
+
+
+def test_refuses_a_stack_that_is_adopting_modules(tools_for):
+    tools = tools_for("random_password")
+    tools.write("tf/main.tf", 'resource "random_password" "p" {\nlength = 12\n}\n')
+    tools.create("tf")
+    tools.migrate("to-pulumi", "tf", "pu", "--write")
+    arguments = ["registry.terraform.io/hashicorp/random", VERSION, "--modules"]
+    output = tools.migrate("to-pulumi", "tf", "pu", f"--package=random={' '.join(arguments)}")
+    assert "disagree on --modules" in output
+
+    tools.run("pulumi", "-C", "pu", "package", "add", "denobridge", "--", *arguments)
+    tools.edit("pu/Main.yaml", "random:index/password:Password", "random:password:Password")
+    before = tools.stack("pu")
+    assert "run `pulumi up` first" in tools.migrate("to-pulumi", "tf", "pu", "--write", succeeds=False)
+    assert tools.stack("pu") == before

@@ -217,6 +217,32 @@ async fn list_stops_at_limit() {
 }
 
 #[tokio::test]
+async fn list_rpc_returns_pages_of_ids() {
+    let kinds = KindsServer::start().await;
+    let list = async |query: Json, continuation_token: &str| {
+        let (token, query) = ("kinds:index:Box".to_owned(), Some(json_to_struct(query)));
+        let request =
+            ListRequest { token, query, limit: 0, page_size: 1, continuation_token: continuation_token.into() };
+        let (mut stream, mut messages) = (kinds.server.client.clone().list(request).await?.into_inner(), Vec::new());
+        while let Some(message) = stream.message().await? {
+            messages.push(match message.response.expect("a response") {
+                list_response::Response::Result(result) => format!("{}: {}", result.id, result.name),
+                list_response::Response::Continuation(next) => next.continuation_token,
+                list_response::Response::Computed(_) => "computed".to_owned(),
+            });
+        }
+        Ok::<_, Status>(messages)
+    };
+    let first = list(json!({ "atLeast": 2 }), "").await.expect("lists");
+    assert_eq!(first[0], "box-2: Box of size 2");
+    assert_eq!(list(json!({ "atLeast": 2 }), &first[1]).await.expect("continues"), ["box-3: Box of size 3"]);
+    assert_eq!(list(json!({}), &first[1]).await.expect_err("used").code(), tonic::Code::InvalidArgument);
+    assert_eq!(list(json!({ "atLeast": UNKNOWN_SENTINEL }), "").await.expect("waits"), ["computed"]);
+    let failure = list(json!({ "atLeast": 10 }), "").await.expect_err("fails");
+    assert!(failure.message().contains("there are no such boxes"), "{failure}");
+}
+
+#[tokio::test]
 async fn functions_take_arguments_by_name() {
     let mut kinds = KindsServer::start().await;
     let joined = kinds.invoke("joinParts", json!({ "putBetween": "-", "allParts": ["a", "b"] })).await;

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use denobridge_pulumi::proto::pulumirpc::{
     CallRequest, ConstructRequest, DeleteRequest, ErrorResourceInitFailed, GetMappingRequest, GetMappingsRequest,
-    InvokeRequest, ListRequest, LogSeverity,
+    InvokeRequest, LogSeverity,
 };
 use serde_json::json;
 use tonic::Code;

@@ -79,6 +79,9 @@ pub(super) async fn mark(
         };
         resource.is_cloud_default = KNOWN_DEFAULTS.iter().any(is_known)
             || resource.text("id").is_some_and(|id| defaults.contains(id))
+            // A default group starts with rules for all traffic.
+            || (resource.text("ip_protocol") == Some("-1")
+                && resource.text("security_group_id").is_some_and(|id| defaults.contains(id)))
             || record(resource, "NS").is_some_and(|name| apexes.contains(&name));
     }
     Ok(())

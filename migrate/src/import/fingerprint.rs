@@ -6,6 +6,11 @@ use denobridge_core::cty::{Value, json};
 use denobridge_pulumi::conversion::{Converter, ImportKey, TerraformObject};
 use serde_json::{Map, Value as Json};
 
+use crate::hcl_writer::MIN_DISTINCTIVE_LENGTH;
+
+/// ARNs and resource paths have at least this many separators.
+const MIN_LOCATOR_SEPARATORS: usize = 5;
+
 /// The facts that identify an object.
 #[derive(Clone, Default)]
 pub(super) struct Fingerprint {
@@ -40,10 +45,13 @@ impl Fingerprint {
                     .map_or_else(|| json::to_json(value, &value.ty()).unwrap_or_default().to_string(), str::to_owned),
             )
         };
-        if let Some(id) = scalar("id") {
-            return known.with_key(type_name, "id", &id);
-        }
         let Ok(resource) = converter.resource_type(type_name) else { return known };
+        if let Some(id) = scalar("id") {
+            let inputs = resource.names().fields().filter(|it| it.is_input() && &*it.terraform != "id");
+            let is_global = is_global_id(&id, &Vec::from_iter(inputs.filter_map(|it| scalar(&it.terraform))));
+            let known = known.with_key(type_name, "id", &id);
+            return if is_global { known.with_key("any type", "id", &id) } else { known };
+        }
         let required = resource.names().fields().filter(|field| field.required && !field.sensitive);
         known.with_key(
             type_name,
@@ -76,6 +84,17 @@ impl Fingerprint {
         self.keys.iter().any(|key| other.keys.contains(key))
             && self.scope.iter().all(|(name, value)| other.scope.get(name).is_none_or(|it| it == value))
     }
+}
+
+/// Whether an ID identifies the object whatever its type, as for `aws_alb` and `aws_lb`. An ID that repeats an input can
+/// be that of a parent, and one that joins inputs can occur under unrelated types.
+fn is_global_id(id: &str, inputs: &[String]) -> bool {
+    let is_locator = id.matches([':', '/']).count() >= MIN_LOCATOR_SEPARATORS;
+    let is_opaque = id.len() >= MIN_DISTINCTIVE_LENGTH
+        && id.contains(char::is_alphabetic)
+        && id.contains(|it: char| it.is_ascii_digit())
+        && !id.split(['/', ':', ',', '|', '_']).any(|part| inputs.iter().any(|input| input == part));
+    (is_locator || is_opaque) && !inputs.iter().any(|input| id.starts_with(input))
 }
 
 /// Finds values by the fingerprints of their objects.
@@ -111,6 +130,15 @@ impl<T> FingerprintIndex<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_generated_ids_are_global() {
+        let inputs = ["app1", "policy", "arn:aws:sns:r:1:parent"].map(str::to_owned);
+        assert!(["vpc-0a1b2c3d4e", "arn:aws:elb:r:1:app1"].iter().all(|id| is_global_id(id, &inputs)));
+        for id in ["app1:policy:x1", "app1/arn:aws:iam::1:x", "arn:aws:sns:r:1:parent", "123456789012", "vpc-1"] {
+            assert!(!is_global_id(id, &inputs), "{id}");
+        }
+    }
 
     #[test]
     fn equal_ids_differ_between_regions() {

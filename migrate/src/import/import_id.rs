@@ -4,7 +4,7 @@
 //! counts if importing its ID returns the same object.
 
 use std::cell::RefCell;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use denobridge_core::cty::Value;
@@ -14,7 +14,7 @@ use serde_json::{Map, Value as Json};
 use super::text_attribute;
 use crate::{Error, Result};
 
-const SEPARATORS: [&str; 6] = ["/", "_", ":", ",", "|", "@"];
+const SEPARATORS: [&str; 5] = ["/", "_", ":", ",", "|"];
 
 /// The most attributes to combine in pairs.
 const MAX_ATTRIBUTES: usize = 6;
@@ -25,9 +25,16 @@ const MAX_FAILED_SEARCHES: usize = 3;
 /// Attributes, and the separator between them.
 type Format = (Vec<String>, &'static str);
 
-/// The formats that have worked for each type, and its number of failed searches.
+/// The searches of each type so far.
 #[derive(Default)]
-pub(super) struct IdFormats(RefCell<HashMap<Arc<str>, (Vec<Format>, usize)>>);
+pub(super) struct IdFormats(RefCell<HashMap<Arc<str>, SearchHistory>>);
+
+#[derive(Clone, Default)]
+struct SearchHistory {
+    /// The formats that have worked.
+    known: Vec<Format>,
+    failures: usize,
+}
 
 impl IdFormats {
     /// Returns the first ID for which `import` returns the object.
@@ -43,38 +50,41 @@ impl IdFormats {
         let mut attributes: Vec<_> = identity.keys().map(String::as_str).collect();
         attributes.extend(inputs.map(|field| &*field.terraform).filter(|name| !identity.contains_key(*name)));
         attributes.retain(|name| text(name).is_some_and(|value| !value.contains(char::is_whitespace)));
-        // These are rarely part of an ID.
+        // These are rarely part of an ID, but a region can follow it.
         attributes.sort_by_key(|name| matches!(*name, "account_id" | "region"));
         attributes.truncate(MAX_ATTRIBUTES);
 
-        let (known, failures) = self.0.borrow().get(resource.type_name()).cloned().unwrap_or_default();
+        let SearchHistory { known, failures } = self.0.borrow().get(resource.type_name()).cloned().unwrap_or_default();
         let others = candidate_formats(&attributes).into_iter().take(if failures < MAX_FAILED_SEARCHES {
             usize::MAX
         } else {
             1
         });
-        let mut tried = std::collections::HashSet::new();
+        let mut tried = HashSet::new();
         for format in known.iter().cloned().chain(others) {
             let parts: Option<Vec<_>> = format.0.iter().map(|name| text(name)).collect();
             let Some(id) = parts.map(|parts| parts.join(format.1)).filter(|id| tried.insert(id.clone())) else {
                 continue;
             };
-            if let Some(object) = import(&id).await {
+            let regional = text("region").map(|region| format!("{id}@{region}"));
+            for id in [id].into_iter().chain(regional) {
+                let Some(object) = import(&id).await else { continue };
                 let mut all = self.0.borrow_mut();
-                let (known, _) = all.entry(Arc::clone(resource.type_name())).or_default();
+                let SearchHistory { known, .. } = all.entry(Arc::clone(resource.type_name())).or_default();
                 known.extend((!known.contains(&format)).then_some(format));
                 return Ok((id, object));
             }
         }
-        self.0.borrow_mut().entry(Arc::clone(resource.type_name())).or_default().1 += 1;
+        self.0.borrow_mut().entry(Arc::clone(resource.type_name())).or_default().failures += 1;
         Err(Error::new("its import ID is unknown, and this import cannot use identities")
             .hint("pass the ID with --ids, or use Terraform or OpenTofu 1.12 or later"))
     }
 }
 
-/// `id`, then each attribute, then each pair.
+/// `id` and `arn`, then each attribute, then each pair.
 fn candidate_formats(attributes: &[&str]) -> Vec<Format> {
-    let mut formats: Vec<Format> = ["id"].iter().chain(attributes).map(|it| (vec![(*it).to_owned()], "")).collect();
+    let mut formats: Vec<Format> =
+        ["id", "arn"].iter().chain(attributes).map(|it| (vec![(*it).to_owned()], "")).collect();
     for (position, later) in attributes.iter().enumerate() {
         for pair in attributes[..position].iter().flat_map(|earlier| [[earlier, later], [later, earlier]]) {
             formats.extend(SEPARATORS.map(|separator| (pair.map(|name| (*name).to_owned()).to_vec(), separator)));

@@ -1,14 +1,16 @@
 //! Turns existing objects into code whose plan shows no change.
 //!
-//! 1. [`project`] selects the provider and its settings, and [`managed`] reads the objects that states already have.
+//! 1. [`selection`] and [`settings`] choose the provider for the [`project`], and [`managed`] reads the objects that states already have.
 //! 2. [`scan`] lists the objects, and [`verify`] imports each one and plans a minimal configuration for it.
-//! 3. [`naming`], [`cloud_defaults`] and the user's filters choose among them. [`overlap`] gives each object one owner.
+//! 3. [`naming`], [`cloud_defaults`] and the user's filters choose among them. [`equivalents`] and [`overlap`] give each
+//!    object one owner.
 //! 4. [`references`] links the objects, and the generators of the migration write the code.
 //!
 //! Only the last step writes anything, and no step changes an object.
 
 mod arguments;
 mod cloud_defaults;
+mod equivalents;
 mod fingerprint;
 mod import_id;
 mod managed;
@@ -21,6 +23,8 @@ mod references;
 mod report;
 mod scan;
 mod secrets;
+mod selection;
+mod settings;
 mod verify;
 mod write;
 
@@ -195,6 +199,7 @@ async fn run(host: &dyn Host, options: &ImportOptions, console: &mut Console) ->
     for resource in resources.extract_if(.., |resource| !is_selected(resource, options)) {
         report.add_excluded(&resource);
     }
+    equivalents::leave_out(&mut resources, &managed, provider.converter(), &mut report);
     overlap::resolve(&mut resources, &managed, &mut provider, &defaults, &mut report, console).await?;
     let references = references::infer(&mut resources, provider.converter());
 

@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use denobridge_core::cty::Value;
-use denobridge_pulumi::conversion::{Converter, ResourceConverter};
-use denobridge_sdk_gen::{Field, Shape};
+use denobridge_core::planning::same_value;
+use denobridge_pulumi::conversion::{Converter, ResourceConverter, Verification};
+use denobridge_sdk_gen::{Field, ObjectNames, Shape};
 
 use super::managed::ManagedObjects;
 use super::parents::parent_type;
@@ -39,9 +40,19 @@ pub(super) async fn resolve(
     let (new, managed) = (resources.len(), Vec::from_iter(managed.objects()));
     let nodes = resources.iter().map(|it| (it.type_name(), &it.state.value));
     let nodes: Vec<_> = nodes.chain(managed.iter().map(|it| (&*it.type_name, &it.value))).collect();
-    let overlaps = find_overlaps(&nodes, provider.converter());
+    let (overlaps, embedded) = find_overlaps(&nodes, provider.converter());
     let (mut omitted, mut left_out) = (BTreeMap::<usize, Vec<Arc<str>>>::new(), BTreeMap::new());
     for ((parent, attribute), children) in &overlaps {
+        // A single block is an inseparable part of its parent, such as an instance's root volume.
+        let field = provider.converter().resource_type(nodes[*parent].0)?.names().by_terraform(attribute).cloned();
+        let is_part = field.is_some_and(|it| it.flattened) && embedded.contains(&(*parent, Arc::clone(attribute)));
+        if is_part && children.iter().all(|child| *child < new) {
+            let owner = parent
+                .checked_sub(new)
+                .map_or_else(|| resources[*parent].address.to_string(), |it| managed[it].owner.clone());
+            left_out.extend(children.iter().map(|child| (*child, format!("`{attribute}` of {owner} manages it"))));
+            continue;
+        }
         let Some(owner) = parent.checked_sub(new).map(|index| managed[index]) else {
             if resources[*parent].sets(attribute) {
                 omitted.entry(*parent).or_default().push(Arc::clone(attribute));
@@ -74,9 +85,8 @@ pub(super) async fn resolve(
     let results = provider.run_all(&omitted, ("Verified", "parents"), console, verify).await?;
     for ((parent, attributes), result) in omitted.iter().zip(results) {
         let Resource { verification, address, .. } = &mut resources[*parent];
-        let is_no_worse = |it: &denobridge_pulumi::conversion::Verification| {
-            !it.replaces && it.changes.iter().all(|name| verification.changes.contains(name))
-        };
+        let is_no_worse =
+            |it: &Verification| !it.replaces && it.changes.iter().all(|name| verification.changes.contains(name));
         if let Some(without) = result.ok().filter(is_no_worse) {
             *verification = without;
             continue;
@@ -103,7 +113,8 @@ pub(super) async fn resolve(
     Ok(())
 }
 
-fn find_overlaps(nodes: &[Node<'_>], converter: &Converter) -> Overlaps {
+/// Also returns the attributes that have their children's IDs.
+fn find_overlaps(nodes: &[Node<'_>], converter: &Converter) -> (Overlaps, HashSet<(usize, Arc<str>)>) {
     let types: HashSet<_> = nodes.iter().map(|(type_name, _)| *type_name).collect();
     let types: HashMap<_, ResourceConverter> =
         types.into_iter().filter_map(|name| Some((name, converter.resource_type(name).ok()?))).collect();
@@ -114,6 +125,23 @@ fn find_overlaps(nodes: &[Node<'_>], converter: &Converter) -> Overlaps {
         }
     }
     let (mut overlaps, mut named) = (Overlaps::new(), HashMap::new());
+    // The parent's attribute for the ID of each child that it configures.
+    let mut embedded = HashMap::new();
+    for (parent, (type_name, value)) in nodes.iter().enumerate() {
+        for field in types.get(type_name).into_iter().flat_map(|it| it.names().fields()).filter(|it| it.optional) {
+            let Some(Shape::Object(names)) = field.shape.element() else { continue };
+            for block in value.attribute(&field.terraform).into_iter().flat_map(Value::children) {
+                let ids =
+                    names.fields().filter(|it| !it.is_input()).filter_map(|it| text_attribute(block, &it.terraform));
+                for (id, child) in ids.flat_map(|id| by_id.get(id).into_iter().flatten().map(move |it| (id, *it))) {
+                    if child != parent && configures(block, names, nodes[child].1) {
+                        overlaps.entry((parent, Arc::clone(&field.terraform))).or_default().insert(child);
+                        embedded.insert((parent, id), Arc::clone(&field.terraform));
+                    }
+                }
+            }
+        }
+    }
     for (child, node @ (type_name, value)) in nodes.iter().enumerate() {
         let arguments = types.get(type_name).into_iter().flat_map(|it| it.names().fields()).filter(|it| it.required);
         for (argument, id) in arguments.filter_map(|it| Some((&it.terraform, text_attribute(value, &it.terraform)?))) {
@@ -129,10 +157,26 @@ fn find_overlaps(nodes: &[Node<'_>], converter: &Converter) -> Overlaps {
                 for field in fields.filter(|field| field.optional && holds_child(nodes[parent], field, *node)) {
                     overlaps.entry((parent, Arc::clone(&field.terraform))).or_default().insert(child);
                 }
+                // An attachment joins the parent and such a child.
+                for attribute in value.children().filter_map(|it| embedded.get(&(parent, it.as_str()?))) {
+                    let is_attachment = matches!(type_name.rsplit('_').next(), Some("attachment" | "association"));
+                    overlaps.entry((parent, Arc::clone(attribute))).or_default().extend(is_attachment.then_some(child));
+                }
             }
         }
     }
-    overlaps
+    (overlaps, embedded.into_iter().map(|((parent, _), attribute)| (parent, attribute)).collect())
+}
+
+/// Whether a block sets an attribute of the child, as `volume_size` sets `size`. Other blocks only report a related ID.
+fn configures(block: &Value, names: &ObjectNames, child: &Value) -> bool {
+    names.fields().filter(|field| field.is_input()).any(|field| {
+        let value = block
+            .attribute(&field.terraform)
+            .filter(|it| it.as_number().is_some() || text_attribute(block, &field.terraform).is_some());
+        let mut names = [&*field.terraform].into_iter().chain(field.terraform.split_once('_').map(|(_, rest)| rest));
+        names.any(|name| value.zip(child.attribute(name)).is_some_and(|(own, other)| same_value(own, other)))
+    })
 }
 
 /// Whether an attribute of the parent stands for objects like `child`, by its name or by its content.
@@ -142,7 +186,9 @@ fn holds_child((parent_type, parent): Node<'_>, field: &Field, (child_type, chil
     let Some(element) = field.shape.element().filter(|_| !matches!(field.shape, Shape::Map(_))) else {
         return own_part == Some(&field.terraform);
     };
-    if matches!(element, Shape::Object(_)) && names_type(&field.terraform, child_type) {
+    // An `aws_security_group_rule` has the attribute's name as its `type`.
+    let has_name = own_part.is_some() && text_attribute(child, "type") == Some(&field.terraform);
+    if matches!(element, Shape::Object(_)) && (has_name || names_type(&field.terraform, child_type)) {
         return true;
     }
     let items = parent.attribute(&field.terraform).and_then(Value::as_elements).filter(|_| own_part.is_some());

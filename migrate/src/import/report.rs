@@ -19,6 +19,9 @@ const MAX_NAMED_TYPES: usize = 40;
 /// The lines of a reason to show. A crash is followed by a long stack trace.
 const MAX_REASON_LINES: usize = 8;
 
+/// The prefixes of the attributes that make a destroy lose more data.
+const DESTRUCTIVE_FLAGS: [&str; 3] = ["force_delete", "force_destroy", "skip_final_"];
+
 pub(super) enum TypeStatus {
     Searched,
     /// The objects of the type are missing or incomplete.
@@ -84,12 +87,16 @@ impl ImportReport {
     pub(super) fn add_imported(&mut self, resource: &Resource) {
         self.add_resource(resource, ObjectStatus::Import).updates.clone_from(&resource.verification.changes);
         let omitted = |name| {
-            format!(
-                "the code omits part of `{name}` of {}, because the provider rejects the value that it read",
-                resource.address
-            )
+            format!("the code omits a value in `{name}` of {}, because the provider rejects it", resource.address)
         };
         self.warnings.extend(resource.verification.rejected.iter().map(omitted));
+        // Such a flag exists only in the provider, whose importer may choose the unsafe value.
+        for (name, value) in resource.verification.config.as_entries().into_iter().flatten() {
+            if value.as_bool() == Some(true) && DESTRUCTIVE_FLAGS.iter().any(|flag| name.starts_with(flag)) {
+                self.warnings
+                    .insert(format!("the provider set `{name}` on {}; review it before a destroy", resource.address));
+            }
+        }
     }
 
     pub(super) fn add_excluded(&mut self, resource: &Resource) {
@@ -142,6 +149,13 @@ impl ImportReport {
     /// Prints the report. Fails if no type was searched and no object was read, so that this never looks like success.
     pub(super) fn print(mut self, options: &ImportOptions, console: &Console) -> Result<()> {
         self.objects.sort_by_cached_key(|it| (it.status, it.type_name.clone(), it.name.clone(), it.short_key.clone()));
+        let region = |row: &ObjectRow| Some(row.identity.as_ref()?.get("region")?.as_str()?.to_owned());
+        if self.objects.iter().filter_map(region).collect::<BTreeSet<_>>().len() > 1 {
+            for row in &mut self.objects {
+                let suffix = region(row).map(|region| format!(" ({region})"));
+                row.short_key.extend(suffix);
+            }
+        }
         if options.json {
             console.print(&format!("{:#}", self.to_json(console)));
         } else {

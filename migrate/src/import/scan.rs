@@ -225,7 +225,7 @@ pub(super) async fn run(
         candidates.extend(objects);
     }
     let mut seen = HashSet::new();
-    candidates.retain(|it| seen.insert((Arc::clone(&it.type_name), key_text(&it.key))));
+    candidates.retain(|it| seen.insert((Arc::clone(&it.type_name), key_text(&it.key))) || it.is_explicit);
     candidates.sort_by_cached_key(|it| (Arc::clone(&it.type_name), !it.is_explicit, format_key(&it.key)));
     Ok(candidates)
 }

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use denobridge_core::cty::{Value, ValueKind};
+use denobridge_core::cty::{Value, ValueKind, json};
 use denobridge_core::mask::{Secrets, is_long, names_a_secret};
 use denobridge_pulumi::conversion::{Converter, ImportKey};
 
-use super::Resource;
 use super::report::ImportReport;
+use super::{Resource, text_attribute};
 use crate::Result;
 use crate::console::Console;
 
@@ -30,16 +30,7 @@ pub(super) fn register(
             ImportKey::Id(id) => vec![id.as_str()],
             ImportKey::Identity(fields) => fields.values().filter_map(|value| value.as_str()).collect(),
         };
-        let is_word = |text: &str| text.chars().all(|it| it.is_ascii_lowercase() || it == '-');
-        let is_revealed = |secret: &&String| {
-            declared.is_secret(secret)
-                && resource
-                    .text("id")
-                    .into_iter()
-                    .chain(ids.iter().copied().filter(|_| matches!(resource.key, ImportKey::Id(_))))
-                    .any(|id| id == *secret || (id.contains(*secret) && !is_word(secret)))
-        };
-        if own.iter().any(|secret| is_revealed(&secret)) {
+        if own.iter().any(|secret| declared.is_secret(secret) && is_in_import_id(secret, &resource)) {
             own.iter().for_each(|secret| console.secrets.add_text(secret));
             report.add_left_out(&resource.candidate, "its import ID contains a secret");
             continue;
@@ -57,12 +48,64 @@ pub(super) fn register(
     Ok(())
 }
 
-/// Collects the long strings that the schema declares as sensitive, or whose map key suggests a secret.
+/// An ordinary word inside an ID is more likely a part of the object's name.
+fn is_in_import_id(secret: &str, resource: &Resource) -> bool {
+    let is_word = secret.chars().all(|it| it.is_ascii_lowercase() || it == '-');
+    let given = if let ImportKey::Id(id) = &resource.key { Some(id.as_str()) } else { None };
+    given.into_iter().chain(resource.text("id")).any(|id| id == secret || (!is_word && id.contains(secret)))
+}
+
+/// Collects the long strings that the schema declares as sensitive, or whose name or form suggests a secret.
 fn collect(value: &Value, declared: &Secrets, found: &mut BTreeSet<String>) {
-    found.extend(value.as_str().filter(|text| is_long(text) && declared.is_secret(text)).map(str::to_owned));
-    if let ValueKind::Map(_, entries) = value.kind() {
-        let named = entries.iter().filter(|(key, _)| names_a_secret(key)).filter_map(|(_, entry)| entry.as_str());
-        found.extend(named.filter(|text| is_long(text)).map(str::to_owned));
+    let mut suspected = Vec::new();
+    if let Some(text) = value.as_str() {
+        found.extend((is_long(text) && declared.is_secret(text)).then(|| text.to_owned()));
+        suspected.extend(url_password(text));
+        let document = Some(text).filter(|it| it.starts_with(['{', '['])).and_then(|it| serde_json::from_str(it).ok());
+        if let Some(document) = document.and_then(|it| json::from_json(&it, &json::implied_type(&it)).ok()) {
+            collect(&document, &Secrets::default(), found);
+        }
     }
+    let is_map = matches!(value.kind(), ValueKind::Map(..));
+    for (name, entry) in value.as_entries().into_iter().flatten() {
+        // Environment variables are often pairs.
+        let label = ["name", "key", "Name", "Key"].into_iter().find_map(|key| text_attribute(value, key));
+        let is_pair = name.eq_ignore_ascii_case("value") && label.is_some_and(names_a_secret);
+        // Attributes and JSON keys such as `token_type` only describe a secret.
+        let is_named = if is_map { names_a_secret(name) } else { ends_with_secret_word(name) };
+        suspected.extend(entry.as_str().filter(|_| is_pair || is_named));
+    }
+    found.extend(suspected.into_iter().filter(|text| is_long(text) && !text.starts_with("arn:")).map(str::to_owned));
     value.children().for_each(|child| collect(child, declared, found));
+}
+
+fn ends_with_secret_word(name: &str) -> bool {
+    let name = name.to_lowercase().replace(['_', '-'], "");
+    ["password", "secret", "token", "apikey", "privatekey"].iter().any(|word| name.ends_with(word))
+}
+
+fn url_password(text: &str) -> Option<&str> {
+    let authority = text.split_once("://")?.1.split(['/', ' ', '"', '\n']).next()?;
+    Some(authority.rsplit_once('@')?.0.split_once(':')?.1)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json as literal;
+
+    use super::*;
+
+    #[test]
+    fn finds_unmarked_secrets() {
+        let object = literal!({
+            "variables": [{"name": "API_TOKEN", "value": "in-a-pair"}, {"name": "MODE", "value": "ordinary"}],
+            "document": literal!({"dbPassword": "in-a-key", "token.example.com:sub": "ordinary"}).to_string(),
+            "url": "postgres://app:in-a-url@host/db",
+            "token_type": "ordinary",
+            "admin_secret": "arn:aws:ordinary",
+        });
+        let mut found = BTreeSet::new();
+        collect(&json::from_json(&object, &json::implied_type(&object)).unwrap(), &Secrets::default(), &mut found);
+        assert_eq!(Vec::from_iter(found), ["in-a-key", "in-a-pair", "in-a-url"]);
+    }
 }

@@ -152,9 +152,17 @@ impl Verifier<'_> {
             Ok(Verification { replaces: true, changes, .. }) => {
                 Err(Error::new(format!("the first plan would replace it, because of {}", changes.join(", "))))
             }
+            // The code would describe another object.
+            Ok(Verification { rejected, .. }) if rejected.iter().any(|name| is_id(&best.state.value, name)) => {
+                Err(Error::new("the provider rejects its name, which may be reserved"))
+            }
             Ok(_) => Ok(Outcome::Verified(Box::new(best))),
         }
     }
+}
+
+fn is_id(state: &Value, attribute: &str) -> bool {
+    text_attribute(state, attribute).is_some_and(|text| text_attribute(state, "id") == Some(text))
 }
 
 /// Imports an object by its key. If that is an identity and fails, an `id` in the identity is the only known ID.

@@ -7,8 +7,9 @@ use denobridge_core::cty::Value;
 use denobridge_pulumi::conversion::Converter;
 
 use super::Resource;
-use super::project::{Project, ProjectStates, Target, TerraformTarget};
+use super::project::{Project, ProjectStates};
 use super::references::InferredReferences;
+use super::selection::{Target, TerraformTarget};
 use crate::console::Console;
 use crate::hcl_generator::{GeneratedCode, ProviderBlock, ResourceBlock};
 use crate::terraform::configuration::Configuration;

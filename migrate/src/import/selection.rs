@@ -1,0 +1,174 @@
+//! Selects and loads the provider: the one that the project uses, or else the one from the command line.
+
+use std::path::Path;
+
+use denobridge_core::well_known::{DEFAULT_VERSION, LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST};
+use denobridge_process::files::without_dots;
+use denobridge_pulumi::conversion::Converter;
+use denobridge_pulumi::{Conventions, Parameter};
+
+use super::ImportOptions;
+use super::project::ProjectStates;
+use crate::hcl_generator::Requirement;
+use crate::program::Language;
+use crate::pulumi::project::PackageEntry;
+use crate::terraform::state::provider_type;
+use crate::{Error, Host, Result, package};
+
+/// The first version of Terraform with `import` blocks.
+const IMPORT_BLOCKS_VERSION: (u64, u64) = (1, 5);
+
+/// The first version of Terraform and OpenTofu that imports by identity.
+const IDENTITY_VERSION: (u64, u64) = (1, 12);
+
+pub(super) enum Target {
+    Terraform(TerraformTarget),
+    Pulumi {
+        /// The project's entry for the package.
+        added: Option<PackageEntry>,
+        language: Language,
+    },
+}
+
+pub(super) struct TerraformTarget {
+    pub local_name: String,
+    /// `None` if the root module requires the provider.
+    pub requirement: Option<Requirement>,
+    /// The provider is a script package that the project does not have.
+    pub installs_scripts: bool,
+    pub needs_init: bool,
+    pub supports_identity: bool,
+}
+
+pub(super) struct Selection {
+    /// The arguments for `pulumi package add`.
+    pub arguments: Vec<String>,
+    pub converter: Converter,
+    /// The provider's source address, or the name of the Pulumi package.
+    pub source: String,
+    pub target: Target,
+}
+
+async fn load(host: &dyn Host, arguments: &[String], folder: &Path) -> Result<Converter> {
+    package::load(host, Parameter::Arguments(without_includes(arguments)), folder).await
+}
+
+pub(super) async fn select_for_terraform(
+    host: &dyn Host,
+    options: &ImportOptions,
+    states: &ProjectStates<'_>,
+) -> Result<Selection> {
+    let (ProjectStates { workspace, configuration, .. }, given) = (states, &options.provider);
+    let version = workspace.version().await?;
+    if version < IMPORT_BLOCKS_VERSION {
+        return Err(Error::new("`import` blocks need Terraform 1.5 or later"));
+    }
+    let local = if package::is_path(given) {
+        Some(load(host, std::slice::from_ref(given), &options.folder).await?)
+    } else {
+        None
+    };
+    let is_scripts = local.as_ref().is_some_and(|it| it.package().conventions == Conventions::Own);
+    let name = local.as_ref().map_or(provider_type(given), |it| &it.package().name).to_owned();
+    let required = configuration.provider_requirement(&name);
+    let qualify = |source: &str| match source.matches('/').count() {
+        0 => format!("{}/hashicorp/{source}", workspace.flavor.default_registry()),
+        1 => format!("{}/{source}", workspace.flavor.default_registry()),
+        _ => source.to_owned(),
+    };
+    let source = match &required {
+        Some(it) if local.is_none() && given.contains('/') && qualify(&it.source) != qualify(&given.to_lowercase()) => {
+            return Err(Error::new(format!("the project uses {}, not {given}", it.source)));
+        }
+        Some(required) => required.source.clone(),
+        None if is_scripts => format!("{LOCAL_REGISTRY_HOST}/{LOCAL_NAMESPACE}/{name}"),
+        None if local.is_some() => {
+            return Err(Error::new("a local executable has no source address")
+                .hint(format!("add {name} to `required_providers` in {}", options.folder.display())));
+        }
+        None if given.contains('/') => given.to_lowercase(),
+        None => format!("hashicorp/{given}"),
+    };
+    let locked = host.locked_package(&options.folder, &qualify(&source))?;
+    let constraints = options.version.iter().map(String::as_str).chain(configuration.version_constraints(&name));
+    let constraint = Some(Vec::from_iter(constraints).join(", ")).filter(|it| !it.is_empty());
+    let (needs_init, is_remote) = (locked.is_none() && (local.is_none() || is_scripts), local.is_none());
+    let arguments = match locked {
+        _ if !is_remote => vec![given.clone()],
+        Some(locked) => locked,
+        None => [qualify(&source)].into_iter().chain(constraint).collect(),
+    };
+    let converter = match local {
+        Some(converter) => converter,
+        None => load(host, &arguments, &options.folder).await?,
+    };
+    let pinned = Some(converter.package().version.clone()).filter(|it| is_remote && it != DEFAULT_VERSION);
+    let target = TerraformTarget {
+        local_name: required.as_ref().map_or(name, |it| it.local_name.clone()),
+        requirement: (!required.as_ref().is_some_and(|it| it.is_in_root)).then(|| (source.clone(), pinned)),
+        installs_scripts: is_scripts && required.is_none(),
+        needs_init,
+        supports_identity: version >= IDENTITY_VERSION,
+    };
+    Ok(Selection { arguments, converter, source: qualify(&source), target: Target::Terraform(target) })
+}
+
+pub(super) async fn select_for_pulumi(
+    host: &dyn Host,
+    options: &ImportOptions,
+    states: &ProjectStates<'_>,
+) -> Result<Selection> {
+    let (given, project) = (&options.provider, states.pulumi.as_ref());
+    if project.is_some() && states.deployment.is_none() {
+        // The project file can have provider settings too, which Pulumi only evaluates for a stack.
+        return Err(Error::new(format!("the stack {} does not exist", states.stack.name))
+            .hint("specify one with --stack, or run `pulumi stack init`"));
+    }
+    if options.write {
+        host.require_plugin()?;
+    }
+    let wanted = Language::from_name(options.language.as_deref().unwrap_or("yaml"));
+    let language = project.map_or_else(|| wanted.clone(), |project| Language::from_name(project.runtime()));
+    if options.language.is_some() && language != wanted {
+        return Err(Error::new("--language differs from the project's runtime").hint("omit the flag"));
+    }
+    let mut arguments: Vec<_> =
+        [given].into_iter().chain(&options.version).chain(&options.package_arguments).cloned().collect();
+    let find_entry = |name: &str| match project {
+        Some(project) if project.has_package(name) => project.package(name).map(Some).ok_or_else(|| {
+            Error::new(format!("the project's package {name} is a native Pulumi provider")).hint("use `pulumi import`")
+        }),
+        _ => Ok(None),
+    };
+    let mut added = if package::is_path(given) { None } else { find_entry(provider_type(given))? };
+    let mut converter = load(host, added.as_ref().map_or(&arguments, |it| &it.parameters), &options.folder).await?;
+    if added.is_none() {
+        added = find_entry(&converter.package().name)?;
+        if let Some(added) = &added {
+            converter = load(host, &added.parameters, &options.folder).await?;
+        }
+    }
+    if let Some(PackageEntry { parameters, .. }) = &added {
+        if let Some(extra) = options.package_arguments.iter().find(|it| !parameters.contains(it)) {
+            return Err(Error::new(format!("the project's package does not have the argument {extra}"))
+                .hint("omit it, or run `pulumi package add` first"));
+        }
+        let absolute = |it: &String| match it.starts_with('.') {
+            true => without_dots(&options.folder.join(it)).display().to_string(),
+            false => it.clone(),
+        };
+        arguments = parameters.iter().map(absolute).collect();
+    } else if !package::is_path(given) && converter.package().conventions == Conventions::GoBridge {
+        // `pulumi package add` must select the version that verifies the objects.
+        arguments.splice(1..=usize::from(options.version.is_some()), [converter.package().version.clone()]);
+    }
+    let source = converter.package().name.clone();
+    Ok(Selection { arguments, converter, source, target: Target::Pulumi { added, language } })
+}
+
+/// A project's package may include only the types that it uses so far.
+pub(super) fn without_includes(arguments: &[String]) -> Vec<String> {
+    let is_value = |index: usize| index > 0 && arguments[index - 1] == "--include";
+    let kept = arguments.iter().enumerate().filter(|(index, it)| !it.starts_with("--include") && !is_value(*index));
+    kept.map(|(_, argument)| argument.clone()).collect()
+}

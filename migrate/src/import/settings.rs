@@ -1,0 +1,116 @@
+//! Combines the project's provider settings with those from the command line.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use denobridge_core::cty::Value;
+use denobridge_core::mask::Secrets;
+use denobridge_core::planning::same_value;
+use denobridge_pulumi::conversion::Converter;
+use denobridge_pulumi::property_value::{PropertyMap, PropertyValue};
+
+use super::arguments::{find_input, parse_value, to_properties, with_suggestion};
+use super::project::{Project, ProjectStates};
+use super::selection::Target;
+use crate::console::Console;
+use crate::pulumi::deployment::is_default_provider;
+use crate::report::MigrationReport;
+use crate::terraform::origins::Tracer;
+use crate::terraform::variables::VariableSources;
+use crate::to_pulumi::settings::{SettingsEvaluator, mark_credentials};
+use crate::{Error, Result};
+
+impl Project<'_> {
+    /// The settings that the project's provider has, or will have. Flags supply a new provider and unknown values, but
+    /// never change a setting, because the project would then look for the objects in another place.
+    pub(super) async fn settings(&mut self, converter: &Converter, console: &mut Console) -> Result<PropertyMap> {
+        let names = &converter.package().package.names.provider;
+        let mut flags = Vec::new();
+        for (name, text) in &self.options.settings {
+            let unknown = || {
+                let error = Error::new(format!("the provider has no setting `{name}`"));
+                with_suggestion(error, name, names.fields().map(|field| &*field.terraform))
+            };
+            let field = find_input(names, name).ok_or_else(unknown)?;
+            flags.push((
+                Arc::clone(&field.terraform),
+                mark_credentials(&field.terraform, parse_value(field, text)?, &field.shape),
+            ));
+        }
+        let (mut settings, is_in_use, problems) = match self.target {
+            Target::Terraform(_) => self.terraform_settings(converter, console).await?,
+            Target::Pulumi { .. } => self.pulumi_settings(converter).await?,
+        };
+        let normalize = async |name: &String, value: &PropertyValue| {
+            converter.settings(&PropertyMap::from([(name.clone(), value.clone())])).await.map(Value::without_marks_deep)
+        };
+        for (name, value) in to_properties(flags, names) {
+            let conflicts = match settings.get(&name) {
+                Some(own) if own.contains_unknown() => false,
+                Some(own) => !same_value(&normalize(&name, own).await?, &normalize(&name, &value).await?),
+                None => is_in_use,
+            };
+            if conflicts {
+                let name = names.by_pulumi(&name).map_or(name.as_str(), |field| &field.terraform);
+                return Err(Error::new(format!("--config {name} differs from the project's provider settings"))
+                    .hint("change the setting in the project, or omit the flag"));
+            }
+            self.new_settings.extend((!settings.contains_key(&name)).then(|| (name.clone(), value.clone())));
+            settings.insert(name, value);
+        }
+        let unknown = settings.iter().filter(|(_, value)| value.contains_unknown());
+        let unknown: Vec<_> =
+            unknown.filter_map(|(name, _)| Some(format!("`{}`", names.by_pulumi(name)?.terraform))).collect();
+        if !unknown.is_empty() {
+            let problems: String = problems.iter().map(|problem| format!("\n  {problem}")).collect();
+            return Err(Error::new(format!("failed to evaluate the provider's {}{problems}", unknown.join(", ")))
+                .hint("set the project's variables, or pass the values with --var-file or --config"));
+        }
+        let config = converter.settings(&settings).await?;
+        let mut secrets = Secrets::default();
+        secrets.add_marked(&config);
+        console.secrets.extend(&secrets.long());
+        Ok(settings)
+    }
+
+    /// The settings of the `provider` block, whether the project uses that provider, and the evaluation's problems.
+    async fn terraform_settings(
+        &self,
+        converter: &Converter,
+        console: &mut Console,
+    ) -> Result<(PropertyMap, bool, Vec<String>)> {
+        let ProjectStates { workspace, configuration, state, .. } = &self.states;
+        let (variables, mut report) = (VariableSources::discover(workspace)?, MigrationReport::default());
+        let tracer = Tracer { configuration, assigned: &variables.assigned };
+        let blocks = [(&self.provider, &*converter.package().package.names.provider)];
+        let evaluator = SettingsEvaluator { workspace, tracer, variables: &variables };
+        let settings = evaluator.evaluate_settings(&blocks, &mut report, console).await.pop().unwrap_or_default();
+        let has_block = configuration.provider_body(&self.provider).is_some();
+        let types: HashSet<_> = converter.resource_types().map(|name| &**name).collect();
+        let mut addresses =
+            state.instances()?.into_iter().map(|(address, ..)| address).chain(configuration.root_resources());
+        let has_resources = self.provider.alias.is_none() && addresses.any(|it| types.contains(it.type_name.as_str()));
+        if self.provider.alias.is_some() && !has_block && self.options.settings.is_empty() {
+            return Err(Error::new(format!("the project has no provider {}", self.provider.display_name()))
+                .hint("check --alias, or pass the settings of a new provider with --config"));
+        }
+        Ok((settings.values, has_block || has_resources, Vec::from_iter(report.warnings)))
+    }
+
+    /// Like [`Self::terraform_settings`], for the stack's default provider.
+    async fn pulumi_settings(&self, converter: &Converter) -> Result<(PropertyMap, bool, Vec<String>)> {
+        let Some(deployment) = &self.states.deployment else { return Ok(Default::default()) };
+        let (name, config) = (&converter.package().name, self.states.stack.read_config().await?);
+        let settings = config.iter().filter_map(|(key, setting)| {
+            let value = PropertyValue::from(setting.value.as_str());
+            let key = key.strip_prefix(name)?.strip_prefix(':')?.to_owned();
+            Some((key, if setting.secret { value.into_secret() } else { value }))
+        });
+        let is_in_use = deployment
+            .resources
+            .iter()
+            .filter(|it| is_default_provider(it.name()))
+            .any(|it| it.provided_package() == Some(name));
+        Ok((settings.collect(), is_in_use, Vec::new()))
+    }
+}

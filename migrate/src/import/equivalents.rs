@@ -1,4 +1,4 @@
-//! Finds the objects that a resource of another type may manage under another ID. For example, one
+//! Finds the objects that a resource may manage under another ID or type. For example, one
 //! `aws_security_group_rule` stands for several `aws_vpc_security_group_ingress_rule` objects.
 
 use std::collections::{HashMap, HashSet};
@@ -6,14 +6,50 @@ use std::collections::{HashMap, HashSet};
 use denobridge_core::cty::{Value, ValueKind};
 use denobridge_pulumi::conversion::Converter;
 
-use super::Resource;
 use super::managed::{ManagedObject, ManagedObjects};
 use super::parents::parent_type;
 use super::report::ImportReport;
+use super::{Resource, text_attribute};
 use crate::hcl_writer::MIN_DISTINCTIVE_LENGTH;
 
-/// Leaves out each object whose arguments a managed resource of a similar type has too, unless the user has named it.
 pub(super) fn leave_out(
+    resources: &mut Vec<Resource>,
+    managed: &ManagedObjects,
+    converter: &Converter,
+    report: &mut ImportReport,
+) {
+    leave_out_other_spellings(resources, managed, report);
+    leave_out_other_types(resources, managed, converter, report);
+}
+
+/// Many providers return an ID as it was typed, although their servers ignore case or a slash at the end. A list has the
+/// server's spelling, so a listed object only gets a warning.
+fn leave_out_other_spellings(resources: &mut Vec<Resource>, managed: &ManagedObjects, report: &mut ImportReport) {
+    let key = |type_name: &str, value: &Value| {
+        let id = text_attribute(value, "id")?;
+        Some(((type_name.to_owned(), id.trim_matches('/').to_lowercase()), id.to_owned()))
+    };
+    let known =
+        managed.objects().filter_map(|it| key(&it.type_name, &it.value).map(|(key, id)| (key, (id, it.owner.clone()))));
+    let mut known: HashMap<_, _> = known.collect();
+    resources.sort_by_key(|resource| resource.candidate.is_explicit);
+    resources.retain(|resource| {
+        let Some((key, id)) = key(resource.type_name(), &resource.state.value) else { return true };
+        let (other_id, owner) = known.entry(key).or_insert_with(|| (id.clone(), resource.address.to_string()));
+        let is_same = *other_id != id && resource.candidate.is_explicit;
+        if is_same {
+            report.add_left_out(&resource.candidate, format!("{owner} has this ID in another spelling"));
+        } else if *other_id != id {
+            report
+                .warnings
+                .insert(format!("{} and {owner} have similar IDs; check that they are two objects", resource.address));
+        }
+        !is_same
+    });
+}
+
+/// Leaves out each object whose arguments a managed resource of a similar type has too, unless the user has named it.
+fn leave_out_other_types(
     resources: &mut Vec<Resource>,
     managed: &ManagedObjects,
     converter: &Converter,

@@ -1,13 +1,13 @@
 //! The objects that the project and the other named states already manage.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
 use denobridge_core::cty::Value;
 use denobridge_process::user_file;
-use denobridge_pulumi::conversion::{Converter, ImportKey, PulumiObject};
-use denobridge_pulumi::property_value::json;
+use denobridge_pulumi::conversion::{Converter, ImportKey, PulumiObject, ResourceConverter};
+use denobridge_pulumi::property_value::{PropertyValue, json};
 use serde_json::Value as Json;
 
 use super::fingerprint::{Fingerprint, FingerprintIndex};
@@ -40,6 +40,8 @@ pub(super) struct ManagedObjects {
     index: FingerprintIndex<ManagedObject>,
     /// The class and the owner of each Pulumi resource that the package cannot read, by ID.
     foreign: HashMap<String, Vec<(String, String)>>,
+    /// The secrets of those resources.
+    pub secrets: BTreeSet<String>,
 }
 
 impl ManagedObjects {
@@ -161,6 +163,12 @@ impl ManagedObjects {
                 let value = Value::object([("id", Value::string(&entry.id))]);
                 self.index.insert(fingerprint, ManagedObject { type_name, owner, value, arguments: Some(arguments) });
             } else {
+                for output in json::decode(&entry.outputs).iter().flat_map(|outputs| outputs.values()) {
+                    let secret = output.is_secret().then(|| output.plain());
+                    self.secrets.extend(
+                        secret.and_then(|it| if let PropertyValue::String(it) = it { Some(it.clone()) } else { None }),
+                    );
+                }
                 let class = token_class(&entry.token).to_lowercase();
                 self.foreign.entry(entry.id.clone()).or_default().push((class, owner));
             }
@@ -182,7 +190,7 @@ async fn convert_entry(
     Some((fingerprint, ManagedObject { type_name, owner: owner.to_owned(), value: object.value, arguments }))
 }
 
-fn input_names(entry: &ResourceEntry, resource: &denobridge_pulumi::conversion::ResourceConverter) -> HashSet<String> {
+fn input_names(entry: &ResourceEntry, resource: &ResourceConverter) -> HashSet<String> {
     entry.inputs.keys().filter_map(|name| resource.names().by_pulumi(name)).map(|it| it.terraform.to_string()).collect()
 }
 

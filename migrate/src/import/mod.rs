@@ -172,6 +172,8 @@ fn project_options(folder: &std::path::Path, flavor: Flavor, stack: Option<Strin
 
 /// Finds existing objects and prints them. With [`ImportOptions::write`], also generates their code.
 ///
+/// Providers resolve relative paths against the working directory, so that must be [`ImportOptions::folder`].
+///
 /// # Errors
 /// An option is invalid, a tool fails, or nothing could be searched.
 pub async fn import(host: &dyn Host, options: &ImportOptions) -> Result<()> {
@@ -189,11 +191,12 @@ async fn run(host: &dyn Host, options: &ImportOptions, console: &mut Console) ->
     let managed = ManagedObjects::read(&project, &mut provider, console).await?;
 
     let mut report = ImportReport::default();
+    report.warnings.extend(project.states.other_states_warning().await);
     let candidates = scan::run(&mut provider, searches, explicit.unwrap_or_default(), &mut report, console).await?;
     let needs_id = project.needs_import_ids();
     let (mut resources, defaults) =
         verify::run(&mut provider, candidates, &managed, needs_id, &mut report, console).await?;
-    secrets::register(&mut resources, provider.converter(), &mut report, console)?;
+    secrets::register(&resources, &managed, provider.converter(), console);
     naming::assign(&mut resources, &project.used_addresses(provider.converter())?, &mut report, console);
     cloud_defaults::mark(&mut resources, &mut provider, &mut report, console).await?;
     for resource in resources.extract_if(.., |resource| !is_selected(resource, options)) {

@@ -38,6 +38,18 @@ impl<'a> ProjectStates<'a> {
         let configuration = Configuration::read(workspace.folder, workspace.flavor)?;
         Ok(Self { workspace, configuration, state, pulumi, stack, deployment })
     }
+
+    /// A warning if the project has workspaces or stacks that were not read.
+    pub(super) async fn other_states_warning(&self) -> Option<String> {
+        let files = std::fs::read_dir(self.workspace.folder).into_iter().flatten().flatten();
+        let is_stack_file = |name: &str| name.starts_with("Pulumi.") && name.matches('.').count() > 1;
+        let stacks = files.filter(|file| file.file_name().to_str().is_some_and(is_stack_file)).count();
+        let has_terraform = !configuration_files(self.workspace.folder, self.workspace.flavor).is_empty();
+        (stacks > 1 || (has_terraform && self.workspace.count().await > 1)).then(|| {
+            "the project has other stacks or workspaces, which share the new code. To skip their objects, pass their states to --state"
+                .to_owned()
+        })
+    }
 }
 
 pub(super) struct Project<'a> {
@@ -61,9 +73,6 @@ impl<'a> Project<'a> {
         paths: &'a Options,
         console: &mut Console,
     ) -> Result<(Self, Converter)> {
-        if options.folder.exists() && !options.folder.is_dir() {
-            return Err(Error::new(format!("{} is not a folder", options.folder.display())));
-        }
         let states = ProjectStates::read(paths, &options.overrides).await?;
         console.print_step(&format!("Loading the provider {}", options.provider));
         let Selection { arguments, converter, source, target } = match options.target {

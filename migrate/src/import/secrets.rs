@@ -4,40 +4,34 @@ use std::collections::BTreeSet;
 
 use denobridge_core::cty::{Value, ValueKind, json};
 use denobridge_core::mask::{Secrets, is_long, names_a_secret};
+use denobridge_core::schema::Block;
 use denobridge_pulumi::conversion::{Converter, ImportKey};
 
-use super::report::ImportReport;
+use super::managed::ManagedObjects;
 use super::{Resource, text_attribute};
-use crate::Result;
 use crate::console::Console;
 
-/// Registers the secrets, and leaves out each object whose import ID would reveal its own secret.
+/// Registers the secrets of the new and the managed objects.
 ///
 /// A provider marks every value of a parameter store as sensitive, even a region or a bucket's name. Such a value stays a
-/// variable in its own resource. If it is also part of another object's ID, it is public, and its copies stay literals.
-pub(super) fn register(
-    resources: &mut Vec<Resource>,
-    converter: &Converter,
-    report: &mut ImportReport,
-    console: &mut Console,
-) -> Result<()> {
-    let (mut texts, mut public) = (BTreeSet::new(), Vec::new());
-    for resource in std::mem::take(resources) {
-        let declared = Secrets::of(converter.resource_type(resource.type_name())?.block()?, &resource.state.value);
-        let mut own = BTreeSet::new();
-        collect(&resource.state.value, &declared, &mut own);
-        let ids: Vec<_> = match &resource.key {
-            ImportKey::Id(id) => vec![id.as_str()],
-            ImportKey::Identity(fields) => fields.values().filter_map(|value| value.as_str()).collect(),
-        };
-        if own.iter().any(|secret| declared.is_secret(secret) && is_in_import_id(secret, &resource)) {
-            own.iter().for_each(|secret| console.secrets.add_text(secret));
-            report.add_left_out(&resource.candidate, "its import ID contains a secret");
-            continue;
+/// variable in its own resource. If it is also part of a new object's ID, it is public, and its copies stay literals.
+pub(super) fn register(resources: &[Resource], managed: &ManagedObjects, converter: &Converter, console: &mut Console) {
+    let (mut texts, mut public) =
+        (BTreeSet::from_iter(managed.secrets.iter().filter(|it| is_long(it)).cloned()), Vec::new());
+    let new = resources.iter().map(|it| (it.type_name(), &it.state.value));
+    for (type_name, value) in new.chain(managed.objects().map(|it| (&*it.type_name, &it.value))) {
+        // A state can have the objects of other providers.
+        let resource = converter.resource_type(type_name).ok();
+        let mut declared = resource.and_then(|it| Some(Secrets::of(it.block().ok()?, value))).unwrap_or_default();
+        declared.add_marked(value);
+        collect(value, &declared, &mut texts);
+    }
+    for resource in resources {
+        match &resource.key {
+            ImportKey::Id(id) => public.push(id.as_str()),
+            ImportKey::Identity(fields) => public.extend(fields.values().filter_map(|value| value.as_str())),
         }
-        public.extend(ids.into_iter().chain(resource.text("id")).chain(resource.text("arn")).map(str::to_owned));
-        texts.extend(own);
-        resources.push(resource);
+        public.extend(resource.text("id").into_iter().chain(resource.text("arn")));
     }
     let mut all = Secrets::default();
     texts.iter().for_each(|text| all.add_text(text));
@@ -45,14 +39,18 @@ pub(super) fn register(
         texts.retain(|text| !id.contains(text));
     }
     texts.iter().for_each(|text| console.secrets.add_text(text));
-    Ok(())
 }
 
-/// An ordinary word inside an ID is more likely a part of the object's name.
-fn is_in_import_id(secret: &str, resource: &Resource) -> bool {
-    let is_word = secret.chars().all(|it| it.is_ascii_lowercase() || it == '-');
-    let given = if let ImportKey::Id(id) = &resource.key { Some(id.as_str()) } else { None };
-    given.into_iter().chain(resource.text("id")).any(|id| id == secret || (!is_word && id.contains(secret)))
+/// The secret that an object's import ID would reveal. An ordinary word inside an ID is more likely a part of a name.
+pub(super) fn find_in_import_id(key: &ImportKey, block: &Block, state: &Value) -> Option<String> {
+    let (declared, mut secrets) = (Secrets::of(block, state), BTreeSet::new());
+    collect(state, &declared, &mut secrets);
+    let given = if let ImportKey::Id(id) = key { Some(id.as_str()) } else { None };
+    let is_word = |secret: &str| secret.chars().all(|it| it.is_ascii_lowercase() || it == '-');
+    given.into_iter().chain(text_attribute(state, "id")).find_map(|id| {
+        let inside = || secrets.iter().find(|it| declared.is_secret(it) && !is_word(it) && id.contains(*it)).cloned();
+        declared.is_secret(id).then(|| id.to_owned()).or_else(inside)
+    })
 }
 
 /// Collects the long strings that the schema declares as sensitive, or whose name or form suggests a secret.
@@ -60,10 +58,14 @@ fn collect(value: &Value, declared: &Secrets, found: &mut BTreeSet<String>) {
     let mut suspected = Vec::new();
     if let Some(text) = value.as_str() {
         found.extend((is_long(text) && declared.is_secret(text)).then(|| text.to_owned()));
-        suspected.extend(url_password(text));
+        suspected.extend(url_password(text).into_iter().chain(assigned_secrets(text)));
         let document = Some(text).filter(|it| it.starts_with(['{', '['])).and_then(|it| serde_json::from_str(it).ok());
         if let Some(document) = document.and_then(|it| json::from_json(&it, &json::implied_type(&it)).ok()) {
             collect(&document, &Secrets::default(), found);
+            // The values of a secret document can have copies too.
+            if declared.is_secret(text) {
+                found.extend(document.children().filter_map(Value::as_str).filter(|it| is_long(it)).map(str::to_owned));
+            }
         }
     }
     let is_map = matches!(value.kind(), ValueKind::Map(..));
@@ -81,7 +83,16 @@ fn collect(value: &Value, declared: &Secrets, found: &mut BTreeSet<String>) {
 
 fn ends_with_secret_word(name: &str) -> bool {
     let name = name.to_lowercase().replace(['_', '-'], "");
-    ["password", "secret", "token", "apikey", "privatekey"].iter().any(|word| name.ends_with(word))
+    ["password", "pwd", "secret", "token", "apikey", "privatekey"].iter().any(|word| name.ends_with(word))
+}
+
+/// The values in connection strings and arguments, such as `password=VALUE`.
+fn assigned_secrets(text: &str) -> impl Iterator<Item = &str> {
+    let assignments = text.split([' ', '\n', ';', '&', '?', ',']).filter_map(|word| word.split_once('='));
+    let values = assignments.filter(|(name, _)| ends_with_secret_word(name)).map(|(_, value)| value);
+    let values = values.filter_map(|value| value.trim_start_matches(['"', '\'', '\\']).split(['"', '\'', '\\']).next());
+    // A placeholder is no secret.
+    values.filter(|value| !value.starts_with(['$', '{']))
 }
 
 fn url_password(text: &str) -> Option<&str> {
@@ -101,11 +112,12 @@ mod tests {
             "variables": [{"name": "API_TOKEN", "value": "in-a-pair"}, {"name": "MODE", "value": "ordinary"}],
             "document": literal!({"dbPassword": "in-a-key", "token.example.com:sub": "ordinary"}).to_string(),
             "url": "postgres://app:in-a-url@host/db",
+            "arguments": ["host=db password=in-a-string user=ordinary", "--token=$ORDINARY"],
             "token_type": "ordinary",
             "admin_secret": "arn:aws:ordinary",
         });
         let mut found = BTreeSet::new();
         collect(&json::from_json(&object, &json::implied_type(&object)).unwrap(), &Secrets::default(), &mut found);
-        assert_eq!(Vec::from_iter(found), ["in-a-key", "in-a-pair", "in-a-url"]);
+        assert_eq!(Vec::from_iter(found), ["in-a-key", "in-a-pair", "in-a-string", "in-a-url"]);
     }
 }

@@ -13,6 +13,7 @@ use super::import_id::IdFormats;
 use super::managed::ManagedObjects;
 use super::provider::Provider;
 use super::report::ImportReport;
+use super::secrets::find_in_import_id;
 use super::{Candidate, Resource, root_address, text_attribute};
 use crate::console::Console;
 use crate::{Error, Result};
@@ -38,6 +39,8 @@ enum Outcome {
     Verified(Box<Attempt>),
     /// The resource that manages the object.
     Managed(String),
+    /// The secret that the import ID contains.
+    SecretId(String),
 }
 
 /// The result of an import with one key.
@@ -78,6 +81,10 @@ pub(super) async fn run(
     for (candidate, outcome) in candidates.into_iter().zip(outcomes) {
         match outcome {
             Ok(Outcome::Managed(owner)) => report.add_managed(&candidate, &owner),
+            Ok(Outcome::SecretId(secret)) => {
+                console.secrets.add_text(&secret);
+                report.add_left_out(&candidate, "its import ID contains a secret");
+            }
             Ok(Outcome::Verified(attempt)) => {
                 let Attempt { key, state, verification } = *attempt;
                 let verification = verification?;
@@ -85,7 +92,9 @@ pub(super) async fn run(
                 let fingerprint = Fingerprint::from_object(provider.converter(), &candidate.type_name, &state);
                 match seen.get(&fingerprint) {
                     Some(true) if !candidate.is_explicit => {}
-                    Some(_) => report.add_left_out(&candidate, "another object of this import has the same ID"),
+                    Some(_) => {
+                        report.add_left_out(&candidate, "another object of this import has the same identity or `id`")
+                    }
                     None => {
                         seen.insert(fingerprint, candidate.is_explicit);
                         let address = root_address(&candidate.type_name, "");
@@ -121,6 +130,9 @@ impl Verifier<'_> {
         }
         let resource = converter.resource_type(type_name)?;
         let (key, state) = import_first(&resource, key).await?;
+        if let Some(secret) = find_in_import_id(&key, resource.block()?, &state.value) {
+            return Ok(Outcome::SecretId(secret));
+        }
         let fingerprint = Fingerprint::from_object(converter, type_name, &state);
         if let Some(managed) = find_owner(&fingerprint, Some(&state)) {
             return Ok(managed);
@@ -154,7 +166,7 @@ impl Verifier<'_> {
             }
             // The code would describe another object.
             Ok(Verification { rejected, .. }) if rejected.iter().any(|name| is_id(&best.state.value, name)) => {
-                Err(Error::new("the provider rejects its name, which may be reserved"))
+                Err(Error::new("the provider rejects the name that it read, which may be reserved or misspelled"))
             }
             Ok(_) => Ok(Outcome::Verified(Box::new(best))),
         }

@@ -55,7 +55,6 @@ pub(super) async fn run(
     let empty = Configuration::default();
     let configuration = if terraform.is_some() { &project.states.configuration } else { &empty };
     let code = GeneratedCode::new(&[provider], &Vec::from_iter(blocks), configuration, &console.secrets);
-    std::fs::create_dir_all(&project.options.folder).map_err(Error::io("create", &project.options.folder))?;
 
     let (added, language) = match &project.target {
         Target::Terraform(target) => return write_terraform(&project, target, &code, console).await,
@@ -104,7 +103,10 @@ async fn write_terraform(
     console.print_list(&title, code.variables.iter().map(ToString::to_string));
     if target.needs_init {
         console.print_step(&format!("Running `{program} init`"));
-        let hint = format!("the code was written. Fix the error, then run `{program} init`");
+        let mut hint = format!("the code was written. Fix the error, then run `{program} init`");
+        if target.installs_scripts {
+            hint += ". With a `provider_installation` block, first run `denobridge dev PACKAGE --mirror FOLDER`";
+        }
         workspace.init().await.map_err(|error| error.hint(hint))?;
     }
     console.print(&format!("\nReview the code and run `{program} plan`. Applying that plan imports the objects."));

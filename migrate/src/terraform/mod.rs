@@ -85,6 +85,12 @@ impl<'a> Workspace<'a> {
         Ok(self.command("workspace show").run().await?.trim().to_owned())
     }
 
+    /// The number of workspaces, or 0 if the backend cannot list them.
+    pub(crate) async fn count(&self) -> usize {
+        let list = self.command("workspace list").args(self.early_variable_flags());
+        list.run().await.map_or(0, |names| names.lines().filter(|line| !line.trim().is_empty()).count())
+    }
+
     /// The commands for the user that remove these addresses from the state. Each names the workspace, because the user
     /// may select another one.
     pub(crate) async fn removal_commands(&self, addresses: &[String]) -> Result<Vec<String>> {

@@ -8,9 +8,9 @@ use std::time::Duration;
 use clap::{Args, ValueEnum};
 use denobridge_migrate::{Error, Flavor, ImportOptions, ImportTarget};
 
-use super::host::MigrationHost;
 use super::{absolute_path, detect_tool, run_until_interrupted};
 use crate::cli::hosts::SystemEnv;
+use crate::cli::print_result;
 
 const SEARCH: &str = "Search options";
 const SELECTION: &str = "Selection options";
@@ -116,10 +116,40 @@ enum Destination {
 
 /// Prints the objects, and generates their code if `--write` is given.
 pub(in crate::cli) async fn run(arguments: ImportArgs) -> ExitCode {
-    let import = async |host: &MigrationHost| {
-        denobridge_migrate::import(host, &arguments.into_options(&SystemEnv::current())?).await
-    };
-    run_until_interrupted("import", import).await
+    let prepared =
+        arguments.into_options(&SystemEnv::current()).and_then(|it| Ok((ProjectDir::enter(&it.folder)?, it)));
+    match prepared {
+        Ok((_dir, options)) => {
+            run_until_interrupted("import", async |host| denobridge_migrate::import(host, &options).await).await
+        }
+        Err(error) => print_result(Err(error)),
+    }
+}
+
+/// Makes the project the working directory, as it is for the providers of a plan. Removes the folders that it has
+/// created, if they stay empty.
+struct ProjectDir {
+    created: Vec<PathBuf>,
+}
+
+impl ProjectDir {
+    fn enter(folder: &Path) -> Result<Self, Error> {
+        let dir = Self { created: folder.ancestors().take_while(|it| !it.exists()).map(Path::to_owned).collect() };
+        let entered = std::fs::create_dir_all(folder).and_then(|()| std::env::set_current_dir(folder));
+        entered
+            .map(|()| dir)
+            .map_err(|error| Error::new(format!("failed to open the folder {}: {error}", folder.display())))
+    }
+}
+
+impl Drop for ProjectDir {
+    fn drop(&mut self) {
+        for folder in &self.created {
+            // Windows cannot remove the working directory.
+            let _ = std::env::set_current_dir(folder.parent().unwrap_or(folder));
+            let _ = std::fs::remove_dir(folder);
+        }
+    }
 }
 
 impl ImportArgs {

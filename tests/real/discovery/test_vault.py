@@ -79,3 +79,15 @@ def test_invalid_input_writes_nothing(tools, flags, expected):
     tools.write("bad.txt", "vault_mount apps\nvault_polcy a\n")
     assert expected in Importer(tools, "vault").run("--write", *SETTINGS, *flags, succeeds=False)
     assert not (tools.root / "project").exists()
+
+
+def test_second_import_respects_managed_objects(tools, vault):
+    importer = Importer(tools, "vault")
+    importer.write(*SETTINGS, "--ids=ids.txt")
+    tools.terraform_outcome("project", "apply", "-auto-approve")
+    vault.call("POST", "/v1/sys/mounts/notes", {"type": "kv", "description": f"was {SECRET}"})
+    tools.write("more.txt", "vault_mount notes\nvault_policy READ apps\n")
+    output = importer.run("--write", "--ids=more.txt")
+    assert "1 to import" in output
+    assert "READ apps: vault_policy.read_apps has this ID in another spelling" in output
+    assert importer.leaks(SECRET) == []

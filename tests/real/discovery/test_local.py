@@ -1,0 +1,29 @@
+"""Imports with providers that need no server."""
+
+import sqlite3
+from contextlib import closing
+
+from discovery.importer import Importer
+from harness.sandbox import ROOT
+
+
+def test_secret_ids_are_not_printed(tools_for):
+    tools = tools_for("random_password")
+    tools.write("ids.txt", "random_password Hidden1Value\nrandom_password Hidden2Value\n")
+    importer = Importer(tools, "random")
+    for flags in ([], ["--json"]):
+        assert importer.run("--ids=ids.txt", *flags, succeeds=False).count("its import ID contains a secret") == 2
+    assert "Hidden" not in tools.transcript
+
+
+def test_rust_provider_runs_in_the_project(tools_for):
+    tools = tools_for()
+    tools.offer("example.com/demo/sqlite", ROOT / "target/debug/terraform-provider-sqlite")
+    with closing(sqlite3.connect(tools.root / "app.db")) as database:
+        database.executescript(
+            "CREATE TABLE users (id INTEGER PRIMARY KEY, name TEXT); INSERT INTO users VALUES (1, 'a')"
+        )
+    importer = Importer(tools, "example.com/demo/sqlite")
+    assert "pass --config file=VALUE" in importer.run(succeeds=False)
+    assert "1 to import" in importer.write("--config=file=../app.db", "--type=sqlite_row", "--list-arg=*.table=users")
+    assert importer.changes() == {}

@@ -6,6 +6,7 @@ use denobridge_core::cty::{Value, json};
 use denobridge_pulumi::conversion::{Converter, ImportKey, TerraformObject};
 use serde_json::{Map, Value as Json};
 
+use super::nested_strings;
 use crate::hcl_writer::MIN_DISTINCTIVE_LENGTH;
 
 /// ARNs and resource paths have at least this many separators.
@@ -48,7 +49,8 @@ impl Fingerprint {
         let Ok(resource) = converter.resource_type(type_name) else { return known };
         if let Some(id) = scalar("id") {
             let inputs = resource.names().fields().filter(|it| it.is_input() && &*it.terraform != "id");
-            let is_global = is_global_id(&id, &Vec::from_iter(inputs.filter_map(|it| scalar(&it.terraform))));
+            let inputs = inputs.filter_map(|field| value.attribute(&field.terraform)).flat_map(nested_strings);
+            let is_global = is_global_id(&id, &Vec::from_iter(inputs));
             let known = known.with_key(type_name, "id", &id);
             return if is_global { known.with_key("any type", "id", &id) } else { known };
         }
@@ -75,8 +77,7 @@ impl Fingerprint {
     }
 
     fn with_key(mut self, type_name: &str, kind: &str, text: &str) -> Self {
-        // A type such as `aws_default_vpc` manages the same objects as `aws_vpc`.
-        self.keys.push(format!("{} {kind} {text}", type_name.replacen("_default_", "_", 1)));
+        self.keys.push(format!("{} {kind} {text}", base_type(type_name)));
         self
     }
 
@@ -86,14 +87,22 @@ impl Fingerprint {
     }
 }
 
+/// The type whose objects another one manages too: `aws_vpc` for `aws_default_vpc`, and `kubernetes_pod` for
+/// `kubernetes_pod_v1`.
+pub(super) fn base_type(type_name: &str) -> String {
+    let is_version =
+        |(_, suffix): &(&str, &str)| suffix.starts_with(|it: char| it.is_ascii_digit()) && !suffix.contains('_');
+    type_name.rsplit_once("_v").filter(is_version).map_or(type_name, |(base, _)| base).replacen("_default_", "_", 1)
+}
+
 /// Whether an ID identifies the object whatever its type, as for `aws_alb` and `aws_lb`. An ID that repeats an input can
-/// be that of a parent, and one that joins inputs can occur under unrelated types.
-fn is_global_id(id: &str, inputs: &[String]) -> bool {
+/// be that of a parent, and one that joins names can occur under unrelated types.
+fn is_global_id(id: &str, inputs: &[&str]) -> bool {
     let is_locator = id.matches([':', '/']).count() >= MIN_LOCATOR_SEPARATORS;
     let is_opaque = id.len() >= MIN_DISTINCTIVE_LENGTH
         && id.contains(char::is_alphabetic)
         && id.contains(|it: char| it.is_ascii_digit())
-        && !id.split(['/', ':', ',', '|', '_']).any(|part| inputs.iter().any(|input| input == part));
+        && id.chars().all(|it| it.is_alphanumeric() || it == '-');
     (is_locator || is_opaque) && !inputs.iter().any(|input| id.starts_with(input))
 }
 
@@ -133,9 +142,16 @@ mod tests {
 
     #[test]
     fn only_generated_ids_are_global() {
-        let inputs = ["app1", "policy", "arn:aws:sns:r:1:parent"].map(str::to_owned);
+        let inputs = ["app1", "policy", "arn:aws:sns:r:1:parent"];
         assert!(["vpc-0a1b2c3d4e", "arn:aws:elb:r:1:app1"].iter().all(|id| is_global_id(id, &inputs)));
-        for id in ["app1:policy:x1", "app1/arn:aws:iam::1:x", "arn:aws:sns:r:1:parent", "123456789012", "vpc-1"] {
+        for id in [
+            "app1:policy:x1",
+            "app1/arn:aws:iam::1:x",
+            "arn:aws:sns:r:1:parent",
+            "123456789012",
+            "default/app1-settings",
+            "vpc-1",
+        ] {
             assert!(!is_global_id(id, &inputs), "{id}");
         }
     }
@@ -151,7 +167,7 @@ mod tests {
         index.insert(object("a_default_network", None), "older");
         assert_eq!(index.get(&object("a_group", Some("east"))), Some(&"east"));
         assert_eq!(index.get(&object("a_group", None)), Some(&"east"));
-        assert_eq!(index.get(&object("a_network", Some("west"))), Some(&"older"));
+        assert_eq!(index.get(&object("a_network_v2", Some("west"))), Some(&"older"));
         assert_eq!(index.get(&object("a_group", Some("west"))), None);
         assert_eq!(index.get(&object("a_role", Some("east"))), None);
     }

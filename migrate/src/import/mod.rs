@@ -13,6 +13,7 @@ mod cloud_defaults;
 mod equivalents;
 mod fingerprint;
 mod import_id;
+mod inline_children;
 mod managed;
 mod naming;
 mod overlap;
@@ -28,8 +29,9 @@ mod settings;
 mod verify;
 mod write;
 
+use std::collections::{BTreeMap, HashSet};
 use std::num::NonZeroUsize;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -142,6 +144,16 @@ fn text_attribute<'v>(object: &'v Value, attribute: &str) -> Option<&'v str> {
     object.attribute(attribute)?.as_str().filter(|text| !text.is_empty())
 }
 
+/// The strings in a value that are not empty.
+fn nested_strings(value: &Value) -> HashSet<&str> {
+    value
+        .as_str()
+        .filter(|text| !text.is_empty())
+        .into_iter()
+        .chain(value.children().flat_map(nested_strings))
+        .collect()
+}
+
 fn has_content(value: &Value) -> bool {
     !value.is_null() && value.as_str() != Some("") && value.as_elements().is_none_or(|items| !items.is_empty())
 }
@@ -155,7 +167,7 @@ fn root_address(type_name: &str, name: &str) -> Address {
 }
 
 /// The options with which the migration's modules read and write the projects in `folder`.
-fn project_options(folder: &std::path::Path, flavor: Flavor, stack: Option<String>) -> Options {
+fn project_options(folder: &Path, flavor: Flavor, stack: Option<String>) -> Options {
     Options {
         terraform_folder: folder.to_owned(),
         flavor,
@@ -163,7 +175,7 @@ fn project_options(folder: &std::path::Path, flavor: Flavor, stack: Option<Strin
         stack,
         targets: Vec::new(),
         names: None,
-        packages: std::collections::BTreeMap::new(),
+        packages: BTreeMap::new(),
         write: true,
         partial: false,
         verify: true,

@@ -1,32 +1,19 @@
 //! Gives each object one owner. Some objects are both a resource and a part of their parent, such as the rules of a
 //! security group. If code had both, each apply would undo the other's changes.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use denobridge_core::cty::Value;
-use denobridge_core::planning::same_value;
-use denobridge_pulumi::conversion::{Converter, ResourceConverter, Verification};
-use denobridge_sdk_gen::{Field, ObjectNames, Shape};
+use denobridge_pulumi::conversion::Verification;
 
+use super::inline_children::find_overlaps;
 use super::managed::ManagedObjects;
-use super::parents::parent_type;
 use super::provider::Provider;
 use super::report::ImportReport;
 use super::verify::Defaults;
-use super::{Resource, has_content, text_attribute};
+use super::{Resource, has_content};
 use crate::Result;
 use crate::console::Console;
-use crate::hcl_writer::MIN_DISTINCTIVE_LENGTH;
-
-/// The words that a type and its inline attribute do not always share, as in `ingress` and `…_ingress_rule`.
-const FILLER_WORDS: [&str; 4] = ["configuration", "inline", "rule", "rules"];
-
-/// The type and the state of an object.
-type Node<'a> = (&'a str, &'a Value);
-
-/// For a parent and one of its attributes, the children that the attribute can hold. All are indexes of nodes.
-type Overlaps = BTreeMap<(usize, Arc<str>), BTreeSet<usize>>;
 
 /// Prefers separate resources to inline attributes, unless a managed parent has the attribute or a new one needs it.
 pub(super) async fn resolve(
@@ -111,121 +98,4 @@ pub(super) async fn resolve(
         }
     }
     Ok(())
-}
-
-/// Also returns the attributes that have their children's IDs.
-fn find_overlaps(nodes: &[Node<'_>], converter: &Converter) -> (Overlaps, HashSet<(usize, Arc<str>)>) {
-    let types: HashSet<_> = nodes.iter().map(|(type_name, _)| *type_name).collect();
-    let types: HashMap<_, ResourceConverter> =
-        types.into_iter().filter_map(|name| Some((name, converter.resource_type(name).ok()?))).collect();
-    let mut by_id = HashMap::<&str, BTreeSet<usize>>::new();
-    for (index, (_, value)) in nodes.iter().enumerate().filter(|(_, (type_name, _))| types.contains_key(type_name)) {
-        for id in ["id", "arn", "name"].into_iter().filter_map(|name| text_attribute(value, name)) {
-            by_id.entry(id).or_default().insert(index);
-        }
-    }
-    let (mut overlaps, mut named) = (Overlaps::new(), HashMap::new());
-    // The parent's attribute for the ID of each child that it configures.
-    let mut embedded = HashMap::new();
-    for (parent, (type_name, value)) in nodes.iter().enumerate() {
-        for field in types.get(type_name).into_iter().flat_map(|it| it.names().fields()).filter(|it| it.optional) {
-            let Some(Shape::Object(names)) = field.shape.element() else { continue };
-            for block in value.attribute(&field.terraform).into_iter().flat_map(Value::children) {
-                let ids =
-                    names.fields().filter(|it| !it.is_input()).filter_map(|it| text_attribute(block, &it.terraform));
-                for (id, child) in ids.flat_map(|id| by_id.get(id).into_iter().flatten().map(move |it| (id, *it))) {
-                    if child != parent && configures(block, names, nodes[child].1) {
-                        overlaps.entry((parent, Arc::clone(&field.terraform))).or_default().insert(child);
-                        embedded.insert((parent, id), Arc::clone(&field.terraform));
-                    }
-                }
-            }
-        }
-    }
-    for (child, node @ (type_name, value)) in nodes.iter().enumerate() {
-        let arguments = types.get(type_name).into_iter().flat_map(|it| it.names().fields()).filter(|it| it.required);
-        for (argument, id) in arguments.filter_map(|it| Some((&it.terraform, text_attribute(value, &it.terraform)?))) {
-            let named = *named
-                .entry((type_name, argument))
-                .or_insert_with(|| parent_type(type_name, argument, converter.resource_types()));
-            let is_parent = |(other, _): Node<'_>| match named {
-                Some(named) => **named == other.replacen("_default_", "_", 1),
-                None => other != *type_name && id.len() >= MIN_DISTINCTIVE_LENGTH && &**argument != "name",
-            };
-            for parent in by_id.get(id).into_iter().flatten().copied().filter(|parent| is_parent(nodes[*parent])) {
-                let fields = types[nodes[parent].0].names().fields();
-                for field in fields.filter(|field| field.optional && holds_child(nodes[parent], field, *node)) {
-                    overlaps.entry((parent, Arc::clone(&field.terraform))).or_default().insert(child);
-                }
-                // An attachment joins the parent and such a child.
-                for attribute in value.children().filter_map(|it| embedded.get(&(parent, it.as_str()?))) {
-                    let is_attachment = matches!(type_name.rsplit('_').next(), Some("attachment" | "association"));
-                    overlaps.entry((parent, Arc::clone(attribute))).or_default().extend(is_attachment.then_some(child));
-                }
-            }
-        }
-    }
-    (overlaps, embedded.into_iter().map(|((parent, _), attribute)| (parent, attribute)).collect())
-}
-
-/// Whether a block sets an attribute of the child, as `volume_size` sets `size`. Other blocks only report a related ID.
-fn configures(block: &Value, names: &ObjectNames, child: &Value) -> bool {
-    names.fields().filter(|field| field.is_input()).any(|field| {
-        let value = block
-            .attribute(&field.terraform)
-            .filter(|it| it.as_number().is_some() || text_attribute(block, &field.terraform).is_some());
-        let mut names = [&*field.terraform].into_iter().chain(field.terraform.split_once('_').map(|(_, rest)| rest));
-        names.any(|name| value.zip(child.attribute(name)).is_some_and(|(own, other)| same_value(own, other)))
-    })
-}
-
-/// Whether an attribute of the parent stands for objects like `child`, by its name or by its content.
-fn holds_child((parent_type, parent): Node<'_>, field: &Field, (child_type, child): Node<'_>) -> bool {
-    let parent_type = parent_type.replacen("_default_", "_", 1);
-    let own_part = child_type.strip_prefix(&parent_type).and_then(|rest| rest.strip_prefix('_'));
-    let Some(element) = field.shape.element().filter(|_| !matches!(field.shape, Shape::Map(_))) else {
-        return own_part == Some(&field.terraform);
-    };
-    // An `aws_security_group_rule` has the attribute's name as its `type`.
-    let has_name = own_part.is_some() && text_attribute(child, "type") == Some(&field.terraform);
-    if matches!(element, Shape::Object(_)) && (has_name || names_type(&field.terraform, child_type)) {
-        return true;
-    }
-    let items = parent.attribute(&field.terraform).and_then(Value::as_elements).filter(|_| own_part.is_some());
-    let available = items.filter(|items| !items.is_empty()).map(|_| strings(child)).unwrap_or_default();
-    items.into_iter().flatten().map(strings).any(|item| !item.is_empty() && item.is_subset(&available))
-}
-
-fn names_type(attribute: &str, type_name: &str) -> bool {
-    let words =
-        |name: &'_ str| Vec::from_iter(name.split('_').filter(|it| !FILLER_WORDS.contains(it)).map(str::to_owned));
-    match words(attribute) {
-        own if own.is_empty() => type_name.rsplit('_').next() == Some(attribute.trim_end_matches('s')),
-        own => words(type_name).ends_with(&own),
-    }
-}
-
-fn strings(value: &Value) -> HashSet<&str> {
-    value.as_str().filter(|text| !text.is_empty()).into_iter().chain(value.children().flat_map(strings)).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn inline_attribute_names_its_type() {
-        for (attribute, type_name, expected) in [
-            ("ingress", "aws_vpc_security_group_ingress_rule", true),
-            ("route", "aws_route", true),
-            ("inline_policy", "aws_iam_role_policy", true),
-            ("cors_rule", "aws_s3_bucket_cors_configuration", true),
-            ("rule", "aws_wafv2_web_acl_rule", true),
-            ("egress", "aws_vpc_security_group_ingress_rule", false),
-            ("route", "aws_route_table_association", false),
-            ("inline_policy", "aws_iam_role_policy_attachment", false),
-        ] {
-            assert_eq!(names_type(attribute, type_name), expected, "{attribute} {type_name}");
-        }
-    }
 }

@@ -35,7 +35,7 @@ struct Link {
 pub(super) struct InferredReferences {
     /// By generated ID.
     ids: HashMap<String, Link>,
-    /// By top-level argument.
+    /// By the path of a top-level argument or of its element.
     arguments: HashMap<String, Link>,
 }
 
@@ -155,8 +155,7 @@ impl<'r> ArgumentResolver<'r> {
 
     fn resolve(&mut self, child: &'r Resource) -> HashMap<String, Link> {
         let (Self { resources, converter, indexes }, mut links) = (self, HashMap::new());
-        let arguments = || child.verification.config.as_entries().into_iter().flatten();
-        for (argument, text) in arguments().filter_map(|(name, value)| Some((&**name, value.as_str()?))) {
+        for (path, argument, text) in string_arguments(&child.verification.config) {
             let index = indexes
                 .entry((child.type_name(), argument))
                 .or_insert_with(|| index_parents(resources, converter, child.type_name(), argument));
@@ -180,11 +179,24 @@ impl<'r> ArgumentResolver<'r> {
             };
             let mut candidates = parents.get(text).into_iter().flatten().filter(is_in_scope);
             if let (Some(only), None) = (candidates.next(), candidates.next()) {
-                links.insert(argument.to_owned(), link(*only, &resources[*only].address, attribute));
+                links.insert(path, link(*only, &resources[*only].address, attribute));
             }
         }
         links
     }
+}
+
+/// The path, the name and the value of each top-level string. The elements of `groups` have the name `group`.
+fn string_arguments(config: &Value) -> Vec<(String, &str, &str)> {
+    let mut found = Vec::new();
+    for (name, value) in config.as_entries().into_iter().flatten() {
+        found.extend(value.as_str().map(|text| (name.to_string(), &**name, text)));
+        for (index, item) in value.as_elements().into_iter().flatten().enumerate() {
+            let singular = name.strip_suffix('s').zip(item.as_str());
+            found.extend(singular.map(|(singular, text)| (format!("{name}[{index}]"), singular, text)));
+        }
+    }
+    found
 }
 
 fn index_parents<'r>(

@@ -69,13 +69,17 @@ fn collect(value: &Value, declared: &Secrets, found: &mut BTreeSet<String>) {
         }
     }
     let is_map = matches!(value.kind(), ValueKind::Map(..));
-    for (name, entry) in value.as_entries().into_iter().flatten() {
-        // Environment variables are often pairs.
-        let label = ["name", "key", "Name", "Key"].into_iter().find_map(|key| text_attribute(value, key));
-        let is_pair = name.eq_ignore_ascii_case("value") && label.is_some_and(names_a_secret);
+    let entries = || value.as_entries().into_iter().flatten();
+    // Environment variables and HTTP headers are often pairs.
+    let is_label = |name: &str| ["name", "key"].iter().any(|word| name.to_lowercase().ends_with(word));
+    let is_pair = entries().any(|(name, label)| is_label(name) && label.as_str().is_some_and(names_a_secret));
+    for (name, entry) in entries() {
         // Attributes and JSON keys such as `token_type` only describe a secret.
         let is_named = if is_map { names_a_secret(name) } else { ends_with_secret_word(name) };
-        suspected.extend(entry.as_str().filter(|_| is_pair || is_named));
+        suspected.extend(entry.as_str().filter(|_| is_named));
+        if is_pair && matches!(name.to_lowercase().as_str(), "value" | "values") {
+            suspected.extend([entry].into_iter().chain(entry.children()).filter_map(Value::as_str));
+        }
     }
     found.extend(suspected.into_iter().filter(|text| is_long(text) && !text.starts_with("arn:")).map(str::to_owned));
     value.children().for_each(|child| collect(child, declared, found));
@@ -86,10 +90,13 @@ fn ends_with_secret_word(name: &str) -> bool {
     ["password", "pwd", "secret", "token", "apikey", "privatekey"].iter().any(|word| name.ends_with(word))
 }
 
-/// The values in connection strings and arguments, such as `password=VALUE`.
+/// The values in connection strings, arguments and configuration files, such as `password=VALUE` or `token: VALUE`.
 fn assigned_secrets(text: &str) -> impl Iterator<Item = &str> {
     let assignments = text.split([' ', '\n', ';', '&', '?', ',']).filter_map(|word| word.split_once('='));
-    let values = assignments.filter(|(name, _)| ends_with_secret_word(name)).map(|(_, value)| value);
+    let lines = text.lines().filter_map(|line| line.split_once(": ").or_else(|| line.split_once(" = ")));
+    let assignments =
+        assignments.chain(lines.filter(|(name, _)| !name.trim_start_matches([' ', '-']).trim().contains(' ')));
+    let values = assignments.filter(|(name, _)| ends_with_secret_word(name.trim())).map(|(_, value)| value.trim());
     let values = values.filter_map(|value| value.trim_start_matches(['"', '\'', '\\']).split(['"', '\'', '\\']).next());
     // A placeholder is no secret.
     values.filter(|value| !value.starts_with(['$', '{']))
@@ -113,11 +120,16 @@ mod tests {
             "document": literal!({"dbPassword": "in-a-key", "token.example.com:sub": "ordinary"}).to_string(),
             "url": "postgres://app:in-a-url@host/db",
             "arguments": ["host=db password=in-a-string user=ordinary", "--token=$ORDINARY"],
+            "file": "database:\n  password: 'in-a-line'\n  host = ordinary\nRotates the token: ordinary",
+            "header": {"http_header_name": "X-Origin-Secret", "values": ["in-a-list"]},
             "token_type": "ordinary",
             "admin_secret": "arn:aws:ordinary",
         });
         let mut found = BTreeSet::new();
         collect(&json::from_json(&object, &json::implied_type(&object)).unwrap(), &Secrets::default(), &mut found);
-        assert_eq!(Vec::from_iter(found), ["in-a-key", "in-a-pair", "in-a-string", "in-a-url"]);
+        assert_eq!(
+            Vec::from_iter(found),
+            ["in-a-key", "in-a-line", "in-a-list", "in-a-pair", "in-a-string", "in-a-url"]
+        );
     }
 }

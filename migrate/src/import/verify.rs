@@ -16,6 +16,7 @@ use super::report::ImportReport;
 use super::secrets::find_in_import_id;
 use super::{Candidate, Resource, root_address, text_attribute};
 use crate::console::Console;
+use crate::portability::any_nested;
 use crate::{Error, Result};
 
 /// The provider's defaults for each type, which are found once.
@@ -164,6 +165,10 @@ impl Verifier<'_> {
             Ok(Verification { replaces: true, changes, .. }) => {
                 Err(Error::new(format!("the first plan would replace it, because of {}", changes.join(", "))))
             }
+            Ok(Verification { config, .. }) if !binary_attributes(config).is_empty() => Err(Error::new(format!(
+                "`{}` is not valid UTF-8, so an update would corrupt it",
+                binary_attributes(config).join("`, `")
+            ))),
             // The code would describe another object.
             Ok(Verification { rejected, .. }) if rejected.iter().any(|name| is_id(&best.state.value, name)) => {
                 Err(Error::new("the provider rejects the name that it read, which may be reserved or misspelled"))
@@ -171,6 +176,13 @@ impl Verifier<'_> {
             Ok(_) => Ok(Outcome::Verified(Box::new(best))),
         }
     }
+}
+
+/// Strings cannot hold binary data, so decoding has replaced its bytes.
+fn binary_attributes(config: &Value) -> Vec<&str> {
+    let is_damaged = |part: &Value| part.as_str().is_some_and(|text| text.contains(char::REPLACEMENT_CHARACTER));
+    let attributes = config.as_entries().into_iter().flatten();
+    attributes.filter(|(_, value)| any_nested(value, &is_damaged)).map(|(name, _)| &**name).collect()
 }
 
 fn is_id(state: &Value, attribute: &str) -> bool {

@@ -85,6 +85,16 @@ def test_instance_owns_its_root_volume(tools, moto):
     assert ("root_block_device" in importer.code(), "ebs_block_device" in importer.code()) == (True, False)
 
 
+def test_list_of_names_has_references(tools, moto):
+    moto.aws("iam", "create_group", GroupName="devs")
+    moto.aws("iam", "create_user", UserName="member")
+    moto.aws("iam", "add_user_to_group", GroupName="devs", UserName="member")
+    tools.write("ids.txt", "aws_iam_group devs\naws_iam_user_group_membership member/devs\n")
+    importer = Importer(tools, "aws")
+    importer.write(*SETTINGS, "--ids=ids.txt")
+    assert "groups = [aws_iam_group.devs.name]" in importer.code()
+
+
 def test_environment_variables_stay_secret(tools, moto):
     environment = {"DB_PASSWORD": "hidden-in-pair", "MODE": "fast"}
     for family, variables in (("pair", environment), ("url", {"DB": "postgres://app:hidden-in-url@db/app"})):

@@ -20,6 +20,20 @@ CRITICAL = (
     "regressions/",
 )
 
+# Prefixes of further tests that do not fit into the time limit of CI. Most repeat a test with another tool or language.
+SLOW = (
+    "discovery/test_aws.py::test_code_plans_only_reported_updates[tofu",
+    "discovery/test_aws.py::test_finds_what_terraform_query_finds",
+    "migrate/test_references.py::test_encoded_strings_follow_their_sources[typescript",
+    "migrate/test_round_trip.py::test_postgresql",
+    "migrate/test_round_trip.py::test_typed_package_and_generic_script",
+    "policies/test_enforcement.py::test_denied_change_applies_nothing[tofu-True",
+    "programs/test_lifecycle.py::test_bridged_provider[typescript",
+    "scripts/test_gitea.py::test_create_import_drift_and_destroy[opentofu",
+    "scripts/test_properties.py::test_generated_resources[opentofu",
+    "scripts/test_vault.py::test_upgrade_import_drift_and_destroy[opentofu",
+)
+
 
 def pytest_addoption(parser):
     parser.addoption("--aws-stack", metavar="FILE", help="reuse the stack of `python3 -m regressions.aws_stack FILE`")
@@ -28,6 +42,8 @@ def pytest_addoption(parser):
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
     for item in items:
+        if item.nodeid.startswith(SLOW):
+            item.add_marker(pytest.mark.slow)
         if item.nodeid.startswith(CRITICAL) and not item.get_closest_marker("slow"):
             item.add_marker(pytest.mark.critical)
 

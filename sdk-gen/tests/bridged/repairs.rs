@@ -97,6 +97,7 @@ fn exposes_extra_component_kinds() {
             "/types/test:index/listAResultIdentity:listAResultIdentity",
             "/types/test:index/listAResultResource:listAResultResource",
             "/types/test:index/listAResultResourceRule:listAResultResourceRule",
+            "/resources/test:index/a:A/listInputs",
             "/resources/test:index/bActionV2:BActionV2",
             "/functions/test:index/listA:listA",
             "/functions/test:index/openToken:openToken",

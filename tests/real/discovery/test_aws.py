@@ -5,6 +5,7 @@ import os
 import re
 import signal
 import subprocess
+import threading
 
 import pytest
 
@@ -174,6 +175,23 @@ def test_failed_type_is_not_empty(tools):
         report = json.loads(process.communicate(timeout=TIMEOUT_SECONDS)[0])
     assert type_statuses(report) == {"aws_iam_role": "failed", "aws_iam_role_policy": "failed", "aws_vpc": "searched"}
     assert [found["name"] for found in report["objects"]] == ["main"]
+
+
+def test_explicit_parent_and_timeout(tools):
+    importer = Importer(tools, "aws")
+    flags = ["--type=aws_iam_role*", "--exclude-type=aws_iam_role,*_attachment"]
+    report = importer.scan(*SETTINGS, *flags, "--parent=aws_iam_role_policy.role_name=aws_iam_user.name")
+    assert [(found["type"], found["name"]) for found in report["objects"]] == [("aws_iam_role_policy", "inline")]
+
+    # The first list gets no response until the scan has ended.
+    ended = threading.Event()
+    tools.workspace.gate = RequestHook(lambda count: ended.wait(TIMEOUT_SECONDS) if count == 2 else None)
+    flags = ["--type=aws_iam_user,aws_vpc", "--parallel=1", "--timeout=10", "--config=skip_credentials_validation=true"]
+    with start_import(tools, *flags) as process:
+        output, _ = process.communicate(timeout=TIMEOUT_SECONDS)
+    ended.set()
+    assert "aws_iam_user: timed out after 10 seconds" in output
+    assert "Searched 1 of 2 selected types. 1 to import" in output
 
 
 def test_scan_survives_a_provider_crash(tools):

@@ -10,11 +10,11 @@ use syn::{Item, TraitItem};
 /// The include directory of the `.proto` files. It exists only on the machine that runs the build.
 pub const DIRECTORY: &str = env!("CARGO_MANIFEST_DIR");
 
-/// Gives each method of the generated server traits in `folder` a default that returns `UNIMPLEMENTED`, so that a new
+/// Gives each method of the generated server traits in `dir` a default that returns `UNIMPLEMENTED`, so that a new
 /// RPC does not break implementations. tonic's own option would remove the released stream types from the traits.
 #[doc(hidden)]
-pub fn add_default_methods(folder: &Path) -> Result<(), Box<dyn Error>> {
-    for entry in fs::read_dir(folder)? {
+pub fn add_default_methods(dir: &Path) -> Result<(), Box<dyn Error>> {
+    for entry in fs::read_dir(dir)? {
         let path = entry?.path();
         if path.extension().is_some_and(|extension| extension == "rs") {
             let mut file = syn::parse_file(&fs::read_to_string(&path)?)?;

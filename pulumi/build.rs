@@ -9,8 +9,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     let files = ["pulumi/provider.proto", "pulumi/engine.proto", "pulumi/errors.proto", "google/rpc/status.proto"];
     let descriptors = protox::compile(files, [denobridge_proto::DIRECTORY])?;
     // Recordings are decoded with these descriptors.
-    let folder = std::env::var_os("OUT_DIR").ok_or("OUT_DIR is not set")?;
-    std::fs::write(std::path::Path::new(&folder).join("descriptors.bin"), descriptors.encode_to_vec())?;
+    let dir = std::env::var_os("OUT_DIR").ok_or("OUT_DIR is not set")?;
+    std::fs::write(std::path::Path::new(&dir).join("descriptors.bin"), descriptors.encode_to_vec())?;
     tonic_prost_build::configure()
         // Ordered maps make the encoding of a message deterministic.
         .btree_map(".")
@@ -18,5 +18,5 @@ fn main() -> Result<(), Box<dyn Error>> {
         .extern_path(".google.protobuf.Struct", "crate::proto::Struct")
         .build_transport(true)
         .compile_fds(descriptors)?;
-    denobridge_proto::add_default_methods(folder.as_ref())
+    denobridge_proto::add_default_methods(dir.as_ref())
 }

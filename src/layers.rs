@@ -81,8 +81,8 @@ impl Layers {
     /// Tells `denobridge run` that the provider sends events.
     pub(crate) fn register_provider(&self, address: &str) {
         *self.latest_address.lock() = Some(address.to_owned());
-        if let Some(folder) = CommandDir::from_env() {
-            folder.add_participant(address);
+        if let Some(dir) = CommandDir::from_env() {
+            dir.add_participant(address);
         }
     }
 

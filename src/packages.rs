@@ -6,7 +6,9 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use denobridge_core::{Call, Provider};
-use denobridge_pulumi::{LifecycleOptions, OwnPackage, PackageError, PackageSource, Parameter, ServedPackage, plugin};
+use denobridge_pulumi::{
+    LifecycleOptions, PackageError, PackageSource, Parameter, ServedPackage, StaticPackage, plugin,
+};
 use denobridge_registry::{Environment, local_candidates};
 use denobridge_scripts::generic::PROVIDER_NAME;
 
@@ -18,15 +20,19 @@ use crate::script_package::{ScriptPackages, ScriptParameter};
 
 pub use crate::identity::VERSION;
 
+// Released names.
+#[doc(hidden)]
+pub use self::BasePackage as Unparameterized;
+
 /// The package that the plugin serves without parameters.
-pub enum Unparameterized {
+pub enum BasePackage {
     /// The generic package, which runs any script by path.
-    Scripts(Box<OwnPackage>),
+    Scripts(Box<StaticPackage>),
     /// An empty package, as in the Go plugin.
     AnyProvider(PluginIdentity),
 }
 
-impl Unparameterized {
+impl BasePackage {
     /// The generic package. Calls `provider` once for each provider instance.
     #[must_use]
     pub fn scripts<E: Display>(provider: impl Fn() -> Result<Arc<dyn Provider>, E> + Send + Sync + 'static) -> Self {
@@ -55,7 +61,7 @@ pub async fn scripts_package(call: &Call, provider: Arc<dyn Provider>) -> Result
 
 /// Resolves the unparameterized package, bridged providers and script packages.
 pub struct Packages {
-    unparameterized: Unparameterized,
+    unparameterized: BasePackage,
     bridge: Arc<Bridge>,
     /// If `None`, every path refers to a provider, as in the Go plugin.
     scripts: Option<ScriptPackages>,
@@ -64,7 +70,7 @@ pub struct Packages {
 impl Packages {
     /// Creates the package source of a plugin process.
     #[must_use]
-    pub fn new(unparameterized: Unparameterized, bridge: Arc<Bridge>, scripts: Option<ScriptPackages>) -> Self {
+    pub fn new(unparameterized: BasePackage, bridge: Arc<Bridge>, scripts: Option<ScriptPackages>) -> Self {
         Self { unparameterized, bridge, scripts }
     }
 
@@ -106,8 +112,8 @@ impl PackageSource for Packages {
             Parameter::Arguments(words) => self.resolve_arguments(call, &words).await,
             Parameter::Value { name, value, .. } => self.resolve_parameter(call, &name, &value).await,
             Parameter::None => match &self.unparameterized {
-                Unparameterized::Scripts(package) => package.package(call).await,
-                Unparameterized::AnyProvider(plugin) => AnyProvider::package(plugin),
+                BasePackage::Scripts(package) => package.package(call).await,
+                BasePackage::AnyProvider(plugin) => AnyProvider::package(plugin),
             },
         }
     }
@@ -132,12 +138,12 @@ pub(crate) fn lifecycle_flags(plugin: &PluginIdentity, parameter: &Parameter) ->
 #[cfg(test)]
 mod tests {
     use super::*;
-    use denobridge_scripts::generic::{ScriptedOptions, provider};
+    use denobridge_scripts::generic::{GenericOptions, provider};
 
     #[tokio::test]
     async fn schema_includes_plugin_download_url() {
         for url in [None, Some("github://api.github.com/owner/repository")] {
-            let provider = provider(ScriptedOptions::default()).unwrap();
+            let provider = provider(GenericOptions::default()).unwrap();
             let source = plugin(PROVIDER_NAME, VERSION).describe(|package| set_metadata(package, url)).source(provider);
             let served = source.package(&Call::new()).await.unwrap();
             assert_eq!(served.package.schema.to_value()["pluginDownloadURL"].as_str(), url);

@@ -10,19 +10,19 @@ use denobridge_core::Provider;
 use denobridge_framework::BuildError;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
 use denobridge_integrations::run_state::CommandDir;
-use denobridge_pulumi::{Ending, Invocation, Options, PackageSource};
+use denobridge_pulumi::{Invocation, Options, PackageSource, StopReason};
 use denobridge_registry::Environment;
-use denobridge_scripts::generic::{self, PROVIDER_NAME, Runtime, ScriptedOptions};
+use denobridge_scripts::generic::{self, GenericOptions, PROVIDER_NAME, Runtime};
 use denobridge_terraform::{ServeError, ServeOptions};
 use thiserror::Error;
 
 use crate::bridged::{Bridge, PluginIdentity};
 use crate::generic_package::generic_resource_type;
 use crate::layers::{Layers, LayersError, with_reencoding};
-use crate::packages::{Packages, Unparameterized, VERSION};
-use crate::script_package::{self, DevPackage, RecordedScripts, Release, ReleaseSource, ScriptPackages, TypedError};
+use crate::packages::{BasePackage, Packages, VERSION};
+use crate::script_package::{self, DevPackage, ProviderError, RecordedScripts, Release, ReleaseSource, ScriptPackages};
 use crate::sidecar::SidecarError;
-use crate::wrapped::{self, WrapError, Wrapped};
+use crate::wrapped::{self, WrapError, WrappedProvider};
 
 pub use crate::identity::TERRAFORM_ADDRESS;
 pub(crate) use records::PackageRecord;
@@ -57,7 +57,7 @@ pub enum PluginError {
     Wrapped(#[from] WrapError),
     /// The released scripts do not define a valid provider.
     #[error(transparent)]
-    Typed(#[from] TypedError),
+    Typed(#[from] ProviderError),
     /// The executable has an unknown plugin name.
     #[error("unknown plugin name pulumi-resource-{0}; expected one of: {PROVIDER_NAME}, {others}\n\
      hint: a plugin built with `denobridge build` requires {sidecar} next to its executable", others = GO_PLUGIN_NAMES.join(", "), sidecar = Release::file_name(_0))]
@@ -69,7 +69,7 @@ pub enum PluginError {
 /// # Errors
 /// No input causes an error.
 pub fn embedded(runtime: Runtime) -> Result<Arc<dyn Provider>, BuildError> {
-    generic::provider(ScriptedOptions { runtime, deno: None }).map(with_reencoding)
+    generic::provider(GenericOptions { runtime, deno: None }).map(with_reencoding)
 }
 
 /// The layered provider and its address: a live package, a release, or the generic provider.
@@ -94,8 +94,8 @@ fn record_release(release: &Release, layers: &Layers) {
     }
 }
 
-fn release_provider(release: &Release, runtime: Runtime) -> Result<Arc<dyn Provider>, TypedError> {
-    script_package::provider(&release.package, ScriptedOptions { runtime, deno: None }).map(with_reencoding)
+fn release_provider(release: &Release, runtime: Runtime) -> Result<Arc<dyn Provider>, ProviderError> {
+    script_package::provider(&release.package, GenericOptions { runtime, deno: None }).map(with_reencoding)
 }
 
 /// Serves the provider to the parent Terraform process until it requests shutdown.
@@ -103,7 +103,7 @@ fn release_provider(release: &Release, runtime: Runtime) -> Result<Arc<dyn Provi
 /// # Errors
 /// Fails if the handshake environment is invalid or the server cannot listen.
 pub async fn serve_terraform() -> Result<(), PluginError> {
-    if let Some(wrapped) = Wrapped::of_process()? {
+    if let Some(wrapped) = WrappedProvider::of_process()? {
         return Ok(wrapped::serve(wrapped).await?);
     }
     let runtime = Runtime::default();
@@ -162,8 +162,8 @@ pub async fn serve_pulumi(name: String, arguments: Vec<String>) -> Result<(), Pl
     let options = Options { recorder: layers.recorder().cloned(), ..options };
     let source = PluginPackages::new(plugin.clone(), release.clone(), &Environment::of_process(), &layers)?;
     let mut packages = Arc::clone(&source.packages);
-    if let Some(folder) = CommandDir::from_env() {
-        packages = Arc::new(RecordingSource { inner: packages, folder, plugin, release, layers: layers.clone() });
+    if let Some(dir) = CommandDir::from_env() {
+        packages = Arc::new(RecordingSource { inner: packages, dir, plugin, release, layers: layers.clone() });
     }
     let shutdown = async {
         // Integrations shut down before the providers that they observe.
@@ -200,12 +200,12 @@ impl PluginPackages {
             let packages = ScriptPackages::new(plugin.clone(), environment.clone(), runtime.clone());
             let (runtime, layers) = (runtime.clone(), layers.clone());
             let packages = packages.within(layers.clone());
-            let unparameterized = Unparameterized::generic_at_version(&plugin.version, move || {
+            let unparameterized = BasePackage::generic_at_version(&plugin.version, move || {
                 Ok::<_, BuildError>(layers.around_embedded(embedded(runtime.clone())?, TERRAFORM_ADDRESS))
             });
             (unparameterized, Some(packages))
         } else {
-            (Unparameterized::AnyProvider(plugin.clone()), None)
+            (BasePackage::AnyProvider(plugin.clone()), None)
         };
         let bridge = Arc::new(Bridge::new(plugin, environment.clone()).within(layers.clone()));
         let packages = Arc::new(Packages::new(unparameterized, Arc::clone(&bridge), scripts));
@@ -225,7 +225,7 @@ impl PluginPackages {
         let release = Arc::new(release);
         let served = Arc::clone(&release);
         let plugin = package.source_of_each(move || {
-            Ok::<_, TypedError>(around.around(release_provider(&served, scripts.clone())?, &served.address))
+            Ok::<_, ProviderError>(around.around(release_provider(&served, scripts.clone())?, &served.address))
         });
         Ok(Self { packages: Arc::new(ReleaseSource { release, plugin }), runtime, bridge: None })
     }
@@ -244,7 +244,7 @@ async fn serve_source(
 ) -> Result<(), PluginError> {
     match denobridge_pulumi::serve_packages(options, source).await {
         // Remaining scripts and providers are killed when this process exits.
-        Ok(Ending::EngineDied) => {
+        Ok(StopReason::EngineDied) => {
             let _ = tokio::time::timeout(ORPHAN_TIMEOUT, shutdown).await;
             Ok(())
         }
@@ -266,8 +266,8 @@ fn plugin_version(name: &str) -> String {
 
 /// The version in `…/resource-NAME-vVERSION/pulumi-resource-NAME`.
 fn installed_version(name: &str, program: &Path) -> Option<String> {
-    let folder = program.parent()?.file_name()?.to_str()?;
-    let version = folder.strip_prefix("resource-")?.strip_prefix(name)?.strip_prefix("-v")?;
+    let dir = program.parent()?.file_name()?.to_str()?;
+    let version = dir.strip_prefix("resource-")?.strip_prefix(name)?.strip_prefix("-v")?;
     semver::Version::parse(version).ok().map(|version| version.to_string())
 }
 

@@ -22,7 +22,7 @@ const PROGRAM_PREFIXES: [&str; 2] = ["terraform-provider-", "pulumi-resource-"];
 pub(crate) struct Sidecar {
     pub path: PathBuf,
     /// The folder that contains the file.
-    pub folder: PathBuf,
+    pub dir: PathBuf,
     text: String,
 }
 
@@ -62,10 +62,10 @@ impl Sidecar {
             return Ok(None);
         };
         let resolved = ours.and_then(|program| program.canonicalize().ok());
-        for folder in programs.into_iter().chain(resolved.as_deref()).filter_map(Path::parent) {
-            let path = folder.join(Self::file_name(&name));
+        for dir in programs.into_iter().chain(resolved.as_deref()).filter_map(Path::parent) {
+            let path = dir.join(Self::file_name(&name));
             match std::fs::read_to_string(&path) {
-                Ok(text) => return Ok(Some(Self { path, folder: folder.to_owned(), text })),
+                Ok(text) => return Ok(Some(Self { path, dir: dir.to_owned(), text })),
                 Err(error) if error.kind() == ErrorKind::NotFound => {}
                 Err(error) => return Err(SidecarError { path, reason: error.to_string() }),
             }

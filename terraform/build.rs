@@ -25,10 +25,10 @@ fn main() -> Result<(), Box<dyn Error>> {
         config = config.extern_path(format!(".tfplugin5.{of_5}"), rust_path(of_6));
     }
     // Recordings and logs are decoded with these descriptors.
-    let folder = std::env::var_os("OUT_DIR").ok_or("OUT_DIR is not set")?;
-    std::fs::write(std::path::Path::new(&folder).join("descriptors.bin"), descriptors.encode_to_vec())?;
+    let dir = std::env::var_os("OUT_DIR").ok_or("OUT_DIR is not set")?;
+    std::fs::write(std::path::Path::new(&dir).join("descriptors.bin"), descriptors.encode_to_vec())?;
     config.compile_fds(descriptors)?;
-    denobridge_proto::add_default_methods(folder.as_ref())
+    denobridge_proto::add_default_methods(dir.as_ref())
 }
 
 /// The Rust path of a protocol 6 message. Nested messages are in a module named after their parent.

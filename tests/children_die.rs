@@ -196,25 +196,25 @@ wait
         }
 
         fn wait_for_sleep_processes(&self) {
-            let began = Instant::now();
+            let started = Instant::now();
             while self.descendants().iter().filter(|(_, command)| command.starts_with("sleep")).count() < 2 {
-                assert!(began.elapsed() < Duration::from_secs(30), "the script did not start its processes");
+                assert!(started.elapsed() < Duration::from_secs(30), "the script did not start its processes");
                 std::thread::sleep(Duration::from_millis(10));
             }
         }
 
         /// Waits for all descendants to exit and returns the time taken. Survivors would run for ten minutes.
         fn assert_no_survivors(&mut self, watchers: &[u32], case: &str) -> Duration {
-            let began = Instant::now();
+            let started = Instant::now();
             self.process.wait().unwrap();
             loop {
                 let left = self.descendants();
                 let watching = watchers.iter().any(|id| command_line(*id).contains("__watch"));
                 if left.is_empty() && !watching {
-                    return began.elapsed();
+                    return started.elapsed();
                 }
                 assert!(
-                    began.elapsed() < Duration::from_secs(30),
+                    started.elapsed() < Duration::from_secs(30),
                     "{case}: left behind: {left:?}, watcher: {watching}"
                 );
                 std::thread::sleep(Duration::from_millis(5));
@@ -234,9 +234,9 @@ wait
             let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:")).unwrap();
             u64::from_str_radix(caught.trim(), 16).unwrap() & (1 << (Signal::TERM.as_raw() - 1)) != 0
         };
-        let began = Instant::now();
+        let started = Instant::now();
         while !handles_it() {
-            assert!(began.elapsed() < Duration::from_secs(30), "the watcher does not get ready");
+            assert!(started.elapsed() < Duration::from_secs(30), "the watcher does not get ready");
             std::thread::sleep(Duration::from_millis(1));
         }
     }
@@ -247,8 +247,8 @@ wait
     }
 
     pub(super) fn run_tests() {
-        let folder = tempfile::tempdir().unwrap();
-        let script = folder.path().join("script.ts");
+        let dir = tempfile::tempdir().unwrap();
+        let script = dir.path().join("script.ts");
         std::fs::write(&script, SCRIPT).unwrap();
 
         let kill_owner: fn(Pid) = |id| kill_process(id, Signal::KILL).unwrap();
@@ -270,8 +270,8 @@ wait
                 }
                 kill(owner.pid());
                 let case = format!("{how} while {stage}");
-                let took = owner.assert_no_survivors(&watchers, &case);
-                println!("test {case} ... ok, gone after {took:?}");
+                let elapsed = owner.assert_no_survivors(&watchers, &case);
+                println!("test {case} ... ok, gone after {elapsed:?}");
             }
         }
 

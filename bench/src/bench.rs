@@ -77,8 +77,8 @@ impl BenchContext {
     }
 
     /// Installs the tools that are missing.
-    pub(crate) fn install_tools(&self, wanted: &[Tool]) -> Result<ToolPaths> {
-        tools::install(&self.project, wanted)
+    pub(crate) fn install_tools(&self, required: &[Tool]) -> Result<ToolPaths> {
+        tools::install(&self.project, required)
     }
 
     /// Creates an empty directory that lasts until the end of the run.
@@ -101,8 +101,8 @@ impl BenchContext {
         self.options.binary.clone().map_or_else(|| self.build("denobridge", "denobridge"), Ok)
     }
 
-    /// Links denobridge into `directory` as a Pulumi plugin.
-    pub(crate) fn link_pulumi_plugin(&self, directory: &Path) -> Result<PathBuf> {
-        install_binary(&self.binary()?, directory, "pulumi-resource-denobridge")
+    /// Links denobridge into `dir` as a Pulumi plugin.
+    pub(crate) fn link_pulumi_plugin(&self, dir: &Path) -> Result<PathBuf> {
+        install_binary(&self.binary()?, dir, "pulumi-resource-denobridge")
     }
 }

@@ -37,34 +37,34 @@ pub(crate) struct TerraformRunner {
 impl TerraformRunner {
     pub(crate) fn new(bench: &BenchContext) -> Result<Self> {
         let tools = bench.install_tools(&[Tool::Terraform, Tool::Deno, Tool::TimeProvider])?;
-        let directory = bench.create_temp_dir()?;
-        install_binary(&bench.binary()?, &directory, "terraform-provider-denobridge")?;
-        let overrides = [("brad-jones/denobridge", directory.as_path()), ("hashicorp/time", tools.bin_dir())];
-        let path = directory.join("terraform.rc");
+        let dir = bench.create_temp_dir()?;
+        install_binary(&bench.binary()?, &dir, "terraform-provider-denobridge")?;
+        let overrides = [("brad-jones/denobridge", dir.as_path()), ("hashicorp/time", tools.bin_dir())];
+        let path = dir.join("terraform.rc");
         std::fs::write(&path, render_cli_config(&overrides))?;
         Ok(Self { tools, cli_configuration: path })
     }
 
     /// Returns the measurements of each phase.
-    pub(crate) fn measure_lifecycle(&self, directory: &Path, parallelism: usize) -> Result<Value> {
-        PHASES.into_iter().map(|phase| Ok((phase, self.measure_phase(directory, phase, parallelism)?))).collect()
+    pub(crate) fn measure_lifecycle(&self, dir: &Path, parallelism: usize) -> Result<Value> {
+        PHASES.into_iter().map(|phase| Ok((phase, self.measure_phase(dir, phase, parallelism)?))).collect()
     }
 
     /// A command that finds Terraform on its PATH and uses the installed providers.
-    pub(crate) fn command(&self, program: &Path, directory: &Path) -> Result<Command> {
+    pub(crate) fn command(&self, program: &Path, dir: &Path) -> Result<Command> {
         let mut command = Command::new(program);
         isolate(&mut command, &self.cli_configuration);
         xtask::process::remove_env_vars(&mut command, &["DENOBRIDGE_"]);
-        command.current_dir(directory).env("PATH", self.tools.path_env(&[])?);
+        command.current_dir(dir).env("PATH", self.tools.path_env(&[])?);
         Ok(command)
     }
 
-    fn measure_phase(&self, directory: &Path, phase: &str, parallelism: usize) -> Result<Value> {
-        let mut command = self.command(self.tools.get(Tool::Terraform)?, directory)?;
+    fn measure_phase(&self, dir: &Path, phase: &str, parallelism: usize) -> Result<Value> {
+        let mut command = self.command(self.tools.get(Tool::Terraform)?, dir)?;
         command.args([phase, "-input=false", "-no-color", &format!("-parallelism={parallelism}")]);
         command.arg(if phase == "plan" { "-detailed-exitcode" } else { "-auto-approve" });
-        if directory.join(INTEGRATIONS_FILE).exists() {
-            command.env("DENOBRIDGE_INTEGRATIONS", directory.join(INTEGRATIONS_FILE));
+        if dir.join(INTEGRATIONS_FILE).exists() {
+            command.env("DENOBRIDGE_INTEGRATIONS", dir.join(INTEGRATIONS_FILE));
         }
         let mut peak = 0.0;
         let usage = usage::measure(&mut command, Duration::from_millis(100), |processes| {
@@ -76,14 +76,14 @@ impl TerraformRunner {
         ensure!(warnings.all(|text| text.starts_with("Provider development")), "unexpected warning:\n{}", usage.stdout);
         let mut measured = usage.to_json();
         measured["peak_mib"] = json!(peak);
-        measured["deno_starts"] = json!(take_spawn_count(directory)?);
+        measured["deno_starts"] = json!(take_spawn_count(dir)?);
         Ok(measured)
     }
 }
 
 /// Counts and clears the lines that the benchmark scripts append to a log when they start.
-pub(crate) fn take_spawn_count(directory: &Path) -> Result<usize> {
-    let log = directory.join("starts.log");
+pub(crate) fn take_spawn_count(dir: &Path) -> Result<usize> {
+    let log = dir.join("starts.log");
     let starts = if log.exists() { std::fs::read_to_string(&log)?.lines().count() } else { 0 };
     std::fs::write(log, "")?;
     Ok(starts)
@@ -91,10 +91,10 @@ pub(crate) fn take_spawn_count(directory: &Path) -> Result<usize> {
 
 /// Creates a directory with `configuration` and the script `resource.ts`.
 pub(crate) fn create_project(bench: &BenchContext, configuration: &str) -> Result<PathBuf> {
-    let directory = bench.create_temp_dir()?;
-    std::fs::write(directory.join("main.tf"), configuration)?;
-    std::fs::write(directory.join("resource.ts"), NOOP_SCRIPT)?;
-    Ok(directory)
+    let dir = bench.create_temp_dir()?;
+    std::fs::write(dir.join("main.tf"), configuration)?;
+    std::fs::write(dir.join("resource.ts"), NOOP_SCRIPT)?;
+    Ok(dir)
 }
 
 /// A configuration with `count` instances of a block that runs `script`.

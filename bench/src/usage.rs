@@ -134,14 +134,14 @@ mod tests {
     #[test]
     fn usage_includes_orphans_but_not_earlier_children() {
         let mut server = Command::new("cat").stdin(Stdio::piped()).spawn().unwrap();
-        let directory = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         // The shell exits immediately. One orphan spins until the observer has seen it use `work`, and the other lingers.
         let mut command = Command::new("sh");
-        command.args(["-c", "until [ -e seen ]; do :; done & sleep 60 >&- 2>&- &"]).current_dir(&directory);
+        command.args(["-c", "until [ -e seen ]; do :; done & sleep 60 >&- 2>&- &"]).current_dir(&dir);
         let (work, mut observed) = (Duration::from_millis(50), Vec::new());
         let usage = measure(&mut command, Duration::from_millis(5), |processes| {
             if processes.iter().any(|process| process.cpu_time().is_ok_and(|cpu| cpu > work)) {
-                std::fs::write(directory.path().join("seen"), "").unwrap();
+                std::fs::write(dir.path().join("seen"), "").unwrap();
             }
             observed.extend(processes);
         });

@@ -139,9 +139,9 @@ mod tests {
             assert_eq!(given.decode(&ty).unwrap(), value, "{given:?}");
             assert_eq!(given.to_msgpack(&ty).unwrap(), Bytes::from_static(b"\x92\x01\x02"), "{given:?}");
         }
-        let wrong = DynamicValue::Json(Bytes::from_static(b"[true]"));
-        assert_eq!(wrong.decode(&ty).unwrap_err().to_string(), "[0]: a number is required");
-        assert_eq!(wrong.to_msgpack(&ty).unwrap_err().to_string(), "[0]: a number is required");
+        let invalid = DynamicValue::Json(Bytes::from_static(b"[true]"));
+        assert_eq!(invalid.decode(&ty).unwrap_err().to_string(), "[0]: a number is required");
+        assert_eq!(invalid.to_msgpack(&ty).unwrap_err().to_string(), "[0]: a number is required");
     }
 
     #[test]

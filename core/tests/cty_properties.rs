@@ -250,16 +250,16 @@ proptest! {
     }
 
     #[test]
-    fn conversion_is_idempotent((_, value) in any_typed_value(DynamicPlacement::Anywhere, true), wanted in any_constraint()) {
+    fn conversion_is_idempotent((_, value) in any_typed_value(DynamicPlacement::Anywhere, true), target in any_constraint()) {
         let marked = value.clone().with_marks(Marks::SECRET);
-        let Ok(converted) = convert::convert(&value, &wanted) else {
-            prop_assert!(convert::convert(&marked, &wanted).is_err());
+        let Ok(converted) = convert::convert(&value, &target) else {
+            prop_assert!(convert::convert(&marked, &target).is_err());
             return Ok(());
         };
-        prop_assert_eq!(convert::convert(&marked, &wanted).unwrap(), converted.clone().with_marks(Marks::SECRET));
+        prop_assert_eq!(convert::convert(&marked, &target).unwrap(), converted.clone().with_marks(Marks::SECRET));
         // go-cty's one slip, kept: a set of which the size is not known becomes an unknown list of the type it had.
-        if converted.ty().conforms_to(&wanted.without_optional()) {
-            prop_assert_eq!(convert::convert(&converted, &wanted).unwrap(), converted);
+        if converted.ty().conforms_to(&target.without_optional()) {
+            prop_assert_eq!(convert::convert(&converted, &target).unwrap(), converted);
         }
     }
 

@@ -26,7 +26,7 @@ fn hex(bytes: &[u8]) -> String {
 /// Collects what differs, so that one run shows all of it.
 #[derive(Default)]
 struct MismatchCollector {
-    found: Vec<String>,
+    mismatches: Vec<String>,
     compared: usize,
 }
 
@@ -34,14 +34,14 @@ impl MismatchCollector {
     fn compare<T: PartialEq + std::fmt::Debug>(&mut self, ours: T, theirs: T, about: impl Fn() -> String) {
         self.compared += 1;
         if ours != theirs {
-            self.found.push(format!("{}\n    ours:   {ours:?}\n    go-cty: {theirs:?}", about()));
+            self.mismatches.push(format!("{}\n    ours:   {ours:?}\n    go-cty: {theirs:?}", about()));
         }
     }
 
     /// Fails if anything differs, or if fewer comparisons than expected were made: an empty file must not pass.
     fn finish(self, at_least: usize) {
-        let shown = self.found.iter().take(25).map(String::as_str).collect::<Vec<_>>().join("\n");
-        assert!(self.found.is_empty(), "{} of {} differ:\n{shown}", self.found.len(), self.compared);
+        let shown = self.mismatches.iter().take(25).map(String::as_str).collect::<Vec<_>>().join("\n");
+        assert!(self.mismatches.is_empty(), "{} of {} differ:\n{shown}", self.mismatches.len(), self.compared);
         assert!(self.compared >= at_least, "only {} comparisons", self.compared);
     }
 }

@@ -5,6 +5,10 @@ use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
 
+// Released names.
+#[doc(hidden)]
+pub use self::RunMode as Mode;
+
 /// A script's permissions. Each entry is a Deno permission without dashes, such as `read` or `net=example.com:443`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Permissions {
@@ -45,10 +49,10 @@ pub enum Location {
 }
 
 impl Location {
-    /// Parses a script specifier, resolving relative paths against the absolute `working_directory`.
+    /// Parses a script specifier, resolving relative paths against the absolute `working_dir`.
     ///
     /// `file://` URLs become paths and other URLs are unchanged. A single letter before a colon is a Windows drive.
-    pub fn parse(script: &str, working_directory: &Path) -> io::Result<Self> {
+    pub fn parse(script: &str, working_dir: &Path) -> io::Result<Self> {
         if let Some((scheme, rest)) = script.split_once("://")
             && scheme.len() > 1
             && scheme.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'+' | b'-' | b'.'))
@@ -61,7 +65,7 @@ impl Location {
         if ["jsr:", "npm:", "data:"].iter().any(|scheme| script.starts_with(scheme)) {
             return Ok(Self::Remote(script.to_owned()));
         }
-        std::path::absolute(working_directory.join(script)).map(Self::File)
+        std::path::absolute(working_dir.join(script)).map(Self::File)
     }
 
     /// The path of a local script.
@@ -113,26 +117,26 @@ pub const NO_CONFIG: &str = "/dev/null";
 
 impl ConfigurationFile {
     /// Parses the `config_file` setting. `/dev/null` disables the configuration.
-    pub fn parse(setting: Option<&str>, working_directory: &Path) -> io::Result<Self> {
+    pub fn parse(setting: Option<&str>, working_dir: &Path) -> io::Result<Self> {
         match setting {
             None | Some("") => Ok(Self::Discovered),
             Some(NO_CONFIG) => Ok(Self::Off),
-            Some(path) => std::path::absolute(working_directory.join(path)).map(Self::File),
+            Some(path) => std::path::absolute(working_dir.join(path)).map(Self::File),
         }
     }
 
     /// Resolves the configuration for `mode`. `deno serve` searches from the working directory, which may belong to
     /// another project, so denobridge searches from the script's directory as `deno run` does.
-    pub fn in_mode(&self, mode: Mode, location: &Location) -> Self {
-        if mode == Mode::Run || *self != Self::Discovered {
+    pub fn in_mode(&self, mode: RunMode, location: &Location) -> Self {
+        if mode == RunMode::Run || *self != Self::Discovered {
             return self.clone();
         }
         location.file().and_then(Path::parent).and_then(Self::search).map_or(Self::Off, Self::File)
     }
 
-    /// Finds the nearest configuration file in `folder` or its ancestors, in Deno's search order.
-    pub fn search(folder: &Path) -> Option<PathBuf> {
-        let mut files = folder.ancestors().flat_map(|folder| ["deno.json", "deno.jsonc"].map(|name| folder.join(name)));
+    /// Finds the nearest configuration file in `dir` or its ancestors, in Deno's search order.
+    pub fn search(dir: &Path) -> Option<PathBuf> {
+        let mut files = dir.ancestors().flat_map(|dir| ["deno.json", "deno.jsonc"].map(|name| dir.join(name)));
         files.find(|file| file.is_file())
     }
 
@@ -148,7 +152,7 @@ impl ConfigurationFile {
 
 /// How Deno runs a script.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Mode {
+pub enum RunMode {
     /// As a program that communicates over stdin and stdout.
     Run,
     /// As an HTTP server on a free loopback port.
@@ -157,7 +161,7 @@ pub enum Mode {
 
 /// Deno's arguments for a script that runs in the current directory.
 pub fn arguments(
-    mode: Mode,
+    mode: RunMode,
     location: &Location,
     configuration: &ConfigurationFile,
     permissions: &Permissions,
@@ -167,15 +171,15 @@ pub fn arguments(
 
 /// Deno's arguments for a script, with `flags` before the script.
 pub(crate) fn arguments_with_flags(
-    mode: Mode,
+    mode: RunMode,
     location: &Location,
     configuration: &ConfigurationFile,
     flags: Vec<OsString>,
 ) -> Vec<OsString> {
     let words: &[&str] = match mode {
-        Mode::Run => &["run", "-q"],
+        RunMode::Run => &["run", "-q"],
         // No `-q`: the port is read from Deno's output.
-        Mode::Serve => &["serve", "--host", "127.0.0.1", "--port", "0"],
+        RunMode::Serve => &["serve", "--host", "127.0.0.1", "--port", "0"],
     };
     let mut arguments: Vec<OsString> = words.iter().map(Into::into).collect();
     arguments.extend(configuration.arguments());
@@ -214,7 +218,7 @@ mod tests {
 
     fn command_line(configuration: Option<&str>, permissions: &Permissions) -> String {
         let configuration = ConfigurationFile::parse(configuration, Path::new("/here")).unwrap();
-        let arguments = arguments(Mode::Run, &Location::File("/s.ts".into()), &configuration, permissions);
+        let arguments = arguments(RunMode::Run, &Location::File("/s.ts".into()), &configuration, permissions);
         arguments.join(&OsString::from(" ")).into_string().unwrap()
     }
 

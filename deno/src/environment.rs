@@ -4,11 +4,15 @@ use std::env;
 use std::ffi::OsStr;
 use std::process::Command;
 
+// Released names.
+#[doc(hidden)]
+pub use self::InheritedEnv as Inherited;
+
 /// The environment variables that a script's process inherits.
 ///
 /// A script needs the `env` permission to read them, but its subprocesses inherit them all.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
-pub enum Inherited {
+pub enum InheritedEnv {
     /// All variables.
     #[default]
     All,
@@ -43,7 +47,7 @@ const REQUIRED_VARIABLES: [&str; 23] = [
     "XDG_CACHE_HOME",
 ];
 
-impl Inherited {
+impl InheritedEnv {
     pub(super) fn apply(&self, command: &mut Command) {
         if let Self::Only(names) = self {
             command.env_clear();

@@ -9,7 +9,7 @@ mod hints;
 use super::find::FindError;
 use super::http::UnknownTransport;
 use super::message::{METHOD_NOT_FOUND, RpcError};
-use super::permission::Denied;
+use super::permission::PermissionDenial;
 use denobridge_core::url::redact_urls;
 use std::fmt;
 use std::path::PathBuf;
@@ -18,7 +18,7 @@ use std::time::Duration;
 
 // Released names.
 #[doc(hidden)]
-pub use self::PartialResponse as Begun;
+pub use self::{PartialResponse as Begun, ProcessExit as Exit, RecentOutput as Output};
 
 /// A failed script call. `Display` prints the summary, detail and advice.
 #[derive(Debug, Clone, thiserror::Error)]
@@ -65,16 +65,16 @@ pub enum ScriptErrorKind {
     /// The process exited before responding to `health`.
     EndedAtStart {
         /// The exit status.
-        exit: Exit,
+        exit: ProcessExit,
         /// Recent output.
-        output: Box<Output>,
+        output: Box<RecentOutput>,
     },
     /// `health` timed out.
     StartTimeout {
         /// [`Limits::start`](super::Limits::start).
         limit: Duration,
         /// Recent output.
-        output: Box<Output>,
+        output: Box<RecentOutput>,
     },
     /// `health` did not return `{"ok": true}`.
     NotHealthy {
@@ -94,16 +94,16 @@ pub enum ScriptErrorKind {
     /// The process exited during the call.
     Ended {
         /// The exit status.
-        exit: Exit,
+        exit: ProcessExit,
         /// Recent output.
-        output: Box<Output>,
+        output: Box<RecentOutput>,
         /// A partially received response.
         unfinished: Option<Box<PartialResponse>>,
     },
     /// The script closed stdout without exiting.
     OutputClosed {
         /// Recent output.
-        output: Box<Output>,
+        output: Box<RecentOutput>,
     },
     /// The call timed out.
     CallTimeout {
@@ -114,7 +114,7 @@ pub enum ScriptErrorKind {
         /// Whether the call was already cancelled when it timed out.
         cancelled: bool,
         /// Recent output.
-        output: Box<Output>,
+        output: Box<RecentOutput>,
         /// A partially received response.
         unfinished: Option<Box<PartialResponse>>,
     },
@@ -128,7 +128,7 @@ pub enum ScriptErrorKind {
     /// Deno denied a permission.
     PermissionDenied {
         /// The permission that is missing.
-        denied: Box<Denied>,
+        denied: Box<PermissionDenial>,
         /// Deno's error message.
         message: String,
         /// The object ID in the response, if any.
@@ -196,7 +196,7 @@ impl ScriptErrorKind {
             | Self::PermissionDenied { object, .. } => object.as_deref(),
             Self::Refused { error, .. } => error.object.as_deref(),
             Self::Ended { unfinished, .. } | Self::CallTimeout { unfinished, .. } => {
-                unfinished.as_ref().and_then(|begun| begun.object.as_deref())
+                unfinished.as_ref().and_then(|partial| partial.object.as_deref())
             }
             _ => None,
         }
@@ -204,7 +204,7 @@ impl ScriptErrorKind {
 
     /// Detects an HTTP script. Under `deno run`, it exits successfully at once and Deno suggests `deno serve`.
     pub(super) fn is_http_script(&self) -> bool {
-        matches!(self, Self::EndedAtStart { exit: Exit { code: Some(0), .. }, output }
+        matches!(self, Self::EndedAtStart { exit: ProcessExit { code: Some(0), .. }, output }
             if output.stderr.iter().any(|line| line.contains("deno serve")))
     }
 
@@ -212,8 +212,8 @@ impl ScriptErrorKind {
     pub(super) fn without_object_id(mut self) -> Self {
         match &mut self {
             Self::BrokenAnswer { object, .. } | Self::TooLarge { object, .. } => *object = None,
-            Self::Ended { unfinished: Some(begun), .. } | Self::CallTimeout { unfinished: Some(begun), .. } => {
-                begun.object = None;
+            Self::Ended { unfinished: Some(partial), .. } | Self::CallTimeout { unfinished: Some(partial), .. } => {
+                partial.object = None;
             }
             _ => {}
         }
@@ -223,14 +223,14 @@ impl ScriptErrorKind {
 
 /// The exit status of a process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Exit {
+pub struct ProcessExit {
     /// The exit code, unless a signal terminated the process.
     pub code: Option<i32>,
     /// The terminating signal.
     pub signal: Option<i32>,
 }
 
-impl From<ExitStatus> for Exit {
+impl From<ExitStatus> for ProcessExit {
     fn from(status: ExitStatus) -> Self {
         #[cfg(unix)]
         let signal = std::os::unix::process::ExitStatusExt::signal(&status);
@@ -240,7 +240,7 @@ impl From<ExitStatus> for Exit {
     }
 }
 
-impl fmt::Display for Exit {
+impl fmt::Display for ProcessExit {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (self.code, self.signal) {
             (Some(code), _) => write!(formatter, "exit code {code}"),
@@ -252,14 +252,14 @@ impl fmt::Display for Exit {
 
 /// Recent output of a process, excluding responses.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Output {
+pub struct RecentOutput {
     /// Lines of standard error.
     pub stderr: Vec<String>,
     /// Lines of standard output that are not responses.
     pub stdout: Vec<String>,
 }
 
-impl Output {
+impl RecentOutput {
     /// Formats both streams for an error message. Empty if there was no output.
     #[doc(hidden)]
     pub fn format_streams(&self) -> String {
@@ -417,7 +417,9 @@ impl ScriptError {
 }
 
 fn format_partial_response(unfinished: &Option<Box<PartialResponse>>) -> String {
-    unfinished.as_ref().map_or_else(String::new, |begun| format!(" The response was incomplete:\n  {}", begun.excerpt))
+    unfinished
+        .as_ref()
+        .map_or_else(String::new, |partial| format!(" The response was incomplete:\n  {}", partial.excerpt))
 }
 
 fn format_rpc_error(method: &str, error: &RpcError, uncaught: Option<&str>) -> String {
@@ -436,7 +438,7 @@ impl fmt::Display for ScriptError {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{}: {}", self.summary(), self.detail())?;
         match self.advice() {
-            Some(advice) => write!(formatter, "\nhint: {advice}"),
+            Some(hint) => write!(formatter, "\nhint: {hint}"),
             None => Ok(()),
         }
     }

@@ -202,8 +202,8 @@ impl DenoSource {
 
     fn find_on_path(&self, name: &OsStr) -> Option<PathBuf> {
         // `absolute` rejects empty entries, which would otherwise mean the working directory.
-        let mut folders = env::split_paths(self.search_path.as_deref()?).flat_map(std::path::absolute);
-        folders.find_map(|folder| which::which(folder.join(name)).ok())
+        let mut dirs = env::split_paths(self.search_path.as_deref()?).flat_map(std::path::absolute);
+        dirs.find_map(|dir| which::which(dir.join(name)).ok())
     }
 }
 
@@ -215,17 +215,17 @@ mod tests {
     use std::os::unix::fs::PermissionsExt;
 
     fn dir_with_executable(name: &str) -> tempfile::TempDir {
-        let folder = tempfile::tempdir().unwrap();
-        let file = folder.path().join(name);
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join(name);
         fs::write(&file, "").unwrap();
         fs::set_permissions(&file, fs::Permissions::from_mode(0o755)).unwrap();
-        folder
+        dir
     }
 
     #[test]
     fn respects_source_precedence() {
         let (first, second, third) = (dir_with_executable("a"), dir_with_executable("b"), dir_with_executable("deno"));
-        let text = |folder: &tempfile::TempDir, name| folder.path().join(name).to_str().unwrap().to_owned();
+        let text = |dir: &tempfile::TempDir, name| dir.path().join(name).to_str().unwrap().to_owned();
         let mut source = DenoSource {
             configured: Some(text(&first, "a")),
             variable: Some(text(&second, "b").into()),
@@ -242,13 +242,13 @@ mod tests {
 
     #[test]
     fn resolves_bare_names_on_path() {
-        let folder = dir_with_executable("deno-canary");
+        let dir = dir_with_executable("deno-canary");
         let mut source = DenoSource {
             configured: Some("deno-canary".into()),
-            search_path: Some(folder.path().into()),
+            search_path: Some(dir.path().into()),
             ..Default::default()
         };
-        assert_eq!(source.find().unwrap(), folder.path().join("deno-canary"));
+        assert_eq!(source.find().unwrap(), dir.path().join("deno-canary"));
         source.configured = Some("deno-nightly".into());
         assert_eq!(
             source.find(),

@@ -49,18 +49,21 @@ pub mod version;
 mod tests;
 
 pub use command::Permissions;
-pub use environment::Inherited;
+pub use environment::InheritedEnv;
 pub use error::{ScriptError, ScriptErrorKind};
 pub use find::{DenoSource, FindError};
-pub use http::{Remote, Transport, UnknownTransport};
+pub use http::{RemoteServer, Transport, UnknownTransport};
 pub use limits::Limits;
-pub use log::{LogLevel, LogSink, NoLog};
+pub use log::{LogLevel, LogSink, NoopLogSink};
 pub use pool::{Pool, PoolOptions, ScriptSpec};
 pub use process::{CallOptions, ProgressSink};
-pub use program::{Deno, Search};
+pub use program::{Deno, DenoSearch};
 pub use provider_config::Configuration;
 pub use version::VersionRequest;
 
 // Released names.
 #[doc(hidden)]
-pub use self::VersionRequest as VersionWish;
+pub use self::{
+    DenoSearch as Search, InheritedEnv as Inherited, NoopLogSink as NoLog, RemoteServer as Remote,
+    VersionRequest as VersionWish,
+};

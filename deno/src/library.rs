@@ -31,7 +31,7 @@ pub fn files() -> Vec<(PathBuf, &'static [u8])> {
     let mut pending: Vec<_> = SOURCES.entries().iter().collect();
     while let Some(entry) = pending.pop() {
         match entry {
-            DirEntry::Dir(folder) => pending.extend(folder.entries()),
+            DirEntry::Dir(dir) => pending.extend(dir.entries()),
             DirEntry::File(file) => files.push((Path::new("src").join(file.path()), file.contents())),
         }
     }
@@ -46,11 +46,11 @@ pub fn extracted_dir() -> io::Result<PathBuf> {
 
 /// Writes the copy in the user's cache, or repairs it, and returns its folder.
 pub(crate) fn extract() -> io::Result<PathBuf> {
-    let folder = extracted_dir()?;
+    let dir = extracted_dir()?;
     for (path, source) in files() {
-        write_if_changed(&folder.join(path), source)?;
+        write_if_changed(&dir.join(path), source)?;
     }
-    Ok(folder)
+    Ok(dir)
 }
 
 /// The file that an import specifier refers to, if it names the library in any registry and version.

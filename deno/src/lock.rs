@@ -21,23 +21,22 @@ static QUEUES: LazyLock<Mutex<HashMap<String, Weak<Mutex<()>>>>> = LazyLock::new
 /// A held lock. Dropping it, or the end of the process, releases it.
 pub(crate) struct CallLock {
     _file: LockFile,
-    _turn: OwnedMutexGuard<()>,
+    _guard: OwnedMutexGuard<()>,
 }
 
 impl CallLock {
     /// Waits until no other call holds `key`.
     pub(crate) async fn acquire(key: &str) -> io::Result<Self> {
         let name = format!("denobridge-lock-{}", hex::encode(Sha256::digest(key)));
-        let turn = get_or_create_queue(&name).await.lock_owned().await;
-        let folder =
-            cache_folder().map(|cache| cache.join("locks")).filter(|folder| fs::create_dir_all(folder).is_ok());
-        if let Some(folder) = folder
-            && let Ok(file) = LockFile::acquire(folder.join(&name)).await
+        let guard = get_or_create_queue(&name).await.lock_owned().await;
+        let dir = cache_folder().map(|cache| cache.join("locks")).filter(|dir| fs::create_dir_all(dir).is_ok());
+        if let Some(dir) = dir
+            && let Ok(file) = LockFile::acquire(dir.join(&name)).await
         {
-            return Ok(Self { _file: file, _turn: turn });
+            return Ok(Self { _file: file, _guard: guard });
         }
         // The cache may be read-only.
-        Ok(Self { _file: LockFile::acquire(std::env::temp_dir().join(name)).await?, _turn: turn })
+        Ok(Self { _file: LockFile::acquire(std::env::temp_dir().join(name)).await?, _guard: guard })
     }
 }
 
@@ -97,8 +96,8 @@ mod tests {
 
     #[tokio::test]
     async fn file_lock_excludes_other_handles() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("lock");
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("lock");
         let first = LockFile::acquire(path.clone()).await.unwrap();
         let mut second = std::pin::pin!(LockFile::acquire(path.clone()));
         assert!(tokio::time::timeout(POLL_INTERVAL * 3, &mut second).await.is_err());

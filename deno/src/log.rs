@@ -1,5 +1,9 @@
 //! Log levels and sinks for script output and process events.
 
+// Released names.
+#[doc(hidden)]
+pub use self::NoopLogSink as NoLog;
+
 /// The severity of a log line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LogLevel {
@@ -55,9 +59,9 @@ pub trait LogSink: Send + Sync + 'static {
 
 /// Drops every line.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct NoLog;
+pub struct NoopLogSink;
 
-impl LogSink for NoLog {
+impl LogSink for NoopLogSink {
     fn log(&self, _: LogLevel, _: &str, _: &str) {}
 }
 

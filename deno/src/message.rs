@@ -88,33 +88,33 @@ pub(crate) fn parse_messages(value: Value) -> Vec<Message> {
 /// Parses a message leniently: `jsonrpc` is optional, IDs may be strings, and a missing `result` (from a handler that
 /// returned `undefined`) is null.
 fn parse_message(value: Value) -> Message {
-    let Value::Object(mut members) = value else { return Message::Other(value) };
-    if let Some(Value::String(method)) = members.get("method") {
+    let Value::Object(mut fields) = value else { return Message::Other(value) };
+    if let Some(Value::String(method)) = fields.get("method") {
         let method = method.clone();
-        let params = members.swap_remove("params").unwrap_or_else(|| Value::Object(Map::new()));
-        let id = members.swap_remove("id").filter(|id| !id.is_null());
+        let params = fields.swap_remove("params").unwrap_or_else(|| Value::Object(Map::new()));
+        let id = fields.swap_remove("id").filter(|id| !id.is_null());
         return Message::Call { id, method, params };
     }
-    let id = members.get("id").and_then(parse_id);
-    match members.swap_remove("error") {
+    let id = fields.get("id").and_then(parse_id);
+    match fields.swap_remove("error") {
         None | Some(Value::Null) => {}
         Some(error) => {
             let object =
-                members.get("result").and_then(|result| result.get("id")).and_then(object_id::parse).map(Into::into);
+                fields.get("result").and_then(|result| result.get("id")).and_then(object_id::parse).map(Into::into);
             return Message::Response { id, outcome: Err(RpcError { object, ..parse_rpc_error(error) }) };
         }
     }
-    match members.swap_remove("result") {
+    match fields.swap_remove("result") {
         Some(result) => Message::Response { id, outcome: Ok(result) },
         None if id.is_some() => Message::Response { id, outcome: Ok(Value::Null) },
-        None => Message::Other(Value::Object(members)),
+        None => Message::Other(Value::Object(fields)),
     }
 }
 
 /// The request ID, if `value` is a response.
 pub(crate) fn response_id(value: &Value) -> Option<u64> {
-    let is_answer = value.get("method").is_none() && (value.get("result").is_some() || value.get("error").is_some());
-    if is_answer { value.get("id").and_then(parse_id) } else { None }
+    let is_response = value.get("method").is_none() && (value.get("result").is_some() || value.get("error").is_some());
+    if is_response { value.get("id").and_then(parse_id) } else { None }
 }
 
 pub(super) fn parse_id(id: &Value) -> Option<u64> {
@@ -127,14 +127,14 @@ pub(super) fn parse_id(id: &Value) -> Option<u64> {
 
 fn parse_rpc_error(error: Value) -> RpcError {
     match error {
-        Value::Object(mut members) => RpcError {
-            code: members.get("code").and_then(Value::as_i64).unwrap_or(INTERNAL_ERROR),
-            message: match members.swap_remove("message") {
+        Value::Object(mut fields) => RpcError {
+            code: fields.get("code").and_then(Value::as_i64).unwrap_or(INTERNAL_ERROR),
+            message: match fields.swap_remove("message") {
                 Some(Value::String(text)) => text,
                 Some(other) => other.to_string(),
                 None => String::new(),
             },
-            data: members.swap_remove("data").filter(|data| !data.is_null()),
+            data: fields.swap_remove("data").filter(|data| !data.is_null()),
             object: None,
         },
         Value::String(message) => RpcError { code: INTERNAL_ERROR, message, data: None, object: None },

@@ -13,16 +13,20 @@ pub use flags::DEFAULT_IMPORT_HOSTS;
 #[doc(hidden)]
 pub use rule::PermissionRule;
 
+// Released names.
+#[doc(hidden)]
+pub use self::PermissionDenial as Denied;
+
 /// A permission error from Deno.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Denied {
+pub struct PermissionDenial {
     /// The permission, such as `write`.
     pub permission: String,
     /// The path, host and port, or variable name, if Deno reports one.
     pub target: Option<String>,
 }
 
-impl Denied {
+impl PermissionDenial {
     /// Finds a refusal such as `NotCapable: Requires write access to "/a", run again with the --allow-write flag`
     /// (Deno 1 named the error `PermissionDenied`).
     #[doc(hidden)]
@@ -43,8 +47,8 @@ impl Denied {
             return None;
         }
         let flag = format!("--allow-{permission}");
-        let (target, advice) = after.split_once(", run again with the")?;
-        if !advice.trim_start().starts_with(&flag) {
+        let (target, hint) = after.split_once(", run again with the")?;
+        if !hint.trim_start().starts_with(&flag) {
             return None;
         }
         // Deno writes the target in quotes, or a placeholder such as <TMP> for a folder that it does not name.
@@ -59,9 +63,9 @@ impl Denied {
     pub fn allow_entry(&self) -> String {
         let mut target = self.target.as_deref();
         while let Some(path) = target.filter(|path| path.contains(',')) {
-            target = path.rsplit_once(['/', '\\']).map(|(folder, _)| folder).or(Some("."));
+            target = path.rsplit_once(['/', '\\']).map(|(dir, _)| dir).or(Some("."));
         }
-        match target.map(|folder| if folder.is_empty() { "/" } else { folder }) {
+        match target.map(|dir| if dir.is_empty() { "/" } else { dir }) {
             Some(target) => format!("{}={target}", self.permission),
             None => self.permission.clone(),
         }
@@ -79,7 +83,7 @@ mod tests {
 
     #[test]
     fn recognizes_permission_errors() {
-        let entry = |text: &str| Denied::find(text).map(|denied| denied.allow_entry());
+        let entry = |text: &str| PermissionDenial::find(text).map(|denied| denied.allow_entry());
         let refusal = |what: &str, name: &str| {
             format!("error: Uncaught NotCapable: Requires {name} access{what}, run again with the --allow-{name} flag")
         };

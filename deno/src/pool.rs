@@ -20,12 +20,12 @@ mod stamp;
 mod tests;
 
 use super::command::Permissions;
-use super::environment::Inherited;
+use super::environment::InheritedEnv;
 use super::error::{ScriptError, ScriptErrorKind};
-use super::http::{Remote, Transport};
+use super::http::{RemoteServer, Transport};
 use super::limits::Limits;
 use super::lock::CallLock;
-use super::log::{LogSink, NoLog};
+use super::log::{LogSink, NoopLogSink};
 use super::object_id::ReportedId;
 use super::process::CallOptions;
 use super::program::Deno;
@@ -60,7 +60,7 @@ pub struct ScriptSpec {
     /// The working directory and base for relative paths. Defaults to the current directory.
     pub working_directory: Option<PathBuf>,
     /// The environment variables to inherit.
-    pub inherited: Inherited,
+    pub inherited: InheritedEnv,
     /// Additional variables, which override inherited ones.
     pub environment: Vec<(OsString, OsString)>,
     /// A digest of the provider configuration that the script can see, so that providers configured differently never
@@ -71,7 +71,7 @@ pub struct ScriptSpec {
     /// The transport used to call a script.
     pub transport: Transport,
     /// The server that runs the script, if the script's URL is under its base URL.
-    pub remote: Option<Arc<Remote>>,
+    pub remote: Option<Arc<RemoteServer>>,
 }
 
 impl ScriptSpec {
@@ -83,7 +83,7 @@ impl ScriptSpec {
             config_file: None,
             permissions: Permissions::default(),
             working_directory: None,
-            inherited: Inherited::All,
+            inherited: InheritedEnv::All,
             environment: Vec::new(),
             configuration_digest: String::new(),
             fresh: false,
@@ -110,7 +110,7 @@ impl Default for PoolOptions {
     /// The default limits, no log, no configuration, and the watcher that all pools of this process share.
     fn default() -> Self {
         let (limits, configuration) = (Limits::default(), Arc::default());
-        Self { limits, log: Arc::new(NoLog), watcher: Watcher::shared(), configuration }
+        Self { limits, log: Arc::new(NoopLogSink), watcher: Watcher::shared(), configuration }
     }
 }
 

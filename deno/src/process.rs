@@ -6,21 +6,21 @@ mod decode;
 mod http_server;
 mod locking;
 
-use super::environment::Inherited;
-use super::error::{Exit, ScriptErrorKind};
+use super::environment::InheritedEnv;
+use super::error::{ProcessExit, ScriptErrorKind};
 use super::http::Endpoint;
 use super::limits::{Limits, setting};
 use super::log::{LogLevel, LogSink};
 use super::message::INTERNAL_ERROR;
 use super::message::response_secrets;
 use super::object_id::ReportedId;
-use super::permission::Denied;
+use super::permission::PermissionDenial;
 use super::provider_config::Configuration;
 use super::script_log::ScriptLog;
 use connection::{CallGuard, Connection, PendingCall};
 use denobridge_core::mask::Secrets;
 use denobridge_process::children::Watcher;
-use denobridge_process::rpc::{self, Launched};
+use denobridge_process::rpc::{self, LaunchedProcess};
 use serde_json::{Value, json};
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -71,10 +71,10 @@ impl CallOptions {
 pub(crate) struct LaunchSpec {
     pub(crate) program: PathBuf,
     pub(crate) arguments: Vec<OsString>,
-    pub(crate) working_directory: PathBuf,
+    pub(crate) working_dir: PathBuf,
     pub(crate) permissions: super::Permissions,
     /// The environment variables to inherit.
-    pub(crate) inherited: Inherited,
+    pub(crate) inherited: InheritedEnv,
     /// Additional variables, which override inherited ones.
     pub(crate) environment: Vec<(OsString, OsString)>,
     /// Sent to scripts that request the provider configuration.
@@ -97,8 +97,8 @@ pub(crate) struct ScriptCapabilities {
 }
 
 impl ScriptCapabilities {
-    fn from_response(answer: &Value) -> Self {
-        let says = |member| answer.get(member) == Some(&Value::Bool(true));
+    fn from_response(response: &Value) -> Self {
+        let says = |field| response.get(field) == Some(&Value::Bool(true));
         let exclusive = says("exclusive");
         Self {
             concurrent: says("concurrent") && !exclusive,
@@ -163,7 +163,7 @@ impl ScriptProcess {
         log: ScriptLog,
         watcher: Arc<Watcher>,
     ) -> Result<Self, ScriptErrorKind> {
-        let began = Instant::now();
+        let started = Instant::now();
         let shared = spawn(&launch, limits, log, watcher, true).await?;
         // From here on, cancelling startup drops and kills the process.
         let mut process =
@@ -174,7 +174,7 @@ impl ScriptProcess {
                 process.exclusive = announced.exclusive;
                 process.configured = announced.configure;
                 process.shared.supports_cancel.store(announced.cancel, Ordering::SeqCst);
-                process.start_time = began.elapsed();
+                process.start_time = started.elapsed();
                 let ready = format!("ready after {:?}", process.start_time);
                 process.shared.log.log_lifecycle(LogLevel::Debug, &ready);
                 process.shared.log.reset_idle_log();
@@ -214,17 +214,17 @@ impl ScriptProcess {
     }
 
     async fn check_health(&self, limit: Duration) -> Result<ScriptCapabilities, ScriptErrorKind> {
-        let answer = self.call("health", &health_params(), &CallOptions::default(), Some(limit)).await.map_err(
+        let response = self.call("health", &health_params(), &CallOptions::default(), Some(limit)).await.map_err(
             |kind| match kind {
                 ScriptErrorKind::Ended { exit, output, .. } => ScriptErrorKind::EndedAtStart { exit, output },
                 ScriptErrorKind::CallTimeout { limit, output, .. } => ScriptErrorKind::StartTimeout { limit, output },
                 other => other,
             },
         )?;
-        if answer.get("ok") == Some(&Value::Bool(true)) {
-            return Ok(ScriptCapabilities::from_response(&answer));
+        if response.get("ok") == Some(&Value::Bool(true)) {
+            return Ok(ScriptCapabilities::from_response(&response));
         }
-        Err(ScriptErrorKind::NotHealthy { answer: self.shared.excerpt(&answer.to_string()) })
+        Err(ScriptErrorKind::NotHealthy { answer: self.shared.excerpt(&response.to_string()) })
     }
 
     /// Calls a method. `default_limit` applies if `options` has no timeout.
@@ -260,8 +260,8 @@ impl ScriptProcess {
                 self.wait_for_response(Some(call.id), call.response(), requests, method, options, default_limit).await
             }
             CallTransport::Http { endpoint, longest } => {
-                let answer = self.call_http(endpoint, *longest, method, params, options);
-                self.wait_for_response(None, answer, requests, method, options, default_limit).await
+                let response = self.call_http(endpoint, *longest, method, params, options);
+                self.wait_for_response(None, response, requests, method, options, default_limit).await
             }
         };
         match outcome {
@@ -281,14 +281,14 @@ impl ScriptProcess {
     async fn wait_for_response(
         &self,
         id: Option<u64>,
-        answer: impl Future<Output = Result<Value, ScriptErrorKind>>,
+        response: impl Future<Output = Result<Value, ScriptErrorKind>>,
         requests: mpsc::UnboundedReceiver<locking::LockRequest>,
         method: &str,
         options: &CallOptions,
         default_limit: Option<Duration>,
     ) -> Result<Value, ScriptErrorKind> {
         let mut call = CallGuard { shared: &self.shared, id, exclusive: !self.concurrent, done: false };
-        let given_up = async {
+        let cancelled = async {
             options.cancel.cancelled().await;
             call.notify_cancelled();
             options.wait_for_cancellation(&self.shared.log, method).await;
@@ -297,8 +297,8 @@ impl ScriptProcess {
         let timeout = locking::serve_lock_requests(&self.shared, requests, &options.cancel, limit);
         let outcome = tokio::select! {
             biased;
-            answer = answer => answer,
-            () = given_up => return Err(ScriptErrorKind::Cancelled { grace: options.grace }),
+            result = response => result,
+            () = cancelled => return Err(ScriptErrorKind::Cancelled { grace: options.grace }),
             limit = timeout => {
                 let of_call = Some(limit) != default_limit;
                 return Err(self.shared.timeout_error(limit, of_call, options.cancel.is_cancelled()));
@@ -322,7 +322,7 @@ impl ScriptProcess {
                     uncaught = tokio::time::timeout(UNCAUGHT_ERROR_TIMEOUT, line).await.ok();
                 }
                 let text = uncaught.as_deref().unwrap_or(&said);
-                match Denied::find(text) {
+                match PermissionDenial::find(text) {
                     Some(denied) => {
                         let message = if uncaught.is_some() { text.to_owned() } else { error.message };
                         ScriptErrorKind::PermissionDenied { denied: Box::new(denied), message, object: error.object }
@@ -334,7 +334,7 @@ impl ScriptProcess {
                 let refusal = output.stderr.iter().rev().find_map(|line| {
                     let message = line.strip_prefix("error: Uncaught ")?;
                     let message = message.strip_prefix("(in promise) ").unwrap_or(message);
-                    Some((Denied::find(message)?, message.to_owned()))
+                    Some((PermissionDenial::find(message)?, message.to_owned()))
                 });
                 match refusal {
                     Some((denied, message)) => {
@@ -357,8 +357,8 @@ impl ScriptProcess {
         if !once || self.concurrent {
             return true;
         }
-        let asked = self.call("health", &health_params(), &CallOptions::default(), Some(limit)).await;
-        if let Err(kind) = &asked {
+        let requested = self.call("health", &health_params(), &CallOptions::default(), Some(limit)).await;
+        if let Err(kind) = &requested {
             self.shared.log.write(LogLevel::Debug, &format!("health check failed after the first call: {kind:?}"));
         }
         self.is_usable()
@@ -403,7 +403,7 @@ impl ScriptProcess {
         let warning = format!("did not exit within {grace:?} of \"shutdown\" (`{}`); killing it", setting::STOP);
         self.shared.session.shut_down(deadline, None, |_| self.shared.log.warn(&warning)).await;
         match self.shared.wait_for_exit().await {
-            Exit { code: Some(0), .. } => self.shared.log.log_lifecycle(LogLevel::Debug, "exited"),
+            ProcessExit { code: Some(0), .. } => self.shared.log.log_lifecycle(LogLevel::Debug, "exited"),
             exit => self.shared.log.log_lifecycle(LogLevel::Debug, &format!("terminated with {exit}")),
         }
     }
@@ -430,7 +430,7 @@ async fn spawn(
     let mut command = Command::new(&launch.program);
     command
         .args(&launch.arguments)
-        .current_dir(&launch.working_directory)
+        .current_dir(&launch.working_dir)
         .stdin(if messages { Stdio::piped() } else { Stdio::null() })
         .stdout(Stdio::piped())
         .stderr(Stdio::piped());
@@ -445,7 +445,7 @@ async fn spawn(
         log.warn(&format!("failed to start the process watcher; subprocesses may outlive the provider: {error}"));
     }
     let shared = Arc::new(Connection::new(log));
-    let process = Launched { child: spawned.child, group: Box::new(spawned.group) };
+    let process = LaunchedProcess { child: spawned.child, group: Box::new(spawned.group) };
     if messages {
         let stdout = decode::message_decoder(Arc::clone(&shared), limits.message_bytes);
         rpc::attach(Arc::clone(&shared), process, stdout, decode::log_decoder());

@@ -1,7 +1,7 @@
 //! Selects the Deno executable on first use, so plugin startup does not wait for it.
 
 use super::find::{DenoSource, FindError};
-use super::install::{Cache, InUse, Installer, Source, cache_folder};
+use super::install::{Cache, Installer, ReleaseSource, VersionGuard, cache_folder};
 use super::version::{MINIMUM, VersionRequest, query_version};
 use semver::Version;
 use std::hash::{Hash, Hasher};
@@ -10,38 +10,42 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::OnceCell;
 
+// Released names.
+#[doc(hidden)]
+pub use self::DenoSearch as Search;
+
 /// A lazily located Deno executable. Clones share the result.
 #[derive(Debug, Clone)]
 pub struct Deno(Arc<DenoInner>);
 
 #[derive(Debug)]
 struct DenoInner {
-    wanted: DenoRequest,
-    found: OnceCell<Result<ResolvedDeno, FindError>>,
+    request: DenoRequest,
+    resolved: OnceCell<Result<ResolvedDeno, FindError>>,
 }
 
 /// The search locations and version requirements for Deno.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct Search {
+pub struct DenoSearch {
     /// The local search locations.
     pub source: DenoSource,
     /// The requested Deno version.
     pub version: VersionRequest,
     /// The download source, or `None` if downloads are disabled.
-    pub download: Option<Source>,
+    pub download: Option<ReleaseSource>,
     /// The download cache directory, if there is one.
     pub cache: Option<PathBuf>,
     /// How long a download may make no progress.
     pub download_limit: Duration,
 }
 
-impl Search {
+impl DenoSearch {
     /// Creates the default search from environment variables.
     pub fn from_environment() -> Self {
         Self {
             source: DenoSource::from_environment(None),
             version: VersionRequest::Any,
-            download: Some(Source::new(None)),
+            download: Some(ReleaseSource::new(None)),
             cache: cache_folder(),
             download_limit: super::Limits::default().download,
         }
@@ -52,7 +56,7 @@ impl Search {
 enum DenoRequest {
     /// Uses this executable without validating it.
     Path(PathBuf),
-    Search(Search),
+    Search(DenoSearch),
     Unavailable(String),
 }
 
@@ -60,7 +64,7 @@ enum DenoRequest {
 struct ResolvedDeno {
     program: PathBuf,
     /// Keeps a downloaded version from being removed.
-    _in_use: Option<InUse>,
+    _in_use: Option<VersionGuard>,
 }
 
 impl From<PathBuf> for Deno {
@@ -76,8 +80,8 @@ impl From<&Path> for Deno {
     }
 }
 
-impl From<Search> for Deno {
-    fn from(search: Search) -> Self {
+impl From<DenoSearch> for Deno {
+    fn from(search: DenoSearch) -> Self {
         Self::from_request(DenoRequest::Search(search))
     }
 }
@@ -87,14 +91,14 @@ impl From<FindError> for Deno {
     fn from(error: FindError) -> Self {
         let deno = Self::from_request(DenoRequest::Unavailable(error.to_string()));
         // Setting a new cell cannot fail.
-        let _ = deno.0.found.set(Err(error));
+        let _ = deno.0.resolved.set(Err(error));
         deno
     }
 }
 
 impl Deno {
-    fn from_request(wanted: DenoRequest) -> Self {
-        Self(Arc::new(DenoInner { wanted, found: OnceCell::new() }))
+    fn from_request(request: DenoRequest) -> Self {
+        Self(Arc::new(DenoInner { request, resolved: OnceCell::new() }))
     }
 
     /// Returns the executable, locating or downloading it on the first call. Failures are cached, so each script in a run
@@ -103,13 +107,13 @@ impl Deno {
     /// # Errors
     /// No suitable Deno is available.
     pub async fn locate(&self) -> Result<PathBuf, FindError> {
-        let found = self.0.found.get_or_init(|| self.0.find()).await;
+        let found = self.0.resolved.get_or_init(|| self.0.find()).await;
         found.as_ref().map(|found| found.program.clone()).map_err(Clone::clone)
     }
 
     /// The executable that [`locate`](Self::locate) would try first. Its version is not checked.
     pub fn candidate(&self) -> Option<PathBuf> {
-        match &self.0.wanted {
+        match &self.0.request {
             DenoRequest::Path(program) => Some(program.clone()),
             DenoRequest::Search(search) => {
                 search.source.find().ok().or_else(|| search.find_installed().map(|installed| installed.program))
@@ -122,7 +126,7 @@ impl Deno {
 // Compares the requirements, regardless of whether the search has run.
 impl PartialEq for Deno {
     fn eq(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.0, &other.0) || self.0.wanted == other.0.wanted
+        Arc::ptr_eq(&self.0, &other.0) || self.0.request == other.0.request
     }
 }
 
@@ -130,13 +134,13 @@ impl Eq for Deno {}
 
 impl Hash for Deno {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        self.0.wanted.hash(state);
+        self.0.request.hash(state);
     }
 }
 
 impl DenoInner {
     async fn find(&self) -> Result<ResolvedDeno, FindError> {
-        match &self.wanted {
+        match &self.request {
             DenoRequest::Path(program) => Ok(ResolvedDeno { program: program.clone(), _in_use: None }),
             DenoRequest::Search(search) => search.find().await,
             DenoRequest::Unavailable(_) => Err(FindError::Missing),
@@ -144,7 +148,7 @@ impl DenoInner {
     }
 }
 
-impl Search {
+impl DenoSearch {
     async fn find(&self) -> Result<ResolvedDeno, FindError> {
         if self.source.explicit_path().is_some() {
             return self.find_explicit().await;
@@ -202,7 +206,7 @@ impl Search {
     }
 
     /// The newest matching version in the cache.
-    fn find_installed(&self) -> Option<InUse> {
+    fn find_installed(&self) -> Option<VersionGuard> {
         let cache = Cache::new(self.cache.as_deref()?);
         let versions = cache.versions().into_iter();
         versions
@@ -231,8 +235,8 @@ impl Search {
     }
 }
 
-impl From<InUse> for ResolvedDeno {
-    fn from(installed: InUse) -> Self {
+impl From<VersionGuard> for ResolvedDeno {
+    fn from(installed: VersionGuard) -> Self {
         Self { program: installed.program.clone(), _in_use: Some(installed) }
     }
 }

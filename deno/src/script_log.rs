@@ -23,7 +23,7 @@ pub(crate) struct ScriptLog {
 #[derive(Default)]
 struct KnownSecrets {
     /// Stored until the process exits, because a script can print them at any time.
-    lasting: Secrets,
+    permanent: Secrets,
     /// The short secrets of running calls. Those of a finished call stay until the next one starts, for late output.
     calls: Vec<Arc<Secrets>>,
     /// The union of `calls`.
@@ -73,15 +73,15 @@ impl ScriptLog {
 
     /// Redacts `secrets` for the life of the process.
     pub(crate) fn add_secrets(&self, secrets: &Secrets) {
-        self.secrets.lock().lasting.extend(secrets);
+        self.secrets.lock().permanent.extend(secrets);
     }
 
     /// Adds the secrets of a call. Returns the short ones, which are redacted while the caller holds them.
     #[must_use]
     pub(crate) fn begin_call(&self, secrets: &Secrets) -> Arc<Secrets> {
         let own = Arc::new(secrets.short());
-        let KnownSecrets { lasting, calls, short } = &mut *self.secrets.lock();
-        lasting.extend(&secrets.long());
+        let KnownSecrets { permanent, calls, short } = &mut *self.secrets.lock();
+        permanent.extend(&secrets.long());
         calls.retain(|call| Arc::strong_count(call) > 1);
         calls.push(Arc::clone(&own));
         *short = Secrets::default();
@@ -92,14 +92,14 @@ impl ScriptLog {
     /// Redacts output that could come from any running call.
     pub(crate) fn redact(&self, text: &str) -> String {
         let known = self.secrets.lock();
-        known.lasting.mask_with(&known.short, text).into_owned()
+        known.permanent.mask_with(&known.short, text).into_owned()
     }
 
     /// Redacts the error of the call whose short secrets are `own`.
     pub(crate) fn redact_error(&self, mut error: RpcError, own: &Secrets) -> RpcError {
         let known = self.secrets.lock();
-        error.message = known.lasting.mask_with(own, &error.message).into_owned();
-        error.data = error.data.map(|data| own.mask_json(known.lasting.mask_json(data)));
+        error.message = known.permanent.mask_with(own, &error.message).into_owned();
+        error.data = error.data.map(|data| own.mask_json(known.permanent.mask_json(data)));
         error
     }
 
@@ -128,12 +128,12 @@ impl ScriptLog {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::log::NoLog;
+    use crate::log::NoopLogSink;
     use crate::tests::RecordingLog;
 
     #[test]
     fn redacted_error_data_stays_valid_json() {
-        let log = ScriptLog::new("s.ts", Arc::new(NoLog), None);
+        let log = ScriptLog::new("s.ts", Arc::new(NoopLogSink), None);
         let mut secrets = Secrets::default();
         secrets.add_text("PASS\"word");
         log.add_secrets(&secrets);

@@ -1,7 +1,7 @@
 //! Converts Deno's stderr to plain log lines.
 
 use denobridge_process::rpc::Framing;
-pub use denobridge_process::rpc::Tail;
+pub use denobridge_process::rpc::OutputTail;
 
 /// Longer lines reach the log in pieces of this size.
 const CHUNK_SIZE: usize = 16 << 10;

@@ -118,7 +118,10 @@ pub async fn query_version(program: &Path) -> Result<Version, FindError> {
     parse_version_output(&text).ok_or_else(|| {
         let line = text.lines().next().unwrap_or_default().chars().take(80).collect::<String>();
         no_deno(if line.is_empty() {
-            format!("`--version` printed nothing and terminated with {}", super::error::Exit::from(output.status))
+            format!(
+                "`--version` printed nothing and terminated with {}",
+                super::error::ProcessExit::from(output.status)
+            )
         } else {
             format!("`--version` printed {line:?}")
         })
@@ -145,7 +148,8 @@ mod tests {
 
     #[test]
     fn parses_and_matches_version_requests() {
-        let accepts = |wish: &str, text: &str| VersionRequest::parse(Some(wish)).unwrap().accepts(&version(text));
+        let accepts =
+            |requested: &str, text: &str| VersionRequest::parse(Some(requested)).unwrap().accepts(&version(text));
         assert!(accepts("v2.1.4", "2.1.4") && accepts("2.1.4", "2.1.4") && !accepts("v2.1.4", "2.1.5"));
         assert!(accepts("^2.1", "2.9.8") && !accepts("^2.1", "2.0.9") && !accepts("^2.1", "3.0.0"));
         assert!(accepts(">=2.1, <2.4", "2.3.9") && !accepts(">=2.1, <2.4", "2.4.0"));
@@ -156,7 +160,7 @@ mod tests {
 
     #[test]
     fn distinguishes_exact_version_from_range() {
-        let exact = |wish: &str| VersionRequest::parse(Some(wish)).unwrap().exact();
+        let exact = |requested: &str| VersionRequest::parse(Some(requested)).unwrap().exact();
         assert_eq!(exact("v2.1.4"), Some(version("2.1.4")));
         assert_eq!(exact("=2.1.4"), Some(version("2.1.4")));
         assert_eq!(exact("v2.5.0-rc.1"), Some(version("2.5.0-rc.1")));

@@ -6,7 +6,7 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use reqwest::Url;
 use reqwest::header::HeaderValue;
 
-use crate::Failure;
+use crate::FetchErrorKind;
 
 /// A bearer token or a login. `Debug` does not print the secret.
 #[derive(Clone)]
@@ -30,9 +30,9 @@ impl Token {
     }
 
     /// The value of the `Authorization` header.
-    pub(crate) fn header_value(&self) -> Result<HeaderValue, Failure> {
+    pub(crate) fn header_value(&self) -> Result<HeaderValue, FetchErrorKind> {
         let mut value = HeaderValue::from_str(&format!("{} {}", self.scheme, self.secret))
-            .map_err(|_| Failure::InvalidToken(self.found_in.clone()))?;
+            .map_err(|_| FetchErrorKind::InvalidToken(self.found_in.clone()))?;
         value.set_sensitive(true);
         Ok(value)
     }
@@ -68,19 +68,19 @@ pub enum Credentials {
 
 /// The token for each origin. Redirects do not carry a token to any other origin.
 #[derive(Clone, Default)]
-pub struct Access {
+pub struct OriginTokens {
     grants: Vec<(Url, Token)>,
     pub(crate) accept: Option<&'static str>,
 }
 
 /// Omits the URLs, which may contain passwords.
-impl fmt::Debug for Access {
+impl fmt::Debug for OriginTokens {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_list().entries(self.grants.iter().map(|(_, token)| token)).finish()
     }
 }
 
-impl Access {
+impl OriginTokens {
     /// Grants a token to the origin of a trusted URL, with or without TLS.
     #[must_use]
     pub fn trusting(url: &Url, token: Token) -> Self {
@@ -129,11 +129,11 @@ mod tests {
     #[test]
     fn sends_token_only_to_secure_origin() {
         let token = Token::new("hunter2", "a test");
-        let mut access = Access::default();
+        let mut access = OriginTokens::default();
         access.grant(&url("https://registry.example/v1/"), Some(&token));
         access.grant(&url("http://plain.example/"), Some(&token));
         access.grant(&url("https://other.example/"), None);
-        for (asked, goes) in [
+        for (requested, goes) in [
             ("https://registry.example/any/path?q", true),
             ("https://registry.example:443/", true),
             ("https://registry.example:8443/", false),
@@ -143,7 +143,7 @@ mod tests {
             ("https://other.example/", false),
             ("http://plain.example/", false),
         ] {
-            assert_eq!(access.token(&url(asked)).is_some(), goes, "{asked}");
+            assert_eq!(access.token(&url(requested)).is_some(), goes, "{requested}");
         }
         assert!(!format!("{access:?}").contains("hunter2"));
     }

@@ -7,7 +7,7 @@ use flate2::write::MultiGzDecoder;
 use reqwest::Response;
 use reqwest::header::CONTENT_ENCODING;
 
-use crate::{Failure, Limits, causes};
+use crate::{FetchErrorKind, Limits, causes};
 
 /// The first byte of gzip data. Neither a zip archive nor text starts with it.
 const GZIP_MAGIC: u8 = 0x1f;
@@ -18,7 +18,7 @@ pub(crate) async fn copy<Body: Write>(
     body: Body,
     limits: Limits,
     observe: impl Fn(u64, Option<u64>),
-) -> Result<Body, Failure> {
+) -> Result<Body, FetchErrorKind> {
     let encoding = response.headers().get(CONTENT_ENCODING).map(|value| value.as_bytes().to_ascii_lowercase());
     let claims_gzip = matches!(encoding.as_deref(), Some(b"gzip" | b"x-gzip"));
     let (expected, timeout) = (response.content_length(), limits.timeout.unwrap_or(Duration::MAX));
@@ -29,8 +29,12 @@ pub(crate) async fn copy<Body: Write>(
         observe(received, expected);
         let chunk = tokio::time::timeout(timeout, response.chunk())
             .await
-            .map_err(|_| Failure::Stalled { received, limit: timeout, setting: limits.timeout_setting })?
-            .map_err(|error| Failure::Interrupted { received, expected, reason: causes(&error.without_url()) })?;
+            .map_err(|_| FetchErrorKind::Stalled { received, limit: timeout, setting: limits.timeout_setting })?
+            .map_err(|error| FetchErrorKind::Interrupted {
+                received,
+                expected,
+                reason: causes(&error.without_url()),
+            })?;
         let Some(chunk) = chunk else { return output.finish() };
         // Object stores return the header that the uploader set, even if the file is not compressed.
         if received == 0 && claims_gzip && chunk.first() == Some(&GZIP_MAGIC) {
@@ -41,9 +45,9 @@ pub(crate) async fn copy<Body: Write>(
     }
 }
 
-fn check_size(size: u64, limits: Limits) -> Result<(), Failure> {
+fn check_size(size: u64, limits: Limits) -> Result<(), FetchErrorKind> {
     match limits.max_bytes {
-        Some(limit) if size > limit => Err(Failure::TooLarge { limit, setting: limits.size_setting }),
+        Some(limit) if size > limit => Err(FetchErrorKind::TooLarge { limit, setting: limits.size_setting }),
         _ => Ok(()),
     }
 }
@@ -57,7 +61,7 @@ struct BodyWriter<Body> {
 }
 
 impl<Body: Write> BodyWriter<Body> {
-    fn write(&mut self, mut input: &[u8]) -> Result<(), Failure> {
+    fn write(&mut self, mut input: &[u8]) -> Result<(), FetchErrorKind> {
         while !input.is_empty() {
             let Some(decoder) = &mut self.decoder else { return self.write_decoded(input) };
             // Each call decodes at most one small buffer, so the size limit applies before memory grows.
@@ -72,13 +76,13 @@ impl<Body: Write> BodyWriter<Body> {
         Ok(())
     }
 
-    fn write_decoded(&mut self, bytes: &[u8]) -> Result<(), Failure> {
+    fn write_decoded(&mut self, bytes: &[u8]) -> Result<(), FetchErrorKind> {
         self.written += bytes.len() as u64;
         check_size(self.written, self.limits)?;
         Ok(self.body.write_all(bytes)?)
     }
 
-    fn finish(mut self) -> Result<Body, Failure> {
+    fn finish(mut self) -> Result<Body, FetchErrorKind> {
         if let Some(decoder) = self.decoder.take() {
             self.write_decoded(&decoder.finish().map_err(gzip_error)?)?;
         }
@@ -86,8 +90,8 @@ impl<Body: Write> BodyWriter<Body> {
     }
 }
 
-fn gzip_error(error: io::Error) -> Failure {
-    Failure::Gzip(error.to_string())
+fn gzip_error(error: io::Error) -> FetchErrorKind {
+    FetchErrorKind::Gzip(error.to_string())
 }
 
 #[cfg(test)]
@@ -103,7 +107,7 @@ mod tests {
         encoder.finish().unwrap()
     }
 
-    async fn read_body(encoding: &str, body: Vec<u8>, max_bytes: u64) -> Result<Vec<u8>, Failure> {
+    async fn read_body(encoding: &str, body: Vec<u8>, max_bytes: u64) -> Result<Vec<u8>, FetchErrorKind> {
         let response = http::Response::builder().header(CONTENT_ENCODING, encoding).body(body).unwrap();
         copy(response.into(), Vec::new(), Limits { max_bytes: Some(max_bytes), ..Limits::default() }, |_, _| {}).await
     }
@@ -126,7 +130,7 @@ mod tests {
         let body = gzip(&vec![0; 1 << 20]);
         assert_eq!(read_body("gzip", body.clone(), 1 << 20).await.unwrap().len(), 1 << 20);
         for limit in [1 << 16, (1 << 20) - 1] {
-            assert!(matches!(read_body("gzip", body.clone(), limit).await, Err(Failure::TooLarge { .. })));
+            assert!(matches!(read_body("gzip", body.clone(), limit).await, Err(FetchErrorKind::TooLarge { .. })));
         }
     }
 
@@ -137,7 +141,10 @@ mod tests {
         corrupt[body.len() - 5] ^= 1;
         let truncated = (1..body.len()).map(|length| body[..length].to_vec());
         for damaged in truncated.chain([corrupt, [&body[..], b"trailing garbage"].concat()]) {
-            assert!(matches!(read_body("gzip", damaged.clone(), 100).await, Err(Failure::Gzip(_))), "{damaged:?}");
+            assert!(
+                matches!(read_body("gzip", damaged.clone(), 100).await, Err(FetchErrorKind::Gzip(_))),
+                "{damaged:?}"
+            );
         }
     }
 

@@ -10,7 +10,7 @@ use rustls::ClientConfig;
 
 use crate::proxy::ProxyConfig;
 use crate::trust::{TrustVerifier, rejection_reason};
-use crate::{Failure, causes};
+use crate::{FetchErrorKind, causes};
 
 /// The default `User-Agent` header.
 pub const USER_AGENT: &str = concat!("denobridge/", env!("CARGO_PKG_VERSION"));
@@ -40,20 +40,20 @@ impl Client {
         Self::new(|name| std::env::var(name).ok(), Path::new(""), HeaderMap::new(), CONNECT_TIMEOUT)
     }
 
-    /// Creates a client for the given environment variables, whose paths are relative to `directory`. Every request
+    /// Creates a client for the given environment variables, whose paths are relative to `dir`. Every request
     /// carries `headers`.
     ///
     /// # Errors
     /// Returns the cause if TLS cannot be initialized.
     pub fn new(
         variable: impl Fn(&str) -> Option<String>,
-        directory: &Path,
+        dir: &Path,
         headers: HeaderMap,
         connect_timeout: Duration,
     ) -> Result<Self, String> {
         let variables = |name: &str| variable(name).filter(|value| !value.is_empty());
         let proxies = Arc::new(ProxyConfig::new(&variables));
-        let trust = Arc::new(TrustVerifier::new(&variables, directory));
+        let trust = Arc::new(TrustVerifier::new(&variables, dir));
         let mut tls = ClientConfig::builder_with_provider(denobridge_tls::provider())
             .with_safe_default_protocol_versions()
             .map_err(|error| causes(&error))?
@@ -79,19 +79,21 @@ impl Client {
     ///
     /// # Errors
     /// Fails if `url` requires a proxy whose variable is unusable.
-    pub fn request(&self, method: Method, url: &Url) -> Result<RequestBuilder, Failure> {
+    pub fn request(&self, method: Method, url: &Url) -> Result<RequestBuilder, FetchErrorKind> {
         self.proxies.select_proxy(url)?;
         Ok(self.inner.request(method, url.clone()))
     }
 
     /// Converts the error of a request that this client sent.
     #[must_use]
-    pub fn explain(&self, error: reqwest::Error) -> Failure {
+    pub fn explain(&self, error: reqwest::Error) -> FetchErrorKind {
         let rejection = rejection_reason(&error).map(|reason| format!("invalid peer certificate: {reason}"));
         let reason = rejection.unwrap_or_else(|| causes(&error.without_url()));
         if !reason.contains("invalid peer certificate") {
-            return Failure::Connection(reason);
+            return FetchErrorKind::Connection(reason);
         }
-        Failure::Certificate(self.trust.load_errors().iter().fold(reason, |text, problem| format!("{text}; {problem}")))
+        FetchErrorKind::Certificate(
+            self.trust.load_errors().iter().fold(reason, |text, problem| format!("{text}; {problem}")),
+        )
     }
 }

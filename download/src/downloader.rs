@@ -11,7 +11,7 @@ use reqwest::header::{ACCEPT, ACCEPT_ENCODING, AUTHORIZATION, HeaderMap, WWW_AUT
 use reqwest::{Method, Response, StatusCode, Url};
 
 use crate::progress::TransferProgress;
-use crate::{Access, Client, Failure, FetchError, body};
+use crate::{Client, FetchError, FetchErrorKind, OriginTokens, body};
 
 const MAX_REDIRECTS: usize = 10;
 const MAX_ERROR_BYTES: u64 = 8 << 10;
@@ -84,7 +84,7 @@ impl Downloader {
     ///
     /// # Errors
     /// Returns the error of the last attempt.
-    pub async fn read(&self, url: &Url, access: &Access, limits: Limits) -> Result<Document, FetchError> {
+    pub async fn read(&self, url: &Url, access: &OriginTokens, limits: Limits) -> Result<Document, FetchError> {
         Box::pin(self.fetch(url, access, limits, None, || Ok(Vec::new()))).await
     }
 
@@ -92,8 +92,8 @@ impl Downloader {
     /// incomplete.
     ///
     /// # Errors
-    /// Returns the error of the last attempt. [`Failure::Write`] refers to `path`.
-    pub async fn save(&self, url: &Url, access: &Access, limits: Limits, path: &Path) -> Result<(), FetchError> {
+    /// Returns the error of the last attempt. [`FetchErrorKind::Write`] refers to `path`.
+    pub async fn save(&self, url: &Url, access: &OriginTokens, limits: Limits, path: &Path) -> Result<(), FetchError> {
         let transfer = TransferProgress::from_url(url);
         let download = Box::pin(self.fetch(url, access, limits, Some(&transfer), || File::create(path)));
         transfer.track(download).await.map(drop)
@@ -103,7 +103,7 @@ impl Downloader {
     async fn fetch<Body: Write>(
         &self,
         url: &Url,
-        access: &Access,
+        access: &OriginTokens,
         limits: Limits,
         transfer: Option<&TransferProgress>,
         open: impl Fn() -> io::Result<Body>,
@@ -140,10 +140,10 @@ impl Downloader {
     async fn send(
         &self,
         attempt: &mut RequestAttempt,
-        access: &Access,
+        access: &OriginTokens,
         limits: Limits,
         encoding: &str,
-    ) -> Result<Response, Failure> {
+    ) -> Result<Response, FetchErrorKind> {
         let RequestAttempt { url, is_unreachable, challenges } = attempt;
         let limit = limits.timeout.unwrap_or(Duration::MAX);
         for _ in 0..=MAX_REDIRECTS {
@@ -156,7 +156,7 @@ impl Downloader {
             }
             let response = tokio::time::timeout(limit, request.send())
                 .await
-                .map_err(|_| Failure::TimedOut { limit, setting: limits.timeout_setting })?
+                .map_err(|_| FetchErrorKind::TimedOut { limit, setting: limits.timeout_setting })?
                 .inspect_err(|error| *is_unreachable = error.is_connect())
                 .map_err(|error| self.client.explain(error))?;
             let offered = response.headers().get_all(WWW_AUTHENTICATE).iter();
@@ -167,15 +167,15 @@ impl Downloader {
                 _ => return Err(status_error(response, url, limits).await),
             }
         }
-        Err(Failure::TooManyRedirects)
+        Err(FetchErrorKind::TooManyRedirects)
     }
 }
 
 /// The delay before the next attempt, or `None` if there is no next attempt.
-fn retry_delay(failure: &Failure, backoff: Duration, limits: Limits) -> Option<Duration> {
+fn retry_delay(failure: &FetchErrorKind, backoff: Duration, limits: Limits) -> Option<Duration> {
     let delay = match failure {
         _ if failure.is_timeout() && !limits.retry_timeouts => return None,
-        Failure::Status { retry_after: Some(requested), .. } => backoff.max(*requested),
+        FetchErrorKind::Status { retry_after: Some(requested), .. } => backoff.max(*requested),
         _ => backoff,
     };
     (delay <= MAX_RETRY_DELAY).then_some(delay)
@@ -185,22 +185,23 @@ fn header_str<'r>(response: &'r Response, name: &str) -> Option<&'r str> {
     response.headers().get(name)?.to_str().ok()
 }
 
-fn redirect_target(url: &Url, location: Option<&str>) -> Result<Url, Failure> {
+fn redirect_target(url: &Url, location: Option<&str>) -> Result<Url, FetchErrorKind> {
     let next = location.and_then(|location| url.join(location).ok());
-    let mut next = next.filter(|next| matches!(next.scheme(), "http" | "https")).ok_or(Failure::InvalidRedirect)?;
+    let mut next =
+        next.filter(|next| matches!(next.scheme(), "http" | "https")).ok_or(FetchErrorKind::InvalidRedirect)?;
     if url.scheme() == "https" && next.scheme() == "http" {
-        return Err(Failure::InsecureRedirect(redact_url(next.as_str())));
+        return Err(FetchErrorKind::InsecureRedirect(redact_url(next.as_str())));
     }
     // Basic authentication stays valid within an origin.
     if next.origin() == url.origin() && next.username().is_empty() {
         next.set_username(url.username())
             .and(next.set_password(url.password()))
-            .map_err(|()| Failure::InvalidRedirect)?;
+            .map_err(|()| FetchErrorKind::InvalidRedirect)?;
     }
     Ok(next)
 }
 
-async fn status_error(response: Response, url: &Url, limits: Limits) -> Failure {
+async fn status_error(response: Response, url: &Url, limits: Limits) -> FetchErrorKind {
     let status = response.status();
     let retry_after =
         header_str(&response, "retry-after").and_then(|wait| wait.trim().parse().ok()).map(Duration::from_secs);
@@ -209,7 +210,7 @@ async fn status_error(response: Response, url: &Url, limits: Limits) -> Failure 
     let body = body::copy(response, Vec::new(), limits, |_, _| {}).await;
     // The response to a signed URL may quote the signature in any format.
     let message = error_message(&body.unwrap_or_default()).filter(|_| url.query().is_none());
-    Failure::Status { status, message, retry_after, rate_limited }
+    FetchErrorKind::Status { status, message, retry_after, rate_limited }
 }
 
 /// Extracts a readable message from an error response: its JSON `errors` or `message`, or one line of plain text.

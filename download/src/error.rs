@@ -6,7 +6,7 @@ use std::time::Duration;
 use denobridge_core::url::{redact_url, redact_urls};
 use reqwest::{StatusCode, Url};
 
-use crate::{Access, Credentials};
+use crate::{Credentials, OriginTokens};
 
 /// A failed request.
 #[derive(Debug, thiserror::Error)]
@@ -20,14 +20,14 @@ pub struct FetchError {
     /// The `WWW-Authenticate` headers of the last response.
     pub challenges: Box<[String]>,
     /// The cause.
-    pub failure: Failure,
+    pub failure: FetchErrorKind,
 }
 
 /// The cause of a [`FetchError`].
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 #[expect(missing_docs, reason = "the messages describe the variants")]
-pub enum Failure {
+pub enum FetchErrorKind {
     #[error("{0}")]
     Connection(String),
     #[error("{0}")]
@@ -64,7 +64,7 @@ fn format_limit_source(setting: Option<&str>) -> String {
     setting.map(|name| format!(" (limit set by {name})")).unwrap_or_default()
 }
 
-impl Failure {
+impl FetchErrorKind {
     /// Whether the server sent nothing for too long.
     #[must_use]
     pub fn is_timeout(&self) -> bool {
@@ -75,7 +75,7 @@ impl Failure {
 impl FetchError {
     /// The error of a request for `url`.
     #[must_use]
-    pub fn new(url: &Url, access: &Access, failure: Failure) -> Self {
+    pub fn new(url: &Url, access: &OriginTokens, failure: FetchErrorKind) -> Self {
         let host = url.host_str().unwrap_or_default();
         let host = url.port().map_or_else(|| host.to_owned(), |port| format!("{host}:{port}"));
         Self {
@@ -91,7 +91,7 @@ impl FetchError {
     #[must_use]
     pub fn status(&self) -> Option<u16> {
         match &self.failure {
-            Failure::Status { status, .. } => Some(status.as_u16()),
+            FetchErrorKind::Status { status, .. } => Some(status.as_u16()),
             _ => None,
         }
     }
@@ -99,7 +99,7 @@ impl FetchError {
     /// Whether the same request might succeed later.
     #[must_use]
     pub fn is_transient(&self) -> bool {
-        matches!(self.failure, Failure::Connection(_) | Failure::Interrupted { .. })
+        matches!(self.failure, FetchErrorKind::Connection(_) | FetchErrorKind::Interrupted { .. })
             || self.failure.is_timeout()
             || matches!(self.status(), Some(429 | 500..=599))
     }
@@ -129,7 +129,7 @@ mod tests {
     #[test]
     fn redacts_url_credentials() {
         let url = Url::parse("https://user:hunter2@host/path?signature=hunter2#x").unwrap();
-        let error = FetchError::new(&url, &Access::default(), Failure::TooManyRedirects);
+        let error = FetchError::new(&url, &OriginTokens::default(), FetchErrorKind::TooManyRedirects);
         assert_eq!(error.to_string(), "failed to fetch https://host/path: too many redirects");
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! Every [`Client`] reads the proxy and certificate variables as Go programs such as Terraform do.
 //!
-//! A [`Downloader`] follows redirects itself, so that a token reaches only the origins in its [`Access`] and TLS is
+//! A [`Downloader`] follows redirects itself, so that a token reaches only the origins in its [`OriginTokens`] and TLS is
 //! never dropped. Each request has [`Limits`]. A [`FetchError`] never contains credentials or query strings.
 
 mod access;
@@ -15,8 +15,12 @@ pub mod progress;
 mod proxy;
 mod trust;
 
-pub use access::{Access, Credentials, Token};
+pub use access::{Credentials, OriginTokens, Token};
 pub use client::{Client, USER_AGENT};
 pub use downloader::{Document, Downloader, Limits};
-pub use error::{Failure, FetchError, causes};
+pub use error::{FetchError, FetchErrorKind, causes};
 pub use trust::certificate_hint;
+
+// Released names.
+#[doc(hidden)]
+pub use self::{FetchErrorKind as Failure, OriginTokens as Access};

@@ -11,7 +11,7 @@ use hyper_util::client::proxy::matcher::Matcher;
 use reqwest::Url;
 
 use self::no_proxy::NoProxy;
-use crate::Failure;
+use crate::FetchErrorKind;
 use crate::client::EnvLookup;
 
 /// The proxy settings of an environment.
@@ -48,13 +48,13 @@ impl ProxyConfig {
     }
 
     /// Returns the proxy for `url`, or `None` for a direct connection.
-    pub(crate) fn select_proxy(&self, url: &Url) -> Result<Option<Url>, Failure> {
+    pub(crate) fn select_proxy(&self, url: &Url) -> Result<Option<Url>, FetchErrorKind> {
         if self.exceptions.matches(url) {
             return Ok(None);
         }
         match if url.scheme() == "https" { &self.https } else { &self.http } {
             Some(ProxySetting { variable, url }) => {
-                url.clone().map(Some).map_err(|reason| Failure::Proxy { variable: variable.clone(), reason })
+                url.clone().map(Some).map_err(|reason| FetchErrorKind::Proxy { variable: variable.clone(), reason })
             }
             None => Ok(self.system_proxy(url)),
         }

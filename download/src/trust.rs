@@ -41,7 +41,7 @@ type Certificates = Vec<CertificateDer<'static>>;
 /// Verifies server certificates against the trust store of an environment.
 pub(crate) struct TrustVerifier {
     file: Option<PathBuf>,
-    directories: Option<Vec<PathBuf>>,
+    dirs: Option<Vec<PathBuf>>,
     store: OnceLock<TrustStore>,
 }
 
@@ -59,7 +59,7 @@ impl TrustVerifier {
         };
         Self {
             file: variables(CERT_FILE_ENV_VAR).map(|path| base.join(path)),
-            directories: variables(CERT_DIR_ENV_VAR).map(split),
+            dirs: variables(CERT_DIR_ENV_VAR).map(split),
             store: OnceLock::new(),
         }
     }
@@ -81,13 +81,13 @@ impl TrustVerifier {
         if let Some(file) = &self.file {
             add(CERT_FILE_ENV_VAR, file, read_pem_file(file));
         }
-        for directory in self.directories.iter().flatten() {
-            add(CERT_DIR_ENV_VAR, directory, read_pem_dir(directory));
+        for dir in self.dirs.iter().flatten() {
+            add(CERT_DIR_ENV_VAR, dir, read_pem_dir(dir));
         }
         if !HAS_PLATFORM_VERIFIER && self.file.is_none() {
             certificates.extend(SYSTEM_BUNDLES.iter().find_map(|path| read_pem_file(path).ok()).unwrap_or_default());
         }
-        if !HAS_PLATFORM_VERIFIER && self.directories.is_none() {
+        if !HAS_PLATFORM_VERIFIER && self.dirs.is_none() {
             certificates.extend(SYSTEM_CERT_DIRS.iter().flat_map(read_pem_dir).flatten());
         }
         let platform = HAS_PLATFORM_VERIFIER.then(|| Verifier::new(provider())).transpose().unwrap_or_else(|error| {
@@ -128,7 +128,7 @@ pub(crate) fn rejection_reason(error: &(dyn std::error::Error + 'static)) -> Opt
     }
 }
 
-/// Suggests a fix for the reason in a [`Failure::Certificate`](crate::Failure::Certificate). Returns `None` if the
+/// Suggests a fix for the reason in a [`FetchErrorKind::Certificate`](crate::FetchErrorKind::Certificate). Returns `None` if the
 /// issuer is unknown, which `SSL_CERT_FILE` can fix.
 #[doc(hidden)]
 #[must_use]
@@ -144,10 +144,7 @@ pub fn certificate_hint(reason: &str) -> Option<&'static str> {
 
 impl fmt::Debug for TrustVerifier {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Trust")
-            .field("file", &self.file)
-            .field("directories", &self.directories)
-            .finish_non_exhaustive()
+        f.debug_struct("Trust").field("file", &self.file).field("directories", &self.dirs).finish_non_exhaustive()
     }
 }
 

@@ -38,7 +38,7 @@ use std::panic::catch_unwind;
 use denobridge_core::Diagnostic;
 use denobridge_core::call::{LogLevel, LogSink};
 
-use crate::hub::{Component, ComponentKind, Hub, Registered, Registration};
+use crate::hub::{Component, ComponentKind, Hub, RegisterOutcome, Registration};
 use crate::panic_guard::panic_message;
 
 #[cfg(feature = "discovery")]
@@ -51,22 +51,22 @@ pub struct Marker {
     name: &'static str,
     capability: Option<&'static str>,
     module: &'static str,
-    make: fn() -> Result<Component, String>,
+    factory: fn() -> Result<Component, String>,
 }
 
 /// Identifies a marker by kind, name and module.
 pub(crate) type MarkerKey = (ComponentKind, &'static str, &'static str);
 
 impl Marker {
-    /// Creates a marker for a component that is declared in `module` and constructed by `make`.
+    /// Creates a marker for a component that is declared in `module` and constructed by `factory`.
     #[must_use]
     pub const fn new(
         kind: ComponentKind,
         name: &'static str,
         module: &'static str,
-        make: fn() -> Result<Component, String>,
+        factory: fn() -> Result<Component, String>,
     ) -> Self {
-        Self { kind, name, capability: None, module, make }
+        Self { kind, name, capability: None, module, factory }
     }
 
     /// Assigns the component to a capability.
@@ -85,11 +85,11 @@ impl Marker {
             || self.module.strip_prefix(module).is_some_and(|rest| rest.is_empty() || rest.starts_with("::"))
     }
 
-    fn register(&self, hub: &Hub) -> Result<Registered, String> {
+    fn register(&self, hub: &Hub) -> Result<RegisterOutcome, String> {
         if self.name.is_empty() {
             return Err("the component name is empty".to_owned());
         }
-        let component = catch_unwind(self.make)
+        let component = catch_unwind(self.factory)
             .unwrap_or_else(|panic| Err(format!("the constructor panicked: {}", panic_message(&*panic))))?;
         let registration = Registration { component, capability: self.capability.map(Into::into) };
         hub.add(self.name.into(), registration).map_err(|error| error.to_string())

@@ -18,6 +18,10 @@ use crate::erased::{
     ErasedResource, ErasedStateStore,
 };
 
+// Released names.
+#[doc(hidden)]
+pub use self::RegisterOutcome as Registered;
+
 macro_rules! kinds {
     ($($(#[$doc:meta])* $kind:ident($component:ident) $name:literal;)*) => {
         /// The kinds of components.
@@ -129,7 +133,7 @@ pub struct Registration {
 
 /// The result of a registration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Registered {
+pub enum RegisterOutcome {
     /// The component was added.
     Added,
     /// The same instance was already registered.
@@ -205,7 +209,11 @@ impl Hub {
     ///
     /// # Errors
     /// Fails if a strict hub already has the name, or if the schema has been served.
-    pub fn register(&self, name: impl Into<Arc<str>>, component: impl Into<Component>) -> Result<Registered, HubError> {
+    pub fn register(
+        &self,
+        name: impl Into<Arc<str>>,
+        component: impl Into<Component>,
+    ) -> Result<RegisterOutcome, HubError> {
         self.add(name.into(), Registration { component: component.into(), capability: None })
     }
 
@@ -218,7 +226,7 @@ impl Hub {
         capability: impl Into<Arc<str>>,
         name: impl Into<Arc<str>>,
         component: impl Into<Component>,
-    ) -> Result<Registered, HubError> {
+    ) -> Result<RegisterOutcome, HubError> {
         self.add(name.into(), Registration { component: component.into(), capability: Some(capability.into()) })
     }
 
@@ -232,14 +240,14 @@ impl Hub {
         self.state.lock().warnings.push(warning);
     }
 
-    pub(crate) fn add(&self, name: Arc<str>, registration: Registration) -> Result<Registered, HubError> {
+    pub(crate) fn add(&self, name: Arc<str>, registration: Registration) -> Result<RegisterOutcome, HubError> {
         let kind = registration.component.kind();
         let mut state = self.state.lock();
         let existing = state.components.get(&(kind, Arc::clone(&name)));
         if existing.is_some_and(|existing| {
             existing.component.is(&registration.component) && existing.capability == registration.capability
         }) {
-            return Ok(Registered::Unchanged);
+            return Ok(RegisterOutcome::Unchanged);
         }
         if state.sealed {
             return Err(HubError::TooLate { kind, name });
@@ -258,7 +266,7 @@ impl Hub {
             ));
         }
         state.components.insert((kind, name), registration);
-        Ok(if replaces { Registered::Replaced } else { Registered::Added })
+        Ok(if replaces { RegisterOutcome::Replaced } else { RegisterOutcome::Added })
     }
 
     /// Looks up a component by kind and name.

@@ -102,14 +102,14 @@ impl InstanceLocks {
     /// Acquires the object's lock. Different objects never block each other.
     pub(crate) async fn acquire(&self, instance: Option<&Instance>) -> Option<OwnedMutexGuard<()>> {
         let turn = {
-            let mut turns = self.0.lock();
+            let mut locks = self.0.lock();
             let instance = instance?;
-            let turn = turns.get(instance).and_then(Weak::upgrade).unwrap_or_default();
+            let turn = locks.get(instance).and_then(Weak::upgrade).unwrap_or_default();
             // Remove unused locks before the table grows.
-            if turns.len() == turns.capacity() {
-                turns.retain(|_, turn| turn.strong_count() > 0);
+            if locks.len() == locks.capacity() {
+                locks.retain(|_, turn| turn.strong_count() > 0);
             }
-            turns.insert(instance.clone(), Arc::downgrade(&turn));
+            locks.insert(instance.clone(), Arc::downgrade(&turn));
             turn
         };
         Some(turn.lock_owned().await)
@@ -206,10 +206,10 @@ mod tests {
 
     #[tokio::test]
     async fn drops_released_locks() {
-        let turns = InstanceLocks::default();
+        let locks = InstanceLocks::default();
         for key in 0..1000 {
-            drop(turns.acquire(Some(&instance(key))).await);
+            drop(locks.acquire(Some(&instance(key))).await);
         }
-        assert!(turns.0.lock().len() < 100);
+        assert!(locks.0.lock().len() < 100);
     }
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use denobridge_core::provider::{Around, GetProviderSchemaRequest, PROCEDURES, Provider, Surrounded};
 use denobridge_core::{Call, CallError};
 use denobridge_framework::host::{Host, HostOptions};
-use denobridge_framework::hub::{Component, ComponentKind, Hub, HubError, Registered};
+use denobridge_framework::hub::{Component, ComponentKind, Hub, HubError, RegisterOutcome};
 use denobridge_framework::prelude::*;
 use denobridge_framework::{BuildError, Composite};
 use parking_lot::Mutex;
@@ -117,8 +117,8 @@ fn composite_registers_like_builtin_kinds() {
     const SWITCH: ComponentKind = ComponentKind::Composite("switch");
     let hub = Hub::strict();
     let lamp: Arc<dyn Composite> = switch_composite(Lamp::default()).into();
-    assert_eq!(hub.register("demo_lamp", Arc::clone(&lamp)), Ok(Registered::Added));
-    assert_eq!(hub.register("demo_lamp", lamp), Ok(Registered::Unchanged));
+    assert_eq!(hub.register("demo_lamp", Arc::clone(&lamp)), Ok(RegisterOutcome::Added));
+    assert_eq!(hub.register("demo_lamp", lamp), Ok(RegisterOutcome::Unchanged));
     let other = hub.register("demo_lamp", switch_composite(Lamp::default())).unwrap_err();
     assert_eq!(other, HubError::Taken { kind: SWITCH, name: "demo_lamp".into() });
     assert_eq!(other.to_string(), "another switch is already registered as demo_lamp");
@@ -195,12 +195,12 @@ impl<P: Provider> Around for RecordingLayer<P> {
         &self,
         procedure: &'static str,
         _: &Call,
-        answer: impl Future<Output = Result<T, CallError>> + Send,
+        response: impl Future<Output = Result<T, CallError>> + Send,
     ) -> Result<T, CallError> {
         self.seen.lock().push(procedure);
         match self.locked.contains(&procedure) {
             true => Err(CallError::Internal { message: "locked".to_owned() }),
-            false => answer.await,
+            false => response.await,
         }
     }
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 /// The subject of a hook.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Subject {
+pub enum HookSubject {
     /// One instance of a resource, data source, ephemeral resource or action.
     Instance,
     /// A stage of the whole operation of one provider.
@@ -16,7 +16,7 @@ pub enum Subject {
 
 /// Whether a hook runs before or after its operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Moment {
+pub enum HookTiming {
     /// Before the operation, which can still be denied.
     Before,
     /// After the operation, which cannot be undone.
@@ -50,14 +50,14 @@ macro_rules! hooks {
 
             /// Whether the hook applies to an instance or a stage.
             #[must_use]
-            pub fn subject(self) -> Subject {
-                match self { $(Self::$variant => Subject::$subject),* }
+            pub fn subject(self) -> HookSubject {
+                match self { $(Self::$variant => HookSubject::$subject),* }
             }
 
             /// Whether the hook runs before or after its operation.
             #[must_use]
-            pub fn moment(self) -> Moment {
-                match self { $(Self::$variant => Moment::$moment),* }
+            pub fn moment(self) -> HookTiming {
+                match self { $(Self::$variant => HookTiming::$moment),* }
             }
         }
     };

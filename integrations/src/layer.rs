@@ -12,14 +12,14 @@ use tokio::sync::OnceCell;
 use crate::hooks::{Hooks, default_destroy_plan};
 
 /// A provider layer that calls integrations around each request.
-pub struct Integrated {
+pub struct HookLayer {
     inner: Arc<dyn Provider>,
     hooks: Arc<Hooks>,
     /// Whether the provider plans deletions itself; known with its schema.
     plans_deletions: OnceCell<bool>,
 }
 
-impl Integrated {
+impl HookLayer {
     /// Wraps `inner` with `hooks`.
     #[must_use]
     pub fn new(inner: Arc<dyn Provider>, hooks: Arc<Hooks>) -> Self {
@@ -48,15 +48,15 @@ impl Integrated {
 }
 
 #[async_trait]
-impl Layer for Integrated {
+impl Layer for HookLayer {
     fn inner(&self) -> &dyn Provider {
         &*self.inner
     }
 
     async fn get_metadata(&self, call: &Call, request: GetMetadataRequest) -> Result<GetMetadataResponse, CallError> {
-        let mut answer = self.inner.get_metadata(call, request).await?;
-        answer.server_capabilities.plan_destroy |= self.hooks.wants_plans_of_deletions();
-        Ok(answer)
+        let mut response = self.inner.get_metadata(call, request).await?;
+        response.server_capabilities.plan_destroy |= self.hooks.wants_plans_of_deletions();
+        Ok(response)
     }
 
     async fn get_provider_schema(
@@ -64,9 +64,9 @@ impl Layer for Integrated {
         call: &Call,
         request: GetProviderSchemaRequest,
     ) -> Result<GetProviderSchemaResponse, CallError> {
-        let mut answer = self.inner.get_provider_schema(call, request).await?;
-        answer.server_capabilities = self.observe_schema(&answer.clone().into());
-        Ok(answer)
+        let mut response = self.inner.get_provider_schema(call, request).await?;
+        response.server_capabilities = self.observe_schema(&response.clone().into());
+        Ok(response)
     }
 
     async fn schema_catalog(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
@@ -82,16 +82,18 @@ impl Layer for Integrated {
     ) -> Result<ConfigureProviderResponse, CallError> {
         let _under_way = self.hooks.engine().track_call(call);
         self.ensure_schema(call).await;
-        let said = match self.hooks.before_configure(call, &request).await {
-            Ok(said) => said,
+        let reported = match self.hooks.before_configure(call, &request).await {
+            Ok(reported) => reported,
             Err(diagnostics) => {
                 return Ok(ConfigureProviderResponse { diagnostics: self.hooks.explain_configure_error(diagnostics) });
             }
         };
-        let mut answer = self.inner.configure_provider(call, request.clone()).await;
-        let said = self.hooks.after_configure(call, &request, said, answer.as_ref()).await;
-        append_diagnostics(&mut answer, self.hooks.explain_configure_error(said), |answer| &mut answer.diagnostics);
-        answer
+        let mut result = self.inner.configure_provider(call, request.clone()).await;
+        let reported = self.hooks.after_configure(call, &request, reported, result.as_ref()).await;
+        append_diagnostics(&mut result, self.hooks.explain_configure_error(reported), |response| {
+            &mut response.diagnostics
+        });
+        result
     }
 
     async fn stop_provider(
@@ -114,10 +116,10 @@ impl Layer for Integrated {
             Ok(refreshing) => refreshing,
             Err(diagnostics) => return Ok(ReadResourceResponse { diagnostics, ..Default::default() }),
         };
-        let mut answer = self.inner.read_resource(call, request).await;
-        let said = self.hooks.after_refresh(call, refreshing, answer.as_ref()).await;
-        append_diagnostics(&mut answer, said, |answer| &mut answer.diagnostics);
-        answer
+        let mut result = self.inner.read_resource(call, request).await;
+        let reported = self.hooks.after_refresh(call, refreshing, result.as_ref()).await;
+        append_diagnostics(&mut result, reported, |response| &mut response.diagnostics);
+        result
     }
 
     async fn import_resource_state(
@@ -125,9 +127,9 @@ impl Layer for Integrated {
         call: &Call,
         request: ImportResourceStateRequest,
     ) -> Result<ImportResourceStateResponse, CallError> {
-        let answer = self.inner.import_resource_state(call, request).await?;
-        self.hooks.after_import(&answer);
-        Ok(answer)
+        let response = self.inner.import_resource_state(call, request).await?;
+        self.hooks.after_import(&response);
+        Ok(response)
     }
 
     async fn plan_resource_change(
@@ -142,13 +144,13 @@ impl Layer for Integrated {
             Err(diagnostics) => return Ok(PlanResourceChangeResponse { diagnostics, ..Default::default() }),
         };
         let is_deletion = request.proposed_new_state.is_null() && !request.prior_state.is_null();
-        let mut answer = match is_deletion && !plans_deletions {
+        let mut result = match is_deletion && !plans_deletions {
             true => Ok(default_destroy_plan(&request)),
             false => self.inner.plan_resource_change(call, request.clone()).await,
         };
-        let said = self.hooks.after_plan(call, &request, planning, answer.as_ref()).await;
-        append_diagnostics(&mut answer, said, |answer| &mut answer.diagnostics);
-        answer
+        let reported = self.hooks.after_plan(call, &request, planning, result.as_ref()).await;
+        append_diagnostics(&mut result, reported, |response| &mut response.diagnostics);
+        result
     }
 
     async fn apply_resource_change(
@@ -163,10 +165,10 @@ impl Layer for Integrated {
             // Without a new state, Terraform retains the prior state and private data, and Pulumi its outputs.
             Err(diagnostics) => return Ok(ApplyResourceChangeResponse { diagnostics, ..Default::default() }),
         };
-        let mut answer = self.inner.apply_resource_change(call, request).await;
-        let said = self.hooks.after_apply(call, applying, answer.as_ref()).await;
-        append_diagnostics(&mut answer, said, |answer| &mut answer.diagnostics);
-        answer
+        let mut result = self.inner.apply_resource_change(call, request).await;
+        let reported = self.hooks.after_apply(call, applying, result.as_ref()).await;
+        append_diagnostics(&mut result, reported, |response| &mut response.diagnostics);
+        result
     }
 
     async fn read_data_source(
@@ -180,10 +182,10 @@ impl Layer for Integrated {
             Ok(reading) => reading,
             Err(diagnostics) => return Ok(ReadDataSourceResponse { diagnostics, ..Default::default() }),
         };
-        let mut answer = self.inner.read_data_source(call, request).await;
-        let said = self.hooks.after_read(call, reading, answer.as_ref()).await;
-        append_diagnostics(&mut answer, said, |answer| &mut answer.diagnostics);
-        answer
+        let mut result = self.inner.read_data_source(call, request).await;
+        let reported = self.hooks.after_read(call, reading, result.as_ref()).await;
+        append_diagnostics(&mut result, reported, |response| &mut response.diagnostics);
+        result
     }
 
     async fn open_ephemeral_resource(
@@ -197,10 +199,10 @@ impl Layer for Integrated {
             Ok(opening) => opening,
             Err(diagnostics) => return Ok(OpenEphemeralResourceResponse { diagnostics, ..Default::default() }),
         };
-        let mut answer = self.inner.open_ephemeral_resource(call, request).await;
-        let said = self.hooks.after_open(call, opening, answer.as_ref()).await;
-        append_diagnostics(&mut answer, said, |answer| &mut answer.diagnostics);
-        answer
+        let mut result = self.inner.open_ephemeral_resource(call, request).await;
+        let reported = self.hooks.after_open(call, opening, result.as_ref()).await;
+        append_diagnostics(&mut result, reported, |response| &mut response.diagnostics);
+        result
     }
 
     async fn invoke_action(
@@ -208,7 +210,7 @@ impl Layer for Integrated {
         call: &Call,
         request: InvokeActionRequest,
     ) -> Result<InvokeActionResponse, CallError> {
-        let under_way = self.hooks.engine().track_call(call);
+        let active = self.hooks.engine().track_call(call);
         self.ensure_schema(call).await;
         let invoking = match self.hooks.before_invoke(call, &request).await {
             Ok(invoking) => invoking,
@@ -217,11 +219,11 @@ impl Layer for Integrated {
                 return Ok(InvokeActionResponse { events: futures::stream::once(async { end }).boxed() });
             }
         };
-        let answer = self.inner.invoke_action(call, request).await?;
+        let response = self.inner.invoke_action(call, request).await?;
         let (hooks, call) = (Arc::clone(&self.hooks), call.clone());
         // Skip the post hook if the stream has no completion event to carry its diagnostics.
-        let events = answer.events.scan(Some(invoking), move |invoking, event| {
-            let _until_its_stream_ends = &under_way;
+        let events = response.events.scan(Some(invoking), move |invoking, event| {
+            let _until_its_stream_ends = &active;
             let (hooks, call) = (Arc::clone(&hooks), call.clone());
             let invoking = match event {
                 InvokeActionEvent::Completed(_) => invoking.take(),
@@ -243,11 +245,11 @@ impl Layer for Integrated {
 
 /// Appends the integrations' diagnostics to a successful response.
 fn append_diagnostics<T>(
-    answer: &mut Result<T, CallError>,
-    said: Diagnostics,
+    result: &mut Result<T, CallError>,
+    reported: Diagnostics,
     diagnostics: impl Fn(&mut T) -> &mut Diagnostics,
 ) {
-    if let Ok(answer) = answer {
-        diagnostics(answer).extend(said);
+    if let Ok(response) = result {
+        diagnostics(response).extend(reported);
     }
 }

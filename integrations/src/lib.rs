@@ -2,7 +2,7 @@
 //! operations under Terraform and Pulumi. It uses JSON-RPC over stdio ([`protocol`]) and is declared in a file
 //! ([`configuration`]).
 //!
-//! A request enters through [`Integrated`], a layer over the `Provider` trait. [`Hooks`] turns it into pre and post events,
+//! A request enters through [`HookLayer`], a layer over the `Provider` trait. [`Hooks`] turns it into pre and post events,
 //! [`redaction`] removes secrets, and the [`Engine`] calls the integrations and merges their responses. [`process`] manages
 //! each child. Callers supply a [`process::Launcher`], so this crate depends on neither Deno nor gRPC.
 //!
@@ -26,11 +26,14 @@ mod state_file;
 pub mod supervisor;
 
 pub use engine::{Engine, EngineOptions, Outcome, RemoteEngineOptions};
-pub use hook::{Hook, Moment, Subject};
+pub use hook::{Hook, HookSubject, HookTiming};
 pub use hooks::{Hooks, HooksOptions};
-pub use layer::Integrated;
+pub use layer::HookLayer;
 pub use recording::RunSecrets;
 
 // Released names.
 #[doc(hidden)]
-pub use self::{RemoteEngineOptions as WithinOptions, run_state as run, supervisor as wrapper};
+pub use self::{
+    HookLayer as Integrated, HookSubject as Subject, HookTiming as Moment, RemoteEngineOptions as WithinOptions,
+    run_state as run, supervisor as wrapper,
+};

@@ -97,8 +97,8 @@ mod tests {
 
     #[test]
     fn ambiguous_ids_have_no_address() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("terraform.tfstate");
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("terraform.tfstate");
         let state = serde_json::json!({ "version": 4, "resources": [
             { "mode": "managed", "type": "t", "name": "a", "instances": [
                 { "index_key": "x", "attributes": { "id": "1" } }, { "index_key": 2, "attributes": { "id": "2" } } ] },

@@ -33,9 +33,9 @@ pub(crate) struct CommandOutput {
 }
 
 impl Command {
-    pub(crate) fn new(program: &'static str, folder: &Path, subcommand: &str) -> Self {
+    pub(crate) fn new(program: &'static str, dir: &Path, subcommand: &str) -> Self {
         let mut process = std::process::Command::new(program);
-        process.args(subcommand.split(' ')).current_dir(folder);
+        process.args(subcommand.split(' ')).current_dir(dir);
         process.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         Self { process, program, title: format!("{program} {subcommand}"), input: Vec::new() }
     }

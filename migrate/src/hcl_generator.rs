@@ -8,7 +8,7 @@ use denobridge_core::cty::{Marks, Type, Value, ValueKind, json};
 use denobridge_core::mask::Secrets;
 use denobridge_core::schema::Nesting;
 use denobridge_pulumi::conversion::ImportKey;
-use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source};
+use denobridge_sdk_gen::{Field, FieldSource, ObjectNames, Shape};
 use serde_json::Value as Json;
 
 use crate::address::Address;
@@ -284,11 +284,11 @@ impl<'a> BlockWriter<'a> {
     /// Writes the arguments of a block, and then its nested blocks.
     fn write_fields(&mut self, body: &mut Body, names: &ObjectNames, object: &Value, path: &str) {
         let mut fields: Vec<_> = names.fields().collect();
-        fields.sort_by_key(|field| matches!(field.source, Source::Block(_)));
+        fields.sort_by_key(|field| matches!(field.source, FieldSource::Block(_)));
         for field in fields {
             let Some(value) = object.attribute(&field.terraform).filter(|value| !value.is_null()) else {
                 // A provider may store an empty collection as null.
-                match (&field.shape, field.required && field.source == Source::Attribute) {
+                match (&field.shape, field.required && field.source == FieldSource::Attribute) {
                     (Shape::List(_) | Shape::Set(_), true) => {
                         body.add_attribute(&field.terraform, &Expression::code("[]"))
                     }
@@ -299,7 +299,7 @@ impl<'a> BlockWriter<'a> {
             };
             let (name, value) = (&*field.terraform, inherit_marks(value, object));
             let path = format!("{path}{name}");
-            let Source::Block(nesting) = field.source else {
+            let FieldSource::Block(nesting) = field.source else {
                 body.add_attribute(name, &self.convert_argument(field, &value, &path));
                 continue;
             };
@@ -324,7 +324,7 @@ impl<'a> BlockWriter<'a> {
             field.sensitive || (self.is_provider && field.shape == Shape::String && is_credential(&field.terraform));
         let value = value.clone().with_marks(if is_secret && !value.is_null() { Marks::SECRET } else { Marks::NONE });
         self.is_write_only = field.write_only;
-        self.convert_value(&value, &field.shape, matches!(field.source, Source::NestedAttribute(_)), path)
+        self.convert_value(&value, &field.shape, matches!(field.source, FieldSource::NestedAttribute(_)), path)
     }
 
     /// Only nested attributes can be omitted from an object.

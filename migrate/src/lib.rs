@@ -87,18 +87,18 @@ pub struct Overrides {
 /// The services of the denobridge executable that a migration needs.
 #[async_trait]
 pub trait Host: Sync {
-    /// Loads a package as the Pulumi plugin would if it ran in `folder`.
-    async fn load(&self, parameter: Parameter, folder: &Path) -> Result<ServedPackage>;
+    /// Loads a package as the Pulumi plugin would if it ran in `dir`.
+    async fn load(&self, parameter: Parameter, dir: &Path) -> Result<ServedPackage>;
 
-    /// The arguments for `pulumi package add denobridge` that select the provider which the Terraform project in `folder`
+    /// The arguments for `pulumi package add denobridge` that select the provider which the Terraform project in `dir`
     /// has locked for `address`. Returns `None` if the lock file does not list the provider.
-    fn locked_package(&self, folder: &Path, address: &str) -> Result<Option<Vec<String>>>;
+    fn locked_package(&self, dir: &Path, address: &str) -> Result<Option<Vec<String>>>;
 
     /// Fails if the denobridge plugin for Pulumi is not installed.
     fn require_plugin(&self) -> Result<()>;
 
-    /// Installs a script package as a provider for the Terraform project in `folder`.
-    async fn install_scripts(&self, scripts: &Path, folder: &Path) -> Result<()>;
+    /// Installs a script package as a provider for the Terraform project in `dir`.
+    async fn install_scripts(&self, scripts: &Path, dir: &Path) -> Result<()>;
 }
 
 /// A failed migration, or the reason why one resource cannot move.

@@ -16,9 +16,9 @@ use crate::{Error, Host, Result};
 /// The plugins whose state denobridge can read: its own, and the Go bridge under both of its names.
 pub(crate) const SUPPORTED_PLUGINS: [&str; 3] = [PLUGIN_NAME, GO_PLUGIN_NAMES[0], GO_PLUGIN_NAMES[1]];
 
-/// Loads a package. Until `folder` exists, there is nothing in it for the plugin to find.
-pub(crate) async fn load(host: &dyn Host, parameter: Parameter, folder: &Path) -> Result<Converter> {
-    let existing = folder.ancestors().find(|folder| folder.is_dir()).unwrap_or(folder);
+/// Loads a package. Until `dir` exists, there is nothing in it for the plugin to find.
+pub(crate) async fn load(host: &dyn Host, parameter: Parameter, dir: &Path) -> Result<Converter> {
+    let existing = dir.ancestors().find(|dir| dir.is_dir()).unwrap_or(dir);
     Ok(Converter::new(&Call::new(), host.load(parameter, existing).await?).await?)
 }
 

@@ -43,8 +43,8 @@ pub(crate) async fn run(plugin: &Plugin, provider: ProviderBuilder, arguments: &
     require_empty(&arguments.out)?;
     let files = write_release(plugin, Arc::new(provider.build()?), arguments).await.inspect_err(|_| {
         // A partial release could be published by mistake. The first error matters more than one from here.
-        for folder in ["terraform", "pulumi", "docs"] {
-            let _ = std::fs::remove_dir_all(arguments.out.join(folder));
+        for dir in ["terraform", "pulumi", "docs"] {
+            let _ = std::fs::remove_dir_all(arguments.out.join(dir));
         }
     })?;
     let mut lines: Vec<String> = files.iter().map(|file| file.display().to_string()).collect();
@@ -72,10 +72,10 @@ async fn write_release(plugin: &Plugin, provider: Arc<dyn Provider>, arguments: 
     documentation::write(out, &generated.pages)?;
     files.push(out.join("docs"));
 
-    for folder in mirror.iter().flat_map(|mirror| addresses.iter().map(|address| mirror.join(address))) {
-        std::fs::create_dir_all(&folder).map_err(writing(&folder))?;
+    for dir in mirror.iter().flat_map(|mirror| addresses.iter().map(|address| mirror.join(address))) {
+        std::fs::create_dir_all(&dir).map_err(writing(&dir))?;
         for archive in &archives {
-            let copy = folder.join(archive.file_name().unwrap_or_default());
+            let copy = dir.join(archive.file_name().unwrap_or_default());
             copy_atomically(archive, &copy).map_err(writing(&copy))?;
             files.push(copy);
         }

@@ -15,10 +15,10 @@ pub fn write_if_changed(path: &Path, content: &[u8]) -> io::Result<bool> {
     if std::fs::read(path).is_ok_and(|present| present == content) {
         return Ok(false);
     }
-    let folder = path.parent().unwrap_or(Path::new("."));
-    std::fs::create_dir_all(folder)?;
+    let dir = path.parent().unwrap_or(Path::new("."));
+    std::fs::create_dir_all(dir)?;
     // Unlike a default temporary file, this one gets the permissions of any new file.
-    let mut temporary = tempfile::Builder::new().make_in(folder, |path| std::fs::File::create_new(path))?;
+    let mut temporary = tempfile::Builder::new().make_in(dir, |path| std::fs::File::create_new(path))?;
     temporary.write_all(content)?;
     temporary.persist(path).map(|_| true).map_err(|error| error.error)
 }
@@ -43,15 +43,15 @@ pub fn without_dots(path: &Path) -> PathBuf {
     plain
 }
 
-/// `path` relative to `folder`, with `/` separators and a leading dot, by which Pulumi plugins recognize paths. Returns
+/// `path` relative to `dir`, with `/` separators and a leading dot, by which Pulumi plugins recognize paths. Returns
 /// `None` if a component is not valid Unicode.
 #[must_use]
-pub fn relative(path: &Path, folder: &Path) -> Option<String> {
-    let (path, folder) = (without_dots(path), without_dots(folder));
+pub fn relative(path: &Path, dir: &Path) -> Option<String> {
+    let (path, dir) = (without_dots(path), without_dots(dir));
     let names = |path: &Path| path.iter().map(|name| name.to_str().map(str::to_owned)).collect::<Option<Vec<_>>>();
-    let (path, folder) = (names(&path)?, names(&folder)?);
-    let shared = path.iter().zip(&folder).take_while(|(left, right)| left == right).count();
-    let up = folder.len() - shared;
+    let (path, dir) = (names(&path)?, names(&dir)?);
+    let shared = path.iter().zip(&dir).take_while(|(left, right)| left == right).count();
+    let up = dir.len() - shared;
     let mut parts = vec![".."; up];
     if up == 0 {
         parts.push(".");
@@ -73,13 +73,13 @@ mod tests {
 
     #[test]
     fn atomic_copy_replaces_destination() {
-        let place = tempfile::tempdir().unwrap();
-        let path = |name: &str| place.path().join(name);
+        let temp = tempfile::tempdir().unwrap();
+        let path = |name: &str| temp.path().join(name);
         std::fs::write(path("new"), "new").unwrap();
         std::fs::write(path("old"), "what was there").unwrap();
         copy_atomically(&path("new"), &path("old")).unwrap();
         assert_eq!(std::fs::read(path("old")).unwrap(), b"new");
         assert!(copy_atomically(&path("none"), &path("old")).is_err());
-        assert_eq!(std::fs::read_dir(place.path()).unwrap().count(), 2);
+        assert_eq!(std::fs::read_dir(temp.path()).unwrap().count(), 2);
     }
 }

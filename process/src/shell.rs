@@ -77,20 +77,18 @@ impl Shell {
         }
     }
 
-    /// The command that deletes `folders` and their contents.
-    pub fn remove_dirs_command<'p>(self, folders: impl IntoIterator<Item = &'p Path>) -> String {
-        let folders = folders.into_iter();
-        let (command, separator, folders): (_, _, Vec<_>) = match self {
+    /// The command that deletes `dirs` and their contents.
+    pub fn remove_dirs_command<'p>(self, dirs: impl IntoIterator<Item = &'p Path>) -> String {
+        let dirs = dirs.into_iter();
+        let (command, separator, dirs): (_, _, Vec<_>) = match self {
             Self::Pwsh | Self::Pwsh5 => {
-                let folders = folders.map(|folder| quote_powershell(&folder.to_string_lossy()));
-                ("Remove-Item -Recurse -LiteralPath", ", ", folders.collect())
+                let dirs = dirs.map(|dir| quote_powershell(&dir.to_string_lossy()));
+                ("Remove-Item -Recurse -LiteralPath", ", ", dirs.collect())
             }
-            Self::Cmd => ("rmdir /s /q", " ", folders.map(|folder| format!("\"{}\"", folder.display())).collect()),
-            Self::Posix | Self::Csh | Self::Fish => {
-                ("rm -r", " ", folders.map(|folder| self.quote_path(folder)).collect())
-            }
+            Self::Cmd => ("rmdir /s /q", " ", dirs.map(|dir| format!("\"{}\"", dir.display())).collect()),
+            Self::Posix | Self::Csh | Self::Fish => ("rm -r", " ", dirs.map(|dir| self.quote_path(dir)).collect()),
         };
-        format!("{command} {}", folders.join(separator))
+        format!("{command} {}", dirs.join(separator))
     }
 
     fn quote_path(self, path: &Path) -> String {

@@ -46,7 +46,7 @@ fn load_value(value: &mut PropertyValue) -> Pin<Box<dyn Future<Output = Result<(
 }
 
 async fn read_asset(path: &str) -> Result<String, RequestError> {
-    let failed = |why: String| RequestError::InvalidRequest(format!("failed to read file asset {path:?}: {why}"));
+    let failed = |reason: String| RequestError::InvalidRequest(format!("failed to read file asset {path:?}: {reason}"));
     let length = tokio::fs::metadata(path).await.map_err(|error| failed(error.to_string()))?.len();
     if length > MAX_MESSAGE_BYTES as u64 {
         return Err(failed(format!("file size ({length} bytes) exceeds the limit of {MAX_MESSAGE_BYTES} bytes")));

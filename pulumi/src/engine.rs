@@ -44,7 +44,7 @@ struct Inner {
     queue: mpsc::Sender<LogMessage>,
     dropped: AtomicU64,
     /// Warnings already reported, by URN and message.
-    told: Mutex<HashSet<(String, String)>>,
+    warned: Mutex<HashSet<(String, String)>>,
 }
 
 enum LogMessage {
@@ -57,8 +57,12 @@ impl EngineLog {
     #[must_use]
     pub fn new(address: Option<String>) -> Self {
         let (queue, items) = mpsc::channel(QUEUE_CAPACITY);
-        let inner =
-            Arc::new(Inner { address: Mutex::new(address), queue, dropped: AtomicU64::new(0), told: Mutex::default() });
+        let inner = Arc::new(Inner {
+            address: Mutex::new(address),
+            queue,
+            dropped: AtomicU64::new(0),
+            warned: Mutex::default(),
+        });
         tokio::spawn(LogWorker { inner: Arc::downgrade(&inner), connection: None }.run(items));
         Self { inner, redactor: Redactor::default() }
     }
@@ -115,7 +119,7 @@ impl EngineLog {
     }
 
     pub(crate) fn log_once(&self, severity: LogSeverity, urn: &str, message: String) {
-        let new = self.inner.told.lock().insert((urn.to_owned(), message.clone()));
+        let new = self.inner.warned.lock().insert((urn.to_owned(), message.clone()));
         if new {
             self.line(severity, urn, message);
         }
@@ -123,7 +127,7 @@ impl EngineLog {
 
     /// Resets warning deduplication at the end of a deployment.
     pub fn forget_warnings(&self) {
-        self.inner.told.lock().clear();
+        self.inner.warned.lock().clear();
     }
 
     /// Replaces the message in the resource's status column.

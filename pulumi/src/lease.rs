@@ -113,7 +113,7 @@ impl Lease {
             CloseEphemeralResourceRequest { type_name: Arc::clone(&self.type_name), private: self.private.clone() };
         match self.package.served.provider.close_ephemeral_resource(&self.new_call(), request).await {
             Err(error) => self.warn("failed to close the ephemeral resource", &error.to_string()),
-            Ok(answer) => drop(self.log_diagnostics("failed to close the ephemeral resource", &answer.diagnostics)),
+            Ok(response) => drop(self.log_diagnostics("failed to close the ephemeral resource", &response.diagnostics)),
         }
     }
 
@@ -138,11 +138,11 @@ impl Lease {
     fn log_line(&self, text: &str) {
         let (package, name) = (&self.package.served, &self.name);
         let names = [&self.fields, &package.package.names.provider];
-        let wording = NameTranslator::from_tables(&names, package.conventions.translates_double_quoted_names());
+        let translator = NameTranslator::from_tables(&names, package.conventions.translates_double_quoted_names());
         self.log.line(
             LogSeverity::Warning,
             "",
-            format!("provider {}: {name}: {}", package.name, wording.translate(text)),
+            format!("provider {}: {name}: {}", package.name, translator.translate(text)),
         );
     }
 }

@@ -43,10 +43,14 @@ pub use invocation::{Invocation, plugin_name, started_as_plugin};
 pub use lifecycle::conversion;
 pub use options::{LifecycleOptions, ReplacementOrder};
 pub use package::{FormerType, PackageError, PackageSource, Parameter, ServedPackage};
-pub use plugin::{OwnPackage, Plugin, plugin};
+pub use plugin::{Plugin, StaticPackage, plugin};
 pub use recording::Player;
-pub use server::{Ending, Options, PulumiServer, ServeError, serve_packages};
+pub use server::{Options, PulumiServer, ServeError, StopReason, serve_packages};
 pub use translate::similar;
+
+// Released names.
+#[doc(hidden)]
+pub use self::{StaticPackage as OwnPackage, StopReason as Ending};
 
 /// Part of the warning about a lost object. `denobridge run` looks for it in the engine's events.
 #[doc(hidden)]

@@ -21,9 +21,9 @@ pub(crate) struct NameTranslator {
 impl NameTranslator {
     /// Collects names from these tables and their nested objects. Ambiguous names are not translated.
     pub(crate) fn from_tables(tables: &[&ObjectNames], in_quotes: bool) -> Self {
-        let mut wording = Self { in_quotes, ..Self::default() };
-        tables.iter().for_each(|names| wording.add_names(names));
-        wording
+        let mut translator = Self { in_quotes, ..Self::default() };
+        tables.iter().for_each(|names| translator.add_names(names));
+        translator
     }
 
     fn add_names(&mut self, names: &ObjectNames) {
@@ -80,18 +80,18 @@ mod tests {
     #[test]
     fn translates_names_in_backticks() {
         let names = [("call_timeout".into(), Some("callTimeout".into())), ("two_things".into(), None)];
-        let mut wording = NameTranslator { names: names.into(), in_quotes: false };
-        let said = "raise `limits[0].call_timeout`, call_timeout or `two_things` (`call_timeout = 3`)";
+        let mut translator = NameTranslator { names: names.into(), in_quotes: false };
+        let message = "raise `limits[0].call_timeout`, call_timeout or `two_things` (`call_timeout = 3`)";
         assert_eq!(
-            wording.translate(said),
+            translator.translate(message),
             "raise `limits[0].callTimeout`, call_timeout or `two_things` (`call_timeout = 3`)"
         );
-        assert_eq!(wording.translate("a lone ` and `call_timeout"), "a lone ` and `call_timeout");
+        assert_eq!(translator.translate("a lone ` and `call_timeout"), "a lone ` and `call_timeout");
         let in_go = "\"call_timeout\": conflicts with \"limits.call_timeout\", not with \"call timeout\"";
-        assert_eq!(wording.translate(in_go), in_go);
-        wording.in_quotes = true;
+        assert_eq!(translator.translate(in_go), in_go);
+        translator.in_quotes = true;
         assert_eq!(
-            wording.translate(in_go),
+            translator.translate(in_go),
             "\"callTimeout\": conflicts with \"limits.callTimeout\", not with \"call timeout\""
         );
     }

@@ -106,7 +106,7 @@ impl Plugin {
 
     /// The package of `provider`, for [`serve_packages`] and [`PulumiServer`](crate::PulumiServer).
     #[must_use]
-    pub fn source(self, provider: Arc<dyn Provider>) -> OwnPackage {
+    pub fn source(self, provider: Arc<dyn Provider>) -> StaticPackage {
         self.source_of_each(move || Ok::<_, Infallible>(Arc::clone(&provider)))
     }
 
@@ -115,9 +115,9 @@ impl Plugin {
     pub fn source_of_each<E: Display>(
         self,
         provider: impl Fn() -> Result<Arc<dyn Provider>, E> + Send + Sync + 'static,
-    ) -> OwnPackage {
+    ) -> StaticPackage {
         let provider = move || provider().map_err(|error| error.to_string());
-        OwnPackage {
+        StaticPackage {
             options: self.package,
             refinements: self.refinements,
             takes_over: self.takes_over,
@@ -127,14 +127,14 @@ impl Plugin {
 }
 
 /// The one package of a plugin that takes no parameters.
-pub struct OwnPackage {
+pub struct StaticPackage {
     options: PackageOptions,
     refinements: Refinements,
     takes_over: Vec<FormerType>,
     provider: Box<dyn Fn() -> Result<Arc<dyn Provider>, String> + Send + Sync>,
 }
 
-impl OwnPackage {
+impl StaticPackage {
     /// Generates the package from the provider's schema.
     ///
     /// # Errors
@@ -145,13 +145,13 @@ impl OwnPackage {
             PackageError::Unavailable(format!("failed to generate the schema for package {name}: {reason}"))
         };
         let provider = (self.provider)().map_err(|error| unavailable(&error))?;
-        let answer = provider.get_provider_schema(call, GetProviderSchemaRequest {}).await;
-        let answer = answer.map_err(|error| unavailable(&error))?;
-        if let Some(error) = answer.diagnostics.errors().next() {
+        let result = provider.get_provider_schema(call, GetProviderSchemaRequest {}).await;
+        let response = result.map_err(|error| unavailable(&error))?;
+        if let Some(error) = response.diagnostics.errors().next() {
             return Err(unavailable(&format!("{}: {}", error.summary, error.detail)));
         }
-        let package =
-            generate_refined(&answer.schema, &self.options, &self.refinements).map_err(|error| unavailable(&error))?;
+        let package = generate_refined(&response.schema, &self.options, &self.refinements)
+            .map_err(|error| unavailable(&error))?;
         let (name, version) = (name.clone(), self.options.version.clone());
         let takes_over = self.takes_over.clone();
         Ok(ServedPackage { provider, package, name, version, conventions: Conventions::Own, takes_over })
@@ -159,7 +159,7 @@ impl OwnPackage {
 }
 
 #[async_trait]
-impl PackageSource for OwnPackage {
+impl PackageSource for StaticPackage {
     async fn resolve(&self, call: &Call, parameter: Parameter) -> Result<ServedPackage, PackageError> {
         let PackageOptions { name, version, .. } = &self.options;
         match parameter {

@@ -19,6 +19,10 @@ use crate::package::PackageSource;
 use crate::proto::pulumirpc::resource_provider_server::ResourceProviderServer;
 use crate::service::Service;
 
+// Released names.
+#[doc(hidden)]
+pub use self::StopReason as Ending;
+
 /// The maximum message size in both directions, which matches the engine's.
 pub const MAX_MESSAGE_BYTES: usize = 400 << 20;
 
@@ -30,7 +34,7 @@ const FINAL_RESPONSE_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The reason for shutdown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ending {
+pub enum StopReason {
     /// The engine or the user requested shutdown.
     Asked,
     /// The engine died. Running calls are not awaited, because their responses cannot be delivered.
@@ -133,41 +137,41 @@ impl PulumiServer {
     ///
     /// # Errors
     /// The gRPC server fails.
-    pub async fn run(self, end: impl Future<Output = Ending>) -> Result<Ending, ServeError> {
+    pub async fn run(self, end: impl Future<Output = StopReason>) -> Result<StopReason, ServeError> {
         let listener = tokio::net::TcpListener::from_std(self.listener).map_err(ServeError::Listen)?;
         let incoming = TcpIncoming::from(listener).with_nodelay(Some(true));
         let instances = &self.instances;
         let service = ResourceProviderServer::new(Service)
             .max_decoding_message_size(MAX_MESSAGE_BYTES)
             .max_encoding_message_size(MAX_MESSAGE_BYTES);
-        let last_answers = CancellationToken::new();
+        let last_responses = CancellationToken::new();
         let serving = tonic::transport::Server::builder()
             .initial_stream_window_size(HTTP2_WINDOW_SIZE)
             .initial_connection_window_size(HTTP2_WINDOW_SIZE)
             .serve_with_incoming_shutdown(
                 service,
                 incoming.map_ok(|stream| instances.connect(stream)),
-                last_answers.clone().cancelled_owned(),
+                last_responses.clone().cancelled_owned(),
             );
         tokio::pin!(serving);
         let ending = async {
-            let ending = end.await;
-            match ending {
-                Ending::Asked => instances.shut_down().await,
-                Ending::EngineDied => instances.abandon().await,
+            let reason = end.await;
+            match reason {
+                StopReason::Asked => instances.shut_down().await,
+                StopReason::EngineDied => instances.abandon().await,
             }
-            ending
+            reason
         };
-        let ending = tokio::select! {
-            served = &mut serving => return served.map(|()| Ending::Asked).map_err(ServeError::from),
-            ending = ending => ending,
+        let reason = tokio::select! {
+            served = &mut serving => return served.map(|()| StopReason::Asked).map_err(ServeError::from),
+            reason = ending => reason,
         };
-        if ending == Ending::Asked {
+        if reason == StopReason::Asked {
             // The final responses still have to be sent.
-            last_answers.cancel();
+            last_responses.cancel();
             let _ = tokio::time::timeout(FINAL_RESPONSE_TIMEOUT, serving).await;
         }
-        Ok(ending)
+        Ok(reason)
     }
 }
 
@@ -178,7 +182,7 @@ impl PulumiServer {
 ///
 /// # Errors
 /// See [`ServeError`].
-pub async fn serve_packages(options: Options, source: Arc<dyn PackageSource>) -> Result<Ending, ServeError> {
+pub async fn serve_packages(options: Options, source: Arc<dyn PackageSource>) -> Result<StopReason, ServeError> {
     let attached = options.engine_address.is_none();
     let name = options.plugin_name.clone();
     let server = PulumiServer::bind_with_host(EngineEnvironment::from_process(attached), options, source)?;
@@ -201,8 +205,8 @@ pub async fn serve_packages(options: Options, source: Arc<dyn PackageSource>) ->
     server
         .run(async {
             tokio::select! {
-                () = signals.next() => Ending::Asked,
-                () = engine_died.notified() => Ending::EngineDied,
+                () = signals.next() => StopReason::Asked,
+                () = engine_died.notified() => StopReason::EngineDied,
             }
         })
         .await

@@ -47,7 +47,7 @@ impl ProviderAddress {
     /// # Errors
     /// Fails if the number of parts or any part is invalid.
     pub fn parse(text: &str) -> Result<Self, AddressError> {
-        let fault = |reason: String| AddressError { address: text.to_owned(), reason };
+        let error = |reason: String| AddressError { address: text.to_owned(), reason };
         if text.rsplit_once('@').is_some_and(|(_, rest)| rest.contains('/')) {
             let reason =
                 "an address must not contain credentials\nhint: use a `credentials` block or a TF_TOKEN_ variable"
@@ -55,7 +55,7 @@ impl ProviderAddress {
             return Err(AddressError { address: redact_url(text), reason });
         }
         if let Some((_, version)) = text.split_once('@') {
-            return Err(fault(format!(
+            return Err(error(format!(
                 "an address must not contain a version\nhint: pass {version:?} as a separate argument"
             )));
         }
@@ -64,12 +64,12 @@ impl ProviderAddress {
             [provider_type] | [LEGACY_NAMESPACE, provider_type] => (DEFAULT_HOST, DEFAULT_NAMESPACE, *provider_type),
             [namespace, provider_type] => (DEFAULT_HOST, *namespace, *provider_type),
             [hostname, namespace, provider_type] => (*hostname, *namespace, *provider_type),
-            _ => return Err(fault("expected [HOSTNAME/][NAMESPACE/]TYPE".to_owned())),
+            _ => return Err(error("expected [HOSTNAME/][NAMESPACE/]TYPE".to_owned())),
         };
         Ok(Self {
-            hostname: normalize_hostname(hostname).map_err(fault)?,
-            namespace: normalize_part(namespace, "namespace").map_err(fault)?,
-            provider_type: normalize_type(provider_type).map_err(fault)?,
+            hostname: normalize_hostname(hostname).map_err(error)?,
+            namespace: normalize_part(namespace, "namespace").map_err(error)?,
+            provider_type: normalize_type(provider_type).map_err(error)?,
         })
     }
 

@@ -30,7 +30,7 @@ use crate::address::ProviderAddress;
 use crate::environment::Environment;
 use crate::error::InstallError;
 use crate::executable;
-use crate::hashes::{PackageHash, Sum};
+use crate::hashes::{Checksum, PackageHash};
 use crate::installer::Requirement;
 use crate::limits::Limits;
 use crate::platform::Platform;
@@ -59,7 +59,7 @@ pub(crate) struct Cache {
 #[derive(Clone, Debug)]
 pub(crate) struct CacheEntry {
     /// The parent of the platform folders.
-    version_folder: PathBuf,
+    version_dir: PathBuf,
     platform: String,
     fallback: FallbackStore,
 }
@@ -84,13 +84,13 @@ impl Cache {
         Ok(Self { root: root.ok_or(InstallError::NoFolder)?, platform, fallback: FallbackStore::default() })
     }
 
-    pub(crate) fn with_fallback(self, folder: PathBuf) -> Self {
-        Self { fallback: FallbackStore(Some(folder)), ..self }
+    pub(crate) fn with_fallback(self, dir: PathBuf) -> Self {
+        Self { fallback: FallbackStore(Some(dir)), ..self }
     }
 
     pub(crate) fn entry(&self, address: &ProviderAddress, version: &Version) -> CacheEntry {
-        let version_folder = provider_dir(&self.root, address).join(version.to_string());
-        CacheEntry { version_folder, platform: self.platform.to_string(), fallback: self.fallback.clone() }
+        let version_dir = provider_dir(&self.root, address).join(version.to_string());
+        CacheEntry { version_dir, platform: self.platform.to_string(), fallback: self.fallback.clone() }
     }
 
     /// The versions of a provider that denobridge or the Go bridge installed.
@@ -117,14 +117,14 @@ impl Cache {
     fn platform_marker_path(&self, Requirement { address, constraint, recorded, .. }: &Requirement) -> PathBuf {
         let hashes: Vec<_> = recorded.iter().map(ToString::to_string).collect();
         let key = format!("{address} {constraint} {} {}", self.platform, hashes.join(" "));
-        self.root.join(CHECKED_DIR).join(format!("{}.other-platform", Sum::of(key.as_bytes())))
+        self.root.join(CHECKED_DIR).join(format!("{}.other-platform", Checksum::of(key.as_bytes())))
     }
 
     /// Hashes an external folder, which may change at any time.
-    pub(crate) fn hash_external_dir(&self, folder: &Path) -> Result<PackageHash, InstallError> {
-        let kept = self.root.join(CHECKED_DIR).join(record_file_name(folder));
+    pub(crate) fn hash_external_dir(&self, dir: &Path) -> Result<PackageHash, InstallError> {
+        let kept = self.root.join(CHECKED_DIR).join(record_file_name(dir));
         let known = InstallRecord::read(&kept).unwrap_or_default();
-        let (record, is_new) = known.refresh(folder, &self.fallback.read(&kept))?;
+        let (record, is_new) = known.refresh(dir, &self.fallback.read(&kept))?;
         if is_new {
             self.fallback.write(&kept, &record);
         }
@@ -134,20 +134,20 @@ impl Cache {
 
 impl PackageHash {
     /// Computes the `h1:` hash of an unpacked package.
-    pub fn of_folder(folder: &Path) -> Result<Self, InstallError> {
+    pub fn of_folder(dir: &Path) -> Result<Self, InstallError> {
         let empty = InstallRecord::default();
-        Ok(empty.refresh(folder, &empty)?.0.content_hash())
+        Ok(empty.refresh(dir, &empty)?.0.content_hash())
     }
 }
 
 impl CacheEntry {
     /// The provider's folder.
     pub(crate) fn dir(&self) -> PathBuf {
-        self.version_folder.join(&self.platform)
+        self.version_dir.join(&self.platform)
     }
 
     fn record_path(&self) -> PathBuf {
-        self.version_folder.join(format!("{}.denobridge.json", self.platform))
+        self.version_dir.join(format!("{}.denobridge.json", self.platform))
     }
 
     /// Whether the provider exists without a record, as the Go bridge leaves it.
@@ -162,11 +162,11 @@ impl CacheEntry {
 
     /// Verifies the provider against its record.
     pub(crate) fn check(&self) -> Result<EntryState, InstallError> {
-        let folder = self.dir();
-        let Some(record) = InstallRecord::read(&self.record_path()).filter(|_| folder.is_dir()) else {
+        let dir = self.dir();
+        let Some(record) = InstallRecord::read(&self.record_path()).filter(|_| dir.is_dir()) else {
             return Ok(EntryState::Missing);
         };
-        let state = match record.compare(&folder, &self.fallback.read(&self.record_path())) {
+        let state = match record.compare(&dir, &self.fallback.read(&self.record_path())) {
             // Another process is replacing it right now.
             Err(InstallError::Io { error, .. }) if error.kind() == io::ErrorKind::NotFound => {
                 return Ok(EntryState::Missing);
@@ -185,22 +185,22 @@ impl CacheEntry {
 
     /// Waits for the exclusive installation lock.
     pub(crate) async fn lock(&self, limits: &Limits) -> Result<InstallLock, InstallError> {
-        fs::create_dir_all(&self.version_folder).map_err(InstallError::io(&self.version_folder))?;
-        let path = |suffix: &str| self.version_folder.join(format!("{}{suffix}", self.platform));
+        fs::create_dir_all(&self.version_dir).map_err(InstallError::io(&self.version_dir))?;
+        let path = |suffix: &str| self.version_dir.join(format!("{}{suffix}", self.platform));
         InstallLock::acquire(&path(".denobridge.lock"), &path(".lock"), limits.lock_timeout).await
     }
 
     /// Creates a staging folder on the same file system. Under the lock, older staging folders are safe to remove.
     pub(crate) fn create_staging_dir(&self, _lock: &InstallLock) -> Result<TempDir, InstallError> {
         let prefix = format!(".{}-", self.platform);
-        for entry in fs::read_dir(&self.version_folder).into_iter().flatten().flatten() {
+        for entry in fs::read_dir(&self.version_dir).into_iter().flatten().flatten() {
             if entry.file_name().to_string_lossy().starts_with(&prefix) {
                 // The next installation retries a failed removal.
                 let _ = fs::remove_dir_all(entry.path());
             }
         }
-        let staging = tempfile::Builder::new().prefix(&prefix).tempdir_in(&self.version_folder);
-        staging.map_err(InstallError::io(&self.version_folder))
+        let staging = tempfile::Builder::new().prefix(&prefix).tempdir_in(&self.version_dir);
+        staging.map_err(InstallError::io(&self.version_dir))
     }
 
     /// Unpacks an archive into the staging folder and returns its record.
@@ -210,8 +210,8 @@ impl CacheEntry {
         staging: &Path,
         unpacker: &Unpacker<'_>,
     ) -> Result<InstallRecord, InstallError> {
-        let folder = unpacked_path(staging);
-        InstallRecord::from_contents(unpacker.unpack(archive, Some(&folder))?, &folder)
+        let dir = unpacked_path(staging);
+        InstallRecord::from_contents(unpacker.unpack(archive, Some(&dir))?, &dir)
     }
 
     /// Moves the staged files into place. A provider is never visible with another installation's record.
@@ -221,7 +221,7 @@ impl CacheEntry {
         record: &InstallRecord,
         _lock: &InstallLock,
     ) -> Result<(), InstallError> {
-        let (place, record_path) = (self.dir(), self.record_path());
+        let (path, record_path) = (self.dir(), self.record_path());
         let new_record = staging.join("record.json");
         record.write(&new_record).map_err(InstallError::io(&new_record))?;
         match fs::remove_file(&record_path) {
@@ -230,11 +230,11 @@ impl CacheEntry {
             }
             _ => {}
         }
-        if place.exists() {
+        if path.exists() {
             // A running provider keeps its open files.
-            fs::rename(&place, staging.join("replaced")).map_err(InstallError::io(&place))?;
+            fs::rename(&path, staging.join("replaced")).map_err(InstallError::io(&path))?;
         }
-        fs::rename(unpacked_path(staging), &place).map_err(InstallError::io(&place))?;
+        fs::rename(unpacked_path(staging), &path).map_err(InstallError::io(&path))?;
         fs::rename(new_record, &record_path).map_err(InstallError::io(&record_path))
     }
 }

@@ -73,14 +73,14 @@ impl CliConfig {
     pub(crate) fn load(environment: &Environment) -> Result<Self, ConfigurationError> {
         let mut configuration = Self::default();
         let locations = locate::config_paths(environment);
-        let mut files = Vec::from_iter(locations.named.or(locations.file));
-        files.extend(locations.folder.into_iter().flat_map(|folder| list_config_files(&folder)));
+        let mut files = Vec::from_iter(locations.explicit.or(locations.file));
+        files.extend(locations.dir.into_iter().flat_map(|dir| list_config_files(&dir)));
         for file in files {
             configuration.merge_file(&file, environment)?;
         }
         configuration.tokens.add_from_env(environment);
-        if let Some(folder) = environment.path_variable("TF_PLUGIN_CACHE_DIR") {
-            configuration.plugin_cache = Some(folder);
+        if let Some(dir) = environment.path_variable("TF_PLUGIN_CACHE_DIR") {
+            configuration.plugin_cache = Some(dir);
         }
         Ok(configuration)
     }
@@ -121,8 +121,8 @@ impl CliConfig {
             self.installation = Some(installation);
             self.dev_overrides = dev_overrides;
         }
-        if let (None, Some(folder)) = (&self.plugin_cache, body.string("plugin_cache_dir")?) {
-            self.plugin_cache = Some(environment.resolve(environment.expand(folder)));
+        if let (None, Some(dir)) = (&self.plugin_cache, body.string("plugin_cache_dir")?) {
+            self.plugin_cache = Some(environment.resolve(environment.expand(dir)));
         }
         self.tokens.add_file(body, file)?;
         self.oci.add_file(body, file);
@@ -159,8 +159,8 @@ impl CliConfig {
 }
 
 /// The configuration files of a folder, in the order of their names.
-fn list_config_files(folder: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
+fn list_config_files(dir: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
     let is_one = |path: &PathBuf| {
         let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
         name.ends_with(".tfrc") || name.ends_with(".tfrc.json")

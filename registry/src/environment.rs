@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 #[derive(Clone)]
 pub struct Environment {
     variables: BTreeMap<String, String>,
-    working_directory: PathBuf,
+    working_dir: PathBuf,
 }
 
 impl Environment {
@@ -17,13 +17,13 @@ impl Environment {
     #[must_use]
     pub fn of_process() -> Self {
         let unicode = |(name, value): (OsString, OsString)| Some((name.into_string().ok()?, value.into_string().ok()?));
-        let working_directory = std::env::current_dir().unwrap_or_else(|_| PathBuf::from("."));
-        Self::new(std::env::vars_os().filter_map(unicode), working_directory)
+        let working_dir = std::env::current_dir().unwrap_or_else(|_| PathBuf::from("."));
+        Self::new(std::env::vars_os().filter_map(unicode), working_dir)
     }
 
     /// Creates an environment from explicit values.
-    pub fn new(variables: impl IntoIterator<Item = (String, String)>, working_directory: impl Into<PathBuf>) -> Self {
-        Self { variables: variables.into_iter().collect(), working_directory: working_directory.into() }
+    pub fn new(variables: impl IntoIterator<Item = (String, String)>, working_dir: impl Into<PathBuf>) -> Self {
+        Self { variables: variables.into_iter().collect(), working_dir: working_dir.into() }
     }
 
     /// Returns a variable. As in Terraform, an empty value counts as unset, and Windows ignores the name's case.
@@ -59,7 +59,7 @@ impl Environment {
     /// Resolves a path against the working directory.
     #[must_use]
     pub fn resolve(&self, path: impl AsRef<Path>) -> PathBuf {
-        self.working_directory.join(path)
+        self.working_dir.join(path)
     }
 
     /// Expands `$NAME` and `${NAME}` like Go's `os.ExpandEnv`. Unset variables become empty.
@@ -89,10 +89,7 @@ impl Environment {
 impl fmt::Debug for Environment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let names: Vec<_> = self.variables.keys().collect();
-        f.debug_struct("Environment")
-            .field("variables", &names)
-            .field("working_directory", &self.working_directory)
-            .finish()
+        f.debug_struct("Environment").field("variables", &names).field("working_directory", &self.working_dir).finish()
     }
 }
 

@@ -226,8 +226,8 @@ fn describe_requirement(address: &ProviderAddress, constraint: &VersionConstrain
     }
 }
 
-fn describe_latest(asked: &[String], newest: Option<&Version>, pre_release: Option<&Version>) -> String {
-    let places = asked.join(" and ");
+fn describe_latest(requested: &[String], newest: Option<&Version>, pre_release: Option<&Version>) -> String {
+    let places = requested.join(" and ");
     match (newest, pre_release) {
         (Some(newest), _) => format!("the latest version in {places} is {newest}"),
         (None, Some(pre_release)) => {
@@ -303,9 +303,9 @@ impl InstallError {
     /// Formats the error with its `hint:` line.
     #[must_use]
     pub fn report(&self) -> String {
-        let (message, advice) = (self.to_string(), self.advice());
+        let (message, hint) = (self.to_string(), self.advice());
         // A hint in the message is more specific than the advice for its variant.
-        if advice.is_empty() || message.contains("\nhint: ") { message } else { format!("{message}\nhint: {advice}") }
+        if hint.is_empty() || message.contains("\nhint: ") { message } else { format!("{message}\nhint: {hint}") }
     }
 }
 

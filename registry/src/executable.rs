@@ -20,11 +20,11 @@ pub(crate) fn is_provider_file(file_name: &str, provider_type: &str) -> bool {
 }
 
 /// Finds the first provider executable in a folder, in name order.
-pub(crate) fn find(folder: &Path, provider_type: &str) -> Result<Option<PathBuf>, InstallError> {
-    let entries = match fs::read_dir(folder) {
+pub(crate) fn find(dir: &Path, provider_type: &str) -> Result<Option<PathBuf>, InstallError> {
+    let entries = match fs::read_dir(dir) {
         Ok(entries) => entries,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-        Err(error) => return Err(InstallError::io(folder)(error)),
+        Err(error) => return Err(InstallError::io(dir)(error)),
     };
     let is_provider = |path: &PathBuf| {
         let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
@@ -34,12 +34,12 @@ pub(crate) fn find(folder: &Path, provider_type: &str) -> Result<Option<PathBuf>
 }
 
 /// Like [`find_nearest`], but a missing executable is an error.
-pub(crate) fn find_required(folder: &Path, provider_type: &str, place: &str) -> Result<PathBuf, InstallError> {
+pub(crate) fn find_required(dir: &Path, provider_type: &str, location: &str) -> Result<PathBuf, InstallError> {
     let missing = || InstallError::NoExecutable {
-        place: place.to_owned(),
+        place: location.to_owned(),
         prefix: format!("{EXECUTABLE_PREFIX}{provider_type}"),
     };
-    find(folder, provider_type)?.ok_or_else(missing)
+    find(dir, provider_type)?.ok_or_else(missing)
 }
 
 /// A provider specified by a local path.
@@ -78,26 +78,26 @@ impl LocalProvider {
     /// # Errors
     /// Fails if the file does not exist or is not executable.
     pub fn find(given: &str, environment: &Environment) -> Result<Self, InstallError> {
-        let fault = |reason: String| InstallError::LocalPath { given: given.to_owned(), reason };
+        let error = |reason: String| InstallError::LocalPath { given: given.to_owned(), reason };
         let file_name = last_component(given);
         let name = file_name.strip_suffix(".exe").unwrap_or(file_name).strip_prefix(EXECUTABLE_PREFIX);
         let Some(name) = name.filter(|name| !name.is_empty()) else {
-            return Err(fault(format!("the file name must start with {EXECUTABLE_PREFIX:?}")));
+            return Err(error(format!("the file name must start with {EXECUTABLE_PREFIX:?}")));
         };
         let mut tried = Vec::new();
         for path in local_candidates(given, environment) {
             if path.is_dir() {
-                return Err(fault(format!("{} is a directory", path.display())));
+                return Err(error(format!("{} is a directory", path.display())));
             }
-            let folder = path.parent().unwrap_or(Path::new("."));
-            let executable = if path.is_file() { Some(path.clone()) } else { find(folder, name)? };
+            let dir = path.parent().unwrap_or(Path::new("."));
+            let executable = if path.is_file() { Some(path.clone()) } else { find(dir, name)? };
             if let Some(executable) = executable {
-                check_executable(&executable).map_err(fault)?;
+                check_executable(&executable).map_err(error)?;
                 return Ok(Self { given: given.to_owned(), name: strip_version_suffix(name).to_owned(), executable });
             }
             tried.push(path.display().to_string());
         }
-        Err(fault(format!("could not find {}", tried.join(" or "))))
+        Err(error(format!("could not find {}", tried.join(" or "))))
     }
 }
 
@@ -109,7 +109,7 @@ pub fn local_candidates(given: &str, environment: &Environment) -> Vec<PathBuf> 
         return vec![home.join(below_home)];
     }
     let here = environment.resolve("");
-    let project = pulumi_project::find_nearest(&here).map(|(folder, _)| folder);
+    let project = pulumi_project::find_nearest(&here).map(|(dir, _)| dir);
     let mut paths = vec![here.join(given)];
     paths.extend(project.filter(|project| *project != here).map(|project| project.join(given)));
     paths
@@ -148,7 +148,7 @@ mod tests {
 
     #[test]
     fn recognizes_provider_file_names() {
-        for (name, fits) in [
+        for (name, matches) in [
             ("terraform-provider-x", true),
             ("terraform-provider-x_v1.0.0", true),
             ("terraform-provider-x.exe", true),
@@ -156,7 +156,7 @@ mod tests {
             ("terraform-provider-", false),
             ("x", false),
         ] {
-            assert_eq!(is_provider_file(name, "x"), fits, "{name}");
+            assert_eq!(is_provider_file(name, "x"), matches, "{name}");
         }
         for (given, is_path) in [
             ("./terraform-provider-x", true),
@@ -188,13 +188,13 @@ mod tests {
 
     #[test]
     fn resolves_from_working_directory_or_project() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = |name: &str| folder.path().join(name);
+        let dir = tempfile::tempdir().unwrap();
+        let path = |name: &str| dir.path().join(name);
         write_executable(&path("terraform-provider-x"));
         write_executable(&path("bin/terraform-provider-y_v1.2.0"));
         fs::create_dir_all(path("deeper")).unwrap();
         fs::write(path("Pulumi.yaml"), "").unwrap();
-        let home = [("HOME".to_owned(), folder.path().to_str().unwrap().to_owned())];
+        let home = [("HOME".to_owned(), dir.path().to_str().unwrap().to_owned())];
         let at = |name: &str| Environment::new(home.clone(), path(name));
         for (directory, given, name, found) in [
             ("", "terraform-provider-x", "x", "terraform-provider-x"),
@@ -212,10 +212,10 @@ mod tests {
 
     #[test]
     fn rejects_unusable_executables() {
-        let folder = tempfile::tempdir().unwrap();
-        fs::write(folder.path().join("terraform-provider-text"), "").unwrap();
-        fs::create_dir(folder.path().join("terraform-provider-folder")).unwrap();
-        let environment = Environment::new([], folder.path());
+        let dir = tempfile::tempdir().unwrap();
+        fs::write(dir.path().join("terraform-provider-text"), "").unwrap();
+        fs::create_dir(dir.path().join("terraform-provider-folder")).unwrap();
+        let environment = Environment::new([], dir.path());
         let given = [
             "./terraform-provider-none",
             "terraform-provider-text",
@@ -224,9 +224,9 @@ mod tests {
             "./x",
             "terraform-provider-",
         ];
-        let told = given.map(|given| LocalProvider::find(given, &environment).unwrap_err().to_string());
-        let told = told.join("\n").replace(folder.path().to_str().unwrap(), "DIR");
-        insta::assert_snapshot!(told, @r#"
+        let messages = given.map(|given| LocalProvider::find(given, &environment).unwrap_err().to_string());
+        let message = messages.join("\n").replace(dir.path().to_str().unwrap(), "DIR");
+        insta::assert_snapshot!(message, @r#"
         invalid provider path "./terraform-provider-none": could not find DIR/./terraform-provider-none
         invalid provider path "terraform-provider-text": DIR/terraform-provider-text is not executable
         hint: run `chmod +x DIR/terraform-provider-text`

@@ -15,9 +15,9 @@ use sha2::{Digest as _, Sha256};
 /// A SHA-256 checksum.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
-pub struct Sum(pub [u8; 32]);
+pub struct Checksum(pub [u8; 32]);
 
-impl Sum {
+impl Checksum {
     /// Hashes `bytes`.
     #[must_use]
     pub fn of(bytes: &[u8]) -> Self {
@@ -33,25 +33,25 @@ impl Sum {
     }
 }
 
-impl fmt::Display for Sum {
+impl fmt::Display for Checksum {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&hex::encode(self.0))
     }
 }
 
-impl fmt::Debug for Sum {
+impl fmt::Debug for Checksum {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{self}")
     }
 }
 
-impl From<Sum> for String {
-    fn from(sum: Sum) -> Self {
-        sum.to_string()
+impl From<Checksum> for String {
+    fn from(checksum: Checksum) -> Self {
+        checksum.to_string()
     }
 }
 
-impl TryFrom<String> for Sum {
+impl TryFrom<String> for Checksum {
     type Error = &'static str;
 
     fn try_from(text: String) -> Result<Self, Self::Error> {
@@ -64,33 +64,33 @@ impl TryFrom<String> for Sum {
 #[serde(into = "String", try_from = "String")]
 pub enum PackageHash {
     /// `zh:`, of the archive.
-    Archive(Sum),
+    Archive(Checksum),
     /// `h1:`, of the files in it.
-    Files(Sum),
+    Files(Checksum),
 }
 
 impl PackageHash {
     /// Computes the `h1:` hash. Paths use `/` separators on every platform.
     #[must_use]
-    pub fn of_files<'a>(files: impl IntoIterator<Item = (&'a str, Sum)>) -> Self {
-        let sorted: BTreeMap<&str, Sum> = files.into_iter().collect();
-        Self::from_entries(sorted.into_iter().map(|(name, sum)| (name.as_bytes(), sum)))
+    pub fn of_files<'a>(files: impl IntoIterator<Item = (&'a str, Checksum)>) -> Self {
+        let sorted: BTreeMap<&str, Checksum> = files.into_iter().collect();
+        Self::from_entries(sorted.into_iter().map(|(name, checksum)| (name.as_bytes(), checksum)))
     }
 
     /// Computes the `h1:` hash of names that may repeat and need not be UTF-8.
-    pub(crate) fn from_entries<'a>(entries: impl IntoIterator<Item = (&'a [u8], Sum)>) -> Self {
+    pub(crate) fn from_entries<'a>(entries: impl IntoIterator<Item = (&'a [u8], Checksum)>) -> Self {
         let mut sorted: Vec<_> = entries.into_iter().collect();
         sorted.sort();
-        let line = |(name, sum): (&[u8], Sum)| [format!("{sum}  ").as_bytes(), name, b"\n"].concat();
-        Self::Files(Sum::of(&sorted.into_iter().flat_map(line).collect::<Vec<_>>()))
+        let line = |(name, checksum): (&[u8], Checksum)| [format!("{checksum}  ").as_bytes(), name, b"\n"].concat();
+        Self::Files(Checksum::of(&sorted.into_iter().flat_map(line).collect::<Vec<_>>()))
     }
 }
 
 impl fmt::Display for PackageHash {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Archive(sum) => write!(f, "zh:{sum}"),
-            Self::Files(sum) => write!(f, "h1:{}", STANDARD.encode(sum.0)),
+            Self::Archive(checksum) => write!(f, "zh:{checksum}"),
+            Self::Files(checksum) => write!(f, "h1:{}", STANDARD.encode(checksum.0)),
         }
     }
 }
@@ -104,9 +104,9 @@ impl FromStr for PackageHash {
     type Err = UnknownHash;
 
     fn from_str(text: &str) -> Result<Self, UnknownHash> {
-        let of_files = |encoded| STANDARD.decode(encoded).ok()?.try_into().ok().map(|sum| Self::Files(Sum(sum)));
+        let of_files = |encoded| STANDARD.decode(encoded).ok()?.try_into().ok().map(|sum| Self::Files(Checksum(sum)));
         let hash = match text.split_once(':') {
-            Some(("zh", digits)) => Sum::parse(digits).map(Self::Archive),
+            Some(("zh", digits)) => Checksum::parse(digits).map(Self::Archive),
             Some(("h1", encoded)) => of_files(encoded),
             _ => None,
         };
@@ -144,7 +144,7 @@ mod tests {
     fn content_hash_matches_go() {
         assert_eq!(PackageHash::of_files([]).to_string(), EMPTY_PACKAGE_HASH);
         // printf '%s  a\n%s  b/c\n' $(printf 1 | sha256sum | cut -c-64) $(printf 2 | sha256sum | cut -c-64) | openssl sha256 -binary | base64
-        let hash = PackageHash::of_files([("b/c", Sum::of(b"2")), ("a", Sum::of(b"1"))]);
+        let hash = PackageHash::of_files([("b/c", Checksum::of(b"2")), ("a", Checksum::of(b"1"))]);
         assert_eq!(hash.to_string(), "h1:SBOaa+c1SMmbah9k7hUK+zqB3aurXTM6UdWgrHYogMA=");
     }
 

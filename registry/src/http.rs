@@ -6,7 +6,7 @@ mod netrc;
 
 pub(crate) use client::HttpClient;
 pub use denobridge_download::FetchError;
-pub(crate) use denobridge_download::{Access, Document};
+pub(crate) use denobridge_download::{Document, OriginTokens};
 pub(crate) use hint::hint;
 
 /// Formats a URL without its credentials and query string.

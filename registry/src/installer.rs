@@ -125,10 +125,10 @@ impl Installer {
         })
     }
 
-    /// Stores file checksums in `folder` when the provider cache is read-only, so that later runs need not hash again.
+    /// Stores file checksums in `dir` when the provider cache is read-only, so that later runs need not hash again.
     #[must_use]
-    pub fn with_checksum_fallback(self, folder: PathBuf) -> Self {
-        Self { cache: self.cache.with_fallback(folder), ..self }
+    pub fn with_checksum_fallback(self, dir: PathBuf) -> Self {
+        Self { cache: self.cache.with_fallback(dir), ..self }
     }
 
     /// Skips hashing an unpacked provider in a mirror or plugin cache if there are no [`Requirement::recorded`] hashes
@@ -149,8 +149,8 @@ impl Installer {
     /// Finds or installs a provider that matches the recorded hashes, if there are any.
     async fn resolve(&self, requirement: &Requirement) -> Result<InstalledProvider, InstallError> {
         let mut warnings = self.configuration.warnings.clone();
-        if let Some(folder) = self.configuration.dev_overrides.get(&requirement.address) {
-            return self.apply_dev_override(requirement, folder, warnings);
+        if let Some(dir) = self.configuration.dev_overrides.get(&requirement.address) {
+            return self.apply_dev_override(requirement, dir, warnings);
         }
         if let Some(version) = requirement.constraint.exact()
             && let CacheLookup::Hit(installed) = self.lookup_cached(requirement, version).await?
@@ -170,17 +170,17 @@ impl Installer {
     fn apply_dev_override(
         &self,
         requirement: &Requirement,
-        folder: &Path,
+        dir: &Path,
         mut warnings: Vec<String>,
     ) -> Result<InstalledProvider, InstallError> {
         let address = &requirement.address;
-        let place = format!("{} (dev_overrides)", folder.display());
-        let path = executable::find_required(folder, &address.provider_type, &place)?;
+        let location = format!("{} (dev_overrides)", dir.display());
+        let path = executable::find_required(dir, &address.provider_type, &location)?;
         warnings.push(format!(
             "using {} from {} because of `dev_overrides` in the CLI configuration; versions and checksums are \
                  not verified",
             address.for_display(),
-            folder.display()
+            dir.display()
         ));
         Ok(InstalledProvider { path, version: Version::new(0, 0, 0), hashes: Vec::new(), warnings })
     }
@@ -201,7 +201,7 @@ impl Installer {
         };
         let file = self.configuration.installation.as_ref().map(|it| it.file.clone()).unwrap_or_default();
         let sources = methods.into_iter().filter(|method| method.applies_to(address));
-        let sources = sources.map(|InstallationMethod { place, .. }| self.build_source(place, address, &file));
+        let sources = sources.map(|InstallationMethod { kind, .. }| self.build_source(kind, address, &file));
         let sources: Vec<Source> = sources.collect::<Result<_, _>>()?;
         if sources.is_empty() {
             return Err(InstallError::NoSource { address: address.clone(), file });
@@ -243,7 +243,7 @@ impl Installer {
                 let http = self.http_client()?;
                 Source::NetworkMirror(NetworkMirror::new(url, http, configuration, download_retries, trusts_all_hashes))
             }
-            MethodKind::FilesystemMirror { folder } => Source::FilesystemMirror(FilesystemMirror::configured(folder)),
+            MethodKind::FilesystemMirror { dir } => Source::FilesystemMirror(FilesystemMirror::configured(dir)),
             MethodKind::OciMirror { template } => {
                 let invalid =
                     |reason| ConfigurationError::new(file, format!("invalid `repository_template`: {reason}"));
@@ -261,10 +261,10 @@ impl Installer {
         if let Some(version) = requirement.constraint.exact() {
             return Ok(SelectedVersion { version: version.clone(), warnings: Vec::new() });
         }
-        let asked: Vec<&Source> = sources.iter().filter(|source| requirement.allows_source(source)).collect();
-        let result = match asked.is_empty() {
+        let requested: Vec<&Source> = sources.iter().filter(|source| requirement.allows_source(source)).collect();
+        let result = match requested.is_empty() {
             true => Err(offline_error(requirement)),
-            false => self.latest_available(requirement, &asked).await,
+            false => self.latest_available(requirement, &requested).await,
         };
         match result {
             Err(error) if requirement.offline || error.is_unreachable() => self.latest_installed(requirement, error),
@@ -296,9 +296,9 @@ impl Installer {
         let plugin_cache = self.plugin_cache().and_then(|mirror| mirror.versions_for_platform(address, &self.platform));
         here.extend(plugin_cache.into_iter().flatten());
         let Some(version) = requirement.constraint.newest(&here) else { return Err(error) };
-        let why = if requirement.offline { "network access is disabled".to_owned() } else { error.to_string() };
+        let reason = if requirement.offline { "network access is disabled".to_owned() } else { error.to_string() };
         let warning = format!(
-            "using {} {version}, the latest installed version; could not check for a newer one: {why}",
+            "using {} {version}, the latest installed version; could not check for a newer one: {reason}",
             address.for_display()
         );
         Ok(SelectedVersion { version: version.clone(), warnings: vec![warning] })
@@ -371,8 +371,8 @@ impl Installer {
         version: &Version,
         sources: &[Source],
     ) -> Result<InstalledProvider, InstallError> {
-        let asked: Vec<&Source> = sources.iter().filter(|source| requirement.allows_source(source)).collect();
-        for (index, source) in asked.iter().enumerate() {
+        let requested: Vec<&Source> = sources.iter().filter(|source| requirement.allows_source(source)).collect();
+        for (index, source) in requested.iter().enumerate() {
             let Some(package) = source.find_package(&requirement.address, version, &self.platform).await? else {
                 continue;
             };
@@ -381,19 +381,19 @@ impl Installer {
                 // A folder cannot match the `zh:` hashes that were recorded for it on another platform, but an archive can.
                 Err(error @ InstallError::NotAsRecorded { .. }) if is_folder => {
                     let registry = self.implied_registry(&requirement.address, sources);
-                    let later = asked.iter().copied().skip(index + 1).chain(&registry).collect();
+                    let later = requested.iter().copied().skip(index + 1).chain(&registry).collect();
                     self.install_from_fallback(requirement, version, source, later).await.ok_or(error)
                 }
                 result => result,
             };
         }
-        if asked.len() < sources.len() {
+        if requested.len() < sources.len() {
             return Err(offline_error(&Requirement {
                 constraint: VersionConstraint::exactly(version),
                 ..requirement.clone()
             }));
         }
-        Err(self.not_found_error(requirement, version, &asked).await)
+        Err(self.not_found_error(requirement, version, &requested).await)
     }
 
     /// Looks for a package that matches the recorded hashes in the sources after `skipped`.
@@ -439,16 +439,19 @@ impl Installer {
     async fn find_in_plugin_cache(&self, requirement: &Requirement, version: &Version) -> Option<InstalledProvider> {
         let package = self.plugin_cache()?.find_package(&requirement.address, version, &self.platform).ok()??;
         match package.content {
-            PackageLocation::Folder(folder) => {
-                self.use_external_dir(requirement, version, folder, Vec::new()).await.ok()
-            }
+            PackageLocation::Folder(dir) => self.use_external_dir(requirement, version, dir, Vec::new()).await.ok(),
             PackageLocation::Download { .. } | PackageLocation::Archive(_) => None,
         }
     }
 
     /// Distinguishes a missing version from a missing platform.
-    async fn not_found_error(&self, requirement: &Requirement, version: &Version, asked: &[&Source]) -> InstallError {
-        let listed = match list_versions(&requirement.address, asked).await {
+    async fn not_found_error(
+        &self,
+        requirement: &Requirement,
+        version: &Version,
+        requested: &[&Source],
+    ) -> InstallError {
+        let listed = match list_versions(&requirement.address, requested).await {
             Ok((listed, _)) => listed,
             Err(error) => return error,
         };
@@ -457,10 +460,10 @@ impl Installer {
                 address: requirement.address.clone(),
                 version: version.clone(),
                 platform: self.platform.clone(),
-                asked: source_locations(asked),
+                asked: source_locations(requested),
                 available: listed.platforms.clone(),
             },
-            None => no_version_error(requirement, asked, &listed),
+            None => no_version_error(requirement, requested, &listed),
         }
     }
 }
@@ -489,13 +492,13 @@ fn source_locations(sources: &[&Source]) -> Vec<String> {
     sources.iter().map(|source| source.describe()).collect()
 }
 
-fn no_version_error(requirement: &Requirement, asked: &[&Source], listed: &[ListedVersion]) -> InstallError {
+fn no_version_error(requirement: &Requirement, requested: &[&Source], listed: &[ListedVersion]) -> InstallError {
     let (released, unreleased): (Vec<_>, Vec<_>) =
         listed.iter().map(|listed| listed.version.clone()).partition(|version| version.pre.is_empty());
     InstallError::NoVersion {
         address: requirement.address.clone(),
         constraint: requirement.constraint.clone(),
-        asked: source_locations(asked),
+        asked: source_locations(requested),
         newest: released.into_iter().max(),
         pre_release: unreleased.into_iter().max(),
     }

@@ -33,7 +33,7 @@ pub use constraint::VersionConstraint;
 pub use environment::Environment;
 pub use error::InstallError;
 pub use executable::{EXECUTABLE_PREFIX, LocalProvider, is_local_path, local_candidates};
-pub use hashes::{PackageHash, Sum, UnknownHash};
+pub use hashes::{Checksum, PackageHash, UnknownHash};
 pub use http::FetchError;
 pub use installer::{Checksums, InstalledProvider, Installer, Requirement};
 pub use platform::Platform;
@@ -41,3 +41,7 @@ pub use signature::KeyError;
 pub use stamp::FileStamp;
 pub use verification::{ALLOW_SHA1, ENFORCE_EXPIRATION, ENFORCE_VALIDATION, VerificationError};
 pub use version::parse_version;
+
+// Released names.
+#[doc(hidden)]
+pub use self::Checksum as Sum;

@@ -173,12 +173,12 @@ fn primary_key_expiry(key: &SignedPublicKey, must_sign: bool) -> Result<Option<S
     if details.revocation_signatures.iter().any(|revocation| revocation.verify_key(primary).is_ok()) {
         return Err(unfit("was revoked"));
     }
-    let direct = details.direct_signatures.iter().filter(|said| said.verify_key(primary).is_ok());
+    let direct = details.direct_signatures.iter().filter(|signature| signature.verify_key(primary).is_ok());
     let of_users = details.users.iter().flat_map(|user| {
-        let is_own = |said: &&Signature| said.verify_certification(primary, Tag::UserId, &user.id).is_ok();
-        user.signatures.iter().filter(|said| said.is_certification()).filter(is_own)
+        let is_own = |signature: &&Signature| signature.verify_certification(primary, Tag::UserId, &user.id).is_ok();
+        user.signatures.iter().filter(|signature| signature.is_certification()).filter(is_own)
     });
-    let last = direct.chain(of_users).max_by_key(|said| said.created());
+    let last = direct.chain(of_users).max_by_key(|signature| signature.created());
     let last = last.ok_or_else(|| unfit("has no valid self-signature"))?;
     if must_sign && !can_sign(last) {
         return Err(unfit("is not authorized for signing"));
@@ -189,12 +189,13 @@ fn primary_key_expiry(key: &SignedPublicKey, must_sign: bool) -> Result<Option<S
 /// Validates a subkey against its latest binding signature, and returns its expiry.
 fn subkey_expiry(key: &SignedPublicKey, subkey: &SignedPublicSubKey) -> Result<Option<SystemTime>, KeyError> {
     let unfit = |why| KeyError::UnfitKey { key: format_key_id(&subkey.key), why };
-    let said = subkey.signatures.iter();
-    let said: Vec<_> = said.filter(|said| said.verify_subkey_binding(&key.primary_key, &subkey.key).is_ok()).collect();
-    if said.iter().any(|said| said.typ() == Some(SignatureType::SubkeyRevocation)) {
+    let reported = subkey.signatures.iter();
+    let reported: Vec<_> =
+        reported.filter(|signature| signature.verify_subkey_binding(&key.primary_key, &subkey.key).is_ok()).collect();
+    if reported.iter().any(|signature| signature.typ() == Some(SignatureType::SubkeyRevocation)) {
         return Err(unfit("was revoked"));
     }
-    let last = said.into_iter().max_by_key(|said| said.created());
+    let last = reported.into_iter().max_by_key(|signature| signature.created());
     let last = last.ok_or_else(|| unfit("is not bound to the published primary key"))?;
     let is_confirmed = last
         .embedded_signature()
@@ -206,8 +207,8 @@ fn subkey_expiry(key: &SignedPublicKey, subkey: &SignedPublicSubKey) -> Result<O
 }
 
 /// A primary key without flags predates them and allows every use.
-fn can_sign(said: &Signature) -> bool {
-    let flags = said.key_flags();
+fn can_sign(signature: &Signature) -> bool {
+    let flags = signature.key_flags();
     flags == pgp::packet::KeyFlags::default() || flags.sign()
 }
 
@@ -298,14 +299,14 @@ mod tests {
     fn rejects_malformed_keys_and_signatures() {
         let key = include_str!("signature/testdata/primary.asc");
         let signature = include_bytes!("signature/testdata/primary.sig");
-        let told = [
+        let messages = [
             check(DOCUMENT, signature, "", SystemTime::now(), false),
             check(DOCUMENT, signature, &key[..key.len() / 2], SystemTime::now(), false),
             check(DOCUMENT, b"", key, SystemTime::now(), false),
             check(DOCUMENT, &signature[..100], key, SystemTime::now(), false),
         ]
         .map(|outcome| outcome.unwrap_err().to_string());
-        insta::assert_snapshot!(told.join("\n"), @"
+        insta::assert_snapshot!(messages.join("\n"), @"
         failed to parse the registry's signing key: not enough bytes in buffer: armor header
         failed to parse the registry's signing key: IO error: not enough bytes in buffer: armor footer
         failed to parse the signature of the checksum file: empty input

@@ -14,7 +14,7 @@ use semver::Version;
 use crate::address::ProviderAddress;
 use crate::error::InstallError;
 use crate::hashes::PackageHash;
-use crate::http::Access;
+use crate::http::OriginTokens;
 use crate::platform::Platform;
 
 pub(crate) use discovery::PROVIDERS_SERVICE;
@@ -67,7 +67,7 @@ pub(crate) struct Package {
 #[derive(Clone, Debug)]
 pub(crate) enum PackageLocation {
     /// In an archive to download.
-    Download { url: Url, access: Access, retries: Option<u32> },
+    Download { url: Url, access: OriginTokens, retries: Option<u32> },
     /// In an archive on this machine.
     Archive(PathBuf),
     /// In an external folder.

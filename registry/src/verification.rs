@@ -15,7 +15,7 @@ use std::time::SystemTime;
 
 use crate::address::{DEFAULT_HOST, ProviderAddress};
 use crate::environment::Environment;
-use crate::hashes::{PackageHash, Sum};
+use crate::hashes::{Checksum, PackageHash};
 use crate::signature::{self, KeyError, Outcome};
 
 /// The variable that rejects unsigned providers.
@@ -56,7 +56,7 @@ pub(crate) struct ArchiveMetadata<'a> {
     /// The archive's name in the list.
     pub(crate) filename: &'a str,
     /// The published checksum.
-    pub(crate) checksum: Sum,
+    pub(crate) checksum: Checksum,
     /// The list of checksums.
     pub(crate) list: &'a [u8],
     /// The signature of the list. It is not fetched if there are no keys.
@@ -91,7 +91,7 @@ pub enum VerificationError {
         /// The entry in the checksum file.
         listed: String,
         /// The published checksum.
-        announced: Sum,
+        announced: Checksum,
     },
     /// A signature is required, but no key is published.
     #[error("the registry did not provide a signing key")]
@@ -161,7 +161,7 @@ fn verify_checksum_entry(claim: &ArchiveMetadata<'_>) -> Result<(), Verification
     let Some((listed, _)) = parse_checksum_list(claim.list).find(|(_, name)| *name == claim.filename) else {
         return Err(VerificationError::NotListed { filename });
     };
-    if Sum::parse(listed) == Some(claim.checksum) {
+    if Checksum::parse(listed) == Some(claim.checksum) {
         return Ok(());
     }
     Err(VerificationError::ListedDifferently { filename, listed: listed.to_owned(), announced: claim.checksum })
@@ -216,14 +216,14 @@ fn parse_checksum_list(list: &[u8]) -> impl Iterator<Item = (&str, &str)> {
     let lines = std::str::from_utf8(list).unwrap_or_default().lines();
     lines.filter_map(|line| {
         let mut words = line.split_ascii_whitespace();
-        let (sum, name) = (words.next()?, words.next()?);
-        Some((sum, name.strip_prefix('*').unwrap_or(name)))
+        let (checksum, name) = (words.next()?, words.next()?);
+        Some((checksum, name.strip_prefix('*').unwrap_or(name)))
     })
 }
 
 /// All hashes in the list. Extra entries, such as a manifest, are harmless because they match no archive.
 fn archive_hashes(list: &[u8]) -> Vec<PackageHash> {
-    parse_checksum_list(list).filter_map(|(sum, _)| Sum::parse(sum)).map(PackageHash::Archive).collect()
+    parse_checksum_list(list).filter_map(|(checksum, _)| Checksum::parse(checksum)).map(PackageHash::Archive).collect()
 }
 
 #[cfg(test)]
@@ -237,7 +237,7 @@ mod tests {
 
     fn verify_unsigned(address: &str, policy: SignaturePolicy, list: &str) -> Result<VerifiedChecksums, String> {
         let address = ProviderAddress::parse(address).unwrap();
-        let checksum = Sum::of(b"archive");
+        let checksum = Checksum::of(b"archive");
         let list = list.replace("SUM", &checksum.to_string()).into_bytes();
         let claim =
             ArchiveMetadata { address: &address, filename: "a.zip", checksum, list: &list, signature: b"", keys: &[] };
@@ -266,13 +266,13 @@ mod tests {
         let other = "0".repeat(64);
         let list = format!("{other} *b.zip\nSUM  a.zip\n");
         assert_eq!(verify_unsigned("a/b", LENIENT, &list).unwrap().hashes.len(), 2);
-        let told = |list: &str| verify_unsigned("a/b", LENIENT, list).unwrap_err();
-        assert_eq!(told("SUM  b.zip"), "the checksum file does not list a.zip");
-        assert_eq!(told(""), "the checksum file does not list a.zip");
-        let different = told(&format!("{other}  a.zip"));
+        let message = |list: &str| verify_unsigned("a/b", LENIENT, list).unwrap_err();
+        assert_eq!(message("SUM  b.zip"), "the checksum file does not list a.zip");
+        assert_eq!(message(""), "the checksum file does not list a.zip");
+        let different = message(&format!("{other}  a.zip"));
         assert!(
             different.starts_with("the checksum file lists 0000")
-                && different.ends_with(&Sum::of(b"archive").to_string())
+                && different.ends_with(&Checksum::of(b"archive").to_string())
         );
     }
 }

@@ -75,8 +75,8 @@ pub(super) fn write_tar_gz(archive: &Path, entries: &[Entry]) -> io::Result<()> 
 }
 
 fn create_file(file: &Path) -> io::Result<BufWriter<File>> {
-    if let Some(folder) = file.parent() {
-        std::fs::create_dir_all(folder)?;
+    if let Some(dir) = file.parent() {
+        std::fs::create_dir_all(dir)?;
     }
     Ok(BufWriter::new(File::create_new(file)?))
 }
@@ -87,8 +87,8 @@ mod tests {
 
     #[test]
     fn archives_are_reproducible() {
-        let place = tempfile::tempdir().unwrap();
-        let path = |name: &str| place.path().join(name);
+        let temp = tempfile::tempdir().unwrap();
+        let path = |name: &str| temp.path().join(name);
         std::fs::write(path("program"), "program").unwrap();
         let entries = [
             Entry { name: "program".to_owned(), content: Content::File(path("program")), is_program: true },

@@ -38,9 +38,9 @@ pub enum Error {
 }
 
 /// Fails if the output folder contains anything.
-pub fn require_empty(folder: &Path) -> Result<(), Error> {
-    let has_entries = fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_some());
-    if has_entries { Err(Error::NotEmpty(folder.to_owned())) } else { Ok(()) }
+pub fn require_empty(dir: &Path) -> Result<(), Error> {
+    let has_entries = fs::read_dir(dir).is_ok_and(|mut entries| entries.next().is_some());
+    if has_entries { Err(Error::NotEmpty(dir.to_owned())) } else { Ok(()) }
 }
 
 /// Returns the files that only the archive of one platform contains.
@@ -63,20 +63,20 @@ impl Packager<'_> {
     ///
     /// The `sign` command receives the checksum file as its last argument and must write `FILE.sig`.
     /// Quotes in the command group words into one argument.
-    pub fn terraform(&self, folder: &Path, sign: Option<&str>) -> Result<Vec<PathBuf>, Error> {
-        self.terraform_with(folder, sign, &|_| Vec::new())
+    pub fn terraform(&self, dir: &Path, sign: Option<&str>) -> Result<Vec<PathBuf>, Error> {
+        self.terraform_with(dir, sign, &|_| Vec::new())
     }
 
     /// Like [`terraform`](Self::terraform), with additional files for each platform.
     pub fn terraform_with(
         &self,
-        folder: &Path,
+        dir: &Path,
         sign: Option<&str>,
         extra: &PlatformFiles<'_>,
     ) -> Result<Vec<PathBuf>, Error> {
         let signer = sign.map(SignCommand::parse).transpose()?;
         let Self { name, version, .. } = self;
-        let named = |suffix: &str| folder.join(format!("terraform-provider-{name}_{version}_{suffix}"));
+        let named = |suffix: &str| dir.join(format!("terraform-provider-{name}_{version}_{suffix}"));
         let mut files = Vec::new();
         for target in self.targets {
             let file = named(&format!("{}_{}.zip", target.system, target.architecture));
@@ -93,35 +93,35 @@ impl Packager<'_> {
     }
 
     /// Writes a plugin tarball for each platform, the package schema if given, and their checksums.
-    pub fn pulumi(&self, folder: &Path, schema: Option<&serde_json::Value>) -> Result<Vec<PathBuf>, Error> {
-        self.pulumi_with(folder, schema, &|_| Vec::new())
+    pub fn pulumi(&self, dir: &Path, schema: Option<&serde_json::Value>) -> Result<Vec<PathBuf>, Error> {
+        self.pulumi_with(dir, schema, &|_| Vec::new())
     }
 
     /// Like [`pulumi`](Self::pulumi), with additional files for each platform.
     pub fn pulumi_with(
         &self,
-        folder: &Path,
+        dir: &Path,
         schema: Option<&serde_json::Value>,
         extra: &PlatformFiles<'_>,
     ) -> Result<Vec<PathBuf>, Error> {
-        let mut files = self.write_tarballs(folder, &format!("pulumi-resource-{}", self.name), extra)?;
+        let mut files = self.write_tarballs(dir, &format!("pulumi-resource-{}", self.name), extra)?;
         if let Some(schema) = schema {
-            files.push(write(folder.join("schema.json"), &format!("{schema:#}\n"))?);
+            files.push(write(dir.join("schema.json"), &format!("{schema:#}\n"))?);
         }
-        files.push(write_checksums(folder.join("SHA256SUMS"), &files)?);
+        files.push(write_checksums(dir.join("SHA256SUMS"), &files)?);
         Ok(files)
     }
 
     /// Writes a tarball for each platform with the executable under its plain name, and their checksums.
-    pub fn cli(&self, folder: &Path) -> Result<Vec<PathBuf>, Error> {
-        let mut files = self.write_tarballs(folder, self.name, &|_| Vec::new())?;
-        files.push(write_checksums(folder.join("SHA256SUMS"), &files)?);
+    pub fn cli(&self, dir: &Path) -> Result<Vec<PathBuf>, Error> {
+        let mut files = self.write_tarballs(dir, self.name, &|_| Vec::new())?;
+        files.push(write_checksums(dir.join("SHA256SUMS"), &files)?);
         Ok(files)
     }
 
-    fn write_tarballs(&self, folder: &Path, program: &str, extra: &PlatformFiles<'_>) -> Result<Vec<PathBuf>, Error> {
+    fn write_tarballs(&self, dir: &Path, program: &str, extra: &PlatformFiles<'_>) -> Result<Vec<PathBuf>, Error> {
         let tarball = |target @ Target { system, architecture, .. }: &Target| {
-            let file = folder.join(format!("{program}-v{}-{system}-{architecture}.tar.gz", self.version));
+            let file = dir.join(format!("{program}-v{}-{system}-{architecture}.tar.gz", self.version));
             archive::write_tar_gz(&file, &self.archive_entries(target, program, extra)).map_err(writing(&file))?;
             Ok(file)
         };

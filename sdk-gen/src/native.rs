@@ -18,6 +18,10 @@ use denobridge_core::schema::SchemaKind;
 use crate::case::{camel_case, pascal_case};
 use crate::languages;
 
+// Released names.
+#[doc(hidden)]
+pub use self::PropertyScope as Level;
+
 /// The input that reruns an action when it changes. It is not sent to the provider.
 pub const TRIGGERS: &str = "triggers";
 
@@ -72,12 +76,12 @@ impl ComponentKind {
 
     /// The level of the root block, which determines its reserved names.
     #[must_use]
-    pub fn level(self) -> Level {
+    pub fn level(self) -> PropertyScope {
         match self {
-            Self::Resource => Level::Resource,
-            Self::Action => Level::Action,
-            Self::ListResource => Level::List,
-            Self::DataSource | Self::EphemeralResource | Self::Function => Level::Function,
+            Self::Resource => PropertyScope::Resource,
+            Self::Action => PropertyScope::Action,
+            Self::ListResource => PropertyScope::List,
+            Self::DataSource | Self::EphemeralResource | Self::Function => PropertyScope::Function,
         }
     }
 }
@@ -97,7 +101,7 @@ impl std::fmt::Display for ComponentKind {
 
 /// The scope of a property, which determines the reserved names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Level {
+pub enum PropertyScope {
     /// The provider's configuration.
     Provider,
     /// The root block of a resource.
@@ -145,35 +149,37 @@ fn plain_component_name(kind: ComponentKind, type_name: &str, prefix: &str) -> S
 }
 
 /// The Pulumi name of an attribute or nested block that has no explicit one.
-pub(crate) fn property_name(level: Level, terraform: &str) -> String {
+pub(crate) fn property_name(level: PropertyScope, terraform: &str) -> String {
     free_property_name(level, camel_case(terraform))
 }
 
 /// Returns the name, with `Value` appended if it is reserved.
 #[must_use]
-pub fn free_property_name(level: Level, name: String) -> String {
+pub fn free_property_name(level: PropertyScope, name: String) -> String {
     if is_reserved(level, &name) { format!("{name}Value") } else { name }
 }
 
 /// Whether a property can have the name at that level.
 #[must_use]
-pub fn is_property_name(level: Level, name: &str) -> bool {
+pub fn is_property_name(level: PropertyScope, name: &str) -> bool {
     !is_reserved(level, name) && property_name_error(name).is_none()
 }
 
 /// Whether Pulumi or an SDK reserves the property name at this level.
 #[must_use]
-pub fn is_reserved(level: Level, name: &str) -> bool {
+pub fn is_reserved(level: PropertyScope, name: &str) -> bool {
     // The schema binder always rejects `pulumi`. The other names are built-in fields of resources or providers.
     name == "pulumi"
         || languages::is_reserved_object_member(name)
         || languages::python::is_reserved_property(level, name)
         || match level {
-            Level::Nested | Level::Function => false,
-            Level::Resource => matches!(name, "id" | "urn") || languages::is_reserved_resource_member(name),
-            Level::Action => matches!(name, "id" | "urn" | TRIGGERS) || languages::is_reserved_resource_member(name),
-            Level::List => matches!(name, INCLUDE_RESOURCE | LIMIT),
-            Level::Provider => {
+            PropertyScope::Nested | PropertyScope::Function => false,
+            PropertyScope::Resource => matches!(name, "id" | "urn") || languages::is_reserved_resource_member(name),
+            PropertyScope::Action => {
+                matches!(name, "id" | "urn" | TRIGGERS) || languages::is_reserved_resource_member(name)
+            }
+            PropertyScope::List => matches!(name, INCLUDE_RESOURCE | LIMIT),
+            PropertyScope::Provider => {
                 let own = ["id", "urn", "version", "pluginDownloadURL", "pluginChecksums", "parameterization"];
                 own.contains(&name) || languages::is_reserved_in_javascript(name)
             }

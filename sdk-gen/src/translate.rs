@@ -223,7 +223,7 @@ mod tests {
     use denobridge_core::schema::Nesting;
 
     use super::*;
-    use crate::names::Source;
+    use crate::names::FieldSource;
 
     fn field(name: &str, shape: Shape) -> Field {
         Field {
@@ -232,7 +232,7 @@ mod tests {
             script: name.into(),
             ty: Type::Dynamic,
             shape,
-            source: Source::Block(Nesting::List),
+            source: FieldSource::Block(Nesting::List),
             required: false,
             optional: true,
             computed: false,

@@ -31,7 +31,7 @@ pub(crate) enum AddRequest {
 impl AddRequest {
     pub(crate) fn lifecycle(&self) -> LifecycleFlags {
         match self {
-            Self::Provider(parsed) => parsed.wanted.view.lifecycle,
+            Self::Provider(parsed) => parsed.package.view.lifecycle,
             Self::Scripts(_, flags) => *flags,
         }
     }
@@ -40,7 +40,7 @@ impl AddRequest {
 /// A parsed request for a Terraform provider.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct ProviderRequest {
-    pub(super) wanted: PackageRequest,
+    pub(super) package: PackageRequest,
     /// A warning about options that have no effect.
     pub(super) notice: Option<String>,
     /// The hint to show if no provider is found.
@@ -117,7 +117,7 @@ pub(super) fn parse(
     Ok(AddRequest::Provider(ProviderRequest {
         notice: words.ignored_options_warning(plugin),
         lookup_hint,
-        wanted: words.into_package_request().map_err(refuse)?,
+        package: words.into_package_request().map_err(refuse)?,
     }))
 }
 
@@ -293,7 +293,7 @@ mod tests {
     }
 
     fn package_request(words: &[&str]) -> PackageRequest {
-        parse(words).unwrap().wanted
+        parse(words).unwrap().package
     }
 
     #[test]
@@ -373,7 +373,7 @@ mod tests {
 
     #[test]
     fn options_accumulate_in_any_position() {
-        let wanted = package_request(&[
+        let request = package_request(&[
             "--include",
             "a_b,a_c",
             "acme/a",
@@ -384,10 +384,10 @@ mod tests {
             "mine",
             "--repairs=tuples",
         ]);
-        assert_eq!(wanted.provider, remote_spec("acme/a", "~> 1.2"));
-        assert_eq!(wanted.view.includes, ["a_b", "a_c", "a_e"]);
-        assert_eq!((wanted.view.excludes, wanted.view.package), (vec!["a_d".to_owned()], Some("mine".to_owned())));
-        assert_eq!(wanted.view.repairs, Repairs::from_iter([denobridge_sdk_gen::Repair::Tuples]));
+        assert_eq!(request.provider, remote_spec("acme/a", "~> 1.2"));
+        assert_eq!(request.view.includes, ["a_b", "a_c", "a_e"]);
+        assert_eq!((request.view.excludes, request.view.package), (vec!["a_d".to_owned()], Some("mine".to_owned())));
+        assert_eq!(request.view.repairs, Repairs::from_iter([denobridge_sdk_gen::Repair::Tuples]));
         let all = PackageSettings { repairs: Repairs::all().with_identifiers(true), ..PackageSettings::default() };
         assert_eq!(super::tests::package_request(&["a/b", "--include="]).view, all);
         assert_eq!(super::tests::package_request(&["a/b", "--repairs", "none"]).view.repairs, Repairs::none());
@@ -403,7 +403,7 @@ mod tests {
 
     #[test]
     fn rejects_invalid_arguments() {
-        let told = [
+        let messages = [
             &[][..],
             &["a/b", "1", "2"],
             &["./x", "1"],
@@ -413,7 +413,7 @@ mod tests {
             &["a/b", "--repairs", "some"],
         ]
         .map(|words| parse(words).unwrap_err());
-        insta::assert_snapshot!(told.join("\n---\n"));
+        insta::assert_snapshot!(messages.join("\n---\n"));
     }
 
     #[test]

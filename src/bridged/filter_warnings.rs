@@ -8,12 +8,12 @@ use denobridge_core::provider::Provider as _;
 use denobridge_core::schema::{SchemaCatalog, SchemaKind};
 use denobridge_core::suggest::similar;
 use denobridge_sdk_gen::matches_filter;
-use denobridge_terraform::ForeignProvider;
+use denobridge_terraform::ExternalProvider;
 
 use super::PackageSettings;
 
 /// Warns about names that the provider does not define. Schema errors are reported during package generation.
-pub(super) async fn warn_unknown_names(call: &Call, plugin: &str, provider: &ForeignProvider, view: &PackageSettings) {
+pub(super) async fn warn_unknown_names(call: &Call, plugin: &str, provider: &ExternalProvider, view: &PackageSettings) {
     if view.includes.is_empty() && view.excludes.is_empty() {
         return;
     }

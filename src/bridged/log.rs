@@ -13,20 +13,20 @@ const LOG_ENV_VARS: [&str; 2] = ["TF_LOG_PROVIDER", "TF_LOG"];
 pub(super) struct LogFilter {
     sink: Arc<dyn LogSink>,
     /// The minimum level. `None` disables logging.
-    least: Option<LogLevel>,
+    min_level: Option<LogLevel>,
 }
 
 impl LogFilter {
     /// Forwards the levels enabled by `TF_LOG_PROVIDER` or `TF_LOG` to `sink`.
     pub(super) fn new(sink: Arc<dyn LogSink>, environment: &Environment) -> Self {
-        let asked = LOG_ENV_VARS.into_iter().find_map(|variable| environment.variable(variable));
-        Self { sink, least: asked.and_then(LogLevel::asked_for_by) }
+        let requested = LOG_ENV_VARS.into_iter().find_map(|variable| environment.variable(variable));
+        Self { sink, min_level: requested.and_then(LogLevel::asked_for_by) }
     }
 }
 
 impl LogSink for LogFilter {
     fn enabled(&self, level: LogLevel) -> bool {
-        self.least.is_some_and(|least| level >= least)
+        self.min_level.is_some_and(|min_level| level >= min_level)
     }
 
     fn log(&self, level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)]) {

@@ -28,7 +28,7 @@ use denobridge_pulumi::{PackageError, ServedPackage};
 use denobridge_registry::{Environment, PackageHash, Platform};
 use denobridge_scripts::generic::PROVIDER_NAME;
 use denobridge_sdk_gen::{Repairs, needs_identifier_repair};
-use denobridge_terraform::ForeignProvider;
+use denobridge_terraform::ExternalProvider;
 use futures::future::join_all;
 use parking_lot::Mutex;
 
@@ -120,7 +120,7 @@ fn with_hint(mut error: PackageError, hint: Option<String>) -> PackageError {
 /// The options in an SDK's parameter. Under the plugin name `denobridge`, an SDK without an order was generated when
 /// Terraform's order was the default, and keeps it.
 pub(crate) fn flags_from_parameter(plugin: &PluginIdentity, parameter: &[u8]) -> LifecycleFlags {
-    let flags = parameter::decode(parameter).map(|wanted| wanted.view.lifecycle).unwrap_or_default();
+    let flags = parameter::decode(parameter).map(|request| request.view.lifecycle).unwrap_or_default();
     if plugin.name == PROVIDER_NAME { flags.with_default_order(OrderArg::Terraform) } else { flags }
 }
 
@@ -130,7 +130,7 @@ pub(crate) fn flags_from_args(plugin: &PluginIdentity, words: &[String]) -> Life
     request.map(|request| request.lifecycle()).unwrap_or_default()
 }
 
-async fn shutdown_all(providers: &[Arc<ForeignProvider>]) {
+async fn shutdown_all(providers: &[Arc<ExternalProvider>]) {
     join_all(providers.iter().map(|provider| provider.shutdown())).await;
 }
 
@@ -139,7 +139,7 @@ pub struct Bridge {
     plugin: PluginIdentity,
     environment: Environment,
     watcher: Arc<Watcher>,
-    running: Mutex<Vec<Arc<ForeignProvider>>>,
+    running: Mutex<Vec<Arc<ExternalProvider>>>,
     layers: Layers,
 }
 
@@ -180,7 +180,7 @@ impl Bridge {
         if let Some(notice) = wanted.notice {
             call.log(denobridge_core::call::LogLevel::Warn, &self.plugin.name, &notice);
         }
-        self.load_package(call, wanted.wanted, None, wanted.lookup_hint).await
+        self.load_package(call, wanted.package, None, wanted.lookup_hint).await
     }
 
     /// Recreates the package `name` from the parameter stored in its SDK.
@@ -188,14 +188,14 @@ impl Bridge {
     /// # Errors
     /// Fails if the parameter is invalid or the provider is unavailable.
     pub async fn by_parameter(&self, call: &Call, name: &str, parameter: &[u8]) -> Result<ServedPackage, PackageError> {
-        let wanted = parameter::decode(parameter).map_err(|reason| {
+        let request = parameter::decode(parameter).map_err(|reason| {
             PackageError::InvalidParameter(format!(
                 "invalid parameter in the SDK of the package {name}: {reason}\n\
                  hint: regenerate the SDK with `pulumi package add {} -- …`",
                 self.plugin.name
             ))
         })?;
-        self.load_package(call, wanted, Some(parameter), None).await
+        self.load_package(call, request, Some(parameter), None).await
     }
 
     /// Stops all providers that this bridge started.
@@ -208,13 +208,13 @@ impl Bridge {
     async fn load_package(
         &self,
         call: &Call,
-        wanted: PackageRequest,
+        request: PackageRequest,
         parameter: Option<&[u8]>,
         lookup_hint: Option<String>,
     ) -> Result<ServedPackage, PackageError> {
         let cancelled = call.cancellation().cancelled();
         tokio::select! {
-            package = self.build_package(call, wanted, parameter, lookup_hint) => package,
+            package = self.build_package(call, request, parameter, lookup_hint) => package,
             () = cancelled => Err(PackageError::Unavailable("cancelled while starting the provider".to_owned())),
         }
     }
@@ -222,43 +222,45 @@ impl Bridge {
     async fn build_package(
         &self,
         call: &Call,
-        mut wanted: PackageRequest,
+        mut request: PackageRequest,
         parameter: Option<&[u8]>,
         lookup_hint: Option<String>,
     ) -> Result<ServedPackage, PackageError> {
         let purpose = if parameter.is_some() { StartReason::Run } else { StartReason::Add };
-        let found = resolve::resolve_provider(call, &wanted.provider, purpose, &self.environment).await;
+        let found = resolve::resolve_provider(call, &request.provider, purpose, &self.environment).await;
         let found = found.map_err(|error| with_hint(error, lookup_hint))?;
         if parameter.is_none() {
-            self.plugin.ensure_distinct_name(wanted.view.package.as_ref().unwrap_or(&found.name))?;
+            self.plugin.ensure_distinct_name(request.view.package.as_ref().unwrap_or(&found.name))?;
         }
         let watcher = Arc::clone(&self.watcher);
         let provider = Arc::new(start::start_provider(call, &found, purpose, &self.environment, watcher).await?);
         if parameter.is_none() {
             // Skipped for an existing SDK, which may resolve to a provider version with fewer components.
-            filter_warnings::warn_unknown_names(call, &self.plugin.name, &provider, &wanted.view).await;
+            filter_warnings::warn_unknown_names(call, &self.plugin.name, &provider, &request.view).await;
         }
         // SDKs store `identifiers` only where it has an effect, so that other providers keep their parameter. That
         // depends on every type, so GetSchema decides, unless a recording needs the parameter now.
         let mut without_identifiers = None;
-        if parameter.is_none() && wanted.view.repairs.has_identifiers() {
-            let plain =
-                PackageSettings { repairs: wanted.view.repairs.clone().with_identifiers(false), ..wanted.view.clone() };
+        if parameter.is_none() && request.view.repairs.has_identifiers() {
+            let plain = PackageSettings {
+                repairs: request.view.repairs.clone().with_identifiers(false),
+                ..request.view.clone()
+            };
             if self.layers.recorder().is_none() {
                 without_identifiers = Some(parameter::encode(&found.record, &plain));
-            } else if !self.has_invalid_names(call, &found, &provider, &wanted.view).await {
-                wanted.view = plain;
+            } else if !self.has_invalid_names(call, &found, &provider, &request.view).await {
+                request.view = plain;
             }
         }
-        let parameter = parameter.map_or_else(|| parameter::encode(&found.record, &wanted.view), <[u8]>::to_vec);
+        let parameter = parameter.map_or_else(|| parameter::encode(&found.record, &request.view), <[u8]>::to_vec);
         let package = RecordedPackage::new(&found, &parameter);
         if let Some(recorder) = self.layers.recorder() {
             package.note(recorder);
             recorded_package::record_default_order(recorder);
         }
-        let asked = self.layers.around(Arc::clone(&provider) as _, &found.address());
-        let served = package.create_package(call, &self.plugin, asked, &wanted.view, without_identifiers).await?;
-        if purpose == StartReason::Add && !wanted.view.modules {
+        let requested = self.layers.around(Arc::clone(&provider) as _, &found.address());
+        let served = package.create_package(call, &self.plugin, requested, &request.view, without_identifiers).await?;
+        if purpose == StartReason::Add && !request.view.modules {
             suggest_modules(call, &self.plugin.name, &served);
         }
         self.track_provider(provider);
@@ -270,7 +272,7 @@ impl Bridge {
         &self,
         call: &Call,
         found: &resolve::ResolvedProvider,
-        provider: &ForeignProvider,
+        provider: &ExternalProvider,
         view: &PackageSettings,
     ) -> bool {
         let options = RecordedPackage::new(found, &[]).bridged_options(&self.plugin, view);
@@ -279,7 +281,7 @@ impl Bridge {
 
     /// Tracks a provider for shutdown and stops unused ones: a manually started plugin serves many deployments, and
     /// each starts new providers.
-    fn track_provider(&self, provider: Arc<ForeignProvider>) {
+    fn track_provider(&self, provider: Arc<ExternalProvider>) {
         let mut running = self.running.lock();
         let (needed, idle): (Vec<_>, Vec<_>) =
             std::mem::take(&mut *running).into_iter().partition(|kept| Arc::strong_count(kept) > 1);

@@ -221,8 +221,8 @@ mod tests {
             r#"{"local":{}}"#,
             r#"{"local":{"path":"x"},"repairs":["later"]}"#,
         ];
-        let told = wrong.map(|text| decode(text.as_bytes()).unwrap_err());
-        insta::assert_snapshot!(told.join("\n"), @r#"
+        let messages = wrong.map(|text| decode(text.as_bytes()).unwrap_err());
+        insta::assert_snapshot!(messages.join("\n"), @r#"
         failed to parse JSON: EOF while parsing an object at line 1 column 1
         either "remote" or "local" is required
         "remote" and "local" are mutually exclusive

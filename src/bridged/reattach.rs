@@ -76,10 +76,10 @@ mod tests {
 
     #[test]
     fn rejects_invalid_entry() {
-        let told = is_running(REATTACH_ENV_VARS[0], "a/b/c/d", "hashicorp/time").unwrap_err();
-        insta::assert_snapshot!(told, @r#"invalid PULUMI_BRIDGE_REATTACH_PROVIDERS: invalid provider address "a/b/c/d": expected [HOSTNAME/][NAMESPACE/]TYPE"#);
+        let message = is_running(REATTACH_ENV_VARS[0], "a/b/c/d", "hashicorp/time").unwrap_err();
+        insta::assert_snapshot!(message, @r#"invalid PULUMI_BRIDGE_REATTACH_PROVIDERS: invalid provider address "a/b/c/d": expected [HOSTNAME/][NAMESPACE/]TYPE"#);
         let environment = Environment::new([(REATTACH_ENV_VARS[1].to_owned(), "[".to_owned())], "/work");
-        let told = super::find_reattach_config(&ProviderAddress::parse("a/b").unwrap(), &environment).unwrap_err();
-        assert!(told.starts_with("invalid TF_REATTACH_PROVIDERS: invalid JSON"), "{told}");
+        let message = super::find_reattach_config(&ProviderAddress::parse("a/b").unwrap(), &environment).unwrap_err();
+        assert!(message.starts_with("invalid TF_REATTACH_PROVIDERS: invalid JSON"), "{message}");
     }
 }

@@ -62,10 +62,10 @@ impl RecordedPackage {
         plugin: &PluginIdentity,
         provider: Arc<dyn Provider>,
     ) -> Result<ServedPackage, PackageError> {
-        let wanted = parameter::decode(self.parameter.as_bytes());
-        let wanted =
-            wanted.map_err(|reason| PackageError::InvalidParameter(format!("invalid package parameter: {reason}")))?;
-        let served = self.create_package(call, plugin, provider, &wanted.view, None).await?;
+        let request = parameter::decode(self.parameter.as_bytes());
+        let request =
+            request.map_err(|reason| PackageError::InvalidParameter(format!("invalid package parameter: {reason}")))?;
+        let served = self.create_package(call, plugin, provider, &request.view, None).await?;
         // A recorded run loads every type in Parameterize, so its replay must fail at the same request.
         served.package.schema.generate().map_err(|error| self.unavailable_error(&error))?;
         Ok(served)

@@ -40,7 +40,7 @@ pub(super) struct ResolvedProvider {
     pub(super) namespace: Option<String>,
     /// 0.0.0 if the version is unknown.
     pub(super) version: Version,
-    pub(super) place: ProviderLocation,
+    pub(super) location: ProviderLocation,
     /// The reference to store in the SDK.
     pub(super) record: ProviderRecord,
 }
@@ -132,7 +132,7 @@ fn resolve_attached(requirement: Requirement, running: Reattach) -> ResolvedProv
         name: address.provider_type,
         namespace: Some(address.namespace),
         version: DEV_VERSION,
-        place: ProviderLocation::Running(running),
+        location: ProviderLocation::Running(running),
     }
 }
 
@@ -179,7 +179,7 @@ async fn resolve_installed(
         name: address.provider_type,
         namespace: Some(address.namespace),
         version,
-        place: ProviderLocation::Program(installed.path),
+        location: ProviderLocation::Program(installed.path),
     })
 }
 
@@ -190,7 +190,7 @@ fn resolve_local(provider: LocalProvider, environment: &Environment) -> Resolved
         name: provider.name,
         namespace: None,
         version: DEV_VERSION,
-        place: ProviderLocation::Program(provider.executable),
+        location: ProviderLocation::Program(provider.executable),
     }
 }
 
@@ -213,10 +213,10 @@ mod tests {
 
     #[test]
     fn stored_path_is_relative_to_project() {
-        let folder = tempfile::tempdir().unwrap();
-        let home = folder.path().to_str().unwrap();
-        std::fs::create_dir_all(folder.path().join("project/deep/er")).unwrap();
-        std::fs::write(folder.path().join("project/Pulumi.yaml"), "").unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let home = dir.path().to_str().unwrap();
+        std::fs::create_dir_all(dir.path().join("project/deep/er")).unwrap();
+        std::fs::write(dir.path().join("project/Pulumi.yaml"), "").unwrap();
         let inside = format!("{home}/project/bin/terraform-provider-x");
         for (directory, given, kept) in [
             ("project", "./terraform-provider-x", "./terraform-provider-x"),
@@ -231,7 +231,7 @@ mod tests {
             ("project", "~/terraform-provider-x", "~/terraform-provider-x"),
             ("", "bin/terraform-provider-x", "bin/terraform-provider-x"),
         ] {
-            let environment = Environment::new([], folder.path().join(directory));
+            let environment = Environment::new([], dir.path().join(directory));
             assert_eq!(stored_path(given, &environment), kept, "{given} in {directory:?}");
         }
     }

@@ -11,7 +11,7 @@ use denobridge_process::children::{self, Watcher};
 use denobridge_pulumi::PackageError;
 use denobridge_registry::Environment;
 use denobridge_terraform::launch::{DEFAULT_START_LIMIT, SpawnedProcess, Spawner};
-use denobridge_terraform::{ForeignProvider, LaunchError, LaunchOptions, SchemaStore, attach, launch};
+use denobridge_terraform::{ExternalProvider, LaunchError, LaunchOptions, SchemaStore, attach, launch};
 use futures::future::BoxFuture;
 
 use super::StartReason;
@@ -33,9 +33,9 @@ pub(super) async fn start_provider(
     purpose: StartReason,
     environment: &Environment,
     watcher: Arc<Watcher>,
-) -> Result<ForeignProvider, PackageError> {
+) -> Result<ExternalProvider, PackageError> {
     let store = schema_store(call, found, purpose, environment)?;
-    let started = match &found.place {
+    let started = match &found.location {
         ProviderLocation::Running(running) => attach(&found.title, running).await,
         ProviderLocation::Program(program) => {
             let spawner = Arc::new(WatchedSpawner { watcher, log: Arc::clone(call.log_sink()) });
@@ -50,11 +50,11 @@ pub(super) async fn start_provider(
     });
     // After Ctrl-C, the response is the only record of what the provider created.
     started.map(|provider| provider.with_stop_grace(Duration::MAX)).map_err(|error| {
-        let advice = match error {
+        let hint = match error {
             LaunchError::Silent { .. } => format!("\nhint: to wait longer, increase {START_TIMEOUT_ENV} (in seconds)"),
             _ => String::new(),
         };
-        PackageError::Unavailable(format!("{error}{advice}"))
+        PackageError::Unavailable(format!("{error}{hint}"))
     })
 }
 
@@ -66,7 +66,7 @@ fn schema_store(
     environment: &Environment,
 ) -> Result<Option<Arc<dyn SchemaStore>>, PackageError> {
     let cache = SchemaCache::from_environment(environment).map_err(PackageError::InvalidParameter)?;
-    let (Some(cache), ProviderLocation::Program(program)) = (cache, &found.place) else { return Ok(None) };
+    let (Some(cache), ProviderLocation::Program(program)) = (cache, &found.location) else { return Ok(None) };
     let checksums = found.checksums().to_vec();
     // The provider inherits the variables of this process, which can differ from `environment`.
     let inputs = CacheKeyInputs { program: program.clone(), checksums, environment: Environment::of_process() };

@@ -6,7 +6,7 @@ use std::io::{self, ErrorKind};
 use std::path::PathBuf;
 use std::time::SystemTime;
 
-use denobridge_registry::Sum;
+use denobridge_registry::Checksum;
 
 /// A subfolder of the cache.
 pub(super) struct CacheDir(pub PathBuf);
@@ -15,7 +15,7 @@ pub(super) struct CacheDir(pub PathBuf);
 pub(super) struct CachedFile {
     path: PathBuf,
     /// The digest at the start of the file name.
-    pub digest: Sum,
+    pub digest: Checksum,
     pub size: u64,
     modified: SystemTime,
 }
@@ -51,7 +51,7 @@ impl CachedFile {
         if !matches!(path.extension()?.to_str()?, "schema" | "json" | "tmp") {
             return None;
         }
-        let digest = Sum::parse(path.file_stem()?.to_str()?.split('-').next()?)?;
+        let digest = Checksum::parse(path.file_stem()?.to_str()?.split('-').next()?)?;
         let metadata = entry.metadata().ok().filter(fs::Metadata::is_file)?;
         Some(Self { path, digest, size: metadata.len(), modified: metadata.modified().ok()? })
     }

@@ -22,7 +22,7 @@ const TOUCH_INTERVAL: Duration = Duration::from_secs(60 * 60);
 
 /// The cache of provider schemas.
 pub(crate) struct SchemaCache {
-    folder: CacheDir,
+    dir: CacheDir,
     max_bytes: u64,
 }
 
@@ -50,7 +50,7 @@ impl SchemaCache {
             })
         })?;
         let root = super::root(environment).filter(|_| max_bytes > 0);
-        Ok(root.map(|root| Self { folder: CacheDir(root.join(super::SCHEMAS_DIR)), max_bytes }))
+        Ok(root.map(|root| Self { dir: CacheDir(root.join(super::SCHEMAS_DIR)), max_bytes }))
     }
 
     /// Returns `None` if the provider cannot be cached. Call this before the provider starts, so that the entry detects
@@ -64,14 +64,14 @@ impl CacheEntry {
     /// Forces a request to the provider, and removes the schemas cached for that provider in all environments.
     pub(crate) fn invalidate(&mut self) {
         self.is_invalidated = true;
-        let removed = self.cache.folder.files().and_then(|files| {
+        let removed = self.cache.dir.files().and_then(|files| {
             files.iter().filter(|file| file.digest == self.key.provider).try_for_each(|file| file.remove())
         });
         self.log_failure("remove", removed);
     }
 
     pub(super) fn path(&self) -> PathBuf {
-        self.cache.folder.0.join(format!("{}.schema", self.key.name))
+        self.cache.dir.0.join(format!("{}.schema", self.key.name))
     }
 
     /// Whether the inputs are unchanged. Otherwise, the running provider may not match the key.
@@ -80,22 +80,22 @@ impl CacheEntry {
     }
 
     fn write(&self, parts: &[&[u8]]) -> io::Result<()> {
-        let SchemaCache { folder, max_bytes } = &self.cache;
+        let SchemaCache { dir, max_bytes } = &self.cache;
         if parts.iter().map(|part| part.len() as u64).sum::<u64>() <= *max_bytes {
-            fs::create_dir_all(&folder.0)?;
+            fs::create_dir_all(&dir.0)?;
             // With this name, a file left by a killed process is evicted like an entry.
             let prefix = format!("{}-", self.key.provider);
-            let mut file = tempfile::Builder::new().prefix(&prefix).suffix(".tmp").tempfile_in(&folder.0)?;
+            let mut file = tempfile::Builder::new().prefix(&prefix).suffix(".tmp").tempfile_in(&dir.0)?;
             parts.iter().try_for_each(|part| file.write_all(part))?;
             file.persist(self.path())?;
         }
-        folder.shrink_to(*max_bytes)
+        dir.shrink_to(*max_bytes)
     }
 
     /// A cache failure only costs time, so it is never an error.
     fn log_failure(&self, verb: &str, result: io::Result<()>) {
         if let Err(error) = result {
-            let message = format!("failed to {verb} a cached schema in {}: {error}", self.cache.folder.0.display());
+            let message = format!("failed to {verb} a cached schema in {}: {error}", self.cache.dir.0.display());
             self.log.log(LogLevel::Debug, "cache", &message, &[]);
         }
     }

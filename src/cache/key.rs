@@ -6,7 +6,7 @@ use std::fs::{self, File};
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
-use denobridge_registry::{Environment, FileStamp, PackageHash, Platform, Sum};
+use denobridge_registry::{Checksum, Environment, FileStamp, PackageHash, Platform};
 use serde::Serialize;
 
 use super::env_vars;
@@ -33,7 +33,7 @@ pub(crate) struct CacheKeyInputs {
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct CacheKey {
     /// The digest of the provider's identity.
-    pub provider: Sum,
+    pub provider: Checksum,
     /// `PROVIDER-CONTEXT`, where the second digest covers environment variables and data files.
     pub name: String,
 }
@@ -78,6 +78,6 @@ fn data_file_stamp(path: &Path) -> Option<(&OsStr, FileStamp)> {
     Some((name, FileStamp::of(&path.metadata().ok()?)))
 }
 
-fn digest(value: &impl Serialize) -> Option<Sum> {
-    serde_json::to_vec(value).ok().map(|json| Sum::of(&json))
+fn digest(value: &impl Serialize) -> Option<Checksum> {
+    serde_json::to_vec(value).ok().map(|json| Checksum::of(&json))
 }

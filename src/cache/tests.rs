@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use denobridge_core::Call;
-use denobridge_registry::{PackageHash, Sum};
+use denobridge_registry::{Checksum, PackageHash};
 use denobridge_terraform::SchemaStore as _;
 
 use super::entry::{CacheEntry, MAX_BYTES_ENV};
@@ -15,7 +15,7 @@ const PROGRAM: &str = "real/terraform-provider-x";
 const LINK: &str = "linked/terraform-provider-x";
 /// An empty cache and a provider behind a symbolic link.
 struct Fixture {
-    folder: tempfile::TempDir,
+    dir: tempfile::TempDir,
     program: &'static str,
     checksums: Vec<PackageHash>,
     variables: BTreeMap<String, String>,
@@ -23,9 +23,9 @@ struct Fixture {
 
 impl Fixture {
     fn local() -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        let variables = [("DENOBRIDGE_CACHE".to_owned(), folder.path().join("cache").display().to_string())].into();
-        let fixture = Self { folder, program: LINK, checksums: Vec::new(), variables };
+        let dir = tempfile::tempdir().unwrap();
+        let variables = [("DENOBRIDGE_CACHE".to_owned(), dir.path().join("cache").display().to_string())].into();
+        let fixture = Self { dir, program: LINK, checksums: Vec::new(), variables };
         fixture.write(PROGRAM, "\x7fELF one");
         fs::create_dir(fixture.path("linked")).unwrap();
         symlink(fixture.path(PROGRAM), fixture.path(LINK)).unwrap();
@@ -33,11 +33,11 @@ impl Fixture {
     }
 
     fn installed() -> Self {
-        Self { checksums: vec![PackageHash::Files(Sum::of(b"one"))], ..Self::local() }
+        Self { checksums: vec![PackageHash::Files(Checksum::of(b"one"))], ..Self::local() }
     }
 
     fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
+        self.dir.path().join(name)
     }
 
     fn write(&self, name: &str, content: &str) {
@@ -51,7 +51,7 @@ impl Fixture {
     }
 
     fn environment(&self) -> Environment {
-        Environment::new(self.variables.clone(), self.folder.path())
+        Environment::new(self.variables.clone(), self.dir.path())
     }
 
     fn try_entry(&self) -> Option<CacheEntry> {
@@ -114,7 +114,7 @@ fn installation_is_keyed_by_checksum() {
         fixture.program = "reinstalled/terraform-provider-x";
         fixture.write(fixture.program, "\x7fELF one");
     }));
-    assert!(!fixture.is_hit_after(|fixture| fixture.checksums = vec![PackageHash::Files(Sum::of(b"two"))]));
+    assert!(!fixture.is_hit_after(|fixture| fixture.checksums = vec![PackageHash::Files(Checksum::of(b"two"))]));
 }
 
 #[test]
@@ -248,7 +248,7 @@ fn clean_keeps_open_and_unrelated_files() {
     let fixture = Fixture::local();
     let entry = fixture.saved_entry();
     let open = entry.open().unwrap();
-    fixture.write(&format!("cache/descriptions/{}.json", Sum::of(b"")), "[]");
+    fixture.write(&format!("cache/descriptions/{}.json", Checksum::of(b"")), "[]");
     let spared = ["cache/notes.txt", "cache/schemas/mine.json", "cache/deno/v2.1.4/deno"];
     for file in spared {
         fixture.write(file, "");

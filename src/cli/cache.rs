@@ -30,16 +30,16 @@ fn execute(command: &CacheCommand) -> Result<String, String> {
     let root = cache_folder().ok_or_else(|| {
         format!("failed to locate the cache: the home directory is unknown\nhint: set {CACHE_VARIABLE}")
     })?;
-    let folder = root.display();
+    let dir = root.display();
     match command {
-        CacheCommand::Dir => Ok(format!("{folder}\n")),
+        CacheCommand::Dir => Ok(format!("{dir}\n")),
         CacheCommand::Clean => {
             let sizes = crate::cache::clean(&root).map_err(|error| {
-                format!("failed to clean {folder}: {error}\nhint: check that the cache is a writable directory")
+                format!("failed to clean {dir}: {error}\nhint: check that the cache is a writable directory")
             })?;
             let noun = if sizes.len() == 1 { "file" } else { "files" };
             let kibibytes = sizes.iter().sum::<u64>().div_ceil(1024);
-            Ok(format!("Removed {} {noun} ({kibibytes} KiB) from {folder}\n", sizes.len()))
+            Ok(format!("Removed {} {noun} ({kibibytes} KiB) from {dir}\n", sizes.len()))
         }
     }
 }

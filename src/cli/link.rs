@@ -10,10 +10,10 @@ use denobridge_registry::Platform;
 pub(super) const TERRAFORM_REGISTRY: &str = "registry.terraform.io";
 pub(super) const OPENTOFU_REGISTRY: &str = "registry.opentofu.org";
 
-/// The executable for this platform in an unpacked filesystem mirror. `folder` ends in the provider's address.
-pub(super) fn provider_path(folder: &Path, name: &str, version: &str) -> PathBuf {
+/// The executable for this platform in an unpacked filesystem mirror. `dir` ends in the provider's address.
+pub(super) fn provider_path(dir: &Path, name: &str, version: &str) -> PathBuf {
     let file = format!("terraform-provider-{name}_v{version}{}", std::env::consts::EXE_SUFFIX);
-    folder.join(version).join(Platform::current().to_string()).join(file)
+    dir.join(version).join(Platform::current().to_string()).join(file)
 }
 
 /// How the executable was installed.
@@ -42,12 +42,12 @@ pub(super) fn link_or_copy(program: &Path, file: &Path, copy: bool) -> io::Resul
     if there && if copy { is_identical_copy(program, file) } else { is_same_file(program, file) } {
         return Ok(LinkOutcome::Unchanged);
     }
-    let folder = file.parent().unwrap_or(Path::new("."));
-    fs::create_dir_all(folder)?;
+    let dir = file.parent().unwrap_or(Path::new("."));
+    fs::create_dir_all(dir)?;
     if copy {
         return copy_atomically(program, file).map(|()| LinkOutcome::Copied);
     }
-    tempfile::Builder::new().make_in(folder, |temporary| link(program, temporary))?.persist(file)?;
+    tempfile::Builder::new().make_in(dir, |temporary| link(program, temporary))?.persist(file)?;
     Ok(LinkOutcome::Linked)
 }
 
@@ -80,11 +80,11 @@ mod tests {
 
     #[test]
     fn switches_between_link_and_copy() {
-        let folder = tempfile::tempdir().unwrap();
-        let (program, other) = (folder.path().join("program"), folder.path().join("other"));
+        let dir = tempfile::tempdir().unwrap();
+        let (program, other) = (dir.path().join("program"), dir.path().join("other"));
         fs::write(&program, "one").unwrap();
         fs::write(&other, "two").unwrap();
-        let plugins = folder.path().join("a/b");
+        let plugins = dir.path().join("a/b");
         let file = plugins.join("plugin");
         assert_eq!(link_or_copy(&program, &file, false).unwrap(), LinkOutcome::Linked);
         assert_eq!(link_or_copy(&program, &file, false).unwrap(), LinkOutcome::Unchanged);
@@ -101,8 +101,8 @@ mod tests {
 
     #[test]
     fn replaces_dangling_link_but_not_dir() {
-        let folder = tempfile::tempdir().unwrap();
-        let (program, file) = (folder.path().join("program"), folder.path().join("plugin"));
+        let dir = tempfile::tempdir().unwrap();
+        let (program, file) = (dir.path().join("program"), dir.path().join("plugin"));
         fs::write(&program, "one").unwrap();
         link(Path::new("nowhere"), &file).unwrap();
         assert_eq!(link_or_copy(&program, &file, false).unwrap(), LinkOutcome::Linked);

@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use clap::Args;
 use denobridge_process::user_file;
 
-use crate::recording::{self, CallOutcome, Contents, Outcome};
+use crate::recording::{self, CallOutcome, Outcome, RecordingFile};
 
 /// Arguments of `denobridge replay`.
 #[derive(Debug, Args)]
@@ -36,14 +36,14 @@ async fn replay(arguments: &ReplayArgs) -> Result<bool, String> {
     })?;
     let mut counts = ReplayStats::default();
     match recording::read(&text).map_err(|error| error.to_string())? {
-        Contents::Ours(processes) => {
+        RecordingFile::Ours(processes) => {
             for (index, process) in processes.iter().enumerate() {
                 println!("process {} of {}, for {}:", index + 1, processes.len(), process.tool);
                 let unused = recording::play(process, |call| counts.record(&call)).await?;
                 print_unused(unused);
             }
         }
-        Contents::GoLog(log) => {
+        RecordingFile::GoLog(log) => {
             println!("Go bridge log (provider protocol {}):", log.protocol);
             let unused = recording::play_log(log, |call| counts.record(&call)).await?;
             print_unused(unused);
@@ -89,7 +89,7 @@ fn format_outcome(CallOutcome { procedure, about, unknown, outcome }: &CallOutco
         Outcome::Different(found) => found.iter().map(ToString::to_string).collect(),
         _ => Vec::new(),
     };
-    for line in unknown.chain(different).flat_map(|said| said.lines().map(str::to_owned).collect::<Vec<_>>()) {
+    for line in unknown.chain(different).flat_map(|message| message.lines().map(str::to_owned).collect::<Vec<_>>()) {
         text.push_str(&format!("    {line}\n"));
     }
     text

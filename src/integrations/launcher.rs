@@ -10,13 +10,13 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 
 use denobridge_integrations::configuration::{Integration, Program};
-use denobridge_integrations::process::{Launched, Launcher};
+use denobridge_integrations::process::{LaunchedProcess, Launcher};
 use futures::future::BoxFuture;
 use serde_json::Value as Json;
 
-use denobridge_deno::command::{ConfigurationFile, Location, Mode};
+use denobridge_deno::command::{ConfigurationFile, Location, RunMode};
 use denobridge_deno::imports::script_arguments;
-use denobridge_deno::{Deno, Permissions, Search, environment};
+use denobridge_deno::{Deno, DenoSearch, Permissions, environment};
 use denobridge_process::children::{self, Watcher};
 
 /// Starts integrations.
@@ -30,7 +30,7 @@ impl ProcessLauncher {
     /// Creates a launcher that registers processes with `watcher` and locates Deno from the environment.
     #[must_use]
     pub fn new(watcher: Arc<Watcher>) -> Self {
-        Self { watcher, deno: Search::from_environment().into() }
+        Self { watcher, deno: DenoSearch::from_environment().into() }
     }
 
     /// Overrides the Deno executable.
@@ -42,15 +42,15 @@ impl ProcessLauncher {
 }
 
 impl Launcher for ProcessLauncher {
-    fn launch(&self, integration: Arc<Integration>) -> BoxFuture<'static, io::Result<Launched>> {
+    fn launch(&self, integration: Arc<Integration>) -> BoxFuture<'static, io::Result<LaunchedProcess>> {
         let (watcher, deno) = (Arc::clone(&self.watcher), self.deno.clone());
         Box::pin(async move {
             let mut command = match &integration.program {
                 Program::Command(words) => program_command(words, &integration.directory)?,
                 Program::Script { script, permissions } => {
                     let deno = deno.locate().await.map_err(|error| {
-                        let advice = error.advice();
-                        io::Error::other(format!("{error}\nhint: {advice}"))
+                        let hint = error.advice();
+                        io::Error::other(format!("{error}\nhint: {hint}"))
                     })?;
                     self::script_command(&deno, script, permissions, &integration.directory)?
                 }
@@ -71,29 +71,29 @@ impl Launcher for ProcessLauncher {
                     integration.name
                 );
             }
-            Ok(Launched { child: spawned.child, group: Box::new(spawned.group) })
+            Ok(LaunchedProcess { child: spawned.child, group: Box::new(spawned.group) })
         })
     }
 }
 
 /// The command of a program with its arguments.
-fn program_command(words: &[String], directory: &Path) -> io::Result<Command> {
+fn program_command(words: &[String], dir: &Path) -> io::Result<Command> {
     let (program, arguments) = words.split_first().ok_or_else(|| io::Error::other("the command is empty"))?;
     let path = Path::new(program);
     // A bare name is looked up on PATH.
     let is_path = path.components().nth(1).is_some() || matches!(path.components().next(), Some(Component::CurDir));
-    let mut command = Command::new(if is_path { directory.join(path) } else { path.to_owned() });
+    let mut command = Command::new(if is_path { dir.join(path) } else { path.to_owned() });
     command.args(arguments);
     Ok(command)
 }
 
 /// Builds the Deno command in the same way as for provider scripts.
-fn script_command(deno: &Path, script: &str, permissions: &Json, directory: &Path) -> io::Result<Command> {
-    let location = Location::parse(script, directory)?;
+fn script_command(deno: &Path, script: &str, permissions: &Json, dir: &Path) -> io::Result<Command> {
+    let location = Location::parse(script, dir)?;
     let permissions = parse_permissions(permissions);
-    permissions.validate(directory).map_err(io::Error::other)?;
+    permissions.validate(dir).map_err(io::Error::other)?;
     let mut command = Command::new(deno);
-    command.args(script_arguments(Mode::Run, &location, &ConfigurationFile::Discovered, &permissions, directory)?);
+    command.args(script_arguments(RunMode::Run, &location, &ConfigurationFile::Discovered, &permissions, dir)?);
     Ok(command)
 }
 
@@ -135,8 +135,8 @@ mod tests {
     use denobridge_process::children::WatcherProgram;
     use denobridge_test_support::deno;
 
-    fn integration(program: Program, directory: &Path) -> Integration {
-        Integration::new("x", program, directory)
+    fn integration(program: Program, dir: &Path) -> Integration {
+        Integration::new("x", program, dir)
     }
 
     fn command_args(command: &Command) -> Vec<String> {
@@ -147,26 +147,26 @@ mod tests {
     #[cfg(unix)]
     #[test]
     fn resolves_programs_relative_to_configuration() {
-        let folder = Path::new("/folder");
+        let dir = Path::new("/folder");
         let command = |given: &[&str]| {
             let given: Vec<String> = given.iter().map(|word| (*word).to_owned()).collect();
-            command_args(&program_command(&given, folder).unwrap()).join(" ")
+            command_args(&program_command(&given, dir).unwrap()).join(" ")
         };
         assert_eq!(command(&["node", "./check.js", "a/b"]), "node ./check.js a/b");
         assert_eq!(command(&["./bin"]), "/folder/./bin");
         assert_eq!(command(&["bin/tool", "--x"]), "/folder/bin/tool --x");
         assert_eq!(command(&["/usr/bin/tool"]), "/usr/bin/tool");
-        assert!(program_command(&[], folder).is_err());
+        assert!(program_command(&[], dir).is_err());
     }
 
     #[cfg(unix)]
     #[test]
     fn accepts_all_permission_formats() {
-        let folder = tempfile::tempdir().unwrap();
-        std::fs::write(folder.path().join("s.ts"), "").unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join("s.ts"), "").unwrap();
         let line = |permissions| {
-            let command = script_command(Path::new("deno"), "s.ts", &permissions, folder.path()).unwrap();
-            command_args(&command).join(" ").replace(folder.path().to_str().unwrap(), "/d")
+            let command = script_command(Path::new("deno"), "s.ts", &permissions, dir.path()).unwrap();
+            command_args(&command).join(" ").replace(dir.path().to_str().unwrap(), "/d")
         };
         assert_eq!(line(json!("none")), "deno run -q --no-prompt /d/s.ts");
         assert_eq!(line(json!("all")), "deno run -q --no-prompt --allow-all /d/s.ts");
@@ -209,16 +209,16 @@ mod tests {
 
     #[tokio::test]
     async fn runs_script_with_permissions_and_environment() {
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         let text = r#"
             import { greeting } from "greeting";
             const net = await Deno.permissions.query({ name: "net" });
             console.log(greeting, Deno.env.get("GIVEN"), net.state === "granted");"#;
-        std::fs::write(folder.path().join("s.ts"), text).unwrap();
-        std::fs::write(folder.path().join("greeting.ts"), "export const greeting = \"hello\";").unwrap();
-        std::fs::write(folder.path().join("deno.json"), r#"{"imports": {"greeting": "./greeting.ts"}}"#).unwrap();
+        std::fs::write(dir.path().join("s.ts"), text).unwrap();
+        std::fs::write(dir.path().join("greeting.ts"), "export const greeting = \"hello\";").unwrap();
+        std::fs::write(dir.path().join("deno.json"), r#"{"imports": {"greeting": "./greeting.ts"}}"#).unwrap();
         let program = Program::Script { script: "s.ts".into(), permissions: json!(["env=GIVEN"]) };
-        let mut integration = integration(program, folder.path());
+        let mut integration = integration(program, dir.path());
         integration.environment.set = [("GIVEN".to_owned(), "value".to_owned())].into();
         assert_eq!(capture_output(integration).await.unwrap(), "hello value false\n");
     }

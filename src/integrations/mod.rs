@@ -12,14 +12,12 @@ use std::time::Duration;
 use denobridge_core::Provider;
 use denobridge_core::provider::Layered;
 use denobridge_core::recording::Recorder;
-use denobridge_integrations::configuration::{Configuration, ConfigurationFile, Discovery, Search};
+use denobridge_integrations::configuration::{ConfigSearch, Configuration, ConfigurationFile, Discovery};
 use denobridge_integrations::process::Limits;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
 use denobridge_integrations::run_state::{HostProcess, RunFolder};
 use denobridge_integrations::supervisor::{Endpoint, PATIENCE};
-use denobridge_integrations::{
-    Engine, EngineOptions, Hooks, HooksOptions, Integrated, RemoteEngineOptions, RunSecrets,
-};
+use denobridge_integrations::{Engine, EngineOptions, HookLayer, Hooks, HooksOptions, RemoteEngineOptions, RunSecrets};
 use parking_lot::Mutex;
 use tokio::time::timeout;
 
@@ -59,7 +57,7 @@ pub(crate) fn engine_options(configuration: Configuration, run: RunFolder) -> En
 pub struct Integrations {
     kind: HostKind,
     host: HostProcess,
-    directory: PathBuf,
+    dir: PathBuf,
     /// The engine, or the error that prevented loading it.
     engine: Result<Arc<Engine>, Arc<str>>,
     hooks: Mutex<Vec<Arc<Hooks>>>,
@@ -70,8 +68,8 @@ impl Integrations {
     /// Loads the file that the environment selects or that discovery finds. Returns `None` if there is no such file.
     #[must_use]
     pub fn of_process(kind: HostKind) -> Option<Arc<Self>> {
-        let directory = std::env::current_dir().unwrap_or_default();
-        let search = Search { variable: &|name| std::env::var_os(name), named: None, working_directory: &directory };
+        let dir = std::env::current_dir().unwrap_or_default();
+        let search = ConfigSearch { variable: &|name| std::env::var_os(name), named: None, working_directory: &dir };
         let file = match search.find() {
             Ok(Discovery::Nothing | Discovery::Gated(_)) => return None,
             Ok(Discovery::File(file)) => Ok(file),
@@ -82,7 +80,7 @@ impl Integrations {
 
     /// Loads the integrations in `file`, or stores the error.
     fn from_file(kind: HostKind, file: Result<PathBuf, String>) -> Arc<Self> {
-        let directory = std::env::current_dir().unwrap_or_default();
+        let dir = std::env::current_dir().unwrap_or_default();
         let host = HostProcess::of_process();
         let engine = file.and_then(|file| ConfigurationFile::read(&file).map_err(|errors| errors.to_string()));
         let engine = engine.and_then(|ConfigurationFile { configuration, report, .. }| {
@@ -104,7 +102,7 @@ impl Integrations {
             })
         });
         let engine = engine.map_err(Into::into);
-        Arc::new(Self { kind, host, directory, engine, hooks: Mutex::default(), has_ended: AtomicBool::new(false) })
+        Arc::new(Self { kind, host, dir, engine, hooks: Mutex::default(), has_ended: AtomicBool::new(false) })
     }
 
     /// Wraps a provider with hooks. If the integrations failed to load, the wrapped provider fails to configure.
@@ -122,7 +120,7 @@ impl Integrations {
                     Some(recorder) => RunSecrets::around(provider, Arc::clone(&hooks), Arc::clone(recorder)),
                     None => provider,
                 };
-                Arc::new(Layered(Integrated::new(provider, hooks)))
+                Arc::new(Layered(HookLayer::new(provider, hooks)))
             }
             Err(reason) => Arc::new(Layered(FailClosedLayer::new(provider, Arc::clone(reason)))),
         }
@@ -140,7 +138,7 @@ impl Integrations {
             alias_hint: None,
             kind: self.kind,
             host: self.host.clone(),
-            directory: self.directory.clone(),
+            directory: self.dir.clone(),
         }
     }
 

@@ -47,9 +47,9 @@ pub(crate) struct IntegrationLayer {
     /// Without any integrations.
     provider: Arc<dyn Provider>,
     /// With the process's integrations, if any.
-    otherwise: Arc<dyn Provider>,
+    fallback: Arc<dyn Provider>,
     /// With the integrations from the first configured file.
-    chosen: OnceLock<(String, Arc<dyn Provider>)>,
+    selected: OnceLock<(String, Arc<dyn Provider>)>,
 }
 
 impl IntegrationLayer {
@@ -57,9 +57,9 @@ impl IntegrationLayer {
         files: Arc<IntegrationCache>,
         address: &str,
         provider: Arc<dyn Provider>,
-        otherwise: Arc<dyn Provider>,
+        fallback: Arc<dyn Provider>,
     ) -> Self {
-        Self { files, address: address.to_owned(), provider, otherwise, chosen: OnceLock::new() }
+        Self { files, address: address.to_owned(), provider, fallback, selected: OnceLock::new() }
     }
 
     /// Activates the file that `config` selects.
@@ -81,7 +81,7 @@ impl IntegrationLayer {
                 self.files.get_or_load(Path::new(file)).wrap_provider(Arc::clone(&self.provider), &self.address, None),
             )
         };
-        let (chosen, _) = self.chosen.get_or_init(open);
+        let (chosen, _) = self.selected.get_or_init(open);
         match chosen == file {
             true => Ok(()),
             false => Err(refused(
@@ -98,7 +98,7 @@ impl IntegrationLayer {
 #[async_trait]
 impl Layer for IntegrationLayer {
     fn inner(&self) -> &dyn Provider {
-        self.chosen.get().map_or(&*self.otherwise, |(_, provider)| &**provider)
+        self.selected.get().map_or(&*self.fallback, |(_, provider)| &**provider)
     }
 
     async fn configure_provider(

@@ -36,8 +36,8 @@ pub(crate) struct PackageRecord {
 
 impl PackageRecord {
     /// The distinct packages of a command. Each provider instance writes its own record.
-    pub(crate) fn read_all(folder: &CommandDir) -> io::Result<Vec<Self>> {
-        let mut records: Vec<Self> = folder.records(RECORD_KIND)?;
+    pub(crate) fn read_all(dir: &CommandDir) -> io::Result<Vec<Self>> {
+        let mut records: Vec<Self> = dir.records(RECORD_KIND)?;
         let key = |record: &Self| (record.name.clone(), record.plugin.clone(), record.parameter.clone());
         records.sort_by_cached_key(key);
         records.dedup_by_key(|record| key(record));
@@ -72,7 +72,7 @@ impl PackageRecord {
 /// A source that records each package that it resolves.
 pub(crate) struct RecordingSource {
     pub inner: Arc<dyn PackageSource>,
-    pub folder: CommandDir,
+    pub dir: CommandDir,
     pub plugin: PluginIdentity,
     pub release: Option<Release>,
     pub layers: Layers,
@@ -97,7 +97,7 @@ impl PackageSource for RecordingSource {
             parameter,
             directory,
         });
-        record.and_then(|record| self.folder.add_record(RECORD_KIND, &record)).map_err(|error| {
+        record.and_then(|record| self.dir.add_record(RECORD_KIND, &record)).map_err(|error| {
             PackageError::Unavailable(format!("failed to register the package with `denobridge run`: {error}"))
         })?;
         Ok(served)

@@ -5,8 +5,8 @@ mod read;
 
 pub use crate::recorder::{DEFAULT_MAX_BYTES, MAX_BYTES, RECORD, RecordError, from_environment, recorded, recorder};
 pub use play::{CallOutcome, Outcome, play, play_log};
-pub use read::{Contents, EngineCall, Process, ReadError, read};
+pub use read::{EngineCall, Process, ReadError, RecordingFile, read};
 
 // Released names.
 #[doc(hidden)]
-pub use self::EngineCall as DoorCall;
+pub use self::{EngineCall as DoorCall, RecordingFile as Contents};

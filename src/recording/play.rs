@@ -7,7 +7,7 @@ use denobridge_core::provider::{GetProviderSchemaRequest, GetProviderSchemaRespo
 use denobridge_core::recording::{Difference, differences};
 use denobridge_core::{Call, Provider};
 use denobridge_pulumi::{LifecycleOptions, Options, PackageError, PackageSource, Parameter, Player, ServedPackage};
-use denobridge_scripts::generic::{self, PROVIDER_NAME, Runtime, ScriptedOptions};
+use denobridge_scripts::generic::{self, GenericOptions, PROVIDER_NAME, Runtime};
 use denobridge_terraform::recording::go_log::Log;
 use denobridge_terraform::recording::replay;
 use denobridge_terraform::recording::{Host, Tape, UnmatchedRequest, recorded_schema};
@@ -87,13 +87,13 @@ async fn replay_terraform(
 ) -> Result<usize, String> {
     let host = Host::new(Arc::clone(&tape), provider);
     for call in tape.calls() {
-        let asked = host.ask(call).await;
-        let asked = asked.map_err(|error| format!("failed to replay {}: {error}", call.procedure))?;
+        let requested = host.ask(call).await;
+        let requested = requested.map_err(|error| format!("failed to replay {}: {error}", call.procedure))?;
         each(CallOutcome {
             procedure: call.procedure.clone(),
             about: call.resource.clone().unwrap_or_default(),
             unknown: tape.take_unknown(),
-            outcome: Outcome::from_differences(asked),
+            outcome: Outcome::from_differences(requested),
         });
     }
     Ok(tape.unused())
@@ -124,7 +124,7 @@ async fn replay_pulumi(process: &Process, tape: Arc<Tape>, mut each: impl FnMut(
             procedure: call.procedure.clone(),
             about: call.about.clone(),
             unknown,
-            outcome: Outcome::from_differences(played.map(|answer| compare_responses(&call.answer, &answer))),
+            outcome: Outcome::from_differences(played.map(|result| compare_responses(&call.answer, &result))),
         });
     }
     Ok(tape.unused())
@@ -139,7 +139,7 @@ fn without_field(message: &Json, field: &str) -> Json {
 }
 
 fn compare_responses(recorded: &Result<Json, Json>, now: &Result<Json, Json>) -> Vec<Difference> {
-    let as_one = |answer: &Result<Json, Json>| match answer {
+    let as_one = |result: &Result<Json, Json>| match result {
         // Recordings of 0.1.0 have no replacement order for an unchanged resource.
         Ok(response) if response["changes"] == "DIFF_NONE" => {
             json!({"response": without_field(response, "deleteBeforeReplace")})
@@ -227,7 +227,7 @@ impl PackageSource for ReplaySource {
 }
 
 async fn embedded_schema() -> Result<GetProviderSchemaResponse, String> {
-    let provider = generic::provider(ScriptedOptions { runtime: Runtime::default(), deno: None });
+    let provider = generic::provider(GenericOptions { runtime: Runtime::default(), deno: None });
     let provider = provider.map_err(|error| error.to_string())?;
     let schema = provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await;
     schema.map_err(|error| error.to_string())

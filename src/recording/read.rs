@@ -39,7 +39,7 @@ pub enum ReadError {
 }
 
 /// The contents of a recording file.
-pub enum Contents {
+pub enum RecordingFile {
     /// A denobridge recording, with its processes in start order.
     Ours(Vec<Process>),
     /// A Go bridge log.
@@ -87,11 +87,11 @@ pub struct EngineCall {
 ///
 /// # Errors
 /// Fails if the text is in neither format.
-pub fn read(text: &str) -> Result<Contents, ReadError> {
+pub fn read(text: &str) -> Result<RecordingFile, ReadError> {
     let first = text.lines().find(|line| !line.trim().is_empty()).ok_or(ReadError::Empty)?;
     let is_ours = serde_json::from_str::<Json>(first).is_ok_and(|line| line.get("format").is_some());
     if !is_ours && (first.starts_with('[') || text.contains("\"request\"")) {
-        return go_log::read(text).map(Contents::GoLog).map_err(ReadError::GoLog);
+        return go_log::read(text).map(RecordingFile::GoLog).map_err(ReadError::GoLog);
     }
     let mut reader = RecordingParser::default();
     for (index, line) in text.split_inclusive('\n').enumerate().filter(|(_, line)| !line.trim().is_empty()) {
@@ -101,7 +101,7 @@ pub fn read(text: &str) -> Result<Contents, ReadError> {
             Err(error) => return Err(ReadError::Line { line: index + 1, reason: error.to_string() }),
         }
     }
-    Ok(Contents::Ours(reader.finish()))
+    Ok(RecordingFile::Ours(reader.finish()))
 }
 
 /// Parser state. Lines are written in completion order, and sorted here into start order.

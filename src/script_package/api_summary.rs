@@ -312,17 +312,17 @@ mod tests {
 
     #[test]
     fn ignores_new_deno_setting() {
-        let offer = |settings| {
+        let summary = |settings| {
             ApiSummary::from_schema(&json!({"types": {"infra:index:ProviderDeno": {"properties": settings}}}))
         };
-        assert!(offer(json!({})).diff(&offer(json!({"added": {"type": "boolean"}}))).is_empty());
+        assert!(summary(json!({})).diff(&summary(json!({"added": {"type": "boolean"}}))).is_empty());
     }
 
     #[test]
     fn compressed_format_round_trips() {
-        let offer = ApiSummary::from_schema(&schema());
-        let kept = serde_json::to_string(&offer).unwrap();
-        assert_eq!(serde_json::from_str::<ApiSummary>(&kept).unwrap(), offer);
+        let summary = ApiSummary::from_schema(&schema());
+        let kept = serde_json::to_string(&summary).unwrap();
+        assert_eq!(serde_json::from_str::<ApiSummary>(&kept).unwrap(), summary);
         assert!(serde_json::from_str::<ApiSummary>("\"eA==\"").is_err());
     }
 }

@@ -52,9 +52,9 @@ impl DevPackage {
         Ok(sidecar.read::<SidecarContent>()?.live)
     }
 
-    /// The live package that the provider in `folder` serves, if any.
-    pub(crate) fn from_dir(folder: &Path, name: &str) -> Result<Option<Self>, SidecarError> {
-        let executable = folder.join(format!("{EXECUTABLE_PREFIX}{name}"));
+    /// The live package that the provider in `dir` serves, if any.
+    pub(crate) fn from_dir(dir: &Path, name: &str) -> Result<Option<Self>, SidecarError> {
+        let executable = dir.join(format!("{EXECUTABLE_PREFIX}{name}"));
         let Some(sidecar) = Sidecar::locate(Some(&executable), None)? else { return Ok(None) };
         Ok(sidecar.read::<SidecarContent>()?.live)
     }
@@ -86,10 +86,10 @@ impl DevPackage {
         std::fs::metadata(&self.source)?;
         let mut options = CollectorOptions::from_environment()?;
         options.limit = options.limit.min(SCRIPT_TIMEOUT);
-        let wishes = LoadOptions { name: Some(self.name.clone()), allow: self.allow.clone(), is_known: true };
+        let load_options = LoadOptions { name: Some(self.name.clone()), allow: self.allow.clone(), is_known: true };
         let known = self.read_snapshot().as_ref().map(ScriptIndex::from_package).unwrap_or_default();
         let (LoadedPackage { package, manifest }, skipped) =
-            open_lenient(&Call::new(), &self.source, &wishes, &options, &known, HostTool::Terraform).await?;
+            open_lenient(&Call::new(), &self.source, &load_options, &options, &known, HostTool::Terraform).await?;
         let placeholders = self.update_snapshot(&package, &skipped);
         if let Some(recorder) = layers.recorder() {
             let package = package.with_scripts(package.scripts.iter().chain(&placeholders));

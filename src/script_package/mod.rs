@@ -9,8 +9,8 @@ mod release;
 
 pub use denobridge_scripts::package::{
     CollectError, CollectedScript, Collector, CollectorOptions, Deprecation, Description, FunctionDescription, Kind,
-    LIMIT_VARIABLE, Outcome, PackageScript, ParameterDescription, SchemaErrorKind, ScriptPackage, ScriptsRequest,
-    TypedError, component_names, folder, is_url, provider, type_prefix,
+    LIMIT_VARIABLE, Outcome, PackageScript, ParameterDescription, ProviderError, SchemaErrorKind, ScriptPackage,
+    ScriptsRequest, component_names, folder, is_url, provider, type_prefix,
 };
 pub(crate) use dev::DevPackage;
 pub use packages::{ScriptPackages, told_permissions};
@@ -21,4 +21,7 @@ pub(crate) use release::ReleaseSource;
 
 // Released names.
 #[doc(hidden)]
-pub use self::{CollectedScript as Collected, SchemaErrorKind as SchemaFault, ScriptsRequest as WantedScripts};
+pub use self::{
+    CollectedScript as Collected, ProviderError as TypedError, SchemaErrorKind as SchemaFault,
+    ScriptsRequest as WantedScripts,
+};

@@ -21,7 +21,7 @@ use denobridge_core::{Call, Provider};
 use denobridge_process::shell;
 use denobridge_pulumi::{Conventions, PackageError, PackageOptions, ServedPackage};
 use denobridge_registry::Environment;
-use denobridge_scripts::generic::{Runtime, ScriptedOptions};
+use denobridge_scripts::generic::{GenericOptions, Runtime};
 use denobridge_scripts::package::location::{ScriptsRequest, is_local, local};
 use denobridge_scripts::package::remote::{PackagePin, RemoteLoader};
 use denobridge_scripts::package::schema_warnings;
@@ -83,8 +83,8 @@ impl ScriptPackages {
         wanted: &ScriptsRequest,
         lifecycle: LifecycleFlags,
     ) -> Result<ServedPackage, PackageError> {
-        let wishes = LoadOptions { name: wanted.name.clone(), allow: wanted.allow.clone(), is_known: false };
-        let opened = self.load_cancellable(call, &wanted.location, &wishes, None).await;
+        let options = LoadOptions { name: wanted.name.clone(), allow: wanted.allow.clone(), is_known: false };
+        let opened = self.load_cancellable(call, &wanted.location, &options, None).await;
         let PinnedPackage { opened, pin, .. } = opened.map_err(PackageError::Unavailable)?;
         self.plugin.ensure_distinct_name(&opened.package.name)?;
         for warning in schema_warnings(&opened.package) {
@@ -94,19 +94,19 @@ impl ScriptPackages {
             call.log(LogLevel::Info, LOG_MODULE, &permissions);
         }
         let described = self.instantiate(call, opened).await?;
-        let mut kept = StoredMetadata::new(described.package.name.clone(), described.package.version.clone());
-        kept.asks = requested_permissions(&described.package);
-        kept.allow.clone_from(&wanted.allow);
-        kept.scripts = ScriptIndex::from_package(&described.package);
-        kept.target = SdkTarget::from_project(&self.environment);
-        kept.offer = described.api_summary(kept.target)?;
-        kept.pin = pin;
-        kept.lifecycle = lifecycle;
+        let mut metadata = StoredMetadata::new(described.package.name.clone(), described.package.version.clone());
+        metadata.asks = requested_permissions(&described.package);
+        metadata.allow.clone_from(&wanted.allow);
+        metadata.scripts = ScriptIndex::from_package(&described.package);
+        metadata.target = SdkTarget::from_project(&self.environment);
+        metadata.offer = described.api_summary(metadata.target)?;
+        metadata.pin = pin;
+        metadata.lifecycle = lifecycle;
         let script = location::stored_location(&wanted.location, &self.environment);
         if let Some(warning) = location::portability_warning(&wanted.location, &script) {
             call.log(LogLevel::Warn, LOG_MODULE, &warning);
         }
-        self.record_and_serve(described, &ScriptParameter { script, denobridge: kept }.write())
+        self.record_and_serve(described, &ScriptParameter { script, denobridge: metadata }.write())
     }
 
     /// Recreates the package `name` from the parameter stored in its SDK.
@@ -114,16 +114,16 @@ impl ScriptPackages {
     /// # Errors
     /// Fails if the parameter is invalid, or the package is missing or invalid.
     pub async fn by_parameter(&self, call: &Call, name: &str, parameter: &[u8]) -> Result<ServedPackage, PackageError> {
-        let ScriptParameter { script, denobridge: kept } = ScriptParameter::read(parameter).map_err(|reason| {
+        let ScriptParameter { script, denobridge: metadata } = ScriptParameter::read(parameter).map_err(|reason| {
             PackageError::InvalidParameter(format!(
                 "invalid parameter in the SDK of the package {name}: {reason}\n\
                  hint: regenerate the SDK with `pulumi package add {} -- …`",
                 self.plugin.name
             ))
         })?;
-        let again = self.regenerate_command(&redact_urls(&script), &kept);
-        let wishes = LoadOptions { name: Some(kept.name.clone()), allow: kept.allow.clone(), is_known: true };
-        let opened = self.load_cancellable(call, &script, &wishes, Some(&kept)).await;
+        let again = self.regenerate_command(&redact_urls(&script), &metadata);
+        let options = LoadOptions { name: Some(metadata.name.clone()), allow: metadata.allow.clone(), is_known: true };
+        let opened = self.load_cancellable(call, &script, &options, Some(&metadata)).await;
         let PinnedPackage { mut opened, skipped, .. } = opened.map_err(|reason| {
             let script = redact_urls(&script);
             PackageError::Unavailable(format!(
@@ -133,12 +133,12 @@ impl ScriptPackages {
                  `pulumi destroy` to use the new SDK."
             ))
         })?;
-        restrict_permissions(call, &mut opened.package, &kept, &again);
+        restrict_permissions(call, &mut opened.package, &metadata, &again);
         // Programs and stacks refer to the package by the SDK's version.
-        opened.package.version.clone_from(&kept.version);
+        opened.package.version.clone_from(&metadata.version);
         let served = self.record_and_serve(self.instantiate(call, opened).await?, parameter)?;
         for warning in
-            stale_sdk_warnings(&kept, &ApiSummary::from_schema(&served.package.schema.to_value()), &skipped, &again)
+            stale_sdk_warnings(&metadata, &ApiSummary::from_schema(&served.package.schema.to_value()), &skipped, &again)
         {
             call.log(LogLevel::Warn, LOG_MODULE, &warning);
         }
@@ -146,22 +146,22 @@ impl ScriptPackages {
     }
 
     /// The command that regenerates the SDK.
-    fn regenerate_command(&self, script: &str, kept: &StoredMetadata) -> String {
-        let allow: String = kept.allow.iter().map(|entry| format!(" --allow {}", shell::quote(entry))).collect();
-        let (script, flags) = (shell::quote(script), allow + &kept.lifecycle.to_cli_args());
-        format!("`pulumi package add {} -- {script} --provider-name {}{flags}`", self.plugin.name, kept.name)
+    fn regenerate_command(&self, script: &str, metadata: &StoredMetadata) -> String {
+        let allow: String = metadata.allow.iter().map(|entry| format!(" --allow {}", shell::quote(entry))).collect();
+        let (script, flags) = (shell::quote(script), allow + &metadata.lifecycle.to_cli_args());
+        format!("`pulumi package add {} -- {script} --provider-name {}{flags}`", self.plugin.name, metadata.name)
     }
 
-    /// Loads the package, unless the call is cancelled. For an existing SDK (`kept`), broken local files are skipped.
+    /// Loads the package, unless the call is cancelled. For an existing SDK (`metadata`), broken local files are skipped.
     async fn load_cancellable(
         &self,
         call: &Call,
         location: &str,
-        wishes: &LoadOptions,
-        kept: Option<&StoredMetadata>,
+        options: &LoadOptions,
+        metadata: Option<&StoredMetadata>,
     ) -> Result<PinnedPackage, String> {
         tokio::select! {
-            opened = self.load_package(call, location, wishes, kept) => opened.map_err(|error| redact_urls(&error)),
+            opened = self.load_package(call, location, options, metadata) => opened.map_err(|error| redact_urls(&error)),
             () = call.cancellation().cancelled() => Err("cancelled while loading the scripts".to_owned()),
         }
     }
@@ -170,34 +170,43 @@ impl ScriptPackages {
         &self,
         call: &Call,
         location: &str,
-        wishes: &LoadOptions,
-        kept: Option<&StoredMetadata>,
+        load_options: &LoadOptions,
+        metadata: Option<&StoredMetadata>,
     ) -> Result<PinnedPackage, String> {
         let options = CollectorOptions::from_environment().map_err(|error| error.to_string())?;
         let collector = Collector::new(options.clone());
         if is_local(location) {
-            let place = local(location, &self.environment)?;
-            let loaded = match kept {
-                Some(kept) => {
-                    folder::open_lenient(call, &place, wishes, &options, &kept.known_scripts(), HostTool::Pulumi).await
+            let path = local(location, &self.environment)?;
+            let loaded = match metadata {
+                Some(metadata) => {
+                    folder::open_lenient(
+                        call,
+                        &path,
+                        load_options,
+                        &options,
+                        &metadata.known_scripts(),
+                        HostTool::Pulumi,
+                    )
+                    .await
                 }
-                None => {
-                    folder::open(call, &place, wishes, &collector).await.map(|opened| (opened, SkippedFiles::new()))
-                }
+                None => folder::open(call, &path, load_options, &collector)
+                    .await
+                    .map(|opened| (opened, SkippedFiles::new())),
             };
             let (opened, skipped) = loaded.map_err(|error| error.to_string())?;
             return Ok(PinnedPackage { opened, pin: None, skipped });
         }
         let cache = options.cache.as_deref().ok_or("failed to determine the cache folder: HOME is not set")?;
         let remote = RemoteLoader { collector: &collector, deno: &options.deno, cache };
-        let opened = remote.open(call, location, wishes, kept.and_then(|kept| kept.pin.as_ref())).await;
+        let opened =
+            remote.open(call, location, load_options, metadata.and_then(|metadata| metadata.pin.as_ref())).await;
         let (opened, pin) = opened.map_err(|error| error.to_string())?;
         Ok(PinnedPackage { opened, pin: Some(pin), skipped: SkippedFiles::new() })
     }
 
     /// Creates the package's provider and fetches its schema.
     async fn instantiate(&self, call: &Call, opened: LoadedPackage) -> Result<PackageInstance, PackageError> {
-        let options = ScriptedOptions { runtime: self.runtime.clone(), deno: None };
+        let options = GenericOptions { runtime: self.runtime.clone(), deno: None };
         let provider = provider(&opened.package, options).map_err(|error| generation_error(&opened.package, &error))?;
         let provider = self.layers.around(with_reencoding(provider), &opened.package.name);
         PackageInstance::from_provider(call, self.plugin.clone(), provider, opened.package, opened.manifest).await
@@ -285,9 +294,9 @@ fn requested_permissions(package: &ScriptPackage) -> BTreeMap<String, Vec<String
 /// A notice that lists the permissions that a package requests, or `None` if it requests none.
 #[must_use]
 pub fn told_permissions(package: &ScriptPackage) -> Option<String> {
-    let asks = requested_permissions(package);
-    let lines: String = asks.iter().map(|(file, asked)| format!("\n  {file}: {}", asked.join(", "))).collect();
-    (!asks.is_empty()).then(|| {
+    let requested = requested_permissions(package);
+    let lines: String = requested.iter().map(|(file, asked)| format!("\n  {file}: {}", asked.join(", "))).collect();
+    (!requested.is_empty()).then(|| {
         format!(
             "the package {} requests these permissions:{lines}\n\
              hint: permissions are denied until you grant them in the provider configuration, for example with \
@@ -298,18 +307,18 @@ pub fn told_permissions(package: &ScriptPackage) -> Option<String> {
 }
 
 /// Drops permission requests added after SDK generation, because the user has not reviewed them.
-fn restrict_permissions(call: &Call, package: &mut ScriptPackage, kept: &StoredMetadata, again: &str) {
+fn restrict_permissions(call: &Call, package: &mut ScriptPackage, metadata: &StoredMetadata, again: &str) {
     for script in &mut package.scripts {
-        let known = kept.asks.get(&script.file).map(Vec::as_slice).unwrap_or_default();
-        let (asks, more): (Vec<_>, Vec<_>) =
+        let known = metadata.asks.get(&script.file).map(Vec::as_slice).unwrap_or_default();
+        let (requested, more): (Vec<_>, Vec<_>) =
             std::mem::take(&mut script.asks).into_iter().partition(|entry| known.contains(entry));
-        script.asks = asks;
+        script.asks = requested;
         if !more.is_empty() {
             let message = format!(
                 "{} in the package {} requests new permissions, which are denied: {}\n\
                  hint: to accept the request, regenerate the SDK: {again}",
                 script.file,
-                kept.name,
+                metadata.name,
                 more.join(", ")
             );
             call.log(LogLevel::Warn, LOG_MODULE, &message);
@@ -318,11 +327,11 @@ fn restrict_permissions(call: &Call, package: &mut ScriptPackage, kept: &StoredM
 }
 
 /// Describes the differences between the SDK and the scripts that loaded.
-fn stale_sdk_warnings(kept: &StoredMetadata, now: &ApiSummary, skipped: &SkippedFiles, again: &str) -> Vec<String> {
-    let skipping = |(file, reason)| format!("skipping {file} in the package {}:\n{reason}", kept.name);
+fn stale_sdk_warnings(metadata: &StoredMetadata, now: &ApiSummary, skipped: &SkippedFiles, again: &str) -> Vec<String> {
+    let skipping = |(file, reason)| format!("skipping {file} in the package {}:\n{reason}", metadata.name);
     let mut warnings: Vec<String> = skipped.iter().map(skipping).collect();
-    for resource in kept.offer.missing_resources(now) {
-        let file = kept.scripts.defining_file(resource).map_or("its script", String::as_str);
+    for resource in metadata.offer.missing_resources(now) {
+        let file = metadata.scripts.defining_file(resource).map_or("its script", String::as_str);
         let hint = match skipped.contains_key(file) {
             true => format!("fix {file}"),
             false => {
@@ -331,12 +340,12 @@ fn stale_sdk_warnings(kept: &StoredMetadata, now: &ApiSummary, skipped: &Skipped
                 )
             }
         };
-        warnings.push(format!("the resource {resource} of the package {} is unavailable\nhint: {hint}", kept.name));
+        warnings.push(format!("the resource {resource} of the package {} is unavailable\nhint: {hint}", metadata.name));
     }
     // Regenerating the SDK is the wrong advice while scripts are broken or missing.
-    let changes = kept.offer.diff(now);
+    let changes = metadata.offer.diff(now);
     if warnings.is_empty() && !changes.is_empty() {
-        warnings.push(format_changes(&kept.name, &changes, again));
+        warnings.push(format_changes(&metadata.name, &changes, again));
     }
     warnings
 }

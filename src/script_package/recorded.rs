@@ -6,7 +6,7 @@ use denobridge_core::provider::{GetProviderSchemaRequest, GetProviderSchemaRespo
 use denobridge_core::recording::Recorder;
 use denobridge_core::{Call, Provider};
 use denobridge_pulumi::{PackageError, ServedPackage};
-use denobridge_scripts::generic::{Runtime, ScriptedOptions};
+use denobridge_scripts::generic::{GenericOptions, Runtime};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -46,7 +46,7 @@ impl RecordedScripts {
     /// # Errors
     /// Fails if this version of denobridge rejects the schemas.
     pub async fn schema(&self, call: &Call) -> Result<GetProviderSchemaResponse, String> {
-        let options = ScriptedOptions { runtime: Runtime::default(), deno: None };
+        let options = GenericOptions { runtime: Runtime::default(), deno: None };
         let provider = provider(&self.package, options).map_err(|error| error.to_string())?;
         provider.get_provider_schema(call, GetProviderSchemaRequest {}).await.map_err(|error| error.to_string())
     }

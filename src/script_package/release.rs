@@ -15,7 +15,7 @@ use denobridge_core::provider::schema_of;
 use denobridge_core::schema::ProviderSchema;
 use denobridge_core::{Call, Provider};
 use denobridge_deno::command::NO_CONFIG;
-use denobridge_pulumi::{OwnPackage, PackageError, PackageOptions, PackageSource, Parameter, ServedPackage};
+use denobridge_pulumi::{PackageError, PackageOptions, PackageSource, Parameter, ServedPackage, StaticPackage};
 use denobridge_scripts::generic::Runtime;
 use denobridge_scripts::package::sdk::{self, package_options};
 use denobridge_scripts::package::unavailable::{guarded_provider, placeholder_scripts};
@@ -23,7 +23,7 @@ use denobridge_sdk_gen::Package;
 use serde::{Deserialize, Serialize};
 
 use super::folder::{Manifest, SkippedFiles};
-use super::{PackageScript, ScriptPackage, TypedError};
+use super::{PackageScript, ProviderError, ScriptPackage};
 use crate::sidecar::{FORMAT_VERSION, Sidecar, SidecarError};
 
 /// The sidecar file of a released package.
@@ -58,7 +58,7 @@ impl Release {
         self.removed = placeholder_scripts(&self.package, earlier, &SkippedFiles::new());
     }
 
-    pub(crate) fn terraform_provider(&self, runtime: Runtime) -> Result<Arc<dyn Provider>, TypedError> {
+    pub(crate) fn terraform_provider(&self, runtime: Runtime) -> Result<Arc<dyn Provider>, ProviderError> {
         guarded_provider(&self.package, &self.removed, &SkippedFiles::new(), runtime)
     }
 
@@ -72,7 +72,7 @@ impl Release {
     ///
     /// # Errors
     /// Fails if a component name is invalid.
-    pub fn package_options(&self) -> Result<PackageOptions, TypedError> {
+    pub fn package_options(&self) -> Result<PackageOptions, ProviderError> {
         let options = package_options(&self.package, &self.manifest)?;
         Ok(PackageOptions { plugin_download_url: self.download_url.clone(), ..options })
     }
@@ -100,8 +100,8 @@ impl Release {
     fn read(sidecar: &Sidecar) -> Result<Self, SidecarError> {
         let mut release: Self = sidecar.read()?;
         let package = &mut release.package;
-        let folder = std::path::absolute(&sidecar.folder).map_err(|error| sidecar.error(error))?;
-        let root = folder.join(Self::folder_name(&package.name));
+        let dir = std::path::absolute(&sidecar.dir).map_err(|error| sidecar.error(error))?;
+        let root = dir.join(Self::folder_name(&package.name));
         let absolute = |path: &str| root.join(path).display().to_string();
         if let Some(config) = package.config_file.as_mut().filter(|config| *config != NO_CONFIG) {
             *config = absolute(config);
@@ -116,7 +116,7 @@ impl Release {
 /// Serves a release to Pulumi with the same schema that `denobridge build` wrote to `schema.json`.
 pub(crate) struct ReleaseSource {
     pub release: Arc<Release>,
-    pub plugin: OwnPackage,
+    pub plugin: StaticPackage,
 }
 
 #[async_trait]
@@ -145,10 +145,10 @@ mod tests {
 
     #[test]
     fn prefers_sidecar_beside_invoked_path() {
-        let place = tempfile::tempdir().unwrap();
-        let path = |name: &str| place.path().join(name);
-        for folder in ["named", "real"] {
-            std::fs::create_dir(path(folder)).unwrap();
+        let temp = tempfile::tempdir().unwrap();
+        let path = |name: &str| temp.path().join(name);
+        for dir in ["named", "real"] {
+            std::fs::create_dir(path(dir)).unwrap();
         }
         std::fs::write(path("real/denobridge"), "").unwrap();
         let called = path("named/terraform-provider-infra");
@@ -157,10 +157,10 @@ mod tests {
             sidecar.map(|sidecar| Release::read(&sidecar)).transpose()
         };
         assert!(found().unwrap().is_none());
-        let write = |folder: &str, address: &str| {
+        let write = |dir: &str, address: &str| {
             let release = Release::new(address.to_owned(), Manifest::default(), sample_package());
             let text = serde_json::to_string(&release).unwrap();
-            std::fs::write(path(folder).join("infra.denobridge.json"), text).unwrap();
+            std::fs::write(path(dir).join("infra.denobridge.json"), text).unwrap();
         };
         write("real", "of/the/file");
         assert_eq!(found().unwrap().unwrap().address, "of/the/file");

@@ -26,9 +26,13 @@ use crate::layers::{Layers, LayersError};
 use crate::sidecar::{FORMAT_VERSION, Sidecar, SidecarError};
 use observer::LayerObserver;
 
+// Released names.
+#[doc(hidden)]
+pub use self::WrappedProvider as Wrapped;
+
 /// A provider that denobridge proxies.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Wrapped {
+pub struct WrappedProvider {
     /// The source address, such as `registry.terraform.io/hashicorp/random`.
     pub address: String,
     /// The provider's version.
@@ -42,7 +46,7 @@ pub struct Wrapped {
 struct SidecarContent {
     form: u32,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    wraps: Option<Wrapped>,
+    wraps: Option<WrappedProvider>,
 }
 
 /// An error while proxying a provider.
@@ -59,7 +63,7 @@ pub enum WrapError {
     Setting(String),
 }
 
-impl Wrapped {
+impl WrappedProvider {
     /// The provider that this process wraps, if any.
     ///
     /// # Errors
@@ -102,7 +106,7 @@ impl Wrapped {
 ///
 /// # Errors
 /// Fails if the provider or the proxy cannot start.
-pub async fn serve(wrapped: Wrapped) -> Result<(), WrapError> {
+pub async fn serve(wrapped: WrappedProvider) -> Result<(), WrapError> {
     let environment = Environment::of_process();
     let start_limit = start_timeout(&environment).map_err(|error| WrapError::Setting(error.to_string()))?;
     // The provider's output is forwarded to the host unchanged, so nothing is logged here.
@@ -121,19 +125,19 @@ mod tests {
 
     #[test]
     fn sidecar_round_trips() {
-        let place = tempfile::tempdir().unwrap();
-        let program = place.path().join("terraform-provider-random_v3.6.3");
-        assert_eq!(Wrapped::behind(&program).unwrap(), None);
-        let wrapped = Wrapped {
+        let temp = tempfile::tempdir().unwrap();
+        let program = temp.path().join("terraform-provider-random_v3.6.3");
+        assert_eq!(WrappedProvider::behind(&program).unwrap(), None);
+        let wrapped = WrappedProvider {
             address: "registry.terraform.io/hashicorp/random".to_owned(),
             version: "3.6.3".to_owned(),
             program: "/cache/terraform-provider-random_v3.6.3".into(),
         };
-        std::fs::write(place.path().join("random.denobridge.json"), wrapped.sidecar()).unwrap();
+        std::fs::write(temp.path().join("random.denobridge.json"), wrapped.sidecar()).unwrap();
         assert_eq!(wrapped.provider_type(), "random");
-        assert_eq!(Wrapped::behind(&program).unwrap(), Some(wrapped));
+        assert_eq!(WrappedProvider::behind(&program).unwrap(), Some(wrapped));
         // A script package is not a wrapper.
-        std::fs::write(place.path().join("random.denobridge.json"), r#"{"form": 1, "address": "a/b/c"}"#).unwrap();
-        assert_eq!(Wrapped::behind(&program).unwrap(), None);
+        std::fs::write(temp.path().join("random.denobridge.json"), r#"{"form": 1, "address": "a/b/c"}"#).unwrap();
+        assert_eq!(WrappedProvider::behind(&program).unwrap(), None);
     }
 }

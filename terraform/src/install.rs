@@ -18,6 +18,10 @@ use std::path::{Path, PathBuf};
 use denobridge_core::hcl;
 use thiserror::Error;
 
+// Released names.
+#[doc(hidden)]
+pub use self::InstallOutcome as Installed;
+
 /// The first line of a generated file. It identifies existing files, so it must not change.
 const FILE_HEADER: &str =
     "# Written by a provider that was built here. Delete this file to use released providers again.\n";
@@ -33,7 +37,7 @@ pub struct DevOverride {
 
 /// The outcome of [`write()`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Installed {
+pub enum InstallOutcome {
     /// The file was created or updated.
     Written(PathBuf),
     /// The file was already up to date.
@@ -111,8 +115,8 @@ impl DevOverride {
     }
 
     fn quoted_entry(&self) -> Result<(String, String), InstallError> {
-        let directory = self.directory.to_str().ok_or_else(|| InstallError::NotUnicode(self.directory.clone()))?;
-        Ok((hcl::quote_for_cli_config(&self.address), hcl::quote_for_cli_config(directory)))
+        let dir = self.directory.to_str().ok_or_else(|| InstallError::NotUnicode(self.directory.clone()))?;
+        Ok((hcl::quote_for_cli_config(&self.address), hcl::quote_for_cli_config(dir)))
     }
 }
 
@@ -135,7 +139,7 @@ pub fn configuration_file() -> Result<PathBuf, InstallError> {
 /// # Errors
 /// The file cannot be read or written, or it contains other settings. In the latter case, the file is unchanged and the
 /// error includes the block to add.
-pub fn write(provider: &DevOverride, path: &Path) -> Result<Installed, InstallError> {
+pub fn write(provider: &DevOverride, path: &Path) -> Result<InstallOutcome, InstallError> {
     let failed = |source| InstallError::File { path: path.to_owned(), source };
     let existing = match denobridge_process::user_file::read_text(path) {
         Ok(text) => text,
@@ -144,7 +148,7 @@ pub fn write(provider: &DevOverride, path: &Path) -> Result<Installed, InstallEr
             // Do not overwrite a file that was created concurrently.
             let mut file = std::fs::File::create_new(path).map_err(failed)?;
             file.write_all(text.as_bytes()).map_err(failed)?;
-            return Ok(Installed::Written(path.to_owned()));
+            return Ok(InstallOutcome::Written(path.to_owned()));
         }
         Err(error) => return Err(failed(error)),
     };
@@ -155,17 +159,17 @@ pub fn write(provider: &DevOverride, path: &Path) -> Result<Installed, InstallEr
     entries.extend([provider.quoted_entry()?]);
     let text = render(&entries);
     if text == existing {
-        return Ok(Installed::Unchanged(path.to_owned()));
+        return Ok(InstallOutcome::Unchanged(path.to_owned()));
     }
     std::fs::write(path, text).map_err(failed)?;
-    Ok(Installed::Written(path.to_owned()))
+    Ok(InstallOutcome::Written(path.to_owned()))
 }
 
 /// Renders the file. Keys and values are already quoted.
 fn render(entries: &BTreeMap<String, String>) -> String {
     let mut text = format!("{FILE_HEADER}provider_installation {{\n  dev_overrides {{\n");
-    for (address, directory) in entries {
-        let _ = writeln!(text, "    {address} = {directory}");
+    for (address, dir) in entries {
+        let _ = writeln!(text, "    {address} = {dir}");
     }
     text.push_str("  }\n  direct {}\n}\n");
     text
@@ -177,8 +181,8 @@ fn parse_entries(text: &str) -> Option<BTreeMap<String, String>> {
         return Some(BTreeMap::new());
     }
     let entry = |line: &str| {
-        let (address, directory) = line.strip_prefix("    ")?.split_once(" = ")?;
-        Some((address.to_owned(), directory.to_owned()))
+        let (address, dir) = line.strip_prefix("    ")?.split_once(" = ")?;
+        Some((address.to_owned(), dir.to_owned()))
     };
     let entries = text.lines().filter_map(entry).collect();
     (render(&entries) == text).then_some(entries)
@@ -188,18 +192,18 @@ fn parse_entries(text: &str) -> Option<BTreeMap<String, String>> {
 mod tests {
     use super::*;
 
-    fn sample_override(directory: &str) -> DevOverride {
-        DevOverride { address: "example/tiny".to_owned(), directory: directory.into() }
+    fn sample_override(dir: &str) -> DevOverride {
+        DevOverride { address: "example/tiny".to_owned(), directory: dir.into() }
     }
 
     /// A self-install helper for `dev_overrides`.
     #[test]
     fn adds_and_updates_entries() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("rc");
-        let written = Installed::Written(path.clone());
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("rc");
+        let written = InstallOutcome::Written(path.clone());
         assert_eq!(write(&sample_override("/a"), &path).unwrap(), written);
-        assert_eq!(write(&sample_override("/a"), &path).unwrap(), Installed::Unchanged(path.clone()));
+        assert_eq!(write(&sample_override("/a"), &path).unwrap(), InstallOutcome::Unchanged(path.clone()));
         assert_eq!(write(&sample_override("/b"), &path).unwrap(), written);
         let other = DevOverride { address: "example/other".to_owned(), directory: "/o".into() };
         assert_eq!(write(&other, &path).unwrap(), written);
@@ -211,8 +215,8 @@ mod tests {
 
     #[test]
     fn never_overwrites_user_settings() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("rc");
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("rc");
         let ours = sample_override("/a").configuration().unwrap();
         for foreign in ["plugin_cache_dir = \"/cache\"\n".to_owned(), ours + "# mine\n"] {
             std::fs::write(&path, &foreign).unwrap();

@@ -29,17 +29,21 @@ mod tls;
 mod wire5;
 mod wire6;
 
-pub use client::{DEFAULT_STOP_GRACE, ForeignProvider, SchemaStore};
+pub use client::{DEFAULT_STOP_GRACE, ExternalProvider, SchemaStore};
 pub use launch::{LaunchError, LaunchOptions, attach, launch};
 pub use proxy::{Observer, ProxyError, ProxyOptions, proxy};
 pub use serve::{
-    FAREWELL_LIMIT, Protocol, ServeError, ServeOptions, Statuses, WireStatus, refuse_direct_start, serve, serve_debug,
-    started_by_host,
+    FAREWELL_LIMIT, InjectedStatuses, Protocol, ServeError, ServeOptions, WireStatus, refuse_direct_start, serve,
+    serve_debug, started_by_host,
 };
 
 // Released names.
 #[doc(hidden)]
 pub use tap::{TapError, TapOptions, tap};
+
+// Released names.
+#[doc(hidden)]
+pub use self::{ExternalProvider as ForeignProvider, InjectedStatuses as Statuses};
 
 #[doc(hidden)]
 pub mod tap {

@@ -21,7 +21,7 @@ const VERSION: &str = "0.14.2";
 
 /// An isolated home directory, cache, registry and plugin.
 struct TestEnv {
-    folder: tempfile::TempDir,
+    dir: tempfile::TempDir,
     registry: Registry,
     key: SigningKey,
 }
@@ -34,20 +34,20 @@ fn time_provider_package() -> Package {
 impl TestEnv {
     async fn new() -> Self {
         let authority = CertificateAuthority::new();
-        let folder = tempfile::tempdir().unwrap();
-        let machine = Self { registry: Registry::start(&authority).await, key: SigningKey::new(), folder };
-        std::fs::write(machine.path("ca.pem"), authority.certificate_pem()).unwrap();
-        std::fs::write(machine.path("terraform.rc"), "").unwrap();
-        std::fs::create_dir(machine.path("bin")).unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let context = Self { registry: Registry::start(&authority).await, key: SigningKey::new(), dir };
+        std::fs::write(context.path("ca.pem"), authority.certificate_pem()).unwrap();
+        std::fs::write(context.path("terraform.rc"), "").unwrap();
+        std::fs::create_dir(context.path("bin")).unwrap();
         let plugin = env!("CARGO_BIN_EXE_denobridge");
-        link_executable(Path::new(plugin), &machine.path("bin/pulumi-resource-denobridge")).unwrap();
+        link_executable(Path::new(plugin), &context.path("bin/pulumi-resource-denobridge")).unwrap();
         let host = find_tool("pulumi-language-yaml", "DENOBRIDGE_TEST_PULUMI_LANGUAGE_YAML").unwrap();
-        link_executable(&host, &machine.path("bin/pulumi-language-yaml")).unwrap();
-        machine
+        link_executable(&host, &context.path("bin/pulumi-language-yaml")).unwrap();
+        context
     }
 
     fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
+        self.dir.path().join(name)
     }
 
     fn publish(&self, package: &Package) {
@@ -55,20 +55,20 @@ impl TestEnv {
     }
 
     /// The Pulumi CLI, in a folder of this machine.
-    fn pulumi(&self, directory: &str, words: &[&str]) -> Command {
+    fn pulumi(&self, dir: &str, words: &[&str]) -> Command {
         let program = find_tool("pulumi", "DENOBRIDGE_TEST_PULUMI").unwrap();
-        let directory = self.path(directory);
-        std::fs::create_dir_all(&directory).unwrap();
+        let dir = self.path(dir);
+        std::fs::create_dir_all(&dir).unwrap();
         let mut path = vec![self.path("bin")];
         path.extend(std::env::split_paths(&std::env::var_os("PATH").unwrap_or_default()));
         let mut command = Command::new(program);
-        command.args(words).args(["--non-interactive", "--color", "never"]).current_dir(directory);
+        command.args(words).args(["--non-interactive", "--color", "never"]).current_dir(dir);
         command
             .env("PATH", std::env::join_paths(path).unwrap())
-            .env("HOME", self.folder.path())
+            .env("HOME", self.dir.path())
             .env("DENOBRIDGE_CACHE", self.path("denobridge-cache"))
             .env("PULUMI_HOME", self.path("pulumi-home"))
-            .env("PULUMI_BACKEND_URL", format!("file://{}", self.folder.path().display()))
+            .env("PULUMI_BACKEND_URL", format!("file://{}", self.dir.path().display()))
             .env("PULUMI_CONFIG_PASSPHRASE", "correct horse battery staple")
             .env("PULUMI_SKIP_UPDATE_CHECK", "1")
             .env("PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION", "1")
@@ -82,10 +82,10 @@ impl TestEnv {
     }
 
     /// `pulumi package gen-sdk` of a provider of this machine's registry.
-    fn gen_sdk(&self, directory: &str, provider: &str, rest: &[&str]) -> Command {
+    fn gen_sdk(&self, dir: &str, provider: &str, rest: &[&str]) -> Command {
         let plugin = self.path("bin/pulumi-resource-denobridge");
         let address = format!("{}/{provider}", self.registry.host());
-        let mut command = self.pulumi(directory, &["package", "gen-sdk", "--language", "yaml", "--out", "sdks"]);
+        let mut command = self.pulumi(dir, &["package", "gen-sdk", "--language", "yaml", "--out", "sdks"]);
         command.arg(plugin).arg("--").arg(address).args(rest);
         command
     }
@@ -105,8 +105,7 @@ impl TestEnv {
     /// The output, without values that vary between runs.
     fn normalize_output(&self, output: &Output) -> String {
         let text = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
-        let text =
-            text.replace(self.folder.path().to_str().unwrap(), "[DIR]").replace(&current_platform(), "[PLATFORM]");
+        let text = text.replace(self.dir.path().to_str().unwrap(), "[DIR]").replace(&current_platform(), "[PLATFORM]");
         let text = text.replace(&self.registry.host(), "[REGISTRY]");
         let filters = [
             (include_str!("../support/timing_lines.regex"), ""),
@@ -123,8 +122,8 @@ impl TestEnv {
     }
 
     /// The files below a folder, with their contents.
-    fn read_files(&self, directory: &str) -> BTreeMap<String, Vec<u8>> {
-        let root = self.path(directory);
+    fn read_files(&self, dir: &str) -> BTreeMap<String, Vec<u8>> {
+        let root = self.path(dir);
         let (mut files, mut open) = (BTreeMap::new(), vec![root.clone()]);
         while let Some(folder) = open.pop() {
             for entry in std::fs::read_dir(folder).unwrap().flatten() {
@@ -143,28 +142,28 @@ impl TestEnv {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn generated_sdk_is_reproducible_and_records_source() {
-    let machine = TestEnv::new().await;
-    machine.publish(&time_provider_package().for_platforms(&[&current_platform(), "plan9_mips"]));
+    let context = TestEnv::new().await;
+    context.publish(&time_provider_package().for_platforms(&[&current_platform(), "plan9_mips"]));
     // Without a version, from the registry; then the exact version, from the cache.
-    machine.run_success(machine.gen_sdk("first", PROVIDER, &[])).await;
-    machine.registry.server.inject_fault("", Fault::Respond(Response::status(500)));
-    machine.run_success(machine.gen_sdk("second", PROVIDER, &[VERSION])).await;
-    assert_eq!(machine.read_files("first"), machine.read_files("second"));
+    context.run_success(context.gen_sdk("first", PROVIDER, &[])).await;
+    context.registry.server.inject_fault("", Fault::Respond(Response::status(500)));
+    context.run_success(context.gen_sdk("second", PROVIDER, &[VERSION])).await;
+    assert_eq!(context.read_files("first"), context.read_files("second"));
 
-    let files = machine.read_files("first");
+    let files = context.read_files("first");
     let file: String = files.values().map(|content| String::from_utf8_lossy(content).into_owned()).collect();
     let value = Regex::new("value: \"?([A-Za-z0-9+/=]+)").unwrap().captures(&file).unwrap()[1].to_owned();
     let value = base64::Engine::decode(&base64::engine::general_purpose::STANDARD, value).unwrap();
     let value: serde_json::Value = serde_json::from_slice(&value).unwrap();
     let remote = &value["remote"];
-    assert_eq!(remote["url"], format!("{}/{PROVIDER}", machine.registry.host()));
+    assert_eq!(remote["url"], format!("{}/{PROVIDER}", context.registry.host()));
     assert_eq!(remote["version"], VERSION);
     assert!(remote["hashes"].as_array().unwrap().len() >= 2, "the archive's and the files': {remote}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn reports_registry_failures() {
-    let mut told = Vec::new();
+    let mut messages = Vec::new();
     let faults: [(&str, &str, Fault); 6] = [
         ("unknown provider", "/versions", Fault::Respond(Response::status(404))),
         ("no access", "/versions", Fault::Respond(Response::status(401))),
@@ -173,12 +172,12 @@ async fn reports_registry_failures() {
         ("not JSON", "/versions", Fault::Respond(Response::bytes(b"<html>".to_vec()))),
         ("half an archive", ".zip", Fault::Truncate),
     ];
-    let machine = TestEnv::new().await;
-    machine.publish(&time_provider_package());
+    let context = TestEnv::new().await;
+    context.publish(&time_provider_package());
     for (name, path, fault) in faults {
-        machine.registry.server.inject_fault(path, fault);
-        told.push(format!("# {name}\n{}", machine.run_failure(machine.gen_sdk("sdk", PROVIDER, &[])).await));
-        machine.registry.server.clear_faults();
+        context.registry.server.inject_fault(path, fault);
+        messages.push(format!("# {name}\n{}", context.run_failure(context.gen_sdk("sdk", PROVIDER, &[])).await));
+        context.registry.server.clear_faults();
     }
     let packages: [(&str, &str, Package); 3] = [
         ("not a provider", "acme/script", Package::new("acme/script", "1.0.0")),
@@ -194,29 +193,29 @@ async fn reports_registry_failures() {
         ),
     ];
     for (name, provider, package) in packages {
-        machine.publish(&package);
-        told.push(format!("# {name}\n{}", machine.run_failure(machine.gen_sdk("sdk", provider, &[])).await));
+        context.publish(&package);
+        messages.push(format!("# {name}\n{}", context.run_failure(context.gen_sdk("sdk", provider, &[])).await));
     }
-    told.push(format!(
+    messages.push(format!(
         "# no such version\n{}",
-        machine.run_failure(machine.gen_sdk("sdk", PROVIDER, &["~> 9.0"])).await
+        context.run_failure(context.gen_sdk("sdk", PROVIDER, &["~> 9.0"])).await
     ));
     let package = Package::new("acme/forged", "1.0.0");
-    machine.registry.publish_signed(&package, Some(&SigningKey::new()), &[&machine.key]);
-    told.push(format!(
+    context.registry.publish_signed(&package, Some(&SigningKey::new()), &[&context.key]);
+    messages.push(format!(
         "# signed by a stranger\n{}",
-        machine.run_failure(machine.gen_sdk("sdk", "acme/forged", &[])).await
+        context.run_failure(context.gen_sdk("sdk", "acme/forged", &[])).await
     ));
     let package = Package::new("acme/replaced", "1.0.0");
-    machine.publish(&package);
-    machine
+    context.publish(&package);
+    context
         .registry
         .replace_file(&package.archive_name(&current_platform()), &package.with_file("more", b"more").build_archive());
-    told.push(format!(
+    messages.push(format!(
         "# another archive\n{}",
-        machine.run_failure(machine.gen_sdk("sdk", "acme/replaced", &[])).await
+        context.run_failure(context.gen_sdk("sdk", "acme/replaced", &[])).await
     ));
-    insta::assert_snapshot!(told.join("\n\n"));
+    insta::assert_snapshot!(messages.join("\n\n"));
 }
 
 /// A program that uses the SDK in the folder `sdks` beside it.
@@ -224,43 +223,43 @@ const YAML_PROGRAM: &str = "name: hashes\nruntime: yaml\nresources:\n  static:\n
 
 #[tokio::test(flavor = "multi_thread")]
 async fn sdk_requires_recorded_provider() {
-    let machine = TestEnv::new().await;
-    machine.publish(&time_provider_package());
-    machine.run_success(machine.gen_sdk("project", PROVIDER, &[])).await;
-    std::fs::write(machine.path("project/Pulumi.yaml"), YAML_PROGRAM).unwrap();
-    machine.run_success(machine.pulumi("project", &["stack", "init", "dev"])).await;
-    machine.run_success(machine.pulumi("project", &["preview"])).await;
+    let context = TestEnv::new().await;
+    context.publish(&time_provider_package());
+    context.run_success(context.gen_sdk("project", PROVIDER, &[])).await;
+    std::fs::write(context.path("project/Pulumi.yaml"), YAML_PROGRAM).unwrap();
+    context.run_success(context.pulumi("project", &["stack", "init", "dev"])).await;
+    context.run_success(context.pulumi("project", &["preview"])).await;
 
     // A modified installation is reinstalled.
-    let name = machine.read_files("cache").into_keys().find(|name| name.contains("terraform-provider-time")).unwrap();
-    let installed = machine.path("cache").join(&name);
+    let name = context.read_files("cache").into_keys().find(|name| name.contains("terraform-provider-time")).unwrap();
+    let installed = context.path("cache").join(&name);
     let mut content = std::fs::read(&installed).unwrap();
     let last = content.len() - 1;
     content[last] ^= 1;
-    let original = machine.read_files("cache")[&name].clone();
+    let original = context.read_files("cache")[&name].clone();
     std::fs::write(&installed, &content).unwrap();
-    let said = machine.run_success(machine.pulumi("project", &["preview"])).await;
-    assert!(said.contains("because the cached copy was modified"), "{said}");
+    let message = context.run_success(context.pulumi("project", &["preview"])).await;
+    assert!(message.contains("because the cached copy was modified"), "{message}");
     assert_eq!(std::fs::read(&installed).unwrap(), original);
 
     // On another machine, the registry serves a different, validly signed archive for the same version.
-    std::fs::remove_dir_all(machine.path("cache")).unwrap();
-    machine.publish(&time_provider_package().with_file("more", b"more"));
-    let said = machine.run_failure(machine.pulumi("project", &["preview"])).await;
-    let told = Regex::new(r"\[REGISTRY\]/acme/time .* does not match the recorded checksums.*\s+hint: .*").unwrap();
-    insta::assert_snapshot!(told.find(&said).map_or(said.as_str(), |told| told.as_str()));
+    std::fs::remove_dir_all(context.path("cache")).unwrap();
+    context.publish(&time_provider_package().with_file("more", b"more"));
+    let message = context.run_failure(context.pulumi("project", &["preview"])).await;
+    let reported = Regex::new(r"\[REGISTRY\]/acme/time .* does not match the recorded checksums.*\s+hint: .*").unwrap();
+    insta::assert_snapshot!(reported.find(&message).map_or(message.as_str(), |reported| reported.as_str()));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn concurrent_downloads_survive_killed_process() {
-    let machine = TestEnv::new().await;
-    machine.publish(&time_provider_package());
-    machine.registry.server.inject_fault(".zip", Fault::Delay(Duration::from_secs(2)));
-    let commands = (0..16).map(|number| machine.gen_sdk(&format!("sdk-{number}"), PROVIDER, &[]));
+    let context = TestEnv::new().await;
+    context.publish(&time_provider_package());
+    context.registry.server.inject_fault(".zip", Fault::Delay(Duration::from_secs(2)));
+    let commands = (0..16).map(|number| context.gen_sdk(&format!("sdk-{number}"), PROVIDER, &[]));
     let mut running: Vec<_> = commands.map(|mut command| command.spawn().unwrap()).collect();
     // The process that requests the archive holds the lock. It can be any of these; killing three leaves enough for every
     // order.
-    while machine.registry.download_count() == 0 {
+    while context.registry.download_count() == 0 {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
     for killed in running.drain(..3) {
@@ -269,14 +268,14 @@ async fn concurrent_downloads_survive_killed_process() {
     let outputs = join_all(running.into_iter().map(tokio::process::Child::wait_with_output)).await;
     for output in outputs {
         let output = output.unwrap();
-        assert!(output.status.success(), "{}", machine.normalize_output(&output));
+        assert!(output.status.success(), "{}", context.normalize_output(&output));
     }
-    assert!(machine.registry.download_count() <= 4, "{} downloads", machine.registry.download_count());
-    let reference = machine.read_files("sdk-3");
+    assert!(context.registry.download_count() <= 4, "{} downloads", context.registry.download_count());
+    let reference = context.read_files("sdk-3");
     for number in 4..16 {
-        assert_eq!(machine.read_files(&format!("sdk-{number}")), reference, "{number}");
+        assert_eq!(context.read_files(&format!("sdk-{number}")), reference, "{number}");
     }
-    let cached = machine.read_files("cache");
+    let cached = context.read_files("cache");
     let executables = cached.keys().filter(|name| name.contains("terraform-provider-time")).count();
     assert_eq!(executables, 1, "{:?}", cached.keys());
 }

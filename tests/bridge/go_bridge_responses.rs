@@ -43,12 +43,12 @@ impl Drop for PluginProcess {
     }
 }
 
-fn start_plugin(folder: &Path) -> Result<(PluginProcess, String)> {
-    let program = folder.join("pulumi-resource-terraform-provider");
+fn start_plugin(dir: &Path) -> Result<(PluginProcess, String)> {
+    let program = dir.join("pulumi-resource-terraform-provider");
     link_executable(Path::new(env!("CARGO_BIN_EXE_denobridge")), &program)?;
     let mut command = Command::new(&program);
-    command.env("DENOBRIDGE_CACHE", folder.join("cache"));
-    command.current_dir(folder).env("PULUMI_HOME", folder).stdin(Stdio::null()).stdout(Stdio::piped());
+    command.env("DENOBRIDGE_CACHE", dir.join("cache"));
+    command.current_dir(dir).env("PULUMI_HOME", dir).stdin(Stdio::null()).stdout(Stdio::piped());
     let mut plugin = PluginProcess(command.stderr(Stdio::null()).spawn().context("cannot start the plugin")?);
     let mut port = String::new();
     BufReader::new(plugin.0.stdout.take().context("no output")?).read_line(&mut port)?;
@@ -57,10 +57,10 @@ fn start_plugin(folder: &Path) -> Result<(PluginProcess, String)> {
 
 #[tokio::test]
 async fn responses_match_go_bridge() -> Result<()> {
-    let scene = tempfile::tempdir()?;
-    let provider = scene.path().join("terraform-provider-pfprovider");
+    let temp = tempfile::tempdir()?;
+    let provider = temp.path().join("terraform-provider-pfprovider");
     link_executable(&find_tool("terraform-provider-everything", "DENOBRIDGE_TEST_EVERYTHING")?, &provider)?;
-    let (_plugin, address) = start_plugin(scene.path())?;
+    let (_plugin, address) = start_plugin(temp.path())?;
     let mut client = ResourceProviderClient::connect(address).await?;
 
     let urn = || format!("urn:pulumi:test::test::{RESOURCE_TOKEN}::prim");
@@ -81,21 +81,21 @@ async fn responses_match_go_bridge() -> Result<()> {
 
     let args = vec![provider.display().to_string()];
     let parameters = Some(Parameters::Args(ParametersArgs { args }));
-    let answer = client.parameterize(ParameterizeRequest { parameters }).await?.into_inner();
-    seen.push(("parameterize", json!({ "name": answer.name, "version": answer.version })));
+    let response = client.parameterize(ParameterizeRequest { parameters }).await?.into_inner();
+    seen.push(("parameterize", json!({ "name": response.name, "version": response.version })));
     client.configure(ConfigureRequest { args: Some(to_struct(&json!({}))), ..Default::default() }).await?;
 
     let request = CheckRequest { urn: urn(), news: Some(to_struct(&inputs)), ..Default::default() };
-    let answer = client.check(request).await?.into_inner();
-    ensure!(answer.failures.is_empty(), "{:?}", answer.failures);
-    seen.push(("check", json!({ "inputs": struct_to_json(answer.inputs) })));
+    let response = client.check(request).await?.into_inner();
+    ensure!(response.failures.is_empty(), "{:?}", response.failures);
+    seen.push(("check", json!({ "inputs": struct_to_json(response.inputs) })));
 
     for (name, preview) in [("create-preview", true), ("create", false)] {
         let properties = Some(to_struct(&inputs));
         let request = CreateRequest { urn: urn(), properties, preview, ..Default::default() };
-        let answer = client.create(request).await?.into_inner();
-        let id = if answer.id.is_empty() { json!({}) } else { json!({ "id": answer.id }) };
-        seen.push((name, with(&id, json!({ "properties": struct_to_json(answer.properties) }))));
+        let response = client.create(request).await?.into_inner();
+        let id = if response.id.is_empty() { json!({}) } else { json!({ "id": response.id }) };
+        seen.push((name, with(&id, json!({ "properties": struct_to_json(response.properties) }))));
     }
 
     let computed = json!({
@@ -138,17 +138,17 @@ async fn responses_match_go_bridge() -> Result<()> {
         old_inputs: Some(to_struct(&with(&inputs, json!({ "attrStringRequired": "before" })))),
         ..Default::default()
     };
-    let answer = client.update(request).await?.into_inner();
-    seen.push(("update", json!({ "properties": struct_to_json(answer.properties) })));
+    let response = client.update(request).await?.into_inner();
+    seen.push(("update", json!({ "properties": struct_to_json(response.properties) })));
 
     let found = with(&stored, json!({ "attrStringComputed": "t" }));
     for (name, id, properties) in [("read", "output-id", Some(&found)), ("import", "imported", None)] {
         let inputs = properties.map(|_| to_struct(&json!({})));
         let properties = properties.map(to_struct);
         let request = ReadRequest { id: id.to_owned(), urn: urn(), properties, inputs, ..Default::default() };
-        let answer = client.read(request).await?.into_inner();
-        let (inputs, properties) = (struct_to_json(answer.inputs), struct_to_json(answer.properties));
-        seen.push((name, json!({ "id": answer.id, "inputs": inputs, "properties": properties })));
+        let response = client.read(request).await?.into_inner();
+        let (inputs, properties) = (struct_to_json(response.inputs), struct_to_json(response.properties));
+        seen.push((name, json!({ "id": response.id, "inputs": inputs, "properties": properties })));
     }
 
     let properties = Some(to_struct(&stored));
@@ -166,8 +166,8 @@ fn describe_difference(name: &str, ours: &Value) -> Result<Option<String>> {
     let path = format!("{}/tests/bridge/go_bridge_responses/{name}.json", env!("CARGO_MANIFEST_DIR"));
     let theirs: Value = serde_json::from_str(&std::fs::read_to_string(&path).with_context(|| path.clone())?)?;
     let mut compared = ours.clone();
-    if let Some(members) = compared.as_object_mut() {
-        members.retain(|member, _| !EXTRA_FIELDS.iter().any(|(of, more, _)| *of == name && more == member));
+    if let Some(fields) = compared.as_object_mut() {
+        fields.retain(|field, _| !EXTRA_FIELDS.iter().any(|(of, more, _)| *of == name && more == field));
     }
     if normalize(&compared) == normalize(&theirs) {
         return Ok(None);
@@ -183,9 +183,9 @@ fn normalize(value: &Value) -> Value {
     match value {
         Value::Number(number) => json!(number.as_f64()),
         Value::Array(items) => Value::Array(items.iter().map(normalize).collect()),
-        Value::Object(members) if members.contains_key(SIGNATURE_KEY) => normalize(&members["value"]),
-        Value::Object(members) => {
-            let mut members: Vec<_> = members.iter().collect();
+        Value::Object(fields) if fields.contains_key(SIGNATURE_KEY) => normalize(&fields["value"]),
+        Value::Object(fields) => {
+            let mut members: Vec<_> = fields.iter().collect();
             members.sort_by_key(|(name, _)| name.as_str());
             Value::Object(members.into_iter().map(|(name, value)| (name.clone(), normalize(value))).collect())
         }
@@ -193,22 +193,22 @@ fn normalize(value: &Value) -> Value {
     }
 }
 
-fn diff_to_json(answer: DiffResponse) -> Value {
-    let mut diff = json!({ "changes": answer.changes().as_str_name() });
+fn diff_to_json(response: DiffResponse) -> Value {
+    let mut diff = json!({ "changes": response.changes().as_str_name() });
     let mut set = |name: &str, value: Value| diff.as_object_mut().map(|diff| diff.insert(name.to_owned(), value));
-    for (name, list) in [("diffs", &answer.diffs), ("replaces", &answer.replaces), ("stables", &answer.stables)] {
+    for (name, list) in [("diffs", &response.diffs), ("replaces", &response.replaces), ("stables", &response.stables)] {
         if !list.is_empty() {
             set(name, json!(list));
         }
     }
-    if answer.delete_before_replace {
+    if response.delete_before_replace {
         set("deleteBeforeReplace", json!(true));
     }
-    if answer.has_detailed_diff {
+    if response.has_detailed_diff {
         set("hasDetailedDiff", json!(true));
     }
-    if !answer.detailed_diff.is_empty() {
-        set("detailedDiff", json!(answer.detailed_diff.keys().collect::<Vec<_>>()));
+    if !response.detailed_diff.is_empty() {
+        set("detailedDiff", json!(response.detailed_diff.keys().collect::<Vec<_>>()));
     }
     diff
 }
@@ -231,8 +231,8 @@ fn to_wire_value(json: &Value) -> WireValue {
 }
 
 fn struct_to_json(object: Option<Struct>) -> Value {
-    let members = object.unwrap_or_default().fields.into_iter().map(|(name, value)| (name, value_to_json(value)));
-    Value::Object(members.collect::<Map<_, _>>())
+    let fields = object.unwrap_or_default().fields.into_iter().map(|(name, value)| (name, value_to_json(value)));
+    Value::Object(fields.collect::<Map<_, _>>())
 }
 
 fn value_to_json(value: WireValue) -> Value {

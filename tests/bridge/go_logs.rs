@@ -6,7 +6,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use base64::Engine as _;
 use denobridge::bridged::{PluginIdentity, RecordedPackage};
-use denobridge::recording::{self, CallOutcome, Contents, Outcome};
+use denobridge::recording::{self, CallOutcome, Outcome, RecordingFile};
 use denobridge_core::Call;
 use denobridge_core::recording::Recorder;
 use denobridge_pulumi::{Options, PackageError, PackageSource, Parameter, Player, ServedPackage};
@@ -104,8 +104,8 @@ async fn create_requests_match_go_bridge_exactly() {
 /// A recording of a bridged provider includes its package and replays identically. Secrets stay secret everywhere.
 #[tokio::test]
 async fn records_and_replays_bridged_provider() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("run.jsonl");
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("run.jsonl");
     let recorder =
         recording::recorder(&file, recording::DEFAULT_MAX_BYTES, "pulumi", Some(&plugin_identity())).unwrap();
     let (player, _) = start_recorded_server(RANDOM_PET_LOG, "random", Some(recorder)).await;
@@ -123,7 +123,7 @@ async fn records_and_replays_bridged_provider() {
     for call in calls {
         assert!(call.contains(r#""length":900000001"#) && !call.contains(r#""length":3"#), "{call}");
     }
-    let Contents::Ours(processes) = recording::read(&text).unwrap() else { panic!("not ours") };
+    let RecordingFile::Ours(processes) = recording::read(&text).unwrap() else { panic!("not ours") };
     let [process] = &processes[..] else { panic!("{} processes", processes.len()) };
     let mut played = Vec::new();
     let unused = recording::play(process, |outcome| played.push(outcome)).await.unwrap();
@@ -171,15 +171,15 @@ async fn destroy_state_matches_go_bridge() {
 
 #[test]
 fn rejects_invalid_log_with_location() {
-    let told = |text: &str| go_log::read(text).unwrap_err();
-    assert!(told("[{]").starts_with("invalid Go bridge log: "), "{}", told("[{]"));
+    let message = |text: &str| go_log::read(text).unwrap_err();
+    assert!(message("[{]").starts_with("invalid Go bridge log: "), "{}", message("[{]"));
     let wrong = r#"{"name":"x.Provider.Invented","request":"","response":{}},"#;
-    assert_eq!(told(wrong), "entry 1 (Invented): unknown RPC Invented in protocol 6");
+    assert_eq!(message(wrong), "entry 1 (Invented): unknown RPC Invented in protocol 6");
     let wrong = r#"{"name":"x.Provider.ReadResource","request":"type_name:5","response":{}},"#;
     assert!(
-        told(wrong).starts_with("entry 1 (ReadResource): failed to parse the request as protobuf text format: "),
+        message(wrong).starts_with("entry 1 (ReadResource): failed to parse the request as protobuf text format: "),
         "{}",
-        told(wrong)
+        message(wrong)
     );
 }
 
@@ -193,8 +193,8 @@ fn derives_procedure_from_calling_function() {
         {{"name":"{of}.DeleteWithContext","request":"type_name:\"x_y\"","response":"{{}}"}},"#
     );
     let log = go_log::read(&text).unwrap();
-    let asked: Vec<_> = log.entries.iter().map(|entry| entry.procedure.as_str()).collect();
-    assert_eq!(asked, ["GetProviderSchema", "ConfigureProvider", "PlanResourceChange", "ApplyResourceChange"]);
+    let requested: Vec<_> = log.entries.iter().map(|entry| entry.procedure.as_str()).collect();
+    assert_eq!(requested, ["GetProviderSchema", "ConfigureProvider", "PlanResourceChange", "ApplyResourceChange"]);
     assert_eq!(log.protocol, 6);
 }
 
@@ -207,7 +207,7 @@ fn reads_unterminated_and_protocol_5_logs() {
     );
     let log = go_log::read(&text).unwrap();
     assert_eq!((log.protocol, log.entries.len()), (5, 2));
-    let answer = log.entries[0].answer.as_ref().unwrap();
-    assert!(answer.windows(2).any(|bytes| bytes == b"no") && answer.contains(&b'a'), "{answer:?}");
+    let response = log.entries[0].answer.as_ref().unwrap();
+    assert!(response.windows(2).any(|bytes| bytes == b"no") && response.contains(&b'a'), "{response:?}");
     assert_eq!(log.entries[1].answer.as_ref().unwrap_err(), "gone");
 }

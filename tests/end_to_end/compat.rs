@@ -25,7 +25,7 @@ const INVALID_RESPONSE_CASES: [&str; 2] = ["04-modify-plan", "05-peer-defects"];
 
 /// The setup shared by all cases.
 pub(crate) struct CompatRunner {
-    folder: PathBuf,
+    dir: PathBuf,
     programs: tempfile::TempDir,
     deno: PathBuf,
     terraform: PathBuf,
@@ -50,12 +50,12 @@ impl CompatRunner {
         let terraform = opentofu.map_or_else(|| find_tool("terraform", "DENOBRIDGE_TEST_TERRAFORM"), Ok)?;
         let deno = fs::canonicalize(find_tool("deno", "DENOBRIDGE_TEST_DENO")?)?;
         let documents = ContractValidator::read(&project)?;
-        Ok(Self { folder: project.join("tests/compat/denobridge"), programs, deno, terraform, documents, is_opentofu })
+        Ok(Self { dir: project.join("tests/compat/denobridge"), programs, deno, terraform, documents, is_opentofu })
     }
 
     /// The cases in order of name.
     pub(crate) fn cases(&self) -> Vec<String> {
-        let Ok(entries) = fs::read_dir(&self.folder) else { return Vec::new() };
+        let Ok(entries) = fs::read_dir(&self.dir) else { return Vec::new() };
         let with_steps = entries.flatten().filter(|entry| entry.path().join("steps.sh").is_file());
         let mut cases: Vec<String> = with_steps.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
         cases.sort();
@@ -64,12 +64,12 @@ impl CompatRunner {
 
     /// Runs a case and compares each of its steps.
     pub(crate) fn run(&self, case: &str) -> Result<()> {
-        let folder = self.folder.join(case);
+        let dir = self.dir.join(case);
         let seen = transcript::parse(&self.capture_transcript(case)?);
-        let peer = transcript::index_by_name(read_steps(&folder.join("peer.txt"))?);
-        let ours_file = folder.join("ours.txt");
+        let peer = transcript::index_by_name(read_steps(&dir.join("peer.txt"))?);
+        let ours_file = dir.join("ours.txt");
         let ours = transcript::index_by_name(read_steps(&ours_file).unwrap_or_default());
-        let steps = fs::read_to_string(folder.join("steps.sh"))?;
+        let steps = fs::read_to_string(dir.join("steps.sh"))?;
         let order = if steps.contains("UNORDERED=1") { LineOrder::None } else { LineOrder::AsPrinted };
         // OpenTofu's machine-readable output omits ephemeral resources.
         let reading = CompareOptions { order, without: self.is_opentofu.then_some(EPHEMERAL_PREFIX) };
@@ -93,8 +93,8 @@ impl CompatRunner {
     fn capture_transcript(&self, case: &str) -> Result<String> {
         let sandbox = tempfile::Builder::new().prefix("denobridge-compat-").tempdir()?;
         let sandbox = sandbox.path().canonicalize()?;
-        copy_dir(&self.folder.join("lib"), &sandbox.join("lib"))?;
-        copy_dir(&self.folder.join(case), &sandbox.join(case))?;
+        copy_dir(&self.dir.join("lib"), &sandbox.join("lib"))?;
+        copy_dir(&self.dir.join(case), &sandbox.join(case))?;
         let mut command = shell::command("set -u; . ../lib/prelude.sh; . ./steps.sh", &sandbox, &[])?;
         command
             .current_dir(sandbox.join(case))
@@ -107,13 +107,13 @@ impl CompatRunner {
             .env("TF_LOG", "JSON")
             .env("TF_LOG_PATH", sandbox.join("log"));
         let output = shell::run(&mut command, &sandbox, shell::timeout()?)?;
-        let answers = if INVALID_RESPONSE_CASES.contains(&case) {
+        let responses = if INVALID_RESPONSE_CASES.contains(&case) {
             ResponseValidation::Disabled
         } else {
             ResponseValidation::Enabled
         };
         let log = fs::read_to_string(sandbox.join("log")).context("failed to read Terraform's log")?;
-        if self.documents.check(&log, answers)? == 0 {
+        if self.documents.check(&log, responses)? == 0 {
             bail!("the log contains no script traffic");
         }
         let printed = output.stdout.replace(&*sandbox.to_string_lossy(), "[DIR]");

@@ -58,7 +58,7 @@ impl RunMode {
 pub(crate) struct TestCase {
     /// `terraform/life_cycle`.
     pub name: String,
-    folder: PathBuf,
+    dir: PathBuf,
 }
 
 impl TestCase {
@@ -175,14 +175,14 @@ impl Harness {
         ] {
             let root = self.project.join(root);
             let mut open = vec![root.clone()];
-            while let Some(folder) = open.pop() {
-                let Ok(entries) = fs::read_dir(&folder) else { continue };
+            while let Some(dir) = open.pop() {
+                let Ok(entries) = fs::read_dir(&dir) else { continue };
                 for entry in entries.flatten().filter(|entry| entry.path().is_dir()) {
                     open.push(entry.path());
                 }
-                if folder.join("steps.sh").is_file() {
-                    let name = folder.strip_prefix(&root).unwrap_or(&folder).to_string_lossy().replace('\\', "/");
-                    cases.push(TestCase { name: format!("{prefix}{name}"), folder });
+                if dir.join("steps.sh").is_file() {
+                    let name = dir.strip_prefix(&root).unwrap_or(&dir).to_string_lossy().replace('\\', "/");
+                    cases.push(TestCase { name: format!("{prefix}{name}"), dir });
                 }
             }
         }
@@ -281,7 +281,7 @@ impl Harness {
         // Tools print resolved paths, so the filters must know this one.
         let sandbox_path = sandbox.path().canonicalize()?;
         let work = sandbox_path.join("work");
-        copy_dir(&case.folder, &work)?;
+        copy_dir(&case.dir, &work)?;
         copy_dir(&self.project.join("tests/scripts"), &sandbox_path.join("scripts"))?;
         let mut command = self.command(&work, &sandbox_path, mode)?;
         if case.is_regression() {
@@ -297,9 +297,9 @@ impl Harness {
         if has_reports_enabled(&work) && crate::integrations_report::check(&self.project, &work)? == 0 {
             bail!("the integration reports contain no events");
         }
-        let oldest_file = case.folder.join("expected-1.11.txt");
+        let oldest_file = case.dir.join("expected-1.11.txt");
         let has_own_output = mode == RunMode::OldestTerraform && oldest_file.exists();
-        let expected_file = if has_own_output { oldest_file } else { case.folder.join("expected.txt") };
+        let expected_file = if has_own_output { oldest_file } else { case.dir.join("expected.txt") };
         let expected = fs::read_to_string(&expected_file).unwrap_or_default();
         if seen == expected {
             return Ok(());
@@ -323,10 +323,10 @@ impl Harness {
             if !name.starts_with("json-rpc") {
                 continue;
             }
-            let answers =
+            let responses =
                 if name.contains("damaged") { ResponseValidation::Disabled } else { ResponseValidation::Enabled };
             let log = fs::read_to_string(sandbox.join(&name))?;
-            let seen = ContractValidator::read(&self.project)?.check(&log, answers).with_context(|| name.clone())?;
+            let seen = ContractValidator::read(&self.project)?.check(&log, responses).with_context(|| name.clone())?;
             if seen == 0 {
                 bail!("{name} contains no script traffic");
             }
@@ -389,10 +389,10 @@ fn has_reports_enabled(work: &Path) -> bool {
     configuration.is_ok_and(|text| text.starts_with("report = "))
 }
 
-/// Copies denobridge into `folder` without symbols. They are more than half of the file, which many cases compress and hash.
-fn copy_stripped_binary(folder: &Path) -> Result<PathBuf> {
-    fs::create_dir(folder)?;
-    let binary = folder.join("denobridge");
+/// Copies denobridge into `dir` without symbols. They are more than half of the file, which many cases compress and hash.
+fn copy_stripped_binary(dir: &Path) -> Result<PathBuf> {
+    fs::create_dir(dir)?;
+    let binary = dir.join("denobridge");
     // `cargo xtask installation` tests executables that were built elsewhere.
     let built = env::var_os("DENOBRIDGE_TEST_EXECUTABLE").unwrap_or_else(|| env!("CARGO_BIN_EXE_denobridge").into());
     let status = Command::new("strip").arg("-o").arg(&binary).arg(built).status();

@@ -41,20 +41,20 @@ fn find_exchange_violation(exchange: &Json, document: &Json) -> Option<String> {
         return Some(format!("request: {problem}"));
     }
     let status = exchange["status"].to_string();
-    let answers = &operation["responses"];
-    let documented = [status.clone(), format!("{}XX", &status[..1])].iter().find_map(|status| answers.get(status));
-    let Some(answer) = documented else { return Some(format!("undocumented status {status}")) };
-    let problem = find_response_violation(text("answer"), &answer["content"], document)?;
+    let responses = &operation["responses"];
+    let documented = [status.clone(), format!("{}XX", &status[..1])].iter().find_map(|status| responses.get(status));
+    let Some(response) = documented else { return Some(format!("undocumented status {status}")) };
+    let problem = find_response_violation(text("answer"), &response["content"], document)?;
     Some(format!("response: {problem}"))
 }
 
-fn find_response_violation(answer: &str, content: &Json, document: &Json) -> Option<String> {
+fn find_response_violation(response: &str, content: &Json, document: &Json) -> Option<String> {
     if let Some(media) = content.get("application/json") {
-        return find_json_violation(answer, &media["schema"], document);
+        return find_json_violation(response, &media["schema"], document);
     }
     match content.get("application/jsonl") {
-        Some(media) => answer.lines().find_map(|line| find_json_violation(line, &media["schema"], document)),
-        None => (!answer.is_empty()).then(|| "expected an empty body".to_owned()),
+        Some(media) => response.lines().find_map(|line| find_json_violation(line, &media["schema"], document)),
+        None => (!response.is_empty()).then(|| "expected an empty body".to_owned()),
     }
 }
 

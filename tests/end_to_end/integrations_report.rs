@@ -5,13 +5,13 @@ use std::path::Path;
 use anyhow::{Context as _, Result, bail};
 use serde_json::{Value as Json, json};
 
-/// Checks all reports below `folder` and returns the number of events.
+/// Checks all reports below `dir` and returns the number of events.
 ///
 /// # Errors
 /// Lists every violation.
-pub(crate) fn check(project: &Path, folder: &Path) -> Result<usize> {
+pub(crate) fn check(project: &Path, dir: &Path) -> Result<usize> {
     let mut reports = Vec::new();
-    collect_reports(folder, &mut reports)?;
+    collect_reports(dir, &mut reports)?;
     if reports.is_empty() {
         return Ok(0);
     }
@@ -34,8 +34,8 @@ pub(crate) fn check(project: &Path, folder: &Path) -> Result<usize> {
 }
 
 /// Reads all files that may be reports.
-fn collect_reports(folder: &Path, reports: &mut Vec<String>) -> Result<()> {
-    for entry in std::fs::read_dir(folder)? {
+fn collect_reports(dir: &Path, reports: &mut Vec<String>) -> Result<()> {
+    for entry in std::fs::read_dir(dir)? {
         let path = entry?.path();
         if path.extension().is_some_and(|extension| extension == "jsonl") {
             reports.push(std::fs::read_to_string(&path)?);

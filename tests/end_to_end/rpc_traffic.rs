@@ -52,7 +52,7 @@ impl ContractValidator {
     ///
     /// # Errors
     /// Lists every violation.
-    pub(crate) fn check(&self, log: &str, answers: ResponseValidation) -> Result<usize> {
+    pub(crate) fn check(&self, log: &str, responses: ResponseValidation) -> Result<usize> {
         let (mut seen, mut wrong) = (0, Vec::new());
         // A response belongs to the preceding request for the same method, because cases make one call at a time.
         let mut kinds: BTreeMap<(String, String), &'static str> = BTreeMap::new();
@@ -70,7 +70,7 @@ impl ContractValidator {
                     kinds.insert(key.clone(), kind);
                     (self.find_violation(kind, &key.1, &params, true), params)
                 }
-                "answer" if answers == ResponseValidation::Enabled => {
+                "answer" if responses == ResponseValidation::Enabled => {
                     let result = parse_json(text("result"))?;
                     let Some(kind) = kinds.get(&key) else { bail!("response to {key:?} without a request") };
                     (self.find_violation(kind, &key.1, &result, false), result)

@@ -36,7 +36,7 @@ struct HostContext<'stage> {
     /// The script under management.
     script: PathBuf,
     /// The host's working directory.
-    folder: PathBuf,
+    dir: PathBuf,
     verbose: bool,
 }
 
@@ -45,26 +45,20 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     let binary = project.build_binary(Profile::Dev)?;
     let script = project.path("examples/file/file.ts");
     ensure!(script.is_file(), "the demo's script is missing: {}", script.display());
-    let scene =
+    let temp =
         tempfile::Builder::new().prefix("denobridge-demo-").tempdir().context("failed to create a temporary folder")?;
     // Hosts compare paths as strings, and /tmp may be a symlink.
-    let root = scene.path().canonicalize()?;
+    let root = temp.path().canonicalize()?;
     println!("\nthe script: {}\nworking in: {}", script.display(), root.display());
 
     let stage = |name: &str| -> Result<HostContext<'_>> {
-        let folder = root.join(name);
-        std::fs::create_dir(&folder).with_context(|| format!("failed to create {}", folder.display()))?;
-        Ok(HostContext {
-            tools: &tools,
-            binary: binary.clone(),
-            script: script.clone(),
-            folder,
-            verbose: options.verbose,
-        })
+        let dir = root.join(name);
+        std::fs::create_dir(&dir).with_context(|| format!("failed to create {}", dir.display()))?;
+        Ok(HostContext { tools: &tools, binary: binary.clone(), script: script.clone(), dir, verbose: options.verbose })
     };
     let shown = run_all_hosts(&stage, &tools);
     if options.keep {
-        println!("\nkept: {}", scene.keep().display());
+        println!("\nkept: {}", temp.keep().display());
     }
     shown
 }
@@ -101,7 +95,7 @@ fn run_host<H: Host>(name: &str, prepare: impl FnOnce() -> Result<H>) -> Result<
 impl HostContext<'_> {
     /// A file in this host's folder.
     fn path(&self, name: &str) -> PathBuf {
-        self.folder.join(name)
+        self.dir.join(name)
     }
 
     fn write(&self, name: &str, text: &str) -> Result<()> {
@@ -119,6 +113,6 @@ impl HostContext<'_> {
     }
 
     fn dir(&self) -> &Path {
-        &self.folder
+        &self.dir
     }
 }

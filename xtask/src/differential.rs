@@ -20,8 +20,8 @@ pub(crate) struct Options {
 
 /// Installs the tools and runs the selected sequences.
 pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
-    let wanted: Vec<Tool> = Tool::for_tests().chain(Tool::for_real_providers()).chain([Tool::GoBridge]).collect();
-    let tools = tools::install(project, &wanted)?;
+    let required: Vec<Tool> = Tool::for_tests().chain(Tool::for_real_providers()).chain([Tool::GoBridge]).collect();
+    let tools = tools::install(project, &required)?;
     process::run(python_command(project, &tools, "differential")?.args(&options.arguments))
 }
 

@@ -139,8 +139,8 @@ mod tests {
 
     use super::*;
 
-    fn fake_binaries(folder: &Path) -> Vec<Target> {
-        let path = folder.join("program");
+    fn fake_binaries(dir: &Path) -> Vec<Target> {
+        let path = dir.join("program");
         fs::write(&path, "program").unwrap();
         ["linux_amd64", "windows_amd64"]
             .map(|platform| format!("{platform}={}", path.display()).parse().unwrap())
@@ -149,9 +149,9 @@ mod tests {
 
     #[test]
     fn file_names_match_registry_conventions() {
-        let folder = tempfile::tempdir().unwrap();
-        let out = folder.path().join("dist");
-        let files = write_artifacts(&out, &fake_binaries(folder.path()), &ExtraFiles::default(), None).unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let out = dir.path().join("dist");
+        let files = write_artifacts(&out, &fake_binaries(dir.path()), &ExtraFiles::default(), None).unwrap();
         let names: Vec<String> =
             files.iter().map(|file| file.strip_prefix(&out).unwrap().to_string_lossy().replace(VERSION, "V")).collect();
         assert_eq!(
@@ -170,7 +170,7 @@ mod tests {
             ]
         );
         let again =
-            write_artifacts(&folder.path().join("again"), &fake_binaries(folder.path()), &ExtraFiles::default(), None)
+            write_artifacts(&dir.path().join("again"), &fake_binaries(dir.path()), &ExtraFiles::default(), None)
                 .unwrap();
         for (one, other) in files.iter().zip(&again) {
             assert_eq!(fs::read(one).unwrap(), fs::read(other).unwrap(), "{}", one.display());
@@ -180,13 +180,13 @@ mod tests {
     #[cfg(unix)]
     #[test]
     fn checksums_verify_and_can_be_signed() {
-        let folder = tempfile::tempdir().unwrap();
-        let signer = folder.path().join("sign.sh");
+        let dir = tempfile::tempdir().unwrap();
+        let signer = dir.path().join("sign.sh");
         fs::write(&signer, "cp \"$1\" \"$1.sig\"\n").unwrap();
-        let out = folder.path().join("dist");
+        let out = dir.path().join("dist");
         let files = write_artifacts(
             &out,
-            &fake_binaries(folder.path()),
+            &fake_binaries(dir.path()),
             &ExtraFiles::default(),
             Some(&format!("sh {}", signer.display())),
         )
@@ -199,13 +199,9 @@ mod tests {
             .output()
             .unwrap();
         assert!(checked.status.success(), "{checked:?}");
-        let error = write_artifacts(
-            &folder.path().join("more"),
-            &fake_binaries(folder.path()),
-            &ExtraFiles::default(),
-            Some("true"),
-        )
-        .unwrap_err();
+        let error =
+            write_artifacts(&dir.path().join("more"), &fake_binaries(dir.path()), &ExtraFiles::default(), Some("true"))
+                .unwrap_err();
         assert!(error.to_string().contains("did not create"), "{error}");
     }
 }

@@ -26,12 +26,12 @@ pub(crate) fn run(project: &Project) -> Result<()> {
     Ok(())
 }
 
-fn install_from_archive(project: &Project, folder: &Path) -> Result<PathBuf> {
-    dist::run(project, &dist::Options::unsigned(folder))?;
-    let archives = files::find(&folder.join("cli"), &|name| name.ends_with(".tar.gz"))?;
+fn install_from_archive(project: &Project, dir: &Path) -> Result<PathBuf> {
+    dist::run(project, &dist::Options::unsigned(dir))?;
+    let archives = files::find(&dir.join("cli"), &|name| name.ends_with(".tar.gz"))?;
     let archive = archives.first().context("the release has no archive")?;
-    process::run(Command::new("tar").arg("-xzf").arg(archive).current_dir(folder))?;
-    Ok(folder.join("denobridge"))
+    process::run(Command::new("tar").arg("-xzf").arg(archive).current_dir(dir))?;
+    Ok(dir.join("denobridge"))
 }
 
 /// Runs the executable with its own directory as the root, where there is no loader or C library.
@@ -44,11 +44,11 @@ fn ensure_statically_linked(binary: &Path) -> Result<()> {
 }
 
 /// Runs outside the checkout, so that Cargo does not read `.cargo/config.toml`.
-fn install_from_git(project: &Project, folder: &Path) -> Result<PathBuf> {
+fn install_from_git(project: &Project, dir: &Path) -> Result<PathBuf> {
     let mut install = project.cargo();
-    install.current_dir(folder).args(["install", "--locked", "--git"]);
-    install.arg(format!("file://{}", project.root().display())).args(["denobridge", "--root"]).arg(folder);
+    install.current_dir(dir).args(["install", "--locked", "--git"]);
+    install.arg(format!("file://{}", project.root().display())).args(["denobridge", "--root"]).arg(dir);
     // Sharing the build directory avoids compiling the third-party dependencies again.
     process::run(install.arg("--target-dir").arg(project.path("target")))?;
-    Ok(folder.join("bin/denobridge"))
+    Ok(dir.join("bin/denobridge"))
 }

@@ -80,21 +80,21 @@ pub(crate) struct Workspace<'run> {
     tools: ToolPaths,
     environment: Environment,
     /// The working directory. It is inside the npm installation, so that Node resolves those packages.
-    folder: PathBuf,
+    dir: PathBuf,
     /// The path of the denobridge plugin.
     plugin: PathBuf,
 }
 
 impl Workspace<'_> {
     fn path(&self, relative: &str) -> PathBuf {
-        self.folder.join(relative)
+        self.dir.join(relative)
     }
 
     /// A command with the tools, the plugin and the language hosts on PATH, isolated from the user's Pulumi settings.
     fn command(&self, program: &Path) -> Result<Command> {
         let mut command = Command::new(program);
         process::remove_env_vars(&mut command, &["PULUMI_", "DENOBRIDGE_"]);
-        command.current_dir(&self.folder).env("PATH", self.tools.path_env(&[&self.path("bin")])?);
+        command.current_dir(&self.dir).env("PATH", self.tools.path_env(&[&self.path("bin")])?);
         command.env("PULUMI_HOME", self.path("home")).env("PULUMI_CONFIG_PASSPHRASE", "languages");
         command.env("DENOBRIDGE_CACHE", self.path("cache"));
         // Everything is installed, so disable downloads and update checks.
@@ -106,19 +106,19 @@ impl Workspace<'_> {
 
 /// Generates, compiles and runs the SDKs, then checks the results table.
 pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
-    let workshop = prepare_workspace(project)?;
-    let packages = packages::generate(&workshop, options)?;
-    let results = checks::check(&workshop, &packages)?;
+    let workspace = prepare_workspace(project)?;
+    let packages = packages::generate(&workspace, options)?;
+    let results = checks::check(&workspace, &packages)?;
     if options.names.is_empty() && !options.large {
         table::check_or_update(project, &results, options.update)?;
     } else {
         table::print(&results)?;
     }
-    programs::run(&workshop, &packages, options)
+    programs::run(&workspace, &packages, options)
 }
 
 fn prepare_workspace(project: &Project) -> Result<Workspace<'_>> {
-    let wanted: Vec<Tool> = [
+    let required: Vec<Tool> = [
         Tool::Deno,
         Tool::Terraform,
         Tool::PulumiYaml,
@@ -128,18 +128,18 @@ fn prepare_workspace(project: &Project) -> Result<Workspace<'_>> {
         Tool::LanguagePackages,
     ]
     .into();
-    let tools = tools::install(project, &wanted)?;
+    let tools = tools::install(project, &required)?;
     let environment = Environment::new(&tools)?;
-    let folder = environment.dir().join("work");
-    if folder.exists() {
-        std::fs::remove_dir_all(&folder).with_context(|| format!("failed to remove {}", folder.display()))?;
+    let dir = environment.dir().join("work");
+    if dir.exists() {
+        std::fs::remove_dir_all(&dir).with_context(|| format!("failed to remove {}", dir.display()))?;
     }
-    let bin = folder.join("bin");
+    let bin = dir.join("bin");
     let plugin = install_binary(&project.build_binary(Profile::Dev)?, &bin, "pulumi-resource-denobridge")?;
     let hosts = tools.get(Tool::LanguageHosts)?;
     for language in [Language::Nodejs, Language::Python, Language::Go] {
         install_binary(hosts, &bin, &format!("pulumi-language-{}", language.name()))?;
     }
     install_binary(tools.get(Tool::PulumiJava)?, &bin, "pulumi-language-java")?;
-    Ok(Workspace { project, tools, environment, folder, plugin })
+    Ok(Workspace { project, tools, environment, dir, plugin })
 }

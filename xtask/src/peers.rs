@@ -17,9 +17,9 @@ pub(crate) struct Options {
 
 /// Installs the tools, the Go bridge and the AWS provider, and runs the cases.
 pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
-    let wanted: Vec<Tool> =
+    let required: Vec<Tool> =
         Tool::for_tests().chain([Tool::GoBridge, Tool::AwsProviderV2, Tool::AwsProviderV3]).collect();
-    let tools = tools::install(project, &wanted)?;
+    let tools = tools::install(project, &required)?;
     let peers = tools.get(Tool::GoBridge)?.parent().context("the Go bridge has no folder")?;
     test::run_end_to_end(project, &tools, &options.filter, ("DENOBRIDGE_TEST_PEERS", peers))
 }

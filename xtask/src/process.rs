@@ -78,10 +78,10 @@ pub fn find_on_path(name: &str) -> Option<PathBuf> {
     which::which(name).ok()
 }
 
-/// A PATH with `folders` before those of this process.
-pub fn prepend_path(folders: &[&Path]) -> Result<OsString> {
+/// A PATH with `dirs` before those of this process.
+pub fn prepend_path(dirs: &[&Path]) -> Result<OsString> {
     let inherited = std::env::var_os("PATH").unwrap_or_default();
-    let all = folders.iter().map(|folder| folder.to_path_buf()).chain(std::env::split_paths(&inherited));
+    let all = dirs.iter().map(|dir| dir.to_path_buf()).chain(std::env::split_paths(&inherited));
     std::env::join_paths(all).context("a directory name contains the path list separator")
 }
 

@@ -86,10 +86,10 @@ impl Project {
     }
 }
 
-/// Links `binary` into `directory` as `name`. Hosts find plugins by file name, and denobridge selects its mode by it.
-pub fn install_binary(binary: &Path, directory: &Path, name: &str) -> Result<PathBuf> {
-    let placed = directory.join(format!("{name}{}", std::env::consts::EXE_SUFFIX));
-    std::fs::create_dir_all(directory).with_context(|| format!("failed to create {}", directory.display()))?;
+/// Links `binary` into `dir` as `name`. Hosts find plugins by file name, and denobridge selects its mode by it.
+pub fn install_binary(binary: &Path, dir: &Path, name: &str) -> Result<PathBuf> {
+    let placed = dir.join(format!("{name}{}", std::env::consts::EXE_SUFFIX));
+    std::fs::create_dir_all(dir).with_context(|| format!("failed to create {}", dir.display()))?;
     link_or_copy(binary, &placed).with_context(|| format!("failed to place {}", placed.display()))?;
     Ok(placed)
 }

@@ -23,7 +23,7 @@ pub(crate) struct TestBinary {
     pub label: String,
     executable: PathBuf,
     /// The folder of its package, where Cargo would run it.
-    folder: PathBuf,
+    dir: PathBuf,
     tests: Vec<String>,
 }
 
@@ -56,10 +56,10 @@ fn parse_test_binary(message: &Value) -> Option<TestBinary> {
     if message["profile"]["test"] != true {
         return None;
     }
-    let folder = Path::new(message["manifest_path"].as_str()?).parent()?.to_path_buf();
+    let dir = Path::new(message["manifest_path"].as_str()?).parent()?.to_path_buf();
     let (kind, target) = (message["target"]["kind"][0].as_str()?, message["target"]["name"].as_str()?);
     let package = parse_package_name(message["package_id"].as_str()?)?;
-    Some(TestBinary { label: format!("{package} {kind} {target}"), executable, folder, tests: Vec::new() })
+    Some(TestBinary { label: format!("{package} {kind} {target}"), executable, dir, tests: Vec::new() })
 }
 
 /// `path+file:///folder/core#denobridge-core@0.1.0`, or `…/core#0.1.0` where the folder has the package's name.
@@ -85,7 +85,7 @@ impl TestBinary {
     /// Prepares to run the executable as `cargo test` would, in the directory of its package.
     pub(crate) fn command(&self, project: &Project, tools: Option<&ToolPaths>, arguments: &[&str]) -> Result<Command> {
         let mut command = Command::new(&self.executable);
-        command.current_dir(&self.folder).args(arguments).env("CARGO_MANIFEST_DIR", &self.folder);
+        command.current_dir(&self.dir).args(arguments).env("CARGO_MANIFEST_DIR", &self.dir);
         command.env("CARGO", project.cargo().get_program());
         // Tests of procedural macros link to the compiler's shared libraries.
         if self.label.contains(" proc-macro ") {
@@ -104,16 +104,17 @@ impl TestBinary {
 /// The search path for the compiler's own libraries and the target's standard library.
 fn rustc_library_path(project: &Project) -> Result<OsString> {
     let compiler = std::env::var_os("RUSTC").unwrap_or_else(|| "rustc".into());
-    let mut folders = Vec::new();
-    for (asked, within) in [("sysroot", "lib"), ("target-libdir", "")] {
-        let mut ask = Command::new(&compiler);
-        let told = process::capture(ask.current_dir(project.root()).args(["--print", asked]))?.into_stdout()?;
-        if told.trim().is_empty() {
-            bail!("`rustc --print {asked}` printed nothing");
+    let mut dirs = Vec::new();
+    for (requested, within) in [("sysroot", "lib"), ("target-libdir", "")] {
+        let mut command = Command::new(&compiler);
+        let message =
+            process::capture(command.current_dir(project.root()).args(["--print", requested]))?.into_stdout()?;
+        if message.trim().is_empty() {
+            bail!("`rustc --print {requested}` printed nothing");
         }
-        folders.push(Path::new(told.trim()).join(within));
+        dirs.push(Path::new(message.trim()).join(within));
     }
-    Ok(std::env::join_paths(folders)?)
+    Ok(std::env::join_paths(dirs)?)
 }
 
 #[cfg(test)]
@@ -135,7 +136,7 @@ mod tests {
         let found = parse_test_binary(&message(true)).unwrap();
         assert_eq!(found.label, "denobridge-terraform test suite");
         assert!(found.is_integration_test());
-        assert_eq!(found.folder, Path::new("/p/terraform"));
+        assert_eq!(found.dir, Path::new("/p/terraform"));
         assert!(parse_test_binary(&message(false)).is_none());
         assert_eq!(parse_package_name("path+file:///p/xtask#0.1.0"), Some("xtask"));
     }

@@ -9,9 +9,8 @@ use crate::process;
 
 /// A CLI configuration in which the given provider addresses are served from folders, and nothing is downloaded.
 pub fn render_cli_config(overrides: &[(&str, &Path)]) -> String {
-    let lines = overrides
-        .iter()
-        .map(|(address, folder)| format!("    {} = {}\n", quote_hcl(address), quote_hcl(&folder.display())));
+    let lines =
+        overrides.iter().map(|(address, dir)| format!("    {} = {}\n", quote_hcl(address), quote_hcl(&dir.display())));
     format!("provider_installation {{\n  dev_overrides {{\n{}  }}\n}}\n", lines.collect::<String>())
 }
 

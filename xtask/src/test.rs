@@ -89,13 +89,13 @@ impl Options {
         if self.runs_every_suite() {
             return Tool::for_all_suites().collect();
         }
-        let mut wanted = Vec::new();
+        let mut required = Vec::new();
         if self.runs_linters() {
-            wanted.extend([Tool::Python, Tool::CondaEnvironment, Tool::Actionlint]);
+            required.extend([Tool::Python, Tool::CondaEnvironment, Tool::Actionlint]);
         }
-        wanted.extend(Tool::for_tests());
-        wanted.extend((!self.quick).then_some(Tool::GoBridge));
-        wanted
+        required.extend(Tool::for_tests());
+        required.extend((!self.quick).then_some(Tool::GoBridge));
+        required
     }
 }
 
@@ -251,9 +251,9 @@ fn run_cargo_test(project: &Project, tools: &ToolPaths, options: &Options) -> Re
 }
 
 fn run_full_disk_test(project: &Project, tools: &ToolPaths) -> Result<()> {
-    let folder = tempfile::tempdir()?;
+    let dir = tempfile::tempdir()?;
     let mut mount = Command::new("unshare");
-    mount.args(["-rm", "mount", "-t", "tmpfs", "none"]).arg(folder.path());
+    mount.args(["-rm", "mount", "-t", "tmpfs", "none"]).arg(dir.path());
     if let Err(error) = process::capture(&mut mount).and_then(process::CommandOutput::into_stdout) {
         println!("skipped {FULL_DISK_TEST}: {error:#}");
         return Ok(());
@@ -306,10 +306,10 @@ impl StepTimings {
 
     fn print(&self) {
         println!("\n== everything passed");
-        for (name, took) in &self.0 {
-            print_duration(name, *took);
+        for (name, elapsed) in &self.0 {
+            print_duration(name, *elapsed);
         }
-        print_duration("total", self.0.iter().map(|(_, took)| took).sum());
+        print_duration("total", self.0.iter().map(|(_, elapsed)| elapsed).sum());
     }
 }
 

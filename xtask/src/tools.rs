@@ -28,7 +28,7 @@ use store::{InstallSpec, ToolStore};
 /// The paths of the requested tools.
 pub struct ToolPaths {
     bin: PathBuf,
-    found: BTreeMap<Tool, PathBuf>,
+    paths: BTreeMap<Tool, PathBuf>,
 }
 
 impl ToolPaths {
@@ -42,7 +42,7 @@ impl ToolPaths {
 
     /// The executable of a tool that may be absent.
     pub fn find(&self, tool: Tool) -> Option<&Path> {
-        self.found.get(&tool).map(PathBuf::as_path)
+        self.paths.get(&tool).map(PathBuf::as_path)
     }
 
     /// The folder of installed tools. Put it first on PATH: `pulumi` finds its language hosts there.
@@ -50,11 +50,11 @@ impl ToolPaths {
         &self.bin
     }
 
-    /// The PATH that finds `folders` first, then the installed tools, then everything else.
-    pub fn path_env(&self, folders: &[&Path]) -> Result<OsString> {
+    /// The PATH that finds `dirs` first, then the installed tools, then everything else.
+    pub fn path_env(&self, dirs: &[&Path]) -> Result<OsString> {
         let deno_folder = self.find(Tool::Deno).and_then(Path::parent);
         let tools = [Some(self.bin_dir()), deno_folder];
-        process::prepend_path(&folders.iter().copied().chain(tools.into_iter().flatten()).collect::<Vec<_>>())
+        process::prepend_path(&dirs.iter().copied().chain(tools.into_iter().flatten()).collect::<Vec<_>>())
     }
 }
 
@@ -62,7 +62,7 @@ impl ToolPaths {
 enum ToolOrigin {
     OnPath,
     Cached,
-    Installed { how: &'static str, took: Duration },
+    Installed { source: &'static str, elapsed: Duration },
 }
 
 struct ResolvedTool {
@@ -72,11 +72,11 @@ struct ResolvedTool {
 }
 
 /// Installs the missing tools and prints the status of each.
-pub fn install(project: &Project, wanted: &[Tool]) -> Result<ToolPaths> {
+pub fn install(project: &Project, required: &[Tool]) -> Result<ToolPaths> {
     let store = ToolStore::open(project)?;
     let _lock = store.lock()?;
-    let mut found = BTreeMap::new();
-    for &tool in wanted {
+    let mut paths = BTreeMap::new();
+    for &tool in required {
         let located = locate(project, &store, tool)?;
         let tool_found = match located {
             Some(located) => located,
@@ -85,31 +85,31 @@ pub fn install(project: &Project, wanted: &[Tool]) -> Result<ToolPaths> {
             }
         };
         print_status(tool, &tool_found);
-        found.insert(tool, tool_found.path);
+        paths.insert(tool, tool_found.path);
     }
-    Ok(ToolPaths { bin: store.bin_dir(), found })
+    Ok(ToolPaths { bin: store.bin_dir(), paths })
 }
 
 /// Finds tools without installing them. Falls back to unpinned hosts on PATH, so tests must use [`install`].
-pub fn find(project: &Project, wanted: &[Tool]) -> Result<ToolPaths> {
+pub fn find(project: &Project, required: &[Tool]) -> Result<ToolPaths> {
     let store = ToolStore::open(project)?;
-    let mut found = BTreeMap::new();
-    for &tool in wanted {
+    let mut paths = BTreeMap::new();
+    for &tool in required {
         let path = locate(project, &store, tool)?.map(|located| located.path).or_else(|| match tool {
             Tool::Terraform => terraform_on_path(),
             Tool::PulumiYaml => yaml_host_on_path(),
             _ => None,
         });
-        found.extend(path.map(|path| (tool, path)));
+        paths.extend(path.map(|path| (tool, path)));
     }
-    Ok(ToolPaths { bin: store.bin_dir(), found })
+    Ok(ToolPaths { bin: store.bin_dir(), paths })
 }
 
 fn print_status(tool: Tool, found: &ResolvedTool) {
     let what = match &found.origin {
         ToolOrigin::OnPath => "found on PATH".to_owned(),
         ToolOrigin::Cached => "already there".to_owned(),
-        ToolOrigin::Installed { how, took } => format!("{how} in {:.0} s", took.as_secs_f64()),
+        ToolOrigin::Installed { source, elapsed } => format!("{source} in {:.0} s", elapsed.as_secs_f64()),
     };
     println!("{:<36} {:<10} {what}: {}", tool.name(), found.version, found.path.display());
 }
@@ -125,9 +125,9 @@ fn locate(project: &Project, store: &ToolStore, tool: Tool) -> Result<Option<Res
     if let Some((path, version)) = on_path {
         return Ok(Some(ResolvedTool { path, version, origin: ToolOrigin::OnPath }));
     }
-    let recipe = install_spec(project, store, tool)?;
-    let kept = store.cached(&recipe);
-    Ok(kept.map(|path| ResolvedTool { path, version: recipe.version, origin: ToolOrigin::Cached }))
+    let spec = install_spec(project, store, tool)?;
+    let kept = store.cached(&spec);
+    Ok(kept.map(|path| ResolvedTool { path, version: spec.version, origin: ToolOrigin::Cached }))
 }
 
 fn install_spec(project: &Project, store: &ToolStore, tool: Tool) -> Result<InstallSpec> {
@@ -144,38 +144,42 @@ fn install_spec(project: &Project, store: &ToolStore, tool: Tool) -> Result<Inst
 
 fn install_tool(project: &Project, store: &ToolStore, tool: Tool) -> Result<ResolvedTool> {
     let started = Instant::now();
-    let recipe = install_spec(project, store, tool)?;
-    let (how, path) = match tool.source()? {
-        ToolSource::Deno => deno::download(store, &recipe)?,
-        ToolSource::OldestDeno => ("downloaded from npm", deno::download_oldest(store, &recipe)?),
-        ToolSource::Go => ("built", go::build(project, store, tool, &recipe)?),
-        ToolSource::CondaProgram(program) => ("installed from conda-forge", program.install(project, store, &recipe)?),
+    let spec = install_spec(project, store, tool)?;
+    let (source, path) = match tool.source()? {
+        ToolSource::Deno => deno::download(store, &spec)?,
+        ToolSource::OldestDeno => ("downloaded from npm", deno::download_oldest(store, &spec)?),
+        ToolSource::Go => ("built", go::build(project, store, tool, &spec)?),
+        ToolSource::CondaProgram(program) => ("installed from conda-forge", program.install(project, store, &spec)?),
         ToolSource::CondaEnvironment(environment) => {
-            ("installed from conda-forge", environment.install(project, store, &recipe)?)
+            ("installed from conda-forge", environment.install(project, store, &spec)?)
         }
         ToolSource::Python(environment) => ("installed from PyPI", environment.install(project, store)?),
-        ToolSource::LanguagePackages => ("installed from npm and PyPI", languages::install(project, store, &recipe)?),
+        ToolSource::LanguagePackages => ("installed from npm and PyPI", languages::install(project, store, &spec)?),
     };
-    Ok(ResolvedTool { path, version: recipe.version, origin: ToolOrigin::Installed { how, took: started.elapsed() } })
+    Ok(ResolvedTool {
+        path,
+        version: spec.version,
+        origin: ToolOrigin::Installed { source, elapsed: started.elapsed() },
+    })
 }
 
 fn terraform_on_path() -> Option<PathBuf> {
     let path = process::find_on_path("terraform")?;
-    let mut ask = Command::new(&path);
+    let mut command = Command::new(&path);
     // Without these, `version` checks for updates and warns about user settings.
-    ask.args(["version", "-json"]).env("CHECKPOINT_DISABLE", "1").env_remove("TF_CLI_CONFIG_FILE");
-    let answer = process::capture(&mut ask).ok()?.into_stdout().ok()?;
-    let answer: serde_json::Value = serde_json::from_str(&answer).ok()?;
-    let version = answer["terraform_version"].as_str()?.to_owned();
+    command.args(["version", "-json"]).env("CHECKPOINT_DISABLE", "1").env_remove("TF_CLI_CONFIG_FILE");
+    let response = process::capture(&mut command).ok()?.into_stdout().ok()?;
+    let response: serde_json::Value = serde_json::from_str(&response).ok()?;
+    let version = response["terraform_version"].as_str()?.to_owned();
     // Write-only attributes came with 1.11.
     is_version_at_least(&version, (1, 11)).then_some(path)
 }
 
 fn pulumi_on_path() -> Option<(PathBuf, String)> {
     let path = process::find_on_path("pulumi")?;
-    let mut ask = Command::new(&path);
-    ask.arg("version").env("PULUMI_SKIP_UPDATE_CHECK", "1");
-    let version = process::capture(&mut ask).ok()?.into_stdout().ok()?.trim().to_owned();
+    let mut command = Command::new(&path);
+    command.arg("version").env("PULUMI_SKIP_UPDATE_CHECK", "1");
+    let version = process::capture(&mut command).ok()?.into_stdout().ok()?.trim().to_owned();
     is_version_at_least(&version, (3, 200)).then_some((path, version))
 }
 

@@ -25,9 +25,9 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
     let count = bench.scaled(2000);
     let configuration = script_config(RESOURCE_HEADER, count, "resource.ts");
     let project_with = |integrations: Value| {
-        let directory = create_project(bench, &configuration)?;
-        std::fs::write(directory.join(INTEGRATIONS_FILE), integrations.to_string())?;
-        anyhow::Ok(directory)
+        let dir = create_project(bench, &configuration)?;
+        std::fs::write(dir.join(INTEGRATIONS_FILE), integrations.to_string())?;
+        anyhow::Ok(dir)
     };
     let reported = project_with(json!({"integration": [noop], "report": "report"}))?;
     let cases = [
@@ -36,8 +36,8 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
         ("no-op with a report", reported.clone(), 10),
         ("no-op, slow and verbose", project_with(json!({"integration": [noop, slow, verbose]}))?, 100),
     ];
-    let measured = bench
-        .measure_cases(&cases, |(_, directory, parallelism)| terraform.measure_lifecycle(directory, *parallelism))?;
+    let measured =
+        bench.measure_cases(&cases, |(_, dir, parallelism)| terraform.measure_lifecycle(dir, *parallelism))?;
 
     let title = format!("Integrations with {count} resources under Terraform");
     let mut table = terraform::lifecycle_table(&title, &cases.map(|case| case.0), &measured)?;

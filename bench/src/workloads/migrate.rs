@@ -77,8 +77,8 @@ struct Workspace<'a> {
 impl<'a> Workspace<'a> {
     fn new(bench: &BenchContext, tools: &'a ToolPaths, binary: &'a PathBuf) -> Result<Self> {
         let root = bench.create_temp_dir()?;
-        for folder in ["source", "project", "backend"] {
-            fs::create_dir(root.join(folder))?;
+        for dir in ["source", "project", "backend"] {
+            fs::create_dir(root.join(dir))?;
         }
         let providers = tools.get(RANDOM_PROVIDER)?.parent().context("the provider has no folder")?;
         fs::write(
@@ -123,12 +123,12 @@ impl<'a> Workspace<'a> {
         xtask::process::capture(&mut self.command(self.binary, "install pulumi")?)?.into_stdout()?;
         self.create_state(count)?;
         let measure = |step: &'static str| {
-            let folders =
+            let dirs =
                 if step.starts_with("to-pulumi") { "--from source --to project" } else { "--from project --to back" };
             let (mut command, expected) = match step {
                 "plan" => (self.command("terraform", "-chdir=source plan -refresh=false")?, "No changes.".to_owned()),
                 _ => (
-                    self.command(self.binary, &format!("migrate {step} {folders} --no-verify"))?,
+                    self.command(self.binary, &format!("migrate {step} {dirs} --no-verify"))?,
                     format!("\n{count} to move"),
                 ),
             };

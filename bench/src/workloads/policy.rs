@@ -23,9 +23,9 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
     let cases = [(large, false), (large, true), (small, true)];
     let measured = bench.measure_cases(&cases, |(count, is_checked)| {
         let body = format!("count = {count}\ninput = \"item-${{count.index}}\"");
-        let directory = create_project(bench, &format!("resource \"terraform_data\" \"bench\" {{\n{body}\n}}\n"))?;
-        std::fs::write(directory.join(INTEGRATIONS_FILE), integrations.to_string())?;
-        let mut command = terraform.command(if *is_checked { &denobridge } else { Path::new("sh") }, &directory)?;
+        let dir = create_project(bench, &format!("resource \"terraform_data\" \"bench\" {{\n{body}\n}}\n"))?;
+        std::fs::write(dir.join(INTEGRATIONS_FILE), integrations.to_string())?;
+        let mut command = terraform.command(if *is_checked { &denobridge } else { Path::new("sh") }, &dir)?;
         match is_checked {
             true => {
                 command.args(["run", "--integrations", INTEGRATIONS_FILE, "--", "terraform", "apply", "-auto-approve"])

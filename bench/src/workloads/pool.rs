@@ -54,14 +54,14 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
 
 /// Deploys one resource for each script number in `order`.
 fn measure(bench: &BenchContext, tools: &ToolPaths, order: &[usize], limit: Option<&str>) -> Result<Value> {
-    let directory = bench.create_temp_dir()?;
-    write_project(bench, &directory, order)?;
+    let dir = bench.create_temp_dir()?;
+    write_project(bench, &dir, order)?;
     let pulumi = |arguments: &[&str]| {
         let mut command = Command::new(tools.get(Tool::Pulumi)?);
-        xtask::pulumi::isolate(&mut command, &directory.join("home"), &directory);
+        xtask::pulumi::isolate(&mut command, &dir.join("home"), &dir);
         process::remove_env_vars(&mut command, &["DENOBRIDGE_"]);
         command.envs(limit.map(|limit| ("DENOBRIDGE_MAX_DENO_PROCESSES", limit)));
-        command.current_dir(&directory).env("PATH", tools.path_env(&[&directory])?);
+        command.current_dir(&dir).env("PATH", tools.path_env(&[&dir])?);
         command.args(arguments).args(["--non-interactive", "--color=never"]);
         anyhow::Ok(command)
     };
@@ -79,20 +79,20 @@ fn measure(bench: &BenchContext, tools: &ToolPaths, order: &[usize], limit: Opti
     usage.ensure_stdout_contains(&format!(" {} created", order.len() + 1))?;
     let mut measured = usage.to_json();
     measured["processes"] = json!(processes);
-    measured["starts"] = json!(take_spawn_count(&directory)?);
+    measured["starts"] = json!(take_spawn_count(&dir)?);
     measured["memory_mb"] = json!(memory * MEGABYTES_PER_MEBIBYTE);
     Ok(measured)
 }
 
-fn write_project(bench: &BenchContext, directory: &Path, order: &[usize]) -> Result<()> {
-    bench.link_pulumi_plugin(directory)?;
+fn write_project(bench: &BenchContext, dir: &Path, order: &[usize]) -> Result<()> {
+    bench.link_pulumi_plugin(dir)?;
     let script = SCRIPT.replace("../../..", &bench.project.root().to_string_lossy());
-    order.iter().try_for_each(|index| std::fs::write(directory.join(format!("{index}.ts")), &script))?;
+    order.iter().try_for_each(|index| std::fs::write(dir.join(format!("{index}.ts")), &script))?;
     let resources = order.iter().enumerate().map(|(index, script)| {
         let (name, path) = (format!("r{index:04}"), format!("{script}.ts"));
         let properties = json!({ "path": path, "props": { "name": name }, "permissions": { "allow": ["write"] } });
         (name, json!({ "type": "denobridge:index:Script", "properties": properties }))
     });
     let program = json!({ "name": "bench", "runtime": "yaml", "resources": resources.collect::<Value>() });
-    Ok(std::fs::write(directory.join("Pulumi.yaml"), format!("{program:#}"))?)
+    Ok(std::fs::write(dir.join("Pulumi.yaml"), format!("{program:#}"))?)
 }

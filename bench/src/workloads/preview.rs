@@ -141,13 +141,13 @@ impl Case<'_> {
         let project = self.bridge.projects.get(kind).and_then(|projects| projects.get(language));
         let (project, scratch) = (project.context("the project is missing")?, tempfile::tempdir()?);
         let home = self.bridge.env.get("PULUMI_HOME").context("PULUMI_HOME is not set")?;
-        let (directory, own_home) = (scratch.path().join("project"), scratch.path().join("home"));
-        process::run(Command::new("cp").arg("-a").args([project, &directory]))?;
+        let (dir, own_home) = (scratch.path().join("project"), scratch.path().join("home"));
+        process::run(Command::new("cp").arg("-a").args([project, &dir]))?;
         process::run(Command::new("cp").args(["-a", home]).arg(&own_home))?;
         let pulumi = |arguments: &[&str]| {
             let mut command = Command::new("timeout");
             command.args(["--signal=KILL", &bench.timeout_secs().to_string()]).arg(&self.bridge.pulumi).args(arguments);
-            command.current_dir(&directory).env_clear().envs(&self.bridge.env);
+            command.current_dir(&dir).env_clear().envs(&self.bridge.env);
             command.env("PULUMI_HOME", &own_home).env("DENOBRIDGE_CACHE", scratch.path().join("cache"));
             command
         };

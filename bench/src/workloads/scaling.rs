@@ -37,7 +37,7 @@ pub(super) fn run_sets(bench: &BenchContext) -> Result<Table> {
 
 pub(super) fn run_secrets(bench: &BenchContext) -> Result<Table> {
     let engine = EngineRunner::new(bench, &bench.install_tools(&[Tool::Deno])?)?;
-    let script = engine.directory.join("resource.ts");
+    let script = engine.dir.join("resource.ts");
     std::fs::write(&script, NOOP_SCRIPT)?;
     let count = bench.scaled(100);
     let [small, large] = bench.measure_cases(&[count, 4 * count], |count| {

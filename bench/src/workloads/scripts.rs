@@ -29,7 +29,7 @@ pub(super) fn run_terraform(bench: &BenchContext) -> Result<Table> {
         ),
         (scripts_name.as_str(), many_scripts),
     ];
-    let measured = bench.measure_cases(&cases, |(_, directory)| terraform.measure_lifecycle(directory, 10))?;
+    let measured = bench.measure_cases(&cases, |(_, dir)| terraform.measure_lifecycle(dir, 10))?;
 
     let mut table = terraform::lifecycle_table(
         &format!("{count} resources under Terraform"),

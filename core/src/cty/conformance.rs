@@ -9,25 +9,25 @@ use super::{ObjectType, Type, Value, canonical};
 impl Type {
     /// Whether this type matches `wanted` without conversion. Dynamic parts of `wanted` match anything.
     #[must_use]
-    pub fn conforms_to(&self, wanted: &Type) -> bool {
-        match (self, wanted) {
+    pub fn conforms_to(&self, target: &Type) -> bool {
+        match (self, target) {
             (_, Type::Dynamic) => true,
-            (Type::List(given), Type::List(wanted))
-            | (Type::Set(given), Type::Set(wanted))
-            | (Type::Map(given), Type::Map(wanted)) => given.conforms_to(wanted),
-            (Type::Object(given), Type::Object(wanted)) => {
-                given.attributes.len() == wanted.attributes.len()
+            (Type::List(given), Type::List(target))
+            | (Type::Set(given), Type::Set(target))
+            | (Type::Map(given), Type::Map(target)) => given.conforms_to(target),
+            (Type::Object(given), Type::Object(target)) => {
+                given.attributes.len() == target.attributes.len()
                     && given
                         .attributes
                         .iter()
-                        .zip(&wanted.attributes)
+                        .zip(&target.attributes)
                         .all(|((given, ty), (wanted, wanted_type))| given == wanted && ty.conforms_to(wanted_type))
             }
-            (Type::Tuple(given), Type::Tuple(wanted)) => {
-                given.len() == wanted.len()
-                    && given.iter().zip(wanted.iter()).all(|(given, wanted)| given.conforms_to(wanted))
+            (Type::Tuple(given), Type::Tuple(target)) => {
+                given.len() == target.len()
+                    && given.iter().zip(target.iter()).all(|(given, target)| given.conforms_to(target))
             }
-            (given, wanted) => given == wanted,
+            (given, target) => given == target,
         }
     }
 
@@ -44,8 +44,8 @@ impl Type {
 }
 
 /// A type mismatch error. It names the types but never the value.
-pub(super) fn type_mismatch(value: &Value, wanted: &Type) -> TraversalError {
-    TraversalError::new(format!("{wanted} required, but received {}", value.ty()))
+pub(super) fn type_mismatch(value: &Value, target: &Type) -> TraversalError {
+    TraversalError::new(format!("{target} required, but received {}", value.ty()))
 }
 
 /// The error for an object whose attribute names do not match its type.

@@ -200,8 +200,8 @@ fn append_number(number: &Number, out: &mut String) {
 }
 
 /// Half to even, on decimal digits without trailing zeros.
-fn round_digits(digits: &str, point: i64, most: usize) -> (String, i64) {
-    let Some((kept, rest)) = digits.split_at_checked(most).filter(|(_, rest)| !rest.is_empty()) else {
+fn round_digits(digits: &str, point: i64, max: usize) -> (String, i64) {
+    let Some((kept, rest)) = digits.split_at_checked(max).filter(|(_, rest)| !rest.is_empty()) else {
         return (digits.to_owned(), point);
     };
     let odd = kept.ends_with(['1', '3', '5', '7', '9']);

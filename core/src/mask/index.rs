@@ -45,9 +45,9 @@ impl MatchMode {
 #[derive(Clone, Default)]
 pub(crate) struct PatternIndex<T> {
     patterns: BTreeMap<Bytes, (MatchMode, T)>,
-    heads: FxHashSet<[u8; SHORTEST]>,
+    prefixes: FxHashSet<[u8; SHORTEST]>,
     /// The first bytes of the patterns that are too short for `heads`.
-    short_heads: FxHashSet<u8>,
+    first_bytes: FxHashSet<u8>,
 }
 
 impl<T: Clone> PatternIndex<T> {
@@ -64,8 +64,8 @@ impl<T: Clone> PatternIndex<T> {
 
     fn insert_one(&mut self, pattern: Bytes, mode: MatchMode, value: T) {
         match (pattern.first_chunk(), pattern.first()) {
-            (Some(head), _) => self.heads.insert(*head),
-            (None, Some(first)) => self.short_heads.insert(*first),
+            (Some(head), _) => self.prefixes.insert(*head),
+            (None, Some(first)) => self.first_bytes.insert(*first),
             (None, None) => return,
         };
         let known = self.patterns.entry(pattern).or_insert_with(|| (mode, value.clone()));
@@ -77,8 +77,8 @@ impl<T: Clone> PatternIndex<T> {
     /// The length and value of the longest match at the start of `rest`.
     fn longest_match(&self, before: &str, rest: &str) -> Option<(usize, &T)> {
         let bytes = rest.as_bytes();
-        let has_head = bytes.first_chunk().is_some_and(|head| self.heads.contains(head));
-        if !has_head && !self.short_heads.contains(bytes.first()?) {
+        let has_head = bytes.first_chunk().is_some_and(|head| self.prefixes.contains(head));
+        if !has_head && !self.first_bytes.contains(bytes.first()?) {
             return None;
         }
         // Of equally long matches, `max_by_key` returns the last, which is the complete one.

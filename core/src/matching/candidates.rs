@@ -11,8 +11,8 @@ use super::{Features, MatchGroup, group_by_features};
 pub struct Candidates {
     /// The remaining candidates in each group.
     groups: Vec<BTreeSet<usize>>,
-    groups_of_element: FxHashMap<usize, Vec<usize>>,
-    groups_of_candidate: FxHashMap<usize, Vec<usize>>,
+    element_groups: FxHashMap<usize, Vec<usize>>,
+    candidate_groups: FxHashMap<usize, Vec<usize>>,
 }
 
 impl Candidates {
@@ -29,10 +29,10 @@ impl Candidates {
         let mut candidates = Self::default();
         for (index, MatchGroup { patterns, subjects }) in groups.into_iter().enumerate() {
             for pattern in patterns {
-                candidates.groups_of_element.entry(pattern).or_default().push(index);
+                candidates.element_groups.entry(pattern).or_default().push(index);
             }
             for subject in &subjects {
-                candidates.groups_of_candidate.entry(*subject).or_default().push(index);
+                candidates.candidate_groups.entry(*subject).or_default().push(index);
             }
             candidates.groups.push(subjects.into_iter().collect());
         }
@@ -43,18 +43,18 @@ impl Candidates {
     #[must_use]
     pub fn reversed(self) -> Self {
         let mut groups = vec![BTreeSet::new(); self.groups.len()];
-        for (element, memberships) in &self.groups_of_element {
+        for (element, memberships) in &self.element_groups {
             for group in memberships {
                 groups[*group].insert(*element);
             }
         }
-        Self { groups, groups_of_element: self.groups_of_candidate, groups_of_candidate: self.groups_of_element }
+        Self { groups, element_groups: self.candidate_groups, candidate_groups: self.element_groups }
     }
 
     /// The remaining candidates of an element, in ascending order.
     pub fn of(&self, element: usize) -> impl Iterator<Item = usize> {
         let next = move |from: usize| {
-            let groups = self.groups_of_element.get(&element)?;
+            let groups = self.element_groups.get(&element)?;
             groups.iter().filter_map(|group| self.groups[*group].range(from..).next().copied()).min()
         };
         std::iter::successors(next(0), move |previous| next(previous + 1))
@@ -69,14 +69,14 @@ impl Candidates {
 
     /// Stops proposing a candidate for any element.
     pub fn remove(&mut self, candidate: usize) {
-        for group in self.groups_of_candidate.get(&candidate).into_iter().flatten() {
+        for group in self.candidate_groups.get(&candidate).into_iter().flatten() {
             self.groups[*group].remove(&candidate);
         }
     }
 
     /// Proposes a removed candidate again.
     pub fn restore(&mut self, candidate: usize) {
-        for group in self.groups_of_candidate.get(&candidate).into_iter().flatten() {
+        for group in self.candidate_groups.get(&candidate).into_iter().flatten() {
             self.groups[*group].insert(candidate);
         }
     }

@@ -9,7 +9,7 @@
 //! comparison decides. A pattern may leave out any feature, which only costs comparisons. It must never list a feature
 //! that a matching subject can lack.
 //!
-//! [`Lookalikes`] proposes partners for the elements that have no match, and [`PathSet`] finds overlapping paths.
+//! [`SimilarityIndex`] proposes partners for the elements that have no match, and [`PathSet`] finds overlapping paths.
 
 mod candidates;
 mod features;
@@ -23,4 +23,8 @@ pub use candidates::Candidates;
 pub use features::{Features, Position};
 pub(crate) use groups::{MatchGroup, group_by_features};
 pub use path_set::PathSet;
-pub use similarity::Lookalikes;
+pub use similarity::SimilarityIndex;
+
+// Released names.
+#[doc(hidden)]
+pub use self::SimilarityIndex as Lookalikes;

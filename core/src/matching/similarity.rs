@@ -17,7 +17,7 @@ const SHORTLIST_SIZE: usize = 4;
 ///
 /// An exact search has to score every pair. Among many elements, this one examines only the subjects that share as
 /// many features with the pattern as all subjects together, or else those that share its rarest features.
-pub struct Lookalikes<'f> {
+pub struct SimilarityIndex<'f> {
     patterns: &'f [Features],
     subjects: &'f [Features],
     remaining: BTreeSet<usize>,
@@ -26,7 +26,7 @@ pub struct Lookalikes<'f> {
     closest: Candidates,
 }
 
-impl<'f> Lookalikes<'f> {
+impl<'f> SimilarityIndex<'f> {
     /// Indexes the subjects.
     #[must_use]
     pub fn new(patterns: &'f [Features], subjects: &'f [Features]) -> Self {

@@ -47,7 +47,7 @@ fn shortlist_ranks_most_similar_first() {
     let with_swapped_values: Element = |at, version| [at, 2000 + at, 4000 + (at + version) % 2];
     for element in [without_rare_values, with_swapped_values] {
         let [old, new] = [0, 1].map(|version| (0..1600).map(|at| features(&element(at, version))).collect::<Vec<_>>());
-        let mut lookalikes = Lookalikes::new(&new, &old);
+        let mut lookalikes = SimilarityIndex::new(&new, &old);
         for at in (0..1600).rev() {
             let found = lookalikes.of(at);
             assert!(found[0] == at && found.len() <= 4 && found.iter().all(|other| *other <= at), "{at}: {found:?}");

@@ -81,7 +81,7 @@ impl MismatchCollector {
     }
 
     fn check_nested_block(&mut self, nested: &NestedBlock, value: &Value) {
-        let fits = match (nested.nesting, value.kind()) {
+        let matches = match (nested.nesting, value.kind()) {
             (_, ValueKind::Null(ty) | ValueKind::Unknown(ty, _)) => return self.check_type(ty, &nested.implied_type()),
             (Nesting::Single | Nesting::Group, _) => return self.check_block(&nested.block, value),
             (Nesting::Set, ValueKind::Set(..)) => true,
@@ -93,7 +93,7 @@ impl MismatchCollector {
             }
             _ => false,
         };
-        if !fits {
+        if !matches {
             let want = match nested.nesting {
                 Nesting::Set => "a set",
                 Nesting::Map => "a map",

@@ -86,12 +86,12 @@ pub trait Around: Send + Sync {
     /// The wrapped provider.
     fn inner(&self) -> &dyn Provider;
 
-    /// Wraps one call. `procedure` is one of [`PROCEDURES`]. The provider is called only when `answer` is awaited.
+    /// Wraps one call. `procedure` is one of [`PROCEDURES`]. The provider is called only when `response` is awaited.
     fn around<T: Send>(
         &self,
         procedure: &'static str,
         call: &Call,
-        answer: impl Future<Output = Result<T, CallError>> + Send,
+        response: impl Future<Output = Result<T, CallError>> + Send,
     ) -> impl Future<Output = Result<T, CallError>> + Send;
 }
 

@@ -23,7 +23,7 @@ pub use crate::mask::carry_marks;
 
 // Released names.
 #[doc(hidden)]
-pub use self::CallStart as Begun;
+pub use self::{CallProtocol as Side, CallStart as Begun};
 
 /// The format version. Readers reject unsupported versions.
 pub const FORMAT: u64 = 1;
@@ -33,14 +33,14 @@ pub const STRUCTURAL: [&str; 7] = ["type_name", "action_type", "target_type_name
 
 /// The protocol of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Side {
+pub enum CallProtocol {
     /// A Pulumi protocol call to denobridge.
     Door,
     /// A Terraform protocol call to the provider.
     Seam,
 }
 
-impl Side {
+impl CallProtocol {
     /// The name used in recordings.
     #[must_use]
     pub fn name(self) -> &'static str {
@@ -66,7 +66,7 @@ pub struct CallStart {
 #[derive(Clone, Debug)]
 pub struct Exchange {
     /// The protocol.
-    pub side: Side,
+    pub side: CallProtocol,
     /// The RPC name.
     pub procedure: String,
     /// The component's type name.
@@ -82,7 +82,7 @@ pub struct Exchange {
 /// Records the calls of one process. Each line names its process, so several processes can share a file.
 pub struct Recorder {
     process: String,
-    began: Instant,
+    started_at: Instant,
     calls: AtomicU64,
     placeholders: Placeholders,
     write: Box<dyn Fn(&str) + Send + Sync>,
@@ -101,7 +101,7 @@ impl Recorder {
     pub fn new(process: String, write: impl Fn(&str) + Send + Sync + 'static) -> Self {
         Self {
             process,
-            began: Instant::now(),
+            started_at: Instant::now(),
             calls: AtomicU64::new(0),
             placeholders: Placeholders::default(),
             write: Box::new(write),
@@ -121,25 +121,25 @@ impl Recorder {
 
     /// Records a finished call. Register its sensitive values with [`Self::placeholders`] first. This method redacts
     /// other copies of them.
-    pub fn end(&self, begun: CallStart, exchange: Exchange) {
+    pub fn end(&self, start: CallStart, exchange: Exchange) {
         let mut line = self.new_line(exchange.side.name());
-        line.insert("call".to_owned(), begun.number.into());
+        line.insert("call".to_owned(), start.number.into());
         line.insert("procedure".to_owned(), exchange.procedure.into());
         for (name, text) in [("resource", exchange.resource), ("subject", exchange.subject.clone())] {
             if let Some(text) = text {
                 line.insert(name.to_owned(), text.into());
             }
         }
-        let micros = |at: Instant| u64::try_from(at.saturating_duration_since(self.began).as_micros());
-        line.insert("started_us".to_owned(), micros(begun.at).unwrap_or(u64::MAX).into());
+        let micros = |at: Instant| u64::try_from(at.saturating_duration_since(self.started_at).as_micros());
+        line.insert("started_us".to_owned(), micros(start.at).unwrap_or(u64::MAX).into());
         line.insert("ended_us".to_owned(), micros(Instant::now()).unwrap_or(u64::MAX).into());
-        let (name, mut answer) = match exchange.answer {
-            Ok(answer) => ("response", answer),
+        let (name, mut response) = match exchange.answer {
+            Ok(response) => ("response", response),
             Err(error) => ("error", error),
         };
         let mut request = exchange.request;
-        self.placeholders.mask_call(exchange.subject.as_deref(), &mut [&mut request, &mut answer]);
-        line.extend([("request".to_owned(), request), (name.to_owned(), answer)]);
+        self.placeholders.mask_call(exchange.subject.as_deref(), &mut [&mut request, &mut response]);
+        line.extend([("request".to_owned(), request), (name.to_owned(), response)]);
         self.write_line(line);
     }
 

@@ -184,8 +184,8 @@ impl PlaceholderTable {
             }
             Json::String(text) => *text = self.register_secret(text),
             Json::Array(items) => items.iter_mut().for_each(|item| self.replace(item)),
-            Json::Object(members) => {
-                let members = members.iter_mut().filter(|(name, _)| !TYPE_TAG_FIELDS.contains(&name.as_str()));
+            Json::Object(fields) => {
+                let members = fields.iter_mut().filter(|(name, _)| !TYPE_TAG_FIELDS.contains(&name.as_str()));
                 members.for_each(|(_, member)| self.replace(member));
             }
         }

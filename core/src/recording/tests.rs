@@ -80,7 +80,7 @@ fn replaces_known_secrets_everywhere() {
     placeholders.text("ab");
     placeholders.replace(&mut json!([1_234_567, 80]));
     let inner = json!({"p": "pass\"word", "n": 80}).to_string();
-    let mut said = json!({
+    let mut reported = json!({
         "type_name": "ab",
         "message": "hunter2-and-more, xhunter2x, ab but not cab, 1234567 and 80",
         "text": inner,
@@ -88,26 +88,26 @@ fn replaces_known_secrets_everywhere() {
         "base64": "aHVudGVyMg==",
         "members": {"pass\"word": [1_234_567.0, 80, true]},
     });
-    placeholders.mask(&mut said, &["type_name"]);
-    let shown = serde_json::to_string_pretty(&said).unwrap();
+    placeholders.mask(&mut reported, &["type_name"]);
+    let shown = serde_json::to_string_pretty(&reported).unwrap();
     for secret in ["hunter2", "pass", "word", "aHVudGVyMg", "1234567"] {
         assert!(!shown.contains(secret), "{secret} in {shown}");
     }
-    assert_eq!(said["type_name"], "ab");
+    assert_eq!(reported["type_name"], "ab");
     assert_eq!(
-        said["message"],
+        reported["message"],
         "denobridge-secret-3, xdenobridge-secret-2x, denobridge-secret-4 but not cab, 900000001 and 80"
     );
-    assert_eq!(said["text"], json!({"p": "denobridge-secret-1", "n": 80}).to_string());
-    assert_eq!(said["base64"], "ZGVub2JyaWRnZS1zZWNyZXQtMg==");
+    assert_eq!(reported["text"], json!({"p": "denobridge-secret-1", "n": 80}).to_string());
+    assert_eq!(reported["base64"], "ZGVub2JyaWRnZS1zZWNyZXQtMg==");
     assert_eq!(
-        said["members"]["denobridge-secret-1"],
+        reported["members"]["denobridge-secret-1"],
         json!([900_000_001, 80, true]),
         "short numbers are secret in their place"
     );
-    let again = said.clone();
-    placeholders.mask(&mut said, &[]);
-    assert_eq!(said["text"], again["text"], "placeholders are not looked into");
+    let again = reported.clone();
+    placeholders.mask(&mut reported, &[]);
+    assert_eq!(reported["text"], again["text"], "placeholders are not looked into");
 }
 
 #[test]
@@ -127,25 +127,25 @@ fn skips_copies_of_short_numbers() {
     assert_eq!(placeholders.text(r#"{"schema_version":"1"}"#), r#"{"schema_version":"denobridge-secret-1"}"#);
     assert_eq!(placeholders.text("1"), "denobridge-secret-1");
     placeholders.text("1234");
-    let mut said = json!({"version": "1", "pin": "1234"});
-    placeholders.mask(&mut said, &[]);
-    assert_eq!(said, json!({"version": "1", "pin": "denobridge-secret-2"}));
+    let mut reported = json!({"version": "1", "pin": "1234"});
+    placeholders.mask(&mut reported, &[]);
+    assert_eq!(reported, json!({"version": "1", "pin": "denobridge-secret-2"}));
 }
 
 #[test]
 fn restores_request_marks_on_response() {
     let secret = |value: Value| value.with_marks(Marks::SECRET);
-    let asked = Value::object([
+    let requested = Value::object([
         ("port", secret(Value::number(80))),
         ("list", Value::list(Type::String, [Value::string("a"), secret(Value::string("b"))])),
         ("gone", secret(Value::string("c"))),
     ]);
-    let answered = Value::object([
+    let response = Value::object([
         ("port", Value::number(80)),
         ("list", Value::list(Type::String, [Value::string("a"), Value::string("b")])),
         ("gone", Value::null(Type::String)),
     ]);
-    let carried = carry_marks(&asked, answered);
+    let carried = carry_marks(&requested, response);
     assert_eq!(
         format!("{carried:?}"),
         r#"{"gone": null(string), "list": list["a", (sensitive)], "port": (sensitive)}"#
@@ -156,22 +156,22 @@ fn restores_request_marks_on_response() {
 fn differences_include_paths() {
     let recorded = json!({"config": {"a": 1, "b": ["x", "y"], "gone": true}, "meta": "{\"v\":1}", "same": 2.0});
     let now = json!({"config": {"a": 1.0, "b": ["x", "z"], "t.1": 0}, "meta": "{\"v\":2}", "same": 2});
-    let told: Vec<_> = differences(&recorded, &now).iter().map(ToString::to_string).collect();
+    let messages: Vec<_> = differences(&recorded, &now).iter().map(ToString::to_string).collect();
     let expected = [
         r#"config.b[1]: recorded "y", now "z""#,
         "config.gone: recorded true, now nothing",
         r#"config["t.1"]: recorded nothing, now 0"#,
         "meta.v: recorded 1, now 2",
     ];
-    assert_eq!(told, expected);
+    assert_eq!(messages, expected);
 }
 
 #[test]
 fn hidden_values_match_any_non_null() {
     let recorded = json!({"a": {"$hidden": true}, "b": {"$hidden": true}, "text": "{\"c\":{\"$hidden\":true}}"});
     let now = json!({"a": "whatever", "b": null, "text": "{\"c\":7}"});
-    let told: Vec<_> = differences(&recorded, &now).iter().map(|difference| difference.path.clone()).collect();
-    assert_eq!(told, ["b"]);
+    let messages: Vec<_> = differences(&recorded, &now).iter().map(|difference| difference.path.clone()).collect();
+    assert_eq!(messages, ["b"]);
 }
 
 #[test]
@@ -180,12 +180,12 @@ fn writes_one_line_per_call() {
     let kept = Arc::clone(&lines);
     let recorder = Recorder::new("p1".to_owned(), move |line: &str| kept.lock().unwrap().push(line.to_owned()));
     recorder.placeholders().text("canary");
-    let begun = recorder.begin();
+    let start = recorder.begin();
     let error = CallError::Unavailable { message: "gone with canary".to_owned() };
     recorder.end(
-        begun,
+        start,
         Exchange {
-            side: Side::Seam,
+            side: CallProtocol::Seam,
             procedure: "ReadResource".to_owned(),
             resource: Some("x_y".to_owned()),
             subject: None,

@@ -88,10 +88,10 @@ fn read_value(json: &Json, ty: &Type, depth: usize) -> Result<Value, String> {
         |name: &str, json: &Json, ty: &Type| read_value(json, ty, depth).map_err(|error| format!(".{name}: {error}"));
     match (ty, json) {
         (_, Json::Null) => Ok(Value::null(ty.clone())),
-        (_, Json::Object(members)) if members.contains_key("$unknown") => read_unknown(&members["$unknown"], ty),
-        (Type::Dynamic, Json::Object(members)) if members.contains_key("$type") => {
-            let own = type_json::decode(members["$type"].to_string().as_bytes()).map_err(|error| error.to_string())?;
-            read_value(members.get("$value").unwrap_or(&Json::Null), &own, depth)
+        (_, Json::Object(fields)) if fields.contains_key("$unknown") => read_unknown(&fields["$unknown"], ty),
+        (Type::Dynamic, Json::Object(fields)) if fields.contains_key("$type") => {
+            let own = type_json::decode(fields["$type"].to_string().as_bytes()).map_err(|error| error.to_string())?;
+            read_value(fields.get("$value").unwrap_or(&Json::Null), &own, depth)
         }
         (Type::List(element), Json::Array(items)) => Ok(Value::list((**element).clone(), each(items, element)?)),
         (Type::Set(element), Json::Array(items)) => Ok(Value::set((**element).clone(), each(items, element)?)),
@@ -99,11 +99,11 @@ fn read_value(json: &Json, ty: &Type, depth: usize) -> Result<Value, String> {
             let typed = items.iter().zip(types.iter()).map(|(item, ty)| read_value(item, ty, depth));
             Ok(Value::tuple(typed.collect::<Result<Vec<_>, _>>()?))
         }
-        (Type::Map(element), Json::Object(members)) => {
+        (Type::Map(element), Json::Object(fields)) => {
             let entry = |(key, json): (&String, &Json)| Ok((unescape_key(key).to_owned(), inside(key, json, element)?));
-            Ok(Value::map((**element).clone(), members.iter().map(entry).collect::<Result<Vec<_>, String>>()?))
+            Ok(Value::map((**element).clone(), fields.iter().map(entry).collect::<Result<Vec<_>, String>>()?))
         }
-        (Type::Object(object), Json::Object(members)) => read_object(members, object, inside),
+        (Type::Object(object), Json::Object(fields)) => read_object(fields, object, inside),
         (Type::Bool | Type::Number | Type::String, Json::Bool(_) | Json::Number(_) | Json::String(_)) => {
             cty::json::from_json(json, ty).map_err(|error| error.to_string())
         }
@@ -112,19 +112,19 @@ fn read_value(json: &Json, ty: &Type, depth: usize) -> Result<Value, String> {
 }
 
 fn read_object(
-    members: &Map<String, Json>,
+    fields: &Map<String, Json>,
     object: &cty::ObjectType,
     inside: impl Fn(&str, &Json, &Type) -> Result<Value, String>,
 ) -> Result<Value, String> {
     let attribute = |(name, ty): (&Arc<str>, &Type)| {
-        let json = members.get(escape_key(name).as_str()).unwrap_or(&Json::Null);
+        let json = fields.get(escape_key(name).as_str()).unwrap_or(&Json::Null);
         Ok((Arc::clone(name), inside(name, json, ty)?))
     };
     Ok(Value::object(object.attributes.iter().map(attribute).collect::<Result<Vec<_>, String>>()?))
 }
 
-fn read_unknown(told: &Json, ty: &Type) -> Result<Value, String> {
-    let Some(text) = told.as_str() else { return Ok(Value::unknown(ty.clone())) };
+fn read_unknown(reported: &Json, ty: &Type) -> Result<Value, String> {
+    let Some(text) = reported.as_str() else { return Ok(Value::unknown(ty.clone())) };
     let bytes = STANDARD.decode(text).map_err(|error| error.to_string())?;
     cty::msgpack::decode(&bytes, ty).map_err(|error| error.to_string())
 }

@@ -1,6 +1,6 @@
 //! Suggested fixes for script errors.
 
-use super::{Exit, Output, ScriptError, ScriptErrorKind};
+use super::{ProcessExit, RecentOutput, ScriptError, ScriptErrorKind};
 use crate::limits::setting;
 use std::time::Duration;
 
@@ -41,7 +41,7 @@ impl ScriptError {
                  the provider configuration."
                     .to_owned(),
             ),
-            Kind::EndedAtStart { exit: Exit { code: Some(0), .. }, .. } => {
+            Kind::EndedAtStart { exit: ProcessExit { code: Some(0), .. }, .. } => {
                 Some("The script must keep reading requests from stdin until it receives \"shutdown\".".to_owned())
             }
             // Deno rejected an unknown permission.
@@ -105,7 +105,7 @@ const UNKNOWN_FLAG_MESSAGES: [&str; 2] = ["unexpected argument '--allow-", "unex
 
 /// Whether Deno failed to cache a module because of a full disk, a quota or a file size limit, on Unix or Windows. Does
 /// not match the script's own write errors.
-fn is_disk_full(output: &Output) -> bool {
+fn is_disk_full(output: &RecentOutput) -> bool {
     const DISK_FULL_MESSAGES: [&str; 4] = ["(os error 28)", "(os error 122)", "(os error 27)", "(os error 112)"];
     let caching = output.stderr.iter().any(|line| line.contains("Failed caching"));
     caching && output.stderr.iter().any(|line| DISK_FULL_MESSAGES.iter().any(|words| line.contains(words)))

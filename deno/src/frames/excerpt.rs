@@ -45,7 +45,7 @@ fn slice_with_ellipses(shown: &str, start: usize, end: usize) -> String {
 
 #[derive(Default)]
 struct RedactedLine {
-    kept: String,
+    output: String,
     /// Whether the last token is a string.
     after_text: bool,
 }
@@ -57,19 +57,19 @@ impl RedactedLine {
         let mut shown = Self::default();
         let mut index = 0;
         while index < at {
-            let before = shown.kept.len();
+            let before = shown.output.len();
             index = shown.push_token(line, index, at);
             if index > at {
                 // The error is in this token.
                 if !shown.after_text {
                     shown.push_after_error(line, index);
                 }
-                return (shown.kept, before);
+                return (shown.output, before);
             }
         }
-        let shown_at = shown.kept.len();
+        let shown_at = shown.output.len();
         shown.push_after_error(line, at);
-        (shown.kept, shown_at)
+        (shown.output, shown_at)
     }
 
     /// Appends the token at `index`, which starts before the error, and returns the next offset.
@@ -83,9 +83,9 @@ impl RedactedLine {
         let is_whole = next <= at && next > index + 1 && line[next - 1] == b'"';
         let is_name = is_whole && line[next..at].trim_ascii_start().first() == Some(&b':');
         match (is_whole, is_name || next - index <= MAX_VISIBLE_STRING_LEN) {
-            (true, true) => self.kept.push_str(&decode_lossy(&line[index..next])),
-            (true, false) => self.kept.push_str("\"…\""),
-            (false, _) => self.kept.push_str("\"…"),
+            (true, true) => self.output.push_str(&decode_lossy(&line[index..next])),
+            (true, false) => self.output.push_str("\"…\""),
+            (false, _) => self.output.push_str("\"…"),
         }
         self.after_text = true;
         next
@@ -94,14 +94,14 @@ impl RedactedLine {
     /// Appends input after the error, as long as it cannot be part of a string.
     fn push_after_error(&mut self, line: &[u8], at: usize) {
         if self.after_text && at < line.len() {
-            return self.kept.push('…');
+            return self.output.push('…');
         }
         let mut index = at;
         while index < line.len() {
             let is_apostrophe = index > at && line[index - 1].is_ascii_alphanumeric();
             match line[index] {
-                quote @ b'"' => return self.kept.extend([char::from(quote), '…']),
-                quote @ (b'\'' | b'`') if !is_apostrophe => return self.kept.extend([char::from(quote), '…']),
+                quote @ b'"' => return self.output.extend([char::from(quote), '…']),
+                quote @ (b'\'' | b'`') if !is_apostrophe => return self.output.extend([char::from(quote), '…']),
                 _ => {}
             }
             let next = end_of_word(line, index);
@@ -113,9 +113,9 @@ impl RedactedLine {
     fn push_word(&mut self, word: &[u8]) {
         let is_number = word.first().is_some_and(|byte| byte.is_ascii_digit() || *byte == b'-');
         if is_number && word.len() > MAX_VISIBLE_NUMBER_LEN {
-            self.kept.push('…');
+            self.output.push('…');
         } else {
-            self.kept.push_str(&String::from_utf8_lossy(word));
+            self.output.push_str(&String::from_utf8_lossy(word));
         }
         self.after_text &= word.trim_ascii().is_empty();
     }

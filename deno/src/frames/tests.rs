@@ -4,9 +4,9 @@ use serde_json::json;
 /// The frames of `output`, which must not depend on how the pipe cuts it.
 fn decode_frames(output: &str) -> Vec<Frame> {
     let read = |size: usize| {
-        let mut framer = FrameDecoder::new(1 << 20).with_response_predicate(|value| value["id"] == 1);
-        let mut frames: Vec<Frame> = output.as_bytes().chunks(size).flat_map(|piece| framer.push(piece)).collect();
-        frames.extend(framer.finish());
+        let mut decoder = FrameDecoder::new(1 << 20).with_response_predicate(|value| value["id"] == 1);
+        let mut frames: Vec<Frame> = output.as_bytes().chunks(size).flat_map(|piece| decoder.push(piece)).collect();
+        frames.extend(decoder.finish());
         frames
     };
     let whole = read(output.len().max(1));
@@ -78,24 +78,24 @@ fn printed_objects_are_stray() {
 
 #[test]
 fn finds_response_after_unterminated_text() {
-    let answer = json!({"jsonrpc": "2.0", "id": 1, "result": {"a": "b"}});
-    assert_eq!(decode_frames(&format!("Loading... {answer}\n")), [stray("Loading..."), Frame::Value(answer)]);
+    let response = json!({"jsonrpc": "2.0", "id": 1, "result": {"a": "b"}});
+    assert_eq!(decode_frames(&format!("Loading... {response}\n")), [stray("Loading..."), Frame::Value(response)]);
 }
 
 #[test]
 fn recovers_response_after_unclosed_value() {
-    let answer = r#"{"jsonrpc":"2.0","id":1,"result":{"id":"x"}}"#;
-    let value = || Frame::Value(serde_json::from_str(answer).unwrap());
+    let response = r#"{"jsonrpc":"2.0","id":1,"result":{"id":"x"}}"#;
+    let value = || Frame::Value(serde_json::from_str(response).unwrap());
     for before in ["{\"a\":", "[", "{\"jsonrpc\":\"2.0\"", "{\"id\":7,\"result\":{", "[1,"] {
-        assert_eq!(decode_frames(&format!("{before}\n{answer}\n")), [stray(before), value()], "{before}");
-        assert_eq!(decode_frames(&format!("{before}\n{answer}")), [stray(before), value()], "{before}, at the end");
+        assert_eq!(decode_frames(&format!("{before}\n{response}\n")), [stray(before), value()], "{before}");
+        assert_eq!(decode_frames(&format!("{before}\n{response}")), [stray(before), value()], "{before}, at the end");
         assert_eq!(
-            decode_frames(&format!("{before}{answer}\n")),
+            decode_frames(&format!("{before}{response}\n")),
             [stray(before), value()],
             "{before}, on the same line"
         );
     }
-    let pretty = format!("{{\n  \"a\": [\n{answer}\r\nafter\n");
+    let pretty = format!("{{\n  \"a\": [\n{response}\r\nafter\n");
     assert_eq!(decode_frames(&pretty), [stray("{"), stray("  \"a\": ["), value(), stray("after")]);
     // A response that is not awaited may be part of a value.
     let part = "[{\"id\":1},\n{\"jsonrpc\":\"2.0\",\"id\":2}\n]";
@@ -146,16 +146,16 @@ fn redacts_values_in_malformed_response() {
     ] {
         assert_eq!(expect_malformed(&self::decode_frames(&format!("{line}\n"))[0]).0, shown);
     }
-    let mut framer = FrameDecoder::new(1 << 20);
-    framer.push(br#"{"id":1,"result":{"password":"hunter2"#);
-    assert_eq!(framer.partial_excerpt().unwrap(), r#"{"id":1,"result":{"password":"…"#);
+    let mut decoder = FrameDecoder::new(1 << 20);
+    decoder.push(br#"{"id":1,"result":{"password":"hunter2"#);
+    assert_eq!(decoder.partial_excerpt().unwrap(), r#"{"id":1,"result":{"password":"…"#);
 }
 
 #[test]
 fn excessive_nesting_preserves_surrounding_values() {
     let deep = format!("{}{}", "[".repeat(100_000), "]".repeat(100_000));
-    let mut framer = FrameDecoder::new(1 << 20);
-    let frames = framer.push(format!("{{\"id\":1,\"result\":{{\"state\":{deep},\"id\":\"x\"}}}}\n").as_bytes());
+    let mut decoder = FrameDecoder::new(1 << 20);
+    let frames = decoder.push(format!("{{\"id\":1,\"result\":{{\"state\":{deep},\"id\":\"x\"}}}}\n").as_bytes());
     let Frame::Value(value) = &frames[0] else { panic!("{frames:?}") };
     assert_eq!((&value["id"], &value["result"]["id"]), (&json!(1), &json!("x")));
 }
@@ -170,20 +170,20 @@ fn recovers_id_from_malformed_response() {
     assert_eq!(object("{\"id\":1,\"result\":{\"id\":\"x\",\"state\":\nnoise\n\"a\"}}\n"), found);
     assert_eq!(object("{\"id\":1,\"result\":{\"id\":\"x\",\"state\":01}}\n"), found);
     assert_eq!(object("{\"id\":1,\"result\":{\"state\":01,\"id\":\"x\"}}\n"), None);
-    let mut framer = FrameDecoder::new(1000);
-    framer.push(b"{\"id\":1,\"result\":{\"id\":\"x\",\"state\":[");
-    assert_eq!(framer.partial_object_id(), found);
-    assert_eq!(framer.push("1,".repeat(1000).as_bytes()), [Frame::TooLarge { object: found }]);
+    let mut decoder = FrameDecoder::new(1000);
+    decoder.push(b"{\"id\":1,\"result\":{\"id\":\"x\",\"state\":[");
+    assert_eq!(decoder.partial_object_id(), found);
+    assert_eq!(decoder.push("1,".repeat(1000).as_bytes()), [Frame::TooLarge { object: found }]);
 }
 
 #[test]
 fn chunks_long_stray_lines() {
-    let mut framer = FrameDecoder::new(1 << 20);
+    let mut decoder = FrameDecoder::new(1 << 20);
     let output = format!("{}{}\n", "x".repeat(2 * STRAY_CHUNK_SIZE), json!({"jsonrpc": "2.0", "id": 1}));
     let mut frames = Vec::new();
     for piece in output.as_bytes().chunks(1000) {
-        frames.extend(framer.push(piece));
-        assert!(framer.buffer.len() <= STRAY_CHUNK_SIZE + 2000);
+        frames.extend(decoder.push(piece));
+        assert!(decoder.buffer.len() <= STRAY_CHUNK_SIZE + 2000);
     }
     assert_eq!(frames.pop(), Some(Frame::Value(json!({"jsonrpc": "2.0", "id": 1}))));
     let length: usize = frames.iter().map(|frame| if let Frame::Stray(text) = frame { text.len() } else { 0 }).sum();
@@ -192,13 +192,13 @@ fn chunks_long_stray_lines() {
 
 #[test]
 fn reports_oversized_message_once() {
-    let mut framer = FrameDecoder::new(1000);
+    let mut decoder = FrameDecoder::new(1000);
     assert_eq!(
-        framer.push(format!("{{\"id\":1,\"result\":\"{}", "x".repeat(2000)).as_bytes()),
+        decoder.push(format!("{{\"id\":1,\"result\":\"{}", "x".repeat(2000)).as_bytes()),
         [Frame::TooLarge { object: None }]
     );
-    assert_eq!(framer.push(b"\"}\n{\"id\":2}\n"), []);
-    assert!(framer.buffer.is_empty());
+    assert_eq!(decoder.push(b"\"}\n{\"id\":2}\n"), []);
+    assert!(decoder.buffer.is_empty());
 }
 
 #[test]
@@ -212,11 +212,11 @@ fn arbitrary_bytes_never_panic() {
         (seed >> 16) as usize
     };
     for _ in 0..20_000 {
-        let mut framer = FrameDecoder::new(64).with_response_predicate(|_| true);
+        let mut decoder = FrameDecoder::new(64).with_response_predicate(|_| true);
         for _ in 0..next() % 30 {
-            framer.push(pieces[next() % pieces.len()]);
-            framer.partial_excerpt();
+            decoder.push(pieces[next() % pieces.len()]);
+            decoder.partial_excerpt();
         }
-        framer.finish();
+        decoder.finish();
     }
 }

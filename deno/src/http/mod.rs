@@ -1,6 +1,6 @@
 //! The older HTTP contract: a script exports `fetch`, and each lifecycle method is a POST to its own path.
 //!
-//! Scripts run on a [`Remote`] server, or under `deno serve` on a loopback port (a Unix socket would require read and
+//! Scripts run on a [`RemoteServer`] server, or under `deno serve` on a loopback port (a Unix socket would require read and
 //! write permissions). Callers always use JSON-RPC methods and params, which `contract` translates.
 
 mod client;
@@ -13,6 +13,10 @@ use reqwest::Url;
 use std::fmt;
 
 pub(crate) use client::{Endpoint, HealthStatus};
+
+// Released names.
+#[doc(hidden)]
+pub use self::RemoteServer as Remote;
 
 /// The transport used to call a script.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
@@ -49,7 +53,7 @@ impl Transport {
 
 /// A server that hosts remote scripts.
 #[derive(Clone, PartialEq, Eq, Hash)]
-pub struct Remote {
+pub struct RemoteServer {
     base: Url,
     token: Option<String>,
 }
@@ -65,7 +69,7 @@ pub enum RemoteError {
     NotPrivate,
 }
 
-impl Remote {
+impl RemoteServer {
     /// Matches scripts under the base URL `address`. Requests carry `token` as a bearer token.
     ///
     /// # Errors
@@ -98,7 +102,7 @@ impl Remote {
 }
 
 /// Omits the token.
-impl fmt::Debug for Remote {
+impl fmt::Debug for RemoteServer {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.debug_struct("Remote").field("base", &self.base.as_str()).finish_non_exhaustive()
     }

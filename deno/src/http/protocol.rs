@@ -44,39 +44,39 @@ const EXTENSION_FIELDS: [&str; 6] =
     ["writeOnlyProps", "nextWriteOnlyProps", "sensitiveState", "currentSensitiveState", "unknownPaths", "config"];
 
 impl Request {
-    /// `left_out` lists the params to send as null.
-    pub(super) fn new(method: &str, params: &Value, left_out: &[&str]) -> Self {
-        let mut members = params.as_object().cloned().unwrap_or_default();
-        for name in left_out {
-            if let Some(member) = members.get_mut(*name) {
+    /// `omitted` lists the params to send as null.
+    pub(super) fn new(method: &str, params: &Value, omitted: &[&str]) -> Self {
+        let mut fields = params.as_object().cloned().unwrap_or_default();
+        for name in omitted {
+            if let Some(member) = fields.get_mut(*name) {
                 *member = Value::Null;
             }
         }
         // A script that requests the configuration expects both fields.
         let is_older = method != "configure";
-        members.retain(|name, value| !(value.is_null() && is_older && EXTENSION_FIELDS.contains(&name.as_str())));
-        let private = members.get("privateData").cloned().unwrap_or_default();
+        fields.retain(|name, value| !(value.is_null() && is_older && EXTENSION_FIELDS.contains(&name.as_str())));
+        let private = fields.get("privateData").cloned().unwrap_or_default();
         let (path, body, kind) = match method {
             // Resources have an ID, and data sources do not.
-            "read" if members.contains_key("id") => {
-                members.retain(|name, _| matches!(name.as_str(), "id" | "props"));
-                ("read", Value::Object(members), ResponseKind::Plain)
+            "read" if fields.contains_key("id") => {
+                fields.retain(|name, _| matches!(name.as_str(), "id" | "props"));
+                ("read", Value::Object(fields), ResponseKind::Plain)
             }
-            "read" => ("read", Value::Object(members), ResponseKind::DataSource),
+            "read" => ("read", Value::Object(fields), ResponseKind::DataSource),
             "update" => {
                 let given = |name: &str| params.get(name).cloned().unwrap_or_default();
                 let kind =
                     ResponseKind::Update { state: given("currentState"), sensitive: given("currentSensitiveState") };
-                ("update", Value::Object(members), kind)
+                ("update", Value::Object(fields), kind)
             }
-            "delete" => ("delete", Value::Object(members), ResponseKind::Done { optional: false }),
-            "modifyPlan" => ("modify-plan", Value::Object(modify_plan_body(members)), ResponseKind::ModifyPlan),
-            "migrateState" => ("migrate-state", Value::Object(members), ResponseKind::MigrateState),
-            "open" => ("open", Value::Object(members), ResponseKind::Lease { optional: false }),
+            "delete" => ("delete", Value::Object(fields), ResponseKind::Done { optional: false }),
+            "modifyPlan" => ("modify-plan", Value::Object(modify_plan_body(fields)), ResponseKind::ModifyPlan),
+            "migrateState" => ("migrate-state", Value::Object(fields), ResponseKind::MigrateState),
+            "open" => ("open", Value::Object(fields), ResponseKind::Lease { optional: false }),
             "renew" => ("renew", private, ResponseKind::Lease { optional: true }),
             "close" => ("close", private, ResponseKind::Done { optional: true }),
-            "invoke" => ("invoke", Value::Object(members), ResponseKind::Invoke),
-            other => return Self { path: kebab_case(other), body: Value::Object(members), kind: ResponseKind::Plain },
+            "invoke" => ("invoke", Value::Object(fields), ResponseKind::Invoke),
+            other => return Self { path: kebab_case(other), body: Value::Object(fields), kind: ResponseKind::Plain },
         };
         Self { path: path.to_owned(), body, kind }
     }
@@ -117,13 +117,13 @@ impl Request {
             return RpcError { code: METHOD_NOT_FOUND, message, data: None, object: None };
         }
         let parsed: Option<Value> = serde_json::from_str(body).ok();
-        let said = match parsed.as_ref().map(|body| body.get("error").unwrap_or(body)) {
+        let output = match parsed.as_ref().map(|body| body.get("error").unwrap_or(body)) {
             Some(Value::String(text)) => text.clone(),
             Some(Value::Null) => String::new(),
             Some(other) => other.to_string(),
             None => secrets.mask(body).trim().chars().take(MAX_ERROR_BODY_CHARS).collect(),
         };
-        let mut message = if said.is_empty() { format!("/{} returned status {status}", self.path) } else { said };
+        let mut message = if output.is_empty() { format!("/{} returned status {status}", self.path) } else { output };
         if status == UNPROCESSABLE && matches!(self.kind, ResponseKind::Update { .. }) {
             message.push_str(
                 "\nThe resource cannot be updated in place. To plan a replacement, return `requiresReplacement: \
@@ -141,10 +141,10 @@ const UNPROCESSABLE: u16 = 422;
 const MAX_ERROR_BODY_CHARS: usize = 2000;
 
 /// Sends `""` as the ID on create, and omits other null fields.
-fn modify_plan_body(members: Map<String, Value>) -> Map<String, Value> {
+fn modify_plan_body(fields: Map<String, Value>) -> Map<String, Value> {
     // The state is sent whenever the props are, null or not.
-    let has_current = members.get("currentProps").is_some_and(|props| !props.is_null());
-    let kept = members.into_iter().filter_map(|(name, value)| match (name.as_str(), &value) {
+    let has_current = fields.get("currentProps").is_some_and(|props| !props.is_null());
+    let kept = fields.into_iter().filter_map(|(name, value)| match (name.as_str(), &value) {
         ("id", Value::Null) => Some((name, Value::from(""))),
         ("currentState", Value::Null) if has_current => Some((name, value)),
         (_, Value::Null) => None,
@@ -164,10 +164,10 @@ fn convert_prop_names(mut body: Value) -> Value {
 }
 
 fn rename_private_field(mut body: Value) -> Value {
-    if let Some(members) = body.as_object_mut()
-        && let Some(private) = members.swap_remove("private")
+    if let Some(fields) = body.as_object_mut()
+        && let Some(private) = fields.swap_remove("private")
     {
-        members.entry("privateData").or_insert(private);
+        fields.entry("privateData").or_insert(private);
     }
     body
 }

@@ -1,7 +1,7 @@
 //! Tests for local and remote HTTP scripts.
 
 use super::protocol::Request;
-use super::{Remote, RemoteError, Transport};
+use super::{RemoteError, RemoteServer, Transport};
 use crate::error::ScriptError;
 use crate::tests::server::{MockResponse, MockServer};
 use crate::tests::{PoolFixture, deno};
@@ -30,8 +30,8 @@ impl HttpFixture {
 
     /// The requests received since the last call.
     async fn take_requests(&self) -> Vec<String> {
-        let answer = self.call("asked", json!({})).await.unwrap();
-        answer["result"].as_array().unwrap().iter().map(|line| line.as_str().unwrap().to_owned()).collect()
+        let response = self.call("asked", json!({})).await.unwrap();
+        response["result"].as_array().unwrap().iter().map(|line| line.as_str().unwrap().to_owned()).collect()
     }
 }
 
@@ -40,7 +40,7 @@ async fn supports_all_lifecycle_methods() {
     let served = HttpFixture::new();
     let nulls = json!({ "id": "k", "nextProps": { "key": "k" }, "currentProps": { "key": "k" },
         "currentState": { "made": true }, "currentSensitiveState": null });
-    let mut answers = vec![
+    let mut responses = vec![
         served.call("create", json!({ "props": { "key": "k" } })).await.unwrap(),
         served.call("read", json!({ "id": "k", "props": null, "state": {}, "sensitiveState": null })).await.unwrap(),
         served.call("update", nulls.clone()).await.unwrap(),
@@ -54,10 +54,10 @@ async fn supports_all_lifecycle_methods() {
         CallOptions { progress: Some(Arc::new(move |line| kept.lock().unwrap().push(line))), ..CallOptions::default() };
     progress.secrets.add_text("two");
     let params = json!({ "props": {} });
-    answers.push(served.bench.pool.call(&served.spec, "invoke", &params, &progress).await.unwrap());
+    responses.push(served.bench.pool.call(&served.spec, "invoke", &params, &progress).await.unwrap());
     assert_eq!(*lines.lock().unwrap(), ["one", "(sensitive)"]);
-    let answers: Vec<String> = answers.iter().map(Value::to_string).collect();
-    insta::assert_snapshot!(answers.join("\n"), @r#"
+    let responses: Vec<String> = responses.iter().map(Value::to_string).collect();
+    insta::assert_snapshot!(responses.join("\n"), @r#"
     {"id":"k","state":{"made":true}}
     {"props":null,"state":{"made":true}}
     {"state":{"made":true},"sensitiveState":null}
@@ -85,8 +85,8 @@ async fn one_process_serves_all_calls() {
     assert_eq!((first["main"].clone(), served.call("pid", json!({})).await.unwrap()), (json!(true), first.clone()));
     // The `deno run` process that detected the transport is gone.
     assert_eq!(served.bench.pool.process_count(), 1);
-    let told = ScriptSpec { transport: Transport::Http, ..served.spec.clone() };
-    let other = served.bench.pool.call(&told, "pid", &json!({}), &CallOptions::default()).await.unwrap();
+    let reported = ScriptSpec { transport: Transport::Http, ..served.spec.clone() };
+    let other = served.bench.pool.call(&reported, "pid", &json!({}), &CallOptions::default()).await.unwrap();
     assert_ne!(other, first);
     served.bench.pool.shutdown().await;
     let id = first["pid"].as_i64().unwrap();
@@ -121,10 +121,10 @@ async fn sends_configuration_before_first_call() {
         ..PoolOptions::default()
     });
     served.spec = served.bench.write_raw_script(&script(204));
-    let told = json!(["/configure", { "config": null, "sensitiveConfig": { "token": "canary-token" } }]);
+    let reported = json!(["/configure", { "config": null, "sensitiveConfig": { "token": "canary-token" } }]);
     for further in [json!(["/look", {}]), json!(["/look", {}, "/look", {}])] {
         let expected: Vec<Value> =
-            told.as_array().unwrap().iter().chain(further.as_array().unwrap()).cloned().collect();
+            reported.as_array().unwrap().iter().chain(further.as_array().unwrap()).cloned().collect();
         assert_eq!(served.call("look", json!({})).await.unwrap(), Value::from(expected));
     }
     served.spec = served.bench.write_raw_script(&script(500));
@@ -139,7 +139,7 @@ async fn sends_configuration_before_first_call() {
 #[tokio::test]
 async fn honors_package_json_beside_deno_json() {
     let mut served = HttpFixture::new();
-    let (beside, elsewhere) = (served.bench.folder.path().to_owned(), tempfile::tempdir().unwrap());
+    let (beside, elsewhere) = (served.bench.dir.path().to_owned(), tempfile::tempdir().unwrap());
     let package = beside.join("node_modules/greet");
     std::fs::create_dir_all(&package).unwrap();
     std::fs::write(
@@ -165,10 +165,10 @@ async fn honors_package_json_beside_deno_json() {
 #[tokio::test]
 async fn prefers_script_config_over_working_directory() {
     let mut served = HttpFixture::new();
-    let (beside, elsewhere) = (served.bench.folder.path().to_owned(), tempfile::tempdir().unwrap());
-    for (folder, greeting) in [(&*beside, "hello"), (elsewhere.path(), "wrong")] {
-        std::fs::write(folder.join("deno.json"), r#"{ "imports": { "greeting": "./greeting.ts" } }"#).unwrap();
-        std::fs::write(folder.join("greeting.ts"), format!("export const greeting = {greeting:?};")).unwrap();
+    let (beside, elsewhere) = (served.bench.dir.path().to_owned(), tempfile::tempdir().unwrap());
+    for (dir, greeting) in [(&*beside, "hello"), (elsewhere.path(), "wrong")] {
+        std::fs::write(dir.join("deno.json"), r#"{ "imports": { "greeting": "./greeting.ts" } }"#).unwrap();
+        std::fs::write(dir.join("greeting.ts"), format!("export const greeting = {greeting:?};")).unwrap();
     }
     let script = "import { greeting } from \"greeting\";
         export default { fetch: () => Response.json({ greeting }) };";
@@ -201,14 +201,14 @@ async fn fails_with_json_rpc_transport() {
 async fn maps_error_statuses() {
     let served = HttpFixture::new();
     let mut messages = Vec::new();
-    for (path, method, answer) in [
+    for (path, method, response) in [
         ("/create", "create", json!([500, { "error": "broken" }])),
         ("/update", "update", json!([422, { "error": "Cannot change the key" }])),
         ("/delete", "delete", json!([400])),
         ("/modify-plan", "modifyPlan", json!([500, { "error": "broken" }])),
         ("/read", "read", json!([404, "gone"])),
     ] {
-        served.call("tell", json!({ path: answer })).await.unwrap();
+        served.call("tell", json!({ path: response })).await.unwrap();
         messages.push(served.call(method, json!({ "id": "k" })).await.unwrap_err().to_string());
     }
     insta::assert_snapshot!(messages.join("\n---\n"), @r#"
@@ -298,7 +298,7 @@ fn converts_responses_to_json_rpc() {
 }
 
 fn remote_spec(server: &MockServer, token: Option<&str>) -> ScriptSpec {
-    let remote = Remote::new(&format!("{}/scripts", server.address), token).unwrap();
+    let remote = RemoteServer::new(&format!("{}/scripts", server.address), token).unwrap();
     ScriptSpec {
         remote: Some(Arc::new(remote)),
         ..ScriptSpec::new(deno(), format!("{}/scripts/quote.ts", server.address))
@@ -307,8 +307,10 @@ fn remote_spec(server: &MockServer, token: Option<&str>) -> ScriptSpec {
 
 #[tokio::test]
 async fn calls_remote_script() {
-    let server = MockServer::start(|asked| match (asked.path.as_str(), asked.authorization.as_deref()) {
-        (_, Some("Bearer hunter2-token")) if asked.path.ends_with("/health") => MockResponse::Text(204, String::new()),
+    let server = MockServer::start(|request| match (request.path.as_str(), request.authorization.as_deref()) {
+        (_, Some("Bearer hunter2-token")) if request.path.ends_with("/health") => {
+            MockResponse::Text(204, String::new())
+        }
         ("/scripts/quote.ts/create", Some("Bearer hunter2-token")) => {
             MockResponse::Text(200, r#"{"id":"q","state":null}"#.into())
         }
@@ -345,7 +347,7 @@ async fn calls_remote_script() {
 
 #[tokio::test]
 async fn reports_unreachable_server_and_malformed_responses() {
-    let server = MockServer::start(|asked| match asked.path.as_str() {
+    let server = MockServer::start(|request| match request.path.as_str() {
         path if path.ends_with("/health") => MockResponse::Text(200, "fine".into()),
         path if path.ends_with("/create") => MockResponse::Text(200, r#"{"id":"made","state":{"#.into()),
         _ => MockResponse::Truncated(b"{".to_vec()),
@@ -367,7 +369,7 @@ async fn reports_unreachable_server_and_malformed_responses() {
 
 #[test]
 fn only_urls_under_base_are_remote() {
-    let remote = Remote::new("https://host/scripts", None).unwrap();
+    let remote = RemoteServer::new("https://host/scripts", None).unwrap();
     let is_remote = |script: &str| remote.endpoint(script).is_some();
     assert!(is_remote("https://host/scripts/a.ts") && is_remote("https://host:443/scripts/a/b?c=1"));
     for other in [
@@ -381,6 +383,6 @@ fn only_urls_under_base_are_remote() {
     ] {
         assert!(!is_remote(other), "{other}");
     }
-    assert_eq!(Remote::new("http://host/", None).unwrap_err(), RemoteError::NotPrivate);
-    assert!(matches!(Remote::new("host", None), Err(RemoteError::Malformed(_))));
+    assert_eq!(RemoteServer::new("http://host/", None).unwrap_err(), RemoteError::NotPrivate);
+    assert!(matches!(RemoteServer::new("host", None), Err(RemoteError::Malformed(_))));
 }

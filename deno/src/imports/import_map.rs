@@ -49,8 +49,8 @@ impl ImportMap {
     }
 
     /// Applies the imports of a workspace member to the modules in its folder.
-    pub(super) fn add_workspace_member(&mut self, folder: Url, member: Self) {
-        self.scopes.entry(folder.into()).or_default().extend(member.imports);
+    pub(super) fn add_workspace_member(&mut self, dir: Url, member: Self) {
+        self.scopes.entry(dir.into()).or_default().extend(member.imports);
     }
 
     /// Replaces each target for which `replacement` returns another.

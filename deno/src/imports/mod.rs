@@ -26,7 +26,7 @@ pub use self::import_map::relative_url;
 pub use self::project::Project;
 pub use self::relocate::{ModuleRelocator, ResolvedImport};
 use self::scan::ImportScan;
-use super::command::{self, ConfigurationFile, Location, Mode, Permissions};
+use super::command::{self, ConfigurationFile, Location, Permissions, RunMode};
 use super::library::{self, ALL_EXPORTS, PACKAGE_NAME};
 use denobridge_process::files::write_if_changed;
 
@@ -36,16 +36,16 @@ const SDK_VERSION_REQS: [&str; 16] = [
     "@0.2.0", "@^0.2.0", "@~0.2.0",
 ];
 
-/// [`command::arguments`] for a script that runs in `directory`, with the flags that its imports need.
+/// [`command::arguments`] for a script that runs in `dir`, with the flags that its imports need.
 pub fn script_arguments(
-    mode: Mode,
+    mode: RunMode,
     script: &Location,
     configuration: &ConfigurationFile,
     permissions: &Permissions,
-    directory: &Path,
+    dir: &Path,
 ) -> io::Result<Vec<OsString>> {
     let configuration = configuration.in_mode(mode, script);
-    let flags = [permissions.flags(directory), ScriptImports::for_script(&configuration, script).flags()?];
+    let flags = [permissions.flags(dir), ScriptImports::for_script(&configuration, script).flags()?];
     Ok(command::arguments_with_flags(mode, script, &configuration, flags.concat()))
 }
 
@@ -56,9 +56,9 @@ pub struct ScriptImports {
 }
 
 impl ScriptImports {
-    /// Scans scripts. Deno searches for its configuration from `folder`, which remote scripts do not have.
-    pub fn new(configuration: &ConfigurationFile, folder: Option<&Path>, scripts: &[Location]) -> Self {
-        let project = Project::find(configuration, folder);
+    /// Scans scripts. Deno searches for its configuration from `dir`, which remote scripts do not have.
+    pub fn new(configuration: &ConfigurationFile, dir: Option<&Path>, scripts: &[Location]) -> Self {
+        let project = Project::find(configuration, dir);
         Self { scan: ImportScan::new(&project, scripts), project }
     }
 
@@ -131,8 +131,8 @@ impl ScriptImports {
 
     /// Adds the library to `map` and stores both in the cache.
     fn write_map(&self, mut map: ImportMap) -> io::Result<PathBuf> {
-        let folder = library::extract()?;
-        let base = Url::from_directory_path(&folder).map_err(|()| io::Error::other("invalid cache path"))?;
+        let dir = library::extract()?;
+        let base = Url::from_directory_path(&dir).map_err(|()| io::Error::other("invalid cache path"))?;
         let url = |module: &str| format!("{base}{module}");
         map.replace_targets(|target| library::module_for_specifier(target).map(url));
         for name in SDK_VERSION_REQS
@@ -149,7 +149,7 @@ impl ScriptImports {
             map.insert_scoped(&import.module, &import.specifier, url(module));
         }
         let json = serde_json::to_vec(&map)?;
-        let path = folder.join("import-maps").join(format!("{}.json", hex::encode(&Sha256::digest(&json)[..8])));
+        let path = dir.join("import-maps").join(format!("{}.json", hex::encode(&Sha256::digest(&json)[..8])));
         write_if_changed(&path, &json)?;
         Ok(path)
     }

@@ -33,8 +33,8 @@ impl Project {
         let (folder, config) = match (configuration, start.map(without_dots)) {
             (ConfigurationFile::File(file), _) => (file.parent().map(without_dots), Some(without_dots(file))),
             (ConfigurationFile::Discovered, Some(start)) => {
-                let folder = start.ancestors().find(|folder| find_config(folder).is_some() || is_node_project(folder));
-                (folder.map(Path::to_owned), folder.and_then(find_config))
+                let dir = start.ancestors().find(|dir| find_config(dir).is_some() || is_node_project(dir));
+                (dir.map(Path::to_owned), dir.and_then(find_config))
             }
             _ => (None, None),
         };
@@ -85,8 +85,8 @@ impl Project {
 
     /// The `.npmrc` of the workspace, or of the folder outside of one.
     pub fn npmrc(&self) -> Option<PathBuf> {
-        let folder = self.folder.as_deref()?;
-        Some(workspace_root(folder).unwrap_or(folder).join(".npmrc")).filter(|file| file.is_file())
+        let dir = self.folder.as_deref()?;
+        Some(workspace_root(dir).unwrap_or(dir).join(".npmrc")).filter(|file| file.is_file())
     }
 
     /// Whether Deno takes npm packages from `node_modules` only because it finds a `package.json`.
@@ -108,21 +108,21 @@ pub(super) fn read_settings(file: Option<&Path>) -> Json {
     file.and_then(|file| read_jsonc(file).ok()).unwrap_or_default()
 }
 
-fn find_config(folder: &Path) -> Option<PathBuf> {
-    ["deno.json", "deno.jsonc"].into_iter().map(|name| folder.join(name)).find(|file| file.is_file())
+fn find_config(dir: &Path) -> Option<PathBuf> {
+    ["deno.json", "deno.jsonc"].into_iter().map(|name| dir.join(name)).find(|file| file.is_file())
 }
 
-fn is_node_project(folder: &Path) -> bool {
-    folder.join("package.json").is_file()
+fn is_node_project(dir: &Path) -> bool {
+    dir.join("package.json").is_file()
 }
 
-/// The root of the Deno or npm workspace that lists `folder` as a member.
-fn workspace_root(folder: &Path) -> Option<&Path> {
-    folder.ancestors().skip(1).find(|root| {
+/// The root of the Deno or npm workspace that lists `dir` as a member.
+fn workspace_root(dir: &Path) -> Option<&Path> {
+    dir.ancestors().skip(1).find(|root| {
         let (deno, node) =
             (read_settings(find_config(root).as_deref()), read_settings(Some(&root.join("package.json"))));
         let lists = [&deno["workspace"], &deno["workspace"]["members"], &node["workspaces"]];
-        let member = folder.strip_prefix(root).unwrap_or(folder);
+        let member = dir.strip_prefix(root).unwrap_or(dir);
         lists.into_iter().filter_map(Json::as_array).flatten().filter_map(Json::as_str).any(|pattern| {
             let glob = GlobBuilder::new(pattern.trim_start_matches("./").trim_end_matches('/'))
                 .literal_separator(true)

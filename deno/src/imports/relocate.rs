@@ -32,21 +32,21 @@ pub struct ResolvedImport<'a> {
 pub struct ModuleRelocator {
     release: Url,
     /// The old and new URL of each folder.
-    folders: Vec<(String, String)>,
+    dirs: Vec<(String, String)>,
 }
 
 impl ModuleRelocator {
     /// Moves the modules in `sources` and the script library into `release`. Both paths must be absolute.
     pub fn new(sources: &Path, release: &Path) -> io::Result<Self> {
-        let url = |folder: &Path| {
-            let invalid = |()| io::Error::other(format!("{} is not an absolute path", folder.display()));
-            Url::from_directory_path(folder).map_err(invalid)
+        let url = |dir: &Path| {
+            let invalid = |()| io::Error::other(format!("{} is not an absolute path", dir.display()));
+            Url::from_directory_path(dir).map_err(invalid)
         };
         let release = url(release)?;
-        let library = library::extracted_dir().ok().map(|folder| (folder, library::VENDOR_DIR));
-        let folders = library.into_iter().chain([(sources.to_owned(), release::SOURCE_DIR)]);
-        let folders = folders.map(|(from, to)| Ok((url(&from)?.into(), format!("{release}{to}/"))));
-        Ok(Self { folders: folders.collect::<io::Result<_>>()?, release })
+        let library = library::extracted_dir().ok().map(|dir| (dir, library::VENDOR_DIR));
+        let dirs = library.into_iter().chain([(sources.to_owned(), release::SOURCE_DIR)]);
+        let dirs = dirs.map(|(from, to)| Ok((url(&from)?.into(), format!("{release}{to}/"))));
+        Ok(Self { dirs: dirs.collect::<io::Result<_>>()?, release })
     }
 
     /// The new path of a file, if it is in one of the moved folders.
@@ -67,7 +67,7 @@ impl ModuleRelocator {
         }
         canonical.set_query(parsed.query());
         canonical.set_fragment(parsed.fragment());
-        self.folders.iter().find_map(|(from, to)| Some(format!("{to}{}", canonical.as_str().strip_prefix(from)?)))
+        self.dirs.iter().find_map(|(from, to)| Some(format!("{to}{}", canonical.as_str().strip_prefix(from)?)))
     }
 
     /// The `deno.json` with which all `imports` resolve as they did in `project`.

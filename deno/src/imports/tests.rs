@@ -8,12 +8,12 @@ use denobridge_test_support::deno;
 const SCRIPT_PATH: &str = "my app/main.ts";
 
 fn create_project(files: &[(&str, &str)]) -> (tempfile::TempDir, Location) {
-    let folder = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     for (name, text) in files {
-        write_if_changed(&folder.path().join(name), text.as_bytes()).unwrap();
+        write_if_changed(&dir.path().join(name), text.as_bytes()).unwrap();
     }
-    let script = Location::File(folder.path().join("my app/..").join(SCRIPT_PATH));
-    (folder, script)
+    let script = Location::File(dir.path().join("my app/..").join(SCRIPT_PATH));
+    (dir, script)
 }
 
 fn import_flags(files: &[(&str, &str)]) -> io::Result<Vec<OsString>> {
@@ -24,9 +24,14 @@ fn import_flags(files: &[(&str, &str)]) -> io::Result<Vec<OsString>> {
 #[track_caller]
 fn assert_runs(files: &[(&str, &str)]) {
     let (_folder, script) = create_project(files);
-    let mut arguments =
-        script_arguments(Mode::Run, &script, &ConfigurationFile::Discovered, &Permissions::default(), Path::new("."))
-            .unwrap();
+    let mut arguments = script_arguments(
+        RunMode::Run,
+        &script,
+        &ConfigurationFile::Discovered,
+        &Permissions::default(),
+        Path::new("."),
+    )
+    .unwrap();
     arguments.insert(1, "--cached-only".into());
     let output = Command::new(deno()).args(arguments).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));

@@ -20,12 +20,12 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Installed versions of Deno.
 #[derive(Debug, Clone)]
 pub struct Cache {
-    folder: PathBuf,
+    dir: PathBuf,
 }
 
 /// An installed version that cannot be evicted until this value is dropped.
 #[derive(Debug, Clone)]
-pub struct InUse {
+pub struct VersionGuard {
     /// The executable.
     pub program: PathBuf,
     /// Its version.
@@ -36,7 +36,7 @@ pub struct InUse {
 
 /// The result of [`Cache::claim`].
 pub(super) enum ClaimOutcome {
-    Installed(InUse),
+    Installed(VersionGuard),
     /// The caller must install the version while it holds this lock.
     Missing(InstallLock),
 }
@@ -49,16 +49,16 @@ pub(super) struct InstallLock {
 
 impl Cache {
     /// Opens the cache under [`cache_folder`](super::cache_folder). The first installation creates it.
-    pub fn new(folder: &Path) -> Self {
-        Self { folder: folder.join("deno") }
+    pub fn new(dir: &Path) -> Self {
+        Self { dir: dir.join("deno") }
     }
 
     pub(super) fn dir(&self) -> &Path {
-        &self.folder
+        &self.dir
     }
 
     pub(super) fn version_dir(&self, version: &Version) -> PathBuf {
-        self.folder.join(format!("v{version}"))
+        self.dir.join(format!("v{version}"))
     }
 
     fn find_executable(&self, version: &Version) -> Option<PathBuf> {
@@ -68,7 +68,7 @@ impl Cache {
 
     /// The installed versions, newest first.
     pub fn versions(&self) -> Vec<Version> {
-        let entries = fs::read_dir(&self.folder).into_iter().flatten().flatten();
+        let entries = fs::read_dir(&self.dir).into_iter().flatten().flatten();
         let mut versions: Vec<Version> = entries
             .filter_map(|entry| Version::parse(entry.file_name().to_str()?.strip_prefix('v')?).ok())
             .filter(|version| self.find_executable(version).is_some())
@@ -78,7 +78,7 @@ impl Cache {
     }
 
     /// Protects an installed version from eviction. Returns `None` if it is not installed.
-    pub fn take(&self, version: &Version) -> Option<InUse> {
+    pub fn take(&self, version: &Version) -> Option<VersionGuard> {
         self.find_executable(version)?;
         // A read-only cache needs no lock.
         let lock = self.open_lock_file(version).ok();
@@ -87,7 +87,7 @@ impl Cache {
             return None;
         }
         // The version may have been removed before the lock was acquired.
-        self.find_executable(version).map(|program| InUse {
+        self.find_executable(version).map(|program| VersionGuard {
             program,
             version: version.clone(),
             _lock: lock.map(Arc::new),
@@ -95,7 +95,7 @@ impl Cache {
     }
 
     fn lock_path(&self, version: &Version) -> PathBuf {
-        self.folder.join(format!("v{version}.lock"))
+        self.dir.join(format!("v{version}.lock"))
     }
 
     fn open_lock_file(&self, version: &Version) -> Result<File, InstallError> {
@@ -123,7 +123,7 @@ impl Cache {
         if self.find_executable(version).is_some() {
             return Ok(self.take(version).map(ClaimOutcome::Installed));
         }
-        create_private_dir(&self.folder)?;
+        create_private_dir(&self.dir)?;
         let file = self.open_lock_file(version)?;
         match file.try_lock() {
             // The previous holder has just installed this version.
@@ -133,7 +133,7 @@ impl Cache {
                 Ok(Some(ClaimOutcome::Missing(InstallLock { _heartbeat: heartbeat, _file: file })))
             }
             Err(TryLockError::WouldBlock) => Ok(None),
-            Err(TryLockError::Error(error)) => Err(InstallError::io(&self.folder)(error)),
+            Err(TryLockError::Error(error)) => Err(InstallError::io(&self.dir)(error)),
         }
     }
 
@@ -147,7 +147,7 @@ impl Cache {
                 let _ = fs::remove_dir_all(self.version_dir(&version));
             }
         }
-        for entry in fs::read_dir(&self.folder).into_iter().flatten().flatten() {
+        for entry in fs::read_dir(&self.dir).into_iter().flatten().flatten() {
             let is_old = || entry.metadata().and_then(|data| data.modified()).is_ok_and(|time| !is_fresh(time));
             if entry.file_name().to_string_lossy().starts_with(STAGING_PREFIX) && is_old() {
                 let _ = fs::remove_dir_all(entry.path());
@@ -157,18 +157,18 @@ impl Cache {
 
     /// Creates a staging folder on the same file system, so that the result can be renamed.
     pub(super) fn create_staging_dir(&self) -> Result<tempfile::TempDir, InstallError> {
-        tempfile::Builder::new().prefix(STAGING_PREFIX).tempdir_in(&self.folder).map_err(InstallError::io(&self.folder))
+        tempfile::Builder::new().prefix(STAGING_PREFIX).tempdir_in(&self.dir).map_err(InstallError::io(&self.dir))
     }
 
     /// The cached latest release, unless the entry has expired.
     pub(super) fn cached_latest(&self) -> Option<Version> {
-        let path = self.folder.join(LATEST_FILE);
+        let path = self.dir.join(LATEST_FILE);
         is_fresh(path.metadata().ok()?.modified().ok()?).then(|| fs::read_to_string(&path).ok())??.trim().parse().ok()
     }
 
     /// Caches the latest release. A failure only costs another request later.
     pub(super) fn store_latest(&self, version: &Version) {
-        let _ = write_atomically(&self.folder.join(LATEST_FILE), version.to_string().as_bytes());
+        let _ = write_atomically(&self.dir.join(LATEST_FILE), version.to_string().as_bytes());
     }
 }
 
@@ -181,10 +181,10 @@ fn is_fresh(time: SystemTime) -> bool {
 }
 
 /// Creates a folder that only this user can write to.
-fn create_private_dir(folder: &Path) -> Result<(), InstallError> {
+fn create_private_dir(dir: &Path) -> Result<(), InstallError> {
     let mut builder = fs::DirBuilder::new();
     builder.recursive(true);
     #[cfg(unix)]
     std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o755);
-    builder.create(folder).map_err(InstallError::io(folder))
+    builder.create(dir).map_err(InstallError::io(dir))
 }

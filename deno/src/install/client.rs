@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use denobridge_download::{Access, Downloader, Failure, FetchError, Limits, Token};
+use denobridge_download::{Downloader, FetchError, FetchErrorKind, Limits, OriginTokens, Token};
 use reqwest::Url;
 
 use super::InstallError;
@@ -27,17 +27,18 @@ impl ReleaseClient<'_> {
     /// Reads a text document. Only the origin of `address` receives the token.
     pub(super) async fn get_text(self, address: &str, token: Option<&str>) -> Result<String, InstallError> {
         let url = parse_url(address)?;
-        let access =
-            token.map(|token| Access::trusting(&url, Token::new(token.trim(), "GITHUB_TOKEN"))).unwrap_or_default();
+        let access = token
+            .map(|token| OriginTokens::trusting(&url, Token::new(token.trim(), "GITHUB_TOKEN")))
+            .unwrap_or_default();
         let document = self.downloader.read(&url, &access, self.limits(MAX_DOCUMENT_BYTES)).await;
         Ok(String::from_utf8_lossy(&document.map_err(|error| to_install_error(address, &error))?.body).into_owned())
     }
 
     pub(super) async fn download_archive(self, address: &str, path: &Path) -> Result<(), InstallError> {
         let limits = self.limits(MAX_ARCHIVE_BYTES);
-        let result = self.downloader.save(&parse_url(address)?, &Access::default(), limits, path).await;
+        let result = self.downloader.save(&parse_url(address)?, &OriginTokens::default(), limits, path).await;
         result.map_err(|error| match error.failure {
-            Failure::Write(error) => InstallError::io(path)(error),
+            FetchErrorKind::Write(error) => InstallError::io(path)(error),
             _ => to_install_error(address, &error),
         })
     }
@@ -61,12 +62,14 @@ fn parse_url(address: &str) -> Result<Url, InstallError> {
 fn to_install_error(address: &str, error: &FetchError) -> InstallError {
     let (address, reason) = (address.to_owned(), error.failure.to_string());
     match error.failure {
-        Failure::Status { status, .. } if status == 404 => InstallError::NotThere { address },
-        Failure::Status { status, rate_limited: limited, .. } => {
+        FetchErrorKind::Status { status, .. } if status == 404 => InstallError::NotThere { address },
+        FetchErrorKind::Status { status, rate_limited: limited, .. } => {
             InstallError::Status { address, status: status.as_u16(), limited }
         }
-        Failure::TimedOut { limit, .. } | Failure::Stalled { limit, .. } => InstallError::TimedOut { limit },
-        Failure::TooLarge { .. } | Failure::Gzip(_) => InstallError::Answer { address, reason },
+        FetchErrorKind::TimedOut { limit, .. } | FetchErrorKind::Stalled { limit, .. } => {
+            InstallError::TimedOut { limit }
+        }
+        FetchErrorKind::TooLarge { .. } | FetchErrorKind::Gzip(_) => InstallError::Answer { address, reason },
         _ => InstallError::Unreachable { address, reason },
     }
 }

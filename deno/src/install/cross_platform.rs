@@ -9,13 +9,13 @@ use denobridge_download::Downloader;
 use super::client::ReleaseClient;
 use super::installer::download_and_verify;
 use super::release::ReleaseResolver;
-use super::{InstallError, Source, platform};
+use super::{InstallError, ReleaseSource, platform};
 use crate::limits::Limits;
 use crate::version::VersionRequest;
 
 /// Downloads and verifies a release, and writes its executable to `path`. The platform has Rust's names.
 pub async fn download_for_platform(
-    source: &Source,
+    source: &ReleaseSource,
     version: &VersionRequest,
     (system, architecture): (&str, &str),
     path: &Path,

@@ -1,11 +1,11 @@
 //! Finds, downloads, verifies and atomically installs one release.
 
 use super::super::version::VersionRequest;
-use super::cache::{Cache, ClaimOutcome, InUse};
+use super::cache::{Cache, ClaimOutcome, VersionGuard};
 use super::client::ReleaseClient;
 use super::platform::{self, executable_name};
 use super::release::{ChecksumSource, Release, ReleaseResolver, parse_checksum};
-use super::{InstallError, Source};
+use super::{InstallError, ReleaseSource};
 use denobridge_download::{Downloader, progress};
 use sha2::{Digest, Sha256};
 use std::fs::{self, File};
@@ -16,7 +16,7 @@ use std::time::Duration;
 /// Installs releases of Deno.
 pub struct Installer {
     client: Downloader,
-    source: Source,
+    source: ReleaseSource,
     cache: Cache,
     target: &'static str,
 }
@@ -26,7 +26,7 @@ impl Installer {
     ///
     /// # Errors
     /// Fails if Deno has no release for the platform, or TLS cannot be initialized.
-    pub fn new(source: Source, cache: Cache) -> Result<Self, InstallError> {
+    pub fn new(source: ReleaseSource, cache: Cache) -> Result<Self, InstallError> {
         let (system, architecture) = (std::env::consts::OS, std::env::consts::ARCH);
         let target = platform::target_triple(system, architecture)
             .ok_or_else(|| InstallError::Platform(format!("{system} on {architecture}")))?;
@@ -39,8 +39,8 @@ impl Installer {
     ///
     /// # Errors
     /// Fails if the release cannot be found, downloaded, verified or unpacked, or if there is no progress for `limit`.
-    pub async fn install(&self, wish: &VersionRequest, limit: Duration) -> Result<InUse, InstallError> {
-        if matches!(wish, VersionRequest::Latest)
+    pub async fn install(&self, request: &VersionRequest, limit: Duration) -> Result<VersionGuard, InstallError> {
+        if matches!(request, VersionRequest::Latest)
             && let Some(latest) = self.cache.cached_latest()
             && let Some(installed) = self.cache.take(&latest)
         {
@@ -48,10 +48,10 @@ impl Installer {
         }
         let client = ReleaseClient { downloader: &self.client, timeout: limit };
         let releases = ReleaseResolver { client, source: &self.source, target: self.target };
-        let release = progress::waiting("Looking up the Deno release", releases.find(wish)).await?;
+        let release = progress::waiting("Looking up the Deno release", releases.find(request)).await?;
         loop {
             match self.cache.claim(&release.version, limit).await? {
-                ClaimOutcome::Installed(installed) => return Ok(self.cache_if_latest(wish, installed)),
+                ClaimOutcome::Installed(installed) => return Ok(self.cache_if_latest(request, installed)),
                 ClaimOutcome::Missing(_lock) => {
                     self.download(client, &release).await?;
                     self.cache.prune(&release.version);
@@ -60,8 +60,8 @@ impl Installer {
         }
     }
 
-    fn cache_if_latest(&self, wish: &VersionRequest, installed: InUse) -> InUse {
-        if matches!(wish, VersionRequest::Latest) {
+    fn cache_if_latest(&self, request: &VersionRequest, installed: VersionGuard) -> VersionGuard {
+        if matches!(request, VersionRequest::Latest) {
             self.cache.store_latest(&installed.version);
         }
         installed
@@ -72,10 +72,10 @@ impl Installer {
         let archive = staging.path().join("archive.zip");
         download_and_verify(client, release, &archive).await?;
         let unpacked = staging.path().join("unpacked");
-        let (address, place) = (release.archive.clone(), self.cache.version_dir(&release.version));
+        let (address, path) = (release.archive.clone(), self.cache.version_dir(&release.version));
         let work = move || {
             unpack(&archive, &unpacked, &address)?;
-            move_into_place(&unpacked, &place)
+            move_into_place(&unpacked, &path)
         };
         let outcome = tokio::task::spawn_blocking(work).await;
         outcome.map_err(|error| InstallError::io(self.cache.dir())(io::Error::other(error)))?
@@ -89,7 +89,7 @@ pub(super) async fn download_and_verify(
     archive: &Path,
 ) -> Result<(), InstallError> {
     let expected = match &release.checksum {
-        ChecksumSource::Known(sum) => sum.clone(),
+        ChecksumSource::Known(checksum) => checksum.clone(),
         ChecksumSource::File(address) => {
             let text = progress::waiting("Downloading the checksum of Deno", client.get_text(address, None)).await?;
             let reason = "expected a SHA-256 checksum".to_owned();
@@ -113,14 +113,14 @@ fn sha256(path: &Path) -> io::Result<String> {
 }
 
 /// Unpacks the executable, the only file in a Deno archive.
-fn unpack(archive: &Path, folder: &Path, address: &str) -> Result<(), InstallError> {
+fn unpack(archive: &Path, dir: &Path, address: &str) -> Result<(), InstallError> {
     let unusable =
         |error: zip::result::ZipError| InstallError::Archive { address: address.to_owned(), reason: error.to_string() };
     let mut archive =
         zip::ZipArchive::new(File::open(archive).map_err(InstallError::io(archive))?).map_err(unusable)?;
     let mut packed = archive.by_name(&executable_name()).map_err(unusable)?;
-    let path = folder.join(executable_name());
-    fs::create_dir(folder).map_err(InstallError::io(folder))?;
+    let path = dir.join(executable_name());
+    fs::create_dir(dir).map_err(InstallError::io(dir))?;
     let mut file = File::create(&path).map_err(InstallError::io(&path))?;
     io::copy(&mut packed, &mut file).map_err(InstallError::io(&path))?;
     #[cfg(unix)]
@@ -137,10 +137,10 @@ fn unpack(archive: &Path, folder: &Path, address: &str) -> Result<(), InstallErr
     File::open(&path).and_then(|file| file.lock_shared()).map_err(InstallError::io(&path))
 }
 
-fn move_into_place(unpacked: &Path, place: &Path) -> Result<(), InstallError> {
-    if place.exists() {
+fn move_into_place(unpacked: &Path, path: &Path) -> Result<(), InstallError> {
+    if path.exists() {
         // The existing folder has no executable.
-        fs::remove_dir_all(place).map_err(InstallError::io(place))?;
+        fs::remove_dir_all(path).map_err(InstallError::io(path))?;
     }
-    fs::rename(unpacked, place).map_err(InstallError::io(place))
+    fs::rename(unpacked, path).map_err(InstallError::io(path))
 }

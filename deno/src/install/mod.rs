@@ -22,15 +22,19 @@ use semver::Version;
 use std::io;
 use std::path::PathBuf;
 
-pub use cache::{Cache, InUse};
+pub use cache::{Cache, VersionGuard};
 #[doc(hidden)]
 pub use cross_platform::download_for_platform;
 pub use installer::Installer;
 pub use platform::{CACHE_VARIABLE, cache_folder, cache_folder_of};
 
+// Released names.
+#[doc(hidden)]
+pub use self::{ReleaseSource as Source, VersionGuard as InUse};
+
 /// Where releases come from.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub enum Source {
+pub enum ReleaseSource {
     /// The GitHub releases API.
     GitHub {
         /// The base URL.
@@ -50,7 +54,7 @@ pub const MIRROR_VARIABLE: &str = "DENOBRIDGE_DENO_MIRROR";
 
 const GITHUB_API_URL: &str = "https://api.github.com";
 
-impl Source {
+impl ReleaseSource {
     /// Selects `mirror`, then the mirror in [`MIRROR_VARIABLE`], then GitHub with `GITHUB_TOKEN`.
     pub fn new(mirror: Option<&str>) -> Self {
         let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());

@@ -33,8 +33,8 @@ pub fn cache_folder() -> Option<PathBuf> {
 
 /// Like [`cache_folder`], for a given operating system. `variable` must not return empty values.
 pub fn cache_folder_of(system: &str, variable: &dyn Fn(&str) -> Option<OsString>) -> Option<PathBuf> {
-    if let Some(folder) = variable(CACHE_VARIABLE) {
-        return std::path::absolute(PathBuf::from(folder)).ok();
+    if let Some(dir) = variable(CACHE_VARIABLE) {
+        return std::path::absolute(PathBuf::from(dir)).ok();
     }
     let path = |name: &str| variable(name).map(PathBuf::from).filter(|path| path.is_absolute());
     let caches = match system {
@@ -52,18 +52,18 @@ mod tests {
 
     #[test]
     fn resolves_user_cache_dir() {
-        let folder = |system, variables: &[(&str, &str)]| {
+        let dir = |system, variables: &[(&str, &str)]| {
             let found = |name: &str| variables.iter().find(|(known, _)| *known == name).map(|(_, value)| value.into());
             cache_folder_of(system, &found).map(|path| path.to_string_lossy().into_owned())
         };
         let home = ("HOME", "/home/me");
-        assert_eq!(folder("linux", &[home]).as_deref(), Some("/home/me/.cache/denobridge"));
-        assert_eq!(folder("linux", &[home, ("XDG_CACHE_HOME", "/c")]).as_deref(), Some("/c/denobridge"));
-        assert_eq!(folder("linux", &[home, ("XDG_CACHE_HOME", "c")]).as_deref(), Some("/home/me/.cache/denobridge"));
-        assert_eq!(folder("macos", &[home]).as_deref(), Some("/home/me/Library/Caches/denobridge"));
-        assert_eq!(folder("windows", &[("LOCALAPPDATA", "/l")]).as_deref(), Some("/l/denobridge"));
-        assert_eq!(folder("linux", &[home, (CACHE_VARIABLE, "/mine")]).as_deref(), Some("/mine"));
-        assert_eq!(folder("linux", &[]), None);
+        assert_eq!(dir("linux", &[home]).as_deref(), Some("/home/me/.cache/denobridge"));
+        assert_eq!(dir("linux", &[home, ("XDG_CACHE_HOME", "/c")]).as_deref(), Some("/c/denobridge"));
+        assert_eq!(dir("linux", &[home, ("XDG_CACHE_HOME", "c")]).as_deref(), Some("/home/me/.cache/denobridge"));
+        assert_eq!(dir("macos", &[home]).as_deref(), Some("/home/me/Library/Caches/denobridge"));
+        assert_eq!(dir("windows", &[("LOCALAPPDATA", "/l")]).as_deref(), Some("/l/denobridge"));
+        assert_eq!(dir("linux", &[home, (CACHE_VARIABLE, "/mine")]).as_deref(), Some("/mine"));
+        assert_eq!(dir("linux", &[]), None);
     }
 
     #[test]

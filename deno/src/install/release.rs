@@ -2,7 +2,7 @@
 
 use super::super::version::{MINIMUM, VersionRequest};
 use super::client::ReleaseClient;
-use super::{InstallError, Source};
+use super::{InstallError, ReleaseSource};
 use semver::Version;
 use serde::Deserialize;
 
@@ -51,40 +51,40 @@ struct GitHubAsset {
 /// Queries a release source.
 pub(super) struct ReleaseResolver<'a> {
     pub(super) client: ReleaseClient<'a>,
-    pub(super) source: &'a Source,
+    pub(super) source: &'a ReleaseSource,
     /// The target in archive names.
     pub(super) target: &'static str,
 }
 
 impl ReleaseResolver<'_> {
     /// Selects the release to download.
-    pub(super) async fn find(&self, wish: &VersionRequest) -> Result<Release, InstallError> {
-        match (self.source, wish.exact()) {
-            (Source::Mirror { base }, Some(version)) => Ok(self.mirror_release(base, version)),
-            (Source::Mirror { base }, None) => self.newest_mirror_release(base, wish).await,
-            (Source::GitHub { .. }, Some(version)) => {
+    pub(super) async fn find(&self, request: &VersionRequest) -> Result<Release, InstallError> {
+        match (self.source, request.exact()) {
+            (ReleaseSource::Mirror { base }, Some(version)) => Ok(self.mirror_release(base, version)),
+            (ReleaseSource::Mirror { base }, None) => self.newest_mirror_release(base, request).await,
+            (ReleaseSource::GitHub { .. }, Some(version)) => {
                 let described: GitHubRelease = self.get_json(&format!("tags/v{version}")).await?;
                 self.github_release(&described)
             }
-            (Source::GitHub { .. }, None) => self.newest_github_release(wish).await,
+            (ReleaseSource::GitHub { .. }, None) => self.newest_github_release(request).await,
         }
     }
 
-    async fn newest_github_release(&self, wish: &VersionRequest) -> Result<Release, InstallError> {
+    async fn newest_github_release(&self, request: &VersionRequest) -> Result<Release, InstallError> {
         let latest: GitHubRelease = self.get_json("latest").await?;
-        if parse_version_tag(&latest.tag_name).is_some_and(|version| wish.accepts(&version)) {
+        if parse_version_tag(&latest.tag_name).is_some_and(|version| request.accepts(&version)) {
             return self.github_release(&latest);
         }
         for page in 1..=MAX_PAGES {
             let releases: Vec<GitHubRelease> = self.get_json(&format!("?per_page={PAGE_SIZE}&page={page}")).await?;
-            let fits = |release: &&GitHubRelease| {
+            let matches = |release: &&GitHubRelease| {
                 let version = parse_version_tag(&release.tag_name);
-                !release.draft && version.is_some_and(|version| version >= MINIMUM && wish.accepts(&version))
+                !release.draft && version.is_some_and(|version| version >= MINIMUM && request.accepts(&version))
             };
             // Prefer any matching stable release to a release candidate.
             let newest = releases
                 .iter()
-                .filter(fits)
+                .filter(matches)
                 .max_by_key(|release| (!release.prerelease, parse_version_tag(&release.tag_name)));
             if let Some(newest) = newest {
                 return self.github_release(newest);
@@ -93,7 +93,7 @@ impl ReleaseResolver<'_> {
                 break;
             }
         }
-        Err(InstallError::NoSuchRelease { wish: wish.to_string() })
+        Err(InstallError::NoSuchRelease { wish: request.to_string() })
     }
 
     fn github_release(&self, release: &GitHubRelease) -> Result<Release, InstallError> {
@@ -118,17 +118,17 @@ impl ReleaseResolver<'_> {
     }
 
     /// A mirror has no index, so only its latest release is known.
-    async fn newest_mirror_release(&self, base: &str, wish: &VersionRequest) -> Result<Release, InstallError> {
+    async fn newest_mirror_release(&self, base: &str, request: &VersionRequest) -> Result<Release, InstallError> {
         let address = format!("{}/release-latest.txt", base.trim_end_matches('/'));
         let tag = self.client.get_text(&address, None).await?;
         let newest = parse_version_tag(tag.trim()).ok_or_else(|| InstallError::Answer {
             address,
             reason: "expected a release tag such as v2.1.4".to_owned(),
         })?;
-        if wish.accepts(&newest) {
+        if request.accepts(&newest) {
             Ok(self.mirror_release(base, newest))
         } else {
-            Err(InstallError::NotNewest { wish: wish.to_string(), newest })
+            Err(InstallError::NotNewest { wish: request.to_string(), newest })
         }
     }
 
@@ -137,7 +137,7 @@ impl ReleaseResolver<'_> {
     }
 
     async fn get_json<T: for<'de> Deserialize<'de>>(&self, what: &str) -> Result<T, InstallError> {
-        let Source::GitHub { api, token } = self.source else {
+        let ReleaseSource::GitHub { api, token } = self.source else {
             return Err(InstallError::NoSuchRelease { wish: what.to_owned() });
         };
         let separator = if what.starts_with('?') { "" } else { "/" };
@@ -164,12 +164,12 @@ mod tests {
 
     #[test]
     fn parses_unix_and_windows_checksums() {
-        let sum = "0123456789abcdef".repeat(4);
-        assert_eq!(parse_checksum(&format!("{sum}  deno-x86_64-unknown-linux-gnu.zip\n")), Some(sum.clone()));
-        let upper = sum.to_ascii_uppercase();
+        let checksum = "0123456789abcdef".repeat(4);
+        assert_eq!(parse_checksum(&format!("{checksum}  deno-x86_64-unknown-linux-gnu.zip\n")), Some(checksum.clone()));
+        let upper = checksum.to_ascii_uppercase();
         assert_eq!(
             parse_checksum(&format!("Algorithm : SHA256\r\nHash      : {upper}\r\nPath      : D:\\a.zip\r\n")),
-            Some(sum)
+            Some(checksum)
         );
         assert_eq!(parse_checksum("<html>not found</html>"), None);
     }

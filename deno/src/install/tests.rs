@@ -1,9 +1,9 @@
 //! Downloads from a server on this machine, with a real Deno in the archive.
 
-use super::super::program::{Deno, Search};
+use super::super::program::{Deno, DenoSearch};
 use super::super::{DenoSource, FindError, VersionRequest};
 use super::platform::{executable_name, target_triple};
-use super::{Cache, InstallError, Installer, Source};
+use super::{Cache, InstallError, Installer, ReleaseSource};
 use crate::tests::deno;
 use crate::tests::server::{MockResponse, MockServer};
 use semver::Version;
@@ -18,17 +18,17 @@ use std::time::Duration;
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// An archive as Deno publishes it, with this file in it as the executable.
-fn build_archive(folder: &Path, program: &[u8]) -> (PathBuf, String) {
-    let path = folder.join("deno.zip");
+fn build_archive(dir: &Path, program: &[u8]) -> (PathBuf, String) {
+    let path = dir.join("deno.zip");
     let mut zip = zip::ZipWriter::new(File::create(&path).unwrap());
     let options = zip::write::SimpleFileOptions::default().compression_method(zip::CompressionMethod::Stored);
     zip.start_file(executable_name(), options).unwrap();
     zip.write_all(program).unwrap();
     let mut file = zip.finish().unwrap();
     file.rewind().unwrap();
-    let mut sum = Sha256::new();
-    std::io::copy(&mut reopen_file(&path), &mut sum).unwrap();
-    (path, format!("{:x}", sum.finalize()))
+    let mut hasher = Sha256::new();
+    std::io::copy(&mut reopen_file(&path), &mut hasher).unwrap();
+    (path, format!("{:x}", hasher.finalize()))
 }
 
 fn reopen_file(path: &Path) -> File {
@@ -45,28 +45,28 @@ fn fake_deno(version: &str) -> Vec<u8> {
 }
 
 /// A mirror with the given releases, the first of them the newest.
-async fn start_mirror(folder: &Path, releases: &[&str]) -> MockServer {
-    let folder = folder.to_owned();
+async fn start_mirror(dir: &Path, releases: &[&str]) -> MockServer {
+    let dir = dir.to_owned();
     let newest = format!("v{}\n", releases[0]);
     let files: Vec<(String, PathBuf, String)> = releases
         .iter()
         .map(|version| {
-            let place = folder.join(version);
-            std::fs::create_dir(&place).unwrap();
-            let (path, sum) = build_archive(&place, &fake_deno(version));
-            (format!("/v{version}/{}", archive_name()), path, sum)
+            let location = dir.join(version);
+            std::fs::create_dir(&location).unwrap();
+            let (path, checksum) = build_archive(&location, &fake_deno(version));
+            (format!("/v{version}/{}", archive_name()), path, checksum)
         })
         .collect();
-    MockServer::start(move |asked| {
-        if asked.path == "/release-latest.txt" {
+    MockServer::start(move |request| {
+        if request.path == "/release-latest.txt" {
             return MockResponse::Text(200, newest.clone());
         }
-        for (path, file, sum) in &files {
-            if asked.path == *path {
+        for (path, file, checksum) in &files {
+            if request.path == *path {
                 return MockResponse::File(file.clone());
             }
-            if asked.path == format!("{path}.sha256sum") {
-                return MockResponse::Text(200, format!("{sum}  {}\n", archive_name()));
+            if request.path == format!("{path}.sha256sum") {
+                return MockResponse::Text(200, format!("{checksum}  {}\n", archive_name()));
             }
         }
         MockResponse::Text(404, String::new())
@@ -74,11 +74,11 @@ async fn start_mirror(folder: &Path, releases: &[&str]) -> MockServer {
     .await
 }
 
-fn mirror_search(server: &MockServer, cache: &Path, version: &str) -> Search {
-    Search {
+fn mirror_search(server: &MockServer, cache: &Path, version: &str) -> DenoSearch {
+    DenoSearch {
         source: DenoSource::default(),
         version: VersionRequest::parse(Some(version)).unwrap(),
-        download: Some(Source::Mirror { base: server.address.clone() }),
+        download: Some(ReleaseSource::Mirror { base: server.address.clone() }),
         cache: Some(cache.to_owned()),
         download_limit: TIMEOUT,
     }
@@ -92,9 +92,9 @@ fn temp_dirs() -> (tempfile::TempDir, tempfile::TempDir) {
 async fn concurrent_installs_download_once() {
     let (files, cache) = temp_dirs();
     let real = super::super::version::query_version(&deno()).await.unwrap();
-    let (path, sum) = build_archive(files.path(), &std::fs::read(deno()).unwrap());
-    let server = MockServer::start(move |asked| match asked.path.ends_with(".sha256sum") {
-        true => MockResponse::Text(200, sum.clone()),
+    let (path, checksum) = build_archive(files.path(), &std::fs::read(deno()).unwrap());
+    let server = MockServer::start(move |request| match request.path.ends_with(".sha256sum") {
+        true => MockResponse::Text(200, checksum.clone()),
         false => MockResponse::File(path.clone()),
     })
     .await;
@@ -115,10 +115,10 @@ async fn concurrent_installs_download_once() {
 }
 
 /// A mirror of one release that sends its archive with a pause before each part.
-async fn start_slow_mirror(folder: &Path, pause: Duration) -> MockServer {
-    let (path, sum) = build_archive(folder, &fake_deno("2.1.4"));
-    MockServer::start(move |asked| match asked.path.ends_with(".sha256sum") {
-        true => MockResponse::Text(200, sum.clone()),
+async fn start_slow_mirror(dir: &Path, pause: Duration) -> MockServer {
+    let (path, checksum) = build_archive(dir, &fake_deno("2.1.4"));
+    MockServer::start(move |request| match request.path.ends_with(".sha256sum") {
+        true => MockResponse::Text(200, checksum.clone()),
         false => MockResponse::Slow(path.clone(), pause),
     })
     .await
@@ -128,7 +128,7 @@ async fn start_slow_mirror(folder: &Path, pause: Duration) -> MockServer {
 async fn shared_download_outlasts_timeout() {
     let (files, cache) = temp_dirs();
     let server = start_slow_mirror(files.path(), Duration::from_millis(100)).await;
-    let search = Search { download_limit: Duration::from_secs(2), ..mirror_search(&server, cache.path(), "2.1.4") };
+    let search = DenoSearch { download_limit: Duration::from_secs(2), ..mirror_search(&server, cache.path(), "2.1.4") };
     // Each provider keeps its shared lock until all of them have Deno.
     let providers = [(); 3].map(|()| Deno::from(search.clone()));
     futures::future::try_join_all(providers.iter().map(Deno::locate)).await.unwrap();
@@ -139,7 +139,8 @@ async fn shared_download_outlasts_timeout() {
 async fn stalled_download_and_lock_time_out() {
     let (files, cache) = temp_dirs();
     let server = start_slow_mirror(files.path(), TIMEOUT).await;
-    let search = Search { download_limit: Duration::from_millis(300), ..mirror_search(&server, cache.path(), "2.1.4") };
+    let search =
+        DenoSearch { download_limit: Duration::from_millis(300), ..mirror_search(&server, cache.path(), "2.1.4") };
     let times_out = async || {
         let error = Deno::from(search.clone()).locate().await.unwrap_err().to_string();
         assert!(error.contains("timed out after 300ms without progress"), "{error}");
@@ -153,11 +154,11 @@ async fn stalled_download_and_lock_time_out() {
 #[tokio::test]
 async fn server_errors_are_retried() {
     let (files, cache) = temp_dirs();
-    let (archive, sum) = build_archive(files.path(), &fake_deno("2.1.4"));
+    let (archive, checksum) = build_archive(files.path(), &fake_deno("2.1.4"));
     let statuses = std::sync::Mutex::new([500, 200, 522, 200, 503, 200].into_iter());
-    let server = MockServer::start(move |asked| match statuses.lock().unwrap().next().unwrap() {
-        200 if asked.path.ends_with(".txt") => MockResponse::Text(200, "v2.1.4".to_owned()),
-        200 if asked.path.ends_with(".sha256sum") => MockResponse::Text(200, sum.clone()),
+    let server = MockServer::start(move |request| match statuses.lock().unwrap().next().unwrap() {
+        200 if request.path.ends_with(".txt") => MockResponse::Text(200, "v2.1.4".to_owned()),
+        200 if request.path.ends_with(".sha256sum") => MockResponse::Text(200, checksum.clone()),
         200 => MockResponse::File(archive.clone()),
         status => MockResponse::Text(status, String::new()),
     })
@@ -173,7 +174,7 @@ async fn resolves_exact_range_and_latest_versions() {
     let base = mirror_search(&server, cache.path(), "");
     let locate = |version: &str| {
         let version = VersionRequest::parse(Some(version)).unwrap();
-        let deno = Deno::from(Search { version, ..base.clone() });
+        let deno = Deno::from(DenoSearch { version, ..base.clone() });
         async move { deno.locate().await.map(|program| program.parent().unwrap().file_name().unwrap().to_owned()) }
     };
     assert_eq!(locate("v2.4.0").await.unwrap(), "v2.4.0");
@@ -181,9 +182,9 @@ async fn resolves_exact_range_and_latest_versions() {
     assert_eq!(locate("").await.unwrap(), "v2.4.0");
     assert_eq!(locate("latest").await.unwrap(), "v2.9.8");
     assert_eq!(locate(">=2.5").await.unwrap(), "v2.9.8");
-    let asked = server.asked.lock().unwrap().len();
+    let request_count = server.requests.lock().unwrap().len();
     assert_eq!(locate("latest").await.unwrap(), "v2.9.8");
-    assert_eq!(server.asked.lock().unwrap().len(), asked, "the newest is known for a day");
+    assert_eq!(server.requests.lock().unwrap().len(), request_count, "the newest is known for a day");
     drop(server);
     assert_eq!(locate("v2.4.0").await.unwrap(), "v2.4.0", "what is there needs no network");
 }
@@ -192,18 +193,19 @@ async fn resolves_exact_range_and_latest_versions() {
 async fn rejects_invalid_archives() {
     let (files, cache) = temp_dirs();
     let (archive, _) = build_archive(files.path(), &fake_deno("2.1.4"));
-    let server = MockServer::start(move |asked| match asked.path.as_str() {
+    let server = MockServer::start(move |request| match request.path.as_str() {
         path if path.ends_with(".sha256sum") => MockResponse::Text(200, "0".repeat(64)),
         path if path.starts_with("/v2.1.4/") => MockResponse::File(archive.clone()),
         path if path.starts_with("/v2.1.5/") => MockResponse::Truncated(vec![1; 100]),
         _ => MockResponse::Text(404, String::new()),
     })
     .await;
-    let installer = Installer::new(Source::Mirror { base: server.address.clone() }, Cache::new(cache.path())).unwrap();
+    let installer =
+        Installer::new(ReleaseSource::Mirror { base: server.address.clone() }, Cache::new(cache.path())).unwrap();
     let fails = |version: &str| {
-        let wish = VersionRequest::parse(Some(version)).unwrap();
+        let requested = VersionRequest::parse(Some(version)).unwrap();
         let installer = &installer;
-        async move { installer.install(&wish, TIMEOUT).await.unwrap_err() }
+        async move { installer.install(&requested, TIMEOUT).await.unwrap_err() }
     };
     let damaged = fails("2.1.4").await;
     assert!(matches!(damaged, InstallError::Checksum { .. }));
@@ -219,10 +221,10 @@ async fn rejects_invalid_archives() {
 #[tokio::test]
 async fn sends_token_only_to_github() {
     let (files, cache) = temp_dirs();
-    let (archive, sum) = build_archive(files.path(), &fake_deno("2.3.1"));
+    let (archive, checksum) = build_archive(files.path(), &fake_deno("2.3.1"));
     let address: std::sync::Arc<OnceLock<String>> = std::sync::Arc::default();
     let own = std::sync::Arc::clone(&address);
-    let server = MockServer::start(move |asked| {
+    let server = MockServer::start(move |request| {
         let release = |tag: &str, digest: Option<String>| {
             let url = format!("{}/files/{}", own.get().unwrap(), archive_name());
             json!({ "tag_name": tag, "assets": [
@@ -230,30 +232,30 @@ async fn sends_token_only_to_github() {
                 { "name": format!("{}.sha256sum", archive_name()), "browser_download_url": format!("{url}.sha256sum") },
             ] })
         };
-        let digest = || Some(format!("sha256:{sum}"));
-        let answer = match asked.path.as_str() {
+        let digest = || Some(format!("sha256:{checksum}"));
+        let response = match request.path.as_str() {
             "/repos/denoland/deno/releases/latest" => release("v2.9.0", digest()),
             "/repos/denoland/deno/releases/tags/v2.3.1" => release("v2.3.1", None),
             path if path.starts_with("/repos/denoland/deno/releases?") => {
                 json!([release("v2.9.0", digest()), release("v2.4.0", digest()), release("v2.3.1", digest())])
             }
-            path if path.ends_with(".sha256sum") => return MockResponse::Text(200, sum.clone()),
+            path if path.ends_with(".sha256sum") => return MockResponse::Text(200, checksum.clone()),
             path if path.starts_with("/files/") => return MockResponse::File(archive.clone()),
             _ => return MockResponse::Text(403, String::new()),
         };
-        MockResponse::Text(200, answer.to_string())
+        MockResponse::Text(200, response.to_string())
     })
     .await;
     address.set(server.address.clone()).unwrap();
-    let source = Source::GitHub { api: server.address.clone(), token: Some("hunter2".into()) };
+    let source = ReleaseSource::GitHub { api: server.address.clone(), token: Some("hunter2".into()) };
     let installer = Installer::new(source, Cache::new(cache.path())).unwrap();
-    for (wish, version) in [("v2.3.1", "2.3.1"), (">=2.1, <2.5", "2.4.0"), ("latest", "2.9.0")] {
-        let installed = installer.install(&VersionRequest::parse(Some(wish)).unwrap(), TIMEOUT).await.unwrap();
-        assert_eq!(installed.version, Version::parse(version).unwrap(), "{wish}");
+    for (requested, version) in [("v2.3.1", "2.3.1"), (">=2.1, <2.5", "2.4.0"), ("latest", "2.9.0")] {
+        let installed = installer.install(&VersionRequest::parse(Some(requested)).unwrap(), TIMEOUT).await.unwrap();
+        assert_eq!(installed.version, Version::parse(version).unwrap(), "{requested}");
     }
-    for asked in server.asked.lock().unwrap().iter() {
-        let is_api = asked.path.starts_with("/repos/");
-        assert_eq!(asked.authorization.as_deref(), is_api.then_some("Bearer hunter2"), "{}", asked.path);
+    for request in server.requests.lock().unwrap().iter() {
+        let is_api = request.path.starts_with("/repos/");
+        assert_eq!(request.authorization.as_deref(), is_api.then_some("Bearer hunter2"), "{}", request.path);
     }
 }
 
@@ -261,7 +263,8 @@ async fn sends_token_only_to_github() {
 async fn prunes_old_unused_versions() {
     let (files, cache) = temp_dirs();
     let server = start_mirror(files.path(), &["2.9.0", "2.8.0", "2.7.0", "2.6.0", "2.1.0", "2.0.0"]).await;
-    let installer = Installer::new(Source::Mirror { base: server.address.clone() }, Cache::new(cache.path())).unwrap();
+    let installer =
+        Installer::new(ReleaseSource::Mirror { base: server.address.clone() }, Cache::new(cache.path())).unwrap();
     let mut in_use = Vec::new();
     for version in ["2.0.0", "2.6.0", "2.7.0", "2.8.0", "2.9.0", "2.1.0"] {
         let installed = installer.install(&VersionRequest::parse(Some(version)).unwrap(), TIMEOUT).await.unwrap();
@@ -277,7 +280,7 @@ async fn prunes_old_unused_versions() {
 async fn errors_include_summary_and_hint() {
     let (files, cache) = temp_dirs();
     let server = start_mirror(files.path(), &["2.9.0"]).await;
-    let told = |search: Search| async move {
+    let message = |search: DenoSearch| async move {
         let error = Deno::from(search).locate().await.unwrap_err();
         format!("{}: {error}.\n{}", error.summary(), error.advice())
     };
@@ -288,16 +291,18 @@ async fn errors_include_summary_and_hint() {
         Some(path.to_str().unwrap().to_owned())
     };
     let at = |configured| DenoSource { configured, ..DenoSource::default() };
-    let old = Search { source: at(program("old", &fake_deno("1.46.3"))), ..base.clone() };
-    let other = Search { source: at(program("other", b"#!/bin/sh\necho v22\n")), ..base.clone() };
+    let old = DenoSearch { source: at(program("old", &fake_deno("1.46.3"))), ..base.clone() };
+    let other = DenoSearch { source: at(program("other", b"#!/bin/sh\necho v22\n")), ..base.clone() };
     let named = DenoSource { variable: program("named", &fake_deno("2.1.0")).map(Into::into), ..DenoSource::default() };
-    let named = Search { source: named, version: VersionRequest::parse(Some("^2.5")).unwrap(), ..base.clone() };
-    let forbidden = Search { download: None, version: VersionRequest::parse(Some("^2.5")).unwrap(), ..base.clone() };
-    let newest = Search { version: VersionRequest::parse(Some("^3")).unwrap(), ..base.clone() };
-    let offline = Search { download: Some(Source::Mirror { base: "http://127.0.0.1:1".into() }), ..base.clone() };
+    let named = DenoSearch { source: named, version: VersionRequest::parse(Some("^2.5")).unwrap(), ..base.clone() };
+    let forbidden =
+        DenoSearch { download: None, version: VersionRequest::parse(Some("^2.5")).unwrap(), ..base.clone() };
+    let newest = DenoSearch { version: VersionRequest::parse(Some("^3")).unwrap(), ..base.clone() };
+    let offline =
+        DenoSearch { download: Some(ReleaseSource::Mirror { base: "http://127.0.0.1:1".into() }), ..base.clone() };
     let mut texts = Vec::new();
     for search in [old, other, named, forbidden, newest, offline] {
-        texts.push(told(search).await);
+        texts.push(message(search).await);
     }
     let text = texts.join("\n\n").replace(files.path().to_str().unwrap(), "DIR").replace(&server.address, "SERVER");
     insta::assert_snapshot!(text, @r#"

@@ -61,31 +61,31 @@ struct PermissionEntry {
 struct Sandbox {
     bench: PoolFixture,
     spec: ScriptSpec,
-    directory: PathBuf,
+    dir: PathBuf,
     listeners: [TcpListener; 2],
 }
 
 impl Sandbox {
     fn new(deno: PathBuf) -> Self {
         let bench = PoolFixture::new(Limits::default());
-        let directory = bench.folder.path().canonicalize().unwrap();
+        let dir = bench.dir.path().canonicalize().unwrap();
         for folder in ["a", "a/b", "ab"] {
-            std::fs::create_dir(directory.join(folder)).unwrap();
-            std::fs::write(directory.join(folder).join("f"), "").unwrap();
+            std::fs::create_dir(dir.join(folder)).unwrap();
+            std::fs::write(dir.join(folder).join("f"), "").unwrap();
         }
         for name in ["one", "two"] {
-            denobridge_registry_testing::write_executable(&directory.join(name), "#!/bin/sh\n").unwrap();
+            denobridge_registry_testing::write_executable(&dir.join(name), "#!/bin/sh\n").unwrap();
         }
-        std::fs::write(directory.join("probe.ts"), include_str!("probe.ts")).unwrap();
+        std::fs::write(dir.join("probe.ts"), include_str!("probe.ts")).unwrap();
         let mut spec = bench.write_script(r#"case "probe": return (await import("./probe.ts")).run(params.probes);"#);
         spec.deno = deno.into();
-        spec.working_directory = Some(directory.clone());
+        spec.working_directory = Some(dir.clone());
         // Cargo sets LD_LIBRARY_PATH, with which Deno refuses to run listed programs.
-        spec.inherited = crate::Inherited::Only(Vec::new());
+        spec.inherited = crate::InheritedEnv::Only(Vec::new());
         spec.environment = ["PROBE_A", "PROBE_AB", "PROBE_C"].map(|name| (name.into(), "set".into())).into();
-        spec.environment.push(("DENO_DIR".into(), directory.join("cache").into()));
+        spec.environment.push(("DENO_DIR".into(), dir.join("cache").into()));
         spec.environment.push(("DENO_NO_UPDATE_CHECK".into(), "1".into()));
-        Self { bench, spec, directory, listeners: [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap()) }
+        Self { bench, spec, dir, listeners: [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap()) }
     }
 
     fn entries(&self, rows: &[PermissionCase]) -> Vec<PermissionEntry> {
@@ -93,7 +93,7 @@ impl Sandbox {
         let entry = |kind: &str, target: &str| {
             format!("{kind}={target}")
                 .trim_end_matches('=')
-                .replace("$DIR", self.directory.to_str().unwrap())
+                .replace("$DIR", self.dir.to_str().unwrap())
                 .replace("$ONE", &one.to_string())
                 .replace("$TWO", &two.to_string())
                 .replace("$PORT", &two.port().to_string())
@@ -182,11 +182,11 @@ async fn shorthands_and_default_grants_respect_denials() {
 
 #[test]
 fn rejects_ambiguous_entries() {
-    let folder = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     for name in ["Acme, Inc", "a/x,y,z", "b", "end,"] {
-        std::fs::create_dir_all(folder.path().join(name)).unwrap();
+        std::fs::create_dir_all(dir.path().join(name)).unwrap();
     }
-    let error = |allow, deny| permissions(allow, deny).validate(folder.path()).unwrap_err().to_string();
+    let error = |allow, deny| permissions(allow, deny).validate(dir.path()).unwrap_err().to_string();
     for entry in ["read=Acme, Inc", "write=b,Acme, Inc/new/file,a", "ffi=a/x,y,z,b", "run=end,/tool"] {
         assert!(error(entry, "").contains("at its comma") && error("", entry).contains("at its comma"), "{entry}");
     }
@@ -194,6 +194,6 @@ fn rejects_ambiguous_entries() {
         assert!(error("", entry).starts_with("cannot deny"), "{entry}");
     }
     for entry in ["read=a,b", "read=/a,/b", "write=a/x,y", "env=a/x,y,z", "read=é,ü"] {
-        assert_eq!(permissions(entry, entry).validate(folder.path()), Ok(()));
+        assert_eq!(permissions(entry, entry).validate(dir.path()), Ok(()));
     }
 }

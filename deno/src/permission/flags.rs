@@ -32,8 +32,8 @@ const LOCAL_HOSTS: [&str; 3] = ["0.0.0.0", "127.0.0.1", "localhost"];
 const IMPORT_KIND: &str = "import";
 
 impl Permissions {
-    /// At most one `--allow-` and one `--deny-` flag per kind, for a script that runs in `directory`.
-    pub(crate) fn flags(&self, directory: &Path) -> Vec<OsString> {
+    /// At most one `--allow-` and one `--deny-` flag per kind, for a script that runs in `dir`.
+    pub(crate) fn flags(&self, dir: &Path) -> Vec<OsString> {
         let allows_all = self.all || self.allow.iter().any(|entry| entry == ALL);
         if allows_all && self.deny.is_empty() {
             return vec!["--allow-all".into()];
@@ -45,7 +45,7 @@ impl Permissions {
         if has_import(&deny) && !has_import(&allow) {
             allow.extend(DEFAULT_IMPORT_HOSTS.map(|host| PermissionRule::new(IMPORT_KIND, Some(host))));
         }
-        allow.retain(|grant| !deny.iter().any(|denial| denial.covers(grant, directory)));
+        allow.retain(|grant| !deny.iter().any(|denial| denial.covers(grant, dir)));
         if has_import(&deny) && !has_import(&allow) {
             allow.push(PermissionRule::new(IMPORT_KIND, Some(PLACEHOLDER_HOST)));
             // The denials are now redundant, and Deno has no `--deny-import` before 2.4.

@@ -39,14 +39,14 @@ impl PermissionRule {
         self.kind == ALL && self.target.is_none()
     }
 
-    /// Whether this rule matches everything that `other` matches. Relative paths start from `directory`.
-    pub fn covers(&self, other: &Self, directory: &Path) -> bool {
+    /// Whether this rule matches everything that `other` matches. Relative paths start from `dir`.
+    pub fn covers(&self, other: &Self, dir: &Path) -> bool {
         if self.kind != other.kind {
             return self.is_all();
         }
         let (Some(outer), Some(inner)) = (&self.target, &other.target) else { return self.target.is_none() };
         match self.kind.as_str() {
-            "read" | "write" | "ffi" => resolve_path(directory, inner).starts_with(resolve_path(directory, outer)),
+            "read" | "write" | "ffi" => resolve_path(dir, inner).starts_with(resolve_path(dir, outer)),
             "net" | "import" => HostPattern::parse(outer).covers(&HostPattern::parse(inner)),
             "env" => crate::environment::matches_pattern(&fold_case(inner), &fold_case(outer)),
             _ => outer == inner,
@@ -69,8 +69,8 @@ impl fmt::Display for PermissionRule {
 }
 
 /// Like Deno, does not follow symbolic links.
-fn resolve_path(directory: &Path, path: &str) -> PathBuf {
-    let path = directory.join(path);
+fn resolve_path(dir: &Path, path: &str) -> PathBuf {
+    let path = dir.join(path);
     let absolute = std::path::absolute(&path).unwrap_or(path);
     fold_case(&without_dots(&absolute).to_string_lossy()).into()
 }

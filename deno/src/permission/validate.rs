@@ -35,15 +35,14 @@ impl From<InvalidPermission> for Diagnostic {
 }
 
 impl Permissions {
-    /// Validates user input for a script that runs in `directory`.
+    /// Validates user input for a script that runs in `dir`.
     ///
     /// Permissions in stored state are not validated, because the resource must remain possible to refresh and destroy.
     #[doc(hidden)]
-    pub fn validate(&self, directory: &Path) -> Result<(), InvalidPermission> {
+    pub fn validate(&self, dir: &Path) -> Result<(), InvalidPermission> {
         for entry in self.allow.iter().filter(|_| !self.all).chain(&self.deny) {
             if let Some(("read" | "write" | "ffi" | "run", targets)) = entry.split_once('=')
-                && let Some(path) =
-                    paths_with_comma(targets).find(|path| directory.join(path).symlink_metadata().is_ok())
+                && let Some(path) = paths_with_comma(targets).find(|path| dir.join(path).symlink_metadata().is_ok())
             {
                 return Err(InvalidPermission::CommaInPath { entry: entry.clone(), path: path.to_owned() });
             }
@@ -54,8 +53,7 @@ impl Permissions {
             {
                 return Err(InvalidPermission::BlankInDenial(entry.clone()));
             }
-            let is_pattern =
-                |path: &str| (path.starts_with('~') || path.contains('*')) && !directory.join(path).exists();
+            let is_pattern = |path: &str| (path.starts_with('~') || path.contains('*')) && !dir.join(path).exists();
             if let Some(("read" | "write" | "ffi" | "run", targets)) = entry.split_once('=')
                 && targets.split(',').any(is_pattern)
             {

@@ -38,11 +38,11 @@ static CPU_COUNT: LazyLock<usize> = LazyLock::new(|| std::thread::available_para
 
 pub(super) struct ProcessBudget {
     limit: Option<NonZeroUsize>,
-    members: Mutex<Vec<TrackedProcess>>,
+    processes: Mutex<Vec<TrackedProcess>>,
     /// Admits starts one at a time, in order of arrival.
     queue: tokio::sync::Mutex<()>,
     /// Held by the task that stops processes above the limit.
-    trimming: tokio::sync::Mutex<()>,
+    eviction_lock: tokio::sync::Mutex<()>,
 }
 
 /// A counted process. The references are weak, so a process stops counting however it ends.
@@ -71,8 +71,8 @@ impl LiveProcess {
 impl ProcessBudget {
     /// Creates a budget of `limit` processes. Zero disables the limit.
     pub(super) fn new(limit: usize) -> Arc<Self> {
-        let (members, queue, trimming) = Default::default();
-        Arc::new(Self { limit: NonZeroUsize::new(limit), members, queue, trimming })
+        let (processes, queue, eviction_lock) = Default::default();
+        Arc::new(Self { limit: NonZeroUsize::new(limit), processes, queue, eviction_lock })
     }
 
     /// The process-wide budget. The first call reports an invalid limit to `log`.
@@ -90,32 +90,32 @@ impl ProcessBudget {
     pub(super) async fn reserve(self: &Arc<Self>, entry: &Arc<ScriptEntry>) -> Option<Arc<ProcessActivity>> {
         let activity = Arc::new(ProcessActivity::starting());
         let Some(limit) = self.limit.map(NonZeroUsize::get) else { return Some(activity) };
-        let turn = self.queue.lock().await;
+        let guard = self.queue.lock().await;
         let deadline = Instant::now() + MAX_WAIT;
         let replaced = loop {
             if !entry.needs_process() {
                 return None;
             }
-            let (residents, now) = (self.unpinned_processes(), Instant::now());
-            if residents.len() < limit || now >= deadline {
+            let (processes, now) = (self.unpinned_processes(), Instant::now());
+            if processes.len() < limit || now >= deadline {
                 break None;
             }
-            let statuses: Vec<_> = residents.iter().map(|resident| resident.status(now)).collect();
+            let statuses: Vec<_> = processes.iter().map(|process| process.status(now)).collect();
             match policy::decide_at_limit(limit, &statuses, entry.dormant_since()) {
                 StartDecision::Exceed => break None,
                 StartDecision::Replace(index) => {
-                    if let Some(exit) = self.evict(&residents[index]) {
+                    if let Some(exit) = self.evict(&processes[index]) {
                         break Some(exit);
                     }
                 }
                 StartDecision::Wait => {}
             }
-            drop(residents);
+            drop(processes);
             tokio::time::sleep(POLL_INTERVAL).await;
         };
         self.lock_processes()
             .push(TrackedProcess { entry: Arc::downgrade(entry), activity: Arc::downgrade(&activity) });
-        drop(turn);
+        drop(guard);
         if self.lock_processes().len() > limit {
             tokio::spawn(Arc::clone(self).evict_excess(limit));
         }
@@ -132,7 +132,7 @@ impl ProcessBudget {
     }
 
     fn lock_processes(&self) -> MutexGuard<'_, Vec<TrackedProcess>> {
-        let mut members = self.members.lock();
+        let mut members = self.processes.lock();
         members.retain(|member| member.activity.strong_count() > 0);
         members
     }
@@ -143,28 +143,28 @@ impl ProcessBudget {
         let upgrade = |member: TrackedProcess| {
             Some(LiveProcess { entry: member.entry.upgrade()?, activity: member.activity.upgrade()? })
         };
-        members.into_iter().filter_map(upgrade).filter(|resident| !resident.entry.is_pinned()).collect()
+        members.into_iter().filter_map(upgrade).filter(|process| !process.entry.is_pinned()).collect()
     }
 
     /// Stops a process unless it has just received a call. The returned task ends when the process has exited.
-    fn evict(&self, resident: &LiveProcess) -> Option<JoinHandle<()>> {
-        let exit = resident.entry.evict(&resident.activity)?;
-        self.lock_processes().retain(|member| member.activity.as_ptr() != Arc::as_ptr(&resident.activity));
+    fn evict(&self, process: &LiveProcess) -> Option<JoinHandle<()>> {
+        let exit = process.entry.evict(&process.activity)?;
+        self.lock_processes().retain(|member| member.activity.as_ptr() != Arc::as_ptr(&process.activity));
         Some(exit)
     }
 
     /// Stops idle processes, least recently used first, until the limit holds again.
     async fn evict_excess(self: Arc<Self>, limit: usize) {
         while self.lock_processes().len() > limit {
-            let Ok(_only_task) = self.trimming.try_lock() else { return };
-            let began = Instant::now();
+            let Ok(_only_task) = self.eviction_lock.try_lock() else { return };
+            let started = Instant::now();
             tokio::time::sleep(SURPLUS_IDLE_TIMEOUT).await;
-            let mut residents = self.unpinned_processes();
-            let surplus = residents.len().saturating_sub(limit);
-            residents.retain(|resident| resident.activity.idle_since().is_some_and(|since| since <= began));
-            residents.sort_by_cached_key(|resident| resident.activity.idle_since());
-            for resident in residents.iter().take(surplus) {
-                self.evict(resident);
+            let mut processes = self.unpinned_processes();
+            let surplus = processes.len().saturating_sub(limit);
+            processes.retain(|process| process.activity.idle_since().is_some_and(|since| since <= started));
+            processes.sort_by_cached_key(|process| process.activity.idle_since());
+            for process in processes.iter().take(surplus) {
+                self.evict(process);
             }
         }
     }

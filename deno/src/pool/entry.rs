@@ -51,7 +51,7 @@ pub(super) struct ScriptEntry {
     spec: ScriptSpec,
     location: Location,
     configuration: ConfigurationFile,
-    working_directory: PathBuf,
+    working_dir: PathBuf,
     /// The settings for a script in a release, from the first start.
     release: OnceCell<PreparedRelease>,
     pool: PoolContext,
@@ -73,13 +73,13 @@ struct EntryState {
     /// The number of pending starts, including those that wait for the budget.
     starting: usize,
     waiters: VecDeque<Waiter>,
-    pace: ScalingStats,
-    no_more_until: Option<Instant>,
+    scaling: ScalingStats,
+    backoff_until: Option<Instant>,
     /// The end of the last call.
     last_used: Option<Instant>,
     next_slot: u64,
     /// Whether the idle cleanup task is running.
-    tended: bool,
+    has_reaper: bool,
 }
 
 struct ProcessSlot {
@@ -154,15 +154,15 @@ impl Drop for ProcessLease {
 impl ScriptEntry {
     pub(super) fn new(spec: &ScriptSpec, pool: PoolContext) -> Result<Self, ScriptErrorKind> {
         let failed = |error: io::Error| ScriptErrorKind::UnusablePath { reason: error.to_string() };
-        let working_directory = match &spec.working_directory {
+        let working_dir = match &spec.working_directory {
             Some(path) => std::path::absolute(path),
             None => std::env::current_dir(),
         }
         .map_err(failed)?;
         Ok(Self {
-            location: Location::parse(&spec.script, &working_directory).map_err(failed)?,
-            configuration: ConfigurationFile::parse(spec.config_file.as_deref(), &working_directory).map_err(failed)?,
-            working_directory,
+            location: Location::parse(&spec.script, &working_dir).map_err(failed)?,
+            configuration: ConfigurationFile::parse(spec.config_file.as_deref(), &working_dir).map_err(failed)?,
+            working_dir,
             release: OnceCell::new(),
             fresh: Semaphore::new(pool.options.limits.processes.max(1)),
             served: Mutex::default(),
@@ -173,11 +173,11 @@ impl ScriptEntry {
                 slots: Vec::new(),
                 starting: 0,
                 waiters: VecDeque::new(),
-                pace: ScalingStats::new(Instant::now()),
-                no_more_until: None,
+                scaling: ScalingStats::new(Instant::now()),
+                backoff_until: None,
                 last_used: None,
                 next_slot: 0,
-                tended: false,
+                has_reaper: false,
             }),
             spec: spec.clone(),
             pool,
@@ -242,7 +242,7 @@ impl ScriptEntry {
         self.state.lock().waiters.push_back(Waiter { since: Instant::now(), log: caller.cloned(), reply });
         loop {
             self.dispatch(current.take().or_else(|| self.current_stamp().ok()).as_ref());
-            let again = self.state.lock().pace.startup_time() / 2;
+            let again = self.state.lock().scaling.startup_time() / 2;
             tokio::select! {
                 biased;
                 lease = &mut lease => return lease.unwrap_or(Err(ScriptErrorKind::ShutDown)),
@@ -297,7 +297,7 @@ impl ScriptEntry {
             let seen = seen.as_ref().map(|(_, stamp)| stamp);
             let mut state = self.state.lock();
             let calls_wait = !state.waiters.is_empty();
-            state.pace.record_completion(calls_wait, now);
+            state.scaling.record_completion(calls_wait, now);
             state.last_used = Some(now);
             let slot = state.slots.iter_mut().find(|slot| slot.id == id);
             let current = slot.is_none_or(|slot| {
@@ -351,18 +351,18 @@ impl ScriptEntry {
 
     fn processes_to_start(&self, state: &EntryState, is_current: impl Fn(&ProcessSlot) -> bool, now: Instant) -> usize {
         let processes = state.slots.iter().filter(|slot| is_current(slot)).count();
-        if self.pool.closed.is_cancelled() || (processes > 0 && state.no_more_until.is_some_and(|until| now < until)) {
+        if self.pool.closed.is_cancelled() || (processes > 0 && state.backoff_until.is_some_and(|until| now < until)) {
             return 0;
         }
         // Outdated processes count towards the limit until their calls finish.
         let outdated = state.slots.len() - processes;
-        let wanted = state.pace.processes_to_start(
+        let wanted = state.scaling.processes_to_start(
             LoadSnapshot {
                 waiting: state.waiters.len(),
                 longest_wait: state.waiters.front().map_or(Duration::ZERO, |first| now.duration_since(first.since)),
                 processes,
                 starting: state.starting,
-                most_processes: self.pool.options.limits.processes.max(1).saturating_sub(outdated),
+                max_processes: self.pool.options.limits.processes.max(1).saturating_sub(outdated),
             },
             now,
         );
@@ -395,17 +395,17 @@ impl ScriptEntry {
                 Ok(None) => {}
                 Ok(Some((stamp, process))) => {
                     process.activity.set_phase(ProcessPhase::Idle, now);
-                    state.pace.record_startup(process.start_time, now);
+                    state.scaling.record_startup(process.start_time, now);
                     state.next_slot += 1;
                     let id = state.next_slot;
                     state.slots.push(ProcessSlot { id, process: Arc::new(process), stamp, calls: 0, last_used: now });
-                    if !std::mem::replace(&mut state.tended, true) {
+                    if !std::mem::replace(&mut state.has_reaper, true) {
                         tokio::spawn(reap_idle_processes(Arc::downgrade(&self), self.pool.clone()));
                     }
                 }
                 // Continue with the existing processes.
                 Err(kind) if state.slots.iter().any(|slot| slot.process.is_usable()) => {
-                    state.no_more_until = Some(now + START_RETRY_DELAY);
+                    state.backoff_until = Some(now + START_RETRY_DELAY);
                     let message = format!("failed to start an additional process: {kind:?}");
                     let log = starter.as_ref().unwrap_or(&self.pool.options.log);
                     log.log(LogLevel::Warning, &self.spec.script, &message);
@@ -454,8 +454,8 @@ impl ScriptEntry {
         let expired: Vec<ProcessSlot> =
             state.slots.extract_if(.., |slot| slot.calls == 0 && now.duration_since(slot.last_used) >= idle).collect();
         let next = state.slots.iter().filter(|slot| slot.calls == 0).map(|slot| slot.last_used + idle).min();
-        state.tended = !state.slots.is_empty();
-        let tended = state.tended;
+        state.has_reaper = !state.slots.is_empty();
+        let tended = state.has_reaper;
         drop(state);
         for slot in expired {
             self.stop_process(slot.process);

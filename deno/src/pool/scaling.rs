@@ -33,7 +33,7 @@ pub(super) struct LoadSnapshot {
     pub(super) longest_wait: Duration,
     pub(super) processes: usize,
     pub(super) starting: usize,
-    pub(super) most_processes: usize,
+    pub(super) max_processes: usize,
 }
 
 impl ScalingStats {
@@ -47,8 +47,8 @@ impl ScalingStats {
     }
 
     /// Records that a process became ready.
-    pub(super) fn record_startup(&mut self, took: Duration, now: Instant) {
-        self.start = Some(self.start.map_or(took, |start| (start * 3 + took) / 4));
+    pub(super) fn record_startup(&mut self, elapsed: Duration, now: Instant) {
+        self.start = Some(self.start.map_or(elapsed, |start| (start * 3 + elapsed) / 4));
         self.last_free = now;
         self.last_start = now;
     }
@@ -61,9 +61,9 @@ impl ScalingStats {
     }
 
     /// How many processes to start now.
-    pub(super) fn processes_to_start(&self, situation: LoadSnapshot, now: Instant) -> usize {
-        let LoadSnapshot { waiting, longest_wait, processes, starting, most_processes } = situation;
-        let capacity = most_processes.saturating_sub(processes + starting);
+    pub(super) fn processes_to_start(&self, load: LoadSnapshot, now: Instant) -> usize {
+        let LoadSnapshot { waiting, longest_wait, processes, starting, max_processes } = load;
+        let capacity = max_processes.saturating_sub(processes + starting);
         if waiting == 0 || starting > 0 || capacity == 0 {
             return 0;
         }
@@ -90,7 +90,7 @@ mod tests {
     /// Runs calls that take `call` each, all there at the start, and returns the most processes and the time at the end.
     fn simulate_calls(calls: usize, call: Duration, start: Duration) -> (usize, Duration) {
         let zero = Instant::now();
-        let mut pace = ScalingStats::new(zero);
+        let mut stats = ScalingStats::new(zero);
         let (mut waiting, mut ends, mut ready): (usize, Vec<Duration>, Vec<Duration>) = (calls, vec![], vec![]);
         let mut processes = 0;
         for step in 0..1_000_000 {
@@ -100,7 +100,7 @@ mod tests {
             ready.retain(|at| {
                 let done = *at <= time;
                 if done {
-                    pace.record_startup(start, now);
+                    stats.record_startup(start, now);
                     processes += 1;
                     free += 1;
                 }
@@ -109,7 +109,7 @@ mod tests {
             ends.retain(|at| {
                 let done = *at <= time;
                 if done {
-                    pace.record_completion(waiting > 0, now);
+                    stats.record_completion(waiting > 0, now);
                     free += 1;
                 }
                 !done
@@ -122,9 +122,9 @@ mod tests {
             if waiting == 0 && ends.is_empty() {
                 return (processes + ready.len(), time);
             }
-            let situation =
-                LoadSnapshot { waiting, longest_wait: time, processes, starting: ready.len(), most_processes: 16 };
-            ready.extend(vec![time + start; pace.processes_to_start(situation, now)]);
+            let load =
+                LoadSnapshot { waiting, longest_wait: time, processes, starting: ready.len(), max_processes: 16 };
+            ready.extend(vec![time + start; stats.processes_to_start(load, now)]);
         }
         panic!("never ended");
     }
@@ -152,9 +152,9 @@ mod tests {
     #[test]
     fn respects_limit_and_empty_queue() {
         assert_eq!(simulate_calls(1000, MS * 500, MS * 60).0, 16);
-        let pace = ScalingStats::new(Instant::now());
+        let stats = ScalingStats::new(Instant::now());
         let idle =
-            LoadSnapshot { waiting: 0, longest_wait: Duration::ZERO, processes: 0, starting: 0, most_processes: 16 };
-        assert_eq!(pace.processes_to_start(idle, Instant::now()), 0);
+            LoadSnapshot { waiting: 0, longest_wait: Duration::ZERO, processes: 0, starting: 0, max_processes: 16 };
+        assert_eq!(stats.processes_to_start(idle, Instant::now()), 0);
     }
 }

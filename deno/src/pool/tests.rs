@@ -18,8 +18,8 @@ pub(super) async fn query_pid(bench: &PoolFixture, spec: &ScriptSpec) -> u64 {
     call(bench, spec, "pid", json!({})).await["pid"].as_u64().unwrap()
 }
 
-pub(super) fn count_distinct_pids(answers: &[Value]) -> usize {
-    answers.iter().map(|answer| answer["pid"].as_u64().unwrap()).collect::<BTreeSet<_>>().len()
+pub(super) fn count_distinct_pids(responses: &[Value]) -> usize {
+    responses.iter().map(|response| response["pid"].as_u64().unwrap()).collect::<BTreeSet<_>>().len()
 }
 
 #[tokio::test]
@@ -29,8 +29,8 @@ async fn quick_calls_share_one_process() {
     let slow_start =
         include_str!("../tests/testdata/server.ts").replace("let calls = 0;", "let calls = 0;\nawait sleep(4000);");
     let spec = bench.write_raw_script(&slow_start);
-    let answers = join_all((0..200).map(|_| call(&bench, &spec, "pid", json!({})))).await;
-    assert_eq!(count_distinct_pids(&answers), 1);
+    let responses = join_all((0..200).map(|_| call(&bench, &spec, "pid", json!({})))).await;
+    assert_eq!(count_distinct_pids(&responses), 1);
     assert_eq!(bench.pool.process_count(), 1);
     bench.pool.shutdown().await;
 }
@@ -39,13 +39,13 @@ async fn quick_calls_share_one_process() {
 async fn restarts_script_that_exits_after_call() {
     let bench = PoolFixture::new(Limits::default());
     let spec = bench.write_script("case \"once\": setTimeout(() => Deno.exit(0)); return { pid: Deno.pid };");
-    let mut answers = Vec::new();
+    let mut responses = Vec::new();
     for _ in 0..5 {
-        answers.push(call(&bench, &spec, "once", json!({})).await);
+        responses.push(call(&bench, &spec, "once", json!({})).await);
         // A call that reaches an exiting process must fail, because its effect is unknown.
         wait_until("its process ends", || bench.pool.live_process_count() == 0).await;
     }
-    assert_eq!(count_distinct_pids(&answers), 5);
+    assert_eq!(count_distinct_pids(&responses), 5);
     bench.pool.shutdown().await;
 }
 
@@ -66,8 +66,8 @@ pub(super) fn barrier_script(bench: &PoolFixture) -> ScriptSpec {
 async fn slow_calls_run_in_parallel() {
     let bench = PoolFixture::new(Limits::default());
     let spec = barrier_script(&bench);
-    let answers = join_all((0..10).map(|_| call(&bench, &spec, "meet", json!({ "count": 10 })))).await;
-    assert_eq!(count_distinct_pids(&answers), 10, "one call at a time per process");
+    let responses = join_all((0..10).map(|_| call(&bench, &spec, "meet", json!({ "count": 10 })))).await;
+    assert_eq!(count_distinct_pids(&responses), 10, "one call at a time per process");
     bench.pool.shutdown().await;
 }
 
@@ -75,8 +75,8 @@ async fn slow_calls_run_in_parallel() {
 async fn respects_process_limit() {
     let bench = PoolFixture::new(Limits { processes: 2, ..Limits::default() });
     let spec = barrier_script(&bench);
-    let answers = join_all((0..6).map(|_| call(&bench, &spec, "meet", json!({ "count": 2 })))).await;
-    assert_eq!(count_distinct_pids(&answers), 2);
+    let responses = join_all((0..6).map(|_| call(&bench, &spec, "meet", json!({ "count": 2 })))).await;
+    assert_eq!(count_distinct_pids(&responses), 2);
     bench.pool.shutdown().await;
 }
 
@@ -84,8 +84,8 @@ async fn respects_process_limit() {
 async fn concurrent_script_receives_calls_in_parallel() {
     let bench = PoolFixture::new(Limits::default());
     let spec = gated_script(&bench, "{ ok: true, concurrent: true }");
-    let answers = join_all((0..50).map(|_| call(&bench, &spec, "barrier", json!({ "count": 50 })))).await;
-    assert_eq!(count_distinct_pids(&answers), 1);
+    let responses = join_all((0..50).map(|_| call(&bench, &spec, "barrier", json!({ "count": 50 })))).await;
+    assert_eq!(count_distinct_pids(&responses), 1);
     // Abandoning one call does not affect the others.
     let options = CallOptions { time_limit: Some(Duration::from_millis(100)), ..CallOptions::default() };
     let (slow, late) = tokio::join!(call(&bench, &spec, "gate", json!({})), async {
@@ -180,8 +180,8 @@ async fn cancelled_call_retires_process() {
     assert_ne!(query_pid(&bench, &spec).await, second);
 
     for gone in [first, second] {
-        let folder = std::path::PathBuf::from(format!("/proc/{gone}"));
-        wait_until("the process is reaped", || !folder.exists()).await;
+        let dir = std::path::PathBuf::from(format!("/proc/{gone}"));
+        wait_until("the process is reaped", || !dir.exists()).await;
     }
     bench.pool.shutdown().await;
 }
@@ -203,8 +203,8 @@ async fn startup_failure_fails_all_queued_calls() {
 #[tokio::test]
 async fn logs_output_at_declared_level() {
     let bench = PoolFixture::new(Limits::default());
-    let says = r#"case "say": for (const level of ["", "<7>", "<6>", "<4>", "<3>"]) console.error(level + "said"); return {};"#;
-    let spec = bench.write_script(says);
+    let message = r#"case "say": for (const level of ["", "<7>", "<6>", "<4>", "<3>"]) console.error(level + "said"); return {};"#;
+    let spec = bench.write_script(message);
     call(&bench, &spec, "say", json!({})).await;
     bench.pool.shutdown().await;
     for level in [LogLevel::Info, LogLevel::Warning, LogLevel::Error] {
@@ -256,8 +256,8 @@ async fn progress_precedes_response_in_order() {
     let sink = Arc::clone(&seen);
     let progress: super::super::ProgressSink = Arc::new(move |message| sink.lock().unwrap().push(message));
     let options = CallOptions { progress: Some(progress), ..CallOptions::default() };
-    let answer = bench.pool.call(&spec, "invoke", &json!({}), &options).await.unwrap();
-    assert_eq!(answer, json!({ "done": true }));
+    let response = bench.pool.call(&spec, "invoke", &json!({}), &options).await.unwrap();
+    assert_eq!(response, json!({ "done": true }));
     let mut expected: Vec<String> = (0..100).map(|number| format!("step {number}")).collect();
     expected.push("asked".into());
     assert_eq!(*seen.lock().unwrap(), expected);
@@ -325,10 +325,10 @@ async fn kills_script_that_ignores_shutdown() {
 async fn finds_config_beside_script() {
     let bench = PoolFixture::new(Limits::default());
     let mut spec = bench.write_script("case \"create\": return (await import(\"mapped\")).default;");
-    let write = |name: &str, text: &str| std::fs::write(bench.folder.path().join(name), text).unwrap();
+    let write = |name: &str, text: &str| std::fs::write(bench.dir.path().join(name), text).unwrap();
     write("deno.json", "{\"imports\": {\"mapped\": \"./mapped.ts\"}}");
     write("mapped.ts", "export default \"from the map\";");
-    spec.script = bench.folder.path().join("script.ts").to_str().unwrap().into();
+    spec.script = bench.dir.path().join("script.ts").to_str().unwrap().into();
     spec.working_directory = Some("/".into());
     // A computed import is a read; a mapped one written as text is part of the module graph.
     spec.permissions.all = true;
@@ -361,13 +361,13 @@ async fn configures_each_process_once() {
         "case \"configure\": told.push(params); return {};
          case \"told\": await sleep(300); return { pid: Deno.pid, told };",
     );
-    let text = std::fs::read_to_string(bench.folder.path().join("script.ts")).unwrap();
+    let text = std::fs::read_to_string(bench.dir.path().join("script.ts")).unwrap();
     let text = text.replace("{ ok: true }", "{ ok: true, configure: true };\nconst told: any[] = []");
     let spec = ScriptSpec { script: bench.write_raw_script(&text).script, ..spec };
-    let answers = join_all((0..4).map(|_| call(&bench, &spec, "told", json!({})))).await;
-    for answer in &answers {
-        let wanted = json!([{ "config": { "region": "eu" }, "sensitiveConfig": { "token": "canary-token" } }]);
-        assert_eq!(answer["told"], wanted);
+    let responses = join_all((0..4).map(|_| call(&bench, &spec, "told", json!({})))).await;
+    for response in &responses {
+        let expected = json!([{ "config": { "region": "eu" }, "sensitiveConfig": { "token": "canary-token" } }]);
+        assert_eq!(response["told"], expected);
     }
     bench.pool.shutdown().await;
 }
@@ -410,7 +410,7 @@ fn gated_script(bench: &PoolFixture, health: &str) -> ScriptSpec {
 }
 
 fn open_gate(bench: &PoolFixture) {
-    std::fs::write(bench.folder.path().join("open"), "").unwrap();
+    std::fs::write(bench.dir.path().join("open"), "").unwrap();
 }
 
 fn script_source(cases: &str) -> String {

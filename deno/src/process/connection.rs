@@ -2,13 +2,13 @@
 
 use super::ProgressSink;
 use super::locking::LockRequest;
-use crate::error::{Exit, Output, PartialResponse, ScriptErrorKind};
+use crate::error::{PartialResponse, ProcessExit, RecentOutput, ScriptErrorKind};
 use crate::log::LogLevel;
 use crate::message::{self, Message, RpcError};
 use crate::object_id::{self, ReportedId};
 use crate::script_log::ScriptLog;
 use crate::stderr;
-use denobridge_process::rpc::{Call, Protocol, Session, Tail};
+use denobridge_process::rpc::{Call, OutputTail, Protocol, Session};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use std::process::ExitStatus;
@@ -20,7 +20,7 @@ use tokio::sync::mpsc::UnboundedSender;
 pub(super) struct Connection {
     pub(super) session: Session<Self>,
     pub(super) log: ScriptLog,
-    pub(super) stderr: Tail,
+    pub(super) stderr: OutputTail,
     /// Set once `shutdown` is sent. Protocol errors are then logged at debug level.
     pub(super) stopping: AtomicBool,
     /// Whether the script requested cancellation notifications.
@@ -28,7 +28,7 @@ pub(super) struct Connection {
     /// A retired process accepts no new calls, but may still respond to pending ones.
     retired: AtomicBool,
     /// Recent stdout lines that were not responses.
-    stray: Tail,
+    stray: OutputTail,
     /// A partially received response.
     unfinished: Mutex<Option<Box<PartialResponse>>>,
 }
@@ -47,7 +47,7 @@ const CANCEL_METHOD: &str = "$/cancelRequest";
 const MAX_STRAY_LINES: u64 = 8;
 /// The maximum length of quoted output, in characters.
 const MAX_EXCERPT_LENGTH: usize = 200;
-const UNKNOWN_EXIT: Exit = Exit { code: None, signal: None };
+const UNKNOWN_EXIT: ProcessExit = ProcessExit { code: None, signal: None };
 
 impl Protocol for Connection {
     type Response = Value;
@@ -68,7 +68,7 @@ impl Protocol for Connection {
     }
 
     fn exited(&self, status: Option<ExitStatus>) {
-        let exit = status.map_or(UNKNOWN_EXIT, Exit::from);
+        let exit = status.map_or(UNKNOWN_EXIT, ProcessExit::from);
         self.close(ScriptErrorKind::Ended { exit, output: self.recent_output(), unfinished: self.partial_response() });
     }
 }
@@ -104,8 +104,8 @@ impl Connection {
     }
 
     /// Waits until the process is reaped and its pending calls have failed.
-    pub(super) async fn wait_for_exit(&self) -> Exit {
-        self.session.wait().await.map_or(UNKNOWN_EXIT, Exit::from)
+    pub(super) async fn wait_for_exit(&self) -> ProcessExit {
+        self.session.wait().await.map_or(UNKNOWN_EXIT, ProcessExit::from)
     }
 
     /// Fails all pending and future calls. The first error wins.
@@ -133,18 +133,18 @@ impl Connection {
         }
     }
 
-    pub(super) fn recent_output(&self) -> Box<Output> {
-        Box::new(Output { stderr: self.stderr.all(), stdout: self.stray.last(MAX_STRAY_LINES) })
+    pub(super) fn recent_output(&self) -> Box<RecentOutput> {
+        Box::new(RecentOutput { stderr: self.stderr.all(), stdout: self.stray.last(MAX_STRAY_LINES) })
     }
 
     fn partial_response(&self) -> Option<Box<PartialResponse>> {
-        let mut begun = self.unfinished.lock().clone()?;
-        begun.excerpt = self.log.redact(&begun.excerpt);
-        Some(begun)
+        let mut partial = self.unfinished.lock().clone()?;
+        partial.excerpt = self.log.redact(&partial.excerpt);
+        Some(partial)
     }
 
-    pub(super) fn set_partial_response(&self, begun: Option<Box<PartialResponse>>) {
-        *self.unfinished.lock() = begun;
+    pub(super) fn set_partial_response(&self, partial: Option<Box<PartialResponse>>) {
+        *self.unfinished.lock() = partial;
     }
 
     pub(super) fn handle_stderr_line(&self, level: LogLevel, line: &str) {

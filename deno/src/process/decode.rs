@@ -10,23 +10,23 @@ use std::sync::Arc;
 
 /// A decoder for JSON-RPC messages of at most `limit` bytes.
 pub(super) fn message_decoder(shared: Arc<Connection>, limit: usize) -> impl FnMut(&Connection, &[u8]) {
-    let mut framer = FrameDecoder::new(limit).with_response_predicate(move |value| shared.is_pending_response(value));
+    let mut decoder = FrameDecoder::new(limit).with_response_predicate(move |value| shared.is_pending_response(value));
     move |shared, bytes| {
         if !bytes.is_empty() {
-            framer.push(bytes).into_iter().for_each(|frame| dispatch_frame(frame, shared, limit));
-            return shared.set_partial_response(partial_response(&framer));
+            decoder.push(bytes).into_iter().for_each(|frame| dispatch_frame(frame, shared, limit));
+            return shared.set_partial_response(partial_response(&decoder));
         }
         // Report a response that EOF truncated as incomplete rather than malformed.
-        let truncated = partial_response(&framer);
-        let mut frames = framer.finish();
+        let truncated = partial_response(&decoder);
+        let mut frames = decoder.finish();
         frames.retain(|frame| truncated.is_none() || !matches!(frame, Frame::Malformed { .. }));
         shared.set_partial_response(truncated);
         frames.into_iter().for_each(|frame| dispatch_frame(frame, shared, limit));
     }
 }
 
-fn partial_response(framer: &FrameDecoder) -> Option<Box<PartialResponse>> {
-    framer.partial_excerpt().map(|excerpt| Box::new(PartialResponse { excerpt, object: framer.partial_object_id() }))
+fn partial_response(decoder: &FrameDecoder) -> Option<Box<PartialResponse>> {
+    decoder.partial_excerpt().map(|excerpt| Box::new(PartialResponse { excerpt, object: decoder.partial_object_id() }))
 }
 
 fn dispatch_frame(frame: Frame, shared: &Connection, limit: usize) {

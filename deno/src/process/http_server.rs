@@ -25,7 +25,7 @@ impl ScriptProcess {
         log: ScriptLog,
         watcher: Arc<Watcher>,
     ) -> Result<Self, ScriptErrorKind> {
-        let began = Instant::now();
+        let started = Instant::now();
         let shared = super::spawn(&launch, limits, log, watcher, false).await?;
         let starting = tokio::select! {
             biased;
@@ -40,7 +40,7 @@ impl ScriptProcess {
         };
         let configured = match starting {
             Ok((endpoint, announced)) => {
-                let start_time = began.elapsed();
+                let start_time = started.elapsed();
                 let serves = format!("listening on {} after {start_time:?}", endpoint.url());
                 shared.log.log_lifecycle(LogLevel::Debug, &serves);
                 let channel = CallTransport::Http { endpoint, longest: limits.message_bytes };

@@ -27,12 +27,12 @@ pub(super) async fn serve_lock_requests(
 ) -> Duration {
     let (mut left, mut held) = (limit, None::<(String, CallLock)>);
     loop {
-        let began = Instant::now();
+        let started = Instant::now();
         let LockRequest { id, key } = tokio::select! {
             Some(request) = requests.recv() => request,
             _ = wait_for_timeout(left) => return limit.unwrap_or_default(),
         };
-        left = left.map(|left| left.saturating_sub(began.elapsed()));
+        left = left.map(|left| left.saturating_sub(started.elapsed()));
         let outcome = match &held {
             Some((own, _)) if *own == key => Ok(()),
             Some(_) => Err("a call can hold only one lock".to_owned()),

@@ -64,9 +64,9 @@ pub struct ReleaseDir {
 impl ReleaseDir {
     /// The release that contains `path`, if any.
     pub fn containing(path: &Path) -> Option<Self> {
-        let is_release = |folder: &&Path| {
-            folder.extension().is_some_and(|extension| extension == "denobridge")
-                && folder.with_extension("denobridge.json").is_file()
+        let is_release = |dir: &&Path| {
+            dir.extension().is_some_and(|extension| extension == "denobridge")
+                && dir.with_extension("denobridge.json").is_file()
         };
         path.ancestors().find(is_release).map(|root| Self { root: root.to_owned() })
     }
@@ -100,12 +100,12 @@ pub fn create_private_dir() -> io::Result<tempfile::TempDir> {
     builder.prefix("denobridge-").tempdir()
 }
 
-/// The files in `folder` and its subfolders, as sorted relative paths. A missing folder has none.
-pub fn list_files(folder: &Path) -> io::Result<Vec<PathBuf>> {
+/// The files in `dir` and its subfolders, as sorted relative paths. A missing folder has none.
+pub fn list_files(dir: &Path) -> io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
-    let mut pending = Vec::from_iter(folder.is_dir().then(PathBuf::new));
+    let mut pending = Vec::from_iter(dir.is_dir().then(PathBuf::new));
     while let Some(subfolder) = pending.pop() {
-        for entry in fs::read_dir(folder.join(&subfolder))? {
+        for entry in fs::read_dir(dir.join(&subfolder))? {
             let entry = entry?;
             let list = if entry.file_type()?.is_dir() { &mut pending } else { &mut files };
             list.push(subfolder.join(entry.file_name()));

@@ -50,8 +50,8 @@ async fn timeout_error(limits: impl Fn(Duration) -> Limits, script: impl Fn(&Poo
 
 impl CallOutcome {
     fn error_message(&self) -> String {
-        let folder = self.bench.folder.path().to_str().unwrap();
-        self.result.as_ref().unwrap_err().to_string().replace(folder, "DIR")
+        let dir = self.bench.dir.path().to_str().unwrap();
+        self.result.as_ref().unwrap_err().to_string().replace(dir, "DIR")
     }
 
     fn warnings(&self) -> Vec<String> {
@@ -354,8 +354,8 @@ async fn stdout_closed() {
     // A Deno script cannot really close its output, so a shell plays Deno: `sh run …` runs the file "run".
     let bench = PoolFixture::new(test_limits());
     let mut spec = bench.write_script("");
-    let answers = "read line; echo '{\"id\":0,\"result\":{\"ok\":true}}'; read line; exec 1>&-; sleep 60";
-    std::fs::write(bench.folder.path().join("run"), answers).unwrap();
+    let responses = "read line; echo '{\"id\":0,\"result\":{\"ok\":true}}'; read line; exec 1>&-; sleep 60";
+    std::fs::write(bench.dir.path().join("run"), responses).unwrap();
     spec.deno = Path::new("/bin/sh").into();
     let outcome = run(bench, spec, "create").await;
     insta::assert_snapshot!(outcome.error_message(), @r#"Script script.ts closed stdout unexpectedly: The process closed stdout during "create" without responding or exiting."#);

@@ -23,8 +23,8 @@ async fn call(bench: &PoolFixture, spec: &ScriptSpec, method: &str) -> Result<Va
 }
 
 async fn wait_for_exit(id: &Value) {
-    let place = format!("/proc/{id}");
-    wait_until(&format!("process {id} exits"), || !Path::new(&place).exists()).await;
+    let location = format!("/proc/{id}");
+    wait_until(&format!("process {id} exits"), || !Path::new(&location).exists()).await;
 }
 
 const KILL_SELF: &str = "Deno.kill(Deno.pid, \"SIGKILL\");";
@@ -99,8 +99,8 @@ async fn hundred_megabyte_response() {
     let bench = PoolFixture::new(test_limits());
     let spec =
         bench.write_script("case \"create\": return { id: \"made\", state: { text: \"x\".repeat(100_000_000) } };");
-    let answer = call(&bench, &spec, "create").await.unwrap();
-    assert_eq!(answer["state"]["text"].as_str().map(str::len), Some(100_000_000));
+    let response = call(&bench, &spec, "create").await.unwrap();
+    assert_eq!(response["state"]["text"].as_str().map(str::len), Some(100_000_000));
     call(&bench, &spec, "pid").await.unwrap();
     bench.pool.shutdown().await;
 }
@@ -137,11 +137,11 @@ async fn notifies_cancellable_script_and_accepts_response() {
         let params = json!({});
         // Cancel the call rather than startup.
         call(&bench, &spec, "pid").await.unwrap();
-        let (answer, ()) = tokio::join!(bench.pool.call(&spec, "wait", &params, &options), async {
+        let (result, ()) = tokio::join!(bench.pool.call(&spec, "wait", &params, &options), async {
             bench.log.wait_for("waiting").await;
             cancel.cancel();
         });
-        assert_eq!(answer.unwrap(), json!({ "told": true }), "{health}");
+        assert_eq!(result.unwrap(), json!({ "told": true }), "{health}");
         bench.pool.shutdown().await;
     }
 }
@@ -153,11 +153,11 @@ async fn skips_cancel_notification_unless_supported() {
     let options = CallOptions { grace: Duration::from_millis(300), ..CallOptions::default() };
     let cancel = options.cancel.clone();
     let params = json!({});
-    let (answer, ()) = tokio::join!(bench.pool.call(&spec, "wait", &params, &options), async {
+    let (result, ()) = tokio::join!(bench.pool.call(&spec, "wait", &params, &options), async {
         bench.log.wait_for("waiting").await;
         cancel.cancel();
     });
-    assert!(answer.unwrap_err().is_cancelled());
+    assert!(result.unwrap_err().is_cancelled());
 }
 
 #[cfg(target_os = "linux")]
@@ -181,12 +181,12 @@ async fn concurrent_cold_starts() {
     let specs: Vec<_> = (0..16)
         .map(|index| {
             let name = format!("script{index}.ts");
-            std::fs::write(bench.folder.path().join(&name), script).unwrap();
+            std::fs::write(bench.dir.path().join(&name), script).unwrap();
             ScriptSpec { script: name, ..bench.spec() }
         })
         .collect();
-    let answers = futures::future::join_all(specs.iter().map(|spec| call(&bench, spec, "pid"))).await;
-    let mut ids: Vec<Value> = answers.into_iter().map(|answer| answer.unwrap()["pid"].clone()).collect();
+    let responses = futures::future::join_all(specs.iter().map(|spec| call(&bench, spec, "pid"))).await;
+    let mut ids: Vec<Value> = responses.into_iter().map(|result| result.unwrap()["pid"].clone()).collect();
     bench.pool.shutdown().await;
     for id in &ids {
         wait_for_exit(id).await;
@@ -201,13 +201,13 @@ async fn concurrent_cold_starts() {
 const FULL_DISK_ENV_VAR: &str = "DENOBRIDGE_TEST_FULL_DISK";
 
 /// Runs a test again where no file can grow beyond 512 bytes, as on a disk that is full.
-fn rerun_with_full_disk(test: &str, folder: &Path) {
+fn rerun_with_full_disk(test: &str, dir: &Path) {
     // The signal would end the process before it could see the error.
     let command = format!("trap '' XFSZ; ulimit -f 1; exec \"$0\" --exact tests::faults::{test}");
     let output = std::process::Command::new("sh")
         .args(["-c", &command])
         .arg(std::env::current_exe().unwrap())
-        .env(FULL_DISK_ENV_VAR, folder)
+        .env(FULL_DISK_ENV_VAR, dir)
         .output()
         .unwrap();
     let stdout = String::from_utf8_lossy(&output.stdout);
@@ -216,23 +216,23 @@ fn rerun_with_full_disk(test: &str, folder: &Path) {
 
 #[tokio::test]
 async fn full_disk_leaves_no_partial_install() {
-    use crate::install::{Cache, Installer, Source};
-    let Some(folder) = std::env::var_os(FULL_DISK_ENV_VAR) else {
+    use crate::install::{Cache, Installer, ReleaseSource};
+    let Some(dir) = std::env::var_os(FULL_DISK_ENV_VAR) else {
         return rerun_with_full_disk("full_disk_leaves_no_partial_install", tempfile::tempdir().unwrap().path());
     };
-    let folder = Path::new(&folder);
-    let server = MockServer::start(|asked| match asked.path.ends_with(".sha256sum") {
+    let dir = Path::new(&dir);
+    let server = MockServer::start(|request| match request.path.ends_with(".sha256sum") {
         true => MockResponse::Text(200, "0".repeat(64)),
         false => MockResponse::Text(200, "x".repeat(100_000)),
     })
     .await;
-    let installer = Installer::new(Source::Mirror { base: server.address.clone() }, Cache::new(folder)).unwrap();
-    let wish = crate::VersionRequest::parse(Some("2.1.4")).unwrap();
-    let error = installer.install(&wish, Duration::from_secs(30)).await.unwrap_err();
+    let installer = Installer::new(ReleaseSource::Mirror { base: server.address.clone() }, Cache::new(dir)).unwrap();
+    let requested = crate::VersionRequest::parse(Some("2.1.4")).unwrap();
+    let error = installer.install(&requested, Duration::from_secs(30)).await.unwrap_err();
     let text = error.to_string();
     assert!(text.contains("archive.zip") && text.contains("File too large"), "{text}");
     assert!(error.advice().contains("DENOBRIDGE_CACHE"), "{}", error.advice());
-    let left: Vec<_> = std::fs::read_dir(folder.join("deno")).unwrap().flatten().map(|e| e.file_name()).collect();
+    let left: Vec<_> = std::fs::read_dir(dir.join("deno")).unwrap().flatten().map(|e| e.file_name()).collect();
     assert_eq!(left, ["v2.1.4.lock"]);
 }
 
@@ -244,20 +244,20 @@ async fn call_remote_module(cache: &Path) -> Result<Value, String> {
     spec.environment = [("DENO_DIR", cache.as_os_str()), ("RUST_BACKTRACE", "0".as_ref())]
         .map(|(name, value)| (name.into(), value.to_owned()))
         .into();
-    let answer = call(&bench, &spec, "pid").await;
+    let result = call(&bench, &spec, "pid").await;
     bench.pool.shutdown().await;
-    answer.map_err(|error| error.replace(&server.address, "[SERVER]"))
+    result.map_err(|error| error.replace(&server.address, "[SERVER]"))
 }
 
 #[tokio::test]
 async fn module_download_recovers_from_full_disk() {
-    let Some(folder) = std::env::var_os(FULL_DISK_ENV_VAR) else {
-        let folder = tempfile::tempdir().unwrap();
-        rerun_with_full_disk("module_download_recovers_from_full_disk", folder.path());
-        call_remote_module(folder.path()).await.unwrap();
+    let Some(dir) = std::env::var_os(FULL_DISK_ENV_VAR) else {
+        let dir = tempfile::tempdir().unwrap();
+        rerun_with_full_disk("module_download_recovers_from_full_disk", dir.path());
+        call_remote_module(dir.path()).await.unwrap();
         return;
     };
-    let error = call_remote_module(Path::new(&folder)).await.unwrap_err();
+    let error = call_remote_module(Path::new(&dir)).await.unwrap_err();
     assert!(
         error.starts_with("Script [SERVER]/script.ts failed to start: The process terminated with exit code 1"),
         "{error}"
@@ -274,15 +274,15 @@ async fn module_download_recovers_from_full_disk() {
 #[tokio::test]
 async fn local_script_runs_on_full_disk() {
     if std::env::var_os(FULL_DISK_ENV_VAR).is_none() {
-        let folder = tempfile::tempdir().unwrap();
-        std::fs::write(folder.path().join("script.ts"), include_str!("testdata/server.ts")).unwrap();
-        return rerun_with_full_disk("local_script_runs_on_full_disk", folder.path());
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join("script.ts"), include_str!("testdata/server.ts")).unwrap();
+        return rerun_with_full_disk("local_script_runs_on_full_disk", dir.path());
     }
-    let folder = std::env::var(FULL_DISK_ENV_VAR).unwrap();
+    let dir = std::env::var(FULL_DISK_ENV_VAR).unwrap();
     let bench = PoolFixture::new(test_limits());
-    let script = format!("{folder}/script.ts");
+    let script = format!("{dir}/script.ts");
     let mut spec = ScriptSpec { script, ..bench.spec() };
-    spec.environment = vec![("DENO_DIR".into(), format!("{folder}/cache").into())];
+    spec.environment = vec![("DENO_DIR".into(), format!("{dir}/cache").into())];
     call(&bench, &spec, "pid").await.unwrap();
     bench.pool.shutdown().await;
 }

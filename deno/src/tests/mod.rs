@@ -14,9 +14,9 @@ pub(crate) use denobridge_test_support::deno;
 
 /// Waits until a condition holds.
 pub(crate) async fn wait_until(what: &str, holds: impl Fn() -> bool) {
-    let began = Instant::now();
+    let started = Instant::now();
     while !holds() {
-        assert!(began.elapsed() < Duration::from_secs(60), "never: {what}");
+        assert!(started.elapsed() < Duration::from_secs(60), "never: {what}");
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
 }
@@ -44,7 +44,7 @@ impl RecordingLog {
 
 /// A folder with one script in it, and a pool to run it.
 pub(crate) struct PoolFixture {
-    pub(crate) folder: tempfile::TempDir,
+    pub(crate) dir: tempfile::TempDir,
     pub(crate) pool: Pool,
     pub(crate) log: Arc<RecordingLog>,
 }
@@ -55,7 +55,7 @@ impl PoolFixture {
         // The test binary cannot act as the watcher, which has its own test program.
         let watcher = Watcher::new(WatcherProgram::None);
         let pool = Pool::isolated(PoolOptions { limits, log: log.clone(), watcher, configuration: Arc::default() });
-        Self { folder: tempfile::tempdir().unwrap(), pool, log }
+        Self { dir: tempfile::tempdir().unwrap(), pool, log }
     }
 
     /// Writes a minimal JSON-RPC server with `cases` added to its method switch.
@@ -64,12 +64,12 @@ impl PoolFixture {
     }
 
     pub(crate) fn write_raw_script(&self, text: &str) -> ScriptSpec {
-        let path = self.folder.path().join("script.ts");
+        let path = self.dir.path().join("script.ts");
         std::fs::write(path, text).unwrap();
         self.spec()
     }
 
     pub(crate) fn spec(&self) -> ScriptSpec {
-        ScriptSpec { working_directory: Some(self.folder.path().into()), ..ScriptSpec::new(deno(), "script.ts") }
+        ScriptSpec { working_directory: Some(self.dir.path().into()), ..ScriptSpec::new(deno(), "script.ts") }
     }
 }

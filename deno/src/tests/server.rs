@@ -27,22 +27,22 @@ type Handler = dyn Fn(&RecordedRequest) -> MockResponse + Send + Sync;
 
 pub(crate) struct MockServer {
     pub(crate) address: String,
-    pub(crate) asked: Arc<Mutex<Vec<RecordedRequest>>>,
+    pub(crate) requests: Arc<Mutex<Vec<RecordedRequest>>>,
     task: tokio::task::JoinHandle<()>,
 }
 
 impl MockServer {
-    pub(crate) async fn start(answer: impl Fn(&RecordedRequest) -> MockResponse + Send + Sync + 'static) -> Self {
+    pub(crate) async fn start(response: impl Fn(&RecordedRequest) -> MockResponse + Send + Sync + 'static) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = format!("http://{}", listener.local_addr().unwrap());
-        let asked: Arc<Mutex<Vec<RecordedRequest>>> = Arc::default();
-        let (kept, answer): (_, Arc<Handler>) = (Arc::clone(&asked), Arc::new(answer));
+        let requests: Arc<Mutex<Vec<RecordedRequest>>> = Arc::default();
+        let (kept, response): (_, Arc<Handler>) = (Arc::clone(&requests), Arc::new(response));
         let task = tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
-                tokio::spawn(handle_connection(stream, Arc::clone(&kept), Arc::clone(&answer)));
+                tokio::spawn(handle_connection(stream, Arc::clone(&kept), Arc::clone(&response)));
             }
         });
-        Self { address, asked, task }
+        Self { address, requests, task }
     }
 
     /// Returns once the listener is closed.
@@ -52,7 +52,7 @@ impl MockServer {
     }
 
     pub(crate) fn requested_paths(&self) -> Vec<String> {
-        self.asked.lock().unwrap().iter().map(|asked| asked.path.clone()).collect()
+        self.requests.lock().unwrap().iter().map(|request| request.path.clone()).collect()
     }
 }
 
@@ -62,12 +62,12 @@ impl Drop for MockServer {
     }
 }
 
-async fn handle_connection(stream: TcpStream, kept: Arc<Mutex<Vec<RecordedRequest>>>, answer: Arc<Handler>) {
+async fn handle_connection(stream: TcpStream, kept: Arc<Mutex<Vec<RecordedRequest>>>, response: Arc<Handler>) {
     let mut stream = BufReader::new(stream);
-    let Some(asked) = read_request(&mut stream).await else { return };
-    kept.lock().unwrap().push(asked.clone());
+    let Some(request) = read_request(&mut stream).await else { return };
+    kept.lock().unwrap().push(request.clone());
     let mut pause = None;
-    let (status, body, missing) = match answer(&asked) {
+    let (status, body, missing) = match response(&request) {
         MockResponse::Text(status, text) => (status, text.into_bytes(), 0),
         MockResponse::File(path) => match tokio::fs::read(path).await {
             Ok(bytes) => (200, bytes, 0),
@@ -100,7 +100,7 @@ async fn read_request(stream: &mut BufReader<TcpStream>) -> Option<RecordedReque
     let mut words = line.split_whitespace();
     // The method, which follows from the path.
     words.next()?;
-    let mut asked = RecordedRequest { path: words.next()?.into(), ..RecordedRequest::default() };
+    let mut request = RecordedRequest { path: words.next()?.into(), ..RecordedRequest::default() };
     let mut length = 0;
     loop {
         line.clear();
@@ -108,12 +108,12 @@ async fn read_request(stream: &mut BufReader<TcpStream>) -> Option<RecordedReque
         let Some((name, value)) = line.trim_end().split_once(": ") else { break };
         match name.to_ascii_lowercase().as_str() {
             "content-length" => length = value.parse().ok()?,
-            "authorization" => asked.authorization = Some(value.to_owned()),
+            "authorization" => request.authorization = Some(value.to_owned()),
             _ => {}
         }
     }
     let mut body = vec![0; length];
     stream.read_exact(&mut body).await.ok()?;
-    asked.body = String::from_utf8(body).ok()?;
-    Some(asked)
+    request.body = String::from_utf8(body).ok()?;
+    Some(request)
 }

@@ -10,11 +10,11 @@ use crate::request;
 /// A component kind that is defined by a trait `impl`.
 pub(crate) struct ComponentSpec {
     /// The name of the trait and of the `ComponentKind` variant.
-    pub of_trait: &'static str,
+    pub trait_name: &'static str,
     /// The constructor of `hub::Component`.
-    pub make: &'static str,
+    pub constructor: &'static str,
     /// Associated types that default to `()`.
-    pub nothing_unless_written: &'static [&'static str],
+    pub unit_types: &'static [&'static str],
     /// Constants that record whether a method is implemented.
     pub written: &'static [(&'static str, &'static str)],
     /// Whether the component is registered as a value rather than as a type.
@@ -23,19 +23,19 @@ pub(crate) struct ComponentSpec {
 
 impl ComponentSpec {
     /// A kind with no inferred items.
-    pub(crate) const fn basic(of_trait: &'static str, make: &'static str) -> Self {
-        Self { of_trait, make, nothing_unless_written: &[], written: &[], is_value: true }
+    pub(crate) const fn basic(trait_name: &'static str, constructor: &'static str) -> Self {
+        Self { trait_name, constructor, unit_types: &[], written: &[], is_value: true }
     }
 }
 
 pub(crate) fn expand(kind: &ComponentSpec, arguments: &ComponentArgs, mut item: ItemImpl) -> Result<TokenStream> {
     arguments.ensure_supported(if kind.is_value { &["name", "new", "capability"] } else { &["name", "capability"] })?;
     let of_trait = item.trait_.as_ref().and_then(|(_, path, _)| path.segments.last());
-    if of_trait.is_none_or(|segment| segment.ident != kind.of_trait) {
-        let message = format!("this attribute must be applied to an `impl {} for …` block", kind.of_trait);
+    if of_trait.is_none_or(|segment| segment.ident != kind.trait_name) {
+        let message = format!("this attribute must be applied to an `impl {} for …` block", kind.trait_name);
         return Err(Error::new_spanned(&item.self_ty, message));
     }
-    if kind.of_trait == "Resource" {
+    if kind.trait_name == "Resource" {
         request::adapt_request_types(&mut item);
     }
     add_default_items(kind, &mut item);
@@ -52,7 +52,7 @@ fn add_default_items(kind: &ComponentSpec, item: &mut ItemImpl) {
             _ => false,
         })
     };
-    let types = kind.nothing_unless_written.iter().filter(|name| !has(name)).map(|name| {
+    let types = kind.unit_types.iter().filter(|name| !has(name)).map(|name| {
         let name = format_ident!("{name}");
         parse_quote!(type #name = ();)
     });
@@ -65,7 +65,7 @@ fn add_default_items(kind: &ComponentSpec, item: &mut ItemImpl) {
 }
 
 fn expand_marker(kind: &ComponentSpec, arguments: &ComponentArgs, item: &ItemImpl) -> Result<TokenStream> {
-    let (ty, make) = (&item.self_ty, format_ident!("{}", kind.make));
+    let (ty, make) = (&item.self_ty, format_ident!("{}", kind.constructor));
     let Some(name) = &arguments.name else {
         if arguments.new.is_some() || arguments.capability.is_some() {
             return Err(Error::new_spanned(
@@ -85,5 +85,5 @@ fn expand_marker(kind: &ComponentSpec, arguments: &ComponentArgs, item: &ItemImp
     } else {
         quote!(::core::result::Result::Ok(#component::#make::<#ty>()))
     };
-    Ok(arguments.expand_marker(kind.of_trait, &name.value(), &made))
+    Ok(arguments.expand_marker(kind.trait_name, &name.value(), &made))
 }

@@ -25,7 +25,7 @@ struct Parameter {
     ident: Ident,
     name: String,
     description: String,
-    way: ParameterKind,
+    kind: ParameterKind,
 }
 
 pub(crate) fn expand(arguments: &ComponentArgs, mut function: ItemFn) -> Result<TokenStream> {
@@ -85,15 +85,15 @@ fn parse_parameters(function: &mut ItemFn) -> Result<Vec<Parameter>> {
         let FnArg::Typed(PatType { attrs, pat, ty, .. }) = input else {
             return Err(Error::new(input.span(), "provider functions cannot take `self`"));
         };
-        let way = parameter_kind(ty, position == last);
-        if matches!(way, ParameterKind::Context) && position > 0 {
+        let kind = parameter_kind(ty, position == last);
+        if matches!(kind, ParameterKind::Context) && position > 0 {
             return Err(Error::new(ty.span(), "`&Context` must be the first parameter"));
         }
         let description = parse_doc_comment(attrs).text;
         attrs.retain(|attribute| !attribute.path().is_ident("doc"));
         let ident = match &**pat {
             Pat::Ident(pattern) => pattern.ident.unraw(),
-            Pat::Wild(_) if matches!(way, ParameterKind::Context) => format_ident!("context"),
+            Pat::Wild(_) if matches!(kind, ParameterKind::Context) => format_ident!("context"),
             _ => {
                 return Err(Error::new(
                     pat.span(),
@@ -103,7 +103,7 @@ fn parse_parameters(function: &mut ItemFn) -> Result<Vec<Parameter>> {
         };
         // A leading underscore only marks the parameter as unused, so hide it from users.
         let name = ident.to_string().trim_start_matches('_').to_owned();
-        read.push(Parameter { ident, name, description, way });
+        read.push(Parameter { ident, name, description, kind });
     }
     Ok(read)
 }
@@ -142,11 +142,11 @@ fn expand_signature(arguments: &ComponentArgs, function: &ItemFn, parameters: &[
         let (name, description) = (&parameter.name, &parameter.description);
         quote!(support::parameter::<#ty>(#name, #description))
     };
-    let positional = parameters.iter().filter_map(|given| match &given.way {
+    let positional = parameters.iter().filter_map(|given| match &given.kind {
         ParameterKind::Value(ty) | ParameterKind::Reference(ty) => Some(parameter(given, ty)),
         ParameterKind::Context | ParameterKind::Variadic(_) => None,
     });
-    let variadic = parameters.iter().find_map(|given| match &given.way {
+    let variadic = parameters.iter().find_map(|given| match &given.kind {
         ParameterKind::Variadic(ty) => Some(parameter(given, ty)),
         _ => None,
     });
@@ -185,7 +185,7 @@ fn expand_body(function: &ItemFn, parameters: &[Parameter]) -> TokenStream {
     let ident = &function.sig.ident;
     let reads = parameters.iter().filter_map(|parameter| {
         let local = local_ident(parameter);
-        match &parameter.way {
+        match &parameter.kind {
             ParameterKind::Context => None,
             ParameterKind::Value(ty) | ParameterKind::Reference(ty) => {
                 Some(quote!(let #local: #ty = arguments.next()?;))
@@ -195,7 +195,7 @@ fn expand_body(function: &ItemFn, parameters: &[Parameter]) -> TokenStream {
     });
     let passes = parameters.iter().map(|parameter| {
         let local = local_ident(parameter);
-        match &parameter.way {
+        match &parameter.kind {
             ParameterKind::Context => quote!(context),
             ParameterKind::Value(_) => quote!(#local),
             ParameterKind::Reference(_) | ParameterKind::Variadic(_) => quote!(&#local),

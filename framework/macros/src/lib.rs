@@ -55,7 +55,7 @@ fn expand_component(kind: &ComponentSpec, arguments: TokenStream, item: TokenStr
 #[proc_macro_attribute]
 pub fn resource(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let kind = ComponentSpec {
-        nothing_unless_written: &["Private", "Identity"],
+        unit_types: &["Private", "Identity"],
         written: &[("UPDATES", "update"), ("GENERATES_CONFIG", "generate_config"), ("HAS_IDENTITY_METHOD", "identity")],
         ..ComponentSpec::basic("Resource", "resource")
     };
@@ -72,10 +72,8 @@ pub fn data_source(arguments: TokenStream, item: TokenStream) -> TokenStream {
 /// Takes the arguments of `#[resource]`.
 #[proc_macro_attribute]
 pub fn ephemeral_resource(arguments: TokenStream, item: TokenStream) -> TokenStream {
-    let kind = ComponentSpec {
-        nothing_unless_written: &["Private"],
-        ..ComponentSpec::basic("EphemeralResource", "ephemeral_resource")
-    };
+    let kind =
+        ComponentSpec { unit_types: &["Private"], ..ComponentSpec::basic("EphemeralResource", "ephemeral_resource") };
     expand_component(&kind, arguments, item)
 }
 

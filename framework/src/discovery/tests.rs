@@ -62,8 +62,8 @@ mod all_kinds {
     impl DataSource for ThingComponent {
         type Model = Thing;
 
-        async fn read(&self, _: &Context, asked: Asked<'_, Thing>) -> Result<Thing, Failure> {
-            Ok(asked.config)
+        async fn read(&self, _: &Context, requested: Asked<'_, Thing>) -> Result<Thing, Failure> {
+            Ok(requested.config)
         }
     }
 
@@ -232,13 +232,14 @@ async fn skips_failed_constructors_with_warning() {
     hub.discover_markers(&markers, "");
     let served = fetch_schema(ProviderBuilder::new("all").hub(hub), &Arc::default()).await;
     assert_eq!(served.schema.data_sources.keys().map(|name| &**name).collect::<Vec<_>>(), ["all_whole"]);
-    let told: Vec<String> = served.diagnostics.into_iter().map(|warning| warning.detail).collect();
-    assert_eq!(told.len(), 3, "{told:?}");
+    let messages: Vec<String> = served.diagnostics.into_iter().map(|warning| warning.detail).collect();
+    assert_eq!(messages.len(), 3, "{messages:?}");
     assert!(
-        told.iter()
+        messages
+            .iter()
             .any(|detail| detail
                 .starts_with("Failed to register the component declared in here: the file is not there."))
     );
-    assert!(told.iter().any(|detail| detail.contains("the constructor panicked: deliberate")));
-    assert!(told.iter().any(|detail| detail.contains("the component name is empty")));
+    assert!(messages.iter().any(|detail| detail.contains("the constructor panicked: deliberate")));
+    assert!(messages.iter().any(|detail| detail.contains("the component name is empty")));
 }

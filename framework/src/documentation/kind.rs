@@ -63,8 +63,8 @@ impl PageKind {
 
     /// The prefix of example file names.
     pub(super) fn example_prefix(self) -> &'static str {
-        let folder = self.dir_name();
-        folder.strip_suffix('s').unwrap_or(folder)
+        let dir = self.dir_name();
+        dir.strip_suffix('s').unwrap_or(dir)
     }
 
     /// The suffix of example file names.

@@ -43,6 +43,10 @@ pub use self::kind::PageKind;
 pub use self::output_dir::{check, write};
 pub use self::sources::Sources;
 
+// Released names.
+#[doc(hidden)]
+pub use self::GeneratedDocs as Generated;
+
 /// The registry requires pages to be smaller than this many bytes.
 const MAX_PAGE_BYTES: usize = 500_000;
 
@@ -63,7 +67,7 @@ pub struct Page {
 
 /// The result of [`Documentation::generate`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Generated {
+pub struct GeneratedDocs {
     /// All pages, by path.
     pub pages: Vec<Page>,
     /// Problems with the sources or pages. The pages are still usable.
@@ -116,8 +120,8 @@ impl Documentation {
 
     /// Generates one page for the provider and one for each component.
     #[must_use]
-    pub fn generate(&self) -> Generated {
-        let mut generated = Generated::default();
+    pub fn generate(&self) -> GeneratedDocs {
+        let mut generated = GeneratedDocs::default();
         let subjects = self.page_subjects();
         for subject in &subjects {
             generated.pages.push(page::render_page(self, subject, &mut generated.problems));
@@ -199,12 +203,12 @@ impl PageContent<'_> {
 /// error lists every outdated page.
 pub async fn keep_current(provider: &dyn Provider, name: &str, root: impl AsRef<Path>) -> Result<(), Error> {
     let root = root.as_ref();
-    let answer = provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest::default()).await;
-    let answer = answer.map_err(|error| Error::Schema { message: error.to_string() })?;
-    if let Some(error) = answer.diagnostics.errors().next() {
+    let result = provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest::default()).await;
+    let response = result.map_err(|error| Error::Schema { message: error.to_string() })?;
+    if let Some(error) = response.diagnostics.errors().next() {
         return Err(Error::Schema { message: format!("{}: {}", error.summary, error.detail) });
     }
-    let generated = Documentation::new(name, answer.schema).with_sources(Sources::read(root)?).generate();
+    let generated = Documentation::new(name, response.schema).with_sources(Sources::read(root)?).generate();
     if !generated.problems.is_empty() {
         return Err(Error::Problems { problems: generated.problems });
     }

@@ -53,14 +53,14 @@ fn first_differing_line(one: &str, other: &str) -> usize {
 fn find_stale_pages(root: &Path, pages: &[Page]) -> Result<BTreeSet<String>, Error> {
     let mut found = BTreeSet::new();
     for kind in PageKind::ALL {
-        let folder = format!("docs/{}", kind.dir_name());
-        let entries = match fs::read_dir(root.join(&folder)) {
+        let dir = format!("docs/{}", kind.dir_name());
+        let entries = match fs::read_dir(root.join(&dir)) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => continue,
-            entries => entries.map_err(|error| Error::from_io(&root.join(&folder), &error))?,
+            entries => entries.map_err(|error| Error::from_io(&root.join(&dir), &error))?,
         };
         for entry in entries {
-            let name = entry.map_err(|error| Error::from_io(&root.join(&folder), &error))?.file_name();
-            let path = format!("{folder}/{}", name.to_string_lossy());
+            let name = entry.map_err(|error| Error::from_io(&root.join(&dir), &error))?.file_name();
+            let path = format!("{dir}/{}", name.to_string_lossy());
             let is_page = path.ends_with(".md") && !pages.iter().any(|page| page.path == path);
             if is_page
                 && read_normalized(&root.join(&path))?.is_some_and(|text| text.lines().nth(1) == Some(GENERATED_MARKER))
@@ -83,8 +83,8 @@ fn read_normalized(path: &Path) -> Result<Option<String>, Error> {
 
 /// Writes atomically, so that a file watcher never sees a partial page.
 fn write_atomically(path: &Path, text: &str) -> std::io::Result<()> {
-    if let Some(folder) = path.parent() {
-        fs::create_dir_all(folder)?;
+    if let Some(dir) = path.parent() {
+        fs::create_dir_all(dir)?;
     }
     let aside = PathBuf::from(format!("{}.new", path.display()));
     fs::write(&aside, text)?;

@@ -108,8 +108,8 @@ impl PageRenderer<'_> {
     }
 
     fn render_import(&self, problems: &mut Vec<Problem>) -> Option<String> {
-        let folder = self.subject.kind.example_dir(self.subject.name);
-        let source = |file: &str| self.documentation.sources.get(&format!("{folder}{file}"));
+        let dir = self.subject.kind.example_dir(self.subject.name);
+        let source = |file: &str| self.documentation.sources.get(&format!("{dir}{file}"));
         let mut ways = Vec::new();
         if let Some(example) = source("import-by-identity.tf") {
             ways.extend(self.render_identity_import(&example, problems));

@@ -34,8 +34,8 @@ impl Sources {
     /// Fails if a directory or file cannot be read.
     pub fn read(root: &Path) -> Result<Self, Error> {
         let mut sources = Self::default();
-        for folder in ["examples", "templates"] {
-            sources.read_dir(&root.join(folder), folder)?;
+        for dir in ["examples", "templates"] {
+            sources.read_dir(&root.join(dir), dir)?;
         }
         Ok(sources)
     }
@@ -45,13 +45,13 @@ impl Sources {
         self.0.insert(path.into(), text.into());
     }
 
-    fn read_dir(&mut self, folder: &Path, name: &str) -> Result<(), Error> {
-        let entries = match std::fs::read_dir(folder) {
+    fn read_dir(&mut self, dir: &Path, name: &str) -> Result<(), Error> {
+        let entries = match std::fs::read_dir(dir) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
-            entries => entries.map_err(|error| Error::from_io(folder, &error))?,
+            entries => entries.map_err(|error| Error::from_io(dir, &error))?,
         };
         for entry in entries {
-            let path = entry.map_err(|error| Error::from_io(folder, &error))?.path();
+            let path = entry.map_err(|error| Error::from_io(dir, &error))?.path();
             // A non-Unicode name cannot match any source.
             let Some(file_name) = path.file_name().and_then(|name| name.to_str()) else { continue };
             let name = format!("{name}/{file_name}");
@@ -73,9 +73,9 @@ impl Sources {
 
     /// The examples of a component, by name.
     pub(super) fn examples(&self, kind: PageKind, name: &str) -> Vec<Example<'_>> {
-        let folder = kind.example_dir(name);
+        let dir = kind.example_dir(name);
         let is_example = |path: &str| {
-            let file = path.strip_prefix(&folder).filter(|file| !file.contains('/'));
+            let file = path.strip_prefix(&dir).filter(|file| !file.contains('/'));
             file.is_some_and(|file| file.starts_with(kind.example_prefix()) && file.ends_with(kind.example_suffix()))
         };
         self.0.iter().filter(|(path, _)| is_example(path)).map(|(path, text)| Example { path, text }).collect()
@@ -91,13 +91,13 @@ impl Sources {
 
     /// Finds examples that match no component.
     pub(super) fn orphaned_examples(&self, subjects: &[PageSubject<'_>]) -> Vec<Problem> {
-        let folders: Vec<String> = subjects.iter().map(|subject| subject.kind.example_dir(subject.name)).collect();
+        let dirs: Vec<String> = subjects.iter().map(|subject| subject.kind.example_dir(subject.name)).collect();
         let is_of_a_kind = |path: &str| {
             let kind = path.strip_prefix("examples/").and_then(|rest| rest.split_once('/')).map(|(kind, _)| kind);
             PageKind::ALL.iter().any(|known| kind == Some(known.dir_name()))
         };
         let is_of_nothing =
-            |path: &&String| is_of_a_kind(path) && !folders.iter().any(|folder| path.starts_with(folder.as_str()));
+            |path: &&String| is_of_a_kind(path) && !dirs.iter().any(|dir| path.starts_with(dir.as_str()));
         self.0.keys().filter(is_of_nothing).map(|path| Problem::ExampleOfNothing { path: path.clone() }).collect()
     }
 }

@@ -13,7 +13,7 @@ fn provider_schema() -> Arc<ProviderSchema> {
     Arc::new(ProviderSchema { resources: [("some_thing".into(), thing)].into(), ..ProviderSchema::default() })
 }
 
-fn generate(sources: &[(&str, &str)]) -> Generated {
+fn generate(sources: &[(&str, &str)]) -> GeneratedDocs {
     let mut files = Sources::default();
     for (path, text) in sources {
         files.add(*path, *text);
@@ -21,7 +21,7 @@ fn generate(sources: &[(&str, &str)]) -> Generated {
     Documentation::new("some", provider_schema()).with_sources(files).generate()
 }
 
-fn page_paths(generated: &Generated) -> Vec<&str> {
+fn page_paths(generated: &GeneratedDocs) -> Vec<&str> {
     generated.pages.iter().map(|page| page.path.as_str()).collect()
 }
 
@@ -126,40 +126,40 @@ impl Drop for TempDir {
 
 #[test]
 fn detects_drift_and_removes_only_generated_pages() {
-    let folder = TempDir::new("disk");
+    let dir = TempDir::new("disk");
     let pages = generate(&[]).pages;
     let expected = ["docs/index.md: missing", "docs/resources/thing.md: missing"].map(str::to_owned).to_vec();
-    assert_eq!(check(&folder.0, &pages), Err(Error::NotCurrent { differences: expected }));
+    assert_eq!(check(&dir.0, &pages), Err(Error::NotCurrent { differences: expected }));
 
-    write(&folder.0, &pages).unwrap();
-    assert_eq!(check(&folder.0, &pages), Ok(()));
-    let resources = folder.0.join("docs/resources");
+    write(&dir.0, &pages).unwrap();
+    assert_eq!(check(&dir.0, &pages), Ok(()));
+    let resources = dir.0.join("docs/resources");
     let page = std::fs::read_to_string(resources.join("thing.md")).unwrap();
     std::fs::write(resources.join("old.md"), &page).unwrap();
     std::fs::write(resources.join("written.md"), "by somebody").unwrap();
     std::fs::write(resources.join("thing.md"), page.replace("# some_thing", "# something")).unwrap();
     let expected = ["docs/resources/thing.md: differs at line 8", "docs/resources/old.md: no matching component"]
         .map(str::to_owned);
-    assert_eq!(check(&folder.0, &pages), Err(Error::NotCurrent { differences: expected.to_vec() }));
+    assert_eq!(check(&dir.0, &pages), Err(Error::NotCurrent { differences: expected.to_vec() }));
 
-    write(&folder.0, &pages).unwrap();
-    assert_eq!(check(&folder.0, &pages), Ok(()));
+    write(&dir.0, &pages).unwrap();
+    assert_eq!(check(&dir.0, &pages), Ok(()));
     assert!(resources.join("written.md").exists() && !resources.join("old.md").exists());
 }
 
 #[test]
 fn ignores_windows_line_endings() {
-    let folder = TempDir::new("line-ends");
+    let dir = TempDir::new("line-ends");
     let pages = generate(&[]).pages;
     for page in &pages {
-        let path = folder.0.join(&page.path);
+        let path = dir.0.join(&page.path);
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(path, page.text.replace('\n', "\r\n")).unwrap();
     }
-    assert_eq!(check(&folder.0, &pages), Ok(()));
-    let example = folder.0.join("examples/provider");
+    assert_eq!(check(&dir.0, &pages), Ok(()));
+    let example = dir.0.join("examples/provider");
     std::fs::create_dir_all(&example).unwrap();
     std::fs::write(example.join("provider.tf"), "a\r\nb\r\n").unwrap();
-    let sources = Sources::read(&folder.0).unwrap();
+    let sources = Sources::read(&dir.0).unwrap();
     assert_eq!(sources.get("examples/provider/provider.tf").unwrap().text, "a\nb\n");
 }

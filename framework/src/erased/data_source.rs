@@ -35,12 +35,12 @@ pub trait ErasedDataSource: Send + Sync {
     }
 
     /// Reads the data source during plan or apply. The result must match the schema and contain no unknown values.
-    async fn read(&self, context: &Context, config: Value) -> DataRead;
+    async fn read(&self, context: &Context, config: Value) -> ReadResult;
 }
 
 /// The result of [`ErasedDataSource::read`].
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct DataRead {
+pub struct ReadResult {
     /// The configuration with its computed attributes set, or `None` after an error or deferral.
     pub state: Option<Value>,
     /// The reason to defer. Set this only if [`Context::client_capabilities`] allows deferral.
@@ -49,7 +49,7 @@ pub struct DataRead {
     pub diagnostics: Diagnostics,
 }
 
-impl DataRead {
+impl ReadResult {
     /// Creates a successful result without diagnostics.
     #[must_use]
     pub fn of(state: Value) -> Self {

@@ -38,12 +38,12 @@ pub trait ErasedEphemeralResource: Send + Sync {
     }
 
     /// Opens the resource when a plan or apply needs it. Data written to `private` is passed to `renew` and `close`.
-    async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> Opened;
+    async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> OpenResult;
 
-    /// Extends the resource's lifetime. Called only if [`Opened::renew_at`] or [`Renewed::renew_at`] was set.
-    async fn renew(&self, context: &Context, private: &mut PrivateData) -> Renewed {
+    /// Extends the resource's lifetime. Called only if [`OpenResult::renew_at`] or [`RenewResult::renew_at`] was set.
+    async fn renew(&self, context: &Context, private: &mut PrivateData) -> RenewResult {
         let _ = (context, private);
-        Renewed::default()
+        RenewResult::default()
     }
 
     /// Releases the resource when the run no longer needs it.
@@ -55,7 +55,7 @@ pub trait ErasedEphemeralResource: Send + Sync {
 
 /// The result of [`ErasedEphemeralResource::open`].
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Opened {
+pub struct OpenResult {
     /// The configuration with its computed attributes set, or `None` after an error or deferral.
     pub result: Option<Value>,
     /// The next renewal time, or `None` to never renew.
@@ -68,7 +68,7 @@ pub struct Opened {
 
 /// The result of [`ErasedEphemeralResource::renew`].
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Renewed {
+pub struct RenewResult {
     /// The next renewal time, or `None` to never renew.
     pub renew_at: Option<SystemTime>,
     /// Errors and warnings, in the order they occurred.

@@ -51,7 +51,7 @@ pub struct ListQuery {
 
 /// One list result.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Listed {
+pub struct ListItem {
     /// The object's identity, which must not contain unknown values.
     pub identity: Value,
     /// A human-readable name.
@@ -64,18 +64,18 @@ pub struct Listed {
 
 /// A sink for list results.
 #[derive(Clone, Debug)]
-pub struct ListSink(pub(crate) mpsc::Sender<Listed>);
+pub struct ListSink(pub(crate) mpsc::Sender<ListItem>);
 
 impl ListSink {
     /// Creates a sink and its receiver, for a component that delegates. Drop the receiver to stop the listing.
     #[must_use]
-    pub fn channel() -> (Self, mpsc::Receiver<Listed>) {
+    pub fn channel() -> (Self, mpsc::Receiver<ListItem>) {
         let (sender, receiver) = mpsc::channel(1);
         (Self(sender), receiver)
     }
 
     /// Sends one result, waiting for buffer space. Returns `false` if the listing should stop.
-    pub async fn push(&self, listed: Listed) -> bool {
+    pub async fn push(&self, listed: ListItem) -> bool {
         self.0.send(listed).await.is_ok()
     }
 }

@@ -16,10 +16,10 @@ mod upgrades;
 pub use action::{ActionPlan, ErasedAction, Progress};
 pub use capability::ErasedCapability;
 pub(crate) use capability::unset_settings;
-pub use data_source::{DataRead, ErasedDataSource};
-pub use ephemeral_resource::{ErasedEphemeralResource, Opened, Renewed};
+pub use data_source::{ErasedDataSource, ReadResult};
+pub use ephemeral_resource::{ErasedEphemeralResource, OpenResult, RenewResult};
 pub use function::{ErasedFunction, argument_error, async_function, function};
-pub use list_resource::{ErasedListResource, ListQuery, ListSink, Listed};
+pub use list_resource::{ErasedListResource, ListItem, ListQuery, ListSink};
 pub use resource::{
     Create, Delete, ErasedResource, Import, ImportIdentity, ImportTarget, Move, MoveSource, Outcome, Read, Update,
     Upgrade, UpgradeIdentity,
@@ -29,4 +29,6 @@ pub use upgrades::{StateUpgrades, UpgradeStep};
 
 // Released names.
 #[doc(hidden)]
-pub use self::ListSink as Found;
+pub use self::{
+    ListItem as Listed, ListSink as Found, OpenResult as Opened, ReadResult as DataRead, RenewResult as Renewed,
+};

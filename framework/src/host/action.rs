@@ -33,8 +33,8 @@ impl ActionHost<'_> {
         let component = &self.component;
         let request =
             ValidateActionConfigRequest { type_name: Arc::clone(&component.type_name), config: config.clone().into() };
-        let answer = component.host.provider.validate_action_config(&component.call, request);
-        component.validate("ValidateActionConfig", config, answer.map_ok(|response| response.diagnostics)).await
+        let result = component.host.provider.validate_action_config(&component.call, request);
+        component.validate("ValidateActionConfig", config, result.map_ok(|response| response.diagnostics)).await
     }
 
     /// Validates the configuration and plans the action.
@@ -50,8 +50,8 @@ impl ActionHost<'_> {
             config: config.clone().into(),
             client_capabilities: CLIENT_CAPABILITIES,
         };
-        let answer = component.host.provider.plan_action(&component.call, request);
-        if let Some((exchange, response)) = component.await_response(exchange, answer, &mut report).await {
+        let result = component.host.provider.plan_action(&component.call, request);
+        if let Some((exchange, response)) = component.await_response(exchange, result, &mut report).await {
             let violations = match response.diagnostics.has_errors() {
                 true => Vec::new(),
                 false => rules::deferral(CLIENT_CAPABILITIES.deferral_allowed, response.deferred),
@@ -76,45 +76,46 @@ impl ActionHost<'_> {
             config: config.clone().into(),
             client_capabilities: CLIENT_CAPABILITIES,
         };
-        let Some((exchange, told)) =
+        let Some((exchange, reported)) =
             component.await_response(exchange, self.collect_events(request), &mut report).await
         else {
             return Step { value: Vec::new(), report };
         };
-        let exchange = told
+        let exchange = reported
             .progress
             .iter()
             .fold(exchange, |exchange, message| exchange.with_response_value("progress", Value::string(message)));
-        component.finish_exchange(exchange, told.diagnostics, told.violations, &mut report);
-        Step { value: told.progress, report }
+        component.finish_exchange(exchange, reported.diagnostics, reported.violations, &mut report);
+        Step { value: reported.progress, report }
     }
 
     async fn collect_events(&self, request: InvokeActionRequest) -> Result<ActionEvents, CallError> {
         let component = &self.component;
         let response = component.host.provider.invoke_action(&component.call, request).await?;
         let mut events = response.events;
-        let mut told = ActionEvents { progress: Vec::new(), diagnostics: Diagnostics::new(), violations: Vec::new() };
+        let mut reported =
+            ActionEvents { progress: Vec::new(), diagnostics: Diagnostics::new(), violations: Vec::new() };
         let mut ended = false;
         let broken = |message: &str| Violation::new(Rule::Protocol, Path::root(), message);
         while let Some(event) = events.next().await {
             if ended {
-                told.violations.push(broken("the action sent an event after its completion event"));
+                reported.violations.push(broken("the action sent an event after its completion event"));
                 break;
             }
             match event {
                 InvokeActionEvent::Progress(message) => {
                     component.call.progress_sink().progress(&message);
-                    told.progress.push(message);
+                    reported.progress.push(message);
                 }
                 InvokeActionEvent::Completed(diagnostics) => {
-                    told.diagnostics = diagnostics;
+                    reported.diagnostics = diagnostics;
                     ended = true;
                 }
             }
         }
         if !ended {
-            told.violations.push(broken("the action's event stream ended without a completion event"));
+            reported.violations.push(broken("the action's event stream ended without a completion event"));
         }
-        Ok(told)
+        Ok(reported)
     }
 }

@@ -119,8 +119,8 @@ impl ResourceHost<'_> {
             planned_identity: change.identity.cloned().map(Into::into),
             provider_meta: self.component.host.encode_provider_meta(),
         };
-        let answer = self.component.host.provider.apply_resource_change(&self.component.call, request);
-        let Some((exchange, response)) = self.component.await_response(exchange, answer, report).await else {
+        let result = self.component.host.provider.apply_resource_change(&self.component.call, request);
+        let Some((exchange, response)) = self.component.await_response(exchange, result, report).await else {
             return change.before.cloned();
         };
         let mut violations = Vec::new();

@@ -98,10 +98,10 @@ impl<'h> ComponentHost<'h> {
     pub(super) async fn await_response<T>(
         &self,
         exchange: Exchange,
-        answer: impl Future<Output = Result<T, CallError>>,
+        response: impl Future<Output = Result<T, CallError>>,
         report: &mut Report,
     ) -> Option<(Exchange, T)> {
-        self.host.await_response(exchange, answer, report).await
+        self.host.await_response(exchange, response, report).await
     }
 
     /// Completes an exchange for this component.
@@ -119,10 +119,10 @@ impl<'h> ComponentHost<'h> {
     pub(super) async fn await_diagnostics(
         &self,
         exchange: Exchange,
-        answer: impl Future<Output = Result<Diagnostics, CallError>>,
+        response: impl Future<Output = Result<Diagnostics, CallError>>,
         report: &mut Report,
     ) {
-        if let Some((exchange, diagnostics)) = self.await_response(exchange, answer, report).await {
+        if let Some((exchange, diagnostics)) = self.await_response(exchange, response, report).await {
             self.finish_exchange(exchange, diagnostics, Vec::new(), report);
         }
     }
@@ -132,11 +132,11 @@ impl<'h> ComponentHost<'h> {
         &self,
         procedure: &'static str,
         config: &Value,
-        answer: impl Future<Output = Result<Diagnostics, CallError>>,
+        response: impl Future<Output = Result<Diagnostics, CallError>>,
     ) -> Step<()> {
         let mut report = Report::default();
         let exchange = self.start_exchange(procedure).with_request_value("config", self.marked(config));
-        if let Some((exchange, diagnostics)) = self.await_response(exchange, answer, &mut report).await {
+        if let Some((exchange, diagnostics)) = self.await_response(exchange, response, &mut report).await {
             let violations = self.host.memory.check_validation(procedure, &self.type_name, config, &diagnostics);
             self.finish_exchange(exchange, diagnostics, violations, &mut report);
         }

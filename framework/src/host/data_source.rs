@@ -25,9 +25,9 @@ impl DataSourceHost<'_> {
             type_name: Arc::clone(&component.type_name),
             config: config.clone().into(),
         };
-        let answer = component.host.provider.validate_data_resource_config(&component.call, request);
-        let answer = answer.map_ok(|response| response.diagnostics);
-        component.validate("ValidateDataResourceConfig", config, answer).await
+        let result = component.host.provider.validate_data_resource_config(&component.call, request);
+        let result = result.map_ok(|response| response.diagnostics);
+        component.validate("ValidateDataResourceConfig", config, result).await
     }
 
     /// Validates a fully known configuration and reads the data source. The result must be non-null and fully known.
@@ -47,8 +47,8 @@ impl DataSourceHost<'_> {
             provider_meta: component.host.encode_provider_meta(),
             client_capabilities: CLIENT_CAPABILITIES,
         };
-        let answer = component.host.provider.read_data_source(&component.call, request);
-        let Some((exchange, response)) = component.await_response(exchange, answer, &mut report).await else {
+        let result = component.host.provider.read_data_source(&component.call, request);
+        let Some((exchange, response)) = component.await_response(exchange, result, &mut report).await else {
             return Step { value: None, report };
         };
         let mut violations = Vec::new();

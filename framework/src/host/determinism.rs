@@ -44,8 +44,10 @@ impl ResultHistory {
         config: &Value,
         diagnostics: &Diagnostics,
     ) -> Vec<Violation> {
-        let verdict: Vec<DiagnosticKey> =
-            diagnostics.iter().map(|said| (said.severity, said.summary.clone(), said.attribute.clone())).collect();
+        let verdict: Vec<DiagnosticKey> = diagnostics
+            .iter()
+            .map(|reported| (reported.severity, reported.summary.clone(), reported.attribute.clone()))
+            .collect();
         let mut known = self.validations.lock();
         let same = known.iter().find(|earlier| {
             earlier.procedure == procedure && earlier.type_name == type_name && earlier.config == *config
@@ -103,9 +105,9 @@ fn format_diagnostics(verdict: &[DiagnosticKey]) -> String {
     if verdict.is_empty() {
         return "no diagnostics".to_owned();
     }
-    let said: Vec<String> = verdict
+    let messages: Vec<String> = verdict
         .iter()
         .map(|(_, summary, path)| if path.is_root() { summary.clone() } else { format!("{summary} (at {path})") })
         .collect();
-    said.join("; ")
+    messages.join("; ")
 }

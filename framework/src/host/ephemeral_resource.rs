@@ -42,9 +42,9 @@ impl EphemeralResourceHost<'_> {
             type_name: Arc::clone(&component.type_name),
             config: config.clone().into(),
         };
-        let answer = component.host.provider.validate_ephemeral_resource_config(&component.call, request);
-        let answer = answer.map_ok(|response| response.diagnostics);
-        component.validate("ValidateEphemeralResourceConfig", config, answer).await
+        let result = component.host.provider.validate_ephemeral_resource_config(&component.call, request);
+        let result = result.map_ok(|response| response.diagnostics);
+        component.validate("ValidateEphemeralResourceConfig", config, result).await
     }
 
     /// Validates a fully known configuration and opens the resource. The result must preserve the configured values.
@@ -63,8 +63,8 @@ impl EphemeralResourceHost<'_> {
             config: config.clone().into(),
             client_capabilities: CLIENT_CAPABILITIES,
         };
-        let answer = component.host.provider.open_ephemeral_resource(&component.call, request);
-        let Some((exchange, response)) = component.await_response(exchange, answer, &mut report).await else {
+        let result = component.host.provider.open_ephemeral_resource(&component.call, request);
+        let Some((exchange, response)) = component.await_response(exchange, result, &mut report).await else {
             return Step { value: None, report };
         };
         let mut violations = Vec::new();
@@ -96,9 +96,9 @@ impl EphemeralResourceHost<'_> {
             type_name: Arc::clone(&component.type_name),
             private: open.private.clone(),
         };
-        let answer = component.host.provider.renew_ephemeral_resource(&component.call, request);
+        let result = component.host.provider.renew_ephemeral_resource(&component.call, request);
         let exchange = component.start_exchange("RenewEphemeralResource");
-        let Some((exchange, response)) = component.await_response(exchange, answer, &mut report).await else {
+        let Some((exchange, response)) = component.await_response(exchange, result, &mut report).await else {
             return Step { value: open, report };
         };
         component.finish_exchange(exchange, response.diagnostics, Vec::new(), &mut report);
@@ -112,9 +112,9 @@ impl EphemeralResourceHost<'_> {
         let mut report = Report::default();
         let request =
             CloseEphemeralResourceRequest { type_name: Arc::clone(&component.type_name), private: open.private };
-        let answer = component.host.provider.close_ephemeral_resource(&component.call, request);
+        let result = component.host.provider.close_ephemeral_resource(&component.call, request);
         let exchange = component.start_exchange("CloseEphemeralResource");
-        component.await_diagnostics(exchange, answer.map_ok(|response| response.diagnostics), &mut report).await;
+        component.await_diagnostics(exchange, result.map_ok(|response| response.diagnostics), &mut report).await;
         Step { value: (), report }
     }
 }

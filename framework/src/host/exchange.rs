@@ -21,14 +21,14 @@ impl Host {
     pub(super) async fn await_response<T>(
         &self,
         mut exchange: Exchange,
-        answer: impl Future<Output = Result<T, CallError>>,
+        result: impl Future<Output = Result<T, CallError>>,
         report: &mut Report,
     ) -> Option<(Exchange, T)> {
         self.options.observer.asking(&exchange);
         let started = Instant::now();
-        let answer = answer.await;
+        let result = result.await;
         exchange.duration = started.elapsed();
-        match answer {
+        match result {
             Ok(response) => Some((exchange, response)),
             Err(error) => {
                 report.diagnostics.push(no_response_error(exchange.procedure, &error));

@@ -53,8 +53,8 @@ impl FunctionHost<'_> {
             name: Arc::clone(&self.name),
             arguments: arguments.iter().cloned().map(DynamicValue::from).collect(),
         };
-        let answer = self.host.provider.call_function(&self.host.options.call, request);
-        let Some((exchange, response)) = self.host.await_response(exchange, answer, &mut report).await else {
+        let reply = self.host.provider.call_function(&self.host.options.call, request);
+        let Some((exchange, response)) = self.host.await_response(exchange, reply, &mut report).await else {
             return Step { value: None, report };
         };
         let mut violations = Vec::new();
@@ -98,8 +98,8 @@ impl FunctionHost<'_> {
         parameter: &FunctionParameter,
     ) -> Result<Value, Diagnostic> {
         let invalid = |reason: String| {
-            let place = format!("{}: argument {index} ({})", self.subject(), parameter.name);
-            Diagnostic::error("Invalid function argument", format!("{place}: {reason}."))
+            let location = format!("{}: argument {index} ({})", self.subject(), parameter.name);
+            Diagnostic::error("Invalid function argument", format!("{location}: {reason}."))
         };
         let value = convert::convert(argument, &parameter.ty).map_err(|error| invalid(error.to_string()))?;
         if value.is_null() && !parameter.allow_null {
@@ -137,10 +137,10 @@ impl FunctionHost<'_> {
     }
 
     fn error_diagnostic(&self, error: &FunctionError) -> Diagnostic {
-        let place = match error.argument {
+        let location = match error.argument {
             Some(index) => format!("{}: argument {index}", self.subject()),
             None => self.subject(),
         };
-        Diagnostic::error("Error in function call", format!("{place}: {}", error.text))
+        Diagnostic::error("Error in function call", format!("{location}: {}", error.text))
     }
 }

@@ -28,8 +28,8 @@ impl ResourceHost<'_> {
             type_name: Arc::clone(&self.component.type_name),
             state: state.value.clone().into(),
         };
-        let answer = host.provider.generate_resource_config(&self.component.call, request);
-        let Some((exchange, response)) = self.component.await_response(exchange, answer, &mut report).await else {
+        let result = host.provider.generate_resource_config(&self.component.call, request);
+        let Some((exchange, response)) = self.component.await_response(exchange, result, &mut report).await else {
             return Step { value: None, report };
         };
         let mut violations = Vec::new();

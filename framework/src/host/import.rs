@@ -84,8 +84,8 @@ impl ResourceHost<'_> {
     ) -> Step<Option<ResourceState>> {
         let mut report = Report::default();
         let by_identity = request.identity.is_some();
-        let answer = self.component.host.provider.import_resource_state(&self.component.call, request);
-        let Some((exchange, response)) = self.component.await_response(exchange, answer, &mut report).await else {
+        let result = self.component.host.provider.import_resource_state(&self.component.call, request);
+        let Some((exchange, response)) = self.component.await_response(exchange, result, &mut report).await else {
             return Step { value: None, report };
         };
         let imported = self.decode_import_response(exchange, response, by_identity, &mut report);

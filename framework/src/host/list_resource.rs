@@ -66,8 +66,8 @@ impl ListResourceHost<'_> {
             include_resource_object: Value::bool(include_object).into(),
             limit: Value::number(limit).into(),
         };
-        let answer = component.host.provider.validate_list_resource_config(&component.call, request);
-        component.validate("ValidateListResourceConfig", config, answer.map_ok(|response| response.diagnostics)).await
+        let result = component.host.provider.validate_list_resource_config(&component.call, request);
+        component.validate("ValidateListResourceConfig", config, result.map_ok(|response| response.diagnostics)).await
     }
 
     /// Validates the configuration and lists up to `limit` objects. Each result must have an identity. With
@@ -90,14 +90,14 @@ impl ListResourceHost<'_> {
             include_resource_object: include_object,
             limit,
         };
-        let Some((exchange, finds)) =
+        let Some((exchange, results)) =
             component.await_response(exchange, self.collect_results(request), &mut report).await
         else {
             return Step { value: Vec::new(), report };
         };
-        let exchange = finds.objects.iter().fold(exchange, |exchange, found| self.record_result(exchange, found));
-        component.finish_exchange(exchange, finds.diagnostics, finds.violations, &mut report);
-        Step { value: finds.objects, report }
+        let exchange = results.objects.iter().fold(exchange, |exchange, found| self.record_result(exchange, found));
+        component.finish_exchange(exchange, results.diagnostics, results.violations, &mut report);
+        Step { value: results.objects, report }
     }
 
     fn record_result(&self, exchange: Exchange, found: &ListedObject) -> Exchange {
@@ -113,9 +113,9 @@ impl ListResourceHost<'_> {
         let (limit, include_object) = (usize::try_from(request.limit).unwrap_or(0), request.include_resource_object);
         let call = &self.component.call;
         let mut events = self.component.host.provider.list_resource(call, request).await?.events;
-        let mut finds = CollectedResults::default();
+        let mut results = CollectedResults::default();
         while let Some(event) = events.next().await {
-            finds.diagnostics.extend(event.diagnostics.iter().cloned());
+            results.diagnostics.extend(event.diagnostics.iter().cloned());
             if event.diagnostics.has_errors() {
                 break;
             }
@@ -123,17 +123,17 @@ impl ListResourceHost<'_> {
             if event.identity.is_null() && !event.diagnostics.is_empty() {
                 continue;
             }
-            if finds.objects.len() == limit {
+            if results.objects.len() == limit {
                 let message = format!("the provider returned more results than the requested limit of {limit}");
-                finds.violations.push(Violation::new(Rule::Protocol, Path::root(), message));
+                results.violations.push(Violation::new(Rule::Protocol, Path::root(), message));
                 break;
             }
-            match self.decode_event(event, include_object, &mut finds.violations) {
-                Some(found) if finds.violations.is_empty() => finds.objects.push(found),
+            match self.decode_event(event, include_object, &mut results.violations) {
+                Some(found) if results.violations.is_empty() => results.objects.push(found),
                 _ => break,
             }
         }
-        Ok(finds)
+        Ok(results)
     }
 
     fn decode_event(

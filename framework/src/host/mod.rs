@@ -89,13 +89,17 @@ pub use data_source::DataSourceHost;
 pub use ephemeral_resource::{EphemeralResourceHost, OpenResource};
 pub use function::FunctionHost;
 pub use list_resource::{ListResourceHost, ListedObject};
-pub use move_state::MovedFrom;
-pub use observer::{Exchange, Observer, Silent};
+pub use move_state::MoveOrigin;
+pub use observer::{Exchange, NoopObserver, Observer};
 pub use plan::Plan;
 pub use report::{Report, Step};
-pub use resource::{Converged, ResourceHost};
+pub use resource::{ConvergeResult, ResourceHost};
 pub use state::{ResourceState, StateError, StoredState};
 pub use state_store::{OpenStateStore, StateStoreHost};
+
+// Released names.
+#[doc(hidden)]
+pub use self::{ConvergeResult as Converged, MoveOrigin as MovedFrom, NoopObserver as Silent};
 
 /// Options for [`Host::start`].
 #[derive(Clone)]
@@ -110,7 +114,7 @@ pub struct HostOptions {
 
 impl Default for HostOptions {
     fn default() -> Self {
-        Self { terraform_version: "1.14.0".to_owned(), call: Call::new(), observer: Arc::new(Silent) }
+        Self { terraform_version: "1.14.0".to_owned(), call: Call::new(), observer: Arc::new(NoopObserver) }
     }
 }
 

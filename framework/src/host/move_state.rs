@@ -12,7 +12,7 @@ use super::{Report, ResourceHost, ResourceState, Step};
 
 /// The stored source object of a move.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct MovedFrom {
+pub struct MoveOrigin {
     /// The source provider address, such as `registry.terraform.io/hashicorp/aws`.
     pub provider_address: String,
     /// The source resource type.
@@ -32,7 +32,7 @@ pub struct MovedFrom {
 impl ResourceHost<'_> {
     /// Moves state from another resource type, like a `moved` block. The result must be non-null, be fully known and
     /// match the schema. Returns `None` on failure.
-    pub async fn move_from(&self, source: &MovedFrom) -> Step<Option<ResourceState>> {
+    pub async fn move_from(&self, source: &MoveOrigin) -> Step<Option<ResourceState>> {
         let mut report = Report::default();
         let host = self.component.host;
         if !host.server.move_resource_state {
@@ -51,9 +51,9 @@ impl ResourceHost<'_> {
             source_identity: source.identity.as_ref().map_or_else(RawState::default, raw_state),
             source_identity_schema_version: source.identity_schema_version,
         };
-        let answer = host.provider.move_resource_state(&self.component.call, request);
+        let result = host.provider.move_resource_state(&self.component.call, request);
         let exchange = self.component.start_exchange("MoveResourceState");
-        let Some((exchange, response)) = self.component.await_response(exchange, answer, &mut report).await else {
+        let Some((exchange, response)) = self.component.await_response(exchange, result, &mut report).await else {
             return Step { value: None, report };
         };
         let mut violations = Vec::new();

@@ -67,8 +67,8 @@ pub trait Observer: Send + Sync {
 
 /// An observer that does nothing.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Silent;
+pub struct NoopObserver;
 
-impl Observer for Silent {
+impl Observer for NoopObserver {
     fn answered(&self, _: &Exchange) {}
 }

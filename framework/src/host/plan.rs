@@ -49,8 +49,8 @@ impl ResourceHost<'_> {
             config: config.clone().into(),
             client_capabilities: CLIENT_CAPABILITIES,
         };
-        let answer = self.component.host.provider.validate_resource_config(&self.component.call, request);
-        self.component.validate("ValidateResourceConfig", config, answer.map_ok(|response| response.diagnostics)).await
+        let result = self.component.host.provider.validate_resource_config(&self.component.call, request);
+        self.component.validate("ValidateResourceConfig", config, result.map_ok(|response| response.diagnostics)).await
     }
 
     /// Plans the change from `prior` to `config`, or a create if `prior` is `None`. Returns `None` on failure.
@@ -81,31 +81,31 @@ impl ResourceHost<'_> {
             None => self.create_inputs(Bytes::new(), None, planned_private),
         };
         let before = start.prior.clone();
-        let Some(leg) = self.request_plan(config, start, &mut report).await else {
+        let Some(result) = self.request_plan(config, start, &mut report).await else {
             return Step { value: None, report };
         };
-        let decision = decide_action(self.component.block(), &before, &leg.planned, &leg.requires_replace);
+        let decision = decide_action(self.component.block(), &before, &result.planned, &result.requires_replace);
         report.add_violations(&self.component.subject, decision.violations);
         if report.failed() {
             return Step { value: None, report };
         }
-        let (action, leg) = if decision.action == Action::Replace {
-            match self.plan_replacement(config, leg, &mut report).await {
-                Some(leg) => (Action::Replace, leg),
+        let (action, result) = if decision.action == Action::Replace {
+            match self.plan_replacement(config, result, &mut report).await {
+                Some(result) => (Action::Replace, result),
                 None => return Step { value: None, report },
             }
         } else if decision.action == Action::Create && prior.is_some() {
-            (Action::Replace, leg)
+            (Action::Replace, result)
         } else {
-            (decision.action, leg)
+            (decision.action, result)
         };
         let plan = Plan {
             action,
             before: prior.cloned(),
-            after: leg.planned,
+            after: result.planned,
             requires_replace: decision.requires_replace,
-            private: leg.private,
-            identity: leg.identity,
+            private: result.private,
+            identity: result.identity,
         };
         Step { value: Some(plan), report }
     }
@@ -132,9 +132,9 @@ impl ResourceHost<'_> {
             planned_private: Bytes::new(),
         };
         match self.request_plan(&null, start, &mut report).await {
-            Some(leg) => {
-                plan.private = leg.private;
-                plan.identity = leg.identity;
+            Some(result) => {
+                plan.private = result.private;
+                plan.identity = result.identity;
                 Step { value: Some(plan), report }
             }
             None => Step { value: None, report },
@@ -155,11 +155,11 @@ impl ResourceHost<'_> {
     async fn plan_replacement(&self, config: &Value, first: PlanResult, report: &mut Report) -> Option<PlanResult> {
         let mut again = Report::default();
         let start = self.create_inputs(first.private, first.identity.as_ref(), Bytes::new());
-        let leg = self.request_plan(config, start, &mut again).await;
+        let result = self.request_plan(config, start, &mut again).await;
         if again.failed() {
             report.extend(again);
         }
-        leg
+        result
     }
 
     /// Sends one plan request and validates the response. Returns `None` on failure.
@@ -190,8 +190,8 @@ impl ResourceHost<'_> {
             planned_private: start.planned_private,
             provider_meta: self.component.host.encode_provider_meta(),
         };
-        let answer = self.component.host.provider.plan_resource_change(&self.component.call, request);
-        let (exchange, response) = self.component.await_response(exchange, answer, report).await?;
+        let result = self.component.host.provider.plan_resource_change(&self.component.call, request);
+        let (exchange, response) = self.component.await_response(exchange, result, report).await?;
         let mut violations = Vec::new();
         let planned = self.component.decode_object(&response.planned_state, &mut violations);
         let may_be_unknown = start.prior.is_null() || destroy;

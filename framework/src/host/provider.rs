@@ -30,8 +30,8 @@ impl Host {
         let shown = mark_sensitive(&schema.block, &config);
         let exchange = Exchange::new("ValidateProviderConfig", "").with_request_value("config", shown.clone());
         let request = ValidateProviderConfigRequest { config: config.clone().into() };
-        let answer = self.provider.validate_provider_config(&self.options.call, request);
-        if let Some((exchange, response)) = self.await_response(exchange, answer, &mut report).await {
+        let result = self.provider.validate_provider_config(&self.options.call, request);
+        if let Some((exchange, response)) = self.await_response(exchange, result, &mut report).await {
             let violations = self.memory.check_validation(exchange.procedure, "", &config, &response.diagnostics);
             self.finish_provider_exchange(exchange, response.diagnostics, violations, &mut report);
         }
@@ -44,8 +44,8 @@ impl Host {
             config: config.into(),
             client_capabilities: CLIENT_CAPABILITIES,
         };
-        let answer = self.provider.configure_provider(&self.options.call, request);
-        if let Some((exchange, response)) = self.await_response(exchange, answer, &mut report).await {
+        let result = self.provider.configure_provider(&self.options.call, request);
+        if let Some((exchange, response)) = self.await_response(exchange, result, &mut report).await {
             self.finish_provider_exchange(exchange, response.diagnostics, Vec::new(), &mut report);
         }
         self.memory.clear_validations();
@@ -80,9 +80,9 @@ impl Host {
     /// Fetches the component names and server capabilities, and checks that they match the schema response.
     pub async fn metadata(&self) -> Step<Option<GetMetadataResponse>> {
         let mut report = Report::default();
-        let answer = self.provider.get_metadata(&self.options.call, GetMetadataRequest {});
+        let result = self.provider.get_metadata(&self.options.call, GetMetadataRequest {});
         let Some((exchange, response)) =
-            self.await_response(Exchange::new("GetMetadata", ""), answer, &mut report).await
+            self.await_response(Exchange::new("GetMetadata", ""), result, &mut report).await
         else {
             return Step { value: None, report };
         };
@@ -119,9 +119,9 @@ impl Host {
     /// Requests cancellation of running operations, which may return partial results.
     pub async fn stop(&self) -> Step<()> {
         let mut report = Report::default();
-        let answer = self.provider.stop_provider(&self.options.call, StopProviderRequest {});
+        let result = self.provider.stop_provider(&self.options.call, StopProviderRequest {});
         if let Some((exchange, response)) =
-            self.await_response(Exchange::new("StopProvider", ""), answer, &mut report).await
+            self.await_response(Exchange::new("StopProvider", ""), result, &mut report).await
         {
             let failure = (!response.error.is_empty())
                 .then(|| Diagnostic::error("Failed to stop the provider", response.error.clone()));

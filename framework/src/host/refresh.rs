@@ -23,8 +23,8 @@ impl ResourceHost<'_> {
             current_identity: state.identity.clone().map(Into::into),
             provider_meta: self.component.host.encode_provider_meta(),
         };
-        let answer = self.component.host.provider.read_resource(&self.component.call, request);
-        let Some((exchange, response)) = self.component.await_response(exchange, answer, &mut report).await else {
+        let result = self.component.host.provider.read_resource(&self.component.call, request);
+        let Some((exchange, response)) = self.component.await_response(exchange, result, &mut report).await else {
             return Step { value: Some(state.clone()), report };
         };
         let mut violations = Vec::new();

@@ -15,7 +15,7 @@ pub struct ResourceHost<'h> {
 
 /// The result of [`ResourceHost::converge`].
 #[derive(Clone, Debug, PartialEq)]
-pub struct Converged {
+pub struct ConvergeResult {
     /// The applied action.
     pub action: Action,
     /// The new state.
@@ -35,7 +35,7 @@ impl ResourceHost<'_> {
     /// plan is an error that shows the difference. Returns `None` if the step fails before an object exists.
     ///
     /// To test partial failures, call [`ResourceHost::plan`] and [`ResourceHost::apply`] separately.
-    pub async fn converge(&self, written: &Value, prior: Option<&ResourceState>) -> Step<Option<Converged>> {
+    pub async fn converge(&self, written: &Value, prior: Option<&ResourceState>) -> Step<Option<ConvergeResult>> {
         let mut report = Report::default();
         let config = match self.config(written) {
             Ok(config) => config,
@@ -51,7 +51,7 @@ impl ResourceHost<'_> {
         report.extend(applied.report);
         let Some(state) = applied.value else { return Step { value: None, report } };
         let state = if report.failed() { state } else { self.verify_converged(&config, state, &mut report).await };
-        Step { value: Some(Converged { action: plan.action, state }), report }
+        Step { value: Some(ConvergeResult { action: plan.action, state }), report }
     }
 
     /// Refreshes the state and checks that the next plan is empty.

@@ -109,10 +109,10 @@ impl ResourceHost<'_> {
             version: stored.schema_version,
             raw_state: raw_state(&stored.attributes),
         };
-        let answer = self.component.host.provider.upgrade_resource_state(&self.component.call, request);
+        let result = self.component.host.provider.upgrade_resource_state(&self.component.call, request);
         let Some((exchange, response)) = self
             .component
-            .await_response(self.component.start_exchange("UpgradeResourceState"), answer, &mut report)
+            .await_response(self.component.start_exchange("UpgradeResourceState"), result, &mut report)
             .await
         else {
             return Step { value: None, report };
@@ -166,10 +166,10 @@ impl ResourceHost<'_> {
             version: stored.identity_schema_version,
             raw_identity: raw_state(identity),
         };
-        let answer = self.component.host.provider.upgrade_resource_identity(&self.component.call, request);
+        let result = self.component.host.provider.upgrade_resource_identity(&self.component.call, request);
         let (exchange, response) = self
             .component
-            .await_response(self.component.start_exchange("UpgradeResourceIdentity"), answer, report)
+            .await_response(self.component.start_exchange("UpgradeResourceIdentity"), result, report)
             .await?;
         let identity = self.decode_identity(Some(&response.upgraded_identity), false, &mut violations);
         self.component.finish_exchange(exchange, response.diagnostics, violations, report);

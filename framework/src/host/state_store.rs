@@ -52,8 +52,8 @@ impl<'h> StateStoreHost<'h> {
             type_name: Arc::clone(&component.type_name),
             config: config.clone().into(),
         };
-        let answer = component.host.provider.validate_state_store_config(&component.call, request);
-        component.validate("ValidateStateStoreConfig", config, answer.map_ok(|response| response.diagnostics)).await
+        let result = component.host.provider.validate_state_store_config(&component.call, request);
+        component.validate("ValidateStateStoreConfig", config, result.map_ok(|response| response.diagnostics)).await
     }
 
     /// Validates a fully known configuration and configures the store. Returns `None` on failure.
@@ -79,8 +79,8 @@ impl<'h> StateStoreHost<'h> {
             config: config.clone().into(),
             chunk_size,
         };
-        let answer = component.host.provider.configure_state_store(&component.call, request);
-        let Some((exchange, response)) = component.await_response(exchange, answer, &mut report).await else {
+        let result = component.host.provider.configure_state_store(&component.call, request);
+        let Some((exchange, response)) = component.await_response(exchange, result, &mut report).await else {
             return Step { value: None, report };
         };
         let agreed = response.chunk_size;
@@ -187,8 +187,8 @@ impl OpenStateStore<'_> {
             state_id: state_id.to_owned(),
             chunks: stream::iter(self.split_chunks(&state)).boxed(),
         };
-        let answer = component.host.provider.write_state_bytes(&component.call, request);
-        component.await_diagnostics(exchange, answer.map_ok(|response| response.diagnostics), &mut report).await;
+        let result = component.host.provider.write_state_bytes(&component.call, request);
+        component.await_diagnostics(exchange, result.map_ok(|response| response.diagnostics), &mut report).await;
         Step { value: (), report }
     }
 
@@ -217,8 +217,8 @@ impl OpenStateStore<'_> {
             state_id: state_id.to_owned(),
             operation: operation.to_owned(),
         };
-        let answer = component.host.provider.lock_state(&component.call, request);
-        let Some((exchange, response)) = component.await_response(exchange, answer, &mut report).await else {
+        let result = component.host.provider.lock_state(&component.call, request);
+        let Some((exchange, response)) = component.await_response(exchange, result, &mut report).await else {
             return Step { value: None, report };
         };
         let mut violations = Vec::new();
@@ -239,8 +239,8 @@ impl OpenStateStore<'_> {
             state_id: state_id.to_owned(),
             lock_id: lock_id.to_owned(),
         };
-        let answer = component.host.provider.unlock_state(&component.call, request);
-        component.await_diagnostics(exchange, answer.map_ok(|response| response.diagnostics), &mut report).await;
+        let result = component.host.provider.unlock_state(&component.call, request);
+        component.await_diagnostics(exchange, result.map_ok(|response| response.diagnostics), &mut report).await;
         Step { value: (), report }
     }
 
@@ -249,9 +249,9 @@ impl OpenStateStore<'_> {
         let component = &self.component;
         let mut report = Report::default();
         let request = GetStatesRequest { type_name: Arc::clone(&component.type_name) };
-        let answer = component.host.provider.get_states(&component.call, request);
+        let result = component.host.provider.get_states(&component.call, request);
         let Some((exchange, response)) =
-            component.await_response(component.start_exchange("GetStates"), answer, &mut report).await
+            component.await_response(component.start_exchange("GetStates"), result, &mut report).await
         else {
             return Step { value: Vec::new(), report };
         };
@@ -265,8 +265,8 @@ impl OpenStateStore<'_> {
         let mut report = Report::default();
         let exchange = component.start_exchange("DeleteState").with_request_value("state id", Value::string(state_id));
         let request = DeleteStateRequest { type_name: Arc::clone(&component.type_name), state_id: state_id.to_owned() };
-        let answer = component.host.provider.delete_state(&component.call, request);
-        component.await_diagnostics(exchange, answer.map_ok(|response| response.diagnostics), &mut report).await;
+        let result = component.host.provider.delete_state(&component.call, request);
+        component.await_diagnostics(exchange, result.map_ok(|response| response.diagnostics), &mut report).await;
         Step { value: (), report }
     }
 }

@@ -9,7 +9,7 @@ use super::ModelError;
 #[derive(Debug, Default)]
 pub struct Checks {
     path: Path,
-    found: Diagnostics,
+    diagnostics: Diagnostics,
 }
 
 impl Checks {
@@ -23,18 +23,18 @@ impl Checks {
     /// Rejects the value at the current path.
     pub fn refuse(&mut self, reason: &str) {
         let detail = format!("\"{}\" {reason}.", self.path);
-        self.found.push(Diagnostic::error("Invalid value", detail).at(self.path.clone()));
+        self.diagnostics.push(Diagnostic::error("Invalid value", detail).at(self.path.clone()));
     }
 
     /// Reports a conversion error at or below the current path.
     pub fn unfit(&mut self, error: ModelError) {
         let error = self.path.steps().iter().rev().cloned().fold(error, ModelError::within);
-        self.found.push(error.to_diagnostic());
+        self.diagnostics.push(error.to_diagnostic());
     }
 
     /// Returns the collected diagnostics.
     #[must_use]
     pub fn into_diagnostics(self) -> Diagnostics {
-        self.found
+        self.diagnostics
     }
 }

@@ -150,8 +150,8 @@ fn checks_collection_elements_and_skips_unknowns() {
     let rules = Value::map(Inner::ty(), rules.into_iter().chain([("c", inner_value(Value::unknown(Type::Number)))]));
     // The model cannot represent the unknown name, but the rules are still validated.
     let found = Outer::check_all(&Value::object([("rules", rules), ("name", Value::unknown(Type::String))]));
-    let told: Vec<_> = found.iter().map(|found| (found.attribute.to_string(), found.detail.as_str())).collect();
-    assert_eq!(told, [("rules[\"b\"].port".to_owned(), "\"rules[\"b\"].port\" must be below 1024.")]);
+    let reported: Vec<_> = found.iter().map(|found| (found.attribute.to_string(), found.detail.as_str())).collect();
+    assert_eq!(reported, [("rules[\"b\"].port".to_owned(), "\"rules[\"b\"].port\" must be below 1024.")]);
 }
 
 #[test]

@@ -16,26 +16,26 @@ pub(super) fn is_semantically_equal(rules: &FieldRules, left: &Value, right: &Va
     rules.equality.is_some_and(|equal| is_comparable(left) && is_comparable(right) && equal(left, right))
 }
 
-/// Whether `wanted` requests no change to `existing`. A computed attribute that is null in `wanted` matches any value.
-pub(super) fn is_unchanged(rules: &FieldRules, existing: &Value, wanted: &Value) -> bool {
-    if wanted.is_null() {
+/// Whether `expected` requests no change to `existing`. A computed attribute that is null in `expected` matches any value.
+pub(super) fn is_unchanged(rules: &FieldRules, existing: &Value, expected: &Value) -> bool {
+    if expected.is_null() {
         return rules.schema.is_computed || existing.is_null();
     }
-    if same_value(existing, wanted) || is_semantically_equal(rules, existing, wanted) {
+    if same_value(existing, expected) || is_semantically_equal(rules, existing, expected) {
         return true;
     }
-    match (existing.kind(), wanted.kind()) {
-        (ValueKind::Set(_, existing), ValueKind::Set(_, wanted)) => {
-            existing.len() == wanted.len()
-                && pair_elements(rules.element_rules(), existing, wanted).iter().all(Option::is_some)
+    match (existing.kind(), expected.kind()) {
+        (ValueKind::Set(_, existing), ValueKind::Set(_, expected)) => {
+            existing.len() == expected.len()
+                && pair_elements(rules.element_rules(), existing, expected).iter().all(Option::is_some)
         }
         (ValueKind::List(..), ValueKind::List(..))
         | (ValueKind::Tuple(_), ValueKind::Tuple(_))
         | (ValueKind::Map(..), ValueKind::Map(..))
         | (ValueKind::Object(_), ValueKind::Object(_)) => {
-            existing.children().count() == wanted.children().count()
-                && keyed_elements(wanted).iter().all(|(step, wanted)| {
-                    existing.step(step).is_some_and(|existing| is_unchanged(rules.child(step), existing, wanted))
+            existing.children().count() == expected.children().count()
+                && keyed_elements(expected).iter().all(|(step, expected)| {
+                    existing.step(step).is_some_and(|existing| is_unchanged(rules.child(step), existing, expected))
                 })
         }
         _ => false,
@@ -43,18 +43,19 @@ pub(super) fn is_unchanged(rules: &FieldRules, existing: &Value, wanted: &Value)
 }
 
 /// For each wanted element of a set, the index of an existing element that it [leaves unchanged](is_unchanged).
-pub(super) fn pair_elements(rules: &FieldRules, existing: &[Value], wanted: &[Value]) -> Vec<Option<usize>> {
+pub(super) fn pair_elements(rules: &FieldRules, existing: &[Value], expected: &[Value]) -> Vec<Option<usize>> {
     let mut unpaired: HashMap<u64, Vec<usize>> = HashMap::new();
     for (index, element) in existing.iter().enumerate() {
         unpaired.entry(fingerprint(rules, element)).or_default().push(index);
     }
     // An element that omits a computed attribute must not take the partner of one that sets it.
-    let mut order: Vec<usize> = (0..wanted.len()).collect();
-    order.sort_by_cached_key(|index| Reverse(count_non_null(&wanted[*index])));
-    let mut partners = vec![None; wanted.len()];
+    let mut order: Vec<usize> = (0..expected.len()).collect();
+    order.sort_by_cached_key(|index| Reverse(count_non_null(&expected[*index])));
+    let mut partners = vec![None; expected.len()];
     for index in order {
-        let Some(candidates) = unpaired.get_mut(&fingerprint(rules, &wanted[index])) else { continue };
-        let found = candidates.iter().position(|candidate| is_unchanged(rules, &existing[*candidate], &wanted[index]));
+        let Some(candidates) = unpaired.get_mut(&fingerprint(rules, &expected[index])) else { continue };
+        let found =
+            candidates.iter().position(|candidate| is_unchanged(rules, &existing[*candidate], &expected[index]));
         partners[index] = found.map(|position| candidates.remove(position));
     }
     partners
@@ -118,14 +119,14 @@ pub(super) fn normalize_set_elements(rules: &FieldRules, planned: &Value, prior:
     }
 }
 
-fn normalize_to_prior(rules: &FieldRules, wanted: &Value, candidates: &[&Value]) -> Value {
-    if !rules.contains.equality || candidates.iter().any(|prior| same_value(prior, wanted)) {
-        return wanted.clone();
+fn normalize_to_prior(rules: &FieldRules, expected: &Value, candidates: &[&Value]) -> Value {
+    if !rules.contains.equality || candidates.iter().any(|prior| same_value(prior, expected)) {
+        return expected.clone();
     }
-    if let Some(prior) = candidates.iter().find(|prior| is_semantically_equal(rules, prior, wanted)) {
-        return (*prior).clone().with_marks(wanted.marks_deep());
+    if let Some(prior) = candidates.iter().find(|prior| is_semantically_equal(rules, prior, expected)) {
+        return (*prior).clone().with_marks(expected.marks_deep());
     }
-    let respelled = map_children(wanted, |step, part| {
+    let respelled = map_children(expected, |step, part| {
         let candidates: Vec<&Value> = match step {
             PathStep::Element(_) => candidates.iter().flat_map(|prior| prior.children()).collect(),
             _ => candidates.iter().filter_map(|prior| prior.step(step)).collect(),
@@ -133,5 +134,5 @@ fn normalize_to_prior(rules: &FieldRules, wanted: &Value, candidates: &[&Value])
         normalize_to_prior(rules.child(step), part, &candidates)
     });
     // Elements that differ only in spelling must stay distinct.
-    if respelled.children().count() == wanted.children().count() { respelled } else { wanted.clone() }
+    if respelled.children().count() == expected.children().count() { respelled } else { expected.clone() }
 }

@@ -22,10 +22,10 @@ fn clear_unconfigurable(attributes: &[Attribute], object: &Value) -> Value {
     }
     attributes.iter().fold(object.clone(), |object, attribute| {
         let read_only = attribute.computed && !attribute.optional && !attribute.required;
-        let left_out = read_only || attribute.write_only || (attribute.deprecation.is_some() && !attribute.required);
+        let omitted = read_only || attribute.write_only || (attribute.deprecation.is_some() && !attribute.required);
         let value = match (&attribute.ty, object.attribute(&attribute.name)) {
             (_, None) => return object,
-            _ if left_out => Value::null(attribute.implied_type()),
+            _ if omitted => Value::null(attribute.implied_type()),
             (AttributeType::Nested(nested), Some(value)) => {
                 map_objects(nested.nesting, value, &|object| self::clear_unconfigurable(&nested.attributes, object))
             }

@@ -6,7 +6,7 @@ use denobridge_core::cty::{Path, PathStep, Type};
 use denobridge_core::limits::MAX_DEPTH;
 use denobridge_core::schema::{Attribute, AttributeType, Block, IdentitySchema, NestedBlock, Nesting, Schema};
 
-use super::error::{SchemaFault, SchemaProblem};
+use super::error::{SchemaProblem, SchemaProblemKind};
 
 /// The kind of schema, which selects the validation rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,9 +40,9 @@ pub fn is_reserved(kind: SchemaKind, name: &str) -> bool {
 #[must_use]
 pub fn check(component: &str, kind: SchemaKind, schema: &Schema) -> Vec<SchemaProblem> {
     let mut checker =
-        SchemaChecker { component, kind, path: Path::root(), within: NestingContext::default(), problems: Vec::new() };
+        SchemaChecker { component, kind, path: Path::root(), nesting: NestingContext::default(), problems: Vec::new() };
     if schema.version < 0 {
-        checker.report(SchemaFault::NegativeVersion(schema.version));
+        checker.report(SchemaProblemKind::NegativeVersion(schema.version));
     }
     checker.check_block(&schema.block);
     checker.problems
@@ -53,28 +53,28 @@ pub fn check(component: &str, kind: SchemaKind, schema: &Schema) -> Vec<SchemaPr
 pub fn check_identity(component: &str, schema: &IdentitySchema) -> Vec<SchemaProblem> {
     let kind = SchemaKind::Other;
     let mut checker =
-        SchemaChecker { component, kind, path: Path::root(), within: NestingContext::default(), problems: Vec::new() };
+        SchemaChecker { component, kind, path: Path::root(), nesting: NestingContext::default(), problems: Vec::new() };
     if schema.version < 0 {
-        checker.report(SchemaFault::NegativeVersion(schema.version));
+        checker.report(SchemaProblemKind::NegativeVersion(schema.version));
     }
     let mut names = BTreeSet::new();
     for attribute in &schema.attributes {
         checker.with_path(&attribute.name, |checker| {
             if !is_identifier(&attribute.name) {
-                checker.report(SchemaFault::Name);
+                checker.report(SchemaProblemKind::Name);
             }
             if !names.insert(&attribute.name) {
-                checker.report(SchemaFault::Duplicate);
+                checker.report(SchemaProblemKind::Duplicate);
             }
-            let fits = match &attribute.ty {
+            let matches = match &attribute.ty {
                 Type::List(element) => element.is_primitive(),
                 ty => ty.is_primitive(),
             };
-            if !fits {
-                checker.report(SchemaFault::IdentityType(attribute.ty.clone()));
+            if !matches {
+                checker.report(SchemaProblemKind::IdentityType(attribute.ty.clone()));
             }
             if attribute.required_for_import == attribute.optional_for_import {
-                checker.report(SchemaFault::IdentityFlag);
+                checker.report(SchemaProblemKind::IdentityFlag);
             }
         });
     }
@@ -104,18 +104,18 @@ struct SchemaChecker<'c> {
     component: &'c str,
     kind: SchemaKind,
     path: Path,
-    within: NestingContext,
+    nesting: NestingContext,
     problems: Vec<SchemaProblem>,
 }
 
 impl SchemaChecker<'_> {
-    fn report(&mut self, fault: SchemaFault) {
+    fn report(&mut self, fault: SchemaProblemKind) {
         self.problems.push(SchemaProblem { component: self.component.to_owned(), path: self.path.clone(), fault });
     }
 
-    fn report_if(&mut self, wrong: bool, fault: SchemaFault) {
+    fn report_if(&mut self, wrong: bool, error: SchemaProblemKind) {
         if wrong {
-            self.report(fault);
+            self.report(error);
         }
     }
 
@@ -126,15 +126,15 @@ impl SchemaChecker<'_> {
     }
 
     fn with_nesting(&mut self, nesting: Nesting, check: impl FnOnce(&mut Self)) {
-        let around = self.within;
-        self.within = around.nested(nesting);
+        let around = self.nesting;
+        self.nesting = around.nested(nesting);
         // Report excessive depth once and stop descending.
-        if self.within.depth > MAX_DEPTH {
-            self.report(SchemaFault::TooDeep(MAX_DEPTH));
+        if self.nesting.depth > MAX_DEPTH {
+            self.report(SchemaProblemKind::TooDeep(MAX_DEPTH));
         } else {
             check(self);
         }
-        self.within = around;
+        self.nesting = around;
     }
 
     fn check_block(&mut self, block: &Block) {
@@ -142,8 +142,8 @@ impl SchemaChecker<'_> {
         let mut names: BTreeSet<&str> = block.attributes.iter().map(|attribute| &*attribute.name).collect();
         for nested in &block.blocks {
             self.with_path(&nested.name, |checker| {
-                checker.report_if(!is_valid_block_name(&nested.name), SchemaFault::Name);
-                checker.report_if(!names.insert(&nested.name), SchemaFault::Duplicate);
+                checker.report_if(!is_valid_block_name(&nested.name), SchemaProblemKind::Name);
+                checker.report_if(!names.insert(&nested.name), SchemaProblemKind::Duplicate);
                 checker.check_reserved(&nested.name);
                 checker.check_nested_block(nested);
             });
@@ -153,8 +153,8 @@ impl SchemaChecker<'_> {
     fn check_attributes<'a>(&mut self, attributes: &'a [Attribute], names: &mut BTreeSet<&'a str>) {
         for attribute in attributes {
             self.with_path(&attribute.name, |checker| {
-                checker.report_if(!is_identifier(&attribute.name), SchemaFault::Name);
-                checker.report_if(!names.insert(&attribute.name), SchemaFault::Duplicate);
+                checker.report_if(!is_identifier(&attribute.name), SchemaProblemKind::Name);
+                checker.report_if(!names.insert(&attribute.name), SchemaProblemKind::Duplicate);
                 checker.check_reserved(&attribute.name);
                 checker.check_flags(attribute);
                 checker.check_values(attribute);
@@ -164,40 +164,40 @@ impl SchemaChecker<'_> {
     }
 
     fn check_reserved(&mut self, name: &str) {
-        self.report_if(self.path.steps().len() == 1 && is_reserved(self.kind, name), SchemaFault::Reserved);
+        self.report_if(self.path.steps().len() == 1 && is_reserved(self.kind, name), SchemaProblemKind::Reserved);
     }
 
     fn check_flags(&mut self, attribute: &Attribute) {
         let Attribute { required, optional, computed, write_only, .. } = *attribute;
-        self.report_if(!required && !optional && !computed, SchemaFault::NoFlag);
-        self.report_if(required && optional, SchemaFault::RequiredAndOptional);
-        self.report_if(required && computed, SchemaFault::RequiredAndComputed);
-        self.report_if(write_only && computed, SchemaFault::WriteOnlyComputed);
-        self.report_if(write_only && self.within.set, SchemaFault::WriteOnlyInSet);
-        self.report_if(write_only && self.kind != SchemaKind::Resource, SchemaFault::WriteOnlyKind);
+        self.report_if(!required && !optional && !computed, SchemaProblemKind::NoFlag);
+        self.report_if(required && optional, SchemaProblemKind::RequiredAndOptional);
+        self.report_if(required && computed, SchemaProblemKind::RequiredAndComputed);
+        self.report_if(write_only && computed, SchemaProblemKind::WriteOnlyComputed);
+        self.report_if(write_only && self.nesting.set, SchemaProblemKind::WriteOnlyInSet);
+        self.report_if(write_only && self.kind != SchemaKind::Resource, SchemaProblemKind::WriteOnlyKind);
         let Some(annotations) = &attribute.annotations else { return };
-        self.report_if(annotations.keeps_state && !computed, SchemaFault::KeepsWithoutComputed);
+        self.report_if(annotations.keeps_state && !computed, SchemaProblemKind::KeepsWithoutComputed);
         if annotations.default.is_some() {
-            self.report_if(required, SchemaFault::RequiredDefault);
-            self.report_if(write_only, SchemaFault::WriteOnlyDefault);
-            self.report_if(computed && !optional && !required, SchemaFault::ComputedOnlyDefault);
+            self.report_if(required, SchemaProblemKind::RequiredDefault);
+            self.report_if(write_only, SchemaProblemKind::WriteOnlyDefault);
+            self.report_if(computed && !optional && !required, SchemaProblemKind::ComputedOnlyDefault);
         }
     }
 
     fn check_values(&mut self, attribute: &Attribute) {
         let Some(annotations) = &attribute.annotations else { return };
-        let wanted = attribute.implied_type();
+        let target = attribute.implied_type();
         if let Some(default) = &annotations.default {
-            self.report_if(default.is_null() || !default.is_wholly_known(), SchemaFault::DefaultNotKnown);
+            self.report_if(default.is_null() || !default.is_wholly_known(), SchemaProblemKind::DefaultNotKnown);
             let found = default.ty();
-            if !found.conforms_to(&wanted) {
-                self.report(SchemaFault::DefaultType { wanted: wanted.clone(), found });
+            if !found.conforms_to(&target) {
+                self.report(SchemaProblemKind::DefaultType { wanted: target.clone(), found });
             }
         }
         for value in &annotations.enum_values {
             let found = value.ty();
-            if !std::iter::successors(Some(&wanted), |ty| ty.element()).any(|ty| found.conforms_to(ty)) {
-                self.report(SchemaFault::EnumType { wanted: wanted.clone(), found });
+            if !std::iter::successors(Some(&target), |ty| ty.element()).any(|ty| found.conforms_to(ty)) {
+                self.report(SchemaProblemKind::EnumType { wanted: target.clone(), found });
             }
         }
     }
@@ -205,13 +205,13 @@ impl SchemaChecker<'_> {
     fn check_attribute_type(&mut self, attribute: &Attribute) {
         match &attribute.ty {
             AttributeType::Plain(ty) => {
-                let depth = self.within.depth + ty.depth();
-                self.report_if(depth > MAX_DEPTH, SchemaFault::TooDeep(MAX_DEPTH));
-                let dynamic = has_dynamic_in_collection(ty) || (self.within.collection && ty.has_dynamic());
-                self.report_if(dynamic, SchemaFault::DynamicInCollection);
+                let depth = self.nesting.depth + ty.depth();
+                self.report_if(depth > MAX_DEPTH, SchemaProblemKind::TooDeep(MAX_DEPTH));
+                let dynamic = has_dynamic_in_collection(ty) || (self.nesting.collection && ty.has_dynamic());
+                self.report_if(dynamic, SchemaProblemKind::DynamicInCollection);
             }
             AttributeType::Nested(nested) => {
-                self.report_if(nested.nesting == Nesting::Group, SchemaFault::GroupAttribute);
+                self.report_if(nested.nesting == Nesting::Group, SchemaProblemKind::GroupAttribute);
                 self.with_nesting(nested.nesting, |checker| {
                     checker.check_attributes(&nested.attributes, &mut BTreeSet::new())
                 });
@@ -222,15 +222,17 @@ impl SchemaChecker<'_> {
     fn check_nested_block(&mut self, nested: &NestedBlock) {
         let (min, max) = (nested.min_items, nested.max_items);
         match nested.nesting {
-            Nesting::Single => self.report_if(min > 1 || max > 1 || min > max, SchemaFault::SingleItemBounds),
-            Nesting::Group | Nesting::Map => self.report_if(min > 0 || max > 0, SchemaFault::ItemBoundsNotAllowed),
+            Nesting::Single => self.report_if(min > 1 || max > 1 || min > max, SchemaProblemKind::SingleItemBounds),
+            Nesting::Group | Nesting::Map => {
+                self.report_if(min > 0 || max > 0, SchemaProblemKind::ItemBoundsNotAllowed)
+            }
             Nesting::List | Nesting::Set => {
-                self.report_if(max > 0 && min > max, SchemaFault::ItemBounds { min, max });
+                self.report_if(max > 0 && min > max, SchemaProblemKind::ItemBounds { min, max });
             }
         }
         if nested.block.computed {
             let wrong = min > 0 || nested.nesting == Nesting::Group || !is_fully_computed(&nested.block);
-            self.report_if(wrong, SchemaFault::ComputedBlock);
+            self.report_if(wrong, SchemaProblemKind::ComputedBlock);
         }
         self.with_nesting(nested.nesting, |checker| checker.check_block(&nested.block));
     }

@@ -12,12 +12,12 @@ pub struct SchemaProblem {
     /// The attribute or block path, such as `disk.path`. Empty for the schema itself.
     pub path: Path,
     /// The schema error.
-    pub fault: SchemaFault,
+    pub fault: SchemaProblemKind,
 }
 
 /// An error in a schema, attribute or block.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-pub enum SchemaFault {
+pub enum SchemaProblemKind {
     /// The version is below zero.
     #[error("the schema version {0} is negative")]
     NegativeVersion(i64),

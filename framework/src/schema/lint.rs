@@ -12,18 +12,18 @@ use thiserror::Error;
 /// A lint finding with its location.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("{component}{}{path}: {advice}", if path.is_root() { "" } else { ", " })]
-pub struct SchemaAdvice {
+pub struct LintFinding {
     /// The component, such as `resource example_thing`.
     pub component: String,
     /// The attribute, block or parameter path, such as `disk.path`. Empty for the component itself.
     pub path: Path,
     /// The kind of lint finding.
-    pub advice: Advice,
+    pub advice: LintKind,
 }
 
 /// The kind of lint finding.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-pub enum Advice {
+pub enum LintKind {
     /// The description is missing.
     #[error("missing description")]
     NoDescription,
@@ -51,17 +51,17 @@ pub enum Advice {
 ///
 /// ```
 /// use denobridge_core::schema::ProviderSchema;
-/// use denobridge_framework::schema::{Advice, lint, resource, string};
+/// use denobridge_framework::schema::{LintKind, lint, resource, string};
 ///
 /// let thing = resource([string("name").required().describe("What people call it.")]).describe("A thing.").build();
 /// let schema = ProviderSchema { resources: [("example_thing".into(), thing)].into(), ..ProviderSchema::default() };
 /// let mut found = lint("example", &schema);
-/// found.retain(|found| found.advice != Advice::VersionZero);
+/// found.retain(|found| found.advice != LintKind::VersionZero);
 /// assert_eq!(found, []);
 /// ```
 #[must_use]
-pub fn lint(provider: &str, schema: &ProviderSchema) -> Vec<SchemaAdvice> {
-    let mut linter = Linter { provider, component: String::new(), path: Path::root(), found: Vec::new() };
+pub fn lint(provider: &str, schema: &ProviderSchema) -> Vec<LintFinding> {
+    let mut linter = Linter { provider, component: String::new(), path: Path::root(), findings: Vec::new() };
     for (component, schema) in
         [("provider configuration", Some(&schema.provider)), ("provider_meta", schema.provider_meta.as_ref())]
     {
@@ -70,7 +70,7 @@ pub fn lint(provider: &str, schema: &ProviderSchema) -> Vec<SchemaAdvice> {
         linter.lint_block(&schema.block);
     }
     linter.lint_components("resource", &schema.resources, |linter, schema| {
-        linter.report_if(schema.version == 0, Advice::VersionZero);
+        linter.report_if(schema.version == 0, LintKind::VersionZero);
     });
     linter.lint_identities(&schema.identities);
     linter.lint_components("data source", &schema.data_sources, |_, _| {});
@@ -79,7 +79,7 @@ pub fn lint(provider: &str, schema: &ProviderSchema) -> Vec<SchemaAdvice> {
     linter.lint_components("state store", &schema.state_stores, |_, _| {});
     linter.lint_components("action", &schema.actions, |_, _| {});
     linter.lint_functions(&schema.functions);
-    linter.found
+    linter.findings
 }
 
 fn is_empty(block: &Block) -> bool {
@@ -90,21 +90,21 @@ struct Linter<'p> {
     provider: &'p str,
     component: String,
     path: Path,
-    found: Vec<SchemaAdvice>,
+    findings: Vec<LintFinding>,
 }
 
 impl Linter<'_> {
-    fn report_if(&mut self, wrong: bool, advice: Advice) {
+    fn report_if(&mut self, wrong: bool, advice: LintKind) {
         if wrong {
             let (component, path) = (self.component.clone(), self.path.clone());
-            self.found.push(SchemaAdvice { component, path, advice });
+            self.findings.push(LintFinding { component, path, advice });
         }
     }
 
     /// Checks `name` and runs `look` at its path.
     fn with_name(&mut self, name: &Arc<str>, look: impl FnOnce(&mut Self)) {
         self.path.push(PathStep::Attribute(Arc::clone(name)));
-        self.report_if(has_stray_underscores(name), Advice::UntidyName);
+        self.report_if(has_stray_underscores(name), LintKind::UntidyName);
         look(self);
         self.path.pop();
     }
@@ -113,8 +113,8 @@ impl Linter<'_> {
         for (name, schema) in components {
             self.component = format!("{kind} {name}");
             let own = name.strip_prefix(self.provider).is_some_and(|rest| rest.starts_with('_'));
-            self.report_if(!own, Advice::ForeignName { provider: self.provider.to_owned() });
-            self.report_if(has_stray_underscores(name), Advice::UntidyName);
+            self.report_if(!own, LintKind::ForeignName { provider: self.provider.to_owned() });
+            self.report_if(has_stray_underscores(name), LintKind::UntidyName);
             more(self, schema);
             self.lint_block(&schema.block);
         }
@@ -132,8 +132,8 @@ impl Linter<'_> {
     fn lint_functions(&mut self, functions: &BTreeMap<Arc<str>, FunctionSignature>) {
         for (name, signature) in functions {
             self.component = format!("function {name}");
-            self.report_if(has_stray_underscores(name), Advice::UntidyName);
-            self.report_if(is_blank(&signature.summary), Advice::NoSummary);
+            self.report_if(has_stray_underscores(name), LintKind::UntidyName);
+            self.report_if(is_blank(&signature.summary), LintKind::NoSummary);
             self.lint_description(&signature.description.text);
             for parameter in signature.parameters.iter().chain(&signature.variadic) {
                 self.with_name(&parameter.name, |linter| linter.lint_description(&parameter.description.text));
@@ -161,7 +161,7 @@ impl Linter<'_> {
     }
 
     fn lint_description(&mut self, text: &str) {
-        self.report_if(is_blank(text), Advice::NoDescription);
+        self.report_if(is_blank(text), LintKind::NoDescription);
     }
 }
 

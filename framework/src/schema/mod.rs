@@ -38,10 +38,14 @@ pub use constructors::{
     single_block, string, tuple,
 };
 pub use definition::{AttributeDefinition, BlockDefinition, NestedBlockDefinition, SchemaDefinition, TypeDefinition};
-pub use error::{SchemaFault, SchemaProblem};
-pub use lint::{Advice, SchemaAdvice, lint};
+pub use error::{SchemaProblem, SchemaProblemKind};
+pub use lint::{LintFinding, LintKind, lint};
 pub(crate) use options::{ModelUsage, check_options};
 pub use value::check_value;
+
+// Released names.
+#[doc(hidden)]
+pub use self::{LintFinding as SchemaAdvice, LintKind as Advice, SchemaProblemKind as SchemaFault};
 
 #[cfg(test)]
 mod tests;

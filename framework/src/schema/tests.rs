@@ -144,7 +144,7 @@ fn format_flags(attribute: &Attribute) -> String {
 
 #[test]
 fn resolves_flags_and_rejects_conflicts() {
-    use SchemaFault::*;
+    use SchemaProblemKind::*;
     let table = [
         (string("a"), "o", vec![]),
         (string("a").required(), "r", vec![]),
@@ -163,11 +163,11 @@ fn resolves_flags_and_rejects_conflicts() {
         (string("a").default(1), "oc", vec![DefaultType { wanted: Type::String, found: Type::Number }]),
         (string("a").keep(), "o", vec![KeepsWithoutComputed]),
     ];
-    for (definition, expected, faults) in table {
+    for (definition, expected, errors) in table {
         let schema = resource([definition.clone()]).build();
-        let found: Vec<SchemaFault> =
+        let found: Vec<SchemaProblemKind> =
             check("resource x", SchemaKind::Resource, &schema).into_iter().map(|problem| problem.fault).collect();
-        assert_eq!(found, faults, "{definition:?}");
+        assert_eq!(found, errors, "{definition:?}");
         assert_eq!(format_flags(&schema.block.attributes[0]), expected, "{definition:?}");
     }
 }
@@ -186,22 +186,22 @@ fn reports_all_errors_with_paths() {
     .block(map_block("labels", [string("ok")]).at_least(1))
     .build();
     let problems = check("resource acme_thing", SchemaKind::Resource, &schema);
-    let told: Vec<(String, SchemaFault)> =
+    let errors: Vec<(String, SchemaProblemKind)> =
         problems.iter().map(|problem| (problem.path.to_string(), problem.fault.clone())).collect();
-    let at = |path: &str, fault| (path.to_owned(), fault);
+    let at = |path: &str, error| (path.to_owned(), error);
     assert_eq!(
-        told,
+        errors,
         [
-            at("", SchemaFault::NegativeVersion(-1)),
-            at("Name", SchemaFault::Name),
-            at("count", SchemaFault::Reserved),
-            at("any", SchemaFault::DynamicInCollection),
-            at("rules.secret", SchemaFault::WriteOnlyInSet),
-            at("rules.free", SchemaFault::DynamicInCollection),
-            at("twice", SchemaFault::Duplicate),
-            at("twice", SchemaFault::ItemBounds { min: 3, max: 2 }),
-            at("twice.deep.9x", SchemaFault::Name),
-            at("labels", SchemaFault::ItemBoundsNotAllowed),
+            at("", SchemaProblemKind::NegativeVersion(-1)),
+            at("Name", SchemaProblemKind::Name),
+            at("count", SchemaProblemKind::Reserved),
+            at("any", SchemaProblemKind::DynamicInCollection),
+            at("rules.secret", SchemaProblemKind::WriteOnlyInSet),
+            at("rules.free", SchemaProblemKind::DynamicInCollection),
+            at("twice", SchemaProblemKind::Duplicate),
+            at("twice", SchemaProblemKind::ItemBounds { min: 3, max: 2 }),
+            at("twice.deep.9x", SchemaProblemKind::Name),
+            at("labels", SchemaProblemKind::ItemBoundsNotAllowed),
         ]
     );
     assert_eq!(
@@ -218,7 +218,7 @@ fn validates_identity_schema() {
     let problems = check_identity("identity of x", &schema);
     assert_eq!(problems.len(), 1);
     assert_eq!(problems[0].path, Path::root().attribute("tags"));
-    assert_eq!(problems[0].fault, SchemaFault::IdentityType(Type::map(Type::String)));
+    assert_eq!(problems[0].fault, SchemaProblemKind::IdentityType(Type::map(Type::String)));
 }
 
 fn any_type() -> impl Strategy<Value = Type> {
@@ -269,19 +269,19 @@ proptest! {
             ("objects", of(vec![part(sample_value(&nested))])),
             ("item", of(vec![part(sample_value(&nested)); usize::try_from(max).unwrap()])),
         ]);
-        let told = |value: &Value| -> Vec<String> {
+        let messages = |value: &Value| -> Vec<String> {
             check_value(&block, value).iter().map(|problem| problem.attribute.to_string()).collect()
         };
-        prop_assert_eq!(told(&good), Vec::<String>::new());
-        prop_assert_eq!(told(&good.clone().with_attribute("needed", Value::unknown(ty.clone()))), Vec::<String>::new());
-        prop_assert_eq!(told(&good.clone().with_attribute("needed", Value::null(ty.clone()))), vec!["needed"]);
-        prop_assert_eq!(told(&good.clone().with_attribute("item", of(vec![]))), vec!["item"]);
+        prop_assert_eq!(messages(&good), Vec::<String>::new());
+        prop_assert_eq!(messages(&good.clone().with_attribute("needed", Value::unknown(ty.clone()))), Vec::<String>::new());
+        prop_assert_eq!(messages(&good.clone().with_attribute("needed", Value::null(ty.clone()))), vec!["needed"]);
+        prop_assert_eq!(messages(&good.clone().with_attribute("item", of(vec![]))), vec!["item"]);
         let many = of(vec![part(sample_value(&nested)); usize::try_from(max).unwrap() + 1]);
-        prop_assert_eq!(told(&good.clone().with_attribute("item", many)), vec!["item"]);
+        prop_assert_eq!(messages(&good.clone().with_attribute("item", many)), vec!["item"]);
         let hollow = of(vec![part(Value::null(nested.clone()))]);
-        prop_assert_eq!(told(&good.clone().with_attribute("objects", hollow)), vec!["objects[0].part"]);
+        prop_assert_eq!(messages(&good.clone().with_attribute("objects", hollow)), vec!["objects[0].part"]);
         let other = Value::tuple([Value::bool(true)]);
-        prop_assert_eq!(told(&good.clone().with_attribute("needed", other)), vec!["needed"]);
+        prop_assert_eq!(messages(&good.clone().with_attribute("needed", other)), vec!["needed"]);
     }
 }
 

@@ -89,7 +89,7 @@ fn try_invoke(
     let context = context.with_capability(entry.capability.clone());
     let component = Arc::clone(&entry.component);
     let (sender, progress) = mpsc::unbounded_channel();
-    let told = secrets.clone();
+    let reported = secrets.clone();
     let (worker, teller, call) = (server.clone(), server.clone(), call.clone());
     let work = async move {
         let operation = HandlerLabel { verb: "invoke", component: &type_name };
@@ -105,7 +105,7 @@ fn try_invoke(
         let message = progress.recv().await?;
         Some((message, progress))
     }));
-    let progress = progress.map(move |text| InvokeActionEvent::Progress(teller.redact(&text, &told)));
+    let progress = progress.map(move |text| InvokeActionEvent::Progress(teller.redact(&text, &reported)));
     // Polling the stream drives the handler, so dropping the stream cancels it. The progress channel closes when the
     // handler finishes, so the result follows all progress events.
     let (done, result) = futures::channel::oneshot::channel();
@@ -113,7 +113,7 @@ fn try_invoke(
         let _ = done.send(work.await);
         None
     });
-    let told = stream::select(work, progress.map(Some)).filter_map(std::future::ready);
+    let reported = stream::select(work, progress.map(Some)).filter_map(std::future::ready);
     let end = stream::once(async move { result.await.unwrap_or_default() }).map(InvokeActionEvent::Completed);
-    Ok(told.chain(end).boxed())
+    Ok(reported.chain(end).boxed())
 }

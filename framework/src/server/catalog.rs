@@ -110,10 +110,10 @@ pub(crate) fn build_catalog(parts: &CatalogInputs, hub: &[(Arc<str>, Registratio
     }
     let (hub, broken) = expand_composites(hub);
     let mut catalog = build_from_expanded(&CatalogInputs { components, ..parts.clone() }, &hub)?;
-    let left_out = broken
+    let omitted = broken
         .into_iter()
         .map(|broken| skipped_component_warning(&broken.component, &ComponentError::Other(broken.reason)));
-    catalog.diagnostics.extend(left_out);
+    catalog.diagnostics.extend(omitted);
     Ok(catalog)
 }
 
@@ -145,16 +145,16 @@ fn build_from_expanded(parts: &CatalogInputs, hub: &[(Arc<str>, Registration)]) 
         }
         // Schema methods are provider code and may panic.
         let added = catch_unwind(AssertUnwindSafe(|| catalog.add(&mut schema, &component, name, registration)));
-        let fault = match added {
+        let error = match added {
             Ok(Ok(())) => continue,
-            Ok(Err(fault)) => fault,
+            Ok(Err(error)) => error,
             Err(panic) => ComponentError::Other(format!(
                 "the component panicked while declaring its schema: {}",
                 panic_message(&*panic)
             )),
         };
-        match fault {
-            fault if from_hub => catalog.diagnostics.push(skipped_component_warning(&component, &fault)),
+        match error {
+            error if from_hub => catalog.diagnostics.push(skipped_component_warning(&component, &error)),
             ComponentError::Schema(found) => problems.extend(found),
             ComponentError::Other(reason) => {
                 return Err(BuildError::Component { provider: parts.name.clone(), component, reason });
@@ -179,8 +179,8 @@ fn build_from_expanded(parts: &CatalogInputs, hub: &[(Arc<str>, Registration)]) 
     Ok(catalog)
 }
 
-fn skipped_component_warning(component: &str, fault: &ComponentError) -> Diagnostic {
-    let reason = match fault {
+fn skipped_component_warning(component: &str, error: &ComponentError) -> Diagnostic {
+    let reason = match error {
         ComponentError::Schema(problems) => problems.iter().map(|problem| format!("\n  - {problem}")).collect(),
         ComponentError::Other(reason) => format!(" {reason}"),
     };

@@ -10,7 +10,7 @@ use futures::stream::{self, BoxStream, StreamExt};
 use tokio::sync::mpsc;
 
 use super::{Server, decode};
-use crate::erased::{ListQuery, ListSink, Listed};
+use crate::erased::{ListItem, ListQuery, ListSink};
 use crate::mask::Secrets;
 use crate::panic_guard::HandlerLabel;
 
@@ -66,7 +66,7 @@ fn try_list(
     let context = server.context(call.clone(), &type_name).with_capability(entry.capability.clone());
     let component = Arc::clone(&entry.component);
     // A capacity of one applies backpressure to the handler.
-    let (sender, finds) = mpsc::channel(1);
+    let (sender, results) = mpsc::channel(1);
     let (worker, checker, call, searched) = (server.clone(), server.clone(), call.clone(), Arc::clone(&type_name));
     let work = async move {
         let operation = HandlerLabel { verb: "list", component: &searched };
@@ -79,21 +79,21 @@ fn try_list(
         let diagnostics = worker.run_handler(&call, operation, &secrets, handler).await.unwrap_or_else(Into::into);
         worker.finalize_diagnostics(operation, &secrets, diagnostics)
     };
-    let most = usize::try_from(limit).ok().filter(|limit| *limit > 0).unwrap_or(usize::MAX);
-    let finds = Box::pin(stream::unfold((finds, 0), move |(mut finds, taken)| async move {
-        if taken == most {
+    let max = usize::try_from(limit).ok().filter(|limit| *limit > 0).unwrap_or(usize::MAX);
+    let results = Box::pin(stream::unfold((results, 0), move |(mut results, taken)| async move {
+        if taken == max {
             return None;
         }
-        let listed: Listed = finds.recv().await?;
-        Some((listed, (finds, taken + 1)))
+        let listed: ListItem = results.recv().await?;
+        Some((listed, (results, taken + 1)))
     }));
-    let finds = finds.map(move |listed| result_event(&checker, &type_name, listed, include_object));
+    let results = results.map(move |listed| result_event(&checker, &type_name, listed, include_object));
     let (done, result) = futures::channel::oneshot::channel();
     let work = stream::once(async move {
         let _ = done.send(work.await);
         None
     });
-    let found = stream::select(work, finds.map(Some)).filter_map(std::future::ready);
+    let found = stream::select(work, results.map(Some)).filter_map(std::future::ready);
     let end = stream::once(async move { result.await.unwrap_or_default() })
         .filter(|diagnostics: &Diagnostics| std::future::ready(!diagnostics.is_empty()))
         .map(diagnostics_event);
@@ -101,10 +101,10 @@ fn try_list(
 }
 
 /// Validates a result and converts it to an event.
-fn result_event(server: &Server, type_name: &Arc<str>, listed: Listed, include_object: bool) -> ListResourceEvent {
+fn result_event(server: &Server, type_name: &Arc<str>, listed: ListItem, include_object: bool) -> ListResourceEvent {
     let operation = HandlerLabel { verb: "list", component: type_name };
     let Ok(resource) = server.resource(type_name) else { return ListResourceEvent::default() };
-    let Listed { identity, display_name, object, mut diagnostics } = listed;
+    let ListItem { identity, display_name, object, mut diagnostics } = listed;
     let mut secrets = Secrets::default();
     if let Some(schema) = &resource.identity {
         let mut broken = rules::identity_result(&schema.schema, &identity, false);

@@ -56,7 +56,7 @@ struct ServerInner {
     configure: Option<ConfigureFn>,
     defer: Option<DeferFn>,
     configured: RwLock<ProviderState>,
-    turns: InstanceLocks,
+    locks: InstanceLocks,
     lifecycle: Arc<Lifecycle>,
     /// The settings of each state store.
     stores: Mutex<BTreeMap<Arc<str>, StoreSession>>,
@@ -117,7 +117,7 @@ impl Server {
             configure,
             defer,
             configured: RwLock::default(),
-            turns: InstanceLocks::default(),
+            locks: InstanceLocks::default(),
             lifecycle,
             stores: Mutex::default(),
             stop: Mutex::default(),

@@ -51,19 +51,19 @@ impl ErasedResource for TestResource {
     }
 
     async fn create(&self, context: &Context, request: Create<'_>) -> Outcome {
-        let made = request.planned.clone().with_attribute("secret", Value::string("s"));
+        let created = request.planned.clone().with_attribute("secret", Value::string("s"));
         match name_of(&request.planned).as_str() {
             "panic" => panic!("deliberate {}", 1),
-            "half" => Outcome { state: Some(made), diagnostics: Diagnostic::error("half made", "").into() },
+            "half" => Outcome { state: Some(created), diagnostics: Diagnostic::error("half made", "").into() },
             "unknown" => Outcome::of(request.planned),
             "nothing" => Outcome::default(),
             "slow" => {
                 context.call().cancellation().cancelled().await;
-                Outcome { state: Some(made), diagnostics: Diagnostic::error("stopped", "").into() }
+                Outcome { state: Some(created), diagnostics: Diagnostic::error("stopped", "").into() }
             }
             _ => {
                 request.private.set("made", &true).unwrap();
-                Outcome::of(made)
+                Outcome::of(created)
             }
         }
     }

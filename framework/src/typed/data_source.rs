@@ -37,7 +37,7 @@ use denobridge_core::schema::Schema;
 use super::failure::Failure;
 use super::{schema_check, values};
 use crate::context::Context;
-use crate::erased::{DataRead, ErasedDataSource};
+use crate::erased::{ErasedDataSource, ReadResult};
 use crate::model::{FieldRules, Model, ModelValue, ToValue};
 use crate::schema::SchemaProblem;
 
@@ -112,19 +112,19 @@ impl<D: DataSource> ErasedDataSource for Adapter<D> {
         values::validate_model(config, |config| self.0.validate(context, config))
     }
 
-    async fn read(&self, context: &Context, config: Value) -> DataRead {
+    async fn read(&self, context: &Context, config: Value) -> ReadResult {
         let config: D::Model = match values::decode_model("configuration", &config) {
             Ok(config) => config,
-            Err(diagnostics) => return DataRead::failed(diagnostics),
+            Err(diagnostics) => return ReadResult::failed(diagnostics),
         };
         if context.client_capabilities().deferral_allowed
             && let Some(reason) = self.0.defer(context, &config).await
         {
-            return DataRead { deferred: Some(reason), ..DataRead::default() };
+            return ReadResult { deferred: Some(reason), ..ReadResult::default() };
         }
         let mut diagnostics = Diagnostics::new();
         let found = self.0.read(context, ConfigRequest { config, warnings: &mut diagnostics }).await;
         let found = values::ok_or_report(found, &mut diagnostics);
-        DataRead { state: found.map(|found| found.to_value()), deferred: None, diagnostics }
+        ReadResult { state: found.map(|found| found.to_value()), deferred: None, diagnostics }
     }
 }

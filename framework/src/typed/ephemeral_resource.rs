@@ -48,7 +48,7 @@ use super::failure::Failure;
 use super::private::{Private, load, store};
 use super::{schema_check, values};
 use crate::context::Context;
-use crate::erased::{ErasedEphemeralResource, Opened, Renewed};
+use crate::erased::{ErasedEphemeralResource, OpenResult, RenewResult};
 use crate::model::{FieldRules, Model, ModelValue, ToValue};
 use crate::private::PrivateData;
 use crate::schema::SchemaProblem;
@@ -176,15 +176,15 @@ impl<E: EphemeralResource> ErasedEphemeralResource for Adapter<E> {
         values::validate_model(config, |config| self.0.validate(context, config))
     }
 
-    async fn open(&self, context: &Context, config: Value, data: &mut PrivateData) -> Opened {
+    async fn open(&self, context: &Context, config: Value, data: &mut PrivateData) -> OpenResult {
         let (config, given): (E::Model, _) = match values::decode_exact("configuration", &config) {
             Ok(read) => read,
-            Err(diagnostics) => return Opened { diagnostics, ..Opened::default() },
+            Err(diagnostics) => return OpenResult { diagnostics, ..OpenResult::default() },
         };
         if context.client_capabilities().deferral_allowed
             && let Some(reason) = self.0.defer(context, &config).await
         {
-            return Opened { deferred: Some(reason), ..Opened::default() };
+            return OpenResult { deferred: Some(reason), ..OpenResult::default() };
         }
         let (mut private, mut renew_at, mut diagnostics) = (E::Private::default(), None, Diagnostics::new());
         let opening =
@@ -193,20 +193,20 @@ impl<E: EphemeralResource> ErasedEphemeralResource for Adapter<E> {
         let opened = values::ok_or_report(opened, &mut diagnostics);
         diagnostics.extend(store(&private, data, context.type_name()).err());
         let result = opened.map(|opened| given.restore(opened.to_value()));
-        Opened { result, renew_at, deferred: None, diagnostics }
+        OpenResult { result, renew_at, deferred: None, diagnostics }
     }
 
-    async fn renew(&self, context: &Context, data: &mut PrivateData) -> Renewed {
+    async fn renew(&self, context: &Context, data: &mut PrivateData) -> RenewResult {
         let mut private: E::Private = match load(data, context.type_name()) {
             Ok(private) => private,
-            Err(diagnostic) => return Renewed { renew_at: None, diagnostics: diagnostic.into() },
+            Err(diagnostic) => return RenewResult { renew_at: None, diagnostics: diagnostic.into() },
         };
         let (mut renew_at, mut diagnostics) = (None, Diagnostics::new());
         let renewing = RenewRequest { private: &mut private, renew_at: &mut renew_at, warnings: &mut diagnostics };
         let renewed = self.0.renew(context, renewing).await;
         diagnostics.extend(values::to_diagnostics(renewed));
         diagnostics.extend(store(&private, data, context.type_name()).err());
-        Renewed { renew_at, diagnostics }
+        RenewResult { renew_at, diagnostics }
     }
 
     async fn close(&self, context: &Context, data: &PrivateData) -> Diagnostics {

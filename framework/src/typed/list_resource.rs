@@ -73,8 +73,8 @@ impl<M, R: Resource> ListRequest<'_, M, R> {
 
 /// A sink for list results.
 pub struct ListResults<'r, R> {
-    found: &'r erased::ListSink,
-    of: std::marker::PhantomData<fn() -> R>,
+    sink: &'r erased::ListSink,
+    marker: std::marker::PhantomData<fn() -> R>,
 }
 
 impl<R: Resource> ListResults<'_, R> {
@@ -83,7 +83,7 @@ impl<R: Resource> ListResults<'_, R> {
         let ListResult { identity, display_name, object, warnings } = find;
         let object = object.map(|object| object.to_value());
         let identity = identity.to_identity();
-        self.found.push(erased::Listed { identity, display_name, object, diagnostics: warnings }).await
+        self.sink.push(erased::ListItem { identity, display_name, object, diagnostics: warnings }).await
     }
 }
 
@@ -135,7 +135,7 @@ impl<L: ListResource> ErasedListResource for Adapter<L> {
         values::validate_model(config, |config| self.0.validate(context, config))
     }
 
-    async fn list(&self, context: &Context, query: ListQuery, found: &erased::ListSink) -> Diagnostics {
+    async fn list(&self, context: &Context, query: ListQuery, sink: &erased::ListSink) -> Diagnostics {
         let config = match values::decode_model("configuration", &query.config) {
             Ok(config) => config,
             Err(diagnostics) => return diagnostics,
@@ -145,7 +145,7 @@ impl<L: ListResource> ErasedListResource for Adapter<L> {
             config,
             include_object: query.include_object,
             limit: query.limit,
-            finds: ListResults { found, of: std::marker::PhantomData },
+            finds: ListResults { sink, marker: std::marker::PhantomData },
             warnings: &mut diagnostics,
         };
         let listed = self.0.list(context, search).await;

@@ -14,34 +14,34 @@ use crate::model::ToValue;
 /// An exact value and its rounded copy from a model.
 pub(super) struct ExactValue {
     exact: Value,
-    held: Value,
+    rounded: Value,
 }
 
 impl ExactValue {
     /// Records that `model` was converted from `exact`.
     pub(super) fn new(exact: &Value, model: &impl ToValue) -> Self {
-        Self { exact: exact.clone(), held: model.to_value() }
+        Self { exact: exact.clone(), rounded: model.to_value() }
     }
 
-    /// Restores the exact numbers wherever `made` still has the rounded ones. Lists are matched by index.
-    pub(super) fn restore(&self, made: Value) -> Value {
-        restore_precision(made, &self.held, &self.exact)
+    /// Restores the exact numbers wherever `created` still has the rounded ones. Lists are matched by index.
+    pub(super) fn restore(&self, created: Value) -> Value {
+        restore_precision(created, &self.rounded, &self.exact)
     }
 
     /// Like [`Self::complete`], for one attribute.
-    pub(super) fn restore_attribute(&self, name: &str, made: Value) -> Value {
-        match (self.held.attribute(name), self.exact.attribute(name)) {
-            (Some(held), Some(exact)) => restore_precision(made, held, exact),
-            _ => made,
+    pub(super) fn restore_attribute(&self, name: &str, created: Value) -> Value {
+        match (self.rounded.attribute(name), self.exact.attribute(name)) {
+            (Some(held), Some(exact)) => restore_precision(created, held, exact),
+            _ => created,
         }
     }
 }
 
-fn restore_precision(made: Value, held: &Value, exact: &Value) -> Value {
+fn restore_precision(created: Value, held: &Value, exact: &Value) -> Value {
     if held == exact {
-        return made;
+        return created;
     }
-    let kind = match (made.kind(), held.kind(), exact.kind()) {
+    let kind = match (created.kind(), held.kind(), exact.kind()) {
         (ValueKind::Number(number), ValueKind::Number(held), ValueKind::Number(exact)) if number == held => {
             ValueKind::Number(exact.clone())
         }
@@ -60,9 +60,9 @@ fn restore_precision(made: Value, held: &Value, exact: &Value) -> Value {
         (ValueKind::Set(ty, items), ValueKind::Set(_, held), ValueKind::Set(_, exact)) => {
             Value::set(ty.clone(), restore_set(items, held, exact)).into_kind()
         }
-        _ => return made,
+        _ => return created,
     };
-    Value::from(kind).with_marks(made.marks())
+    Value::from(kind).with_marks(created.marks())
 }
 
 fn restore_by_index(items: &[Value], held: &[Value], exact: &[Value]) -> Arc<Vec<Value>> {

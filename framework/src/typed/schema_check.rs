@@ -6,7 +6,7 @@ use denobridge_core::cty::{Path, PathStep, Type};
 use denobridge_core::schema::{Attribute, AttributeType, Block, IdentitySchema, Schema};
 
 use crate::model::Model;
-use crate::schema::{SchemaFault, SchemaProblem};
+use crate::schema::{SchemaProblem, SchemaProblemKind};
 
 /// Returns all mismatches between `schema` and model `M`, with their paths.
 pub(super) fn find_mismatches<M: Model>(component: &str, schema: &Schema) -> Vec<SchemaProblem> {
@@ -41,13 +41,13 @@ impl SchemaChecker<'_> {
         self.path.pop();
     }
 
-    fn report(&mut self, fault: SchemaFault) {
+    fn report(&mut self, fault: SchemaProblemKind) {
         self.problems.push(SchemaProblem { component: self.component.to_owned(), path: self.path.clone(), fault });
     }
 
     fn compare_types(&mut self, schema: Type, held: Type) {
         if schema != held {
-            self.report(SchemaFault::ModelType { model: self.model, schema, held });
+            self.report(SchemaProblemKind::ModelType { model: self.model, schema, held });
         }
     }
 
@@ -59,7 +59,7 @@ impl SchemaChecker<'_> {
                 Some(held) => found.compare_types(nested.implied_type(), held.implied_type()),
                 None => match held.attribute(&nested.name) {
                     Some(held) => found.compare_types(nested.implied_type(), held.implied_type()),
-                    None => found.report(SchemaFault::NotInModel { model: found.model }),
+                    None => found.report(SchemaProblemKind::NotInModel { model: found.model }),
                 },
             });
         }
@@ -68,14 +68,14 @@ impl SchemaChecker<'_> {
             .iter()
             .filter(|held| schema.nested_block(&held.name).is_none() && schema.attribute(&held.name).is_none());
         for held in missing {
-            self.with_path(&held.name, |found| found.report(SchemaFault::NotInSchema { model: found.model }));
+            self.with_path(&held.name, |found| found.report(SchemaProblemKind::NotInSchema { model: found.model }));
         }
         let missing = held
             .attributes
             .iter()
             .filter(|held| schema.attribute(&held.name).is_none() && schema.nested_block(&held.name).is_none());
         for held in missing {
-            self.with_path(&held.name, |found| found.report(SchemaFault::NotInSchema { model: found.model }));
+            self.with_path(&held.name, |found| found.report(SchemaProblemKind::NotInSchema { model: found.model }));
         }
     }
 
@@ -94,14 +94,14 @@ impl SchemaChecker<'_> {
                     found.compare_types(attribute.implied_type(), held.implied_type())
                 }
                 (None, _) if is_block(&attribute.name) => {}
-                (None, _) => found.report(SchemaFault::NotInModel { model: found.model }),
+                (None, _) => found.report(SchemaProblemKind::NotInModel { model: found.model }),
             });
         }
     }
 
     fn report_missing(&mut self, schema: &[Attribute], held: &[Attribute]) {
         for held in held.iter().filter(|held| schema.iter().all(|attribute| attribute.name != held.name)) {
-            self.with_path(&held.name, |found| found.report(SchemaFault::NotInSchema { model: found.model }));
+            self.with_path(&held.name, |found| found.report(SchemaProblemKind::NotInSchema { model: found.model }));
         }
     }
 }

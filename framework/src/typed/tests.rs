@@ -12,7 +12,7 @@ use denobridge_core::schema::Schema;
 use super::changes;
 use crate::host::{Host, HostOptions, Step};
 use crate::prelude::*;
-use crate::schema::{SchemaFault, list, number, resource as resource_schema, string};
+use crate::schema::{SchemaProblemKind, list, number, resource as resource_schema, string};
 
 #[derive(Model)]
 struct Thing {
@@ -125,17 +125,17 @@ fn reports_all_schema_model_mismatches() {
     let error =
         ProviderBuilder::new("test").add_resource("test_thing", CustomSchemaResource(schema)).build().err().unwrap();
     let BuildError::Schema { problems, .. } = &error else { panic!("{error}") };
-    let told: Vec<(String, SchemaFault)> =
+    let errors: Vec<(String, SchemaProblemKind)> =
         problems.iter().map(|problem| (problem.path.to_string(), problem.fault.clone())).collect();
     let at = |path: &str, fault| (path.to_owned(), fault);
     assert_eq!(
-        told,
+        errors,
         [
-            at("Tags", SchemaFault::Name),
-            at("Tags", SchemaFault::DynamicInCollection),
-            at("id", SchemaFault::ModelType { model: "Thing", schema: Type::Number, held: Type::String }),
-            at("Tags", SchemaFault::NotInModel { model: "Thing" }),
-            at("name", SchemaFault::NotInSchema { model: "Thing" }),
+            at("Tags", SchemaProblemKind::Name),
+            at("Tags", SchemaProblemKind::DynamicInCollection),
+            at("id", SchemaProblemKind::ModelType { model: "Thing", schema: Type::Number, held: Type::String }),
+            at("Tags", SchemaProblemKind::NotInModel { model: "Thing" }),
+            at("name", SchemaProblemKind::NotInSchema { model: "Thing" }),
         ]
     );
     let text = error.to_string();

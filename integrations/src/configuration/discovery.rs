@@ -16,7 +16,7 @@ pub const GATE: &str = "TF_EXPERIMENT_integration_sdk";
 /// The file name without its extension.
 const FILE_STEM: &str = "integrations";
 
-/// The result of a [`Search`].
+/// The result of a [`ConfigSearch`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Discovery {
     /// No file applies.
@@ -34,7 +34,7 @@ pub enum Discovery {
      hint: remove all but one, or select one with {VARIABLE}",
     .folder.display(), .files.join(", ")
 )]
-pub struct SeveralFiles {
+pub struct AmbiguousConfigError {
     /// The folder.
     pub folder: PathBuf,
     /// The files' names.
@@ -42,7 +42,7 @@ pub struct SeveralFiles {
 }
 
 /// The inputs for locating a configuration file.
-pub struct Search<'s> {
+pub struct ConfigSearch<'s> {
     /// The user's environment.
     pub variable: &'s dyn Fn(&str) -> Option<OsString>,
     /// The path from the provider's configuration, if any.
@@ -51,13 +51,13 @@ pub struct Search<'s> {
     pub working_directory: &'s Path,
 }
 
-impl Search<'_> {
+impl ConfigSearch<'_> {
     /// Checks, in order: [`VARIABLE`], the provider's configuration, `integrations.{toml,json,hcl}` in the working directory
     /// and its parents, and the user configuration directory. Explicit paths are not checked for existence.
     ///
     /// # Errors
     /// A directory contains more than one configuration file.
-    pub fn find(&self) -> Result<Discovery, SeveralFiles> {
+    pub fn find(&self) -> Result<Discovery, AmbiguousConfigError> {
         let named = match (self.variable)(VARIABLE) {
             Some(path) if path.is_empty() => return Ok(Discovery::Nothing),
             Some(path) => Some(PathBuf::from(path)),
@@ -67,9 +67,9 @@ impl Search<'_> {
             return Ok(Discovery::File(self.working_directory.join(path)));
         }
         let is_open = (self.variable)(GATE).is_some_and(|value| value == "1");
-        let folders = self.working_directory.ancestors().map(Path::to_path_buf).chain(self.user_config_dir());
-        for folder in folders {
-            match find_in_dir(&folder) {
+        let dirs = self.working_directory.ancestors().map(Path::to_path_buf).chain(self.user_config_dir());
+        for dir in dirs {
+            match find_in_dir(&dir) {
                 Ok(None) => {}
                 Ok(Some(path)) if is_open => return Ok(Discovery::File(path)),
                 Ok(Some(path)) => return Ok(Discovery::Gated(path)),
@@ -94,12 +94,12 @@ impl Search<'_> {
     }
 }
 
-fn find_in_dir(folder: &Path) -> Result<Option<PathBuf>, SeveralFiles> {
+fn find_in_dir(dir: &Path) -> Result<Option<PathBuf>, AmbiguousConfigError> {
     let names = FileFormat::ALL.iter().map(|(end, _)| format!("{FILE_STEM}.{end}"));
-    let mut files: Vec<String> = names.filter(|name| folder.join(name).is_file()).collect();
+    let mut files: Vec<String> = names.filter(|name| dir.join(name).is_file()).collect();
     match files.len() {
-        0 | 1 => Ok(files.pop().map(|name| folder.join(name))),
-        _ => Err(SeveralFiles { folder: folder.to_owned(), files }),
+        0 | 1 => Ok(files.pop().map(|name| dir.join(name))),
+        _ => Err(AmbiguousConfigError { folder: dir.to_owned(), files }),
     }
 }
 
@@ -111,33 +111,33 @@ mod tests {
 
     /// A project in a user's home, with folders to put files into.
     struct TestHome {
-        folder: tempfile::TempDir,
+        dir: tempfile::TempDir,
     }
 
     impl TestHome {
         fn with_files(files: &[&str]) -> Self {
-            let folder = tempfile::tempdir().unwrap();
-            fs::create_dir_all(folder.path().join("project/module")).unwrap();
+            let dir = tempfile::tempdir().unwrap();
+            fs::create_dir_all(dir.path().join("project/module")).unwrap();
             for file in files {
-                let path = folder.path().join(file);
+                let path = dir.path().join(file);
                 fs::create_dir_all(path.parent().unwrap()).unwrap();
                 fs::write(path, "").unwrap();
             }
-            Self { folder }
+            Self { dir }
         }
 
-        fn find(&self, variables: &[(&str, &str)], named: Option<&str>) -> Result<Discovery, SeveralFiles> {
-            let home = self.folder.path();
+        fn find(&self, variables: &[(&str, &str)], named: Option<&str>) -> Result<Discovery, AmbiguousConfigError> {
+            let home = self.dir.path();
             let variable = |name: &str| match name {
                 "HOME" | "APPDATA" | "XDG_CONFIG_HOME" => Some(home.join("settings").into_os_string()),
                 _ => variables.iter().find(|(of, _)| *of == name).map(|(_, value)| (*value).into()),
             };
             let working_directory = &home.join("project/module");
-            Search { variable: &variable, named: named.map(Path::new), working_directory }.find()
+            ConfigSearch { variable: &variable, named: named.map(Path::new), working_directory }.find()
         }
 
         fn file(&self, name: &str) -> Discovery {
-            Discovery::File(self.folder.path().join(name))
+            Discovery::File(self.dir.path().join(name))
         }
     }
 
@@ -147,7 +147,7 @@ mod tests {
     fn discovered_file_requires_opt_in() {
         let home = TestHome::with_files(&["project/integrations.toml"]);
         assert_eq!(home.find(&[GATE_ENABLED], None), Ok(home.file("project/integrations.toml")));
-        let gated = Discovery::Gated(home.folder.path().join("project/integrations.toml"));
+        let gated = Discovery::Gated(home.dir.path().join("project/integrations.toml"));
         assert_eq!(home.find(&[], None), Ok(gated.clone()));
         assert_eq!(home.find(&[(GATE, "0")], None), Ok(gated));
     }
@@ -178,7 +178,7 @@ mod tests {
     fn rejects_multiple_files_in_one_dir() {
         let home = TestHome::with_files(&["project/integrations.toml", "project/integrations.hcl"]);
         let error = home.find(&[GATE_ENABLED], None).unwrap_err().to_string();
-        insta::assert_snapshot!(error.replace(&home.folder.path().display().to_string(), "HOME").replace('\\', "/"));
+        insta::assert_snapshot!(error.replace(&home.dir.path().display().to_string(), "HOME").replace('\\', "/"));
         assert!(matches!(home.find(&[], None), Ok(Discovery::Gated(_))), "no trouble for who does not ask for it");
     }
 }

@@ -34,7 +34,7 @@ pub(super) enum ValueKind {
 /// Entries in source order, if the format preserves it.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Table {
-    pub(super) members: Vec<TableEntry>,
+    pub(super) entries: Vec<TableEntry>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -64,11 +64,11 @@ impl FileFormat {
     }
 
     /// Parses a file. Returns `None` on a syntax error.
-    pub(super) fn parse(self, text: &str, faults: &mut ErrorCollector) -> Option<Table> {
+    pub(super) fn parse(self, text: &str, errors: &mut ErrorCollector) -> Option<Table> {
         match self {
-            Self::Toml => toml::parse(text, faults),
-            Self::Json => json::parse(text, faults),
-            Self::Hcl => hcl::parse(text, faults),
+            Self::Toml => toml::parse(text, errors),
+            Self::Json => json::parse(text, errors),
+            Self::Hcl => hcl::parse(text, errors),
         }
     }
 }
@@ -102,19 +102,19 @@ impl Value {
 impl Table {
     /// Converts the entries to JSON.
     pub(super) fn to_json(&self) -> Map<String, Json> {
-        self.members.iter().map(|member| (member.key.clone(), member.value.to_json())).collect()
+        self.entries.iter().map(|member| (member.key.clone(), member.value.to_json())).collect()
     }
 
     /// Adds an entry, or records a duplicate key error.
-    pub(super) fn insert(&mut self, member: TableEntry, faults: &mut ErrorCollector) {
-        if let Some(first) = self.members.iter().find(|other| other.key == member.key) {
+    pub(super) fn insert(&mut self, member: TableEntry, errors: &mut ErrorCollector) {
+        if let Some(first) = self.entries.iter().find(|other| other.key == member.key) {
             let key = member.key.clone();
-            faults.add(member.line, ConfigurationErrorKind::Repeated { key, first: first.line });
+            errors.add(member.line, ConfigurationErrorKind::Repeated { key, first: first.line });
             return;
         }
         // In JSON and HCL, null means unset.
         if member.value.kind != ValueKind::Null {
-            self.members.push(member);
+            self.entries.push(member);
         }
     }
 }
@@ -144,9 +144,9 @@ impl Depth {
     pub(super) const ROOT: Self = Self(0);
 
     /// Descends one level, or records an error at the depth limit.
-    pub(super) fn descend(self, line: usize, faults: &mut ErrorCollector) -> Option<Self> {
+    pub(super) fn descend(self, line: usize, errors: &mut ErrorCollector) -> Option<Self> {
         if self.0 == MAX_DEPTH {
-            faults.add(line, ConfigurationErrorKind::TooDeep { limit: MAX_DEPTH });
+            errors.add(line, ConfigurationErrorKind::TooDeep { limit: MAX_DEPTH });
             return None;
         }
         Some(Self(self.0 + 1))

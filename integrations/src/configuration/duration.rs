@@ -7,7 +7,7 @@ use thiserror::Error;
 
 /// The reason a duration is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-pub enum BadDuration {
+pub enum InvalidDuration {
     /// The syntax is invalid.
     #[error("expected a duration such as \"2s\", \"500ms\" or \"1m30s\"")]
     Form,
@@ -23,15 +23,15 @@ pub enum BadDuration {
 }
 
 /// Parses a positive duration with the units `ms`, `s`, `m` and `h`.
-pub(super) fn parse(text: &str) -> Result<Duration, BadDuration> {
+pub(super) fn parse(text: &str) -> Result<Duration, InvalidDuration> {
     let text = text.trim();
     let is_numeric = |c: char| c.is_ascii_digit() || c == '.';
     if !text.starts_with(is_numeric) {
-        return Err(BadDuration::Form);
+        return Err(InvalidDuration::Form);
     }
     // humantime also accepts spaces and other units.
     if !text.split(is_numeric).all(|unit| ["", "ms", "s", "m", "h"].contains(&unit)) {
-        return Err(BadDuration::Unit);
+        return Err(InvalidDuration::Unit);
     }
     let total = text.split_inclusive('h').try_fold(Duration::ZERO, |total, part| {
         // humantime rejects fractional hours that are not whole seconds, such as `0.333h`.
@@ -42,11 +42,11 @@ pub(super) fn parse(text: &str) -> Result<Duration, BadDuration> {
         Ok(total.saturating_add(part))
     });
     let total = total.map_err(|error| match error {
-        DurationError::UnknownUnit { .. } => BadDuration::Unit,
-        DurationError::NumberOverflow => BadDuration::TooLong,
-        _ => BadDuration::Form,
+        DurationError::UnknownUnit { .. } => InvalidDuration::Unit,
+        DurationError::NumberOverflow => InvalidDuration::TooLong,
+        _ => InvalidDuration::Form,
     })?;
-    if total.is_zero() { Err(BadDuration::Zero) } else { Ok(total) }
+    if total.is_zero() { Err(InvalidDuration::Zero) } else { Ok(total) }
 }
 
 #[cfg(test)]
@@ -67,17 +67,17 @@ mod tests {
     #[test]
     fn rejects_invalid_durations() {
         for (text, reason) in [
-            ("", BadDuration::Form),
-            ("soon", BadDuration::Form),
-            ("-1s", BadDuration::Form),
-            ("1 s", BadDuration::Unit),
-            ("1.s", BadDuration::Form),
-            ("1.2.3s", BadDuration::Form),
-            (".5s", BadDuration::Form),
-            ("2", BadDuration::Unit),
-            ("2d", BadDuration::Unit),
-            ("0s", BadDuration::Zero),
-            ("99999999999999999999h", BadDuration::TooLong),
+            ("", InvalidDuration::Form),
+            ("soon", InvalidDuration::Form),
+            ("-1s", InvalidDuration::Form),
+            ("1 s", InvalidDuration::Unit),
+            ("1.s", InvalidDuration::Form),
+            ("1.2.3s", InvalidDuration::Form),
+            (".5s", InvalidDuration::Form),
+            ("2", InvalidDuration::Unit),
+            ("2d", InvalidDuration::Unit),
+            ("0s", InvalidDuration::Zero),
+            ("99999999999999999999h", InvalidDuration::TooLong),
         ] {
             assert_eq!(parse(text), Err(reason), "{text:?}");
         }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use thiserror::Error;
 
 use super::MAXIMUM_TIMEOUT;
-use super::duration::BadDuration;
+use super::duration::InvalidDuration;
 use crate::Hook;
 
 /// All errors in a configuration file, sorted by line.
@@ -141,7 +141,7 @@ pub enum ConfigurationErrorKind {
         /// The configured value.
         text: String,
         /// The cause.
-        reason: BadDuration,
+        reason: InvalidDuration,
     },
     /// The timeout exceeds the maximum, which bounds how long the host waits.
     #[error("the timeout for {integration} exceeds the maximum of {MAXIMUM_TIMEOUT:?}")]

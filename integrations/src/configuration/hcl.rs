@@ -13,28 +13,28 @@ use super::error::{ConfigurationErrorKind, ErrorCollector};
 const ENCLOSING_BLOCKS: [&str; 2] = ["terraform", "integrations"];
 
 /// Produces the same tree as the other formats: an `integration` list of tables with a `name`.
-pub(super) fn parse(text: &str, faults: &mut ErrorCollector) -> Option<Table> {
+pub(super) fn parse(text: &str, errors: &mut ErrorCollector) -> Option<Table> {
     let body = match hcl_edit::parser::parse_body(text) {
         Ok(body) => body,
         Err(error) => {
-            faults.add(error.location().line(), ConfigurationErrorKind::Syntax(error.message().to_owned()));
+            errors.add(error.location().line(), ConfigurationErrorKind::Syntax(error.message().to_owned()));
             return None;
         }
     };
-    let mut reader = HclReader { lines: LineIndex::new(text), faults };
+    let mut reader = HclReader { lines: LineIndex::new(text), errors };
     let (mut table, mut integrations) = (Table::default(), Vec::new());
     reader.read_top_level(&body, &ENCLOSING_BLOCKS, &mut table, &mut integrations);
     if let Some(first) = integrations.first() {
         let line = first.line;
         let value = Value { line, kind: ValueKind::List(integrations) };
-        table.insert(TableEntry { key: "integration".to_owned(), line, value }, faults);
+        table.insert(TableEntry { key: "integration".to_owned(), line, value }, errors);
     }
     Some(table)
 }
 
 struct HclReader<'t, 'f> {
     lines: LineIndex<'t>,
-    faults: &'f mut ErrorCollector,
+    errors: &'f mut ErrorCollector,
 }
 
 impl HclReader<'_, '_> {
@@ -54,9 +54,9 @@ impl HclReader<'_, '_> {
             };
             match around.iter().position(|name| *name == block.ident.as_str()) {
                 Some(_) if !block.labels.is_empty() => {
-                    let fault =
+                    let error =
                         ConfigurationErrorKind::Labels("`terraform` and `integrations` blocks do not accept labels");
-                    self.faults.add(self.line_of(&block.ident), fault);
+                    self.errors.add(self.line_of(&block.ident), error);
                 }
                 Some(index) => {
                     let further = around.get(index + 1..).unwrap_or_default();
@@ -71,7 +71,7 @@ impl HclReader<'_, '_> {
     fn read_integration(&mut self, block: &Block) -> Option<Value> {
         let line = self.line_of(&block.ident);
         let [label] = block.labels.as_slice() else {
-            self.faults.add(
+            self.errors.add(
                 line,
                 ConfigurationErrorKind::Labels(
                     "an `integration` block requires exactly one label: integration \"name\" { … }",
@@ -81,7 +81,7 @@ impl HclReader<'_, '_> {
         };
         let mut table = Table::default();
         let name = Value { line, kind: ValueKind::String(label.as_str().to_owned()) };
-        table.insert(TableEntry { key: "name".to_owned(), line, value: name }, self.faults);
+        table.insert(TableEntry { key: "name".to_owned(), line, value: name }, self.errors);
         self.read_body(&block.body, Depth::ROOT, &mut table);
         Some(Value { line, kind: ValueKind::Table(table) })
     }
@@ -106,22 +106,22 @@ impl HclReader<'_, '_> {
             Structure::Block(block) => {
                 let line = self.line_of(&block.ident);
                 if !block.labels.is_empty() {
-                    self.faults.add(line, ConfigurationErrorKind::Labels("only `integration` blocks accept labels"));
+                    self.errors.add(line, ConfigurationErrorKind::Labels("only `integration` blocks accept labels"));
                     return;
                 }
-                let Some(depth) = depth.descend(line, self.faults) else { return };
+                let Some(depth) = depth.descend(line, self.errors) else { return };
                 let mut inner = Table::default();
                 self.read_body(&block.body, depth, &mut inner);
                 let value = Value { line, kind: ValueKind::Table(inner) };
                 TableEntry { key: block.ident.as_str().to_owned(), line, value }
             }
         };
-        table.insert(member, self.faults);
+        table.insert(member, self.errors);
     }
 
     fn read_value(&mut self, expression: &Expression, depth: Depth) -> Value {
         let line = self.line_of(expression);
-        let Some(depth) = depth.descend(line, self.faults) else { return Value { line, kind: ValueKind::Invalid } };
+        let Some(depth) = depth.descend(line, self.errors) else { return Value { line, kind: ValueKind::Invalid } };
         let kind = match expression {
             Expression::Null(_) => ValueKind::Null,
             Expression::Bool(flag) => ValueKind::Bool(*flag.value()),
@@ -161,13 +161,13 @@ impl HclReader<'_, '_> {
                 }
             };
             let value = self.read_value(value.expr(), depth);
-            table.insert(TableEntry { key: name, line, value }, self.faults);
+            table.insert(TableEntry { key: name, line, value }, self.errors);
         }
         table
     }
 
     fn reject_non_literal(&mut self, what: &'static str, line: usize) -> ValueKind {
-        self.faults.add(line, ConfigurationErrorKind::NotLiteral(what));
+        self.errors.add(line, ConfigurationErrorKind::NotLiteral(what));
         ValueKind::Invalid
     }
 
@@ -176,7 +176,7 @@ impl HclReader<'_, '_> {
         match whole.or_else(|| number.as_f64().and_then(serde_json::Number::from_f64)) {
             Some(number) => ValueKind::Number(number),
             None => {
-                self.faults.add(
+                self.errors.add(
                     line,
                     ConfigurationErrorKind::Syntax(format!("the number {number} cannot be represented in JSON")),
                 );

@@ -22,62 +22,62 @@ const PARSE_OPTIONS: ParseOptions = ParseOptions {
 };
 
 /// Parses a JSON document.
-pub(super) fn parse(text: &str, faults: &mut ErrorCollector) -> Option<Table> {
+pub(super) fn parse(text: &str, errors: &mut ErrorCollector) -> Option<Table> {
     let lines = LineIndex::new(text);
     let parsed = match parse_to_ast(text, &CollectOptions::default(), &PARSE_OPTIONS) {
         Ok(parsed) => parsed,
         Err(error) => {
-            faults.add(error.line_display(), ConfigurationErrorKind::Syntax(error.kind().to_string()));
+            errors.add(error.line_display(), ConfigurationErrorKind::Syntax(error.kind().to_string()));
             return None;
         }
     };
     let Some(value) = parsed.value else {
-        faults.add(1, ConfigurationErrorKind::Syntax("the file is empty".to_owned()));
+        errors.add(1, ConfigurationErrorKind::Syntax("the file is empty".to_owned()));
         return None;
     };
     match value {
-        Ast::Object(object) => Some(read_object(&object, &lines, Depth::ROOT, faults)),
+        Ast::Object(object) => Some(read_object(&object, &lines, Depth::ROOT, errors)),
         other => {
             let line = lines.line_at(other.range().start);
-            let found = read_value(&other, &lines, Depth::ROOT, faults).type_name();
-            faults
+            let found = read_value(&other, &lines, Depth::ROOT, errors).type_name();
+            errors
                 .add(line, ConfigurationErrorKind::Type { what: "the file".to_owned(), expected: "an object", found });
             None
         }
     }
 }
 
-fn read_object(object: &Object<'_>, lines: &LineIndex<'_>, depth: Depth, faults: &mut ErrorCollector) -> Table {
+fn read_object(object: &Object<'_>, lines: &LineIndex<'_>, depth: Depth, errors: &mut ErrorCollector) -> Table {
     let mut table = Table::default();
     for property in &object.properties {
-        let value = read_value(&property.value, lines, depth, faults);
+        let value = read_value(&property.value, lines, depth, errors);
         let (key, line) = (property.name.as_str().to_owned(), lines.line_at(property.range.start));
-        table.insert(TableEntry { key, line, value }, faults);
+        table.insert(TableEntry { key, line, value }, errors);
     }
     table
 }
 
-fn read_value(value: &Ast<'_>, lines: &LineIndex<'_>, depth: Depth, faults: &mut ErrorCollector) -> Value {
+fn read_value(value: &Ast<'_>, lines: &LineIndex<'_>, depth: Depth, errors: &mut ErrorCollector) -> Value {
     let line = lines.line_at(value.range().start);
-    let Some(depth) = depth.descend(line, faults) else { return Value { line, kind: ValueKind::Invalid } };
+    let Some(depth) = depth.descend(line, errors) else { return Value { line, kind: ValueKind::Invalid } };
     let kind = match value {
         Ast::StringLit(text) => ValueKind::String(text.value.to_string()),
-        Ast::NumberLit(number) => read_number(number.value, line, faults),
+        Ast::NumberLit(number) => read_number(number.value, line, errors),
         Ast::BooleanLit(flag) => ValueKind::Bool(flag.value),
-        Ast::Object(object) => ValueKind::Table(read_object(object, lines, depth, faults)),
+        Ast::Object(object) => ValueKind::Table(read_object(object, lines, depth, errors)),
         Ast::Array(array) => {
-            ValueKind::List(array.elements.iter().map(|value| read_value(value, lines, depth, faults)).collect())
+            ValueKind::List(array.elements.iter().map(|value| read_value(value, lines, depth, errors)).collect())
         }
         Ast::NullKeyword(_) => ValueKind::Null,
     };
     Value { line, kind }
 }
 
-fn read_number(text: &str, line: usize, faults: &mut ErrorCollector) -> ValueKind {
+fn read_number(text: &str, line: usize, errors: &mut ErrorCollector) -> ValueKind {
     match text.parse() {
         Ok(number) => ValueKind::Number(number),
         Err(_) => {
-            faults.add(line, ConfigurationErrorKind::Syntax(format!("invalid JSON number {text}")));
+            errors.add(line, ConfigurationErrorKind::Syntax(format!("invalid JSON number {text}")));
             ValueKind::Invalid
         }
     }

@@ -1,6 +1,6 @@
 //! The integration configuration file, in TOML, JSON or HCL.
 //!
-//! [`Search`] locates the file. [`Configuration::read`] parses it and reports all errors together.
+//! [`ConfigSearch`] locates the file. [`Configuration::read`] parses it and reports all errors together.
 
 mod decode;
 mod discovery;
@@ -27,14 +27,17 @@ use self::document::FileFormat;
 use self::error::ErrorCollector;
 use crate::Hook;
 
-pub use self::discovery::{Discovery, GATE, Search, SeveralFiles, VARIABLE};
-pub use self::duration::BadDuration;
+pub use self::discovery::{AmbiguousConfigError, ConfigSearch, Discovery, GATE, VARIABLE};
+pub use self::duration::InvalidDuration;
 pub use self::error::{ConfigurationError, ConfigurationErrorKind, ConfigurationErrors};
 pub(crate) use self::scope::matches_provider as names_provider;
 
 // Released names.
 #[doc(hidden)]
-pub use self::ConfigurationErrorKind as Fault;
+pub use self::{
+    AmbiguousConfigError as SeveralFiles, ConfigSearch as Search, ConfigurationErrorKind as Fault,
+    DynamicMode as Dynamic, InvalidDuration as BadDuration, ValueMode as Values,
+};
 
 /// The default timeout for each hook call.
 pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -75,8 +78,8 @@ impl Configuration {
 /// The report's settings, apart from its directory.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ReportOptions {
-    /// Overrides the limits inherited from the integrations. Never [`Values::Full`].
-    pub(crate) values: Option<Values>,
+    /// Overrides the limits inherited from the integrations. Never [`ValueMode::Full`].
+    pub(crate) values: Option<ValueMode>,
 }
 
 /// A [`Configuration`] together with the report's settings.
@@ -98,9 +101,9 @@ impl ConfigurationFile {
         match denobridge_process::user_file::read_text(path) {
             Ok(text) => Self::parse(path, &text),
             Err(error) => {
-                let mut faults = ErrorCollector::default();
-                faults.add_file_error(ConfigurationErrorKind::Unreadable(error.to_string()));
-                faults.into_result(path, Self::default())
+                let mut errors = ErrorCollector::default();
+                errors.add_file_error(ConfigurationErrorKind::Unreadable(error.to_string()));
+                errors.into_result(path, Self::default())
             }
         }
     }
@@ -110,22 +113,22 @@ impl ConfigurationFile {
     /// # Errors
     /// As for [`read`](Self::read).
     pub fn parse(path: &Path, text: &str) -> Result<Self, ConfigurationErrors> {
-        let mut faults = ErrorCollector::default();
+        let mut errors = ErrorCollector::default();
         let mut configuration = Self::default();
         // Programs must resolve against the file's directory even if the working directory changes.
         let absolute = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
-        let directory = absolute.parent().unwrap_or(Path::new(""));
+        let dir = absolute.parent().unwrap_or(Path::new(""));
         match FileFormat::from_path(path) {
             // Some Windows editors write a byte order mark.
             Some(syntax) => {
                 let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-                if let Some(table) = syntax.parse(text, &mut faults) {
-                    configuration = decode::decode(&table, directory, &mut faults);
+                if let Some(table) = syntax.parse(text, &mut errors) {
+                    configuration = decode::decode(&table, dir, &mut errors);
                 }
             }
-            None => faults.add_file_error(ConfigurationErrorKind::UnknownSyntax),
+            None => errors.add_file_error(ConfigurationErrorKind::UnknownSyntax),
         }
-        faults.into_result(path, configuration)
+        errors.into_result(path, configuration)
     }
 }
 
@@ -151,11 +154,11 @@ pub struct Integration {
     /// How denials and failures are handled.
     pub fail_mode: FailMode,
     /// Which values the integration receives.
-    pub values: Values,
+    pub values: ValueMode,
     /// An allowlist of attributes, as dotted paths without indices.
     pub attributes: Option<Vec<String>>,
     /// How dynamically typed values are handled.
-    pub dynamic: Dynamic,
+    pub dynamic: DynamicMode,
     /// Whether to send events for the plans that Terraform repeats during an apply.
     pub replan_events: bool,
     /// Custom settings, sent with `initialize`.
@@ -163,22 +166,22 @@ pub struct Integration {
 }
 
 impl Integration {
-    /// Creates an integration with default settings, as if declared by a file in `directory`.
+    /// Creates an integration with default settings, as if declared by a file in `dir`.
     #[must_use]
-    pub fn new(name: impl Into<Arc<str>>, program: Program, directory: impl Into<PathBuf>) -> Self {
+    pub fn new(name: impl Into<Arc<str>>, program: Program, dir: impl Into<PathBuf>) -> Self {
         Self {
             name: name.into(),
             program,
-            directory: directory.into(),
+            directory: dir.into(),
             hooks: None,
             timeout: DEFAULT_TIMEOUT,
             give_up_after: DEFAULT_GIVE_UP_AFTER,
             environment: Environment::default(),
             providers: Vec::new(),
             fail_mode: FailMode::default(),
-            values: Values::default(),
+            values: ValueMode::default(),
             attributes: None,
-            dynamic: Dynamic::default(),
+            dynamic: DynamicMode::default(),
             replan_events: false,
             settings: Map::new(),
         }
@@ -211,7 +214,7 @@ pub enum FailMode {
 
 /// Which values an integration receives.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Values {
+pub enum ValueMode {
     /// States are sent without attributes.
     None,
     /// Sensitive values are removed.
@@ -223,7 +226,7 @@ pub enum Values {
 
 /// How dynamically typed values are sent to an integration.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Dynamic {
+pub enum DynamicMode {
     /// Send them without known secrets or fields that are named like secrets.
     #[default]
     Walk,

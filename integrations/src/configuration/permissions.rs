@@ -10,7 +10,7 @@ pub(super) fn is_well_formed(permissions: &Json) -> bool {
     match permissions {
         Json::String(word) => word == "all" || word == NONE,
         Json::Array(_) => is_permission_list(permissions),
-        Json::Object(members) => members.iter().all(|(name, value)| match name.as_str() {
+        Json::Object(fields) => fields.iter().all(|(name, value)| match name.as_str() {
             "all" => value.is_boolean(),
             "allow" | "deny" => is_permission_list(value),
             _ => false,

@@ -151,7 +151,7 @@ fn toml_json_and_hcl_are_equivalent() {
     assert_eq!(policy.program, Program::Script { script: "policy.ts".into(), permissions });
     assert_eq!(policy.hooks, Some([Hook::PrePlan, Hook::PostPlan].into()));
     assert_eq!((policy.timeout, policy.give_up_after), (Duration::from_secs(90), 5));
-    assert_eq!((policy.fail_mode, policy.values, policy.dynamic), (FailMode::Hard, Values::Full, Dynamic::Omit));
+    assert_eq!((policy.fail_mode, policy.values, policy.dynamic), (FailMode::Hard, ValueMode::Full, DynamicMode::Omit));
     assert_eq!(policy.providers, ["random", "hashicorp/time"]);
     assert_eq!(policy.environment.set, [("MODE".to_owned(), "ci".to_owned())].into());
     assert_eq!(policy.environment.only, Some(vec!["PATH".to_owned()]));
@@ -161,7 +161,7 @@ fn toml_json_and_hcl_are_equivalent() {
     assert_eq!(json!(policy.settings), json!({ "rules": "rules.json", "limits": limits }));
 
     assert_eq!(&*audit.name, "audit");
-    assert_eq!((audit.timeout, audit.fail_mode, audit.values), (DEFAULT_TIMEOUT, FailMode::Soft, Values::Redacted));
+    assert_eq!((audit.timeout, audit.fail_mode, audit.values), (DEFAULT_TIMEOUT, FailMode::Soft, ValueMode::Redacted));
     assert_eq!(audit.give_up_after, DEFAULT_GIVE_UP_AFTER);
     assert_eq!((&audit.hooks, &audit.attributes, audit.replan_events), (&None, &None, false));
 }
@@ -302,8 +302,11 @@ fn rejects_deeply_nested_values() {
     {
         for depth in [70, 20_000] {
             let (open, close) = deep(depth);
-            let told = parse_errors(name, &format!("{before}{open}{close}{after}"));
-            assert!(told.contains("deep") || told.contains("depth") || told.contains("nest"), "{name}: {told}");
+            let message = parse_errors(name, &format!("{before}{open}{close}{after}"));
+            assert!(
+                message.contains("deep") || message.contains("depth") || message.contains("nest"),
+                "{name}: {message}"
+            );
         }
     }
 }
@@ -356,7 +359,7 @@ fn parses_report_table_in_every_syntax() {
     ] {
         let file = ConfigurationFile::parse(Path::new(path), text).unwrap();
         assert!(file.configuration.report.unwrap().ends_with("p/out"), "{text}");
-        assert_eq!(file.report.values, Some(Values::None), "{text}");
+        assert_eq!(file.report.values, Some(ValueMode::None), "{text}");
     }
 }
 

@@ -7,47 +7,47 @@ use super::document::{Depth, LineIndex, Table, TableEntry, Value, ValueKind};
 use super::error::{ConfigurationErrorKind, ErrorCollector};
 
 /// Parses a TOML document.
-pub(super) fn parse(text: &str, faults: &mut ErrorCollector) -> Option<Table> {
+pub(super) fn parse(text: &str, errors: &mut ErrorCollector) -> Option<Table> {
     let lines = LineIndex::new(text);
     match DeTable::parse(text) {
-        Ok(table) => Some(read_table(table.get_ref(), &lines, Depth::ROOT, faults)),
+        Ok(table) => Some(read_table(table.get_ref(), &lines, Depth::ROOT, errors)),
         Err(error) => {
             let line = lines.line_at(error.span().map_or(0, |span| span.start));
-            faults.add(line, ConfigurationErrorKind::Syntax(error.message().trim().replace('\n', "; ")));
+            errors.add(line, ConfigurationErrorKind::Syntax(error.message().trim().replace('\n', "; ")));
             None
         }
     }
 }
 
-fn read_table(table: &DeTable<'_>, lines: &LineIndex<'_>, depth: Depth, faults: &mut ErrorCollector) -> Table {
+fn read_table(table: &DeTable<'_>, lines: &LineIndex<'_>, depth: Depth, errors: &mut ErrorCollector) -> Table {
     let mut read = Table::default();
     for (key, value) in table {
-        let value = read_value(value, lines, depth, faults);
+        let value = read_value(value, lines, depth, errors);
         let (line, key) = (lines.line_at(key.span().start), key.get_ref().to_string());
-        read.insert(TableEntry { key, line, value }, faults);
+        read.insert(TableEntry { key, line, value }, errors);
     }
     // The parser sorts by name.
-    read.members.sort_by_key(|member| member.line);
+    read.entries.sort_by_key(|member| member.line);
     read
 }
 
-fn read_value(value: &Spanned<DeValue<'_>>, lines: &LineIndex<'_>, depth: Depth, faults: &mut ErrorCollector) -> Value {
+fn read_value(value: &Spanned<DeValue<'_>>, lines: &LineIndex<'_>, depth: Depth, errors: &mut ErrorCollector) -> Value {
     let line = lines.line_at(value.span().start);
-    let Some(depth) = depth.descend(line, faults) else { return Value { line, kind: ValueKind::Invalid } };
+    let Some(depth) = depth.descend(line, errors) else { return Value { line, kind: ValueKind::Invalid } };
     let kind = match value.get_ref() {
         DeValue::String(text) => ValueKind::String(text.to_string()),
-        DeValue::Integer(integer) => read_number(integer_to_json(integer), integer.as_str(), line, faults),
+        DeValue::Integer(integer) => read_number(integer_to_json(integer), integer.as_str(), line, errors),
         DeValue::Float(float) => {
             let number = float.as_str().parse().ok().and_then(serde_json::Number::from_f64);
-            read_number(number, float.as_str(), line, faults)
+            read_number(number, float.as_str(), line, errors)
         }
         DeValue::Boolean(flag) => ValueKind::Bool(*flag),
         // Settings are sent as JSON, which has no date type.
         DeValue::Datetime(time) => ValueKind::String(time.to_string()),
         DeValue::Array(values) => {
-            ValueKind::List(values.iter().map(|value| read_value(value, lines, depth, faults)).collect())
+            ValueKind::List(values.iter().map(|value| read_value(value, lines, depth, errors)).collect())
         }
-        DeValue::Table(table) => ValueKind::Table(read_table(table, lines, depth, faults)),
+        DeValue::Table(table) => ValueKind::Table(read_table(table, lines, depth, errors)),
     };
     Value { line, kind }
 }
@@ -56,11 +56,11 @@ fn integer_to_json(integer: &DeInteger<'_>) -> Option<serde_json::Number> {
     i64::from_str_radix(integer.as_str(), integer.radix()).ok().map(Into::into)
 }
 
-fn read_number(number: Option<serde_json::Number>, text: &str, line: usize, faults: &mut ErrorCollector) -> ValueKind {
+fn read_number(number: Option<serde_json::Number>, text: &str, line: usize, errors: &mut ErrorCollector) -> ValueKind {
     match number {
         Some(number) => ValueKind::Number(number),
         None => {
-            faults
+            errors
                 .add(line, ConfigurationErrorKind::Syntax(format!("the number {text} cannot be represented in JSON")));
             ValueKind::Invalid
         }

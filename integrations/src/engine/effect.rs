@@ -3,7 +3,7 @@
 use crate::configuration::{FailMode, Integration};
 use crate::process::Failure;
 use crate::protocol::{HookResult, RequestedAction, Status};
-use crate::{Hook, Moment, Subject};
+use crate::{Hook, HookSubject, HookTiming};
 
 /// A hook's position in the lifecycle, which limits the effects of a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,11 +28,11 @@ impl HookPosition {
 
     pub(crate) fn from_hook(hook: Hook) -> Self {
         match (hook.subject(), hook.moment()) {
-            (_, Moment::Before) => Self::Before,
-            (Subject::Stage, Moment::After) if hook == Hook::InitStageComplete => Self::AfterRead,
-            (Subject::Stage, Moment::After) if hook == Hook::PlanStageComplete => Self::AfterPlanStage,
-            (Subject::Stage, Moment::After) => Self::AfterApplyStage,
-            (Subject::Instance, Moment::After) => match hook {
+            (_, HookTiming::Before) => Self::Before,
+            (HookSubject::Stage, HookTiming::After) if hook == Hook::InitStageComplete => Self::AfterRead,
+            (HookSubject::Stage, HookTiming::After) if hook == Hook::PlanStageComplete => Self::AfterPlanStage,
+            (HookSubject::Stage, HookTiming::After) => Self::AfterApplyStage,
+            (HookSubject::Instance, HookTiming::After) => match hook {
                 Hook::PostApply | Hook::PostInvokeAction => Self::AfterChange,
                 _ => Self::AfterRead,
             },
@@ -84,17 +84,17 @@ impl ResponseEffect {
 
 pub(crate) fn response_effect(
     integration: &Integration,
-    place: HookPosition,
-    answer: &Result<HookResult, Failure>,
+    position: HookPosition,
+    response: &Result<HookResult, Failure>,
 ) -> ResponseEffect {
-    let said = match answer {
+    let said = match response {
         Ok(result) if result.action == Some(RequestedAction::Halt) => ResponseKind::Fail,
         Ok(HookResult { status: Status::Pass, .. }) => return ResponseEffect::Logged,
         Ok(HookResult { status: Status::Warn, .. }) => ResponseKind::Warn,
         Ok(HookResult { status: Status::Fail, .. }) => ResponseKind::Fail,
         Err(_) => ResponseKind::Error,
     };
-    match (integration.fail_mode, place, said) {
+    match (integration.fail_mode, position, said) {
         // Diagnostics cannot follow the end of a stage.
         (FailMode::Hard, HookPosition::AfterPlanStage, ResponseKind::Fail | ResponseKind::Error) => {
             ResponseEffect::ApplyDenied

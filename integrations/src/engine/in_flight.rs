@@ -12,7 +12,7 @@ pub(crate) struct InFlightCalls(Arc<InFlightState>);
 
 #[derive(Default)]
 struct InFlightState {
-    under_way: AtomicUsize,
+    active: AtomicUsize,
     is_cut_off: AtomicBool,
 }
 
@@ -24,7 +24,7 @@ pub(crate) struct CallGuard {
 impl InFlightCalls {
     /// Starts tracking a call.
     pub(crate) fn track(&self, call: &Call) -> CallGuard {
-        self.0.under_way.fetch_add(1, Ordering::SeqCst);
+        self.0.active.fetch_add(1, Ordering::SeqCst);
         CallGuard { state: Arc::clone(&self.0), cancellation: call.cancellation().clone() }
     }
 
@@ -34,7 +34,7 @@ impl InFlightCalls {
 
     /// Marks the work as interrupted if a call is in flight.
     pub(crate) fn interrupt_if_busy(&self) {
-        if self.0.under_way.load(Ordering::SeqCst) > 0 {
+        if self.0.active.load(Ordering::SeqCst) > 0 {
             self.mark_interrupted();
         }
     }
@@ -51,7 +51,7 @@ impl Drop for CallGuard {
         if self.cancellation.is_cancelled() {
             self.state.is_cut_off.store(true, Ordering::SeqCst);
         }
-        self.state.under_way.fetch_sub(1, Ordering::SeqCst);
+        self.state.active.fetch_sub(1, Ordering::SeqCst);
     }
 }
 
@@ -73,9 +73,9 @@ mod tests {
     #[test]
     fn cancelled_call_counts_as_interrupted() {
         let (work, cancellation) = (InFlightCalls::default(), CancellationToken::new());
-        let under_way = work.track(&Call::new().with_cancellation(cancellation.clone()));
+        let active = work.track(&Call::new().with_cancellation(cancellation.clone()));
         cancellation.cancel();
-        drop(under_way);
+        drop(active);
         work.interrupt_if_busy();
         assert!(work.is_interrupted());
     }

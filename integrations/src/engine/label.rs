@@ -11,7 +11,7 @@ use crate::configuration::{FailMode, Integration};
 use crate::process::{self, Failure};
 use crate::protocol::HookResult;
 use crate::redaction::KnownSecrets;
-use crate::{Hook, Moment};
+use crate::{Hook, HookTiming};
 
 /// Attributes that identify an object before it has an ID.
 const NAME_ATTRIBUTES: [&str; 8] = ["name", "bucket", "path", "filename", "file", "key", "title", "label"];
@@ -68,11 +68,11 @@ fn find_name(value: &Value, known: &KnownSecrets) -> Option<String> {
 }
 
 /// Explains the effect of a failed hook call.
-pub(super) fn describe_consequence(fail_mode: FailMode, moment: Moment) -> &'static str {
+pub(super) fn describe_consequence(fail_mode: FailMode, moment: HookTiming) -> &'static str {
     match (fail_mode, moment) {
         (FailMode::Soft, _) => "The operation continues because the integration's fail_mode is \"soft\".",
-        (_, Moment::Before) => "The operation is blocked because the integration's fail_mode is \"hard\".",
-        (_, Moment::After) => "Further operations are blocked because the integration's fail_mode is \"hard\".",
+        (_, HookTiming::Before) => "The operation is blocked because the integration's fail_mode is \"hard\".",
+        (_, HookTiming::After) => "Further operations are blocked because the integration's fail_mode is \"hard\".",
     }
 }
 
@@ -95,10 +95,10 @@ impl ResponseFormatter {
         &self,
         integration: &Integration,
         hook: Hook,
-        answer: &Result<HookResult, Failure>,
+        response: &Result<HookResult, Failure>,
         known: &KnownSecrets,
     ) -> Vec<String> {
-        match answer {
+        match response {
             Ok(result) => process::redacted_lines(result, known),
             Err(failure) => {
                 let failure = format!("{hook} hook failed: {}", known.scrub(&failure.to_string()));

@@ -21,7 +21,7 @@ use super::label::{Label, ResponseFormatter};
 use super::metadata::MetadataBudget;
 use super::{EngineOptions, HookCall, Outcome, Recipients, halt_error};
 use crate::Hook;
-use crate::configuration::{Configuration, FailMode, Integration, Values};
+use crate::configuration::{Configuration, FailMode, Integration, ValueMode};
 use crate::process::{Client, Failure, Launcher, Limits};
 use crate::protocol::{HookResult, Initialize, PROTOCOL_VERSION, ShutdownReason, Status};
 use crate::redaction::{KnownSecrets, View};
@@ -43,7 +43,7 @@ pub(super) struct LocalEngine {
     metadata: MetadataBudget,
     lines: ResponseFormatter,
     /// Integrations whose one-time warnings have been shown.
-    remarked: Mutex<BTreeSet<Arc<str>>>,
+    warned: Mutex<BTreeSet<Arc<str>>>,
     /// Integrations that have been reported as disabled.
     disabled: Mutex<BTreeSet<Arc<str>>>,
     interruption: CancellationToken,
@@ -63,8 +63,7 @@ impl LocalEngine {
     ) -> Self {
         let EngineOptions { launcher, limits, version, run, .. } = options;
         let log = Arc::new(DeferredLog::new(known.clone()));
-        let report =
-            configuration.report.as_deref().map(|folder| ReportWriter::new(folder, &run, Arc::clone(&log) as _));
+        let report = configuration.report.as_deref().map(|dir| ReportWriter::new(dir, &run, Arc::clone(&log) as _));
         Self {
             configuration,
             launcher,
@@ -77,7 +76,7 @@ impl LocalEngine {
             log,
             metadata: MetadataBudget::default(),
             lines: ResponseFormatter::default(),
-            remarked: Mutex::default(),
+            warned: Mutex::default(),
             disabled: Mutex::default(),
             interruption,
             reservation: OnceLock::new(),
@@ -90,15 +89,15 @@ impl LocalEngine {
         self.log.init_sink(log);
     }
 
-    async fn clients(&self, question: &HookCall<'_>) -> &[Arc<Client>] {
+    async fn clients(&self, call: &HookCall<'_>) -> &[Arc<Client>] {
         let clients = self.clients.get_or_init(|| async {
             let client = |integration: &Arc<Integration>| {
                 let hello = Initialize {
                     core_version: self.version.clone(),
                     protocol_version: PROTOCOL_VERSION,
                     available_hooks: Hook::ALL.to_vec(),
-                    host: question.host.clone(),
-                    run: question.run.clone(),
+                    host: call.host.clone(),
+                    run: call.run.clone(),
                     settings: integration.settings.clone(),
                 };
                 let (launcher, log) = (Arc::clone(&self.launcher), Arc::clone(&self.log) as _);
@@ -119,69 +118,69 @@ impl LocalEngine {
     /// Calls all subscribed integrations. `params` builds the event for a given view.
     pub(super) async fn call_hook<P: Serialize>(
         &self,
-        question: &HookCall<'_>,
+        call: &HookCall<'_>,
         report_view: Option<View<'_>>,
         params: impl Fn(&View<'_>) -> P,
     ) -> Outcome {
-        let mut messages = PayloadCache { params, made: Vec::new() };
+        let mut messages = PayloadCache { params, payloads: Vec::new() };
         let mut subject = String::new();
         if let Some((report, view)) = self.report.as_ref().zip(report_view) {
             let params = (messages.params)(&view);
-            subject = report::event_subject(question.label.as_str(), &view, &params);
-            report.append_event(question.hook, question.number, &subject, &params);
-            messages.made.push((view, serialize_params(&params)));
+            subject = report::event_subject(call.label.as_str(), &view, &params);
+            report.append_event(call.hook, call.number, &subject, &params);
+            messages.payloads.push((view, serialize_params(&params)));
         }
-        if let Some(log) = question.log {
+        if let Some(log) = call.log {
             self.log.init_sink(log);
         }
-        let place = HookPosition::from_hook(question.hook);
+        let position = HookPosition::from_hook(call.hook);
         let mut outcome = Outcome::default();
-        if place == HookPosition::Before
-            && question.hook.subject() == crate::Subject::Instance
+        if position == HookPosition::Before
+            && call.hook.subject() == crate::HookSubject::Instance
             && let Some(halt) = self.run.halted()
         {
             outcome.denied = true;
-            outcome.diagnostics.push(halt_error(&halt, question.label));
+            outcome.diagnostics.push(halt_error(&halt, call.label));
             return outcome;
         }
-        if let Some(error) = self.reserve_denial(question) {
+        if let Some(error) = self.reserve_denial(call) {
             return Outcome { diagnostics: error.into(), denied: true };
         }
-        let awaited = self.block_apply(question);
-        let asked = self.select_subscribers(question, &subject, messages, awaited.as_ref(), &mut outcome).await;
-        let calls = asked.iter().map(|(client, text)| async {
-            let began = Instant::now();
-            let answer = client.call(question.hook, text).await;
+        let awaited = self.block_apply(call);
+        let requested = self.select_subscribers(call, &subject, messages, awaited.as_ref(), &mut outcome).await;
+        let calls = requested.iter().map(|(client, text)| async {
+            let started = Instant::now();
+            let result = client.call(call.hook, text).await;
             // A denial is settled only after it is saved.
-            if response_effect(client.integration(), place, &answer) != ResponseEffect::ApplyDenied {
+            if response_effect(client.integration(), position, &result) != ResponseEffect::ApplyDenied {
                 record_hard_response(awaited.as_ref(), client.integration());
             }
-            (answer, began.elapsed())
+            (result, started.elapsed())
         });
-        let answers = tokio::select! {
-            answers = join_all(calls) => answers,
+        let results = tokio::select! {
+            results = join_all(calls) => results,
             () = self.grace_period_expired() => {
-                self.interrupt(question, &asked, awaited.as_ref(), &mut outcome);
+                self.interrupt(call, &requested, awaited.as_ref(), &mut outcome);
                 return outcome;
             }
         };
-        for ((client, _), (answer, took)) in asked.iter().zip(answers) {
-            self.apply_response(question, &subject, client.integration(), answer, took, &mut outcome);
-            self.emit_warnings(client, place, &mut outcome);
+        for ((client, _), (result, elapsed)) in requested.iter().zip(results) {
+            self.apply_response(call, &subject, client.integration(), result, elapsed, &mut outcome);
+            self.emit_warnings(client, position, &mut outcome);
         }
-        self.emit_report_warning(place, &mut outcome);
+        self.emit_report_warning(position, &mut outcome);
         self.release_gate(awaited.as_ref());
         outcome
     }
 
     /// Fails the first operation in a hard integration's scope if a later denial could not be saved.
-    fn reserve_denial(&self, question: &HookCall<'_>) -> Option<Diagnostic> {
+    fn reserve_denial(&self, call: &HookCall<'_>) -> Option<Diagnostic> {
         let mut all = self
             .configuration
             .integrations
             .iter()
-            .filter(|_| HookPosition::from_hook(question.hook) == HookPosition::Before);
-        let hard = all.find(|one| one.fail_mode == FailMode::Hard && question.is_in_scope(one))?;
+            .filter(|_| HookPosition::from_hook(call.hook) == HookPosition::Before);
+        let hard = all.find(|one| one.fail_mode == FailMode::Hard && call.is_in_scope(one))?;
         let error =
             self.reservation.get_or_init(|| self.run.reserve_denial().err().map(|error| error.to_string())).as_ref()?;
         Some(Diagnostic::error(
@@ -200,47 +199,47 @@ impl LocalEngine {
     /// Selects the subscribers and their payloads. Adds the failures of unavailable integrations to `outcome`.
     async fn select_subscribers<'a, P: Serialize>(
         &'a self,
-        question: &HookCall<'_>,
+        call: &HookCall<'_>,
         subject: &str,
         mut messages: PayloadCache<'a, impl Fn(&View<'_>) -> P>,
         awaited: Option<&ApplyGate>,
         outcome: &mut Outcome,
     ) -> Vec<(&'a Arc<Client>, Arc<str>)> {
-        let place = HookPosition::from_hook(question.hook);
-        let mut asked = Vec::new();
-        for client in self.clients(question).await {
+        let position = HookPosition::from_hook(call.hook);
+        let mut requested = Vec::new();
+        for client in self.clients(call).await {
             let integration = client.integration();
             // This ignores `hooks` in the file, which may come after the first change or never.
-            if place == HookPosition::Before
-                && question.is_in_scope(integration)
+            if position == HookPosition::Before
+                && call.is_in_scope(integration)
                 && let Some(denial) = client.unenforceable().await
             {
-                self.apply_response(question, subject, integration, Ok(denial), Duration::ZERO, outcome);
+                self.apply_response(call, subject, integration, Ok(denial), Duration::ZERO, outcome);
                 continue;
             }
-            if !question.is_allowed_for(integration) {
+            if !call.is_allowed_for(integration) {
                 continue;
             }
-            match client.wants(question.hook, question.type_name, question.action).await {
-                Ok(true) => asked.push((client, messages.for_view(View::from(&**integration)))),
+            match client.wants(call.hook, call.type_name, call.action).await {
+                Ok(true) => requested.push((client, messages.for_view(View::from(&**integration)))),
                 Ok(false) => {
-                    Self::emit_hook_warnings(client, place, outcome);
+                    Self::emit_hook_warnings(client, position, outcome);
                     record_hard_response(awaited, integration);
                 }
                 Err(failure) => {
-                    self.apply_response(question, subject, integration, Err(failure), Duration::ZERO, outcome);
+                    self.apply_response(call, subject, integration, Err(failure), Duration::ZERO, outcome);
                     record_hard_response(awaited, integration);
                 }
             }
         }
-        asked
+        requested
     }
 
     /// Abandons pending calls after an interrupt, and denies anything that a hard integration could have denied.
     fn interrupt(
         &self,
-        question: &HookCall<'_>,
-        asked: &[(&Arc<Client>, Arc<str>)],
+        call: &HookCall<'_>,
+        requested: &[(&Arc<Client>, Arc<str>)],
         awaited: Option<&ApplyGate>,
         outcome: &mut Outcome,
     ) {
@@ -249,18 +248,18 @@ impl LocalEngine {
             self.save_verdict(&awaited.verdict, RunFolder::deny_apply);
             self.release_gate(Some(awaited));
         }
-        let mut integrations = asked.iter().map(|(client, _)| client.integration());
-        if HookPosition::from_hook(question.hook) == HookPosition::Before
+        let mut integrations = requested.iter().map(|(client, _)| client.integration());
+        if HookPosition::from_hook(call.hook) == HookPosition::Before
             && integrations.any(|one| one.fail_mode == FailMode::Hard)
         {
             outcome.denied = true;
-            outcome.diagnostics.push(interrupted_error(question.label));
+            outcome.diagnostics.push(interrupted_error(call.label));
         }
     }
 
     /// Warns once if the report cannot be written. The host accepts no diagnostics at the end of a stage.
-    fn emit_report_warning(&self, place: HookPosition, outcome: &mut Outcome) {
-        if !place.is_end_of_stage() {
+    fn emit_report_warning(&self, position: HookPosition, outcome: &mut Outcome) {
+        if !position.is_end_of_stage() {
             outcome.diagnostics.extend(self.report.as_ref().and_then(ReportWriter::take_warning));
         }
     }
@@ -286,14 +285,14 @@ impl LocalEngine {
 
     /// Blocks the apply until the hard integrations respond, because the host may kill this process first. `denobridge run`
     /// needs no marker: if it exits, providers fail closed.
-    fn block_apply(&self, question: &HookCall<'_>) -> Option<ApplyGate> {
-        if question.hook != Hook::PlanStageComplete || !matches!(question.who, Recipients::ForProvider(_)) {
+    fn block_apply(&self, call: &HookCall<'_>) -> Option<ApplyGate> {
+        if call.hook != Hook::PlanStageComplete || !matches!(call.recipients, Recipients::ForProvider(_)) {
             return None;
         }
         let all = self.configuration.integrations.iter();
-        let mut hard = all.filter(|one| one.fail_mode == FailMode::Hard && question.is_allowed_for(one));
+        let mut hard = all.filter(|one| one.fail_mode == FailMode::Hard && call.is_allowed_for(one));
         let integration = Arc::clone(&hard.next()?.name);
-        let message = format!("The integration did not respond to {} in time.", question.hook);
+        let message = format!("The integration did not respond to {} in time.", call.hook);
         let verdict = Verdict { integration, message };
         let file = self.save_verdict(&verdict, RunFolder::ask_for_verdict);
         Some(ApplyGate::new(verdict, file, 1 + hard.count()))
@@ -316,20 +315,20 @@ impl LocalEngine {
 
     fn apply_response(
         &self,
-        question: &HookCall<'_>,
+        call: &HookCall<'_>,
         subject: &str,
         integration: &Integration,
-        answer: Result<HookResult, Failure>,
-        took: Duration,
+        response: Result<HookResult, Failure>,
+        elapsed: Duration,
         outcome: &mut Outcome,
     ) {
-        let place = HookPosition::from_hook(question.hook);
-        let effect = response_effect(integration, place, &answer);
-        let is_agreement = matches!(&answer, Ok(HookResult { status: Status::Pass, action: None, .. }));
-        let known = question.secrets.unwrap_or(&self.known);
-        let lines = self.lines.format_response(integration, question.hook, &answer, known);
+        let position = HookPosition::from_hook(call.hook);
+        let effect = response_effect(integration, position, &response);
+        let is_agreement = matches!(&response, Ok(HookResult { status: Status::Pass, action: None, .. }));
+        let known = call.secrets.unwrap_or(&self.known);
+        let lines = self.lines.format_response(integration, call.hook, &response, known);
         if let Some(report) = &self.report {
-            let metadata = answer.as_ref().ok().and_then(|result| result.metadata.clone());
+            let metadata = response.as_ref().ok().and_then(|result| result.metadata.clone());
             // An integration that receives sensitive values may echo them.
             let metadata = metadata.map(|metadata| match known.scrub_json(Json::Object(metadata)) {
                 Json::Object(metadata) => metadata,
@@ -340,16 +339,16 @@ impl LocalEngine {
                 self.log.log(LogLevel::Warn, &integration.name, &refused, &[]);
             }
             report.append_response(&ResponseRecord {
-                run: question.run,
-                hook: question.hook,
-                request: question.number,
+                run: call.run,
+                hook: call.hook,
+                request: call.number,
                 subject,
                 integration: &integration.name,
-                status: answer.as_ref().ok().map(|result| result.status),
+                status: response.as_ref().ok().map(|result| result.status),
                 effect: effect.name(),
                 messages: &lines,
                 metadata: kept,
-                duration: took,
+                duration: elapsed,
             });
         }
         if effect.halts() || effect == ResponseEffect::ApplyDenied {
@@ -358,23 +357,23 @@ impl LocalEngine {
         }
         // Report a permanent failure once, not for every resource.
         if effect == ResponseEffect::Warning
-            && answer.as_ref().is_err_and(Failure::is_lasting)
+            && response.as_ref().is_err_and(Failure::is_lasting)
             && !insert_name(&self.disabled, &integration.name)
         {
             return;
         }
         outcome.denied |= effect.denies() || effect == ResponseEffect::ApplyDenied;
-        self.emit_response(question, integration, effect, &lines, &mut outcome.diagnostics);
+        self.emit_response(call, integration, effect, &lines, &mut outcome.diagnostics);
         // The host ignores these, but `denobridge run` prints them.
-        if place.is_end_of_stage() && !is_agreement {
-            outcome.diagnostics.push(stage_end_diagnostic(question, integration, effect, &lines));
+        if position.is_end_of_stage() && !is_agreement {
+            outcome.diagnostics.push(stage_end_diagnostic(call, integration, effect, &lines));
         }
     }
 
     /// Emits a response as a diagnostic or a log message.
     fn emit_response(
         &self,
-        question: &HookCall<'_>,
+        call: &HookCall<'_>,
         integration: &Integration,
         effect: ResponseEffect,
         lines: &[String],
@@ -385,12 +384,12 @@ impl LocalEngine {
             None if effect == ResponseEffect::Logged => return,
             None => ("check failed (no reason given)", String::new()),
         };
-        let label = question.label;
+        let label = call.label;
         match effect {
             ResponseEffect::Logged | ResponseEffect::ApplyDenied => {
                 let level = if effect == ResponseEffect::Logged { LogLevel::Info } else { LogLevel::Error };
                 let text = lines.join("; ").replace("; hint: ", "\nhint: ");
-                let log = question.log.map_or(&*self.log as &dyn LogSink, |log| &**log);
+                let log = call.log.map_or(&*self.log as &dyn LogSink, |log| &**log);
                 log.log(level, &integration.name, &format!("{label}: {text}"), &[]);
             }
             ResponseEffect::Warning | ResponseEffect::WarningAndHalt => {
@@ -404,13 +403,13 @@ impl LocalEngine {
     }
 
     /// Emits the one-time warnings about an integration.
-    fn emit_warnings(&self, client: &Client, place: HookPosition, outcome: &mut Outcome) {
-        if place.is_end_of_stage() {
+    fn emit_warnings(&self, client: &Client, position: HookPosition, outcome: &mut Outcome) {
+        if position.is_end_of_stage() {
             return;
         }
         let integration = client.integration();
-        Self::emit_hook_warnings(client, place, outcome);
-        if insert_name(&self.remarked, &integration.name) && integration.values == Values::Full {
+        Self::emit_hook_warnings(client, position, outcome);
+        if insert_name(&self.warned, &integration.name) && integration.values == ValueMode::Full {
             let summary =
                 format!("[{}] receives sensitive values in plaintext (`values = \"full\"`)", integration.name);
             outcome.diagnostics.push(Diagnostic::warning(summary, ""));
@@ -418,8 +417,8 @@ impl LocalEngine {
     }
 
     /// Warns once about each subscription that has no effect.
-    fn emit_hook_warnings(client: &Client, place: HookPosition, outcome: &mut Outcome) {
-        if !place.is_end_of_stage() {
+    fn emit_hook_warnings(client: &Client, position: HookPosition, outcome: &mut Outcome) {
+        if !position.is_end_of_stage() {
             let warning = |remark| Diagnostic::warning(format!("[{}] {remark}", client.integration().name), "");
             outcome.diagnostics.extend(client.take_remarks().into_iter().map(warning));
         }
@@ -445,16 +444,16 @@ impl LocalEngine {
 /// Caches the serialized event for each view, since integrations often share one.
 struct PayloadCache<'a, F> {
     params: F,
-    made: Vec<(View<'a>, Arc<str>)>,
+    payloads: Vec<(View<'a>, Arc<str>)>,
 }
 
 impl<'a, P: Serialize, F: Fn(&View<'_>) -> P> PayloadCache<'a, F> {
     fn for_view(&mut self, view: View<'a>) -> Arc<str> {
-        if let Some((_, text)) = self.made.iter().find(|(other, _)| *other == view) {
+        if let Some((_, text)) = self.payloads.iter().find(|(other, _)| *other == view) {
             return Arc::clone(text);
         }
         let text = serialize_params(&(self.params)(&view));
-        self.made.push((view, Arc::clone(&text)));
+        self.payloads.push((view, Arc::clone(&text)));
         text
     }
 }
@@ -471,14 +470,14 @@ fn insert_name(set: &Mutex<BTreeSet<Arc<str>>>, name: &Arc<str>) -> bool {
 
 /// The diagnostic for a response at the end of a stage.
 fn stage_end_diagnostic(
-    question: &HookCall<'_>,
+    call: &HookCall<'_>,
     integration: &Integration,
     effect: ResponseEffect,
     lines: &[String],
 ) -> Diagnostic {
     let (first, rest) =
         lines.split_first().map_or(("check failed (no reason given)", &[][..]), |(first, rest)| (first, rest));
-    let summary = format!("[{}] {}: {first}", integration.name, question.label);
+    let summary = format!("[{}] {}: {first}", integration.name, call.label);
     let make = if effect == ResponseEffect::ApplyDenied { Diagnostic::error } else { Diagnostic::warning };
     make(summary, rest.join("\n"))
 }

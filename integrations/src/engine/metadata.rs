@@ -48,8 +48,8 @@ impl MetadataBudget {
                 "the metadata size ({size} bytes) exceeds the limit of {MAX_RESULT_BYTES} bytes per result"
             ));
         }
-        let mut sums = self.0.lock();
-        let sum = sums.entry(Arc::clone(integration)).or_default();
+        let mut checksums = self.0.lock();
+        let sum = checksums.entry(Arc::clone(integration)).or_default();
         if *sum + size > MAX_TOTAL_BYTES {
             return Err(format!("the total metadata size would exceed the limit of {MAX_TOTAL_BYTES} bytes per run"));
         }
@@ -70,7 +70,7 @@ fn exceeds_depth(value: &Json, levels: usize) -> bool {
     };
     match value {
         Json::Array(items) => items.iter().any(|item| exceeds_depth(item, below)),
-        Json::Object(members) => members.values().any(|member| exceeds_depth(member, below)),
+        Json::Object(fields) => fields.values().any(|member| exceeds_depth(member, below)),
         _ => false,
     }
 }

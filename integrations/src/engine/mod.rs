@@ -20,14 +20,14 @@ use denobridge_core::{Call, Diagnostic, Diagnostics};
 use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
-use crate::configuration::{Configuration, FailMode, Integration, ReportOptions, Values};
+use crate::configuration::{Configuration, FailMode, Integration, ReportOptions, ValueMode};
 use crate::process::{Launcher, Limits};
 use crate::protocol::{Action, Event, Host, HostKind, Run, ShutdownReason, StageEvent};
 use crate::redaction::{KnownSecrets, View};
 use crate::report::{RequestKind, ValueLimits};
 use crate::run_state::{HostProcess, RunFolder, Verdict};
 use crate::supervisor::{Endpoint, RemoteEngine};
-use crate::{Hook, Moment, Subject};
+use crate::{Hook, HookSubject, HookTiming};
 
 use effect::HookPosition;
 use in_flight::{CallGuard, InFlightCalls};
@@ -70,8 +70,8 @@ pub struct Engine {
     known: KnownSecrets,
     /// Cancelled to limit pending calls to the shutdown grace period.
     interruption: CancellationToken,
-    work: InFlightCalls,
-    asking: Dispatcher,
+    in_flight: InFlightCalls,
+    dispatcher: Dispatcher,
 }
 
 /// The process that calls the integrations.
@@ -88,7 +88,7 @@ pub(crate) struct HookCall<'a> {
     pub(crate) run: &'a Run,
     pub(crate) host: &'a Host,
     /// The recipients.
-    pub(crate) who: Recipients<'a>,
+    pub(crate) recipients: Recipients<'a>,
     /// The request number, shared by a pre hook and its post hook.
     pub(crate) number: u64,
     /// The component type, for instance hooks.
@@ -117,7 +117,7 @@ pub(crate) enum Recipients<'a> {
 
 impl HookCall<'_> {
     fn is_in_scope(&self, integration: &Integration) -> bool {
-        match self.who {
+        match self.recipients {
             Recipients::ForProvider(provider) => integration.is_for(provider),
             Recipients::Named(names) => names.contains(&integration.name),
         }
@@ -153,9 +153,9 @@ impl Engine {
         let (run, known, interruption) = (options.run.clone(), KnownSecrets::default(), CancellationToken::new());
         let configuration = Arc::new(options.configuration.clone());
         let own = LocalEngine::new(options, Arc::clone(&configuration), known.clone(), interruption.clone());
-        let (work, asking) = (InFlightCalls::default(), Dispatcher::Local(Box::new(own)));
+        let (in_flight, dispatcher) = (InFlightCalls::default(), Dispatcher::Local(Box::new(own)));
         let report_limits = ValueLimits::new(report, &configuration.integrations);
-        Arc::new(Self { configuration, report_limits, run, known, interruption, work, asking })
+        Arc::new(Self { configuration, report_limits, run, known, interruption, in_flight, dispatcher })
     }
 
     /// Creates an engine that forwards requests to `denobridge run` at `endpoint`.
@@ -170,10 +170,10 @@ impl Engine {
         let RemoteEngineOptions { configuration, run, host, kind, patience } = options;
         let (configuration, known) = (Arc::new(configuration), KnownSecrets::default());
         let remote = RemoteEngine::new(endpoint, Arc::clone(&configuration), known.clone(), &host, (kind, patience));
-        let (interruption, work, asking) =
+        let (interruption, in_flight, dispatcher) =
             (CancellationToken::new(), InFlightCalls::default(), Dispatcher::Remote(remote));
         let report_limits = ValueLimits::new(report, &configuration.integrations);
-        Arc::new(Self { configuration, report_limits, run, known, interruption, work, asking })
+        Arc::new(Self { configuration, report_limits, run, known, interruption, in_flight, dispatcher })
     }
 
     /// The secrets that this process has seen.
@@ -183,12 +183,12 @@ impl Engine {
 
     /// Whether this is a provider process under `denobridge run`.
     pub(crate) fn shares_secrets(&self) -> bool {
-        matches!(self.asking, Dispatcher::Remote(_))
+        matches!(self.dispatcher, Dispatcher::Remote(_))
     }
 
     /// Exchanges secrets with the other providers of the run.
     pub(crate) async fn sync_secrets(&self) {
-        if let Dispatcher::Remote(remote) = &self.asking {
+        if let Dispatcher::Remote(remote) = &self.dispatcher {
             remote.sync_secrets().await;
         }
     }
@@ -202,26 +202,26 @@ impl Engine {
     }
 
     /// The values of an event that the report may contain, or `None` if there is no report.
-    pub(crate) fn report_view(&self, question: &HookCall<'_>) -> Option<View<'_>> {
+    pub(crate) fn report_view(&self, call: &HookCall<'_>) -> Option<View<'_>> {
         self.configuration.report.as_ref()?;
-        let in_scope = self.configuration.integrations.iter().any(|integration| question.is_in_scope(integration));
+        let in_scope = self.configuration.integrations.iter().any(|integration| call.is_in_scope(integration));
         Some(self.report_limits.view(in_scope))
     }
 
     /// A warning if this process could not write the report.
     pub(crate) fn report_error(&self) -> Option<&Diagnostic> {
-        let Dispatcher::Local(own) = &self.asking else { return None };
+        let Dispatcher::Local(own) = &self.dispatcher else { return None };
         own.report_error()
     }
 
     /// Whether this process has started the named integration and it subscribes to the hook.
     pub(crate) fn subscribes(&self, name: &str, hook: Hook) -> bool {
-        matches!(&self.asking, Dispatcher::Local(own) if own.subscribes(name, hook))
+        matches!(&self.dispatcher, Dispatcher::Local(own) if own.subscribes(name, hook))
     }
 
     /// Warns about filters that cannot match. `types` are all types of one or more providers.
     pub(crate) async fn check_filters(&self, types: Vec<Arc<str>>) -> Diagnostics {
-        match &self.asking {
+        match &self.dispatcher {
             Dispatcher::Local(own) => own.check_filters(&types),
             Dispatcher::Remote(remote) => remote.check_filters(types).await,
         }
@@ -229,7 +229,7 @@ impl Engine {
 
     /// Sets the process-wide log, which defaults to the log of the first call.
     pub(crate) fn set_log(&self, log: &Arc<dyn LogSink>) {
-        if let Dispatcher::Local(own) = &self.asking {
+        if let Dispatcher::Local(own) = &self.dispatcher {
             own.set_log(log);
         }
     }
@@ -246,55 +246,55 @@ impl Engine {
     /// Calls all subscribed integrations. `params` builds the event for a given view.
     pub(crate) async fn call_hook<P: Serialize>(
         &self,
-        question: &HookCall<'_>,
+        call: &HookCall<'_>,
         params: impl Fn(&View<'_>) -> P,
     ) -> Outcome {
-        if let Some(denial) = self.deny_without_values(question) {
+        if let Some(denial) = self.deny_without_values(call) {
             return denial;
         }
-        match &self.asking {
-            Dispatcher::Local(own) => own.call_hook(question, self.report_view(question), params).await,
+        match &self.dispatcher {
+            Dispatcher::Local(own) => own.call_hook(call, self.report_view(call), params).await,
             Dispatcher::Remote(remote) => {
-                let answer = remote.call_hook(question, self.report_view(question), params).await;
-                answer.unwrap_or_else(|reason| self.handle_missing_response(question, &reason))
+                let result = remote.call_hook(call, self.report_view(call), params).await;
+                result.unwrap_or_else(|reason| self.handle_missing_response(call, &reason))
             }
         }
     }
 
     /// Beyond the limit on secrets, events have no values. A hard integration would accept a change that it cannot see.
-    fn deny_without_values(&self, question: &HookCall<'_>) -> Option<Outcome> {
-        let hook = question.hook;
-        if hook.subject() != Subject::Instance
+    fn deny_without_values(&self, call: &HookCall<'_>) -> Option<Outcome> {
+        let hook = call.hook;
+        if hook.subject() != HookSubject::Instance
             || HookPosition::from_hook(hook) == HookPosition::AfterChange
             || !self.known.is_full()
         {
             return None;
         }
         let needs_values = |one: &Integration| {
-            one.fail_mode == FailMode::Hard && one.values != Values::None && question.is_allowed_for(one)
+            one.fail_mode == FailMode::Hard && one.values != ValueMode::None && call.is_allowed_for(one)
         };
         let reason = "the run has too many secrets to redact, so events have no values\n\
                       hint: reduce the size of sensitive values, or set `values = \"none\"` for the integration";
-        let outcome = self.handle_unsendable_for(hook, needs_values, question.label.as_str(), reason);
+        let outcome = self.handle_unsendable_for(hook, needs_values, call.label.as_str(), reason);
         outcome.diagnostics.has_errors().then_some(outcome)
     }
 
     /// Sends one provider's stage event. `denobridge run` merges the stages of all providers.
-    pub(crate) async fn call_stage_hook(&self, question: &HookCall<'_>, event: &StageEvent) -> Outcome {
-        match &self.asking {
+    pub(crate) async fn call_stage_hook(&self, call: &HookCall<'_>, event: &StageEvent) -> Outcome {
+        match &self.dispatcher {
             Dispatcher::Local(own) => {
-                own.call_hook(question, self.report_view(question), |_| Event::Stage(event.clone())).await
+                own.call_hook(call, self.report_view(call), |_| Event::Stage(event.clone())).await
             }
             Dispatcher::Remote(remote) => {
-                let answer = remote.report_stage(question, event.counts).await;
-                answer.unwrap_or_else(|reason| self.handle_missing_response(question, &reason))
+                let result = remote.report_stage(call, event.counts).await;
+                result.unwrap_or_else(|reason| self.handle_missing_response(call, &reason))
             }
         }
     }
 
     /// Under `denobridge run`, completes the run's plan stage before the first change. Denies the change if that fails.
     pub(crate) async fn await_plan_check(&self, provider: &str) -> Outcome {
-        let Dispatcher::Remote(remote) = &self.asking else { return Outcome::default() };
+        let Dispatcher::Remote(remote) = &self.dispatcher else { return Outcome::default() };
         match remote.await_plan_check().await {
             Ok(outcome) => outcome,
             Err(reason) => self.handle_unsendable(Hook::PlanStageComplete, provider, "apply", &reason),
@@ -302,14 +302,14 @@ impl Engine {
     }
 
     /// Handles a request that `denobridge run` did not respond to.
-    fn handle_missing_response(&self, question: &HookCall<'_>, reason: &str) -> Outcome {
-        let (hook, label) = (question.hook, question.label);
-        if (hook.subject(), hook.moment()) == (Subject::Instance, Moment::Before)
+    fn handle_missing_response(&self, call: &HookCall<'_>, reason: &str) -> Outcome {
+        let (hook, label) = (call.hook, call.label);
+        if (hook.subject(), hook.moment()) == (HookSubject::Instance, HookTiming::Before)
             && let Some(halt) = self.run.halted()
         {
             return Outcome { diagnostics: halt_error(&halt, label).into(), denied: true };
         }
-        self.handle_unsendable_for(hook, |integration| question.is_allowed_for(integration), label.as_str(), reason)
+        self.handle_unsendable_for(hook, |integration| call.is_allowed_for(integration), label.as_str(), reason)
     }
 
     /// Handles an event that cannot be sent. Hard integrations fail closed.
@@ -318,7 +318,7 @@ impl Engine {
             // The request's other hook is skipped too.
             let is_lost = |other: &Hook| {
                 *other == hook
-                    || (hook.subject() == Subject::Instance
+                    || (hook.subject() == HookSubject::Instance
                         && RequestKind::from_hook(*other) == RequestKind::from_hook(hook))
             };
             integration.is_for(provider) && integration.hooks.as_ref().is_none_or(|hooks| hooks.iter().any(is_lost))
@@ -361,7 +361,7 @@ impl Engine {
 
     /// Handles a user interrupt by limiting pending calls to the shutdown grace period.
     pub fn interrupt(&self) {
-        self.work.mark_interrupted();
+        self.in_flight.mark_interrupted();
         self.interrupt_calls();
     }
 
@@ -369,8 +369,8 @@ impl Engine {
     /// deployment; that is not an interrupt, but Pulumi still waits only briefly.
     pub(crate) fn stop(&self, host: HostKind) {
         match host {
-            HostKind::Terraform => self.work.mark_interrupted(),
-            HostKind::Pulumi => self.work.interrupt_if_busy(),
+            HostKind::Terraform => self.in_flight.mark_interrupted(),
+            HostKind::Pulumi => self.in_flight.interrupt_if_busy(),
         }
         self.interrupt_calls();
     }
@@ -378,20 +378,20 @@ impl Engine {
     fn interrupt_calls(&self) {
         self.interruption.cancel();
         self.known.interrupt();
-        if let Dispatcher::Remote(remote) = &self.asking {
+        if let Dispatcher::Remote(remote) = &self.dispatcher {
             remote.interrupt();
         }
     }
 
     /// Tracks a provider call until the returned guard is dropped.
     pub(crate) fn track_call(&self, call: &Call) -> CallGuard {
-        self.work.track(call)
+        self.in_flight.track(call)
     }
 
     /// Shuts down this process's integrations. An earlier interrupt overrides `reason`.
     pub async fn shutdown(&self, reason: ShutdownReason) {
-        let reason = if self.work.is_interrupted() { ShutdownReason::Interrupted } else { reason };
-        match &self.asking {
+        let reason = if self.in_flight.is_interrupted() { ShutdownReason::Interrupted } else { reason };
+        match &self.dispatcher {
             Dispatcher::Local(own) => own.shutdown(reason).await,
             Dispatcher::Remote(remote) => remote.close().await,
         }

@@ -23,7 +23,7 @@ fn hook_response(status: Status, action: Option<RequestedAction>) -> Result<Hook
 #[test]
 fn effects_match_documented_table() {
     use ResponseEffect::{ApplyDenied, Denied, DeniedAndHalt, Error, Logged, Warning, WarningAndHalt};
-    let answers = [
+    let results = [
         hook_response(Status::Pass, None),
         hook_response(Status::Warn, None),
         hook_response(Status::Fail, None),
@@ -48,7 +48,7 @@ fn effects_match_documented_table() {
     for (fail_mode, hook, expected) in table {
         let integration = integration(fail_mode);
         let effects =
-            answers.each_ref().map(|answer| response_effect(&integration, HookPosition::from_hook(hook), answer));
+            results.each_ref().map(|result| response_effect(&integration, HookPosition::from_hook(hook), result));
         assert_eq!(effects, expected, "{fail_mode:?} {hook}");
     }
 }

@@ -28,7 +28,7 @@ impl Hooks {
         call: &Call,
         request: &InvokeActionRequest,
     ) -> Result<PendingInvoke, Diagnostics> {
-        let said = self.ensure_apply_stage(call).await?;
+        let diagnostics = self.ensure_apply_stage(call).await?;
         let name = &request.type_name;
         let Some(component) = self.component_schema(SchemaKind::Action, name) else {
             return self
@@ -41,12 +41,12 @@ impl Hooks {
                 return self.handle_unsendable(Hook::PreInvokeAction, name, &reason).map(|_| PendingInvoke(None));
             }
         };
-        let about = self.describe_subject(call, name, scope, &[&config], None);
-        let event = |about: &RequestSubject, view: &View<'_>| InstanceEvent {
-            config: Some(self.redact_state(about, &config, view)),
+        let subject = self.describe_subject(call, name, scope, &[&config], None);
+        let event = |subject: &RequestSubject, view: &View<'_>| InstanceEvent {
+            config: Some(self.redact_state(subject, &config, view)),
             ..InstanceEvent::default()
         };
-        let pending = self.call_pre_hook(call, Hook::PreInvokeAction, about, None, said, event).await?;
+        let pending = self.call_pre_hook(call, Hook::PreInvokeAction, subject, None, diagnostics, event).await?;
         Ok(PendingInvoke(Some(InvokeContext { pending, config })))
     }
 
@@ -59,18 +59,18 @@ impl Hooks {
     ) -> Diagnostics {
         let Some(InvokeContext { pending, config }) = invoking.0 else { return Diagnostics::new() };
         let duration_ms = pending.elapsed_millis();
-        let PendingRequest { about, mut said, .. } = pending;
+        let PendingRequest { subject, diagnostics: mut said, .. } = pending;
         if diagnostics.has_errors() {
             self.stages.lock().update_counts(|counts| counts.failed += 1);
         }
-        let diagnostics = redaction::diagnostics(diagnostics, about.known_secrets());
+        let diagnostics = redaction::diagnostics(diagnostics, subject.known_secrets());
         let event = |view: &View<'_>| InstanceEvent {
-            config: Some(self.redact_state(&about, &config, view)),
+            config: Some(self.redact_state(&subject, &config, view)),
             diagnostics: Some(diagnostics.clone()),
             duration_ms: Some(duration_ms),
             ..InstanceEvent::default()
         };
-        said.extend(self.call_hook(call, Hook::PostInvokeAction, &about, None, event).await.diagnostics);
+        said.extend(self.call_hook(call, Hook::PostInvokeAction, &subject, None, event).await.diagnostics);
         said
     }
 }

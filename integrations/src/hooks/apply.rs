@@ -30,7 +30,7 @@ impl Hooks {
         request: &ApplyResourceChangeRequest,
     ) -> Result<PendingApply, Diagnostics> {
         self.require_checked_command()?;
-        let said = self.ensure_apply_stage(call).await?;
+        let diagnostics = self.ensure_apply_stage(call).await?;
         let name = &request.type_name;
         let Some(component) = self.component_schema(SchemaKind::Resource, name) else {
             return self
@@ -48,14 +48,14 @@ impl Hooks {
             (false, false) => Action::Update,
         };
         let identity = request.planned_identity.as_ref();
-        let about = self.describe_subject(call, name, scope, &[&prior, &planned], identity);
-        let event = |about: &RequestSubject, view: &View<'_>| InstanceEvent {
+        let subject = self.describe_subject(call, name, scope, &[&prior, &planned], identity);
+        let event = |subject: &RequestSubject, view: &View<'_>| InstanceEvent {
             action: Some(action),
-            prior_state: Some(self.redact_state(about, &prior, view)),
-            planned_state: Some(self.redact_state(about, &planned, view)),
+            prior_state: Some(self.redact_state(subject, &prior, view)),
+            planned_state: Some(self.redact_state(subject, &planned, view)),
             ..InstanceEvent::default()
         };
-        let pending = self.call_pre_hook(call, Hook::PreApply, about, Some(action), said, event).await?;
+        let pending = self.call_pre_hook(call, Hook::PreApply, subject, Some(action), diagnostics, event).await?;
         Ok(PendingApply(Some(ApplyContext { pending, prior, action })))
     }
 
@@ -76,30 +76,30 @@ impl Hooks {
         &self,
         call: &Call,
         applying: PendingApply,
-        answer: Result<&ApplyResourceChangeResponse, &CallError>,
+        result: Result<&ApplyResourceChangeResponse, &CallError>,
     ) -> Diagnostics {
         let Some(ApplyContext { pending, prior, action }) = applying.0 else { return Diagnostics::new() };
         let duration_ms = pending.elapsed_millis();
-        let PendingRequest { mut about, mut said, .. } = pending;
-        let new = self.decode_response(&mut about, answer.ok().map(|answer| &answer.new_state)).await;
+        let PendingRequest { mut subject, diagnostics: mut said, .. } = pending;
+        let new = self.decode_response(&mut subject, result.ok().map(|response| &response.new_state)).await;
         if let Some(new) = &new {
             // A newly created resource now has an ID.
-            if about.resource.id.is_none() {
-                about.resource.id = redaction::id(about.block(), new, about.known_secrets());
+            if subject.resource.id.is_none() {
+                subject.resource.id = redaction::id(subject.block(), new, subject.known_secrets());
             }
         }
-        let failed = super::has_failed(answer, |answer| &answer.diagnostics);
+        let failed = super::has_failed(result, |response| &response.diagnostics);
         self.stages.lock().update_counts(|counts| if failed { counts.failed += 1 } else { counts.add(action) });
-        let diagnostics = self.redacted_diagnostics(&about, answer, |answer| &answer.diagnostics);
+        let diagnostics = self.redacted_diagnostics(&subject, result, |response| &response.diagnostics);
         let event = |view: &View<'_>| InstanceEvent {
             action: Some(action),
-            prior_state: Some(self.redact_state(&about, &prior, view)),
-            new_state: Some(self.redact_new_state(&about, new.as_ref(), view)),
+            prior_state: Some(self.redact_state(&subject, &prior, view)),
+            new_state: Some(self.redact_new_state(&subject, new.as_ref(), view)),
             diagnostics: Some(diagnostics.clone()),
             duration_ms: Some(duration_ms),
             ..InstanceEvent::default()
         };
-        said.extend(self.call_hook(call, Hook::PostApply, &about, Some(action), event).await.diagnostics);
+        said.extend(self.call_hook(call, Hook::PostApply, &subject, Some(action), event).await.diagnostics);
         said
     }
 }

@@ -46,28 +46,28 @@ impl Hooks {
         self.call_stage_hook(Some(call), Hook::InitStageStart, None).await
     }
 
-    /// Runs after ConfigureProvider. `said` holds the diagnostics from `before_configure`.
+    /// Runs after ConfigureProvider. `diagnostics` holds the diagnostics from `before_configure`.
     pub(crate) async fn after_configure(
         &self,
         call: &Call,
         request: &ConfigureProviderRequest,
-        said: Diagnostics,
-        answer: Result<&ConfigureProviderResponse, &CallError>,
+        diagnostics: Diagnostics,
+        result: Result<&ConfigureProviderResponse, &CallError>,
     ) -> Diagnostics {
-        let mut said = said;
-        said.extend(
+        let mut diagnostics = diagnostics;
+        diagnostics.extend(
             self.call_stage_hook(Some(call), Hook::InitStageComplete, None).await.unwrap_or_else(|refused| refused),
         );
-        if has_failed(answer, |answer| &answer.diagnostics) {
-            return said;
+        if has_failed(result, |response| &response.diagnostics) {
+            return diagnostics;
         }
         let stage = if self.is_apply(request) { Stage::Apply } else { Stage::Plan };
-        said.extend(self.begin_stage(call, stage).await.unwrap_or_else(|refused| refused));
+        diagnostics.extend(self.begin_stage(call, stage).await.unwrap_or_else(|refused| refused));
         if let Some(schema) = self.schema.get().filter(|_| stage == Stage::Plan) {
             let types = SchemaKind::ALL.into_iter().flat_map(|kind| schema.names(kind)).cloned().collect();
-            said.extend(self.engine.check_filters(types).await);
+            diagnostics.extend(self.engine.check_filters(types).await);
         }
-        said
+        diagnostics
     }
 
     /// Without a provider block, Terraform prefixes any ConfigureProvider error with advice to add one. Corrects that.
@@ -101,7 +101,7 @@ impl Hooks {
 
     /// Starts the apply stage if needed. A change proves that this is an apply, whatever was inferred earlier.
     pub(super) async fn ensure_apply_stage(&self, call: &Call) -> Result<Diagnostics, Diagnostics> {
-        let _turn = self.beginning.lock().await;
+        let _turn = self.start_lock.lock().await;
         if self.stages.lock().active_stage() == Some(Stage::Apply) {
             return Ok(Diagnostics::new());
         }
@@ -158,10 +158,10 @@ impl Hooks {
     }
 
     fn completion_event(&self, stage: Stage) -> Option<StageEvent> {
-        let (counts, took) = self.stages.lock().progress()?;
+        let (counts, elapsed) = self.stages.lock().progress()?;
         Some(StageEvent {
             counts: Some(counts),
-            duration_ms: Some(u64::try_from(took.as_millis()).unwrap_or(u64::MAX)),
+            duration_ms: Some(u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX)),
             summary: Some(counts.summary(stage == Stage::Apply)),
             ..self.stage_event()
         })
@@ -181,11 +181,11 @@ impl Hooks {
         let event = event.unwrap_or_else(|| self.stage_event());
         let host = self.host();
         let label = Label::for_stage(hook);
-        let question = HookCall {
+        let hook_call = HookCall {
             hook,
             run: &event.run,
             host: &host,
-            who: Recipients::ForProvider(&self.provider.address),
+            recipients: Recipients::ForProvider(&self.provider.address),
             number: 0,
             type_name: None,
             id: None,
@@ -195,7 +195,7 @@ impl Hooks {
             repeated: false,
             log: call.map(Call::log_sink),
         };
-        let Outcome { diagnostics, denied } = self.engine.call_stage_hook(&question, &event).await;
+        let Outcome { diagnostics, denied } = self.engine.call_stage_hook(&hook_call, &event).await;
         if denied { Err(diagnostics) } else { Ok(diagnostics) }
     }
 

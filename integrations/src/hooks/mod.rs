@@ -64,11 +64,11 @@ pub struct Hooks {
     engine: Arc<Engine>,
     provider: Provider,
     kind: HostKind,
-    place: RunLocation,
+    location: RunLocation,
     /// The Pulumi stack, taken from the first URN.
     stack: OnceLock<Arc<str>>,
     /// The operation inferred from the host's command line.
-    asked_for: Operation,
+    operation: Operation,
     previews: PreviewTracker,
     /// Whether this process has already waited for a verdict.
     has_waited: AtomicBool,
@@ -78,7 +78,7 @@ pub struct Hooks {
     sequence: AtomicU64,
     stages: Mutex<StageTracker>,
     /// Held while a stage starts, so that its start event precedes all others.
-    beginning: tokio::sync::Mutex<()>,
+    start_lock: tokio::sync::Mutex<()>,
     repeats: RepeatTracker,
     /// Imported states that have not been refreshed yet.
     imported: Mutex<Vec<(Arc<str>, DynamicValue)>>,
@@ -90,15 +90,15 @@ pub struct Hooks {
 
 /// A request between its pre hook and its post hook.
 struct PendingRequest {
-    about: RequestSubject,
+    subject: RequestSubject,
     /// Diagnostics to append to the response.
-    said: Diagnostics,
-    began: Instant,
+    diagnostics: Diagnostics,
+    started_at: Instant,
 }
 
 impl PendingRequest {
     fn elapsed_millis(&self) -> u64 {
-        u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX)
+        u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 }
 
@@ -113,17 +113,17 @@ impl Hooks {
         };
         let name = host.program().unwrap_or_else(|| fallback.to_owned());
         let variable = |name: &str| std::env::var(name).ok();
-        let place = RunLocation::of(kind, &directory, variable);
-        let workspace = place.workspace.as_deref().filter(|_| kind == HostKind::Terraform);
+        let location = RunLocation::of(kind, &directory, variable);
+        let workspace = location.workspace.as_deref().filter(|_| kind == HostKind::Terraform);
         let state_source =
             workspace.and_then(|workspace| StateSource::from_command(&host, &directory, workspace, variable));
         Self {
             engine,
             provider: Provider { address: provider, alias_hint },
             kind,
-            place,
+            location,
             stack: OnceLock::new(),
-            asked_for: infer_operation(host.arguments()),
+            operation: infer_operation(host.arguments()),
             previews: PreviewTracker::default(),
             has_waited: AtomicBool::new(false),
             host: Mutex::new(Host { name, version: None, kind }),
@@ -131,7 +131,7 @@ impl Hooks {
             components: ComponentCache::default(),
             sequence: AtomicU64::new(0),
             stages: Mutex::default(),
-            beginning: tokio::sync::Mutex::default(),
+            start_lock: tokio::sync::Mutex::default(),
             repeats: RepeatTracker::default(),
             imported: Mutex::default(),
             addresses: OnceLock::new(),
@@ -168,53 +168,53 @@ impl Hooks {
         &self,
         call: &Call,
         hook: Hook,
-        about: &RequestSubject,
+        subject: &RequestSubject,
         action: Option<Action>,
         event: impl Fn(&View<'_>) -> InstanceEvent,
     ) -> Outcome {
         let (run, host) = (self.run_snapshot(), self.host());
-        let question = HookCall {
+        let hook_call = HookCall {
             hook,
             run: &run,
             host: &host,
-            who: Recipients::ForProvider(&self.provider.address),
-            number: about.number,
-            type_name: Some(&about.resource.type_name),
-            id: about.resource.id.as_deref(),
+            recipients: Recipients::ForProvider(&self.provider.address),
+            number: subject.number,
+            type_name: Some(&subject.resource.type_name),
+            id: subject.resource.id.as_deref(),
             action,
-            label: &about.label,
-            secrets: Some(about.known_secrets()),
-            repeated: about.repeated,
+            label: &subject.label,
+            secrets: Some(subject.known_secrets()),
+            repeated: subject.repeated,
             log: Some(call.log_sink()),
         };
         let message = |view: &View<'_>| {
             let event = Box::new(event(view));
-            let mut resource = about.resource.clone();
+            let mut resource = subject.resource.clone();
             if !view.shows_id() {
                 (resource.id, resource.identity) = (None, None);
             }
             Event::Instance { run: run.clone(), resource, event }
         };
-        self.engine.call_hook(&question, message).await
+        self.engine.call_hook(&hook_call, message).await
     }
 
-    /// Calls a pre hook and appends its diagnostics to `said`. An error replaces the provider's response.
+    /// Calls a pre hook and appends its diagnostics to `diagnostics`. An error replaces the provider's response.
     async fn call_pre_hook(
         &self,
         call: &Call,
         hook: Hook,
-        about: RequestSubject,
+        subject: RequestSubject,
         action: Option<Action>,
-        mut said: Diagnostics,
+        mut diagnostics: Diagnostics,
         event: impl Fn(&RequestSubject, &View<'_>) -> InstanceEvent,
     ) -> Result<PendingRequest, Diagnostics> {
-        let outcome = self.call_hook(call, hook, &about, action, |view| event(&about, view)).await;
-        said.extend(outcome.diagnostics);
+        let outcome = self.call_hook(call, hook, &subject, action, |view| event(&subject, view)).await;
+        diagnostics.extend(outcome.diagnostics);
         if outcome.denied {
             self.stages.lock().update_counts(|counts| counts.failed += 1);
-            return Err(said);
+            return Err(diagnostics);
         }
-        Ok(PendingRequest { about, said, began: Instant::now() })
+        Ok(PendingRequest { subject, diagnostics, started_at: Instant::now() })
     }
 
     /// Handles a request that cannot be sent to integrations. An error replaces the provider's response.
@@ -232,13 +232,13 @@ impl Hooks {
     /// The provider's diagnostics or call error, redacted.
     fn redacted_diagnostics<T>(
         &self,
-        about: &RequestSubject,
-        answer: Result<&T, &CallError>,
+        subject: &RequestSubject,
+        result: Result<&T, &CallError>,
         diagnostics: impl Fn(&T) -> &Diagnostics,
     ) -> Vec<DiagnosticMessage> {
-        let known = about.known_secrets();
-        match answer {
-            Ok(answer) => redaction::diagnostics(diagnostics(answer), known),
+        let known = subject.known_secrets();
+        match result {
+            Ok(response) => redaction::diagnostics(diagnostics(response), known),
             Err(error) => redaction::diagnostics(&Diagnostic::error(error.to_string(), "").into(), known),
         }
     }
@@ -250,12 +250,12 @@ impl Hooks {
             id: Arc::clone(self.engine.run_dir().id()),
             seq: self.sequence.fetch_add(1, Ordering::Relaxed) + 1,
             host: self.kind,
-            operation: stages.operation(self.asked_for),
+            operation: stages.operation(self.operation),
             stage: stages.stage(),
             pass: stages.pass(),
             phase: stages.phase(),
-            workspace: self.place.workspace.clone().or_else(|| self.stack.get().cloned()),
-            project: self.place.project.clone(),
+            workspace: self.location.workspace.clone().or_else(|| self.stack.get().cloned()),
+            project: self.location.project.clone(),
             provider: Some(self.provider.clone()),
         }
     }
@@ -269,6 +269,6 @@ impl Hooks {
     }
 }
 
-fn has_failed<T>(answer: Result<&T, &CallError>, diagnostics: impl Fn(&T) -> &Diagnostics) -> bool {
-    answer.map_or(true, |answer| diagnostics(answer).has_errors())
+fn has_failed<T>(result: Result<&T, &CallError>, diagnostics: impl Fn(&T) -> &Diagnostics) -> bool {
+    result.map_or(true, |response| diagnostics(response).has_errors())
 }

@@ -53,15 +53,15 @@ impl Hooks {
             Err(reason) => return self.handle_unsendable(Hook::PrePlan, name, &reason).map(|_| PendingPlan(None)),
         };
         let identity = request.prior_identity.as_ref();
-        let mut about = self.describe_subject(call, name, scope, &[&prior, &proposed], identity);
-        about.repeated = self.phase() == Phase::Apply
+        let mut subject = self.describe_subject(call, name, scope, &[&prior, &proposed], identity);
+        subject.repeated = self.phase() == Phase::Apply
             && (self.kind == HostKind::Terraform || self.previews.was_previewed(plan.as_ref()));
-        let event = |about: &RequestSubject, view: &View<'_>| InstanceEvent {
-            prior_state: Some(self.redact_state(about, &prior, view)),
-            proposed_state: Some(self.redact_state(about, &proposed, view)),
+        let event = |subject: &RequestSubject, view: &View<'_>| InstanceEvent {
+            prior_state: Some(self.redact_state(subject, &prior, view)),
+            proposed_state: Some(self.redact_state(subject, &proposed, view)),
             ..InstanceEvent::default()
         };
-        let pending = self.call_pre_hook(call, Hook::PrePlan, about, None, Diagnostics::new(), event).await?;
+        let pending = self.call_pre_hook(call, Hook::PrePlan, subject, None, Diagnostics::new(), event).await?;
         Ok(PendingPlan(Some(PlanContext { pending, prior, plan })))
     }
 
@@ -71,17 +71,17 @@ impl Hooks {
         call: &Call,
         request: &PlanResourceChangeRequest,
         planning: PendingPlan,
-        answer: Result<&PlanResourceChangeResponse, &CallError>,
+        result: Result<&PlanResourceChangeResponse, &CallError>,
     ) -> Diagnostics {
         let Some(PlanContext { pending, prior, plan }) = planning.0 else { return Diagnostics::new() };
         let duration_ms = pending.elapsed_millis();
-        let PendingRequest { mut about, mut said, .. } = pending;
-        let failed = super::has_failed(answer, |answer| &answer.diagnostics);
-        let planned = self.decode_response(&mut about, answer.ok().map(|answer| &answer.planned_state)).await;
-        let planned = planned.filter(|_| !failed || answer.is_ok_and(|answer| !answer.planned_state.is_null()));
+        let PendingRequest { mut subject, diagnostics: mut said, .. } = pending;
+        let failed = super::has_failed(result, |response| &response.diagnostics);
+        let planned = self.decode_response(&mut subject, result.ok().map(|response| &response.planned_state)).await;
+        let planned = planned.filter(|_| !failed || result.is_ok_and(|response| !response.planned_state.is_null()));
         let decision = planned.as_ref().map(|planned| {
-            let paths = answer.map(|answer| answer.requires_replace.as_slice()).unwrap_or_default();
-            decide_action(about.block(), &prior, planned, paths)
+            let paths = result.map(|response| response.requires_replace.as_slice()).unwrap_or_default();
+            decide_action(subject.block(), &prior, planned, paths)
         });
         let action = decision.as_ref().map(|decision| Action::from(decision.action));
         let is_repeated = self.phase() == Phase::Apply;
@@ -100,19 +100,19 @@ impl Hooks {
         let requires_replace: Vec<String> = decision
             .iter()
             .flat_map(|decision| &decision.requires_replace)
-            .map(|path| scrubbed_path(path, about.known_secrets()))
+            .map(|path| scrubbed_path(path, subject.known_secrets()))
             .collect();
-        let diagnostics = self.redacted_diagnostics(&about, answer, |answer| &answer.diagnostics);
+        let diagnostics = self.redacted_diagnostics(&subject, result, |response| &response.diagnostics);
         let event = |view: &View<'_>| InstanceEvent {
             action,
-            prior_state: Some(self.redact_state(&about, &prior, view)),
-            planned_state: Some(self.redact_new_state(&about, planned.as_ref(), view)),
+            prior_state: Some(self.redact_state(&subject, &prior, view)),
+            planned_state: Some(self.redact_new_state(&subject, planned.as_ref(), view)),
             requires_replace: Some(requires_replace.clone()),
             diagnostics: Some(diagnostics.clone()),
             duration_ms: Some(duration_ms),
             ..InstanceEvent::default()
         };
-        said.extend(self.call_hook(call, Hook::PostPlan, &about, action, event).await.diagnostics);
+        said.extend(self.call_hook(call, Hook::PostPlan, &subject, action, event).await.diagnostics);
         if let Some(plan) = plan.filter(|_| !failed && !said.has_errors()) {
             self.previews.record(plan);
         }

@@ -41,23 +41,23 @@ impl Hooks {
         &self,
         call: &Call,
         reading: PendingRead,
-        answer: Result<&ReadDataSourceResponse, &CallError>,
+        result: Result<&ReadDataSourceResponse, &CallError>,
     ) -> Diagnostics {
         let Some(ReadContext { pending, config }) = reading.0 else { return Diagnostics::new() };
         let duration_ms = pending.elapsed_millis();
-        let PendingRequest { mut about, mut said, .. } = pending;
-        let failed = super::has_failed(answer, |answer| &answer.diagnostics);
+        let PendingRequest { mut subject, diagnostics: mut said, .. } = pending;
+        let failed = super::has_failed(result, |response| &response.diagnostics);
         self.stages.lock().update_counts(|counts| *(if failed { &mut counts.failed } else { &mut counts.read }) += 1);
-        let new = self.decode_response(&mut about, answer.ok().map(|answer| &answer.state)).await;
-        let diagnostics = self.redacted_diagnostics(&about, answer, |answer| &answer.diagnostics);
+        let new = self.decode_response(&mut subject, result.ok().map(|response| &response.state)).await;
+        let diagnostics = self.redacted_diagnostics(&subject, result, |response| &response.diagnostics);
         let event = |view: &View<'_>| InstanceEvent {
-            config: Some(self.redact_state(&about, &config, view)),
-            new_state: Some(self.redact_new_state(&about, new.as_ref(), view)),
+            config: Some(self.redact_state(&subject, &config, view)),
+            new_state: Some(self.redact_new_state(&subject, new.as_ref(), view)),
             diagnostics: Some(diagnostics.clone()),
             duration_ms: Some(duration_ms),
             ..InstanceEvent::default()
         };
-        said.extend(self.call_hook(call, Hook::PostReadDataSource, &about, None, event).await.diagnostics);
+        said.extend(self.call_hook(call, Hook::PostReadDataSource, &subject, None, event).await.diagnostics);
         said
     }
 
@@ -79,26 +79,26 @@ impl Hooks {
         &self,
         call: &Call,
         reading: PendingRead,
-        answer: Result<&OpenEphemeralResourceResponse, &CallError>,
+        response: Result<&OpenEphemeralResourceResponse, &CallError>,
     ) -> Diagnostics {
         let Some(ReadContext { pending, config }) = reading.0 else { return Diagnostics::new() };
         let duration_ms = pending.elapsed_millis();
-        let PendingRequest { about, mut said, .. } = pending;
-        if let Some(result) = answer.ok().and_then(|answer| answer.result.decode(about.ty()).ok()) {
-            about.known_secrets().register_ephemeral(about.block(), &config, &result);
+        let PendingRequest { subject, diagnostics: mut said, .. } = pending;
+        if let Some(result) = response.ok().and_then(|response| response.result.decode(subject.ty()).ok()) {
+            subject.known_secrets().register_ephemeral(subject.block(), &config, &result);
             self.engine.sync_secrets().await;
         }
-        if super::has_failed(answer, |answer| &answer.diagnostics) {
+        if super::has_failed(response, |response| &response.diagnostics) {
             self.stages.lock().update_counts(|counts| counts.failed += 1);
         }
-        let diagnostics = self.redacted_diagnostics(&about, answer, |answer| &answer.diagnostics);
+        let diagnostics = self.redacted_diagnostics(&subject, response, |response| &response.diagnostics);
         let event = |view: &View<'_>| InstanceEvent {
-            config: Some(self.redact_state(&about, &config, view)),
+            config: Some(self.redact_state(&subject, &config, view)),
             diagnostics: Some(diagnostics.clone()),
             duration_ms: Some(duration_ms),
             ..InstanceEvent::default()
         };
-        said.extend(self.call_hook(call, Hook::PostOpenEphemeral, &about, None, event).await.diagnostics);
+        said.extend(self.call_hook(call, Hook::PostOpenEphemeral, &subject, None, event).await.diagnostics);
         said
     }
 
@@ -118,12 +118,12 @@ impl Hooks {
             Ok(values) => values,
             Err(reason) => return self.handle_unsendable(hook, type_name, &reason).map(|_| PendingRead(None)),
         };
-        let about = self.describe_subject(call, type_name, scope, &[&config], None);
-        let event = |about: &RequestSubject, view: &View<'_>| InstanceEvent {
-            config: Some(self.redact_state(about, &config, view)),
+        let subject = self.describe_subject(call, type_name, scope, &[&config], None);
+        let event = |subject: &RequestSubject, view: &View<'_>| InstanceEvent {
+            config: Some(self.redact_state(subject, &config, view)),
             ..InstanceEvent::default()
         };
-        let pending = self.call_pre_hook(call, hook, about, None, Diagnostics::new(), event).await?;
+        let pending = self.call_pre_hook(call, hook, subject, None, Diagnostics::new(), event).await?;
         Ok(PendingRead(Some(ReadContext { pending, config })))
     }
 }

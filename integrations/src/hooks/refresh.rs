@@ -22,9 +22,9 @@ struct RefreshContext {
 
 impl Hooks {
     /// Records imported states, so that the following reads are reported as imports.
-    pub(crate) fn after_import(&self, answer: &ImportResourceStateResponse) {
+    pub(crate) fn after_import(&self, response: &ImportResourceStateResponse) {
         let mut imported = self.imported.lock();
-        imported.extend(answer.imported_resources.iter().map(|found| (found.type_name.clone(), found.state.clone())));
+        imported.extend(response.imported_resources.iter().map(|found| (found.type_name.clone(), found.state.clone())));
     }
 
     /// Whether a state came from an import.
@@ -58,13 +58,13 @@ impl Hooks {
         };
         let import = self.is_import(name, &scope.component, &prior);
         let identity = request.current_identity.as_ref();
-        let about = self.describe_subject(call, name, scope, &[&prior], identity);
-        let event = |about: &RequestSubject, view: &View<'_>| InstanceEvent {
-            prior_state: Some(self.redact_state(about, &prior, view)),
+        let subject = self.describe_subject(call, name, scope, &[&prior], identity);
+        let event = |subject: &RequestSubject, view: &View<'_>| InstanceEvent {
+            prior_state: Some(self.redact_state(subject, &prior, view)),
             import: Some(import),
             ..InstanceEvent::default()
         };
-        let pending = self.call_pre_hook(call, Hook::PreRefresh, about, None, Diagnostics::new(), event).await?;
+        let pending = self.call_pre_hook(call, Hook::PreRefresh, subject, None, Diagnostics::new(), event).await?;
         Ok(PendingRefresh(Some(RefreshContext { pending, prior, import })))
     }
 
@@ -73,31 +73,31 @@ impl Hooks {
         &self,
         call: &Call,
         refreshing: PendingRefresh,
-        answer: Result<&ReadResourceResponse, &CallError>,
+        result: Result<&ReadResourceResponse, &CallError>,
     ) -> Diagnostics {
         let Some(RefreshContext { pending, prior, import }) = refreshing.0 else { return Diagnostics::new() };
         let duration_ms = pending.elapsed_millis();
-        let PendingRequest { mut about, mut said, .. } = pending;
-        let failed = super::has_failed(answer, |answer| &answer.diagnostics);
-        let new = self.decode_response(&mut about, answer.ok().map(|answer| &answer.new_state)).await;
+        let PendingRequest { mut subject, diagnostics: mut said, .. } = pending;
+        let failed = super::has_failed(result, |response| &response.diagnostics);
+        let new = self.decode_response(&mut subject, result.ok().map(|response| &response.new_state)).await;
         let new = new.filter(|_| !failed);
         if failed {
             self.stages.lock().update_counts(|counts| counts.failed += 1);
         }
-        let known = about.known_secrets();
+        let known = subject.known_secrets();
         // An imported resource has no earlier state to drift from.
-        let drift = new.as_ref().filter(|_| !import).map(|new| redaction::drift(about.block(), &prior, new, known));
-        let diagnostics = self.redacted_diagnostics(&about, answer, |answer| &answer.diagnostics);
+        let drift = new.as_ref().filter(|_| !import).map(|new| redaction::drift(subject.block(), &prior, new, known));
+        let diagnostics = self.redacted_diagnostics(&subject, result, |response| &response.diagnostics);
         let event = |view: &View<'_>| InstanceEvent {
-            prior_state: Some(self.redact_state(&about, &prior, view)),
-            new_state: Some(self.redact_new_state(&about, new.as_ref(), view)),
+            prior_state: Some(self.redact_state(&subject, &prior, view)),
+            new_state: Some(self.redact_new_state(&subject, new.as_ref(), view)),
             drift: Some(drift.clone().unwrap_or_default()),
             import: Some(import),
             diagnostics: Some(diagnostics.clone()),
             duration_ms: Some(duration_ms),
             ..InstanceEvent::default()
         };
-        said.extend(self.call_hook(call, Hook::PostRefresh, &about, None, event).await.diagnostics);
+        said.extend(self.call_hook(call, Hook::PostRefresh, &subject, None, event).await.diagnostics);
         said
     }
 }

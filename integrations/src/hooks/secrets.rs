@@ -67,18 +67,18 @@ impl Hooks {
     /// Decodes the state in a response and restores the request's marks on it.
     pub(super) async fn decode_response(
         &self,
-        about: &mut RequestSubject,
+        subject: &mut RequestSubject,
         encoded: Option<&DynamicValue>,
     ) -> Option<Value> {
         let encoded = encoded?;
-        let state = encoded.decode(about.ty()).ok().map(|state| about.scope.apply_marks(state));
+        let state = encoded.decode(subject.ty()).ok().map(|state| subject.scope.apply_marks(state));
         // Diagnostics can quote the secrets of an invalid state.
-        let readable = state.clone().unwrap_or_else(|| Value::object(encoded.decode_valid_attributes(about.ty())));
-        about.known_secrets().learn(about.block(), &readable);
+        let readable = state.clone().unwrap_or_else(|| Value::object(encoded.decode_valid_attributes(subject.ty())));
+        subject.known_secrets().learn(subject.block(), &readable);
         self.engine.sync_secrets().await;
 
         // The response may be the first to show that the ID is a secret.
-        let RequestSubject { resource, label, scope, .. } = about;
+        let RequestSubject { resource, label, scope, .. } = subject;
         if resource.id.take_if(|id| scope.known.would_redact(id)).is_some() {
             resource.identity = None;
             *label = Label::from_address(resource.address.as_ref().unwrap_or(&resource.type_name));

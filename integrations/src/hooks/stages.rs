@@ -8,7 +8,7 @@ use crate::protocol::{Counts, Operation, Phase, Stage};
 #[derive(Clone, Debug)]
 struct ActiveStage {
     stage: Stage,
-    began: Instant,
+    started_at: Instant,
     counts: Counts,
 }
 
@@ -33,7 +33,7 @@ impl StageTracker {
     pub(super) fn begin(&mut self, stage: Stage, pass: u32) {
         self.is_apply = stage == Stage::Apply;
         self.pass = Some(pass);
-        self.open = Some(ActiveStage { stage, began: Instant::now(), counts: Counts::default() });
+        self.open = Some(ActiveStage { stage, started_at: Instant::now(), counts: Counts::default() });
     }
 
     pub(super) fn end(&mut self) {
@@ -42,7 +42,7 @@ impl StageTracker {
 
     /// The counts and elapsed time of the open stage.
     pub(super) fn progress(&self) -> Option<(Counts, Duration)> {
-        self.open.as_ref().map(|open| (open.counts, open.began.elapsed()))
+        self.open.as_ref().map(|open| (open.counts, open.started_at.elapsed()))
     }
 
     pub(super) fn pass(&self) -> u32 {
@@ -54,11 +54,11 @@ impl StageTracker {
     }
 
     /// The operation from the command line, falling back to the one that the open stage implies.
-    pub(super) fn operation(&self, said: Operation) -> Operation {
-        match (said, self.active_stage()) {
+    pub(super) fn operation(&self, reported: Operation) -> Operation {
+        match (reported, self.active_stage()) {
             (Operation::Unknown, Some(Stage::Apply)) => Operation::Apply,
             (Operation::Unknown, Some(Stage::Plan)) => Operation::Plan,
-            (said, _) => said,
+            (reported, _) => reported,
         }
     }
 

@@ -115,8 +115,8 @@ impl Hooks {
     }
 
     /// Redacts a state for `view`.
-    pub(super) fn redact_state(&self, about: &RequestSubject, value: &Value, view: &View<'_>) -> State {
-        redaction::project(about.block(), value, view, about.known_secrets())
+    pub(super) fn redact_state(&self, subject: &RequestSubject, value: &Value, view: &View<'_>) -> State {
+        redaction::project(subject.block(), value, view, subject.known_secrets())
     }
 
     /// Decodes and redacts a resource identity.
@@ -127,8 +127,8 @@ impl Hooks {
     }
 
     /// Redacts a resulting state. A missing or undecodable state becomes null.
-    pub(super) fn redact_new_state(&self, about: &RequestSubject, value: Option<&Value>, view: &View<'_>) -> State {
-        value.map(|value| self.redact_state(about, value, view)).unwrap_or_default()
+    pub(super) fn redact_new_state(&self, subject: &RequestSubject, value: Option<&Value>, view: &View<'_>) -> State {
+        value.map(|value| self.redact_state(subject, value, view)).unwrap_or_default()
     }
 }
 

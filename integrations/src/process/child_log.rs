@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_core::url::redact_urls;
-use denobridge_process::rpc::Tail;
+use denobridge_process::rpc::OutputTail;
 use parking_lot::Mutex;
 
 use super::limits::Limits;
@@ -30,14 +30,14 @@ pub(super) struct ChildLog {
     sink: Arc<dyn LogSink>,
     module: String,
     known: KnownSecrets,
-    allowance: Mutex<TokenBucket>,
-    stderr: Tail,
+    rate_limit: Mutex<TokenBucket>,
+    stderr: OutputTail,
 }
 
 impl ChildLog {
     pub(super) fn new(sink: Arc<dyn LogSink>, integration: &str, limits: &Limits, known: KnownSecrets) -> Self {
-        let allowance = Mutex::new(TokenBucket::new(limits));
-        Self { sink, module: format!("integration.{integration}"), known, allowance, stderr: Tail::default() }
+        let rate_limit = Mutex::new(TokenBucket::new(limits));
+        Self { sink, module: format!("integration.{integration}"), known, rate_limit, stderr: OutputTail::default() }
     }
 
     /// The secrets to redact from the child's output.
@@ -85,10 +85,10 @@ impl ChildLog {
         if !self.sink.enabled(level) {
             return;
         }
-        let Some(left_out) = self.allowance.lock().take(Instant::now()) else { return };
-        if left_out > 0 {
-            let remark = format!("log rate limit exceeded; dropped {left_out} lines");
-            self.sink.log(LogLevel::Warn, &self.module, &remark, &[]);
+        let Some(omitted) = self.rate_limit.lock().take(Instant::now()) else { return };
+        if omitted > 0 {
+            let warning = format!("log rate limit exceeded; dropped {omitted} lines");
+            self.sink.log(LogLevel::Warn, &self.module, &warning, &[]);
         }
         self.sink.log(level, &self.module, line, &[]);
     }
@@ -104,13 +104,13 @@ struct TokenBucket {
     rate: f64,
     left: f64,
     since: Instant,
-    left_out: u64,
+    dropped: u64,
 }
 
 impl TokenBucket {
     fn new(limits: &Limits) -> Self {
         let burst = f64::from(limits.log_burst);
-        Self { burst, rate: f64::from(limits.log_rate), left: burst, since: Instant::now(), left_out: 0 }
+        Self { burst, rate: f64::from(limits.log_rate), left: burst, since: Instant::now(), dropped: 0 }
     }
 
     /// Takes a token and returns the number of lines dropped since the last one.
@@ -118,11 +118,11 @@ impl TokenBucket {
         let gained = now.saturating_duration_since(self.since).as_secs_f64() * self.rate;
         (self.left, self.since) = ((self.left + gained).min(self.burst), now);
         if self.left < 1.0 {
-            self.left_out += 1;
+            self.dropped += 1;
             return None;
         }
         self.left -= 1.0;
-        Some(std::mem::take(&mut self.left_out))
+        Some(std::mem::take(&mut self.dropped))
     }
 }
 

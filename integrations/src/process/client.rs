@@ -30,7 +30,7 @@ use crate::redaction::KnownSecrets;
 pub struct Client {
     setup: Arc<LaunchSettings>,
     /// The hooks that are both available and allowed by the configuration.
-    possible: HookSet,
+    allowed_hooks: HookSet,
     in_flight: Semaphore,
     lifecycle: Mutex<ClientLifecycle>,
 }
@@ -47,13 +47,13 @@ struct LaunchSettings {
 struct ClientLifecycle {
     state: ClientState,
     /// The subscriptions of the most recent process.
-    agreement: Option<Arc<Subscription>>,
+    subscription: Option<Arc<Subscription>>,
     /// Subscribed hooks that are not implemented.
     dropped: HookSet,
     restarts: u32,
     /// The number of consecutive timeouts.
     timeouts: u32,
-    remarks: Vec<String>,
+    warnings: Vec<String>,
     reported: BTreeSet<String>,
 }
 
@@ -80,7 +80,7 @@ struct StartupTask {
 #[derive(Clone)]
 struct ReadyProcess {
     session: Arc<Session>,
-    agreement: Arc<Subscription>,
+    subscription: Arc<Subscription>,
 }
 
 impl Client {
@@ -107,15 +107,15 @@ impl Client {
     ) -> Arc<Self> {
         let lifecycle = ClientLifecycle {
             state: ClientState::Idle,
-            agreement: None,
+            subscription: None,
             dropped: HookSet::default(),
             restarts: 0,
             timeouts: 0,
-            remarks: Vec::new(),
+            warnings: Vec::new(),
             reported: BTreeSet::new(),
         };
         Arc::new(Self {
-            possible: HookSet::available(&integration, &hello),
+            allowed_hooks: HookSet::available(&integration, &hello),
             in_flight: Semaphore::new(limits.in_flight),
             lifecycle: Mutex::new(lifecycle),
             setup: Arc::new(LaunchSettings {
@@ -149,14 +149,14 @@ impl Client {
         if self.setup.integration.fail_mode != FailMode::Hard {
             return None;
         }
-        if self.lifecycle.lock().agreement.is_none() {
+        if self.lifecycle.lock().subscription.is_none() {
             let step = self.lifecycle.lock().next_step(&self.setup);
             if let StartupStep::Wait(start) = step {
                 let started = start.outcome.clone().await.ok()?;
                 self.lifecycle.lock().record_startup(&self.setup, &start, Ok(started));
             }
         }
-        let (cause, hint) = self.lifecycle.lock().agreement.as_ref()?.unusable_reason()?;
+        let (cause, hint) = self.lifecycle.lock().subscription.as_ref()?.unusable_reason()?;
         let messages = vec![format!("the integration cannot be enforced: {cause}"), format!("hint: {hint}")];
         Some(HookResult { status: Status::Fail, messages: Some(messages), ..default_hook_result() })
     }
@@ -164,11 +164,12 @@ impl Client {
     /// Adds a warning for each part of the filter that can match nothing, unless the whole integration is unusable.
     pub(crate) fn check_filter(&self, types: &[Arc<str>]) {
         let mut lifecycle = self.lifecycle.lock();
-        let agreement = lifecycle.agreement.clone().filter(|agreement| agreement.unusable_reason().is_none());
-        agreement
+        let subscription =
+            lifecycle.subscription.clone().filter(|subscription| subscription.unusable_reason().is_none());
+        subscription
             .iter()
-            .flat_map(|agreement| agreement.filter_warnings(types))
-            .for_each(|remark| lifecycle.add_warning(remark));
+            .flat_map(|subscription| subscription.filter_warnings(types))
+            .for_each(|warning| lifecycle.add_warning(warning));
     }
 
     /// Whether the integration has started and is called at this hook.
@@ -181,7 +182,7 @@ impl Client {
     /// # Errors
     /// Startup fails. The first caller receives the cause, and the others receive [`Failure::Disabled`].
     pub async fn wants(&self, hook: Hook, type_name: Option<&str>, action: Option<Action>) -> Result<bool, Failure> {
-        if !self.possible.contains(hook) {
+        if !self.allowed_hooks.contains(hook) {
             return Ok(false);
         }
         let known = {
@@ -189,14 +190,14 @@ impl Client {
             if lifecycle.dropped.contains(hook) {
                 return Ok(false);
             }
-            lifecycle.agreement.clone()
+            lifecycle.subscription.clone()
         };
-        if let Some(agreement) = known {
-            return Ok(agreement.matches(hook, type_name, action));
+        if let Some(subscription) = known {
+            return Ok(subscription.matches(hook, type_name, action));
         }
         self.session().await?;
-        let agreement = self.lifecycle.lock().agreement.clone();
-        Ok(agreement.is_some_and(|agreement| agreement.matches(hook, type_name, action)))
+        let subscription = self.lifecycle.lock().subscription.clone();
+        Ok(subscription.is_some_and(|subscription| subscription.matches(hook, type_name, action)))
     }
 
     /// Calls a hook with JSON-encoded `params`, which integrations may share. The timeout excludes time spent waiting for
@@ -238,7 +239,7 @@ impl Client {
     /// Takes the warnings about unknown or unimplemented hooks. Each is returned only once.
     #[must_use]
     pub fn take_remarks(&self) -> Vec<String> {
-        std::mem::take(&mut self.lifecycle.lock().remarks)
+        std::mem::take(&mut self.lifecycle.lock().warnings)
     }
 
     /// Whether the client has left its initial idle state.
@@ -332,9 +333,9 @@ enum StartupStep {
 
 impl ClientLifecycle {
     fn usable_hooks(&self) -> impl Iterator<Item = Hook> {
-        self.agreement
+        self.subscription
             .iter()
-            .flat_map(|agreement| agreement.usable_hooks())
+            .flat_map(|subscription| subscription.usable_hooks())
             .filter(|hook| !self.dropped.contains(*hook))
     }
 
@@ -374,10 +375,10 @@ impl ClientLifecycle {
         }
         match outcome {
             Ok(started) => {
-                subscription::unknown_hooks_warning(&started.agreement.unknown)
+                subscription::unknown_hooks_warning(&started.subscription.unknown)
                     .into_iter()
-                    .for_each(|remark| self.add_warning(remark));
-                self.agreement = Some(started.agreement);
+                    .for_each(|warning| self.add_warning(warning));
+                self.subscription = Some(started.subscription);
                 self.state = ClientState::Running(started.session);
                 None
             }
@@ -410,9 +411,9 @@ impl ClientLifecycle {
         }
     }
 
-    fn add_warning(&mut self, remark: String) {
-        if self.reported.insert(remark.clone()) {
-            self.remarks.push(remark);
+    fn add_warning(&mut self, warning: String) {
+        if self.reported.insert(warning.clone()) {
+            self.warnings.push(warning);
         }
     }
 }
@@ -429,8 +430,8 @@ impl StartupTask {
             setup.start().await
         });
         let handle = task.abort_handle();
-        let given_up = |_| Err(Failure::NotStarted { reason: "startup was cancelled".into() });
-        let outcome = async move { task.await.unwrap_or_else(given_up) };
+        let cancelled = |_| Err(Failure::NotStarted { reason: "startup was cancelled".into() });
+        let outcome = async move { task.await.unwrap_or_else(cancelled) };
         Self { outcome: outcome.boxed().shared(), task: handle }
     }
 }
@@ -444,18 +445,18 @@ impl LaunchSettings {
         let launched = self.launcher.launch(Arc::clone(&self.integration)).await.map_err(failed)?;
         let session = Session::new(launched, Arc::clone(&self.log), &self.limits);
         let limit = self.limits.start_of(&self.integration);
-        let answer = session.call("initialize", params.into(), Instant::now() + limit).await;
-        let answer = answer.map_err(|lost| match lost {
+        let result = session.call("initialize", params.into(), Instant::now() + limit).await;
+        let result = result.map_err(|lost| match lost {
             SessionError::TimedOut => Failure::SilentStart { limit, last_lines: self.log.recent_stderr() },
             SessionError::Exited(exit) => Failure::Refused { reason: format!("the process {exit}").into() },
             SessionError::ProtocolViolation(what) => Failure::Protocol { what },
         })?;
-        let agreement = Subscription::from_response(
-            answer,
+        let subscription = Subscription::from_response(
+            result,
             HookSet::available(&self.integration, &self.hello),
             self.log.known_secrets(),
         )?;
-        Ok(ReadyProcess { session: Arc::new(session), agreement: Arc::new(agreement) })
+        Ok(ReadyProcess { session: Arc::new(session), subscription: Arc::new(subscription) })
     }
 }
 

@@ -17,7 +17,7 @@ const MAX_EXCERPT_CHARS: usize = 200;
 #[derive(Debug, PartialEq)]
 pub(super) enum IncomingMessage {
     /// A response.
-    Response { id: u64, answer: Result<Json, RpcError> },
+    Response { id: u64, result: Result<Json, RpcError> },
     /// A `log` notification.
     Log(LogMessage),
     /// An unknown request or notification, which is ignored.
@@ -85,7 +85,7 @@ pub(super) fn parse(line: &[u8], known: &KnownSecrets) -> IncomingMessage {
     if let Some(method) = message.method {
         return parse_call(method, message.params, known);
     }
-    let answer = match (message.result, message.error) {
+    let response = match (message.result, message.error) {
         (None, Some(error)) => Err(error),
         (Some(result), None) => Ok(result),
         (Some(_), Some(_)) => {
@@ -101,8 +101,8 @@ pub(super) fn parse(line: &[u8], known: &KnownSecrets) -> IncomingMessage {
             ));
         }
     };
-    match (message.id.as_u64(), answer) {
-        (Some(id), answer) => IncomingMessage::Response { id, answer },
+    match (message.id.as_u64(), response) {
+        (Some(id), answer) => IncomingMessage::Response { id, result: answer },
         // A null ID means that the integration could not parse the request.
         (None, Err(error)) if message.id.is_null() => {
             IncomingMessage::Invalid(format!("error response has no request ID: {}", error.describe(known)))
@@ -141,13 +141,13 @@ mod tests {
 
     #[test]
     fn classifies_stdout_lines() {
-        let answer = |id, result| IncomingMessage::Response { id, answer: Ok(result) };
+        let response = |id, result| IncomingMessage::Response { id, result: Ok(result) };
         assert_eq!(parse(b" \r"), IncomingMessage::Blank);
-        assert_eq!(parse(br#"{"jsonrpc":"2.0","id":3,"result":null,"more":1}"#), answer(3, Json::Null));
-        assert_eq!(parse(b"{\"id\":4,\"result\":{\"status\":\"pass\"}}\r"), answer(4, json!({"status": "pass"})));
+        assert_eq!(parse(br#"{"jsonrpc":"2.0","id":3,"result":null,"more":1}"#), response(3, Json::Null));
+        assert_eq!(parse(b"{\"id\":4,\"result\":{\"status\":\"pass\"}}\r"), response(4, json!({"status": "pass"})));
         let error = RpcError { code: METHOD_NOT_FOUND, message: "no such method".into() };
         let line = br#"{"id":5,"error":{"code":-32601,"message":"no such method","data":{}}}"#;
-        assert_eq!(parse(line), IncomingMessage::Response { id: 5, answer: Err(error) });
+        assert_eq!(parse(line), IncomingMessage::Response { id: 5, result: Err(error) });
         let line = br#"{"method":"log","params":{"level":"info","message":"x"}}"#;
         assert_eq!(parse(line), IncomingMessage::Log(LogMessage { level: "info".into(), message: "x".into() }));
         assert_eq!(parse(br#"{"method":"log","params":[]}"#), IncomingMessage::Unknown { method: "log".into() });
@@ -157,7 +157,7 @@ mod tests {
     #[test]
     fn describes_invalid_messages() {
         let deep = "[".repeat(1000);
-        let told: Vec<String> = [
+        let messages: Vec<String> = [
             "Policy daemon 1.2 ready \u{1b}[1m",
             "[{\"id\":1,\"result\":{}}]",
             "{\"id\":1",
@@ -177,6 +177,6 @@ mod tests {
             other => panic!("{line}: {other:?}"),
         })
         .into();
-        insta::assert_snapshot!(told.join("\n"));
+        insta::assert_snapshot!(messages.join("\n"));
     }
 }

@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::Arc;
 
-use denobridge_process::rpc::Launched;
+use denobridge_process::rpc::LaunchedProcess;
 use futures::future::BoxFuture;
 
 use crate::configuration::Integration;
@@ -11,5 +11,5 @@ use crate::configuration::Integration;
 /// Spawns integration processes that cannot outlive the current process.
 pub trait Launcher: Send + Sync {
     /// Spawns the integration in its own process group, with piped standard streams and only its configured environment.
-    fn launch(&self, integration: Arc<Integration>) -> BoxFuture<'static, io::Result<Launched>>;
+    fn launch(&self, integration: Arc<Integration>) -> BoxFuture<'static, io::Result<LaunchedProcess>>;
 }

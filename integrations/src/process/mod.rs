@@ -17,8 +17,8 @@ mod session;
 mod subscription;
 
 pub use client::Client;
-pub(crate) use denobridge_process::rpc::{Framing, Piece};
-pub use denobridge_process::rpc::{Launched, ProcessGroup};
+pub(crate) use denobridge_process::rpc::{Framing, Segment};
+pub use denobridge_process::rpc::{LaunchedProcess, ProcessGroup};
 pub use failure::{Exit, Failure};
 pub use launcher::Launcher;
 pub use limits::Limits;

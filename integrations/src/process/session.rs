@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use denobridge_core::call::LogLevel;
-use denobridge_process::rpc::{self, Call, Framing, Launched, Line, Piece, Protocol, Signal};
+use denobridge_process::rpc::{self, Call, Framing, LaunchedProcess, Line, Protocol, Segment, Signal};
 use parking_lot::Mutex;
 use serde_json::{Value as Json, json};
 use tokio::time::{Instant, timeout_at};
@@ -46,7 +46,7 @@ pub(super) enum SessionError {
 }
 
 impl Session {
-    pub(super) fn new(launched: Launched, log: Arc<ChildLog>, limits: &Limits) -> Self {
+    pub(super) fn new(launched: LaunchedProcess, log: Arc<ChildLog>, limits: &Limits) -> Self {
         let (session, violations, kill_reason) = Default::default();
         let strict = Arc::new(SessionInner { session, log, limits: limits.clone(), violations, kill_reason });
         let (mut stdout, mut stderr) = (Framing::new(limits.line), Framing::new(MAX_STDERR_LINE_BYTES));
@@ -56,7 +56,7 @@ impl Session {
         let mut is_remainder = false;
         let log_lines = move |strict: &SessionInner, bytes: &[u8]| {
             stderr.feed(bytes, |piece| {
-                if !std::mem::replace(&mut is_remainder, matches!(piece, Piece::Cut(_))) {
+                if !std::mem::replace(&mut is_remainder, matches!(piece, Segment::Cut(_))) {
                     strict.log.log_stderr(piece.bytes());
                 }
             });
@@ -166,17 +166,17 @@ impl SessionInner {
     }
 
     /// Handles a line of stdout.
-    fn handle_line(&self, piece: &Piece<'_>) {
+    fn handle_line(&self, piece: &Segment<'_>) {
         if self.session.kill.is_cancelled() {
             return;
         }
-        if let Piece::Cut(line) = piece {
+        if let Segment::Cut(line) = piece {
             let (limit, start) = (self.limits.line, excerpt(line, self.log.known_secrets()));
             self.kill("exceeded the line length limit");
             return self.record_violation(&format!("line exceeds the limit of {limit} bytes: {start}"));
         }
         match parse(piece.bytes(), self.log.known_secrets()) {
-            IncomingMessage::Response { id, answer } => self.handle_response(id, answer),
+            IncomingMessage::Response { id, result } => self.handle_response(id, result),
             IncomingMessage::Log(message) => self.log.log_notification(&message),
             IncomingMessage::Unknown { method } => {
                 self.log.write(LogLevel::Debug, &format!("ignoring call to unknown method `{method}`"));

@@ -11,7 +11,7 @@ use super::incoming::{RpcError, excerpt};
 use crate::configuration::Integration;
 use crate::protocol::{Action, Filter, Initialize, Initialized, PROTOCOL_VERSION};
 use crate::redaction::KnownSecrets;
-use crate::{Hook, Subject};
+use crate::{Hook, HookSubject};
 
 /// The hooks and filter that apply to an integration.
 #[derive(Debug, PartialEq, Eq)]
@@ -57,18 +57,18 @@ impl Subscription {
     /// # Errors
     /// The response is an error, is malformed, or declares another protocol version.
     pub(super) fn from_response(
-        answer: Result<Json, RpcError>,
+        result: Result<Json, RpcError>,
         possible: HookSet,
         known: &KnownSecrets,
     ) -> Result<Self, Failure> {
-        let answer = answer.map_err(|error| Failure::Refused { reason: error.describe(known).into() })?;
+        let response = result.map_err(|error| Failure::Refused { reason: error.describe(known).into() })?;
         // The response does not define this field, but other protocol versions may send it.
         let version =
-            answer.get("protocol_version").filter(|version| version.as_u64() != Some(PROTOCOL_VERSION.into()));
+            response.get("protocol_version").filter(|version| version.as_u64() != Some(PROTOCOL_VERSION.into()));
         if let Some(version) = version.filter(|version| !version.is_null()) {
             return Err(Failure::Version { theirs: excerpt(version.to_string().as_bytes(), known).into() });
         }
-        let initialized = Initialized::deserialize(&answer).map_err(|error| {
+        let initialized = Initialized::deserialize(&response).map_err(|error| {
             let what = format!("invalid response to `initialize`: {}", excerpt(error.to_string().as_bytes(), known));
             Failure::Protocol { what: what.into() }
         })?;
@@ -93,7 +93,7 @@ impl Subscription {
         Hook::ALL.iter().copied().filter(|hook| self.hooks.contains(*hook)).filter(move |hook| match hook {
             Hook::PostPlan => !no_types && !no_actions,
             Hook::PreApply | Hook::PostApply => !no_types && !none_applied,
-            _ => !no_types || hook.subject() == Subject::Stage,
+            _ => !no_types || hook.subject() == HookSubject::Stage,
         })
     }
 
@@ -167,33 +167,33 @@ mod tests {
     use super::*;
 
     fn negotiate(subscribed: &Json, possible: &[Hook]) -> Subscription {
-        let answer = json!({"name": "x", "version": "1", "subscribed_hooks": subscribed});
-        Subscription::from_response(Ok(answer), possible.iter().copied().collect(), &KnownSecrets::default()).unwrap()
+        let response = json!({"name": "x", "version": "1", "subscribed_hooks": subscribed});
+        Subscription::from_response(Ok(response), possible.iter().copied().collect(), &KnownSecrets::default()).unwrap()
     }
 
     #[test]
     fn reports_unmatchable_filter_entries() {
         let filter = json!({"types": ["aws_db", "aws_dv", "aws:rds:Db", "gcp_db", "x*"], "actions": ["replace"]});
         let hooks = ["post-plan", "pre-apply"];
-        let answer = json!({"name": "x", "version": "1", "subscribed_hooks": hooks, "filter": filter});
-        let agreement =
-            Subscription::from_response(Ok(answer), Hook::ALL.iter().copied().collect(), &KnownSecrets::default())
+        let response = json!({"name": "x", "version": "1", "subscribed_hooks": hooks, "filter": filter});
+        let subscription =
+            Subscription::from_response(Ok(response), Hook::ALL.iter().copied().collect(), &KnownSecrets::default())
                 .unwrap();
-        let warnings = agreement.filter_warnings(&["aws_db".into()]);
+        let warnings = subscription.filter_warnings(&["aws_db".into()]);
         let named: Vec<_> = warnings.iter().filter_map(|warning| warning.split('`').nth(1)).collect();
         assert_eq!(named, ["aws_dv", "aws:rds:Db", "x*", &Hook::PreApply.to_string()]);
     }
 
-    fn effective_hooks(agreement: &Subscription) -> Vec<Hook> {
-        Hook::ALL.iter().copied().filter(|hook| agreement.matches(*hook, Some("t"), None)).collect()
+    fn effective_hooks(subscription: &Subscription) -> Vec<Hook> {
+        Hook::ALL.iter().copied().filter(|hook| subscription.matches(*hook, Some("t"), None)).collect()
     }
 
     #[test]
     fn intersects_subscribed_and_available_hooks() {
         let subscribed = json!(["pre-plan", "post_plan_resource", "post-apply", "pre-destroy"]);
-        let agreement = negotiate(&subscribed, &[Hook::PrePlan, Hook::PostPlan, Hook::PreApply]);
-        assert_eq!(effective_hooks(&agreement), [Hook::PrePlan, Hook::PostPlan]);
-        assert_eq!(agreement.unknown, ["pre-destroy"]);
+        let subscription = negotiate(&subscribed, &[Hook::PrePlan, Hook::PostPlan, Hook::PreApply]);
+        assert_eq!(effective_hooks(&subscription), [Hook::PrePlan, Hook::PostPlan]);
+        assert_eq!(subscription.unknown, ["pre-destroy"]);
         assert_eq!(effective_hooks(&negotiate(&json!([]), Hook::ALL)), []);
         let all = json!(Hook::ALL.iter().map(|hook| hook.configured()).collect::<Vec<_>>());
         assert_eq!(effective_hooks(&negotiate(&all, Hook::ALL)), Hook::ALL);
@@ -201,10 +201,11 @@ mod tests {
 
     #[test]
     fn filter_restricts_only_specified_fields() {
-        let answer = |filter| json!({"name": "x", "version": "1", "subscribed_hooks": ["pre-apply"], "filter": filter});
+        let response =
+            |filter| json!({"name": "x", "version": "1", "subscribed_hooks": ["pre-apply"], "filter": filter});
         let wants = |filter, type_name, action| {
             let possible = [Hook::PreApply].into_iter().collect();
-            Subscription::from_response(Ok(answer(filter)), possible, &KnownSecrets::default()).unwrap().matches(
+            Subscription::from_response(Ok(response(filter)), possible, &KnownSecrets::default()).unwrap().matches(
                 Hook::PreApply,
                 type_name,
                 action,
@@ -224,11 +225,11 @@ mod tests {
 
     #[test]
     fn rejects_invalid_initialize_responses() {
-        let failure = |answer| {
-            Subscription::from_response(answer, HookSet::default(), &KnownSecrets::default()).unwrap_err().to_string()
+        let failure = |result| {
+            Subscription::from_response(result, HookSet::default(), &KnownSecrets::default()).unwrap_err().to_string()
         };
         let error = RpcError { code: -32000, message: "no licence".into() };
-        let told = [
+        let messages = [
             failure(Ok(json!({"name": "x", "version": "1", "subscribed_hooks": [], "protocol_version": 2}))),
             failure(Ok(json!({"name": "x", "version": "1", "subscribed_hooks": [], "protocol_version": "1.0"}))),
             failure(Ok(json!({"name": "x", "version": 1, "subscribed_hooks": []}))),
@@ -236,6 +237,6 @@ mod tests {
             failure(Ok(Json::Null)),
             failure(Err(error)),
         ];
-        insta::assert_snapshot!(told.join("\n"));
+        insta::assert_snapshot!(messages.join("\n"));
     }
 }

@@ -8,7 +8,7 @@ use super::{
     Action, AddressSource, Counts, Event, HostKind, InstanceEvent, Operation, Phase, Provider, Resource, Run, Stage,
     StageEvent, State,
 };
-use crate::{Hook, Moment, Subject};
+use crate::{Hook, HookSubject, HookTiming};
 
 const SAMPLE_PROVIDER: &str = "registry.terraform.io/hashicorp/example";
 
@@ -21,12 +21,12 @@ pub fn samples() -> Vec<(Hook, Event)> {
 fn sample_event(hook: Hook, seq: u64) -> Event {
     let run = sample_run(hook, seq);
     match hook.subject() {
-        Subject::Instance => {
+        HookSubject::Instance => {
             Event::Instance { resource: sample_resource(hook), event: Box::new(sample_instance_event(hook)), run }
         }
-        Subject::Stage => {
+        HookSubject::Stage => {
             let (operation, workspace) = (run.operation, run.workspace.clone());
-            let is_over = hook.moment() == Moment::After;
+            let is_over = hook.moment() == HookTiming::After;
             Event::Stage(StageEvent {
                 run,
                 operation,
@@ -121,7 +121,7 @@ fn sample_instance_event(hook: Hook) -> InstanceEvent {
             }
         }
     }
-    if hook.moment() == Moment::After {
+    if hook.moment() == HookTiming::After {
         (event.diagnostics, event.duration_ms) = (Some(Vec::new()), Some(12));
     }
     event

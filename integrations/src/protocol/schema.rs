@@ -9,7 +9,7 @@ use super::{
     Action, Counts, DiagnosticMessage, HookResult, Initialize, Initialized, LogMessage, MAXIMUM_LINE, Operation,
     PROTOCOL_VERSION, PlannedChange, Resource, Run, Shutdown,
 };
-use crate::{Hook, Moment, Subject};
+use crate::{Hook, HookSubject, HookTiming};
 
 /// Whether a field is required.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -67,10 +67,10 @@ fn schema_ref(name: &str) -> Json {
 fn params_schema(hook: Hook, generator: &mut SchemaGenerator) -> Json {
     let mut members = vec![("run", generator.subschema_for::<Run>().to_value(), Required)];
     match hook.subject() {
-        Subject::Stage => {
+        HookSubject::Stage => {
             members.push(("operation", generator.subschema_for::<Operation>().to_value(), Required));
             members.push(("workspace", json!({ "type": ["string", "null"] }), Required));
-            if hook.moment() == Moment::After {
+            if hook.moment() == HookTiming::After {
                 members.push(("counts", generator.subschema_for::<Counts>().to_value(), Optional));
                 members.push(("duration_ms", milliseconds_schema(), Optional));
                 members.push(("summary", json!({ "type": "string" }), Optional));
@@ -79,7 +79,7 @@ fn params_schema(hook: Hook, generator: &mut SchemaGenerator) -> Json {
                 members.push(("changes", generator.subschema_for::<Vec<PlannedChange>>().to_value(), Optional));
             }
         }
-        Subject::Instance => {
+        HookSubject::Instance => {
             members.push(("resource", generator.subschema_for::<Resource>().to_value(), Required));
             for (name, presence) in state_fields(hook) {
                 let described = json!({ "description": "The attribute values, excluding the paths listed in `redacted` and `unknown`.", "type": ["object", "null"] });
@@ -138,7 +138,7 @@ fn add_hook_fields(hook: Hook, generator: &mut SchemaGenerator, members: &mut Ve
     if hook == Hook::PostRefresh {
         members.push(("drift", paths(), Optional));
     }
-    if hook.moment() == Moment::After {
+    if hook.moment() == HookTiming::After {
         let diagnostics = generator.subschema_for::<Vec<DiagnosticMessage>>().to_value();
         members.push(("diagnostics", diagnostics, Required));
         members.push(("duration_ms", milliseconds_schema(), Required));

@@ -12,9 +12,9 @@ use crate::Hook;
 /// What messages are held against: one definition of the schema.
 fn validator(definition: &str) -> Validator {
     let mut schema = schema();
-    let members = schema.as_object_mut().unwrap();
-    members.remove("anyOf");
-    members.insert("$ref".to_owned(), json!(format!("#/$defs/{definition}")));
+    let fields = schema.as_object_mut().unwrap();
+    fields.remove("anyOf");
+    fields.insert("$ref".to_owned(), json!(format!("#/$defs/{definition}")));
     jsonschema::validator_for(&schema).unwrap()
 }
 
@@ -119,9 +119,9 @@ fn hook_results_round_trip() {
     }
     let least: HookResult = serde_json::from_value(json!({ "status": "pass" })).unwrap();
     assert_eq!((least.message, least.messages, least.metadata, least.action), (None, None, None, None));
-    for wrong in [json!({}), json!({ "status": "ok" }), json!({ "status": "fail", "action": "stop" })] {
-        assert!(serde_json::from_value::<HookResult>(wrong.clone()).is_err(), "{wrong}");
-        assert_ne!(validation_errors("hook.result", &wrong), [""; 0], "{wrong}");
+    for invalid in [json!({}), json!({ "status": "ok" }), json!({ "status": "fail", "action": "stop" })] {
+        assert!(serde_json::from_value::<HookResult>(invalid.clone()).is_err(), "{invalid}");
+        assert_ne!(validation_errors("hook.result", &invalid), [""; 0], "{invalid}");
     }
 }
 

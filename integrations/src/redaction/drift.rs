@@ -17,15 +17,15 @@ use super::secrets::attribute_secrecy;
 #[must_use]
 pub fn drift(block: &Block, prior: &Value, new: &Value, known: &KnownSecrets) -> Vec<String> {
     let known = known.lookup();
-    let mut comparison = DriftFinder { known: &known, trail: PathBuilder::default(), found: Vec::new() };
+    let mut comparison = DriftFinder { known: &known, path: PathBuilder::default(), paths: Vec::new() };
     comparison.compare_block(block, prior, new);
-    comparison.found
+    comparison.paths
 }
 
 struct DriftFinder<'k> {
     known: &'k SecretLookup<'k>,
-    trail: PathBuilder,
-    found: Vec<String>,
+    path: PathBuilder,
+    paths: Vec<String>,
 }
 
 type CompareFn<'e> = dyn FnMut(&mut DriftFinder<'_>, &Value, &Value) + 'e;
@@ -129,14 +129,14 @@ impl DriftFinder<'_> {
         new: Option<&Value>,
         each: &mut CompareFn<'_>,
     ) {
-        let length = self.trail.push(step);
+        let length = self.path.push(step);
         match (prior, new) {
             (Some(prior), Some(new)) if same_value(prior, new) => {}
             (Some(prior), Some(new)) => each(self, prior, new),
             (None, None) => {}
             _ => self.record_path(),
         }
-        self.trail.pop(length);
+        self.path.pop(length);
     }
 
     /// Whether both values can be descended into. Otherwise, records the current path if they differ.
@@ -150,6 +150,6 @@ impl DriftFinder<'_> {
     }
 
     fn record_path(&mut self) {
-        self.found.push(self.trail.text());
+        self.paths.push(self.path.text());
     }
 }

@@ -42,12 +42,12 @@ impl KnownSecrets {
 
     /// Stores the sensitive, write-only and marked parts of a value.
     pub fn learn(&self, block: &Block, value: &Value) {
-        for_each_secret(block, value, &mut |leaf, reach, evidence| self.insert(leaf_text(leaf), reach, evidence));
+        for_each_secret(block, value, &mut |leaf, level, evidence| self.insert(leaf_text(leaf), level, evidence));
     }
 
     /// Like [`learn`](Self::learn), for a value without a schema.
     pub fn learn_schemaless(&self, value: &Value) {
-        for_each_schemaless_secret(value, &mut |leaf, reach, evidence| self.insert(leaf_text(leaf), reach, evidence));
+        for_each_schemaless_secret(value, &mut |leaf, level, evidence| self.insert(leaf_text(leaf), level, evidence));
     }
 
     /// Like [`learn`](Self::learn), for a value that is never sent, such as a provider's configuration. Its secrets

@@ -25,14 +25,14 @@ impl SecretLookup<'_> {
         self.stores().any(SecretStore::is_full)
     }
 
-    /// Whether `text` contains a secret that is at least as restricted as `reach`.
-    pub(super) fn contains_secret(&self, text: &str, reach: SecrecyLevel) -> bool {
-        self.is_full() || self.stores().any(|store| store.contains_secret(text, reach))
+    /// Whether `text` contains a secret that is at least as restricted as `level`.
+    pub(super) fn contains_secret(&self, text: &str, level: SecrecyLevel) -> bool {
+        self.is_full() || self.stores().any(|store| store.contains_secret(text, level))
     }
 
     /// Whether `text` equals such a secret.
-    pub(super) fn is_secret(&self, text: &str, reach: SecrecyLevel) -> bool {
-        self.is_full() || self.stores().any(|store| store.is_secret(text, reach))
+    pub(super) fn is_secret(&self, text: &str, level: SecrecyLevel) -> bool {
+        self.is_full() || self.stores().any(|store| store.is_secret(text, level))
     }
 
     /// Redacts free text.

@@ -2,7 +2,7 @@
 //!
 //! [`project()`] removes marked, sensitive, write-only and unknown values, and lists their paths. A provider can repeat a
 //! secret elsewhere, so [`KnownSecrets`] collects the secrets and redacts their copies with [`denobridge_core::mask`]. Redaction
-//! can miss secrets that are not marked sensitive; only [`Values::None`] excludes those from states.
+//! can miss secrets that are not marked sensitive; only [`ValueMode::None`] excludes those from states.
 //!
 //! # Paths
 //!
@@ -24,7 +24,7 @@ mod store;
 #[cfg(test)]
 mod tests;
 
-use crate::configuration::{Dynamic, Integration, Values};
+use crate::configuration::{DynamicMode, Integration, ValueMode};
 
 pub use diagnostics::diagnostics;
 pub use drift::drift;
@@ -43,18 +43,18 @@ pub use self::KnownSecrets as Known;
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct View<'a> {
     /// Which values are visible.
-    pub values: Values,
+    pub values: ValueMode,
     /// An allowlist of dotted paths without indices. Map keys are optional: `listeners.http.port` selects one port and
     /// `listeners.port` selects all.
     pub attributes: Option<&'a [String]>,
     /// How dynamically typed values are handled.
-    pub dynamic: Dynamic,
+    pub dynamic: DynamicMode,
 }
 
 impl View<'_> {
     /// Whether a resource's id and identity are visible. Both are values.
     pub(crate) fn shows_id(&self) -> bool {
-        self.values != Values::None && self.attributes.is_none_or(|names| names.iter().any(|name| name == "id"))
+        self.values != ValueMode::None && self.attributes.is_none_or(|names| names.iter().any(|name| name == "id"))
     }
 }
 

@@ -9,7 +9,7 @@ use super::allowlist::Allowlist;
 use super::known_secrets::KnownSecrets;
 use super::projection::{ProjectedValue, Projection};
 use super::secrets::{SecrecyLevel, attribute_secrecy};
-use crate::configuration::{Dynamic, Values};
+use crate::configuration::{DynamicMode, ValueMode};
 use crate::protocol::State;
 
 /// Redacts a value for `view`. [Register](KnownSecrets::learn) the secrets of the whole operation first, because copies can appear
@@ -29,7 +29,7 @@ pub fn project(block: &Block, value: &Value, view: &View<'_>, known: &KnownSecre
     if value.is_null() {
         return State::default();
     }
-    if view.values == Values::None || known.is_full() {
+    if view.values == ValueMode::None || known.is_full() {
         return fully_redacted(block);
     }
     let mut projection = Projection::new(*view, &known);
@@ -54,7 +54,7 @@ pub fn id(block: &Block, state: &Value, known: &KnownSecrets) -> Option<String> 
 #[must_use]
 pub fn identity(identity: &Value, known: &KnownSecrets) -> Option<Json> {
     let known = known.lookup();
-    let view = View { values: Values::Redacted, attributes: None, dynamic: Dynamic::Walk };
+    let view = View { values: ValueMode::Redacted, attributes: None, dynamic: DynamicMode::Walk };
     match Projection::new(view, &known).project_plain(&identity.ty(), identity, &Allowlist::All) {
         ProjectedValue::Visible(identity) if !identity.is_null() && !known.is_full() => Some(identity),
         _ => None,
@@ -70,11 +70,11 @@ fn fully_redacted(block: &Block) -> State {
 
 impl<'p> Projection<'p> {
     fn project_block(&mut self, block: &Block, value: &Value, allowed: &Allowlist<'p>) -> ProjectedValue {
-        self.project_object(value, |projection, members| {
-            projection.project_attributes(&block.attributes, value, allowed, members);
+        self.project_object(value, |projection, fields| {
+            projection.project_attributes(&block.attributes, value, allowed, fields);
             for nested in &block.blocks {
                 let Some(content) = value.attribute(&nested.name) else { continue };
-                projection.add_declared_field(members, &nested.name, allowed, |projection, allowed| {
+                projection.add_declared_field(fields, &nested.name, allowed, |projection, allowed| {
                     projection.project_nested(nested.nesting, content, allowed, &mut |projection, object, allowed| {
                         projection.project_block(&nested.block, object, allowed)
                     })
@@ -88,26 +88,26 @@ impl<'p> Projection<'p> {
         attributes: &[Attribute],
         object: &Value,
         allowed: &Allowlist<'p>,
-        members: &mut Map<String, Json>,
+        fields: &mut Map<String, Json>,
     ) {
         for attribute in attributes {
             let Some(value) = object.attribute(&attribute.name) else { continue };
-            self.add_declared_field(members, &attribute.name, allowed, |projection, allowed| {
+            self.add_declared_field(fields, &attribute.name, allowed, |projection, allowed| {
                 projection.project_attribute(attribute, value, allowed)
             });
         }
     }
 
     fn project_attribute(&mut self, attribute: &Attribute, value: &Value, allowed: &Allowlist<'p>) -> ProjectedValue {
-        if attribute_secrecy(attribute).is_some_and(|reach| self.hides(reach)) {
+        if attribute_secrecy(attribute).is_some_and(|level| self.hides(level)) {
             return self.redact();
         }
         match &attribute.ty {
             AttributeType::Plain(ty) => self.project_plain(ty, value, allowed),
             AttributeType::Nested(NestedObject { nesting, attributes }) => {
                 self.project_nested(*nesting, value, allowed, &mut |projection, object, allowed| {
-                    projection.project_object(object, |projection, members| {
-                        projection.project_attributes(attributes, object, allowed, members);
+                    projection.project_object(object, |projection, fields| {
+                        projection.project_attributes(attributes, object, allowed, fields);
                     })
                 })
             }
@@ -160,10 +160,10 @@ impl<'p> Projection<'p> {
                 })
             }
             ValueKind::Object(attributes) => match ty.as_object() {
-                Some(object) => self.project_object(value, |projection, members| {
+                Some(object) => self.project_object(value, |projection, fields| {
                     for (name, ty) in &object.attributes {
                         let Some(value) = attributes.get(name) else { continue };
-                        projection.add_declared_field(members, name, allowed, |projection, allowed| {
+                        projection.add_declared_field(fields, name, allowed, |projection, allowed| {
                             projection.project_plain(ty, value, allowed)
                         });
                     }

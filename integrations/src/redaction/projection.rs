@@ -13,7 +13,7 @@ use super::allowlist::Allowlist;
 use super::lookup::{SecretLookup, unique_name};
 use super::paths::{PathBuilder, PathSegment};
 use super::secrets::{SecrecyLevel, is_pulumi_secret, marks_secrecy};
-use crate::configuration::{Dynamic, Values};
+use crate::configuration::{DynamicMode, ValueMode};
 
 /// Doubles represent every integer up to this one exactly.
 const MAX_EXACT_INTEGER: i64 = 1 << 53;
@@ -42,36 +42,36 @@ pub(super) type ProjectFn<'e, 'p> = dyn FnMut(&mut Projection<'p>, &Value, &Allo
 pub(super) struct Projection<'p> {
     view: View<'p>,
     known: &'p SecretLookup<'p>,
-    trail: PathBuilder,
+    path: PathBuilder,
     pub(super) redacted: Vec<String>,
     pub(super) unknown: Vec<String>,
 }
 
 impl<'p> Projection<'p> {
     pub(super) fn new(view: View<'p>, known: &'p SecretLookup<'p>) -> Self {
-        Self { view, known, trail: PathBuilder::default(), redacted: Vec::new(), unknown: Vec::new() }
+        Self { view, known, path: PathBuilder::default(), redacted: Vec::new(), unknown: Vec::new() }
     }
 
     /// Whether secrets with this reach are hidden from the integration.
-    pub(super) fn hides(&self, reach: SecrecyLevel) -> bool {
-        reach >= self.min_hidden_level()
+    pub(super) fn hides(&self, level: SecrecyLevel) -> bool {
+        level >= self.min_hidden_level()
     }
 
     /// Whether dynamically typed values are hidden.
     pub(super) fn omits_dynamic(&self) -> bool {
-        self.view.dynamic == Dynamic::Omit
+        self.view.dynamic == DynamicMode::Omit
     }
 
     /// Handles hidden, null and unknown values. Returns `None` if the result depends on the contents.
     pub(super) fn project_trivial(&mut self, value: &Value) -> Option<ProjectedValue> {
-        let is_hidden = marks_secrecy(value.marks()).is_some_and(|reach| self.hides(reach));
-        if is_hidden || is_pulumi_secret(value) || self.trail.depth() > MAX_DEPTH {
+        let is_hidden = marks_secrecy(value.marks()).is_some_and(|level| self.hides(level));
+        if is_hidden || is_pulumi_secret(value) || self.path.depth() > MAX_DEPTH {
             return Some(self.redact());
         }
         match value.kind() {
             ValueKind::Null(_) => Some(ProjectedValue::Visible(Json::Null)),
             ValueKind::Unknown(..) => {
-                self.unknown.push(self.trail.text());
+                self.unknown.push(self.path.text());
                 Some(ProjectedValue::Omitted)
             }
             _ => None,
@@ -80,7 +80,7 @@ impl<'p> Projection<'p> {
 
     /// Omits the current value and records its path.
     pub(super) fn redact(&mut self) -> ProjectedValue {
-        self.redacted.push(self.trail.text());
+        self.redacted.push(self.path.text());
         ProjectedValue::Omitted
     }
 
@@ -92,15 +92,15 @@ impl<'p> Projection<'p> {
         if let Some(part) = self.project_trivial(value) {
             return part;
         }
-        let mut members = Map::new();
-        fill(self, &mut members);
-        ProjectedValue::Visible(Json::Object(members))
+        let mut fields = Map::new();
+        fill(self, &mut fields);
+        ProjectedValue::Visible(Json::Object(fields))
     }
 
     /// Adds a field that a schema or type declares.
     pub(super) fn add_declared_field(
         &mut self,
-        members: &mut Map<String, Json>,
+        fields: &mut Map<String, Json>,
         name: &str,
         allowed: &Allowlist<'p>,
         part: impl FnOnce(&mut Self, &Allowlist<'p>) -> ProjectedValue,
@@ -110,7 +110,7 @@ impl<'p> Projection<'p> {
             if allowed.is_hidden() { projection.redact() } else { part(projection, &allowed) }
         });
         if let ProjectedValue::Visible(json) = sent {
-            members.insert(name.to_owned(), json);
+            fields.insert(name.to_owned(), json);
         }
     }
 
@@ -142,7 +142,7 @@ impl<'p> Projection<'p> {
             match part {
                 ProjectedValue::Visible(json) => sent.push(json),
                 ProjectedValue::Omitted => {
-                    let nowhere = self.with_segment(PathSegment::Element, |projection| projection.trail.text());
+                    let nowhere = self.with_segment(PathSegment::Element, |projection| projection.path.text());
                     for (paths, length) in [(&mut self.redacted, noted.0), (&mut self.unknown, noted.1)] {
                         if paths.len() > length {
                             paths.truncate(length);
@@ -163,7 +163,7 @@ impl<'p> Projection<'p> {
         is_open: bool,
         each: &mut ProjectFn<'_, 'p>,
     ) -> ProjectedValue {
-        let mut members = Map::new();
+        let mut fields = Map::new();
         let mut hides_any = false;
         for (key, value) in entries {
             let allowed = allowed.for_key(key);
@@ -171,15 +171,15 @@ impl<'p> Projection<'p> {
                 hides_any = true;
                 continue;
             }
-            self.add_dynamic_field(&mut members, (key, |name| PathSegment::Key(name)), is_open, |projection| {
+            self.add_dynamic_field(&mut fields, (key, |name| PathSegment::Key(name)), is_open, |projection| {
                 each(projection, value, &allowed)
             });
         }
         if hides_any {
             // Record the map's path, because the keys of hidden elements are hidden too.
-            self.redacted.push(self.trail.text());
+            self.redacted.push(self.path.text());
         }
-        ProjectedValue::Visible(Json::Object(members))
+        ProjectedValue::Visible(Json::Object(fields))
     }
 
     /// The attributes of an object that no schema describes.
@@ -189,33 +189,33 @@ impl<'p> Projection<'p> {
         allowed: &Allowlist<'p>,
         each: &mut ProjectFn<'_, 'p>,
     ) -> ProjectedValue {
-        let mut members = Map::new();
+        let mut fields = Map::new();
         for (name, value) in attributes {
             let allowed = allowed.for_attribute(name);
-            self.add_dynamic_field(&mut members, (name, |name| PathSegment::Attribute(name)), true, |projection| {
+            self.add_dynamic_field(&mut fields, (name, |name| PathSegment::Attribute(name)), true, |projection| {
                 if allowed.is_hidden() { projection.redact() } else { each(projection, value, &allowed) }
             });
         }
-        ProjectedValue::Visible(Json::Object(members))
+        ProjectedValue::Visible(Json::Object(fields))
     }
 
     /// Adds a field whose name is data, and may itself be a secret.
     fn add_dynamic_field(
         &mut self,
-        members: &mut Map<String, Json>,
+        fields: &mut Map<String, Json>,
         (name, step): (&str, fn(&str) -> PathSegment<'_>),
         is_open: bool,
         part: impl FnOnce(&mut Self) -> ProjectedValue,
     ) {
         let scrubbed = if is_open { self.known.scrub_name(name) } else { self.known.scrub_key(name) };
         let is_secret = scrubbed != name && self.known.contains_secret(name, self.min_hidden_level());
-        let shown = if is_secret { unique_name(members, MASK.to_owned()) } else { name.to_owned() };
+        let shown = if is_secret { unique_name(fields, MASK.to_owned()) } else { name.to_owned() };
         let sent = self.with_segment(step(&shown), |projection| {
-            let is_named_secret = is_open && projection.view.values != Values::Full && names_a_secret(name);
+            let is_named_secret = is_open && projection.view.values != ValueMode::Full && names_a_secret(name);
             if is_named_secret { projection.redact() } else { part(projection) }
         });
         if let ProjectedValue::Visible(json) = sent {
-            members.insert(shown, json);
+            fields.insert(shown, json);
         }
     }
 
@@ -231,7 +231,7 @@ impl<'p> Projection<'p> {
             }
             ValueKind::Number(number) => ProjectedValue::Visible(number_to_json(number)),
             ValueKind::String(text) if self.known.contains_secret(text, self.min_hidden_level()) => {
-                self.redacted.push(self.trail.text());
+                self.redacted.push(self.path.text());
                 ProjectedValue::Visible(MASK.into())
             }
             ValueKind::String(text) => ProjectedValue::Visible((&**text).into()),
@@ -241,13 +241,13 @@ impl<'p> Projection<'p> {
     }
 
     fn min_hidden_level(&self) -> SecrecyLevel {
-        if self.view.values == Values::Full { SecrecyLevel::Nobody } else { SecrecyLevel::Full }
+        if self.view.values == ValueMode::Full { SecrecyLevel::Nobody } else { SecrecyLevel::Full }
     }
 
     fn with_segment<T>(&mut self, step: PathSegment<'_>, then: impl FnOnce(&mut Self) -> T) -> T {
-        let length = self.trail.push(step);
+        let length = self.path.push(step);
         let result = then(self);
-        self.trail.pop(length);
+        self.path.pop(length);
         result
     }
 }

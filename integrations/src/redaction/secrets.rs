@@ -54,21 +54,21 @@ pub(super) fn attribute_secrecy(attribute: &Attribute) -> Option<SecrecyLevel> {
     }
 }
 
-/// Calls `found` with each secret string and number.
+/// Calls `on_secret` with each secret string and number.
 pub(super) fn for_each_secret<'v>(
     block: &Block,
     value: &'v Value,
-    found: &mut dyn FnMut(&'v Value, SecrecyLevel, SecretOrigin),
+    on_secret: &mut dyn FnMut(&'v Value, SecrecyLevel, SecretOrigin),
 ) {
-    SecretFinder { found }.visit_block(block, value);
+    SecretFinder { on_secret }.visit_block(block, value);
 }
 
 /// Like [`for_each_secret`], for a value without a schema.
 pub(super) fn for_each_schemaless_secret<'v>(
     value: &'v Value,
-    found: &mut dyn FnMut(&'v Value, SecrecyLevel, SecretOrigin),
+    on_secret: &mut dyn FnMut(&'v Value, SecrecyLevel, SecretOrigin),
 ) {
-    SecretFinder { found }.visit_dynamic(value);
+    SecretFinder { on_secret }.visit_dynamic(value);
 }
 
 /// Calls `found` with each string and number.
@@ -80,7 +80,7 @@ pub(super) fn for_each_leaf<'v>(value: &'v Value, found: &mut dyn FnMut(&'v Valu
 }
 
 struct SecretFinder<'f, 'v> {
-    found: &'f mut dyn FnMut(&'v Value, SecrecyLevel, SecretOrigin),
+    on_secret: &'f mut dyn FnMut(&'v Value, SecrecyLevel, SecretOrigin),
 }
 
 impl<'v> SecretFinder<'_, 'v> {
@@ -101,8 +101,8 @@ impl<'v> SecretFinder<'_, 'v> {
         }
         for attribute in attributes {
             let Some(value) = object.attribute(&attribute.name) else { continue };
-            if let Some(reach) = attribute_secrecy(attribute) {
-                self.collect(value, reach);
+            if let Some(level) = attribute_secrecy(attribute) {
+                self.collect(value, level);
             }
             // A sensitive attribute can contain a write-only one, which is more restricted.
             match &attribute.ty {
@@ -134,7 +134,7 @@ impl<'v> SecretFinder<'_, 'v> {
             return;
         }
         for (_, field) in value.as_entries().into_iter().flatten().filter(|(name, _)| names_a_secret(name)) {
-            for_each_leaf(field, &mut |leaf| (self.found)(leaf, SecrecyLevel::Full, SecretOrigin::Guessed));
+            for_each_leaf(field, &mut |leaf| (self.on_secret)(leaf, SecrecyLevel::Full, SecretOrigin::Guessed));
         }
         value.children().for_each(|child| self.visit_dynamic(child));
     }
@@ -152,24 +152,24 @@ impl<'v> SecretFinder<'_, 'v> {
             let is_leaf = matches!(value.kind(), ValueKind::String(_) | ValueKind::Number(_) | ValueKind::Set(..));
             // A JSON document mixes a secret with its neighbours.
             if is_leaf && !value.as_str().is_some_and(|text| text.starts_with(['{', '['])) {
-                for_each_leaf(value, &mut |leaf| (self.found)(leaf, SecrecyLevel::Nobody, SecretOrigin::Guessed));
+                for_each_leaf(value, &mut |leaf| (self.on_secret)(leaf, SecrecyLevel::Nobody, SecretOrigin::Guessed));
             }
             return false;
         }
-        let reach = marks_secrecy(value.marks()).or_else(|| is_pulumi_secret(value).then_some(SecrecyLevel::Nobody));
-        if let Some(reach) = reach {
-            self.collect(value, reach);
+        let level = marks_secrecy(value.marks()).or_else(|| is_pulumi_secret(value).then_some(SecrecyLevel::Nobody));
+        if let Some(level) = level {
+            self.collect(value, level);
         }
-        reach.is_some()
+        level.is_some()
     }
 
     /// Collects the whole value. Nested marks can restrict the reach further.
-    fn collect(&mut self, value: &'v Value, reach: SecrecyLevel) {
-        let reach = marks_secrecy(value.marks()).map_or(reach, |own| own.max(reach));
+    fn collect(&mut self, value: &'v Value, level: SecrecyLevel) {
+        let level = marks_secrecy(value.marks()).map_or(level, |own| own.max(level));
         match value.kind() {
             ValueKind::String(text) if matches!(&**text, PULUMI_SIGNATURE_KEY | SECRET_SIGNATURE) => {}
-            ValueKind::String(_) | ValueKind::Number(_) => (self.found)(value, reach, SecretOrigin::Declared),
-            _ => value.children().for_each(|child| self.collect(child, reach)),
+            ValueKind::String(_) | ValueKind::Number(_) => (self.on_secret)(value, level, SecretOrigin::Declared),
+            _ => value.children().for_each(|child| self.collect(child, level)),
         }
     }
 }

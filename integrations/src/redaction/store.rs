@@ -49,20 +49,20 @@ pub(super) struct SecretStore {
     pub(super) words: Secrets,
     /// The `substrings` that are also hidden from `values = "full"`.
     never_sent: Secrets,
-    reaches: HashMap<Arc<str>, SecrecyLevel>,
+    levels: HashMap<Arc<str>, SecrecyLevel>,
     bytes: usize,
 }
 
 impl SecretStore {
     pub(super) fn is_full(&self) -> bool {
-        self.reaches.len() > MAXIMUM_SECRETS || self.bytes > MAXIMUM_BYTES
+        self.levels.len() > MAXIMUM_SECRETS || self.bytes > MAXIMUM_BYTES
     }
 
     pub(super) fn insert(&mut self, secret: SecretEntry) {
         if self.is_full() || self.is_secret(&secret.text, secret.reach) {
             return;
         }
-        if self.reaches.insert(Arc::clone(&secret.text), secret.reach).is_none() {
+        if self.levels.insert(Arc::clone(&secret.text), secret.reach).is_none() {
             self.bytes += secret.text.len() * ENCODING_FACTOR;
         }
         if !self.is_full() {
@@ -110,17 +110,17 @@ impl SecretStore {
         }
     }
 
-    /// Whether `text` equals a secret that is at least as restricted as `reach`.
-    pub(super) fn is_secret(&self, text: &str, reach: SecrecyLevel) -> bool {
-        self.reaches.get(text).is_some_and(|known| *known >= reach)
+    /// Whether `text` equals a secret that is at least as restricted as `level`.
+    pub(super) fn is_secret(&self, text: &str, level: SecrecyLevel) -> bool {
+        self.levels.get(text).is_some_and(|known| *known >= level)
     }
 
-    /// Whether `text` contains a secret that is at least as restricted as `reach`.
-    pub(super) fn contains_secret(&self, text: &str, reach: SecrecyLevel) -> bool {
-        let secrets = match reach {
+    /// Whether `text` contains a secret that is at least as restricted as `level`.
+    pub(super) fn contains_secret(&self, text: &str, level: SecrecyLevel) -> bool {
+        let secrets = match level {
             SecrecyLevel::Full => &self.substrings,
             SecrecyLevel::Nobody => &self.never_sent,
         };
-        self.is_secret(text, reach) || secrets.contains(text)
+        self.is_secret(text, level) || secrets.contains(text)
     }
 }

@@ -10,7 +10,7 @@ use crate::protocol::State;
 
 mod properties;
 
-const REDACTED_VIEW: View<'static> = View { values: Values::Redacted, attributes: None, dynamic: Dynamic::Walk };
+const REDACTED_VIEW: View<'static> = View { values: ValueMode::Redacted, attributes: None, dynamic: DynamicMode::Walk };
 
 fn optional_attribute(name: &str, ty: Type) -> Attribute {
     Attribute { optional: true, ..Attribute::new(name, ty) }
@@ -63,7 +63,7 @@ fn users_fixture() -> (Block, Value) {
         Value::object([("name", Value::string(name)), ("password", Value::string(password))])
     };
     let ty = user("x").ty();
-    let members = modes.iter().flat_map(|(name, nesting)| {
+    let fields = modes.iter().flat_map(|(name, nesting)| {
         let value = match nesting {
             Nesting::Single | Nesting::Group => user("ann"),
             Nesting::List => Value::list(ty.clone(), [user("ann"), user("bob")]),
@@ -72,7 +72,7 @@ fn users_fixture() -> (Block, Value) {
         };
         [(format!("{name}_block"), value.clone()), ((*name).to_owned(), value)]
     });
-    let value = Value::object(members.filter(|(name, _)| name != "group"));
+    let value = Value::object(fields.filter(|(name, _)| name != "group"));
     (block, value)
 }
 
@@ -120,7 +120,7 @@ fn omits_write_only_attributes_in_every_view() {
         ("copy", Value::string("the canary sings")),
         ("auth", Value::set(auth.ty(), [auth])),
     ]);
-    for values in [Values::Redacted, Values::Full] {
+    for values in [ValueMode::Redacted, ValueMode::Full] {
         let state = learn_and_project(&block, &value, &View { values, ..REDACTED_VIEW });
         assert_eq!(state.value, json!({"copy": "(sensitive)", "auth": [{}]}), "{values:?}");
         assert_eq!(state.redacted, ["token", "copy", "auth[0].token"], "{values:?}");
@@ -146,7 +146,7 @@ fn redacts_copies_of_withheld_secrets() {
         ("private", Value::string("private bytes")),
         ("pin", Value::number(123_456_i64)),
     ]);
-    for values in [Values::Redacted, Values::Full] {
+    for values in [ValueMode::Redacted, ValueMode::Full] {
         let state = project(&block, &value, &View { values, ..REDACTED_VIEW }, &known);
         assert_eq!(state.value, json!({"url": "(sensitive)", "private": "(sensitive)"}), "{values:?}");
         assert_eq!(state.redacted, ["url", "private", "pin"], "{values:?}");
@@ -205,9 +205,9 @@ fn redacts_dynamic_values_by_content_and_name() {
     let state = learn_and_project(&block, &value, &REDACTED_VIEW);
     insta::assert_json_snapshot!(json!({"value": state.value, "redacted": state.redacted}));
 
-    let omitted = learn_and_project(&block, &value, &View { dynamic: Dynamic::Omit, ..REDACTED_VIEW });
+    let omitted = learn_and_project(&block, &value, &View { dynamic: DynamicMode::Omit, ..REDACTED_VIEW });
     assert_eq!((omitted.value, omitted.redacted), (json!({}), vec!["props".to_owned(), "key".to_owned()]));
-    let full = learn_and_project(&block, &value, &View { values: Values::Full, ..REDACTED_VIEW });
+    let full = learn_and_project(&block, &value, &View { values: ValueMode::Full, ..REDACTED_VIEW });
     assert_eq!(full.value["props"]["db_password"], "not known");
     assert_eq!(full.value["key"], "canary-1");
 
@@ -234,7 +234,7 @@ fn omits_pulumi_secrets_in_every_view() {
         ("set", Value::set(Type::String, [marked, Value::string("other")])),
         ("x", Value::string("canary-1, canary-2")),
     ]);
-    for values in [Values::Redacted, Values::Full] {
+    for values in [ValueMode::Redacted, ValueMode::Full] {
         let state = learn_and_project(&block, &value, &View { values, ..REDACTED_VIEW });
         assert_eq!(state.value, json!({"props": {"c": [null]}, "x": "(sensitive)"}), "{values:?}");
         assert_eq!(state.redacted, ["props.a", "props.b", "props.c[0]", "set", "x"], "{values:?}");
@@ -247,13 +247,13 @@ fn scrubs_diagnostics_and_paths() {
     known.learn_text("pass\"word");
     known.learn_text("short");
     let path = Path::root().attribute("props").key("pass\"word").index(2).attribute("x");
-    let said: Diagnostics = [
+    let reported: Diagnostics = [
         Diagnostic::error("refused pass\"word", r#"{"p":"pass\"word"} ?p=pass%22word for short"#).at(path.clone()),
         Diagnostic::warning("cGFzcyJ3b3Jk", "no secret"),
     ]
     .into_iter()
     .collect();
-    insta::assert_json_snapshot!(diagnostics(&said, &known));
+    insta::assert_json_snapshot!(diagnostics(&reported, &known));
     assert_eq!(path_text(&path), r#"props["pass\"word"][2].x"#);
     assert_eq!(path_text(&Path::root().attribute("a").then(PathStep::Element(Box::new(Value::bool(true))))), "a[]");
     assert_eq!(path_text(&Path::root().attribute("a.b").attribute("")), r#"["a.b"][""]"#);
@@ -294,11 +294,14 @@ fn drift_lists_paths_without_values() {
 #[test]
 fn views_hide_all_or_unlisted_attributes() {
     let (block, value) = users_fixture();
-    let none = learn_and_project(&block, &value, &View { values: Values::None, ..REDACTED_VIEW });
+    let none = learn_and_project(&block, &value, &View { values: ValueMode::None, ..REDACTED_VIEW });
     assert_eq!(none.value, json!({}));
     assert!(none.redacted.contains(&"list".to_owned()) && none.redacted.contains(&"set_block".to_owned()));
-    let absent =
-        learn_and_project(&block, &Value::null(block.implied_type()), &View { values: Values::None, ..REDACTED_VIEW });
+    let absent = learn_and_project(
+        &block,
+        &Value::null(block.implied_type()),
+        &View { values: ValueMode::None, ..REDACTED_VIEW },
+    );
     assert_eq!(absent, State::default());
 
     let attributes = ["list.name", "list.password", "map.one.name", "set"].map(str::to_owned);
@@ -307,7 +310,7 @@ fn views_hide_all_or_unlisted_attributes() {
     let full = learn_and_project(
         &block,
         &value,
-        &View { attributes: Some(&attributes), values: Values::Full, ..REDACTED_VIEW },
+        &View { attributes: Some(&attributes), values: ValueMode::Full, ..REDACTED_VIEW },
     );
     assert_eq!(full.value["list"][1], json!({"name": "bob", "password": "canary of bob"}));
     assert_eq!(full.value["map"], json!({"one": {"name": "ann"}, "two": {}}));
@@ -340,8 +343,9 @@ fn sends_ids_and_identities_unless_secret() {
         id(&block(sensitive(optional_attribute("id", Type::String))), &state(Value::string("i-1")), &known),
         None
     );
-    let told = identity(&Value::object([("id", Value::string("i-1")), ("key", Value::string("secret-id"))]), &known);
-    assert_eq!(told, Some(json!({"id": "i-1", "key": "(sensitive)"})));
+    let reported =
+        identity(&Value::object([("id", Value::string("i-1")), ("key", Value::string("secret-id"))]), &known);
+    assert_eq!(reported, Some(json!({"id": "i-1", "key": "(sensitive)"})));
     assert_eq!(identity(&Value::null(Type::Dynamic), &known), None);
 }
 
@@ -406,6 +410,6 @@ fn full_store_redacts_everything() {
     }
     assert!(known.is_full());
     assert_eq!(known.scrub("anything"), "(sensitive)");
-    assert_eq!(project(&block, &value, &View { values: Values::Full, ..REDACTED_VIEW }, &known).value, json!({}));
+    assert_eq!(project(&block, &value, &View { values: ValueMode::Full, ..REDACTED_VIEW }, &known).value, json!({}));
     assert_eq!(identity(&value, &known), None);
 }

@@ -6,13 +6,13 @@ use std::io::{self, BufRead};
 use serde_json::Value as Json;
 
 use super::request::{RequestEntry, RequestKind};
-use crate::{Hook, Moment};
+use crate::{Hook, HookTiming};
 
 /// The contents of a report.
 #[derive(Debug, Default)]
 pub(super) struct RunHistory {
     /// The run's properties, as names and values.
-    pub(super) facts: Vec<(&'static str, String)>,
+    pub(super) properties: Vec<(&'static str, String)>,
     /// When the first and the last line were written, in seconds since 1970.
     pub(super) times: Option<(f64, f64)>,
     pub(super) stages: Vec<StageEntry>,
@@ -22,7 +22,7 @@ pub(super) struct RunHistory {
     positions: HashMap<(RequestKind, String), usize>,
     pub(super) integrations: BTreeMap<String, ResponseStats>,
     /// The sequence numbers of the early events that belong to the check of a plan.
-    advance: HashSet<u64>,
+    early_events: HashSet<u64>,
 }
 
 /// A completed stage.
@@ -48,10 +48,10 @@ pub(super) struct ResponseEntry {
 /// The response statistics of one integration.
 #[derive(Debug, Default)]
 pub(super) struct ResponseStats {
-    pub(super) asked: u64,
-    pub(super) spoke: u64,
-    pub(super) unanswered: u64,
-    pub(super) times: Vec<f64>,
+    pub(super) calls: u64,
+    pub(super) messages: u64,
+    pub(super) failures: u64,
+    pub(super) durations: Vec<f64>,
 }
 
 impl RunHistory {
@@ -60,13 +60,13 @@ impl RunHistory {
     /// # Errors
     /// Reading the input failed.
     pub(super) fn read(lines: impl BufRead) -> io::Result<Self> {
-        let mut story = Self::default();
+        let mut history = Self::default();
         for line in lines.split(b'\n') {
             if let Ok(line) = serde_json::from_slice::<Json>(&line?) {
-                story.add_line(&line);
+                history.add_line(&line);
             }
         }
-        Ok(story)
+        Ok(history)
     }
 
     fn add_line(&mut self, line: &Json) {
@@ -83,8 +83,8 @@ impl RunHistory {
 
     fn add_event(&mut self, line: &Json) {
         let (params, hook) = (&line["params"], string_or_empty(&line["hook"]));
-        if self.facts.is_empty() {
-            self.facts = run_properties(&params["run"]);
+        if self.properties.is_empty() {
+            self.properties = run_properties(&params["run"]);
         }
         if let Some(stage) = hook.strip_suffix("_stage_complete") {
             if stage != "init" {
@@ -100,19 +100,19 @@ impl RunHistory {
         }
         let Some(hook) = Hook::parse(&hook).filter(|_| params.get("resource").is_some()) else { return };
         if matches!(hook, Hook::PreApply | Hook::PreInvokeAction) && params["run"]["stage"] == "plan" {
-            self.advance.extend(params["run"]["seq"].as_u64());
+            self.early_events.extend(params["run"]["seq"].as_u64());
             return;
         }
         let key = request_key(RequestKind::from_hook(hook), line);
         let is_completed = self.positions.get(&key).is_some_and(|position| self.requests[*position].completed);
-        if hook.moment() == Moment::Before || is_completed {
+        if hook.moment() == HookTiming::Before || is_completed {
             self.positions.remove(&key);
         }
         self.request_mut(RequestKind::from_hook(hook), line).add_event(hook, line);
     }
 
     fn add_response(&mut self, line: &Json) {
-        let answered = ResponseEntry {
+        let response = ResponseEntry {
             hook: string_or_empty(&line["hook"]),
             integration: string_or_empty(&line["integration"]),
             effect: string_or_empty(&line["effect"]),
@@ -120,21 +120,21 @@ impl RunHistory {
             metadata: line.get("metadata").map(ToString::to_string),
             milliseconds: line["duration_ms"].as_f64().unwrap_or_default(),
         };
-        let tally = self.integrations.entry(answered.integration.clone()).or_default();
-        tally.asked += 1;
-        tally.spoke += u64::from(answered.effect != "noted");
-        tally.unanswered += u64::from(line["status"].is_null());
-        tally.times.push(answered.milliseconds);
-        let is_advance = line["seq"].as_u64().is_some_and(|seq| self.advance.contains(&seq));
-        if is_advance && answered.effect == "noted" {
+        let tally = self.integrations.entry(response.integration.clone()).or_default();
+        tally.calls += 1;
+        tally.messages += u64::from(response.effect != "noted");
+        tally.failures += u64::from(line["status"].is_null());
+        tally.durations.push(response.milliseconds);
+        let is_advance = line["seq"].as_u64().is_some_and(|seq| self.early_events.contains(&seq));
+        if is_advance && response.effect == "noted" {
             return;
         }
         let step = if is_advance {
             RequestKind::Plan
         } else {
-            Hook::parse(&answered.hook).map_or(RequestKind::Stage, RequestKind::from_hook)
+            Hook::parse(&response.hook).map_or(RequestKind::Stage, RequestKind::from_hook)
         };
-        self.request_mut(step, line).answers.push(answered);
+        self.request_mut(step, line).responses.push(response);
     }
 
     fn request_mut(&mut self, step: RequestKind, line: &Json) -> &mut RequestEntry {
@@ -160,7 +160,7 @@ impl ResponseEntry {
 impl ResponseStats {
     /// The median and maximum response times in milliseconds.
     pub(super) fn median_and_max(&self) -> (f64, f64) {
-        let mut times = self.times.clone();
+        let mut times = self.durations.clone();
         times.sort_by(f64::total_cmp);
         (times.get(times.len() / 2).copied().unwrap_or_default(), times.last().copied().unwrap_or_default())
     }

@@ -15,9 +15,9 @@ const STYLE: &str = include_str!("page.css");
 /// # Errors
 /// Reading the input failed.
 pub(super) fn render(lines: impl BufRead) -> io::Result<String> {
-    let story = RunHistory::read(lines)?;
+    let history = RunHistory::read(lines)?;
     let mut page = String::with_capacity(64 << 10);
-    let title = story.facts.iter().find(|(name, _)| *name == "id").map_or("", |(_, id)| id);
+    let title = history.properties.iter().find(|(name, _)| *name == "id").map_or("", |(_, id)| id);
     // Writing to a `String` cannot fail.
     let _ = write!(
         page,
@@ -26,16 +26,16 @@ pub(super) fn render(lines: impl BufRead) -> io::Result<String> {
          'unsafe-inline'\">\n<title>Run {}</title>\n<style>\n{STYLE}</style>\n</head>\n<body>\n",
         escape_html(title)
     );
-    let rows = rows::group_requests(&story.requests);
-    write_header(&mut page, &story, &rows);
-    write_stages(&mut page, &story);
+    let rows = rows::group_requests(&history.requests);
+    write_header(&mut page, &history, &rows);
+    write_stages(&mut page, &history);
     write_resources(&mut page, &rows);
-    write_integrations(&mut page, &story);
+    write_integrations(&mut page, &history);
     page.push_str("</body>\n</html>\n");
     Ok(page)
 }
 
-fn write_header(page: &mut String, story: &RunHistory, rows: &[Row<'_>]) {
+fn write_header(page: &mut String, history: &RunHistory, rows: &[Row<'_>]) {
     let problems = [
         (RequestStatus::Denied, "denied"),
         (RequestStatus::Failed, "failed"),
@@ -50,22 +50,22 @@ fn write_header(page: &mut String, story: &RunHistory, rows: &[Row<'_>]) {
         counts => format!("<span class=\"bad\">{counts}</span>"),
     };
     let _ = write!(page, "<h1>Run report</h1>\n<p class=\"verdict\">{verdict}</p>\n<dl>\n");
-    for (name, value) in &story.facts {
+    for (name, value) in &history.properties {
         let _ = writeln!(page, "<dt>{name}</dt><dd>{}</dd>", escape_html(value));
     }
-    if let Some((first, last)) = story.times {
+    if let Some((first, last)) = history.times {
         let _ = writeln!(page, "<dt>started</dt><dd>{}</dd>", format_timestamp(first));
         let _ = writeln!(page, "<dt>duration</dt><dd>{}</dd>", format_duration((last - first) * 1e3));
     }
     page.push_str("</dl>\n");
 }
 
-fn write_stages(page: &mut String, story: &RunHistory) {
-    if story.stages.is_empty() {
+fn write_stages(page: &mut String, history: &RunHistory) {
+    if history.stages.is_empty() {
         return;
     }
     page.push_str("<h2>Stages</h2>\n<table id=\"stages\">\n<tr><th>stage</th><th>provider</th><th>summary</th><th>duration</th></tr>\n");
-    for stage in &story.stages {
+    for stage in &history.stages {
         let _ = writeln!(
             page,
             "<tr><td>{}</td><td>{}</td><td>{}</td><td>{}</td></tr>",
@@ -117,57 +117,57 @@ fn write_row(page: &mut String, row: &Row<'_>) {
     for diagnostic in requests().flat_map(|request| &request.diagnostics) {
         let _ = write!(page, "<p>provider diagnostic: {}</p>", escape_html(diagnostic));
     }
-    let answers = requests().flat_map(|request| &request.answers);
-    let (worth, quiet): (Vec<_>, Vec<_>) = answers.partition(|answer| is_notable(answer));
-    worth.iter().for_each(|answered| write_response(page, answered));
+    let responses = requests().flat_map(|request| &request.responses);
+    let (worth, quiet): (Vec<_>, Vec<_>) = responses.partition(|response| is_notable(response));
+    worth.iter().for_each(|result| write_response(page, result));
     if !quiet.is_empty() {
         let _ = write!(page, "<details><summary>{} informational</summary>", quiet.len());
-        quiet.iter().for_each(|answered| write_response(page, answered));
+        quiet.iter().for_each(|result| write_response(page, result));
         page.push_str("</details>");
     }
     page.push_str("</td></tr>\n");
 }
 
-fn write_response(page: &mut String, answered: &ResponseEntry) {
-    let class = match answered.effect.as_str() {
+fn write_response(page: &mut String, response: &ResponseEntry) {
+    let class = match response.effect.as_str() {
         "noted" => "quiet",
-        _ if answered.is_denial() => "bad",
+        _ if response.is_denial() => "bad",
         _ => "warned",
     };
     let _ = write!(
         page,
         "<p class=\"{class}\"><b>{}</b> {} at {} ({})",
-        escape_html(&answered.integration),
-        escape_html(&answered.effect),
-        escape_html(&answered.hook.replace('_', " ")),
-        format_duration(answered.milliseconds)
+        escape_html(&response.integration),
+        escape_html(&response.effect),
+        escape_html(&response.hook.replace('_', " ")),
+        format_duration(response.milliseconds)
     );
-    for message in &answered.messages {
+    for message in &response.messages {
         let _ = write!(page, "<br>{}", escape_html(message));
     }
-    if let Some(metadata) = &answered.metadata {
+    if let Some(metadata) = &response.metadata {
         let _ = write!(page, "<br><code>{}</code>", escape_html(metadata));
     }
     page.push_str("</p>");
 }
 
-fn write_integrations(page: &mut String, story: &RunHistory) {
-    if story.integrations.is_empty() {
+fn write_integrations(page: &mut String, history: &RunHistory) {
+    if history.integrations.is_empty() {
         return;
     }
     page.push_str(
         "<h2>Integrations</h2>\n<table id=\"integrations\">\n<tr><th>integration</th><th>calls</th><th>findings</th>\
          <th>failed calls</th><th>median time</th><th>max time</th></tr>\n",
     );
-    for (name, tally) in &story.integrations {
+    for (name, tally) in &history.integrations {
         let (median, longest) = tally.median_and_max();
         let _ = writeln!(
             page,
             "<tr><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>{}</td></tr>",
             escape_html(name),
-            tally.asked,
-            tally.spoke,
-            tally.unanswered,
+            tally.calls,
+            tally.messages,
+            tally.failures,
             format_duration(median),
             format_duration(longest)
         );
@@ -176,8 +176,8 @@ fn write_integrations(page: &mut String, story: &RunHistory) {
 }
 
 /// Whether a response is expanded by default, because it had an effect or has metadata.
-fn is_notable(answer: &ResponseEntry) -> bool {
-    answer.effect != "noted" || answer.metadata.is_some()
+fn is_notable(response: &ResponseEntry) -> bool {
+    response.effect != "noted" || response.metadata.is_some()
 }
 
 fn format_duration(milliseconds: f64) -> String {

@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use crate::configuration::{Dynamic, Integration, ReportOptions, Values};
+use crate::configuration::{DynamicMode, Integration, ReportOptions, ValueMode};
 use crate::redaction::View;
 
 /// The report's `values` setting or, without one, the strictest limits of all integrations.
 #[derive(Debug, Default, PartialEq)]
 pub(crate) struct ValueLimits {
-    values: Values,
+    values: ValueMode,
     attributes: Option<Vec<String>>,
-    dynamic: Dynamic,
+    dynamic: DynamicMode,
     /// Whether the limits come from integrations, whose scopes then apply too.
     inherited: bool,
 }
@@ -20,21 +20,21 @@ impl ValueLimits {
         if let Some(values) = options.values {
             return Self { values, ..Self::default() };
         }
-        let hides_values = integrations.iter().any(|integration| integration.values == Values::None);
-        let omits_dynamic = integrations.iter().any(|integration| integration.dynamic == Dynamic::Omit);
+        let hides_values = integrations.iter().any(|integration| integration.values == ValueMode::None);
+        let omits_dynamic = integrations.iter().any(|integration| integration.dynamic == DynamicMode::Omit);
         let attributes = integrations.iter().filter_map(|integration| integration.attributes.clone());
         Self {
-            values: if hides_values { Values::None } else { Values::Redacted },
+            values: if hides_values { ValueMode::None } else { ValueMode::Redacted },
             attributes: attributes
                 .reduce(|left, right| allowed_paths(&left, &right).chain(allowed_paths(&right, &left)).collect()),
-            dynamic: if omits_dynamic { Dynamic::Omit } else { Dynamic::Walk },
+            dynamic: if omits_dynamic { DynamicMode::Omit } else { DynamicMode::Walk },
             inherited: !integrations.is_empty(),
         }
     }
 
     /// The view of one event. `in_scope` is whether any integration's scope includes the event's provider.
     pub(crate) fn view(&self, in_scope: bool) -> View<'_> {
-        let values = if self.inherited && !in_scope { Values::None } else { self.values };
+        let values = if self.inherited && !in_scope { ValueMode::None } else { self.values };
         View { values, attributes: self.attributes.as_deref(), dynamic: self.dynamic }
     }
 }
@@ -63,23 +63,23 @@ mod tests {
 
     #[test]
     fn defaults_to_strictest_limits() {
-        assert_eq!(limits("", &["values = 'full'"]).view(true).values, Values::Redacted);
-        assert_eq!(limits("", &["", "values = 'none'"]).view(true).values, Values::None);
-        assert_eq!(limits("", &["", "dynamic = 'omit'"]).view(true).dynamic, Dynamic::Omit);
+        assert_eq!(limits("", &["values = 'full'"]).view(true).values, ValueMode::Redacted);
+        assert_eq!(limits("", &["", "values = 'none'"]).view(true).values, ValueMode::None);
+        assert_eq!(limits("", &["", "dynamic = 'omit'"]).view(true).dynamic, DynamicMode::Omit);
         let lists = ["attributes = ['tags', 'rule.port', 'name']", "", "attributes = ['tags.team', 'rule', 'names']"];
         assert_eq!(limits("", &lists).view(true).attributes.unwrap(), ["rule.port", "tags.team"]);
     }
 
     #[test]
     fn unscoped_providers_have_no_values() {
-        assert_eq!(limits("", &[""]).view(false).values, Values::None);
-        assert_eq!(limits("", &[]).view(false).values, Values::Redacted);
+        assert_eq!(limits("", &[""]).view(false).values, ValueMode::None);
+        assert_eq!(limits("", &[]).view(false).values, ValueMode::Redacted);
     }
 
     #[test]
     fn setting_overrides_inherited_limits() {
         let strict = ["values = 'none'", "attributes = []\ndynamic = 'omit'"];
         assert_eq!(limits("values = 'redacted'", &strict), ValueLimits::default());
-        assert_eq!(limits("values = 'none'", &[""]).view(true).values, Values::None);
+        assert_eq!(limits("values = 'none'", &[""]).view(true).values, ValueMode::None);
     }
 }

@@ -27,7 +27,7 @@ use serde::Serialize;
 use serde_json::{Map, Value as Json};
 
 use crate::Hook;
-use crate::configuration::{Dynamic, Values};
+use crate::configuration::{DynamicMode, ValueMode};
 use crate::protocol::{Run, Status};
 use crate::redaction::View;
 use crate::run_state::RunFolder;
@@ -65,9 +65,9 @@ pub(crate) struct ReportWriter {
 }
 
 impl ReportWriter {
-    /// Prepares the report of `run` in `folder`. The first write creates the file.
-    pub(crate) fn new(folder: &Path, run: &RunFolder, log: Arc<dyn LogSink>) -> Self {
-        let path = folder.join(format!("{}.jsonl", run.id()));
+    /// Prepares the report of `run` in `dir`. The first write creates the file.
+    pub(crate) fn new(dir: &Path, run: &RunFolder, log: Arc<dyn LogSink>) -> Self {
+        let path = dir.join(format!("{}.jsonl", run.id()));
         Self { path, file: Mutex::default(), error: OnceLock::new(), has_warned: AtomicBool::new(false), log }
     }
 
@@ -84,7 +84,7 @@ impl ReportWriter {
         self.write(&Line { kind: "event", time: unix_time(), hook, request: request_id(request), subject, params });
     }
 
-    pub(crate) fn append_response(&self, answer: &ResponseRecord<'_>) {
+    pub(crate) fn append_response(&self, response: &ResponseRecord<'_>) {
         #[derive(Serialize)]
         struct Line<'a> {
             kind: &'static str,
@@ -105,17 +105,17 @@ impl ReportWriter {
         let line = Line {
             kind: "answer",
             time: unix_time(),
-            hook: answer.hook,
-            request: request_id(answer.request),
-            run: &answer.run.id,
-            seq: answer.run.seq,
-            subject: answer.subject,
-            integration: answer.integration,
-            status: answer.status,
-            effect: answer.effect,
-            messages: answer.messages,
-            metadata: answer.metadata,
-            duration_ms: (answer.duration.as_secs_f64() * 1e6).round() / 1e3,
+            hook: response.hook,
+            request: request_id(response.request),
+            run: &response.run.id,
+            seq: response.run.seq,
+            subject: response.subject,
+            integration: response.integration,
+            status: response.status,
+            effect: response.effect,
+            messages: response.messages,
+            metadata: response.metadata,
+            duration_ms: (response.duration.as_secs_f64() * 1e6).round() / 1e3,
         };
         self.write(&line);
     }
@@ -175,7 +175,7 @@ impl ReportWriter {
 
 /// An event's name in the report. A label can contain attribute values, so a restricted report uses only `params`.
 pub(crate) fn event_subject(label: &str, view: &View<'_>, params: &impl Serialize) -> String {
-    if view.values != Values::None && view.attributes.is_none() && view.dynamic == Dynamic::Walk {
+    if view.values != ValueMode::None && view.attributes.is_none() && view.dynamic == DynamicMode::Walk {
         return label.to_owned();
     }
     let params = serde_json::to_value(params).unwrap_or_default();
@@ -189,8 +189,8 @@ pub(crate) fn event_subject(label: &str, view: &View<'_>, params: &impl Serializ
 
 /// Opens the file with owner-only permissions, because it contains state.
 fn open_private(path: &Path) -> io::Result<File> {
-    if let Some(folder) = path.parent() {
-        fs::create_dir_all(folder)?;
+    if let Some(dir) = path.parent() {
+        fs::create_dir_all(dir)?;
     }
     let mut options = OpenOptions::new();
     options.create(true).append(true);

@@ -6,7 +6,7 @@ use serde_json::Value as Json;
 
 use super::fingerprint::Fingerprint;
 use super::history::{ResponseEntry, string_or_empty};
-use crate::{Hook, Moment};
+use crate::{Hook, HookTiming};
 
 /// A request number that is unique among all processes of a run: the process ID, then a 32-bit counter.
 pub(crate) fn next_request_number() -> u64 {
@@ -77,7 +77,7 @@ pub(super) struct RequestEntry {
     pub(super) drift: Vec<String>,
     pub(super) diagnostics: Vec<String>,
     pub(super) milliseconds: Option<f64>,
-    pub(super) answers: Vec<ResponseEntry>,
+    pub(super) responses: Vec<ResponseEntry>,
     /// Whether the command is a destroy, whose final plan supersedes a normal plan.
     pub(super) in_destroy: bool,
     pub(super) completed: bool,
@@ -120,17 +120,17 @@ impl RequestEntry {
         self.diagnostics = list("diagnostics").map(|diagnostic| string_or_empty(&diagnostic["summary"])).collect();
         self.failed = list("diagnostics").any(|diagnostic| diagnostic["severity"] == "error");
         self.milliseconds = params["duration_ms"].as_f64();
-        self.completed = hook.moment() == Moment::After;
+        self.completed = hook.moment() == HookTiming::After;
     }
 
     pub(super) fn status(&self) -> RequestStatus {
-        if self.answers.iter().any(ResponseEntry::is_denial) {
+        if self.responses.iter().any(ResponseEntry::is_denial) {
             RequestStatus::Denied
         } else if self.failed {
             RequestStatus::Failed
         } else if !self.completed {
             RequestStatus::Incomplete
-        } else if self.answers.iter().any(|answer| answer.effect != "noted") {
+        } else if self.responses.iter().any(|response| response.effect != "noted") {
             RequestStatus::Warned
         } else {
             RequestStatus::Succeeded

@@ -29,8 +29,8 @@ fn with_failure([pre, mut post]: [Json; 2]) -> [Json; 2] {
 #[track_caller]
 fn assert_rows(lines: &[[Json; 2]], expected: &[(RequestStatus, &str)]) {
     let lines: Vec<String> = lines.iter().flatten().map(Json::to_string).collect();
-    let story = RunHistory::read(lines.join("\n").as_bytes()).unwrap();
-    let rows = super::rows::group_requests(&story.requests);
+    let history = RunHistory::read(lines.join("\n").as_bytes()).unwrap();
+    let rows = super::rows::group_requests(&history.requests);
     let rows = rows.iter().map(|row| {
         (row.status(), row.requests.iter().map(|request| request.operation()).collect::<Vec<_>>().join(" "))
     });

@@ -20,8 +20,8 @@ pub struct RunLocation {
 impl RunLocation {
     /// Detects the location from a working directory and environment variables.
     #[must_use]
-    pub fn of(kind: HostKind, directory: &Path, variable: impl Fn(&str) -> Option<String>) -> Self {
-        let folder = directory.file_name().map(|name| name.to_string_lossy().into());
+    pub fn of(kind: HostKind, dir: &Path, variable: impl Fn(&str) -> Option<String>) -> Self {
+        let folder = dir.file_name().map(|name| name.to_string_lossy().into());
         match kind {
             HostKind::Pulumi => Self {
                 workspace: variable("PULUMI_STACK").map(Into::into),
@@ -29,13 +29,13 @@ impl RunLocation {
                 state_file: None,
             },
             HostKind::Terraform => {
-                let data = data_dir(directory, &variable);
+                let data = data_dir(dir, &variable);
                 let selected = std::fs::read_to_string(data.join("environment")).ok();
                 let workspace = variable("TF_WORKSPACE")
                     .or_else(|| selected.map(|name| name.trim().to_owned()))
                     .filter(|name| !name.is_empty())
                     .unwrap_or_else(|| "default".to_owned());
-                let state_file = Backend::read(&data).state_file(&workspace).map(|file| directory.join(file));
+                let state_file = Backend::read(&data).state_file(&workspace).map(|file| dir.join(file));
                 Self {
                     workspace: Some(workspace.into()),
                     project: folder,
@@ -52,8 +52,8 @@ mod tests {
 
     #[test]
     fn resolves_terraform_workspace_by_precedence() {
-        let folder = tempfile::tempdir().unwrap();
-        let root = folder.path().join("network");
+        let dir = tempfile::tempdir().unwrap();
+        let root = dir.path().join("network");
         std::fs::create_dir_all(root.join(".terraform")).unwrap();
         std::fs::create_dir_all(root.join("terraform.tfstate.d/stage")).unwrap();
         std::fs::write(root.join("terraform.tfstate.d/stage/terraform.tfstate"), "{}").unwrap();
@@ -72,9 +72,9 @@ mod tests {
 
     #[test]
     fn reads_pulumi_location_from_environment() {
-        let place = RunLocation::of(HostKind::Pulumi, Path::new("/x/y"), |name| {
+        let location = RunLocation::of(HostKind::Pulumi, Path::new("/x/y"), |name| {
             (name == "PULUMI_PROJECT").then(|| "shop".into())
         });
-        assert_eq!((place.project.as_deref(), place.workspace), (Some("shop"), None));
+        assert_eq!((location.project.as_deref(), location.workspace), (Some("shop"), None));
     }
 }

@@ -166,15 +166,15 @@ impl RunFolder {
         })
     }
 
-    /// Blocks the apply with `without_answer` until the result is resolved, even if this process is killed.
+    /// Blocks the apply with `without_response` until the result is resolved, even if this process is killed.
     ///
     /// # Errors
     /// The verdict cannot be saved.
-    pub fn ask_for_verdict(&self, without_answer: &Verdict) -> io::Result<PendingVerdict> {
+    pub fn ask_for_verdict(&self, without_response: &Verdict) -> io::Result<PendingVerdict> {
         static COUNT: AtomicU64 = AtomicU64::new(0);
         let process = HostProcess::this_process().run_id();
         let name = format!("{PENDING_PREFIX}{process}.{}", COUNT.fetch_add(1, Ordering::Relaxed));
-        self.save_verdict(&name, without_answer)?;
+        self.save_verdict(&name, without_response)?;
         Ok(PendingVerdict(self.path.join(name)))
     }
 
@@ -342,13 +342,13 @@ mod tests {
 
     #[test]
     fn first_verdict_wins_across_processes() {
-        let folder = tempfile::tempdir().unwrap();
-        let run = RunFolder::at(folder.path().join("run"), "run").unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let run = RunFolder::at(dir.path().join("run"), "run").unwrap();
         assert_eq!((run.halted(), run.apply_denied()), (None, None));
         let verdict = |name: &str| Verdict { integration: name.into(), message: "no\nreally".into() };
         run.halt(&verdict("first")).unwrap();
         run.halt(&verdict("second")).unwrap();
-        let other = RunFolder::at(folder.path().join("run"), "run").unwrap();
+        let other = RunFolder::at(dir.path().join("run"), "run").unwrap();
         assert_eq!((other.halted(), other.apply_denied()), (Some(verdict("first")), None));
         other.deny_apply(&verdict("budget")).unwrap();
         assert_eq!(run.apply_denied(), Some(verdict("budget")));
@@ -356,8 +356,8 @@ mod tests {
 
     #[test]
     fn pending_verdict_blocks_apply() {
-        let folder = tempfile::tempdir().unwrap();
-        let run = RunFolder::at(folder.path().join("run"), "run").unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let run = RunFolder::at(dir.path().join("run"), "run").unwrap();
         let verdict = Verdict { integration: "budget".into(), message: "has not answered".into() };
         let (first, second) = (run.ask_for_verdict(&verdict).unwrap(), run.ask_for_verdict(&verdict).unwrap());
         first.answered();
@@ -371,16 +371,16 @@ mod tests {
 
     #[test]
     fn unreadable_verdict_denies_apply() {
-        let folder = tempfile::tempdir().unwrap();
-        let run = RunFolder::at(folder.path().join("run"), "run").unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let run = RunFolder::at(dir.path().join("run"), "run").unwrap();
         fs::write(run.path().join("halt.json"), "{").unwrap();
         assert!(run.halted().unwrap().message.contains("failed to read"));
     }
 
     #[test]
     fn counts_walks_per_provider() {
-        let folder = tempfile::tempdir().unwrap();
-        let run = RunFolder::at(folder.path().join("run"), "run").unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let run = RunFolder::at(dir.path().join("run"), "run").unwrap();
         assert_eq!(["a/b", "a/b", "a/c"].map(|provider| run.next_pass(provider)), [1, 1, 1]);
         assert_eq!(run.previewed("a/b"), None);
         let plans = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<BTreeSet<String>>();
@@ -395,15 +395,15 @@ mod tests {
     #[cfg(unix)]
     #[test]
     fn rejects_non_directory_path() {
-        let folder = tempfile::tempdir().unwrap();
-        std::os::unix::fs::symlink(folder.path(), folder.path().join("run")).unwrap();
-        assert!(RunFolder::at(folder.path().join("run"), "run").is_err());
+        let dir = tempfile::tempdir().unwrap();
+        std::os::unix::fs::symlink(dir.path(), dir.path().join("run")).unwrap();
+        assert!(RunFolder::at(dir.path().join("run"), "run").is_err());
     }
 
     #[test]
     fn denial_survives_failed_write() {
-        let folder = tempfile::tempdir().unwrap();
-        let open = || RunFolder::at(folder.path().join("run"), "run").unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let open = || RunFolder::at(dir.path().join("run"), "run").unwrap();
         let (run, verdict) = (open(), Verdict { integration: "policy".into(), message: "no".to_owned() });
         run.reserve_denial().unwrap();
         for name in [DENIAL_FILE, HALT_FILE] {
@@ -417,8 +417,8 @@ mod tests {
 
     #[test]
     fn removed_dir_blocks_apply() {
-        let folder = tempfile::tempdir().unwrap();
-        let run = RunFolder::at(folder.path().join("run"), "run").unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let run = RunFolder::at(dir.path().join("run"), "run").unwrap();
         run.remove();
         assert!(run.apply_denied().unwrap().message.contains("failed to read"));
     }

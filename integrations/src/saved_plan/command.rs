@@ -24,7 +24,7 @@ type Environment = HashMap<OsString, OsString>;
 /// A Terraform or OpenTofu command that writes or applies a plan file.
 pub(crate) struct PlanCommand {
     program: PathBuf,
-    directory: PathBuf,
+    dir: PathBuf,
     environment: Environment,
     arguments: PlanArgs,
 }
@@ -72,9 +72,9 @@ impl PlanCommand {
         Self::new(program.into(), &arguments, directory.into(), environment.into_iter().collect())
     }
 
-    fn new(program: PathBuf, arguments: &[String], directory: PathBuf, environment: Environment) -> Option<Self> {
+    fn new(program: PathBuf, arguments: &[String], dir: PathBuf, environment: Environment) -> Option<Self> {
         let arguments = PlanArgs::parse(arguments, |name| env_var(&environment, name))?;
-        let command = Self { program, directory, environment, arguments };
+        let command = Self { program, dir, environment, arguments };
         // `-out=/dev/null` saves nothing that could be read back.
         let is_discarded =
             command.usage() == PlanUsage::Writes && command.path().metadata().is_ok_and(|file| !file.is_file());
@@ -107,7 +107,7 @@ impl PlanCommand {
     }
 
     fn root_module_dir(&self) -> PathBuf {
-        self.directory.join(self.arguments.chdir.as_deref().unwrap_or_default())
+        self.dir.join(self.arguments.chdir.as_deref().unwrap_or_default())
     }
 
     /// Reads the plan file. The error explains why that failed.
@@ -145,12 +145,12 @@ impl PlanCommand {
         let output = query_command(&self.program, &self.environment)
             // Participating providers record themselves in the command's folder.
             .envs(self.environment.get_key_value(OsStr::new(COMMAND_ENV_VAR)))
-            .args(self.arguments.chdir.iter().map(|directory| format!("-chdir={directory}")))
+            .args(self.arguments.chdir.iter().map(|dir| format!("-chdir={dir}")))
             .args(subcommand)
             .args(["-json", "-no-color"])
             .args(flags)
             .args(file.into_iter().flat_map(|file| ["--", file]))
-            .current_dir(&self.directory)
+            .current_dir(&self.dir)
             .output()
             .await
             .map_err(|error| error.to_string())?;

@@ -76,7 +76,7 @@ fn is_compatible(sent: &Json, planned: &Value) -> bool {
         (Json::Array(items), ValueKind::List(_, others)) => {
             items.iter().zip(others.iter()).all(|(item, other)| is_compatible(item, other))
         }
-        (Json::Object(members), ValueKind::Object(others) | ValueKind::Map(_, others)) => members
+        (Json::Object(fields), ValueKind::Object(others) | ValueKind::Map(_, others)) => fields
             .iter()
             .all(|(name, member)| others.get(name.as_str()).is_none_or(|other| is_compatible(member, other))),
         _ => true,
@@ -96,9 +96,9 @@ fn redact_marked(sent: &mut Json, planned: &Value, path: &Path, removed: &mut Ve
                 redact_marked(item, other, &path.clone().index(index), removed);
             }
         }
-        (Json::Object(members), kind @ (ValueKind::Object(others) | ValueKind::Map(_, others))) => {
+        (Json::Object(fields), kind @ (ValueKind::Object(others) | ValueKind::Map(_, others))) => {
             let step = if matches!(kind, ValueKind::Map(..)) { PathStep::Key } else { PathStep::Attribute };
-            members.retain(|name, member| {
+            fields.retain(|name, member| {
                 let Some((name, other)) = others.get_key_value(name.as_str()) else { return true };
                 !redact_marked(member, other, &path.clone().then(step(name.clone())), removed)
             });

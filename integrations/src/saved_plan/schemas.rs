@@ -74,9 +74,9 @@ impl ProviderSchemas {
 
 /// Stands in for a missing schema. Every attribute is dynamic, so the strictest redaction rules apply.
 pub(super) fn dynamic_block(objects: [&Json; 3]) -> Block {
-    let members: BTreeMap<_, _> = objects.into_iter().filter_map(Json::as_object).flatten().collect();
+    let fields: BTreeMap<_, _> = objects.into_iter().filter_map(Json::as_object).flatten().collect();
     let attribute = |name: &String| Attribute { computed: true, ..Attribute::new(name.as_str(), Type::Dynamic) };
-    Block { attributes: members.into_keys().map(attribute).collect(), ..Block::default() }
+    Block { attributes: fields.into_keys().map(attribute).collect(), ..Block::default() }
 }
 
 impl BlockJson {

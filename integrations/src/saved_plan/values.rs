@@ -40,8 +40,8 @@ impl EncodedValue<'_> {
     }
 
     fn decode_mapping(self, ty: &Type) -> Value {
-        let members = [self.known, self.unknown].into_iter().filter_map(Json::as_object).flatten();
-        let names: BTreeSet<&str> = members.map(|(name, _)| name.as_str()).collect();
+        let fields = [self.known, self.unknown].into_iter().filter_map(Json::as_object).flatten();
+        let names: BTreeSet<&str> = fields.map(|(name, _)| name.as_str()).collect();
         let entries = names.into_iter().map(|name| (name, self.child(name).decode(field_type(ty, name))));
         match ty {
             Type::Map(element) => Value::map(Type::clone(element), entries),

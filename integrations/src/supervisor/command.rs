@@ -10,13 +10,13 @@ use tokio::io::AsyncWriteExt as _;
 use super::endpoint::{BoxedReader, BoxedWriter, Endpoint};
 use super::review::PlanReviewer;
 use super::wire::{ClientMessage, CommandHello, MAX_LINE_BYTES, encode_line};
-use crate::process::{Framing, Piece};
+use crate::process::{Framing, Segment};
 use crate::run_state::{CommandDir, RunFolder};
 use crate::saved_plan::{Invocation, PlanCommand, PreviewStep};
 
 /// A plan for the integrations to check.
 #[derive(Debug, Serialize, Deserialize)]
-pub enum Subject {
+pub enum CheckSubject {
     /// The plan file that a command has written, or is about to apply.
     PlanFile(Invocation),
     /// The preview of the update that is about to start.
@@ -49,12 +49,12 @@ impl CheckedCommand {
     ///
     /// # Errors
     /// `denobridge run` cannot be reached.
-    pub async fn begin(run: &RunFolder, folder: &CommandDir) -> io::Result<Self> {
+    pub async fn begin(run: &RunFolder, dir: &CommandDir) -> io::Result<Self> {
         let endpoint = Endpoint::of(run)?.ok_or(io::ErrorKind::NotFound)?;
         let (reader, writer) = endpoint.connect().await?;
         let mut command = Self { reader, writer, framing: Framing::new(MAX_LINE_BYTES) };
         command
-            .send(&ClientMessage::Command(CommandHello { token: endpoint.token, folder: folder.path().into() }))
+            .send(&ClientMessage::Command(CommandHello { token: endpoint.token, folder: dir.path().into() }))
             .await?;
         Ok(command)
     }
@@ -63,14 +63,14 @@ impl CheckedCommand {
     ///
     /// # Errors
     /// No decision arrived.
-    pub async fn check(&mut self, subject: &Subject) -> io::Result<CheckResult> {
+    pub async fn check(&mut self, subject: &CheckSubject) -> io::Result<CheckResult> {
         self.send(subject).await
     }
 
     async fn send(&mut self, message: &impl Serialize) -> io::Result<CheckResult> {
         self.writer.write_all(&encode_line(message)).await?;
         match self.framing.next(&mut self.reader).await? {
-            Piece::Line(text) => Ok(serde_json::from_slice(text)?),
+            Segment::Line(text) => Ok(serde_json::from_slice(text)?),
             _ => Err(io::Error::other("connection closed")),
         }
     }
@@ -79,24 +79,24 @@ impl CheckedCommand {
 /// Serves one command after its handshake.
 pub(super) async fn serve(
     reviews: &PlanReviewer,
-    folder: CommandDir,
+    dir: CommandDir,
     mut framing: Framing,
     mut reader: BoxedReader,
     mut writer: BoxedWriter,
 ) {
-    let host = folder.name();
+    let host = dir.name();
     reviews.begin_command(&host).await;
     let mut decision = CheckResult::default();
     while writer.write_all(&encode_line(&decision)).await.is_ok()
-        && let Ok(Piece::Line(text)) = framing.next(&mut reader).await
+        && let Ok(Segment::Line(text)) = framing.next(&mut reader).await
         && let Ok(subject) = serde_json::from_slice(text)
     {
         decision = match subject {
-            Subject::PlanFile(invocation) => match PlanCommand::from_invocation(invocation) {
-                Some(command) => reviews.check_plan_file(&host, &command, Some(&folder)).await,
+            CheckSubject::PlanFile(invocation) => match PlanCommand::from_invocation(invocation) {
+                Some(command) => reviews.check_plan_file(&host, &command, Some(&dir)).await,
                 None => CheckResult::default(),
             },
-            Subject::Preview { destroys, steps } => reviews.check_preview(&folder, destroys, steps).await,
+            CheckSubject::Preview { destroys, steps } => reviews.check_preview(&dir, destroys, steps).await,
         };
     }
     reviews.end_command(&host).await;

@@ -16,51 +16,52 @@ use crate::redaction::{KnownSecrets, View};
 pub(super) async fn dispatch_event(
     engine: &Engine,
     operation: &StageTracker,
-    mut ask: HookRequest,
+    mut request: HookRequest,
     secrets: &KnownSecrets,
     located: Option<&ReportedAddress>,
     log: Option<&Arc<dyn LogSink>>,
 ) -> Result<Outcome, String> {
-    operation.assign_run_fields(&mut ask.run);
-    for message in &mut ask.messages {
-        add_run_context(message, &ask.run, located);
+    operation.assign_run_fields(&mut request.run);
+    for message in &mut request.messages {
+        add_run_context(message, &request.run, located);
     }
-    let label = Label::from_address(located.map_or(&ask.label, |located| &located.address));
-    let question = HookCall {
-        hook: ask.hook,
-        run: &ask.run,
-        host: &ask.host,
-        who: Recipients::ForProvider(&ask.provider),
-        number: ask.number,
-        type_name: ask.type_name.as_deref(),
-        id: ask.resource_id.as_deref(),
-        action: ask.action,
+    let label = Label::from_address(located.map_or(&request.label, |located| &located.address));
+    let call = HookCall {
+        hook: request.hook,
+        run: &request.run,
+        host: &request.host,
+        recipients: Recipients::ForProvider(&request.provider),
+        number: request.number,
+        type_name: request.type_name.as_deref(),
+        id: request.resource_id.as_deref(),
+        action: request.action,
         label: &label,
         secrets: Some(secrets),
-        repeated: ask.repeated,
+        repeated: request.repeated,
         log,
     };
-    let views = payloads_by_view(engine, &question, &ask)?;
+    let views = payloads_by_view(engine, &call, &request)?;
     let message = |view: &View<'_>| {
         let found = views.iter().find(|(other, _)| other == view);
         found.map(|(_, message)| *message)
     };
-    Ok(engine.call_hook(&question, message).await)
+    Ok(engine.call_hook(&call, message).await)
 }
 
 /// Pairs each view with its payload. Fails if one is missing.
 fn payloads_by_view<'a>(
     engine: &'a Engine,
-    question: &HookCall<'_>,
-    ask: &'a HookRequest,
+    call: &HookCall<'_>,
+    request: &'a HookRequest,
 ) -> Result<Vec<(View<'a>, &'a Json)>, String> {
-    let message = |at: usize| ask.messages.get(at).ok_or_else(|| "the request is missing an event payload".to_owned());
+    let message =
+        |at: usize| request.messages.get(at).ok_or_else(|| "the request is missing an event payload".to_owned());
     let mut views = Vec::new();
-    if let Some(view) = engine.report_view(question) {
-        views.push((view, message(ask.report.unwrap_or(usize::MAX))?));
+    if let Some(view) = engine.report_view(call) {
+        views.push((view, message(request.report.unwrap_or(usize::MAX))?));
     }
-    for integration in engine.configuration().integrations.iter().filter(|one| question.is_allowed_for(one)) {
-        let at = ask.views.iter().find(|(name, _)| *name == integration.name).map_or(usize::MAX, |(_, at)| *at);
+    for integration in engine.configuration().integrations.iter().filter(|one| call.is_allowed_for(one)) {
+        let at = request.views.iter().find(|(name, _)| *name == integration.name).map_or(usize::MAX, |(_, at)| *at);
         views.push((View::from(&**integration), message(at)?));
     }
     Ok(views)
@@ -68,10 +69,10 @@ fn payloads_by_view<'a>(
 
 /// Adds the run-wide fields and the resource's address to a payload.
 fn add_run_context(message: &mut Json, run: &Run, located: Option<&ReportedAddress>) {
-    if let Some(members) = message.get_mut("run").and_then(Json::as_object_mut) {
-        members.insert("id".into(), (*run.id).into());
-        members.insert("seq".into(), run.seq.into());
-        members.insert("operation".into(), serde_json::to_value(run.operation).unwrap_or_default());
+    if let Some(fields) = message.get_mut("run").and_then(Json::as_object_mut) {
+        fields.insert("id".into(), (*run.id).into());
+        fields.insert("seq".into(), run.seq.into());
+        fields.insert("operation".into(), serde_json::to_value(run.operation).unwrap_or_default());
     }
     let Some(located) = located else { return };
     let Some(resource) = message.get_mut("resource").and_then(Json::as_object_mut) else { return };

@@ -133,9 +133,9 @@ mod tests {
 
     #[tokio::test]
     async fn falls_back_to_tcp_port() {
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         // No socket has a path of so many bytes.
-        let run = RunFolder::at(folder.path().join("r".repeat(200)), "run").unwrap();
+        let run = RunFolder::at(dir.path().join("r".repeat(200)), "run").unwrap();
         assert_eq!(Endpoint::of(&run).unwrap(), None);
         let listener = Listener::bind(&run, "word").await.unwrap();
         let endpoint = Endpoint::of(&run).unwrap().unwrap();

@@ -24,7 +24,7 @@ pub struct ReportedAddress {
 /// The output parsed so far.
 #[derive(Default)]
 pub struct Stream {
-    told: Mutex<StreamState>,
+    state: Mutex<StreamState>,
     summarized: Notify,
 }
 
@@ -33,14 +33,14 @@ struct StreamState {
     /// Addresses by type and ID. Ambiguous entries are `None`.
     by_id: HashMap<(String, String), Option<ReportedAddress>>,
     /// Operations in progress, by address and action.
-    begun: BTreeMap<(String, String), ActiveOperation>,
+    active: BTreeMap<(String, String), ActiveOperation>,
     planned: Vec<PlannedChange>,
     is_planned: bool,
 }
 
 struct ActiveOperation {
     type_name: String,
-    located: ReportedAddress,
+    address: ReportedAddress,
     is_taken: bool,
 }
 
@@ -81,14 +81,14 @@ impl Stream {
     /// Parses one output line. Unrecognized lines are ignored.
     pub fn take(&self, line: &[u8]) {
         let Ok(line) = serde_json::from_slice::<OutputLine>(line) else { return };
-        let mut told = self.told.lock();
+        let mut state = self.state.lock();
         match (line.kind.as_str(), line.hook, line.change) {
-            ("refresh_start" | "refresh_complete", Some(hook), _) => told.record_id(&hook),
-            ("apply_start", Some(hook), _) => told.begin_operation(hook),
-            ("apply_complete" | "apply_errored", Some(hook), _) => told.end_operation(&hook),
-            ("planned_change", _, Some(change)) => told.record_change(&change),
+            ("refresh_start" | "refresh_complete", Some(hook), _) => state.record_id(&hook),
+            ("apply_start", Some(hook), _) => state.begin_operation(hook),
+            ("apply_complete" | "apply_errored", Some(hook), _) => state.end_operation(&hook),
+            ("planned_change", _, Some(change)) => state.record_change(&change),
             ("change_summary", ..) if line.changes.is_some_and(|changes| changes["operation"] == "plan") => {
-                told.is_planned = true;
+                state.is_planned = true;
                 self.summarized.notify_one();
             }
             _ => {}
@@ -102,8 +102,8 @@ impl Stream {
 
     /// The planned changes, once the summary has been printed.
     pub(super) fn planned_changes(&self) -> Option<Vec<PlannedChange>> {
-        let told = self.told.lock();
-        told.is_planned.then(|| told.planned.clone())
+        let state = self.state.lock();
+        state.is_planned.then(|| state.planned.clone())
     }
 
     /// Finds a call's address by type and ID, or by type and action.
@@ -113,24 +113,24 @@ impl Stream {
         id: Option<&str>,
         action: Option<&str>,
     ) -> Option<ReportedAddress> {
-        let mut told = self.told.lock();
+        let mut state = self.state.lock();
         // A new resource may reuse another resource's ID.
         if let Some(id) = id.filter(|_| action != Some("create"))
-            && let Some(located) = told.by_id.get(&(type_name.to_owned(), id.to_owned()))
+            && let Some(located) = state.by_id.get(&(type_name.to_owned(), id.to_owned()))
         {
             return located.clone();
         }
         let action = action?;
-        let mut fitting = told
-            .begun
+        let mut fitting = state
+            .active
             .iter_mut()
-            .filter(|((_, doing), begun)| doing == action && begun.type_name == type_name && !begun.is_taken);
+            .filter(|((_, doing), active)| doing == action && active.type_name == type_name && !active.is_taken);
         let (_, only) = fitting.next()?;
         if fitting.next().is_some() {
             return None;
         }
         only.is_taken = true;
-        Some(only.located.clone())
+        Some(only.address.clone())
     }
 }
 
@@ -153,13 +153,13 @@ impl StreamState {
 
     fn begin_operation(&mut self, hook: HookPayload) {
         self.record_id(&hook);
-        let located = ReportedAddress::from(&hook.resource);
-        let begun = ActiveOperation { type_name: hook.resource.resource_type, located, is_taken: false };
-        self.begun.insert((hook.resource.addr, hook.action), begun);
+        let address = ReportedAddress::from(&hook.resource);
+        let active = ActiveOperation { type_name: hook.resource.resource_type, address, is_taken: false };
+        self.active.insert((hook.resource.addr, hook.action), active);
     }
 
     fn end_operation(&mut self, hook: &HookPayload) {
-        self.begun.remove(&(hook.resource.addr.clone(), hook.action.clone()));
+        self.active.remove(&(hook.resource.addr.clone(), hook.action.clone()));
         self.record_id(hook);
     }
 
@@ -197,8 +197,8 @@ mod tests {
             "implied_provider": "t", "resource": "t.a",
         });
         let what = serde_json::json!({ "resource": resource, "action": action, "id_key": "id", "id_value": id });
-        let member = if kind == "planned_change" { "change" } else { "hook" };
-        serde_json::json!({ "@level": "info", "type": kind, member: what }).to_string().into_bytes()
+        let field = if kind == "planned_change" { "change" } else { "hook" };
+        serde_json::json!({ "@level": "info", "type": kind, field: what }).to_string().into_bytes()
     }
 
     fn address_string(located: Option<ReportedAddress>) -> Option<String> {

@@ -1,11 +1,11 @@
 //! Implements `denobridge run`, which shares one engine among all provider processes of a command.
 //!
 //! ```text
-//! denobridge run ── Wrapper: engine, report, stages ◄── JSON lines over a socket ── Remote ◄── Engine ◄── Hooks
-//!      └─ terraform, pulumi ─ starts ─► provider processes ──────────────────────────┘
+//! denobridge run ── Supervisor: engine, report, stages ◄── JSON lines over a socket ── RemoteEngine ◄── Engine ◄── Hooks
+//!      └─ terraform, pulumi ─ starts ─► provider processes ────────────────────────────┘
 //! ```
 //!
-//! Each provider process builds a redacted event per view. The [`Wrapper`] owns the integrations, numbers the events, merges
+//! Each provider process builds a redacted event per view. The [`Supervisor`] owns the integrations, numbers the events, merges
 //! the providers' stages, and adds addresses from Terraform's JSON output ([`Stream`]). The handshake verifies that both
 //! sides loaded the same configuration.
 
@@ -22,13 +22,16 @@ mod wire;
 #[doc(hidden)]
 pub use crate::saved_plan::{CommandLine, Flag, Invocation, PreviewState, PreviewStep, is_terraform};
 #[doc(hidden)]
-pub use command::{CheckResult, CheckedCommand, Subject};
+pub use command::{CheckResult, CheckSubject, CheckedCommand};
 pub use endpoint::Endpoint;
 pub use json_output::{ReportedAddress, Stream};
 pub use remote::PATIENCE;
 pub(crate) use remote::RemoteEngine;
-pub use server::{Source, Tell, Wrapper, WrapperOptions};
+pub use server::{OutputSource, ReportFn, Supervisor, SupervisorOptions};
 
 // Released names.
 #[doc(hidden)]
-pub use self::ReportedAddress as Located;
+pub use self::{
+    OutputSource as Source, ReportFn as Tell, ReportedAddress as Located, Supervisor as Wrapper,
+    SupervisorOptions as WrapperOptions,
+};

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use denobridge_core::Diagnostics;
 use denobridge_core::call::LogSink;
-use denobridge_process::rpc::{Calls, Outbox};
+use denobridge_process::rpc::{CallTable, Outbox};
 use parking_lot::Mutex;
 use serde::Serialize;
 use serde_json::Value as Json;
@@ -23,7 +23,7 @@ use super::wire::{
 };
 use crate::configuration::Configuration;
 use crate::engine::{HookCall, Outcome, Recipients};
-use crate::process::{Framing, Piece};
+use crate::process::{Framing, Segment};
 use crate::protocol::{Counts, HostKind};
 use crate::redaction::{KnownSecrets, View};
 use crate::run_state::{CommandDir, HostProcess, is_test_command};
@@ -42,7 +42,7 @@ pub(crate) struct RemoteEngine {
     /// Whether the host runs `terraform test`.
     is_test: bool,
     /// The connection and heartbeat timeout.
-    patience: Duration,
+    timeout: Duration,
     /// The result of connecting on first use.
     connection: OnceCell<Result<Arc<Connection>, Arc<str>>>,
 }
@@ -57,7 +57,7 @@ struct Connection {
     log: OnceLock<Arc<dyn LogSink>>,
 }
 
-type PendingRequests = Calls<HookResponse, String, Option<Arc<dyn LogSink>>>;
+type PendingRequests = CallTable<HookResponse, String, Option<Arc<dyn LogSink>>>;
 
 impl RemoteEngine {
     /// Creates a client that connects on first use and forwards new secrets from `known`.
@@ -66,54 +66,53 @@ impl RemoteEngine {
         configuration: Arc<Configuration>,
         known: KnownSecrets,
         host: &HostProcess,
-        (kind, patience): (HostKind, Duration),
+        (kind, timeout): (HostKind, Duration),
     ) -> Self {
         let (process, is_test) = (host.name(), is_test_command(&host.program().unwrap_or_default(), host.arguments()));
-        Self { endpoint, configuration, known, process, kind, is_test, patience, connection: OnceCell::new() }
+        Self { endpoint, configuration, known, process, kind, is_test, timeout, connection: OnceCell::new() }
     }
 
     /// Calls an instance hook. An error means that no integration was called.
     pub(crate) async fn call_hook<P: Serialize>(
         &self,
-        question: &HookCall<'_>,
+        call: &HookCall<'_>,
         report_view: Option<View<'_>>,
         params: impl Fn(&View<'_>) -> P,
     ) -> Result<Outcome, String> {
-        let EventPayloads { messages, views, report } = self.build_payloads(question, report_view, params);
+        let EventPayloads { messages, views, report } = self.build_payloads(call, report_view, params);
         if views.is_empty() && report.is_none() {
             return Ok(Outcome::default());
         }
-        let ask = |id| {
+        let send = |id| {
             ClientMessage::Ask(Box::new(HookRequest {
                 id,
-                hook: question.hook,
-                run: question.run.clone(),
-                host: question.host.clone(),
-                provider: provider_address(question),
-                number: question.number,
-                type_name: question.type_name.map(Into::into),
-                resource_id: question.id.map(str::to_owned),
-                action: question.action,
-                label: question.label.as_str().to_owned(),
-                secrets: question.secrets.map(KnownSecrets::export_scope).unwrap_or_default(),
-                repeated: question.repeated,
+                hook: call.hook,
+                run: call.run.clone(),
+                host: call.host.clone(),
+                provider: provider_address(call),
+                number: call.number,
+                type_name: call.type_name.map(Into::into),
+                resource_id: call.id.map(str::to_owned),
+                action: call.action,
+                label: call.label.as_str().to_owned(),
+                secrets: call.secrets.map(KnownSecrets::export_scope).unwrap_or_default(),
+                repeated: call.repeated,
                 messages,
                 views,
                 report,
             }))
         };
-        self.request(question.log, ask).await?.into_outcome()
+        self.request(call.log, send).await?.into_outcome()
     }
 
     /// Builds one payload per distinct view and assigns the recipients.
     fn build_payloads<P: Serialize>(
         &self,
-        question: &HookCall<'_>,
+        call: &HookCall<'_>,
         report_view: Option<View<'_>>,
         params: impl Fn(&View<'_>) -> P,
     ) -> EventPayloads {
-        let concerned =
-            self.configuration.integrations.iter().filter(|integration| question.is_allowed_for(integration));
+        let concerned = self.configuration.integrations.iter().filter(|integration| call.is_allowed_for(integration));
         let mut wanted: Vec<(Option<&Arc<str>>, View<'_>)> =
             concerned.map(|integration| (Some(&integration.name), View::from(&**integration))).collect();
         wanted.extend(report_view.map(|view| (None, view)));
@@ -134,23 +133,19 @@ impl RemoteEngine {
     }
 
     /// Reports the start or end of a provider's stage.
-    pub(crate) async fn report_stage(
-        &self,
-        question: &HookCall<'_>,
-        counts: Option<Counts>,
-    ) -> Result<Outcome, String> {
+    pub(crate) async fn report_stage(&self, call: &HookCall<'_>, counts: Option<Counts>) -> Result<Outcome, String> {
         let stage = |id| {
             ClientMessage::Stage(Box::new(StageRequest {
                 id,
-                hook: question.hook,
-                run: question.run.clone(),
-                host: question.host.clone(),
-                provider: provider_address(question),
+                hook: call.hook,
+                run: call.run.clone(),
+                host: call.host.clone(),
+                provider: provider_address(call),
                 counts,
                 is_test: self.is_test,
             }))
         };
-        self.request(question.log, stage).await?.into_outcome()
+        self.request(call.log, stage).await?.into_outcome()
     }
 
     /// Sends this process's new secrets and receives those of the others.
@@ -171,9 +166,9 @@ impl RemoteEngine {
         if !self.endpoint.checks_filters {
             return Diagnostics::new();
         }
-        let answer = self.request(None, |id| ClientMessage::Types { id, types }).await;
+        let result = self.request(None, |id| ClientMessage::Types { id, types }).await;
         // The next hook reports a connection failure.
-        answer.and_then(HookResponse::into_outcome).unwrap_or_default().diagnostics
+        result.and_then(HookResponse::into_outcome).unwrap_or_default().diagnostics
     }
 
     /// Forwards an interrupt. Pulumi's stop requests are ignored, because it sends one after every deployment.
@@ -197,12 +192,12 @@ impl RemoteEngine {
         message: impl FnOnce(u64) -> ClientMessage,
     ) -> Result<HookResponse, String> {
         let connected = self.connection.get_or_init(|| async {
-            let connected = tokio::time::timeout(self.patience, self.connect()).await;
+            let connected = tokio::time::timeout(self.timeout, self.connect()).await;
             connected
                 .unwrap_or_else(|_| {
                     Err(format!(
                         "timed out after {}s\nhint: set {PATIENCE} to a larger number of seconds",
-                        self.patience.as_secs()
+                        self.timeout.as_secs()
                     ))
                 })
                 .map_err(|reason| format!("failed to connect to `denobridge run`: {reason}").into())
@@ -211,7 +206,7 @@ impl RemoteEngine {
         if let Some(log) = log {
             let _ = connection.log.set(Arc::clone(log));
         }
-        let (id, answered) = connection.pending.lock().insert(log.cloned())?;
+        let (id, response) = connection.pending.lock().insert(log.cloned())?;
         let _asked = CancelGuard { connection, id };
         let text = encode_line(&message(id));
         if text.len() > MAX_LINE_BYTES {
@@ -227,7 +222,7 @@ impl RemoteEngine {
             }
             connection.outbox.send(text);
         }
-        answered.await.map_err(|_| "no response from `denobridge run`")?
+        response.await.map_err(|_| "no response from `denobridge run`")?
     }
 
     async fn connect(&self) -> Result<Arc<Connection>, String> {
@@ -237,13 +232,13 @@ impl RemoteEngine {
             token: self.endpoint.token.clone(),
             process: self.process.clone(),
             terms: PolicySettings::from(&*self.configuration),
-            command: Some(CommandDir::from_env().map(|folder| folder.name()).unwrap_or_default()),
+            command: Some(CommandDir::from_env().map(|dir| dir.name()).unwrap_or_default()),
         };
         writer.write_all(&encode_line(&ClientMessage::Hello(hello))).await.map_err(|error| error.to_string())?;
         let mut framing = Framing::new(MAX_LINE_BYTES);
         loop {
             match framing.next(&mut reader).await {
-                Ok(Piece::Line(text)) => match serde_json::from_slice(text) {
+                Ok(Segment::Line(text)) => match serde_json::from_slice(text) {
                     Ok(ServerMessage::Welcome) => break,
                     Ok(ServerMessage::Refused(reason)) => return Err(reason),
                     Ok(_) => {}
@@ -257,18 +252,18 @@ impl RemoteEngine {
             outbox: Outbox::default(),
             secrets_sent: Mutex::default(),
             known: self.known.clone(),
-            pending: Mutex::new(Calls::new(1)),
+            pending: Mutex::new(CallTable::new(1)),
             log: OnceLock::new(),
         });
         let writing = Arc::clone(&connection);
         tokio::spawn(async move { writing.outbox.write(writer).await });
-        tokio::spawn(read_loop(Arc::clone(&connection), reader, framing, self.patience));
+        tokio::spawn(read_loop(Arc::clone(&connection), reader, framing, self.timeout));
         Ok(connection)
     }
 }
 
-fn provider_address(question: &HookCall<'_>) -> Arc<str> {
-    match question.who {
+fn provider_address(call: &HookCall<'_>) -> Arc<str> {
+    match call.recipients {
         Recipients::ForProvider(provider) => provider.into(),
         Recipients::Named(_) => Arc::default(),
     }
@@ -310,8 +305,8 @@ impl Connection {
 
     fn handle_message(&self, message: ServerMessage) {
         match message {
-            ServerMessage::Answer(answer) => {
-                self.pending.lock().complete(answer.id, Ok(answer));
+            ServerMessage::Answer(response) => {
+                self.pending.lock().complete(response.id, Ok(response));
             }
             ServerMessage::Log { id, level, module, message } => {
                 let of_request = id.and_then(|id| self.pending.lock().get(id)?.clone());
@@ -325,18 +320,18 @@ impl Connection {
     }
 }
 
-async fn read_loop(connection: Arc<Connection>, mut reader: BoxedReader, mut framing: Framing, patience: Duration) {
-    let mut beats = tokio::time::interval(HEARTBEAT_INTERVAL);
-    beats.set_missed_tick_behavior(MissedTickBehavior::Delay);
+async fn read_loop(connection: Arc<Connection>, mut reader: BoxedReader, mut framing: Framing, timeout: Duration) {
+    let mut heartbeat = tokio::time::interval(HEARTBEAT_INTERVAL);
+    heartbeat.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut missed = 0;
     loop {
         let piece = tokio::select! {
             piece = framing.next(&mut reader) => piece,
-            _ = beats.tick() => {
+            _ = heartbeat.tick() => {
                 // Count ticks instead of elapsed time, because the user may have suspended both processes.
                 missed += 1;
-                if missed > patience.as_secs().max(1) {
-                    let seconds = patience.as_secs();
+                if missed > timeout.as_secs().max(1) {
+                    let seconds = timeout.as_secs();
                     return connection.close(&format!("no heartbeat received for {seconds}s\nhint: set {PATIENCE} to a larger number of seconds"));
                 }
                 continue;
@@ -344,14 +339,14 @@ async fn read_loop(connection: Arc<Connection>, mut reader: BoxedReader, mut fra
         };
         missed = 0;
         match piece {
-            Ok(Piece::Line(text)) => match serde_json::from_slice(text) {
+            Ok(Segment::Line(text)) => match serde_json::from_slice(text) {
                 Ok(message) => connection.handle_message(message),
                 Err(error) => return connection.close(&format!("invalid message: {error}")),
             },
-            Ok(Piece::Cut(_)) => {
+            Ok(Segment::Cut(_)) => {
                 return connection.close(&format!("a message exceeds the limit of {MAX_LINE_BYTES} bytes"));
             }
-            Ok(Piece::End) => return connection.close("connection closed"),
+            Ok(Segment::End) => return connection.close("connection closed"),
             Err(error) => return connection.close(&format!("read failed: {error}")),
         }
     }

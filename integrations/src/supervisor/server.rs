@@ -27,23 +27,23 @@ use super::wire::{
 use crate::configuration::ReportOptions;
 use crate::engine::{Engine, EngineOptions, Outcome};
 use crate::hooks::denial_error;
-use crate::process::{Framing, Piece};
+use crate::process::{Framing, Segment};
 use crate::protocol::{Action, ShutdownReason};
 use crate::run_state::{CommandDir, infer_operation};
 use crate::saved_plan::{Invocation, PlanCommand, PlanUsage, is_terraform};
-use crate::{Hook, Moment};
+use crate::{Hook, HookTiming};
 
 /// How long to wait for providers to disconnect after the command exits.
 const DISCONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A callback that prints diagnostics from the end of a stage.
-pub type Tell = Arc<dyn Fn(&Diagnostic) + Send + Sync>;
+pub type ReportFn = Arc<dyn Fn(&Diagnostic) + Send + Sync>;
 
 /// Terraform's parsed JSON output, and a callback that reads all pending output into it.
-pub type Source = (Arc<Stream>, Arc<dyn Fn() + Send + Sync>);
+pub type OutputSource = (Arc<Stream>, Arc<dyn Fn() + Send + Sync>);
 
-/// Options for a [`Wrapper`].
-pub struct WrapperOptions {
+/// Options for a [`Supervisor`].
+pub struct SupervisorOptions {
     /// The engine's options.
     pub engine: EngineOptions,
     /// The command's arguments.
@@ -51,16 +51,16 @@ pub struct WrapperOptions {
     /// An unguessable authentication token.
     pub token: String,
     /// Prints diagnostics that the host cannot receive.
-    pub tell: Tell,
+    pub tell: ReportFn,
     /// Terraform's JSON output, if available.
-    pub stream: Option<Source>,
+    pub stream: Option<OutputSource>,
 }
 
 /// The server that runs the integrations for a whole command.
-pub struct Wrapper {
+pub struct Supervisor {
     shared: Arc<ServerState>,
     tasks: Vec<JoinHandle<()>>,
-    tell: Tell,
+    report: ReportFn,
     /// The command that was passed to [`Self::admit_command`].
     direct: OnceLock<PlanCommand>,
 }
@@ -77,13 +77,13 @@ struct ServerState {
     reviews: PlanReviewer,
     terms: PolicySettings,
     token: String,
-    stream: Option<Source>,
+    stream: Option<OutputSource>,
     next: AtomicU64,
     /// The outgoing queue of each provider process.
     connections: Mutex<BTreeMap<u64, LineSender>>,
     count: watch::Sender<usize>,
     /// The addresses claimed by in-flight calls.
-    taken: Mutex<AssignedAddresses>,
+    assigned: Mutex<AssignedAddresses>,
 }
 
 type LineSender = mpsc::UnboundedSender<Vec<u8>>;
@@ -91,12 +91,12 @@ type LineSender = mpsc::UnboundedSender<Vec<u8>>;
 /// Addresses by connection, provider and the number of the request.
 type AssignedAddresses = HashMap<(u64, Arc<str>, u64), ReportedAddress>;
 
-impl Wrapper {
+impl Supervisor {
     /// Starts listening in the run directory.
     ///
     /// # Errors
     /// The socket cannot be created.
-    pub async fn start(options: WrapperOptions) -> io::Result<Self> {
+    pub async fn start(options: SupervisorOptions) -> io::Result<Self> {
         Self::start_with_report(options, ReportOptions::default()).await
     }
 
@@ -104,17 +104,17 @@ impl Wrapper {
     ///
     /// # Errors
     /// The socket cannot be created.
-    pub async fn start_with_report(options: WrapperOptions, report: ReportOptions) -> io::Result<Self> {
-        let WrapperOptions { engine, arguments, token, tell, stream } = options;
+    pub async fn start_with_report(options: SupervisorOptions, report: ReportOptions) -> io::Result<Self> {
+        let SupervisorOptions { engine, arguments, token, tell, stream } = options;
         let listener = Listener::bind(&engine.run, &token).await?;
         let configuration = engine.configuration.clone();
         let engine = Engine::with_report(engine, report);
-        let told = stream.as_ref().map(|(stream, _)| Arc::clone(stream));
+        let reported = stream.as_ref().map(|(stream, _)| Arc::clone(stream));
         let operation = Arc::new(StageTracker::new(
             Arc::clone(&engine),
             infer_operation(&arguments),
             Arc::clone(&tell),
-            told.clone(),
+            reported.clone(),
         ));
         let shared = Arc::new(ServerState {
             reviews: PlanReviewer::new(Arc::clone(&engine), Arc::clone(&operation), Arc::clone(&tell)),
@@ -126,12 +126,12 @@ impl Wrapper {
             next: AtomicU64::new(0),
             connections: Mutex::default(),
             count: watch::Sender::new(0),
-            taken: Mutex::default(),
+            assigned: Mutex::default(),
         });
         let log: Arc<dyn LogSink> = Arc::new(LatestProviderLog(Arc::downgrade(&shared)));
         shared.engine.set_log(&log);
         let mut tasks = vec![tokio::spawn(accept_loop(Arc::clone(&shared), listener))];
-        if let Some(stream) = told {
+        if let Some(stream) = reported {
             let shared = Arc::clone(&shared);
             tasks.push(tokio::spawn(async move {
                 loop {
@@ -140,7 +140,7 @@ impl Wrapper {
                 }
             }));
         }
-        Ok(Self { shared, tasks, tell, direct: OnceLock::new() })
+        Ok(Self { shared, tasks, report: tell, direct: OnceLock::new() })
     }
 
     /// Call before starting the command. If it applies a saved plan, integrations check that plan now. Returns whether the
@@ -180,7 +180,7 @@ impl Wrapper {
         let refused = self.shared.operation.finish().await;
         self.shared.engine.shutdown(ShutdownReason::Complete).await;
         if let Some(warning) = self.shared.engine.report_error() {
-            (self.tell)(warning);
+            (self.report)(warning);
         }
         self.tasks.iter().for_each(JoinHandle::abort);
         refused
@@ -206,8 +206,8 @@ async fn serve_connection(shared: Arc<ServerState>, mut reader: BoxedReader, mut
     let welcomed = tokio::time::timeout(HANDSHAKE_TIMEOUT, shared.accept_handshake(&mut framing, &mut reader)).await;
     let peer = match welcomed {
         Ok(Ok(Client::Provider(peer))) => peer,
-        Ok(Ok(Client::Command(folder))) => {
-            return command::serve(&shared.reviews, folder, framing, reader, writer).await;
+        Ok(Ok(Client::Command(dir))) => {
+            return command::serve(&shared.reviews, dir, framing, reader, writer).await;
         }
         Ok(Err(reason)) => {
             let _ = writer.write_all(&encode_line(&ServerMessage::Refused(reason))).await;
@@ -227,12 +227,12 @@ async fn serve_connection(shared: Arc<ServerState>, mut reader: BoxedReader, mut
     // Run-wide hooks always complete, so that a disconnection cannot discard a denial.
     let mut lasting = JoinSet::new();
     let mut secrets_sent = 0;
-    while let Ok(Piece::Line(text)) = framing.next(&mut reader).await {
+    while let Ok(Segment::Line(text)) = framing.next(&mut reader).await {
         let Ok(message) = serde_json::from_slice::<ClientMessage>(text) else { break };
         while tasks.try_join_next().is_some() || lasting.try_join_next().is_some() {}
         let (shared, peer) = (Arc::clone(&shared), peer.clone());
         let log_of = |id| -> Arc<dyn LogSink> { Arc::new(RequestLog { lines: lines.clone(), id: Some(id) }) };
-        let answers = lines.clone();
+        let responses = lines.clone();
         let (id, task) = match message {
             ClientMessage::Hello(_) | ClientMessage::Command(_) => break,
             ClientMessage::Secrets(secrets) => {
@@ -264,25 +264,25 @@ async fn serve_connection(shared: Arc<ServerState>, mut reader: BoxedReader, mut
                 }
                 continue;
             }
-            ClientMessage::Ask(ask) => {
-                let (id, log) = (ask.id, log_of(ask.id));
-                let owed = ResponseGuard::new(answers, id);
-                (id, tasks.spawn(async move { owed.respond(shared.call_hook(&peer, *ask, &log).await) }))
+            ClientMessage::Ask(request) => {
+                let (id, log) = (request.id, log_of(request.id));
+                let guard = ResponseGuard::new(responses, id);
+                (id, tasks.spawn(async move { guard.respond(shared.call_hook(&peer, *request, &log).await) }))
             }
             ClientMessage::Stage(stage) => {
                 let (id, log) = (stage.id, log_of(stage.id));
-                let owed = ResponseGuard::new(answers, id);
-                lasting.spawn(async move { owed.respond(Ok(shared.handle_stage(&peer, *stage, &log).await)) });
+                let guard = ResponseGuard::new(responses, id);
+                lasting.spawn(async move { guard.respond(Ok(shared.handle_stage(&peer, *stage, &log).await)) });
                 continue;
             }
             ClientMessage::Changes { id } => {
-                let owed = ResponseGuard::new(answers, id);
+                let guard = ResponseGuard::new(responses, id);
                 lasting.spawn(async move {
                     shared.drain_output().await;
                     shared.operation.on_before_changes(&peer).await;
                     // The provider reads the same denial from the run directory, unless it could not be saved.
                     let denial = shared.engine.run_dir().apply_denied().map(|verdict| denial_error(&verdict));
-                    owed.respond(Ok(Outcome { denied: denial.is_some(), diagnostics: denial.into_iter().collect() }));
+                    guard.respond(Ok(Outcome { denied: denial.is_some(), diagnostics: denial.into_iter().collect() }));
                 });
                 continue;
             }
@@ -293,7 +293,7 @@ async fn serve_connection(shared: Arc<ServerState>, mut reader: BoxedReader, mut
     tasks.shutdown().await;
     while lasting.join_next().await.is_some() {}
     shared.connections.lock().remove(&peer.connection);
-    shared.taken.lock().retain(|(connection, ..), _| *connection != peer.connection);
+    shared.assigned.lock().retain(|(connection, ..), _| *connection != peer.connection);
     drop(lines);
     shared.operation.on_disconnect(&peer).await;
     shared.count.send_modify(|count| *count -= 1);
@@ -304,16 +304,16 @@ async fn serve_connection(shared: Arc<ServerState>, mut reader: BoxedReader, mut
 struct ResponseGuard {
     lines: LineSender,
     id: u64,
-    is_paid: bool,
+    is_sent: bool,
 }
 
 impl ResponseGuard {
     fn new(lines: LineSender, id: u64) -> Self {
-        Self { lines, id, is_paid: false }
+        Self { lines, id, is_sent: false }
     }
 
     fn respond(mut self, outcome: Result<Outcome, String>) {
-        self.is_paid = true;
+        self.is_sent = true;
         send_response(&self.lines, self.id, outcome);
     }
 }
@@ -321,7 +321,7 @@ impl ResponseGuard {
 impl Drop for ResponseGuard {
     fn drop(&mut self) {
         // A cancelled request needs no response.
-        if !self.is_paid && std::thread::panicking() {
+        if !self.is_sent && std::thread::panicking() {
             send_response(
                 &self.lines,
                 self.id,
@@ -332,16 +332,16 @@ impl Drop for ResponseGuard {
 }
 
 fn send_response(lines: &LineSender, id: u64, outcome: Result<Outcome, String>) {
-    let answer = outcome.map_or_else(
-        |fault| HookResponse { id, fault: Some(fault), ..HookResponse::default() },
+    let response = outcome.map_or_else(
+        |error| HookResponse { id, fault: Some(error), ..HookResponse::default() },
         |outcome| HookResponse::from_outcome(id, outcome),
     );
     // The client may have disconnected.
-    let _ = lines.send(encode_line(&ServerMessage::Answer(answer)));
+    let _ = lines.send(encode_line(&ServerMessage::Answer(response)));
 }
 
 async fn write_loop(mut writer: BoxedWriter, mut lines: mpsc::UnboundedReceiver<Vec<u8>>) {
-    let mut beats = tokio::time::interval(HEARTBEAT_INTERVAL);
+    let mut heartbeat = tokio::time::interval(HEARTBEAT_INTERVAL);
     let beat = encode_line(&ServerMessage::Beat);
     loop {
         let written = tokio::select! {
@@ -349,7 +349,7 @@ async fn write_loop(mut writer: BoxedWriter, mut lines: mpsc::UnboundedReceiver<
                 Some(line) => writer.write_all(&line).await,
                 None => break,
             },
-            _ = beats.tick() => writer.write_all(&beat).await,
+            _ = heartbeat.tick() => writer.write_all(&beat).await,
         };
         if written.is_err() {
             return;
@@ -361,7 +361,9 @@ async fn write_loop(mut writer: BoxedWriter, mut lines: mpsc::UnboundedReceiver<
 impl ServerState {
     /// Validates the handshake and identifies the client.
     async fn accept_handshake(&self, framing: &mut Framing, reader: &mut BoxedReader) -> Result<Client, String> {
-        let Ok(Piece::Line(text)) = framing.next(reader).await else { return Err("no handshake received".to_owned()) };
+        let Ok(Segment::Line(text)) = framing.next(reader).await else {
+            return Err("no handshake received".to_owned());
+        };
         let ProviderHello { form, token, process, terms, command } = match serde_json::from_slice(text) {
             Ok(ClientMessage::Hello(hello)) => hello,
             Ok(ClientMessage::Command(hello)) if hello.token == self.token => {
@@ -399,33 +401,33 @@ impl ServerState {
         self.operation.handle_stage(peer, stage, log).await
     }
 
-    async fn call_hook(&self, peer: &Peer, ask: HookRequest, log: &Arc<dyn LogSink>) -> Result<Outcome, String> {
-        let Some(mut ask) = self.reviews.intercept(&peer.host, ask) else { return Ok(Outcome::default()) };
-        let secrets = self.engine.known_secrets().with_scope(std::mem::take(&mut ask.secrets));
-        let planned = self.reviews.apply_plan_marks(peer, &mut ask, &secrets);
-        let located = self.resolve_address(peer, &ask).await.or(planned);
-        dispatch_event(&self.engine, &self.operation, ask, &secrets, located.as_ref(), Some(log)).await
+    async fn call_hook(&self, peer: &Peer, request: HookRequest, log: &Arc<dyn LogSink>) -> Result<Outcome, String> {
+        let Some(mut request) = self.reviews.intercept(&peer.host, request) else { return Ok(Outcome::default()) };
+        let secrets = self.engine.known_secrets().with_scope(std::mem::take(&mut request.secrets));
+        let planned = self.reviews.apply_plan_marks(peer, &mut request, &secrets);
+        let located = self.resolve_address(peer, &request).await.or(planned);
+        dispatch_event(&self.engine, &self.operation, request, &secrets, located.as_ref(), Some(log)).await
     }
 
     /// Looks up the resource's address in Terraform's JSON output.
-    async fn resolve_address(&self, peer: &Peer, ask: &HookRequest) -> Option<ReportedAddress> {
+    async fn resolve_address(&self, peer: &Peer, request: &HookRequest) -> Option<ReportedAddress> {
         let (stream, _) = self.stream.as_ref()?;
-        let key = (peer.connection, Arc::clone(&ask.provider), ask.number);
-        let is_over = ask.hook.moment() == Moment::After;
-        let taken = if is_over { self.taken.lock().remove(&key) } else { None };
+        let key = (peer.connection, Arc::clone(&request.provider), request.number);
+        let is_over = request.hook.moment() == HookTiming::After;
+        let taken = if is_over { self.assigned.lock().remove(&key) } else { None };
         if taken.is_some() {
             return taken;
         }
         self.drain_output().await;
-        let action = match ask.hook {
+        let action = match request.hook {
             Hook::PreReadDataSource | Hook::PostReadDataSource => Some("read"),
             // Terraform announces these operations first. A repeated plan could overlap another resource's operation.
-            Hook::PreApply | Hook::PostApply => ask.action.map(Action::protocol_name),
+            Hook::PreApply | Hook::PostApply => request.action.map(Action::protocol_name),
             _ => None,
         };
-        let located = stream.find_address(ask.type_name.as_deref()?, ask.resource_id.as_deref(), action)?;
+        let located = stream.find_address(request.type_name.as_deref()?, request.resource_id.as_deref(), action)?;
         if !is_over {
-            self.taken.lock().insert(key, located.clone());
+            self.assigned.lock().insert(key, located.clone());
         }
         Some(located)
     }

@@ -16,7 +16,7 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use tokio::sync::Mutex;
 
 use super::json_output::Stream;
-use super::server::Tell;
+use super::server::ReportFn;
 use super::wire::StageRequest;
 use crate::Hook;
 use crate::configuration::FailMode;
@@ -48,11 +48,11 @@ impl Peer {
 pub(super) struct StageTracker {
     engine: Arc<Engine>,
     /// The operation inferred from the command line.
-    asked_for: Operation,
+    operation: Operation,
     sequence: AtomicU64,
     hosts: Mutex<RunProgress>,
     /// Prints diagnostics that the host cannot receive.
-    tell: Tell,
+    report: ReportFn,
     /// Terraform's JSON output, if available.
     stream: Option<Arc<Stream>>,
 }
@@ -61,7 +61,7 @@ pub(super) struct StageTracker {
 struct RunProgress {
     by_process: BTreeMap<Arc<str>, HostProgress>,
     /// Whether a hard integration has refused at the end of a stage.
-    refused: bool,
+    denied: bool,
     /// The running commands whose plan stage is completed by a review.
     reviewed: NameSet,
     has_reviewed: bool,
@@ -73,7 +73,7 @@ struct HostProgress {
     host: Host,
     connections: BTreeSet<u64>,
     /// Integrations whose scope includes a provider that has connected.
-    met: BTreeSet<Arc<str>>,
+    matched: BTreeSet<Arc<str>>,
     initialized: StartEventState,
     ready: StartEventState,
     plan: Option<StageProgress>,
@@ -86,7 +86,7 @@ impl HostProgress {
             run,
             host,
             connections: BTreeSet::new(),
-            met: BTreeSet::new(),
+            matched: BTreeSet::new(),
             initialized: StartEventState::default(),
             ready: StartEventState::default(),
             plan: None,
@@ -99,14 +99,14 @@ impl HostProgress {
 #[derive(Default)]
 struct StartEventState {
     /// Whether any provider has reached the event.
-    has_begun: bool,
-    told: BTreeSet<Arc<str>>,
+    has_started: bool,
+    notified: BTreeSet<Arc<str>>,
     /// A denial, which applies to every provider.
-    refusal: Option<Diagnostics>,
+    denial: Option<Diagnostics>,
 }
 
 struct StageProgress {
-    began: Instant,
+    started_at: Instant,
     pass: u32,
     started: StartEventState,
     counts: Counts,
@@ -122,7 +122,7 @@ struct StageProgress {
 impl StageProgress {
     fn new(pass: u32) -> Self {
         Self {
-            began: Instant::now(),
+            started_at: Instant::now(),
             pass,
             started: StartEventState::default(),
             counts: Counts::default(),
@@ -139,8 +139,8 @@ impl StageProgress {
     }
 
     /// Whether this starts the second of the two plans in `terraform destroy`.
-    fn starts_second_destroy_plan(&self, asked_for: Operation, stage: &StageRequest) -> bool {
-        asked_for == Operation::Destroy
+    fn starts_second_destroy_plan(&self, operation: Operation, stage: &StageRequest) -> bool {
+        operation == Operation::Destroy
             && stage.run.host == HostKind::Terraform
             && self.pass == 1
             && !self.is_complete
@@ -154,8 +154,8 @@ impl StageProgress {
 
     /// Whether this is the apply of a host that, unlike Terraform, does not announce it. Under Terraform, a repeated plan
     /// comes from another configuration of the same provider.
-    fn starts_implicit_apply(&self, asked_for: Operation, stage: &StageRequest) -> bool {
-        asked_for == Operation::Apply
+    fn starts_implicit_apply(&self, operation: Operation, stage: &StageRequest) -> bool {
+        operation == Operation::Apply
             && stage.run.host == HostKind::Terraform
             && stage.host.name != "terraform"
             && self.is_complete_for(stage)
@@ -164,8 +164,13 @@ impl StageProgress {
 
 impl StageTracker {
     /// Creates a run with no open stages.
-    pub(super) fn new(engine: Arc<Engine>, asked_for: Operation, tell: Tell, stream: Option<Arc<Stream>>) -> Self {
-        Self { engine, asked_for, sequence: AtomicU64::new(0), hosts: Mutex::default(), tell, stream }
+    pub(super) fn new(
+        engine: Arc<Engine>,
+        operation: Operation,
+        report: ReportFn,
+        stream: Option<Arc<Stream>>,
+    ) -> Self {
+        Self { engine, operation, sequence: AtomicU64::new(0), hosts: Mutex::default(), report, stream }
     }
 
     /// Assigns the run-wide ID, sequence number and operation to an event.
@@ -179,14 +184,14 @@ impl StageTracker {
     pub(super) async fn handle_stage(&self, peer: &Peer, stage: StageRequest, log: &Arc<dyn LogSink>) -> Outcome {
         let mut hosts = self.hosts.lock().await;
         self.finish_earlier_hosts(&mut hosts, peer).await;
-        let RunProgress { by_process, refused, reviewed, .. } = &mut *hosts;
+        let RunProgress { by_process, denied, reviewed, .. } = &mut *hosts;
         let host = by_process
             .entry(Arc::clone(&peer.host))
             .or_insert_with(|| HostProgress::new(stage.run.clone(), stage.host.clone()));
         if peer.connection != Peer::SAVED_PLAN {
             host.connections.insert(peer.connection);
             let all = self.engine.configuration().integrations.iter();
-            host.met.extend(all.filter(|one| one.is_for(&stage.provider)).map(|one| Arc::clone(&one.name)));
+            host.matched.extend(all.filter(|one| one.is_for(&stage.provider)).map(|one| Arc::clone(&one.name)));
         }
         let provider = &stage.provider;
         let key = (peer.connection, Arc::clone(provider));
@@ -204,23 +209,23 @@ impl StageTracker {
                 outcome
             }
             Hook::PlanStageStart => {
-                let asked_for = self.requested_operation(&stage.run);
+                let operation = self.requested_operation(&stage.run);
                 if !reviewed.contains(&peer.host)
-                    && host.plan.as_ref().is_some_and(|walk| walk.starts_second_destroy_plan(asked_for, &stage))
+                    && host.plan.as_ref().is_some_and(|walk| walk.starts_second_destroy_plan(operation, &stage))
                 {
-                    self.complete_plan(host, refused).await;
+                    self.complete_plan(host, denied).await;
                     host.plan = Some(StageProgress::new(2));
                 }
                 if let Some(walk) = &host.plan
                     && walk.starts_next_test_cycle(&stage)
                 {
                     let pass = walk.pass + 1;
-                    self.complete_stages(host, refused).await;
+                    self.complete_stages(host, denied).await;
                     (host.plan, host.apply) = (Some(StageProgress::new(pass)), None);
                 }
                 let mut walk = host.plan.take().unwrap_or_else(|| StageProgress::new(1));
                 let outcome = if walk.is_complete
-                    || (!reviewed.contains(&peer.host) && walk.starts_implicit_apply(asked_for, &stage))
+                    || (!reviewed.contains(&peer.host) && walk.starts_implicit_apply(operation, &stage))
                 {
                     Outcome::default()
                 } else {
@@ -231,7 +236,7 @@ impl StageTracker {
                 outcome
             }
             Hook::ApplyStageStart => {
-                self.complete_plan(host, refused).await;
+                self.complete_plan(host, denied).await;
                 let mut walk = host.apply.take().unwrap_or_else(|| StageProgress::new(1));
                 walk.open.insert(key);
                 let outcome = self.send_start_event(&mut walk.started, host, &stage, 1, log).await;
@@ -253,7 +258,7 @@ impl StageTracker {
 
     /// The operation that the host performs.
     fn requested_operation(&self, run: &Run) -> Operation {
-        if self.asked_for == Operation::Unknown { run.operation } else { self.asked_for }
+        if self.operation == Operation::Unknown { run.operation } else { self.operation }
     }
 
     /// Sends the event to this provider's integrations that have not received it yet.
@@ -265,24 +270,24 @@ impl StageTracker {
         pass: u32,
         log: &Arc<dyn LogSink>,
     ) -> Outcome {
-        if let Some(refusal) = &started.refusal {
+        if let Some(refusal) = &started.denial {
             return Outcome { diagnostics: refusal.clone(), denied: true };
         }
         let all = &self.engine.configuration().integrations;
         let new: BTreeSet<Arc<str>> = all
             .iter()
-            .filter(|integration| integration.is_for(&stage.provider) && !started.told.contains(&integration.name))
+            .filter(|integration| integration.is_for(&stage.provider) && !started.notified.contains(&integration.name))
             .map(|integration| Arc::clone(&integration.name))
             .collect();
         // The first event always goes to the report.
-        if std::mem::replace(&mut started.has_begun, true) && new.is_empty() {
+        if std::mem::replace(&mut started.has_started, true) && new.is_empty() {
             return Outcome::default();
         }
         let event = self.stage_event(host, stage.hook, pass);
         let outcome = self.call_hook(host, stage.hook, &new, &event, Some(log)).await;
-        started.told.extend(new);
+        started.notified.extend(new);
         if outcome.denied {
-            started.refusal = Some(outcome.diagnostics.clone());
+            started.denial = Some(outcome.diagnostics.clone());
         }
         outcome
     }
@@ -290,29 +295,29 @@ impl StageTracker {
     /// Completes the plan stage before the first change.
     pub(super) async fn on_before_changes(&self, peer: &Peer) {
         let mut hosts = self.hosts.lock().await;
-        let RunProgress { by_process, refused, .. } = &mut *hosts;
+        let RunProgress { by_process, denied, .. } = &mut *hosts;
         if let Some(host) = by_process.get_mut(&peer.host) {
-            self.complete_plan(host, refused).await;
+            self.complete_plan(host, denied).await;
         }
     }
 
     /// Completes the plan stage after Terraform prints its summary.
     pub(super) async fn on_plan_summary(&self) {
         let mut hosts = self.hosts.lock().await;
-        let RunProgress { by_process, refused, reviewed, .. } = &mut *hosts;
+        let RunProgress { by_process, denied, reviewed, .. } = &mut *hosts;
         // The stream covers a single command.
         if reviewed.is_empty()
             && let Some(host) =
                 by_process.values_mut().find(|host| host.plan.as_ref().is_some_and(|plan| !plan.is_complete))
         {
-            self.complete_plan(host, refused).await;
+            self.complete_plan(host, denied).await;
         }
     }
 
     /// Completes a host's plan stage with the contents of its plan file. Returns whether the run is still free of refusals.
     pub(super) async fn complete_saved_plan(&self, host: &str, plan: Arc<SavedPlan>) -> bool {
         let mut hosts = self.hosts.lock().await;
-        let RunProgress { by_process, refused, .. } = &mut *hosts;
+        let RunProgress { by_process, denied, .. } = &mut *hosts;
         if let Some(host) = by_process.get_mut(host)
             && let Some(walk) = &mut host.plan
         {
@@ -320,10 +325,10 @@ impl StageTracker {
             // A plan policy also guards providers that are not wrapped.
             let hooks = [Hook::PrePlan, Hook::PostPlan, Hook::PlanStageComplete, Hook::PreApply];
             let checks_plans = |name: &&Arc<str>| hooks.iter().any(|hook| self.engine.subscribes(name, *hook));
-            host.met.extend(walk.started.told.iter().filter(checks_plans).cloned());
-            self.complete_plan(host, refused).await;
+            host.matched.extend(walk.started.notified.iter().filter(checks_plans).cloned());
+            self.complete_plan(host, denied).await;
         }
-        !*refused
+        !*denied
     }
 
     /// Leaves the completion of a command's plan stage to its review.
@@ -340,13 +345,13 @@ impl StageTracker {
 
     /// Makes the run fail, even if its command succeeds.
     pub(super) async fn mark_failed(&self) {
-        self.hosts.lock().await.refused = true;
+        self.hosts.lock().await.denied = true;
     }
 
     /// Handles a provider's disconnection.
     pub(super) async fn on_disconnect(&self, peer: &Peer) {
         let mut hosts = self.hosts.lock().await;
-        let RunProgress { by_process, refused, reviewed, .. } = &mut *hosts;
+        let RunProgress { by_process, denied, reviewed, .. } = &mut *hosts;
         let Some(host) = by_process.get_mut(&peer.host) else { return };
         host.connections.remove(&peer.connection);
         for walk in [&mut host.plan, &mut host.apply].into_iter().flatten() {
@@ -363,19 +368,19 @@ impl StageTracker {
             && host.apply.is_none()
             && !reviewed.contains(&peer.host)
         {
-            self.complete_plan(host, refused).await;
+            self.complete_plan(host, denied).await;
         }
     }
 
     /// Completes all stages after the command exits. Returns whether a hard integration rejected one.
     pub(super) async fn finish(&self) -> bool {
         let mut hosts = self.hosts.lock().await;
-        let RunProgress { by_process, refused, .. } = &mut *hosts;
+        let RunProgress { by_process, denied, .. } = &mut *hosts;
         for host in by_process.values_mut() {
-            self.complete_stages(host, refused).await;
+            self.complete_stages(host, denied).await;
         }
         self.warn_unmatched_integrations(&hosts);
-        hosts.refused
+        hosts.denied
     }
 
     /// Warns about hard integrations that matched no provider, which is probably a misconfiguration.
@@ -387,13 +392,13 @@ impl StageTracker {
             .flat_map(|host| &host.plan)
             .filter_map(|walk| walk.saved.as_ref())
             .any(|plan| !plan.providers.is_empty());
-        if self.asked_for == Operation::Unknown || hosts.refused || (hosts.has_reviewed && !has_plan) {
+        if self.operation == Operation::Unknown || hosts.denied || (hosts.has_reviewed && !has_plan) {
             return;
         }
-        let is_met = |name: &Arc<str>| hosts.by_process.values().any(|host| host.met.contains(name));
+        let is_met = |name: &Arc<str>| hosts.by_process.values().any(|host| host.matched.contains(name));
         let all = self.engine.configuration().integrations.iter();
         for absent in all.filter(|one| one.fail_mode == FailMode::Hard && !is_met(&one.name)) {
-            (self.tell)(&Diagnostic::warning(
+            (self.report)(&Diagnostic::warning(
                 format!("[{}] was not enforced: no provider in its scope connected during this run", absent.name),
                 "hint: check that the integration's `scope` is correct, that the providers are wrapped, and that the command \
                  does not clear environment variables. To check every provider in `plan`, pass `-out`",
@@ -403,14 +408,14 @@ impl StageTracker {
 
     /// Completes the open stages of the command's earlier hosts.
     async fn finish_earlier_hosts(&self, hosts: &mut RunProgress, peer: &Peer) {
-        let RunProgress { by_process, refused, reviewed, .. } = hosts;
+        let RunProgress { by_process, denied, reviewed, .. } = hosts;
         if by_process.contains_key(&peer.host) {
             return;
         }
         for (_, host) in
             by_process.iter_mut().filter(|(name, host)| host.connections.is_empty() && !reviewed.contains(*name))
         {
-            self.complete_stages(host, refused).await;
+            self.complete_stages(host, denied).await;
         }
     }
 
@@ -440,7 +445,7 @@ impl StageTracker {
         }
         let event = || StageEvent {
             counts: Some(walk.counts),
-            duration_ms: Some(u64::try_from(walk.began.elapsed().as_millis()).unwrap_or(u64::MAX)),
+            duration_ms: Some(u64::try_from(walk.started_at.elapsed().as_millis()).unwrap_or(u64::MAX)),
             summary: Some(walk.counts.summary(hook == Hook::ApplyStageComplete)),
             changes: self
                 .stream
@@ -451,14 +456,14 @@ impl StageTracker {
         };
         let events = match &walk.saved {
             Some(plan) => {
-                let scopes = self.group_by_scope(plan, &walk.started.told).into_iter();
+                let scopes = self.group_by_scope(plan, &walk.started.notified).into_iter();
                 scopes.map(|(scope, names)| (names, plan.summarize(&scope, event()))).collect()
             }
-            None => vec![(walk.started.told.clone(), event())],
+            None => vec![(walk.started.notified.clone(), event())],
         };
         for (names, event) in events {
             let outcome = self.call_hook(host, hook, &names, &event, None).await;
-            outcome.diagnostics.iter().for_each(|said| (self.tell)(said));
+            outcome.diagnostics.iter().for_each(|diagnostics| (self.report)(diagnostics));
             *refused |= outcome.denied;
         }
         walk
@@ -494,11 +499,11 @@ impl StageTracker {
         event: &StageEvent,
         log: Option<&Arc<dyn LogSink>>,
     ) -> Outcome {
-        let question = HookCall {
+        let call = HookCall {
             hook,
             run: &event.run,
             host: &host.host,
-            who: Recipients::Named(who),
+            recipients: Recipients::Named(who),
             number: 0,
             type_name: None,
             id: None,
@@ -508,7 +513,7 @@ impl StageTracker {
             repeated: false,
             log,
         };
-        self.engine.call_stage_hook(&question, event).await
+        self.engine.call_stage_hook(&call, event).await
     }
 }
 

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use crate::Hook;
-use crate::configuration::{Configuration, Dynamic, FailMode, Integration, Values};
+use crate::configuration::{Configuration, DynamicMode, FailMode, Integration, ValueMode};
 use crate::engine::Outcome;
 use crate::protocol::{Action, Counts, Host, Run};
 use crate::redaction::{KnownSecrets, SecretEntry};
@@ -202,13 +202,13 @@ impl From<&Configuration> for PolicySettings {
 impl From<&Integration> for IntegrationSettings {
     fn from(integration: &Integration) -> Self {
         let values = match integration.values {
-            Values::None => "none",
-            Values::Redacted => "redacted",
-            Values::Full => "full",
+            ValueMode::None => "none",
+            ValueMode::Redacted => "redacted",
+            ValueMode::Full => "full",
         };
         let dynamic = match integration.dynamic {
-            Dynamic::Walk => "walk",
-            Dynamic::Omit => "omit",
+            DynamicMode::Walk => "walk",
+            DynamicMode::Omit => "omit",
         };
         Self {
             name: Arc::clone(&integration.name),
@@ -225,22 +225,22 @@ impl From<&Integration> for IntegrationSettings {
 
 impl HookResponse {
     pub(super) fn from_outcome(id: u64, outcome: Outcome) -> Self {
-        let said = |one: Diagnostic| WireDiagnostic {
+        let reported = |one: Diagnostic| WireDiagnostic {
             is_error: one.severity == Severity::Error,
             summary: one.summary,
             detail: one.detail,
         };
-        let diagnostics = outcome.diagnostics.into_iter().map(said).collect();
+        let diagnostics = outcome.diagnostics.into_iter().map(reported).collect();
         Self { id, denied: outcome.denied, diagnostics, fault: None }
     }
 
     pub(super) fn into_outcome(self) -> Result<Outcome, String> {
-        if let Some(fault) = self.fault {
-            return Err(fault);
+        if let Some(error) = self.fault {
+            return Err(error);
         }
-        let diagnostic = |said: WireDiagnostic| {
-            let make = if said.is_error { Diagnostic::error } else { Diagnostic::warning };
-            make(said.summary, said.detail)
+        let diagnostic = |reported: WireDiagnostic| {
+            let make = if reported.is_error { Diagnostic::error } else { Diagnostic::warning };
+            make(reported.summary, reported.detail)
         };
         let diagnostics: Diagnostics = self.diagnostics.into_iter().map(diagnostic).collect();
         Ok(Outcome { diagnostics, denied: self.denied })

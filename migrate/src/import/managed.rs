@@ -53,9 +53,9 @@ impl ManagedObjects {
         let mut managed = Self::default();
         managed.add_project(&project.states, "", provider, console).await?;
         for (path, flavor) in &provider.options().states {
-            let place = format!(" in {}", path.display());
+            let location = format!(" in {}", path.display());
             if !path.is_dir() {
-                managed.add_file(path, &place, provider.converter()).await?;
+                managed.add_file(path, &location, provider.converter()).await?;
                 continue;
             }
             let (options, overrides) = (project_options(path, *flavor, None), Overrides::default());
@@ -64,10 +64,10 @@ impl ManagedObjects {
                 && states.state.resources.is_empty()
                 && states.configuration.imports().is_empty()
             {
-                return Err(Error::new(format!("found no state{place}"))
+                return Err(Error::new(format!("found no state{location}"))
                     .hint("select its workspace or stack, or pass an exported state file to --state"));
             }
-            managed.add_project(&states, &place, provider, console).await?;
+            managed.add_project(&states, &location, provider, console).await?;
         }
         Ok(managed)
     }
@@ -86,30 +86,30 @@ impl ManagedObjects {
         self.index.get(fingerprint).map(|object| &object.owner).or_else(foreign).map(String::as_str)
     }
 
-    async fn add_file(&mut self, path: &Path, place: &str, converter: &Converter) -> Result<()> {
+    async fn add_file(&mut self, path: &Path, location: &str, converter: &Converter) -> Result<()> {
         let text = user_file::read_text(path).map_err(Error::io("read", path))?;
         let document: Json = serde_json::from_str(&text).unwrap_or_default();
         if document["deployment"].is_object() {
-            self.add_stack(&Deployment::parse(&text).map_err(Error::io("read", path))?, place, converter).await;
+            self.add_stack(&Deployment::parse(&text).map_err(Error::io("read", path))?, location, converter).await;
             return Ok(());
         }
         if document.get("resources").is_none() {
             return Err(Error::io("read", path)("it is not a state, or it is encrypted")
                 .hint("pass the output of `terraform state pull` or `pulumi stack export`, or the project's folder"));
         }
-        self.add_state(&State::parse(&text).map_err(Error::io("read", path))?, None, place, converter)
+        self.add_state(&State::parse(&text).map_err(Error::io("read", path))?, None, location, converter)
     }
 
     async fn add_project(
         &mut self,
         ProjectStates { workspace, configuration, state, deployment, .. }: &ProjectStates<'_>,
-        place: &str,
+        location: &str,
         provider: &mut Provider<'_>,
         console: &mut Console,
     ) -> Result<()> {
-        self.add_state(state, Some(configuration), place, provider.converter())?;
+        self.add_state(state, Some(configuration), location, provider.converter())?;
         if let Some(deployment) = deployment {
-            self.add_stack(deployment, place, provider.converter()).await;
+            self.add_stack(deployment, location, provider.converter()).await;
         }
         // Only the provider knows which object an ID or a partial identity stands for.
         let pending = pending_imports(workspace, configuration, state, provider.converter()).await?;
@@ -118,13 +118,14 @@ impl ManagedObjects {
         };
         let objects = provider.run_all(&pending, ("Read", "`import` blocks"), console, read).await?;
         for ((address, key), object) in pending.iter().zip(objects) {
-            let failed = |error| Error::new(format!("failed to read the `import` block for {address}{place}: {error}"));
+            let failed =
+                |error| Error::new(format!("failed to read the `import` block for {address}{location}: {error}"));
             let (converter, type_name) = (provider.converter(), address.type_name.as_str());
             let (fingerprint, value) = match object.map_err(failed)? {
                 Some(object) => (Fingerprint::from_object(converter, type_name, &object), object.value),
                 None => (Fingerprint::from_key(converter, type_name, key), Value::tuple([])),
             };
-            let (owner, arguments) = (format!("{address}{place}"), block_arguments(configuration, address));
+            let (owner, arguments) = (format!("{address}{location}"), block_arguments(configuration, address));
             self.index.insert(fingerprint, ManagedObject { type_name: type_name.into(), owner, value, arguments });
         }
         Ok(())
@@ -134,7 +135,7 @@ impl ManagedObjects {
         &mut self,
         state: &State,
         configuration: Option<&Configuration>,
-        place: &str,
+        location: &str,
         converter: &Converter,
     ) -> Result<()> {
         for (address, _, instance) in state.instances()? {
@@ -142,17 +143,17 @@ impl ManagedObjects {
             let fingerprint =
                 Fingerprint::from_state(converter, &address.type_name, &value, instance.identity.as_ref());
             let arguments = configuration.and_then(|configuration| block_arguments(configuration, &address));
-            let (type_name, owner) = (address.type_name.as_str().into(), format!("{address}{place}"));
+            let (type_name, owner) = (address.type_name.as_str().into(), format!("{address}{location}"));
             self.index.insert(fingerprint, ManagedObject { type_name, owner, value, arguments });
         }
         Ok(())
     }
 
-    async fn add_stack(&mut self, deployment: &Deployment, place: &str, converter: &Converter) {
+    async fn add_stack(&mut self, deployment: &Deployment, location: &str, converter: &Converter) {
         for entry in
             deployment.resources.iter().filter(|it| it.custom && !it.external && it.provided_package().is_none())
         {
-            let owner = format!("{} {}{place}", entry.token, entry.name());
+            let owner = format!("{} {}{location}", entry.token, entry.name());
             if let Some((fingerprint, object)) = convert_entry(entry, &owner, converter).await {
                 self.index.insert(fingerprint, object);
             } else if let Ok(Some(resource)) = converter.resource(&entry.token, entry.name()) {

@@ -166,12 +166,12 @@ fn root_address(type_name: &str, name: &str) -> Address {
     Address { module: ModulePath::default(), type_name: type_name.to_owned(), resource: AddressStep::without_key(name) }
 }
 
-/// The options with which the migration's modules read and write the projects in `folder`.
-fn project_options(folder: &Path, flavor: Flavor, stack: Option<String>) -> Options {
+/// The options with which the migration's modules read and write the projects in `dir`.
+fn project_options(dir: &Path, flavor: Flavor, stack: Option<String>) -> Options {
     Options {
-        terraform_folder: folder.to_owned(),
+        terraform_folder: dir.to_owned(),
         flavor,
-        pulumi_folder: folder.to_owned(),
+        pulumi_folder: dir.to_owned(),
         stack,
         targets: Vec::new(),
         names: None,

@@ -30,21 +30,21 @@ pub(super) struct ProjectStates<'a> {
 impl<'a> ProjectStates<'a> {
     pub(super) async fn read(options: &'a Options, overrides: &'a Overrides) -> Result<Self> {
         let (workspace, pulumi) = (Workspace::new(options, overrides)?, PulumiProject::read(&options.pulumi_folder)?);
-        let has_state = !configuration_files(workspace.folder, workspace.flavor).is_empty()
-            || workspace.folder.join("terraform.tfstate").exists();
+        let has_state = !configuration_files(workspace.dir, workspace.flavor).is_empty()
+            || workspace.dir.join("terraform.tfstate").exists();
         let state = State::parse(&if has_state { workspace.pull_state().await? } else { String::new() })?;
         let stack = Stack::select(options, pulumi.is_some()).await?;
         let deployment = if pulumi.is_some() { stack.export().await? } else { None };
-        let configuration = Configuration::read(workspace.folder, workspace.flavor)?;
+        let configuration = Configuration::read(workspace.dir, workspace.flavor)?;
         Ok(Self { workspace, configuration, state, pulumi, stack, deployment })
     }
 
     /// A warning if the project has workspaces or stacks that were not read.
     pub(super) async fn other_states_warning(&self) -> Option<String> {
-        let files = std::fs::read_dir(self.workspace.folder).into_iter().flatten().flatten();
+        let files = std::fs::read_dir(self.workspace.dir).into_iter().flatten().flatten();
         let is_stack_file = |name: &str| name.starts_with("Pulumi.") && name.matches('.').count() > 1;
         let stacks = files.filter(|file| file.file_name().to_str().is_some_and(is_stack_file)).count();
-        let has_terraform = !configuration_files(self.workspace.folder, self.workspace.flavor).is_empty();
+        let has_terraform = !configuration_files(self.workspace.dir, self.workspace.flavor).is_empty();
         (stacks > 1 || (has_terraform && self.workspace.count().await > 1)).then(|| {
             "the project has other stacks or workspaces, which share the new code. To skip their objects, pass their states to --state"
                 .to_owned()

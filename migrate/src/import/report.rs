@@ -207,7 +207,7 @@ impl ImportReport {
         if !rows.is_empty() {
             console.print(&format_table(&[vec![["TYPE", "NAME", "ID", "NOTES"].map(str::to_owned)], rows].concat()));
         }
-        let left_out = |row: &ObjectRow| {
+        let omitted = |row: &ObjectRow| {
             format!(
                 "{} {}: {}",
                 row.type_name,
@@ -215,7 +215,7 @@ impl ImportReport {
                 shorten(row.reason.as_deref().unwrap_or_default())
             )
         };
-        console.print_list("Left out:", with_status(ObjectStatus::LeftOut).map(left_out));
+        console.print_list("Left out:", with_status(ObjectStatus::LeftOut).map(omitted));
 
         let (mut failed, mut skipped, mut unlistable) = (Vec::new(), BTreeMap::<_, Vec<&str>>::new(), Vec::new());
         for (name, status) in &self.types {
@@ -242,7 +242,7 @@ impl ImportReport {
         console.print_list("Not searched:", skipped.chain(unlistable));
         console.print_list("Warnings:", self.warnings.iter().map(|warning| shorten(warning)));
 
-        let [new, managed, excluded, left_out] =
+        let [new, managed, excluded, omitted] =
             [ObjectStatus::Import, ObjectStatus::Managed, ObjectStatus::Excluded, ObjectStatus::LeftOut]
                 .map(|it| with_status(it).count());
         let scope = if self.types.is_empty() {
@@ -251,7 +251,7 @@ impl ImportReport {
             format!("Searched {searched} of {} selected types. ", self.types.len())
         };
         console.print(&format!(
-            "\n{scope}{new} to import, {managed} already managed, {excluded} excluded, {left_out} left out."
+            "\n{scope}{new} to import, {managed} already managed, {excluded} excluded, {omitted} left out."
         ));
         if new > 0 && !options.write {
             console.print("Nothing was written. Pass --write to generate the code.");

@@ -283,7 +283,7 @@ async fn child_arguments(
                 // A parent in one region has no children in another.
                 let in_scope = |variant: &&Arguments| {
                     let region = variant.get("region").zip(value.attribute("region"));
-                    region.is_none_or(|(wanted, actual)| wanted.as_str() == actual.as_str())
+                    region.is_none_or(|(expected, actual)| expected.as_str() == actual.as_str())
                 };
                 let variants = search.variants.iter().filter(in_scope).cloned();
                 all.extend(variants.map(|variant| variant.into_iter().chain(supplied.clone()).collect()));

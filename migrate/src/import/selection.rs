@@ -49,8 +49,8 @@ pub(super) struct Selection {
     pub target: Target,
 }
 
-async fn load(host: &dyn Host, arguments: &[String], folder: &Path) -> Result<Converter> {
-    package::load(host, Parameter::Arguments(without_includes(arguments)), folder).await
+async fn load(host: &dyn Host, arguments: &[String], dir: &Path) -> Result<Converter> {
+    package::load(host, Parameter::Arguments(without_includes(arguments)), dir).await
 }
 
 pub(super) async fn select_for_terraform(

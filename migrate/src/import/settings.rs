@@ -8,7 +8,7 @@ use denobridge_core::mask::Secrets;
 use denobridge_core::planning::same_value;
 use denobridge_pulumi::conversion::Converter;
 use denobridge_pulumi::property_value::{PropertyMap, PropertyValue};
-use denobridge_sdk_gen::Source;
+use denobridge_sdk_gen::FieldSource;
 
 use super::arguments::{find_input, parse_value, to_properties, with_suggestion};
 use super::project::{Project, ProjectStates};
@@ -68,7 +68,7 @@ impl Project<'_> {
                 .hint("set the project's variables, or pass the values with --var-file or --config"));
         }
         if let Some(field) = names.fields().find(|field| field.required && !settings.contains_key(&*field.pulumi))
-            && field.source == Source::Attribute
+            && field.source == FieldSource::Attribute
         {
             return Err(Error::new(format!("the provider needs the setting `{}`", field.terraform))
                 .hint(format!("set it in the project, or pass --config {}=VALUE", field.terraform)));

@@ -89,7 +89,7 @@ async fn write_terraform(
     }
     if target.installs_scripts {
         console.print_step(&format!("Installing the package {}", target.local_name));
-        project.host.install_scripts(Path::new(&options.provider), workspace.folder).await?;
+        project.host.install_scripts(Path::new(&options.provider), workspace.dir).await?;
     }
     if let Some(file) = secrets_file {
         write_private_file(file, &format!("{:#}\n", code.to_tfvars(|_| false))).map_err(Error::io("write", file))?;

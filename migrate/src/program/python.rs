@@ -132,7 +132,7 @@ fn render_output(OutputReference { resource, path, .. }: &OutputReference) -> St
     };
     let steps: Vec<_> = path.iter().map(step).collect();
     let Some((first, rest)) = steps.split_first() else { return resource.clone() };
-    match rest.iter().any(|step| OUTPUT_MEMBERS.split(' ').any(|member| step[1..] == *member)) {
+    match rest.iter().any(|step| OUTPUT_MEMBERS.split(' ').any(|field| step[1..] == *field)) {
         true => format!("{resource}{first}.apply(lambda value: value{})", rest.concat()),
         false => format!("{resource}{}", steps.concat()),
     }

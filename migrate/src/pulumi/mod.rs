@@ -20,14 +20,14 @@ use crate::{Error, Options, Result};
 /// The stack to use if none is specified or selected.
 const DEFAULT_STACK: &str = "dev";
 
-pub(crate) fn command(folder: &Path, subcommand: &str) -> Command {
-    let command = Command::new("pulumi", folder, subcommand).args(["--non-interactive", "--color=never"]);
+pub(crate) fn command(dir: &Path, subcommand: &str) -> Command {
+    let command = Command::new("pulumi", dir, subcommand).args(["--non-interactive", "--color=never"]);
     command.env("PULUMI_ENABLE_STREAMING_JSON_PREVIEW", "false")
 }
 
 /// A stack, which need not exist.
 pub(crate) struct Stack<'a> {
-    folder: &'a Path,
+    dir: &'a Path,
     /// The name, which may include an organization.
     pub name: String,
 }
@@ -77,23 +77,23 @@ impl PreviewStep {
 
 impl<'a> Stack<'a> {
     pub(crate) async fn select(options: &'a Options, has_project: bool) -> Result<Self> {
-        let folder = options.pulumi_folder.as_path();
+        let dir = options.pulumi_folder.as_path();
         let mut name = options.stack.clone();
         if name.is_none() && has_project {
-            let selected = command(folder, "stack").args(["--show-name"]).output().await?;
+            let selected = command(dir, "stack").args(["--show-name"]).output().await?;
             name = selected.succeeded.then(|| selected.stdout.trim().to_owned());
         }
-        Ok(Self { folder, name: name.unwrap_or_else(|| DEFAULT_STACK.to_owned()) })
+        Ok(Self { dir, name: name.unwrap_or_else(|| DEFAULT_STACK.to_owned()) })
     }
 
     fn command(&self, subcommand: &str) -> Command {
-        command(self.folder, subcommand).args(["--stack", &self.name])
+        command(self.dir, subcommand).args(["--stack", &self.name])
     }
 
     /// A command for the user to run.
     pub(crate) fn format_command<'w>(&self, words: impl IntoIterator<Item = &'w str>) -> String {
-        let (shell, folder) = (Shell::current(), self.folder.to_string_lossy());
-        format!("{} {}", shell.format_command(["pulumi", "-C", &folder, "-s", &self.name]), shell.format_command(words))
+        let (shell, dir) = (Shell::current(), self.dir.to_string_lossy());
+        format!("{} {}", shell.format_command(["pulumi", "-C", &dir, "-s", &self.name]), shell.format_command(words))
     }
 
     /// The name in URNs.

@@ -28,9 +28,9 @@ pub(crate) struct PackageEntry {
 }
 
 impl Project {
-    /// Reads the project in `folder`, if there is one.
-    pub(crate) fn read(folder: &Path) -> Result<Option<Self>> {
-        let Some(file) = pulumi_project::find_in_dir(folder) else { return Ok(None) };
+    /// Reads the project in `dir`, if there is one.
+    pub(crate) fn read(dir: &Path) -> Result<Option<Self>> {
+        let Some(file) = pulumi_project::find_in_dir(dir) else { return Ok(None) };
         let text = user_file::read_text(&file).map_err(Error::io("read", &file))?;
         serde_yaml_ng::from_str(&text).map(Some).map_err(Error::io("parse", &file))
     }
@@ -41,9 +41,9 @@ impl Project {
     }
 
     /// Whether adding a package would install it into the Python on PATH.
-    pub(crate) fn uses_global_python(&self, folder: &Path) -> bool {
+    pub(crate) fn uses_global_python(&self, dir: &Path) -> bool {
         let options = &self.runtime["options"];
-        let has_lock_file = || ["uv.lock", "poetry.lock"].iter().any(|name| folder.join(name).exists());
+        let has_lock_file = || ["uv.lock", "poetry.lock"].iter().any(|name| dir.join(name).exists());
         let manages_environment = options["toolchain"].as_str().map_or_else(has_lock_file, |name| name != "pip");
         self.runtime() == "python" && options["virtualenv"].is_null() && !manages_environment
     }

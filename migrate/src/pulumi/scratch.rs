@@ -26,7 +26,7 @@ const ORGANIZATION: &str = "organization";
 const PBKDF2_ITERATIONS: NonZeroU32 = NonZeroU32::new(1_000_000).unwrap();
 
 pub(crate) struct ScratchBackend {
-    folder: TempDir,
+    dir: TempDir,
     passphrase: String,
     salt: [u8; 8],
     key: LessSafeKey,
@@ -43,13 +43,13 @@ impl ScratchBackend {
             &mut key,
         );
         let key = LessSafeKey::new(UnboundKey::new(&AES_256_GCM, &key).map_err(Error::new)?);
-        let scratch = Self { folder: private_temp_dir()?, passphrase, salt, key };
+        let scratch = Self { dir: private_temp_dir()?, passphrase, salt, key };
         scratch.write_json(Path::new(".pulumi/meta.yaml"), &json!({"version": 1}))?;
         Ok(scratch)
     }
 
     fn write_json(&self, name: &Path, content: &Json) -> Result<PathBuf> {
-        let path = self.folder.path().join(name);
+        let path = self.dir.path().join(name);
         let created = std::fs::create_dir_all(path.parent().unwrap_or(&path));
         created.and_then(|()| std::fs::write(&path, content.to_string())).map_err(Error::io("write", &path))?;
         Ok(path)
@@ -128,8 +128,8 @@ impl ScratchBackend {
             Path::new("stack.json"),
             &json!({"encryptionsalt": self.encryption_salt()?, "config": config}),
         )?;
-        let backend = format!("file://{}", self.folder.path().display()).replace('\\', "/");
-        let preview = command(stack.folder, "preview").args(["--stack", stack.short_name(), "--config-file"]);
+        let backend = format!("file://{}", self.dir.path().display()).replace('\\', "/");
+        let preview = command(stack.dir, "preview").args(["--stack", stack.short_name(), "--config-file"]);
         let preview = preview.args([file]).env("PULUMI_BACKEND_URL", backend);
         run_preview(preview.env("PULUMI_CONFIG_PASSPHRASE", &self.passphrase), refreshes).await
     }

@@ -83,19 +83,19 @@ pub(crate) struct ProviderRequirement {
 }
 
 impl Configuration {
-    /// Reads the root module in `folder`, which need not exist. Remote modules that are not installed are skipped.
-    pub(crate) fn read(folder: &Path, flavor: Flavor) -> Result<Self> {
-        let installed = installed_modules(folder);
+    /// Reads the root module in `dir`, which need not exist. Remote modules that are not installed are skipped.
+    pub(crate) fn read(dir: &Path, flavor: Flavor) -> Result<Self> {
+        let installed = installed_modules(dir);
         let mut configuration = Self::default();
-        let mut pending = vec![(ModulePath::default(), folder.to_owned())];
-        while let Some((module, folder)) = pending.pop() {
-            let files = ModuleConfig::read(&folder, flavor)?;
+        let mut pending = vec![(ModulePath::default(), dir.to_owned())];
+        while let Some((module, dir)) = pending.pop() {
+            let files = ModuleConfig::read(&dir, flavor)?;
             for (name, call) in files.labeled_blocks("module").filter(|_| module.0.len() < MAX_MODULE_DEPTH) {
                 let mut child = module.clone();
                 child.0.push(crate::address::AddressStep::without_key(name));
                 let key = child.0.iter().map(|step| step.name.as_str()).collect::<Vec<_>>().join(".");
                 let local = call.body["source"].as_str().filter(|it| it.starts_with("./") || it.starts_with("../"));
-                let location = local.map(|path| folder.join(path)).or_else(|| installed.get(&key).cloned());
+                let location = local.map(|path| dir.join(path)).or_else(|| installed.get(&key).cloned());
                 pending.extend(location.map(|location| (child, location)));
             }
             configuration.positions.insert(module.clone(), configuration.modules.len());
@@ -130,7 +130,7 @@ impl Configuration {
 
     /// Whether the address has a block, and the kind of key that each `count` and `for_each` produces.
     pub(crate) fn declares(&self, address: &Address) -> bool {
-        let fits = |body: &Json, key: &Option<InstanceKey>| match key {
+        let matches = |body: &Json, key: &Option<InstanceKey>| match key {
             None => body.get("count").or(body.get("for_each")).is_none(),
             Some(InstanceKey::Index(_)) => body.get("count").is_some(),
             Some(InstanceKey::Name(_)) => body.get("for_each").is_some(),
@@ -138,9 +138,9 @@ impl Configuration {
         let steps = &address.module.0;
         let calls_fit = steps.iter().enumerate().all(|(depth, step)| {
             let call = self.block(&ModulePath(steps[..depth].to_vec()), &format!("module.{}", step.name));
-            call.is_some_and(|call| fits(&call.body, &step.key))
+            call.is_some_and(|call| matches(&call.body, &step.key))
         });
-        calls_fit && self.resource_body(address).is_some_and(|body| fits(body, &address.resource.key))
+        calls_fit && self.resource_body(address).is_some_and(|body| matches(body, &address.resource.key))
     }
 
     /// The body of a `provider` block.
@@ -215,9 +215,9 @@ fn installed_modules(root: &Path) -> HashMap<String, PathBuf> {
 }
 
 impl ModuleConfig {
-    fn read(folder: &Path, flavor: Flavor) -> Result<Self> {
+    fn read(dir: &Path, flavor: Flavor) -> Result<Self> {
         let mut module = Self::default();
-        for path in configuration_files(folder, flavor) {
+        for path in configuration_files(dir, flavor) {
             module.add_file(&parse_file(&path)?);
         }
         Ok(module)
@@ -296,8 +296,8 @@ fn merge(target: &mut Json, body: &Json) {
 }
 
 /// The files that the tool loads, in the order in which it merges them.
-pub(crate) fn configuration_files(folder: &Path, flavor: Flavor) -> Vec<PathBuf> {
-    let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
+pub(crate) fn configuration_files(dir: &Path, flavor: Flavor) -> Vec<PathBuf> {
+    let entries = std::fs::read_dir(dir).into_iter().flatten().flatten();
     let mut files: Vec<_> = entries
         .filter_map(|entry| {
             let name = entry.file_name().into_string().ok().filter(|name| !name.starts_with('.'))?;
@@ -305,7 +305,7 @@ pub(crate) fn configuration_files(folder: &Path, flavor: Flavor) -> Vec<PathBuf>
             let (stem, extension) = native.rsplit_once('.')?;
             let is_loaded = match (extension, flavor) {
                 ("tf", Flavor::Terraform) | ("tofu", Flavor::OpenTofu) => true,
-                ("tf", Flavor::OpenTofu) => !folder.join(format!("{stem}.tofu{}", &name[native.len()..])).exists(),
+                ("tf", Flavor::OpenTofu) => !dir.join(format!("{stem}.tofu{}", &name[native.len()..])).exists(),
                 _ => false,
             };
             let is_override = stem == "override" || stem.ends_with("_override");
@@ -322,12 +322,12 @@ mod tests {
     use crate::terraform::lifecycle::Lifecycle;
 
     fn read(files: &[(&str, &str)], flavor: Flavor) -> Result<Configuration> {
-        let folder = tempfile::tempdir().unwrap();
-        std::fs::create_dir(folder.path().join("child")).unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::create_dir(dir.path().join("child")).unwrap();
         for (name, text) in files {
-            std::fs::write(folder.path().join(name), text).unwrap();
+            std::fs::write(dir.path().join(name), text).unwrap();
         }
-        Configuration::read(folder.path(), flavor)
+        Configuration::read(dir.path(), flavor)
     }
 
     fn address(text: &str) -> Address {

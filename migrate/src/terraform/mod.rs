@@ -50,7 +50,7 @@ fn data_dir(root: &Path) -> PathBuf {
 /// The selected workspace of a root module.
 #[derive(Clone, Copy)]
 pub(crate) struct Workspace<'a> {
-    pub folder: &'a Path,
+    pub dir: &'a Path,
     pub flavor: Flavor,
     variable_files: &'a [PathBuf],
 }
@@ -61,15 +61,11 @@ impl<'a> Workspace<'a> {
             let hint = "the path of --var-file is relative to the current folder";
             std::fs::metadata(file).map_err(|error| Error::io("read", file)(error).hint(hint))?;
         }
-        Ok(Self {
-            folder: &options.terraform_folder,
-            flavor: options.flavor,
-            variable_files: &overrides.variable_files,
-        })
+        Ok(Self { dir: &options.terraform_folder, flavor: options.flavor, variable_files: &overrides.variable_files })
     }
 
     fn command(&self, subcommand: &str) -> Command {
-        Command::new(self.flavor.program(), self.folder, subcommand).args(["-no-color"])
+        Command::new(self.flavor.program(), self.dir, subcommand).args(["-no-color"])
     }
 
     fn variable_flags(&self) -> impl Iterator<Item = String> {
@@ -94,16 +90,16 @@ impl<'a> Workspace<'a> {
     /// The commands for the user that remove these addresses from the state. Each names the workspace, because the user
     /// may select another one.
     pub(crate) async fn removal_commands(&self, addresses: &[String]) -> Result<Vec<String>> {
-        let (shell, name, folder) = (Shell::current(), self.name().await?, format!("-chdir={}", self.folder.display()));
+        let (shell, name, dir) = (Shell::current(), self.name().await?, format!("-chdir={}", self.dir.display()));
         let flags: Vec<_> = self.early_variable_flags().collect();
-        let start = [self.flavor.program(), &folder, "state", "rm"].into_iter().chain(flags.iter().map(String::as_str));
+        let start = [self.flavor.program(), &dir, "state", "rm"].into_iter().chain(flags.iter().map(String::as_str));
         let command = |address: &String| shell.format_command(start.clone().chain([address.as_str()]));
         Ok(addresses.iter().map(|address| shell.format_with_env("TF_WORKSPACE", &name, &command(address))).collect())
     }
 
     /// The state as JSON, or an empty string if there is none.
     pub(crate) async fn pull_state(&self) -> Result<String> {
-        if !self.folder.is_dir() {
+        if !self.dir.is_dir() {
             return Ok(String::new());
         }
         self.command("state pull").args(self.early_variable_flags()).run().await.map_err(|error| match self.flavor {
@@ -128,13 +124,13 @@ impl<'a> Workspace<'a> {
                 continue;
             }
             let formatted = self.command("fmt").args(["-"]).stdin(text.as_str()).run().await?;
-            let mut path = self.folder.join(format!("{stem}{suffix}"));
+            let mut path = self.dir.join(format!("{stem}{suffix}"));
             for number in 2.. {
                 // OpenTofu ignores a `.tf` file that has a `.tofu` file beside it.
                 if path.symlink_metadata().is_err() && !path.with_extension("tofu").exists() {
                     break;
                 }
-                path = self.folder.join(format!("{stem}_{number}{suffix}"));
+                path = self.dir.join(format!("{stem}_{number}{suffix}"));
             }
             write_atomically(&path, formatted.as_bytes()).map_err(Error::io("write", &path))?;
             console.print_step(&format!("Generated {}", path.display()));
@@ -154,11 +150,11 @@ impl<'a> Workspace<'a> {
 
     /// Whether this version of the tool accepts `destroy = false` in a resource's `lifecycle`.
     pub(crate) async fn supports_retain(&self) -> Result<bool> {
-        let folder = private_temp_dir()?;
+        let dir = private_temp_dir()?;
         let (file, code) =
-            (folder.path().join("main.tf"), "resource terraform_data probe {\nlifecycle { destroy = false }\n}\n");
+            (dir.path().join("main.tf"), "resource terraform_data probe {\nlifecycle { destroy = false }\n}\n");
         std::fs::write(&file, code).map_err(Error::io("write", &file))?;
-        let validate = Workspace { folder: folder.path(), ..*self }.command("validate");
-        Ok(validate.env("TF_DATA_DIR", folder.path()).output().await?.succeeded)
+        let validate = Workspace { dir: dir.path(), ..*self }.command("validate");
+        Ok(validate.env("TF_DATA_DIR", dir.path()).output().await?.succeeded)
     }
 }

@@ -39,8 +39,8 @@ impl Workspace<'_> {
         prepare: impl Fn(Command) -> Command,
     ) -> Result<Vec<PlannedChange>> {
         // The plan holds secrets, so it is saved in a private folder.
-        let folder = private_temp_dir()?;
-        let file = folder.path().join("plan");
+        let dir = private_temp_dir()?;
+        let file = dir.path().join("plan");
         let plan = self.command("plan").args(["-input=false", "-lock=false", "-json", "-out"]).args([&file]);
         let output = prepare(plan.args(self.variable_flags()).args(flags)).output().await?;
         let events: Vec<Json> = output.stdout.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();

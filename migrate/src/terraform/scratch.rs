@@ -22,7 +22,7 @@ pub(crate) struct ScratchBackend<'a> {
     workspace: &'a Workspace<'a>,
     /// The name of the selected workspace.
     name: String,
-    folder: TempDir,
+    dir: TempDir,
     /// The state file, in the format that the backend stores.
     pub state: PathBuf,
 }
@@ -30,28 +30,28 @@ pub(crate) struct ScratchBackend<'a> {
 impl<'a> ScratchBackend<'a> {
     /// Stores `state`, which OpenTofu encrypts if the configuration `has_encryption`.
     pub(crate) async fn new(workspace: &'a Workspace<'a>, state: &str, has_encryption: bool) -> Result<Self> {
-        let (name, folder) = (workspace.name().await?, private_temp_dir()?);
-        let root = folder.path().join("root");
+        let (name, dir) = (workspace.name().await?, private_temp_dir()?);
+        let root = dir.path().join("root");
         let inside = if name == "default" { root.clone() } else { root.join("terraform.tfstate.d").join(&name) };
-        let failed = Error::io("prepare a rehearsal in", folder.path());
+        let failed = Error::io("prepare a rehearsal in", dir.path());
         std::fs::create_dir_all(&inside).map_err(&failed)?;
-        copy_data_dir(&data_dir(workspace.folder), &folder.path().join("data")).map_err(&failed)?;
+        copy_data_dir(&data_dir(workspace.dir), &dir.path().join("data")).map_err(&failed)?;
         if has_encryption {
-            copy_files(workspace.folder, &root).map_err(&failed)?;
+            copy_files(workspace.dir, &root).map_err(&failed)?;
         } else {
             std::fs::write(inside.join(STATE_FILE), state).map_err(&failed)?;
         }
         drop(failed);
-        let scratch = Self { workspace, name, state: inside.join(STATE_FILE), folder };
+        let scratch = Self { workspace, name, state: inside.join(STATE_FILE), dir };
         if has_encryption {
-            let push = Workspace { folder: &root, ..*workspace }.command("state push");
+            let push = Workspace { dir: &root, ..*workspace }.command("state push");
             scratch.apply_env(push).args(workspace.early_variable_flags()).args(["-"]).stdin(state).run().await?;
         }
         Ok(scratch)
     }
 
     fn apply_env(&self, command: Command) -> Command {
-        command.env("TF_DATA_DIR", self.folder.path().join("data")).env("TF_WORKSPACE", &self.name)
+        command.env("TF_DATA_DIR", self.dir.path().join("data")).env("TF_WORKSPACE", &self.name)
     }
 
     /// Plans the real configuration against the scratch state.

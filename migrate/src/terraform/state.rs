@@ -180,13 +180,13 @@ impl Instance {
         })
     }
 
-    pub(crate) fn new(attributes: Json, kept: StateMetadata) -> Self {
+    pub(crate) fn new(attributes: Json, metadata: StateMetadata) -> Self {
         Self {
-            schema_version: kept.schema_version,
+            schema_version: metadata.schema_version,
             attributes: Some(attributes),
-            identity_schema_version: kept.identity.as_ref().map_or(0, |identity| identity.schema_version),
-            identity: kept.identity.map(|identity| identity.raw),
-            private: STANDARD.encode(kept.private),
+            identity_schema_version: metadata.identity.as_ref().map_or(0, |identity| identity.schema_version),
+            identity: metadata.identity.map(|identity| identity.raw),
+            private: STANDARD.encode(metadata.private),
             ..Self::default()
         }
     }

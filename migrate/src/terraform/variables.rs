@@ -33,11 +33,11 @@ impl VariableSources {
         for file in workspace.variable_files {
             variables.loaded.extend(names(&parse_file(file)?));
         }
-        for file in find_variable_files(workspace.folder, MAX_SEARCH_DEPTH) {
+        for file in find_variable_files(workspace.dir, MAX_SEARCH_DEPTH) {
             let name = file.file_name().unwrap_or_default().to_string_lossy();
             let name = name.trim_end_matches(".json");
             let is_loaded = name == "terraform.tfvars" || name.ends_with(".auto.tfvars");
-            let is_in_root = file.parent() == Some(workspace.folder);
+            let is_in_root = file.parent() == Some(workspace.dir);
             // A file that cannot be parsed is not in use.
             let names = parse_file(&file).map(|file| names(&file)).unwrap_or_default();
             if is_loaded && is_in_root {
@@ -52,11 +52,11 @@ impl VariableSources {
     }
 }
 
-/// The variable files in `folder`, and in the folders below it that are not modules.
-fn find_variable_files(folder: &Path, depth: usize) -> Vec<PathBuf> {
-    let entries = |folder: &Path| std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
+/// The variable files in `dir`, and in the folders below it that are not modules.
+fn find_variable_files(dir: &Path, depth: usize) -> Vec<PathBuf> {
+    let entries = |dir: &Path| std::fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
     let mut files = Vec::new();
-    for path in entries(folder) {
+    for path in entries(dir) {
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         if name.trim_end_matches(".json").ends_with(".tfvars") {
             files.push(path);

@@ -19,7 +19,7 @@ use crate::{Error, Result};
 pub(super) struct EntryBuilder<'a> {
     pub plan: &'a MigrationPlan,
     pub plugins: &'a [Plugin],
-    pub folder: &'a Path,
+    pub dir: &'a Path,
     pub project: &'a str,
     pub stack: &'a str,
     pub settings: &'a StackConfig,
@@ -232,7 +232,7 @@ impl EntryBuilder<'_> {
         inputs.insert("version".to_owned(), package.version().into());
         entry.inputs = json::encode(&inputs);
         if let Some(parameter) = plugin.parameter.clone() {
-            let location = package.relative_location(self.folder);
+            let location = package.relative_location(self.dir);
             let parameter = location.into_iter().fold(parameter, |parameter, path| parameter.with_location(&path));
             let internal =
                 json!({"name": plugin.name, "version": plugin.version, "parameterization": parameter.encode()});

@@ -21,9 +21,9 @@ pub(super) struct ExistingProgram {
 }
 
 impl ExistingProgram {
-    pub(super) fn read(folder: &Path) -> Self {
+    pub(super) fn read(dir: &Path) -> Self {
         let mut program = Self::default();
-        program.scan_dir(folder, MAX_SEARCH_DEPTH);
+        program.scan_dir(dir, MAX_SEARCH_DEPTH);
         program
     }
 
@@ -39,8 +39,8 @@ impl ExistingProgram {
         self.keys.contains(key)
     }
 
-    fn scan_dir(&mut self, folder: &Path, depth: usize) {
-        for path in std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()) {
+    fn scan_dir(&mut self, dir: &Path, depth: usize) {
+        for path in std::fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path()) {
             let name = path.file_name().unwrap_or_default().to_string_lossy();
             let extension = name.rsplit('.').next().unwrap_or_default();
             let is_yaml = matches!(&*name, "Main.yaml" | "Pulumi.yaml" | "Pulumi.yml");

@@ -81,8 +81,8 @@ pub(crate) async fn write_imported(
     let source = ProgramSource { tracer, addresses: &addresses, project: &options.pulumi_folder };
     let generated = &program::generate(&mut plan, source, language, &mut MigrationReport::default(), console);
 
-    let (folder, plugins) = (&WorkDir::create(&options.pulumi_folder)?, &plan.packages.plugins()?);
-    let setup = ProjectSetup { options, stack, folder, plan: &plan, plugins, generated, language };
+    let (dir, plugins) = (&WorkDir::create(&options.pulumi_folder)?, &plan.packages.plugins()?);
+    let setup = ProjectSetup { options, stack, dir, plan: &plan, plugins, generated, language };
     let updates: HashMap<_, _> = resources.iter().map(|(address, _, changes)| (*address, *changes)).collect();
     let changes = write_stack(&setup, existing, Baseline::Updates(&updates), accepts_changes, console).await?;
     print_changes("pulumi preview", changes, console);

@@ -7,7 +7,7 @@ use std::collections::HashSet;
 use denobridge_pulumi::conversion::is_zero;
 use denobridge_pulumi::property_value::{PropertyMap, PropertyValue};
 use denobridge_pulumi::translate::outputs;
-use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source as FieldSource};
+use denobridge_sdk_gen::{Field, FieldSource, ObjectNames, Shape};
 use serde_json::Value as Json;
 
 use super::settings::evaluate_json;

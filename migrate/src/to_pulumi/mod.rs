@@ -68,8 +68,8 @@ async fn migrate(
     console: &mut Console,
 ) -> Result<()> {
     let workspace = Workspace::new(options, overrides)?;
-    if !workspace.folder.is_dir() {
-        return Err(Error::new(format!("the folder {} does not exist", workspace.folder.display())));
+    if !workspace.dir.is_dir() {
+        return Err(Error::new(format!("the folder {} does not exist", workspace.dir.display())));
     }
     let state = State::parse(&workspace.pull_state().await?)?;
     let project = Project::read(&options.pulumi_folder)?;
@@ -95,8 +95,8 @@ async fn migrate(
 
     let changes = if plan.new_resources().next().is_some() {
         host.require_plugin()?;
-        let (folder, plugins) = (&WorkDir::create(&options.pulumi_folder)?, &plan.packages.plugins()?);
-        let setup = ProjectSetup { options, stack, folder, plan: &plan, plugins, generated, language };
+        let (dir, plugins) = (&WorkDir::create(&options.pulumi_folder)?, &plan.packages.plugins()?);
+        let setup = ProjectSetup { options, stack, dir, plan: &plan, plugins, generated, language };
         write_stack(&setup, existing, Baseline::Plan(&workspace), overrides.accept_changes, console).await?
     } else if options.verify {
         console.print_step("Running `pulumi preview`");
@@ -129,7 +129,7 @@ async fn write_stack(
     let mut placement = EntryBuilder {
         plan,
         plugins,
-        folder: &options.pulumi_folder,
+        dir: &options.pulumi_folder,
         project: &project.name,
         stack: stack.short_name(),
         settings,
@@ -171,7 +171,7 @@ async fn write_stack(
     if !stack.export().await?.is_some_and(|current| current.has_same_state(&deployment)) {
         return Err(concurrent_change_error());
     }
-    let backup = setup.folder.write_backup(&backup)?;
+    let backup = setup.dir.write_backup(&backup)?;
     placed.add_to(&mut deployment)?;
     stack.import(&deployment).await?;
     console.print(&format!("\nWrote the stack {}. Its previous state is in {}.", stack.name, backup.display()));

@@ -7,7 +7,7 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 use denobridge_pulumi::property_value::json;
-use denobridge_sdk_gen::{Field, Source as FieldSource};
+use denobridge_sdk_gen::{Field, FieldSource};
 use serde_json::{Value as Json, json};
 
 use super::inputs::is_unset;

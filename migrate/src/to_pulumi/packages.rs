@@ -33,16 +33,16 @@ pub(super) struct Package {
 }
 
 impl Package {
-    /// Loads a package for the project in `folder` that has at least these resource types.
+    /// Loads a package for the project in `dir` that has at least these resource types.
     pub(super) async fn load(
         host: &dyn Host,
-        folder: &Path,
+        dir: &Path,
         mut arguments: Vec<String>,
         added: Option<PackageEntry>,
         types: &BTreeSet<&str>,
     ) -> Result<Self> {
         let is_extended = added.is_some() && extend_includes(&mut arguments, types);
-        let mut converter = package::load(host, Parameter::Arguments(arguments.clone()), folder).await?;
+        let mut converter = package::load(host, Parameter::Arguments(arguments.clone()), dir).await?;
         let size =
             converter.package().package.names.tokens().filter(|(kind, _)| *kind == ComponentKind::Resource).count();
         if size > LARGE_PROVIDER_THRESHOLD
@@ -52,9 +52,9 @@ impl Package {
                 .any(|it| it.starts_with("--include") || it.starts_with("--exclude") || it == "--modules")
         {
             arguments.push(format!("--include={}", Vec::from_iter(types.iter().copied()).join(",")));
-            converter = package::load(host, Parameter::Arguments(arguments.clone()), folder).await?;
+            converter = package::load(host, Parameter::Arguments(arguments.clone()), dir).await?;
         }
-        let location = arguments.iter().find(|it| package::is_path(it)).map(|path| without_dots(&folder.join(path)));
+        let location = arguments.iter().find(|it| package::is_path(it)).map(|path| without_dots(&dir.join(path)));
         Ok(Self { converter, arguments, added, location, is_extended })
     }
 
@@ -155,9 +155,9 @@ async fn load_package(source: &str, context: &SourceWorkspace<'_>, report: &mut 
         return Err(Error::new("it is built into Terraform, so no Pulumi package can manage it")
             .hint("it has no infrastructure, so pass --partial to leave it behind"));
     }
-    let folder = &options.pulumi_folder;
+    let dir = &options.pulumi_folder;
     if name == PLUGIN_NAME {
-        let converter = package::load(host, Parameter::None, folder).await?;
+        let converter = package::load(host, Parameter::None, dir).await?;
         return Ok(Package { converter, arguments: Vec::new(), added: None, location: None, is_extended: false });
     }
     let locked = host.locked_package(&options.terraform_folder, source)?;
@@ -179,7 +179,7 @@ async fn load_package(source: &str, context: &SourceWorkspace<'_>, report: &mut 
         arguments.push("--replacement-order=terraform".to_owned());
     }
     let types = context.resource_types(source);
-    let package = Package::load(host, folder, arguments, added, &types).await.map_err(|mut error| {
+    let package = Package::load(host, dir, arguments, added, &types).await.map_err(|mut error| {
         if error.0.contains("`provider_installation`") && source.starts_with(Flavor::Terraform.default_registry()) {
             error = error.hint("include the hostname in its patterns; the Pulumi plugin assumes registry.opentofu.org");
         }

@@ -247,7 +247,7 @@ impl MigrationPlan {
             console.secrets.add_marked(&config);
             for (name, value) in config.as_entries().into_iter().flatten() {
                 let problem =
-                    describe_unreachable_path(name, value, source.workspace.folder, &source.options.pulumi_folder);
+                    describe_unreachable_path(name, value, source.workspace.dir, &source.options.pulumi_folder);
                 report.warnings.extend(
                     problem.map(|problem| format!("`{name}` of the provider {} {problem}", block.display_name())),
                 );

@@ -33,7 +33,7 @@ type ProjectFiles = Vec<(PathBuf, Vec<u8>)>;
 pub(super) struct ProjectSetup<'a> {
     pub options: &'a Options,
     pub stack: &'a Stack<'a>,
-    pub folder: &'a WorkDir,
+    pub dir: &'a WorkDir,
     pub plan: &'a MigrationPlan,
     pub plugins: &'a [Plugin],
     pub generated: &'a GeneratedProgram,
@@ -43,12 +43,12 @@ pub(super) struct ProjectSetup<'a> {
 impl ProjectSetup<'_> {
     /// Generates the project if there is none, and adds the missing packages. Returns whether the project is new.
     pub(super) async fn ensure_project(&self, console: &mut Console) -> Result<(Project, bool)> {
-        let (folder, marker) = (&self.options.pulumi_folder, self.folder.path(UNFINISHED_MARKER));
-        let is_new = Project::read(folder)?.is_none();
+        let (dir, marker) = (&self.options.pulumi_folder, self.dir.path(UNFINISHED_MARKER));
+        let is_new = Project::read(dir)?.is_none();
         if is_new {
             console.print_step("Generating the program");
             std::fs::write(&marker, "").map_err(Error::io("create", &marker))?;
-            let name = folder.file_name().unwrap_or_default().to_string_lossy();
+            let name = dir.file_name().unwrap_or_default().to_string_lossy();
             let mut files = self.generate_files(&snake_case(&name).replace('_', "-")).await?;
             let project = files
                 .iter_mut()
@@ -56,13 +56,13 @@ impl ProjectSetup<'_> {
             for (_, content) in project {
                 content.extend(self.render_packages()?.into_bytes());
             }
-            write_new_files(files, folder)?;
+            write_new_files(files, dir)?;
         }
-        let project = Project::read(folder)?.ok_or_else(|| Error::new("`pulumi convert` generated no project"))?;
+        let project = Project::read(dir)?.ok_or_else(|| Error::new("`pulumi convert` generated no project"))?;
         self.add_packages(&project, console).await?;
         if marker.exists() && (self.installs_packages_in_bulk() || matches!(self.language, Language::Other(_))) {
             console.print_step("Installing the program's dependencies");
-            command(folder, "install").args(["--no-plugins"]).run().await?;
+            command(dir, "install").args(["--no-plugins"]).run().await?;
         }
         let _ = std::fs::remove_file(marker);
         Ok((project, is_new))
@@ -86,7 +86,7 @@ impl ProjectSetup<'_> {
     }
 
     async fn add_packages(&self, project: &Project, console: &mut Console) -> Result<()> {
-        let folder = &self.options.pulumi_folder;
+        let dir = &self.options.pulumi_folder;
         for (package, plugin) in self.plan.packages.all.iter().zip(self.plugins) {
             // YAML programs need no SDK for a package without parameters.
             let needs_sdk = plugin.parameter.is_some() || project.runtime() != "yaml";
@@ -95,8 +95,8 @@ impl ProjectSetup<'_> {
             if !needs_sdk || (is_listed && !package.is_extended) {
                 continue;
             }
-            let arguments = [vec![plugin.name.clone(), "--".to_owned()], package.portable_arguments(folder)].concat();
-            if project.uses_global_python(folder) {
+            let arguments = [vec![plugin.name.clone(), "--".to_owned()], package.portable_arguments(dir)].concat();
+            if project.uses_global_python(dir) {
                 let add = ["pulumi", "package", "add"].into_iter().chain(arguments.iter().map(String::as_str));
                 let problem =
                     "the project has no virtual environment, so adding a package would change the Python on PATH";
@@ -106,7 +106,7 @@ impl ProjectSetup<'_> {
                 );
             }
             console.print_step(&format!("Adding the package {}", package.name()));
-            command(folder, "package add").args(arguments).run().await?;
+            command(dir, "package add").args(arguments).run().await?;
             if plugin.parameter.is_none() && self.plugins.len() > 1 {
                 let rename = "under `packages`, rename the key `denobridge` to `denobridge-generic`";
                 console
@@ -232,15 +232,15 @@ impl ProjectSetup<'_> {
         undeclared: &[String],
         baseline: Baseline<'_>,
     ) -> Result<Error> {
-        let folder = self.folder.path("program");
-        if folder.exists() {
-            std::fs::remove_dir_all(&folder).map_err(Error::io("remove", &folder))?;
+        let dir = self.dir.path("program");
+        if dir.exists() {
+            std::fs::remove_dir_all(&dir).map_err(Error::io("remove", &dir))?;
         }
-        write_new_files(self.generate_files(&project.name).await?, &folder)?;
+        write_new_files(self.generate_files(&project.name).await?, &dir)?;
         let list = undeclared.join("\n  ");
         let problem =
             "no state was written, because `pulumi up` would delete resources that the program does not declare";
-        let code = folder.display();
+        let code = dir.display();
         Ok(Error::new(format!("{problem}:\n  {list}")).hint(match baseline {
             Baseline::Plan(_) => format!("map them to the program's names with --names, or add the code in {code} to the program"),
             Baseline::Updates(_) => format!(
@@ -252,18 +252,18 @@ impl ProjectSetup<'_> {
 }
 
 /// Writes files without replacing any.
-fn write_new_files(mut files: ProjectFiles, folder: &Path) -> Result<()> {
-    files.retain(|(file, _)| file != Path::new(".gitignore") || !folder.join(file).exists());
+fn write_new_files(mut files: ProjectFiles, dir: &Path) -> Result<()> {
+    files.retain(|(file, _)| file != Path::new(".gitignore") || !dir.join(file).exists());
     // The project file comes last, so that an interrupted run is repeated.
     files.sort_by_key(|(file, _)| file == Path::new(PROJECT_FILE));
     let differs = |file: &Path, content: &[u8]| file.exists() && std::fs::read(file).ok().as_deref() != Some(content);
-    if let Some((file, _)) = files.iter().find(|(file, content)| differs(&folder.join(file), content)) {
-        let error = Error::new(format!("the generated program would replace {}", folder.join(file).display()));
+    if let Some((file, _)) = files.iter().find(|(file, content)| differs(&dir.join(file), content)) {
+        let error = Error::new(format!("the generated program would replace {}", dir.join(file).display()));
         return Err(error.hint("move the file, or specify another folder"));
     }
     files.iter().try_for_each(|(file, content)| {
-        let target = folder.join(file);
-        let created = std::fs::create_dir_all(target.parent().unwrap_or(folder));
+        let target = dir.join(file);
+        let created = std::fs::create_dir_all(target.parent().unwrap_or(dir));
         created.and_then(|()| write_atomically(&target, content)).map_err(Error::io("write", &target))
     })
 }

@@ -43,8 +43,7 @@ impl<'a> SourceWorkspace<'a> {
         state: &'a State,
         project: Option<&'a Project>,
     ) -> Result<Self> {
-        let (mut instances, configuration) =
-            (state.instances()?, Configuration::read(workspace.folder, options.flavor)?);
+        let (mut instances, configuration) = (state.instances()?, Configuration::read(workspace.dir, options.flavor)?);
         let deposed =
             instances.iter().filter(|(.., it)| it.deposed.is_some()).map(|(address, ..)| address.clone()).collect();
         let mut seen = HashSet::new();
@@ -101,7 +100,7 @@ impl<'a> SourceWorkspace<'a> {
         if self.instances.is_empty() {
             return Err(Error::new(format!(
                 "the Terraform workspace in {} has no resources",
-                self.workspace.folder.display()
+                self.workspace.dir.display()
             ))
             .hint("specify the root module with --from, and check which workspace is selected"));
         }

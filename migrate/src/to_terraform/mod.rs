@@ -50,7 +50,7 @@ async fn migrate(host: &dyn Host, options: &Options, overrides: &Overrides, cons
     let missing = || Error::new(format!("the stack {} does not exist", stack.name)).hint("specify one with --stack");
     let deployment = stack.export().await?.ok_or_else(missing)?;
     let workspace = Workspace::new(options, overrides)?;
-    let configuration = Configuration::read(workspace.folder, options.flavor)?;
+    let configuration = Configuration::read(workspace.dir, options.flavor)?;
     let pulled = workspace.pull_state().await?;
     let state = State::parse(&pulled)?;
 
@@ -64,7 +64,7 @@ async fn migrate(host: &dyn Host, options: &Options, overrides: &Overrides, cons
         return Ok(());
     }
 
-    let folder = WorkDir::create(workspace.folder)?;
+    let dir = WorkDir::create(workspace.dir)?;
     if plan.resources.iter().any(|resource| !resource.is_moved || !resource.is_declared) {
         prepare_workspace(host, &workspace, &plan, &code, console).await?;
     }
@@ -96,7 +96,7 @@ async fn migrate(host: &dyn Host, options: &Options, overrides: &Overrides, cons
             }
             changes = Some(found);
         }
-        write_state(&workspace, &folder, (&pulled, &state), is_encrypted, console).await?;
+        write_state(&workspace, &dir, (&pulled, &state), is_encrypted, console).await?;
     } else if options.verify {
         console.print_step(&format!("Running `{command}`"));
         changes = Some(Ok(workspace.plan(&flags, |command| command).await?));
@@ -124,7 +124,7 @@ async fn migrate(host: &dyn Host, options: &Options, overrides: &Overrides, cons
 /// Backs up the `old` state and replaces it with the `new` one.
 async fn write_state(
     workspace: &Workspace<'_>,
-    folder: &WorkDir,
+    dir: &WorkDir,
     (old, new): (&str, &str),
     is_encrypted: bool,
     console: &mut Console,
@@ -140,13 +140,10 @@ async fn write_state(
         Some(_) if is_encrypted => {
             let scratch = ScratchBackend::new(workspace, &current, true).await?;
             let stored = std::fs::read_to_string(&scratch.state).map_err(Error::io("read", &scratch.state))?;
-            format!(" The previous one is in {}, with the same encryption.", folder.write_backup(&stored)?.display())
+            format!(" The previous one is in {}, with the same encryption.", dir.write_backup(&stored)?.display())
         }
         Some(_) => {
-            format!(
-                " The previous one is in {}, with its secrets in plaintext.",
-                folder.write_backup(&current)?.display()
-            )
+            format!(" The previous one is in {}, with its secrets in plaintext.", dir.write_backup(&current)?.display())
         }
     };
     workspace.push_state(new).await?;
@@ -165,7 +162,7 @@ async fn prepare_workspace(
     for package in &plan.providers.packages {
         if let Some(scripts) = &package.scripts_to_install {
             console.print_step(&format!("Installing the package {}", package.local_name));
-            host.install_scripts(scripts, workspace.folder).await?;
+            host.install_scripts(scripts, workspace.dir).await?;
         }
     }
     workspace.write_code("migrated", code, console).await?;

@@ -7,7 +7,7 @@ use denobridge_core::mask::Secrets;
 use denobridge_core::schema::Block;
 use denobridge_pulumi::conversion::{PulumiObject, ResourceConverter, TerraformObject};
 use denobridge_pulumi::property_value::{PropertyValue, json};
-use denobridge_sdk_gen::{ObjectNames, PropertyPath, Source};
+use denobridge_sdk_gen::{FieldSource, ObjectNames, PropertyPath};
 use serde_json::Value as Json;
 
 use super::destination::Destination;
@@ -148,7 +148,7 @@ impl<'d> MigrationPlan<'d> {
         let (mut object, mut config) = converter.to_terraform(&stored, &ignored).await?;
         // An ignored input takes its stored value, but only one that the program sets belongs in the configuration.
         for field in converter.names().fields().filter(|it| !ignored.is_empty() && !it.required) {
-            let is_attribute = !matches!(field.source, Source::Block(_));
+            let is_attribute = !matches!(field.source, FieldSource::Block(_));
             if is_attribute && stored.inputs.get(&*field.pulumi).is_none_or(PropertyValue::is_null) {
                 config = config.with_attribute(field.terraform.clone(), Value::null(field.ty.clone()));
             }

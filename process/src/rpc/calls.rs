@@ -6,13 +6,13 @@ use std::ops::Range;
 use tokio::sync::oneshot::{self, Receiver, Sender};
 
 /// Pending calls by request ID. Each has a context `C` and ends with a response `R` or an error `E`.
-pub struct Calls<R, E, C> {
+pub struct CallTable<R, E, C> {
     pending: BTreeMap<u64, (Sender<Result<R, E>>, C)>,
     issued: Range<u64>,
     closed: Option<E>,
 }
 
-impl<R, E: Clone, C> Calls<R, E, C> {
+impl<R, E: Clone, C> CallTable<R, E, C> {
     /// Creates a table whose IDs start at `first_id`.
     pub fn new(first_id: u64) -> Self {
         Self { pending: BTreeMap::new(), issued: first_id..first_id, closed: None }

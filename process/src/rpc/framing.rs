@@ -20,7 +20,7 @@ pub struct Framing {
 
 /// The next item in a stream.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Piece<'f> {
+pub enum Segment<'f> {
     /// A line without its newline, or the unterminated remainder at EOF.
     Line(&'f [u8]),
     /// The start of an overlong line. The next piece continues it.
@@ -29,7 +29,7 @@ pub enum Piece<'f> {
     End,
 }
 
-impl Piece<'_> {
+impl Segment<'_> {
     /// The content, which is empty at EOF.
     pub fn bytes(&self) -> &[u8] {
         if let Self::Line(bytes) | Self::Cut(bytes) = self { bytes } else { &[] }
@@ -43,7 +43,7 @@ impl Framing {
     }
 
     /// Reads the next piece from `reader`. Cancel safe.
-    pub async fn next(&mut self, reader: &mut (impl AsyncRead + Unpin)) -> io::Result<Piece<'_>> {
+    pub async fn next(&mut self, reader: &mut (impl AsyncRead + Unpin)) -> io::Result<Segment<'_>> {
         while !self.scan_line() {
             self.compact();
             if reader.read_buf(&mut self.buffer).await? == 0 {
@@ -54,7 +54,7 @@ impl Framing {
     }
 
     /// Appends `bytes` and passes each completed piece to `each`. An empty slice means EOF and flushes the remainder.
-    pub fn feed(&mut self, bytes: &[u8], mut each: impl FnMut(Piece<'_>)) {
+    pub fn feed(&mut self, bytes: &[u8], mut each: impl FnMut(Segment<'_>)) {
         self.buffer.extend_from_slice(bytes);
         while self.scan_line() || (bytes.is_empty() && self.start < self.buffer.len()) {
             each(self.take_piece());
@@ -69,15 +69,15 @@ impl Framing {
         self.searched < self.buffer.len() || self.searched - self.start > self.longest
     }
 
-    fn take_piece(&mut self) -> Piece<'_> {
+    fn take_piece(&mut self) -> Segment<'_> {
         let (start, end) = (self.start, self.searched);
         if end - start > self.longest {
             self.start += self.longest;
-            return Piece::Cut(&self.buffer[start..self.start]);
+            return Segment::Cut(&self.buffer[start..self.start]);
         }
         self.start = self.buffer.len().min(end + 1);
         self.searched = self.start;
-        if start == self.start { Piece::End } else { Piece::Line(&self.buffer[start..end]) }
+        if start == self.start { Segment::End } else { Segment::Line(&self.buffer[start..end]) }
     }
 
     /// Discards consumed bytes and releases the memory of a long line.
@@ -101,9 +101,9 @@ mod tests {
         let mut pieces = Vec::new();
         loop {
             match framing.next(&mut input).await.unwrap() {
-                Piece::Line(line) => pieces.push(String::from_utf8_lossy(line).into_owned()),
-                Piece::Cut(line) => pieces.push(format!("{}…", String::from_utf8_lossy(line))),
-                Piece::End => return pieces,
+                Segment::Line(line) => pieces.push(String::from_utf8_lossy(line).into_owned()),
+                Segment::Cut(line) => pieces.push(format!("{}…", String::from_utf8_lossy(line))),
+                Segment::End => return pieces,
             }
         }
     }
@@ -121,7 +121,7 @@ mod tests {
     async fn releases_memory_after_long_line() {
         let text = [vec![b'x'; 1 << 20], b"\nshort\n".to_vec()].concat();
         let (mut input, mut framing) = (text.as_slice(), Framing::new(2 << 20));
-        while framing.next(&mut input).await.unwrap() != Piece::End {}
+        while framing.next(&mut input).await.unwrap() != Segment::End {}
         assert!(framing.buffer.capacity() <= RETAINED_CAPACITY + MIN_READ_SIZE, "{}", framing.buffer.capacity());
     }
 
@@ -129,7 +129,7 @@ mod tests {
     async fn endless_line_uses_bounded_memory() {
         let (mut input, mut framing) = (tokio::io::repeat(b'x'), Framing::new(1 << 16));
         for _ in 0..1000 {
-            assert!(matches!(framing.next(&mut input).await.unwrap(), Piece::Cut(_)));
+            assert!(matches!(framing.next(&mut input).await.unwrap(), Segment::Cut(_)));
         }
         assert!(framing.buffer.capacity() < 1 << 18, "{}", framing.buffer.capacity());
     }

@@ -2,7 +2,7 @@
 //!
 //! [`Session`] tracks pending calls, writes stdin, reads stdout and stderr, and stops and reaps the process. A
 //! [`Protocol`] supplies the error policy, and the decoders passed to [`attach`] supply the framing: lenient for scripts,
-//! strict for integrations. [`Calls`], [`Outbox`] and [`Framing`] also work on sockets.
+//! strict for integrations. [`CallTable`], [`Outbox`] and [`Framing`] also work on sockets.
 
 mod calls;
 mod framing;
@@ -18,11 +18,15 @@ use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout, timeout_at};
 use tokio_util::sync::CancellationToken;
 
-pub use calls::Calls;
-pub use framing::{Framing, Piece};
+pub use calls::CallTable;
+pub use framing::{Framing, Segment};
 pub use outbox::{Line, Outbox};
-pub use tail::Tail;
-pub use tasks::{Launched, ProcessGroup, attach};
+pub use tail::OutputTail;
+pub use tasks::{LaunchedProcess, ProcessGroup, attach};
+
+// Released names.
+#[doc(hidden)]
+pub use self::{CallTable as Calls, LaunchedProcess as Launched, OutputTail as Tail, Segment as Piece};
 
 /// The protocol-specific part of a session.
 pub trait Protocol: Send + Sync + Sized + 'static {
@@ -52,7 +56,7 @@ pub trait Protocol: Send + Sync + Sized + 'static {
     fn exited(&self, status: Option<ExitStatus>);
 }
 
-type PendingCalls<P> = Calls<<P as Protocol>::Response, <P as Protocol>::Error, <P as Protocol>::Context>;
+type PendingCalls<P> = CallTable<<P as Protocol>::Response, <P as Protocol>::Error, <P as Protocol>::Context>;
 
 /// The state that callers share with the background tasks of one process.
 pub struct Session<P: Protocol> {
@@ -70,7 +74,7 @@ pub struct Session<P: Protocol> {
 impl<P: Protocol> Default for Session<P> {
     fn default() -> Self {
         let (outbox, kill, terminate, disconnected, exited, status) = Default::default();
-        Self { outbox, kill, terminate, disconnected, exited, status, calls: Mutex::new(Calls::new(P::FIRST_ID)) }
+        Self { outbox, kill, terminate, disconnected, exited, status, calls: Mutex::new(CallTable::new(P::FIRST_ID)) }
     }
 }
 

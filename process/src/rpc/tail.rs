@@ -9,7 +9,7 @@ const MAX_BYTES: usize = 16 << 10;
 
 /// The last 64 lines, up to 16 KiB in total. The newest line is always stored.
 #[derive(Default)]
-pub struct Tail(watch::Sender<RecentLines>);
+pub struct OutputTail(watch::Sender<RecentLines>);
 
 #[derive(Default)]
 struct RecentLines {
@@ -19,7 +19,7 @@ struct RecentLines {
     total: u64,
 }
 
-impl Tail {
+impl OutputTail {
     /// Appends a line and evicts the oldest lines that exceed the limits.
     pub fn push(&self, line: String) {
         self.0.send_modify(|RecentLines { lines, bytes, total }| {
@@ -75,7 +75,7 @@ mod tests {
 
     #[test]
     fn bounds_size_and_tracks_new_lines() {
-        let tail = Tail::default();
+        let tail = OutputTail::default();
         for number in 0..100 {
             tail.push(number.to_string());
         }

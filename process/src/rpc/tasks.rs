@@ -17,7 +17,7 @@ const PIPE_CAPACITY: usize = 64 << 10;
 const MAX_STDERR_READS: u32 = 16;
 
 /// A running process.
-pub struct Launched {
+pub struct LaunchedProcess {
     /// The process.
     pub child: Child,
     /// The process and its descendants, which are killed on drop.
@@ -39,7 +39,7 @@ impl ProcessGroup for ChildGroup {
 /// Runs the session of `protocol` on `process`. Each decoder receives its stream in chunks, then an empty slice at EOF.
 pub fn attach<P: Protocol>(
     protocol: Arc<P>,
-    mut process: Launched,
+    mut process: LaunchedProcess,
     decode_stdout: impl FnMut(&P, &[u8]) + Send + 'static,
     decode_stderr: impl FnMut(&P, &[u8]) + Send + 'static,
 ) {
@@ -103,7 +103,10 @@ async fn read_chunk(stream: &mut Option<impl AsyncRead + Unpin>, chunk: &mut [u8
 }
 
 /// Delivers signals until the process exits, then reaps it and kills its descendants.
-async fn supervise<P: Protocol>(protocol: &P, Launched { mut child, group }: Launched) -> Option<ExitStatus> {
+async fn supervise<P: Protocol>(
+    protocol: &P,
+    LaunchedProcess { mut child, group }: LaunchedProcess,
+) -> Option<ExitStatus> {
     let (session, mut terminated) = (protocol.session(), false);
     let mut disconnected = pin!(async {
         session.disconnected.cancelled().await;

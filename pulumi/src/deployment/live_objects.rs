@@ -132,7 +132,7 @@ pub(crate) enum ApplyStatus {
 
 /// An object that must exist when the deployment ends.
 pub(crate) struct LiveObject {
-    pub(crate) footprint: ObjectFingerprint,
+    pub(crate) fingerprint: ObjectFingerprint,
     pub(crate) stage: ApplyStatus,
     /// The stored outputs of the object that this one replaces.
     pub(crate) replaces: Option<Digest>,
@@ -230,7 +230,7 @@ impl ObjectRegistry {
 
     /// Reads the objects that a deletion could affect. Related creations wait until the watch ends.
     pub(crate) async fn watch_deletion(&self, deletion: &PendingDeletion) -> Result<DeletionWatch, String> {
-        let turn = self.begin_operation(Operation::Delete, deletion.footprint.inputs.key).await;
+        let guard = self.begin_operation(Operation::Delete, deletion.footprint.inputs.key).await;
         let replacement = self.with_replacement(deletion.outputs, |replacement| {
             replacement.deleted = true;
             *replacement
@@ -244,12 +244,12 @@ impl ObjectRegistry {
                 }
             }
         }
-        let restore: RestoreFn = Box::new(move |kept| {
+        let restore: RestoreFn = Box::new(move |snapshot| {
             Box::pin(async move {
-                let _turn = turn;
+                let _turn = guard;
                 let mut result = Ok(());
                 for restore in restores {
-                    result = result.and(restore(kept.clone()).await);
+                    result = result.and(restore(snapshot.clone()).await);
                 }
                 result
             })
@@ -261,7 +261,7 @@ impl ObjectRegistry {
         let (mut related, mut similar) = (Vec::new(), Vec::new());
         let old = &deletion.footprint;
         for (urn, object) in self.live.lock().iter() {
-            let (new, is_applied) = (&object.footprint, object.stage == ApplyStatus::Applied);
+            let (new, is_applied) = (&object.fingerprint, object.stage == ApplyStatus::Applied);
             let replaces = *urn == deletion.urn || object.replaces == Some(deletion.outputs);
             let same_id = new.object == old.object;
             let overlaps = new.inputs.overlaps(&old.inputs);

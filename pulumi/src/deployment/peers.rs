@@ -118,7 +118,7 @@ async fn watch_peer(file: &Path, deletion: &PendingDeletion) -> Option<Result<De
         return None;
     }
     let restore: RestoreFn =
-        Box::new(move |kept| Box::pin(async move { connection.request(&kept).await.map_err(lost)? }));
+        Box::new(move |snapshot| Box::pin(async move { connection.request(&snapshot).await.map_err(lost)? }));
     Some(report.map(|report| DeletionWatch { report, restore }))
 }
 
@@ -138,8 +138,8 @@ async fn serve_connection(mut connection: Connection, token: String, objects: Ar
     connection.send(&watch.as_ref().map(|watch| &watch.report)).await?;
     let Ok(watch) = watch else { return Ok(()) };
     // If the object is already gone, the client closes the connection instead.
-    let kept = connection.receive().await?;
-    connection.send(&(watch.restore)(kept).await).await
+    let snapshot = connection.receive().await?;
+    connection.send(&(watch.restore)(snapshot).await).await
 }
 
 struct Connection(BufReader<TcpStream>);

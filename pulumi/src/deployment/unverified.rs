@@ -75,8 +75,8 @@ impl UnverifiedResources {
         if let Some(verified) = self.unsaved.lock().get(cause) {
             return !verified.contains(urn);
         }
-        let folder = self.stack_dir(urn).map(|stack| cause.dir(&stack));
-        folder.is_some_and(|folder| folder.exists() && !resource_file(&folder, urn).exists())
+        let dir = self.stack_dir(urn).map(|stack| cause.dir(&stack));
+        dir.is_some_and(|dir| dir.exists() && !resource_file(&dir, urn).exists())
     }
 
     /// Records that the resource matches its state. A failure to write only causes another read later.
@@ -99,9 +99,9 @@ fn resource_file(cause: &Path, urn: &str) -> PathBuf {
 }
 
 /// Creates or empties a folder. It never disappears in between, so that an interruption cannot lose the cause.
-fn ensure_empty_dir(folder: &Path) -> io::Result<()> {
-    fs::create_dir_all(folder)?;
-    fs::read_dir(folder)?.try_for_each(|file| match fs::remove_file(file?.path()) {
+fn ensure_empty_dir(dir: &Path) -> io::Result<()> {
+    fs::create_dir_all(dir)?;
+    fs::read_dir(dir)?.try_for_each(|file| match fs::remove_file(file?.path()) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         result => result,
     })

@@ -100,7 +100,10 @@ impl EngineRequest {
         if !state::is_ours(&state) {
             return Err(self.provider_error(&["actions cannot be imported or looked up".to_owned()]));
         }
-        Ok(ReadResult { applied: AppliedResource { id: id.to_owned(), outputs: state, left_out: Vec::new() }, inputs })
+        Ok(ReadResult {
+            applied: AppliedResource { id: id.to_owned(), outputs: state, output_errors: Vec::new() },
+            inputs,
+        })
     }
 
     /// Converts the inputs for the provider.
@@ -132,18 +135,18 @@ impl EngineRequest {
             config: config.clone(),
             client_capabilities: CAPABILITIES,
         };
-        let answer = self.call_provider(|provider, call| provider.plan_action(call, request)).await?;
-        self.check_diagnostics(&answer.diagnostics)?;
-        self.ensure_no_violations(&rules::deferral(false, answer.deferred))?;
+        let response = self.call_provider(|provider, call| provider.plan_action(call, request)).await?;
+        self.check_diagnostics(&response.diagnostics)?;
+        self.ensure_no_violations(&rules::deferral(false, response.deferred))?;
         if self.is_preview() {
             return Ok(());
         }
         self.require_configured()?;
         let request = InvokeActionRequest { type_name, config, client_capabilities: CAPABILITIES };
-        let said = self.call_provider(|provider, call| {
-            let answer = provider.invoke_action(call, request);
+        let reported = self.call_provider(|provider, call| {
+            let response = provider.invoke_action(call, request);
             async move {
-                let mut events = answer.await?.events;
+                let mut events = response.await?.events;
                 while let Some(event) = events.next().await {
                     match event {
                         InvokeActionEvent::Progress(message) => call.progress_sink().progress(&message),
@@ -154,12 +157,12 @@ impl EngineRequest {
                 Err(CallError::Internal { message })
             }
         });
-        self.ensure_completed(&said.await?)
+        self.ensure_completed(&reported.await?)
     }
 
-    fn ensure_completed(&self, said: &Diagnostics) -> Result<(), RequestError> {
-        self.log_warnings(said);
-        let mut reasons = self.format_errors(said);
+    fn ensure_completed(&self, diagnostics: &Diagnostics) -> Result<(), RequestError> {
+        self.log_warnings(diagnostics);
+        let mut reasons = self.format_errors(diagnostics);
         if reasons.is_empty() {
             return Ok(());
         }
@@ -172,7 +175,7 @@ impl EngineRequest {
         let ActionInputs { config, own } = wanted;
         let mut applied = if self.is_preview() {
             let outputs = outputs::for_programs(outputs::root(&config, self.fields()));
-            AppliedResource { id: self.resource_id(&config), outputs, left_out: Vec::new() }
+            AppliedResource { id: self.resource_id(&config), outputs, output_errors: Vec::new() }
         } else {
             self.encode_state(&PriorState::new(config, Bytes::new()))?
         };

@@ -60,7 +60,7 @@ impl EngineRequest {
         };
         let Some((state, status)) = outcome else { return Err(self.provider_error(&reasons)) };
         let applied = self.encode_state(&state)?;
-        reasons.extend(applied.left_out.iter().cloned());
+        reasons.extend(applied.output_errors.iter().cloned());
         if reasons.is_empty() {
             return Ok(applied);
         }

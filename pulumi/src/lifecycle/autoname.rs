@@ -26,7 +26,7 @@ pub(crate) struct AutonamingOptions {
     old_inputs: PropertyMap,
     pub(super) old_outputs: PropertyMap,
     seed: Vec<u8>,
-    wish: AutonamingMode,
+    mode: AutonamingMode,
 }
 
 /// The user's `pulumi:autonaming` setting.
@@ -43,16 +43,16 @@ enum AutonamingMode {
 
 impl AutonamingOptions {
     pub(crate) fn new(request: &CheckRequest, old_inputs: PropertyMap, old_outputs: PropertyMap) -> Self {
-        let wish = request.autonaming.as_ref().map_or(AutonamingMode::Unspecified, |options| match options.mode() {
+        let mode = request.autonaming.as_ref().map_or(AutonamingMode::Unspecified, |options| match options.mode() {
             Mode::Disable => AutonamingMode::Disabled,
             Mode::Propose | Mode::Enforce => AutonamingMode::Name(options.proposed_name.clone()),
         });
-        Self { old_inputs, old_outputs, seed: request.random_seed.clone(), wish }
+        Self { old_inputs, old_outputs, seed: request.random_seed.clone(), mode }
     }
 
     /// Whether a new object gets a generated name.
     pub(super) fn is_enabled(&self) -> bool {
-        self.wish != AutonamingMode::Disabled
+        self.mode != AutonamingMode::Disabled
     }
 
     /// Whether the inputs are for an object that does not exist yet: a new resource or a replacement.
@@ -102,7 +102,7 @@ impl EngineRequest {
                 .cloned()
                 .ok_or_else(|| "a name is required because an existing resource cannot be auto-named".to_owned());
         }
-        let name = match &naming.wish {
+        let name = match &naming.mode {
             AutonamingMode::Disabled => {
                 return Err("a name is required because auto-naming is disabled by `pulumi:autonaming`".to_owned());
             }

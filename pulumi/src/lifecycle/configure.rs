@@ -16,7 +16,7 @@ use crate::errors::{MissingSetting, RequestError};
 use crate::property_value::{PropertyMap, PropertyValue, json};
 use crate::proto::pulumirpc::diff_response::DiffChanges;
 use crate::proto::pulumirpc::{CheckFailure, DiffResponse};
-use crate::translate::{TranslateError, TranslateProblem};
+use crate::translate::{TranslateError, TranslateErrorKind};
 
 /// Configuration keys that belong to the engine.
 const ENGINE_KEYS: [&str; 4] = ["version", "pluginDownloadURL", "pluginChecksums", "parameterization"];
@@ -52,7 +52,7 @@ impl EngineRequest {
             failures.extend(
                 self.report_diagnostics(&self.validate(&checked).await?)
                     .into_iter()
-                    .map(|told| self.with_setting_source(told)),
+                    .map(|reported| self.with_setting_source(reported)),
             );
         }
         Ok((mark_secret_settings(given, self.fields()), failures))
@@ -72,7 +72,7 @@ impl EngineRequest {
     /// Adds the source of the configuration value to a failure.
     fn with_setting_source(&self, failure: CheckFailure) -> CheckFailure {
         let CheckFailure { property, reason } = failure;
-        let place = match &*property {
+        let location = match &*property {
             "" if self.subject.is_default_provider() => format!("configuration keys `{}:…`", self.package.served.name),
             "" => return CheckFailure { property, reason },
             name if self.subject.is_default_provider() => {
@@ -80,7 +80,7 @@ impl EngineRequest {
             }
             name => format!("argument `{name}` of provider {:?}", self.subject.name),
         };
-        CheckFailure { reason: format!("{reason} ({place})"), property }
+        CheckFailure { reason: format!("{reason} ({location})"), property }
     }
 
     /// Configures the provider. Refresh and destroy take the configuration from state without calling CheckConfig
@@ -122,8 +122,8 @@ impl EngineRequest {
             config: config.into(),
             client_capabilities: CAPABILITIES,
         };
-        let answer = self.call_provider(|provider, call| provider.configure_provider(call, request)).await?;
-        self.check_diagnostics(&answer.diagnostics).or_else(|failure| self.defer_stored_settings_error(failure))
+        let response = self.call_provider(|provider, call| provider.configure_provider(call, request)).await?;
+        self.check_diagnostics(&response.diagnostics).or_else(|failure| self.defer_stored_settings_error(failure))
     }
 
     pub(super) async fn provider_config(
@@ -142,7 +142,7 @@ impl EngineRequest {
             };
             match value {
                 Ok(value) => drop(settings.insert(name.clone(), value)),
-                Err(problem) => errors.push(TranslateError::at_property(name, TranslateProblem::Setting(problem))),
+                Err(problem) => errors.push(TranslateError::at_property(name, TranslateErrorKind::Setting(problem))),
             }
         }
         // Secrets inside JSON strings are only visible after decoding.

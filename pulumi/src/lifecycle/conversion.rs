@@ -69,7 +69,7 @@ pub struct PulumiObject {
 /// Converts the resources and the configuration of one package.
 pub struct Converter {
     package: Arc<LoadedPackage>,
-    surroundings: OperationContext,
+    context: OperationContext,
 }
 
 impl Converter {
@@ -79,14 +79,14 @@ impl Converter {
     /// The provider returns no schema.
     pub async fn new(call: &Call, served: ServedPackage) -> Result<Self, ConversionError> {
         let package = LoadedPackage::load(call, served, false).await.map_err(RequestError::from)?;
-        let surroundings = OperationContext {
+        let context = OperationContext {
             engine: EngineLog::new(None),
             deployment: Arc::default(),
             cancellation: CancellationToken::new(),
             interrupt: CancellationToken::new(),
             limits: Timeouts { timeout: None, grace: Duration::ZERO },
         };
-        Ok(Self { package: Arc::new(package), surroundings })
+        Ok(Self { package: Arc::new(package), context })
     }
 
     /// The package.
@@ -104,16 +104,16 @@ impl Converter {
             return Err(ConversionError(format!("the package {} has no type {token}", self.package().name)));
         }
         let subject = Subject::new(String::new(), name.to_owned(), token.to_owned());
-        let (package, surroundings) = (Arc::clone(&self.package), self.surroundings.clone());
-        let request = EngineRequest::for_resource(PulumiMethod::Read, package, subject, surroundings)?.speculative();
+        let (package, context) = (Arc::clone(&self.package), self.context.clone());
+        let request = EngineRequest::for_resource(PulumiMethod::Read, package, subject, context)?.speculative();
         Ok((request.kind() == Some(ComponentKind::Resource)).then_some(ResourceConverter(request)))
     }
 
     /// Configures the provider, so that it can plan.
     #[doc(hidden)]
     pub async fn configure(&self, settings: PropertyMap) -> Result<(), ConversionError> {
-        let (package, surroundings) = (Arc::clone(&self.package), self.surroundings.clone());
-        let request = EngineRequest::for_provider(PulumiMethod::Configure, package, Subject::default(), surroundings);
+        let (package, context) = (Arc::clone(&self.package), self.context.clone());
+        let request = EngineRequest::for_provider(PulumiMethod::Configure, package, Subject::default(), context);
         let (settings, failures) = request.speculative().check_config(settings).await?;
         match failures.first() {
             Some(failure) => Err(ConversionError(failure.reason.clone())),
@@ -126,8 +126,8 @@ impl Converter {
     /// # Errors
     /// An input does not match the schema.
     pub async fn settings(&self, inputs: &PropertyMap) -> Result<Value, ConversionError> {
-        let (package, surroundings) = (Arc::clone(&self.package), self.surroundings.clone());
-        let request = EngineRequest::for_provider(PulumiMethod::CheckConfig, package, Subject::default(), surroundings);
+        let (package, context) = (Arc::clone(&self.package), self.context.clone());
+        let request = EngineRequest::for_provider(PulumiMethod::CheckConfig, package, Subject::default(), context);
         let (config, errors) = request.provider_config(inputs).await?;
         match errors.first() {
             Some(error) => Err(ConversionError(format!("invalid provider setting `{}`: {error}", error.path()))),
@@ -213,9 +213,10 @@ impl ResourceConverter {
         let inputs = mark_secret_inputs(inputs, self.names());
         let (config, _) = request.inputs_to_config(&inputs);
         let value = request.mark_secret_copies(object.value.clone(), &config);
-        let kept = StateMetadata { private_is_secret: has_write_only(self.block()?, &config), ..object.kept.clone() };
+        let metadata =
+            StateMetadata { private_is_secret: has_write_only(self.block()?, &config), ..object.kept.clone() };
         let state::EncodedState { mut outputs, left_out } =
-            state::write(request.conventions(), &value, self.names(), &kept);
+            state::write(request.conventions(), &value, self.names(), &metadata);
         if let Some(name) = left_out.first() {
             return Err(ConversionError(format!("`{name}` is nested too deeply for Pulumi")));
         }
@@ -266,9 +267,9 @@ impl ResourceConverter {
                 request.register_secrets(&[&object.inputs, &object.outputs]);
                 let prior = request.prior_state(&object.outputs, &PropertyMap::new()).await?;
                 let identity = request.encode_identity(prior.identity.as_ref());
-                let kept =
+                let metadata =
                     StateMetadata { schema_version: schema.version, private: prior.private, identity, ..stored.kept };
-                (prior.value, kept)
+                (prior.value, metadata)
             }
         };
         let mut inputs = object.inputs.clone();

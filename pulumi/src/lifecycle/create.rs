@@ -17,7 +17,7 @@ impl EngineRequest {
         let plan = self.plan_creation(inputs.clone()).await?;
         if self.is_preview() {
             let id = self.id_attribute(&plan.planned).unwrap_or_default();
-            return Ok(AppliedResource { id, outputs: self.preview_outputs(&plan), left_out: Vec::new() });
+            return Ok(AppliedResource { id, outputs: self.preview_outputs(&plan), output_errors: Vec::new() });
         }
         let _turn =
             self.deployment.objects.begin_creation(&InputSummary::new(&self.type_name, self.fields(), &inputs)).await;

@@ -112,19 +112,19 @@ impl EngineRequest {
         let mut planned_identity = None;
         if self.package.schema.capabilities().plan_destroy {
             let request = self.plan_request(&prior, nothing.clone(), nothing.clone());
-            let answer = self.call_provider(|provider, call| provider.plan_resource_change(call, request)).await?;
-            self.check_diagnostics(&answer.diagnostics)?;
-            self.ensure_no_violations(&rules::deferral(false, answer.deferred))?;
-            let planned = self.decode(&answer.planned_state, &ty)?;
+            let response = self.call_provider(|provider, call| provider.plan_resource_change(call, request)).await?;
+            self.check_diagnostics(&response.diagnostics)?;
+            self.ensure_no_violations(&rules::deferral(false, response.deferred))?;
+            let planned = self.decode(&response.planned_state, &ty)?;
             self.ensure_no_violations(&rules::plan_result(&schema.block, &prior.value, &nothing, &planned))?;
-            planned_private = answer.planned_private;
-            planned_identity = answer.planned_identity;
+            planned_private = response.planned_private;
+            planned_identity = response.planned_identity;
         }
         let request = self.apply_request(&prior, nothing.clone(), nothing, planned_private);
         let request = ApplyResourceChangeRequest { planned_identity, ..request };
-        let answer = self.call_provider(|provider, call| provider.apply_resource_change(call, request)).await?;
-        self.check_diagnostics(&answer.diagnostics)?;
-        let left = self.decode(&answer.new_state, &ty)?;
+        let response = self.call_provider(|provider, call| provider.apply_resource_change(call, request)).await?;
+        self.check_diagnostics(&response.diagnostics)?;
+        let left = self.decode(&response.new_state, &ty)?;
         self.ensure_no_violations(&rules::known_after_apply(Action::Delete, &planning::unknowns_as_null(&left)))
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use denobridge_core::cty::Value;
 use denobridge_core::planning::same_value;
 use denobridge_core::schema::Nesting;
-use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source};
+use denobridge_sdk_gen::{Field, FieldSource, ObjectNames, Shape};
 
 use super::EngineRequest;
 use super::prior_state::PriorState;
@@ -96,7 +96,7 @@ fn derived_input(field: &Field, object: &Value) -> Option<PropertyValue> {
     let property = configurable_parts(property, &field.shape);
     // A group block exists even when all its attributes are unset.
     let empty = matches!(&property, PropertyValue::Object(entries) if entries.is_empty());
-    if empty && field.source == Source::Block(Nesting::Group) { None } else { Some(property) }
+    if empty && field.source == FieldSource::Block(Nesting::Group) { None } else { Some(property) }
 }
 
 /// Returns the configurable parts of a value.

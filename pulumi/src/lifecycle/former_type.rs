@@ -64,20 +64,24 @@ impl EngineRequest {
             source_identity: raw_identity,
             source_identity_schema_version: identity.schema_version,
         };
-        let answer = self.call_provider(|provider, call| provider.move_resource_state(call, request)).await?;
-        self.check_diagnostics(&answer.diagnostics)?;
+        let response = self.call_provider(|provider, call| provider.move_resource_state(call, request)).await?;
+        self.check_diagnostics(&response.diagnostics)?;
         let schema = self.schema()?;
-        let value = self.decode(&answer.target_state, &schema.implied_type())?;
+        let value = self.decode(&response.target_state, &schema.implied_type())?;
         self.ensure_no_violations(&rules::moved_state(&schema.block, &value))?;
-        let identity = self.decode_valid_identity(answer.target_identity.as_ref(), false)?;
+        let identity = self.decode_valid_identity(response.target_identity.as_ref(), false)?;
         let private_is_secret = stored.kept.private_is_secret;
-        Ok(PriorState { value, private: answer.target_private, private_is_secret, identity })
+        Ok(PriorState { value, private: response.target_private, private_is_secret, identity })
     }
 
     /// Writes the state of a no-op plan without calling the provider.
     pub(super) fn rewrite_outputs(&self, prior: &PriorState, config: &Value) -> Result<PropertyMap, RequestError> {
         let value = self.copy_secret_marks(&prior.value, config, &prior.value);
         let applied = self.encode_state(&PriorState { value, ..prior.clone() })?;
-        if applied.left_out.is_empty() { Ok(applied.outputs) } else { Err(self.provider_error(&applied.left_out)) }
+        if applied.output_errors.is_empty() {
+            Ok(applied.outputs)
+        } else {
+            Err(self.provider_error(&applied.output_errors))
+        }
     }
 }

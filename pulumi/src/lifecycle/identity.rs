@@ -30,11 +30,11 @@ impl EngineRequest {
     /// Decodes and validates the identity in a response. Set `may_be_unknown` if the object does not exist yet.
     pub(super) fn decode_identity(
         &self,
-        answer: Option<&DynamicValue>,
+        response: Option<&DynamicValue>,
         may_be_unknown: bool,
     ) -> (Option<Value>, Vec<Violation>) {
-        let (Some(schema), Some(answer)) = (self.identity_schema(), answer) else { return (None, Vec::new()) };
-        match answer.decode(&schema.implied_type()) {
+        let (Some(schema), Some(response)) = (self.identity_schema(), response) else { return (None, Vec::new()) };
+        match response.decode(&schema.implied_type()) {
             Ok(identity) => {
                 let violations = rules::identity_result(schema, &identity, may_be_unknown);
                 (Some(identity).filter(|identity| !identity.is_null() && violations.is_empty()), violations)
@@ -49,10 +49,10 @@ impl EngineRequest {
     /// Like [`Self::decode_identity`], but fails on an invalid identity.
     pub(super) fn decode_valid_identity(
         &self,
-        answer: Option<&DynamicValue>,
+        response: Option<&DynamicValue>,
         may_be_unknown: bool,
     ) -> Result<Option<Value>, RequestError> {
-        let (identity, violations) = self.decode_identity(answer, may_be_unknown);
+        let (identity, violations) = self.decode_identity(response, may_be_unknown);
         self.ensure_no_violations(&violations)?;
         Ok(identity)
     }
@@ -81,9 +81,9 @@ impl EngineRequest {
             version: kept.schema_version,
             raw_identity: RawState { json: kept.raw.to_string().into(), ..RawState::default() },
         };
-        let answer = self.call_provider(|provider, call| provider.upgrade_resource_identity(call, request)).await?;
-        self.check_diagnostics(&answer.diagnostics)?;
-        self.decode_valid_identity(Some(&answer.upgraded_identity), false)
+        let response = self.call_provider(|provider, call| provider.upgrade_resource_identity(call, request)).await?;
+        self.check_diagnostics(&response.diagnostics)?;
+        self.decode_valid_identity(Some(&response.upgraded_identity), false)
     }
 
     /// Parses an import ID as an identity. Returns `None` for an ordinary ID.
@@ -133,11 +133,11 @@ fn identity_from_json(schema: &IdentitySchema, mut given: Map<String, Json>) -> 
     let mut attributes = Vec::new();
     for attribute in &schema.attributes {
         let camel = camel_case(&attribute.name);
-        let said = given.remove(&*attribute.name).or_else(|| given.remove(&camel));
-        let value = match said.filter(|said| !said.is_null()) {
-            Some(said) => json::from_json(&said, &attribute.ty)
+        let reported = given.remove(&*attribute.name).or_else(|| given.remove(&camel));
+        let value = match reported.filter(|reported| !reported.is_null()) {
+            Some(reported) => json::from_json(&reported, &attribute.ty)
                 .ok()
-                .or_else(|| convert::convert(&Value::string(said.as_str()?), &attribute.ty).ok())
+                .or_else(|| convert::convert(&Value::string(reported.as_str()?), &attribute.ty).ok())
                 .ok_or_else(|| format!("`{}` must be a {}", attribute.name, attribute.ty))?,
             None if attribute.required_for_import => {
                 return Err(format!("missing required attribute `{}`", attribute.name));

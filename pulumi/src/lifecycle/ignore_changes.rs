@@ -265,9 +265,9 @@ fn paths_under_index<'p>(paths: &[PathSteps<'p>], index: usize) -> Vec<PathSteps
 }
 
 /// Returns the remainder of each path that starts with this step or a wildcard.
-fn paths_under_step<'p>(paths: &[PathSteps<'p>], fits: impl Fn(&PropertyStep) -> bool) -> Vec<PathSteps<'p>> {
+fn paths_under_step<'p>(paths: &[PathSteps<'p>], matches: impl Fn(&PropertyStep) -> bool) -> Vec<PathSteps<'p>> {
     let split = paths.iter().filter_map(|path| path.split_first());
-    split.filter(|(step, _)| is_wildcard(step) || fits(step)).map(|(_, rest)| rest).collect()
+    split.filter(|(step, _)| is_wildcard(step) || matches(step)).map(|(_, rest)| rest).collect()
 }
 
 /// Drops ignored paths whose array index is not in the state. Paths to missing object fields remain, to keep them

@@ -59,29 +59,29 @@ impl EngineRequest {
         let config = limited.unwrap_or(config);
         let proposed = planning::proposed_new_state(block, &prior.value, &config);
         let request = self.plan_request(&prior, proposed, config.clone());
-        let answer = self.call_provider(|provider, call| provider.plan_resource_change(call, request)).await?;
+        let response = self.call_provider(|provider, call| provider.plan_resource_change(call, request)).await?;
         self.register_value_secrets(&config);
         let is_premature = |error| unknowns::refers_to_unknown_blocks(block, &config, error);
-        if self.is_preview() && answer.diagnostics.has_errors() && answer.diagnostics.errors().all(is_premature) {
+        if self.is_preview() && response.diagnostics.has_errors() && response.diagnostics.errors().all(is_premature) {
             self.warn_once(
                 "the provider cannot plan this resource while a nested block is unknown, so the preview may not \
                  show that the resource will be replaced",
             );
             return self.plan_unconfigured(prior, config);
         }
-        self.check_diagnostics(&answer.diagnostics)?;
-        self.ensure_no_violations(&rules::deferral(false, answer.deferred))?;
-        let planned = self.decode(&answer.planned_state, &self.state_type(schema))?;
+        self.check_diagnostics(&response.diagnostics)?;
+        self.ensure_no_violations(&rules::deferral(false, response.deferred))?;
+        let planned = self.decode(&response.planned_state, &self.state_type(schema))?;
         self.ensure_no_violations(&rules::object_conforms(block, &planned))?;
         let mut violations = rules::write_only_null(block, &planned);
-        if !answer.legacy_type_system {
+        if !response.legacy_type_system {
             violations.extend(rules::plan_result(block, &prior.value, &config, &planned));
         }
-        let decision = planning::decide_action(block, &prior.value, &planned, &answer.requires_replace);
+        let decision = planning::decide_action(block, &prior.value, &planned, &response.requires_replace);
         violations.extend(decision.violations);
         // State from the Go bridge, or from before the resource had an identity schema, has no identity.
         let is_unknown = matches!(decision.action, Action::Create | Action::Replace) || prior.identity.is_none();
-        let (identity, wrong) = self.decode_identity(answer.planned_identity.as_ref(), is_unknown);
+        let (identity, wrong) = self.decode_identity(response.planned_identity.as_ref(), is_unknown);
         violations.extend(wrong);
         // For such state, SDKv2 plans an empty identity, and then rejects the real one as a change.
         let is_placeholder =
@@ -96,9 +96,9 @@ impl EngineRequest {
             action: decision.action,
             requires_replace: decision.requires_replace,
             timeouts,
-            private: answer.planned_private,
+            private: response.planned_private,
             identity,
-            legacy: answer.legacy_type_system,
+            legacy: response.legacy_type_system,
         })
     }
 
@@ -144,14 +144,14 @@ impl EngineRequest {
     }
 
     pub(crate) fn encode_state(&self, state: &PriorState) -> Result<AppliedResource, RequestError> {
-        let kept = StateMetadata {
+        let metadata = StateMetadata {
             schema_version: self.schema()?.version,
             private: state.private.clone(),
             private_is_secret: state.private_is_secret,
             identity: self.encode_identity(state.identity.as_ref()),
         };
-        let written = state::write(self.conventions(), &state.value, self.fields(), &kept);
-        let left_out = written.left_out.iter().map(|name| {
+        let written = state::write(self.conventions(), &state.value, self.fields(), &metadata);
+        let omitted = written.left_out.iter().map(|name| {
             format!(
                 "output `{name}` was omitted from the state because it exceeds the maximum nesting depth of {} levels",
                 wire::MAX_NESTING
@@ -159,7 +159,7 @@ impl EngineRequest {
         });
         Ok(AppliedResource {
             id: self.resource_id(&state.value),
-            left_out: left_out.collect(),
+            output_errors: omitted.collect(),
             outputs: written.outputs,
         })
     }
@@ -216,5 +216,5 @@ pub(crate) struct AppliedResource {
     pub(crate) id: String,
     pub(crate) outputs: PropertyMap,
     /// An error message for each output that had to be omitted.
-    pub(crate) left_out: Vec<String>,
+    pub(crate) output_errors: Vec<String>,
 }

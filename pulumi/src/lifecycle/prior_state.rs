@@ -88,21 +88,21 @@ impl EngineRequest {
             raw_state: RawState { json: stored.raw.clone(), ..RawState::default() },
         };
         let call = self.call.clone().with_extension(Arc::new(MarkedState(stored.value.clone())));
-        let answer = self.call_provider(|provider, _| {
-            let answer = provider.upgrade_resource_state(&call, request);
+        let response = self.call_provider(|provider, _| {
+            let response = provider.upgrade_resource_state(&call, request);
             async move {
-                match answer.await {
+                match response.await {
                     // A provider without this RPC has only one schema version.
                     Err(CallError::Unimplemented { .. }) if current => Ok(None),
                     other => other.map(Some),
                 }
             }
         });
-        let value = match answer.await? {
+        let value = match response.await? {
             None => json::decode(&stored.raw, &self.state_type(schema)).map_err(StateError::Raw)?,
-            Some(answer) => {
-                self.check_diagnostics(&answer.diagnostics)?;
-                let value = self.decode(&answer.upgraded_state, &self.state_type(schema))?;
+            Some(response) => {
+                self.check_diagnostics(&response.diagnostics)?;
+                let value = self.decode(&response.upgraded_state, &self.state_type(schema))?;
                 self.ensure_no_violations(&rules::upgraded_state(&schema.block, &value))?;
                 value
             }

@@ -50,7 +50,7 @@ impl EngineRequest {
                 Err(RequestError::Provider(_)) if self.is_automatic_refresh() => {
                     self.with_progress(|progress| progress.refresh = RefreshStatus::Skipped);
                     let applied =
-                        AppliedResource { id: id.to_owned(), outputs: properties.clone(), left_out: Vec::new() };
+                        AppliedResource { id: id.to_owned(), outputs: properties.clone(), output_errors: Vec::new() };
                     Ok(Some(ReadResult { applied, inputs: old_inputs.clone() }))
                 }
                 result => result,
@@ -111,7 +111,7 @@ impl EngineRequest {
         let schema = self.schema()?;
         // This request has no configuration, so providers read the timeout from the state.
         let limited = self.with_timeout(&schema.block, &prior.value);
-        let said = timeouts::original_timeouts(limited.is_some(), &prior.value);
+        let reported = timeouts::original_timeouts(limited.is_some(), &prior.value);
         let current = limited.unwrap_or_else(|| prior.value.clone());
         let request = ReadResourceRequest {
             type_name: Arc::clone(&self.type_name),
@@ -121,18 +121,18 @@ impl EngineRequest {
             client_capabilities: CAPABILITIES,
             ..ReadResourceRequest::default()
         };
-        let answer = self.call_provider(|provider, call| provider.read_resource(call, request)).await?;
-        self.check_diagnostics(&answer.diagnostics)?;
-        self.ensure_no_violations(&rules::deferral(false, answer.deferred))?;
-        let value = self.decode(&answer.new_state, &self.state_type(schema))?;
+        let response = self.call_provider(|provider, call| provider.read_resource(call, request)).await?;
+        self.check_diagnostics(&response.diagnostics)?;
+        self.ensure_no_violations(&rules::deferral(false, response.deferred))?;
+        let value = self.decode(&response.new_state, &self.state_type(schema))?;
         if value.is_null() {
             return Ok(None);
         }
         self.ensure_no_violations(&rules::read_result(&schema.block, &value))?;
-        let identity = self.decode_valid_identity(answer.new_identity.as_ref(), false)?;
-        let value = timeouts::restore_timeouts(value, said.as_ref());
+        let identity = self.decode_valid_identity(response.new_identity.as_ref(), false)?;
+        let value = timeouts::restore_timeouts(value, reported.as_ref());
         let value = self.copy_secret_marks(&value, &Value::null(value.ty()), &prior.value);
-        Ok(Some(PriorState { value, private: answer.private, private_is_secret: prior.private_is_secret, identity }))
+        Ok(Some(PriorState { value, private: response.private, private_is_secret: prior.private_is_secret, identity }))
     }
 
     /// Returns the initial state of an import, or `None` if the resource does not exist.
@@ -153,10 +153,10 @@ impl EngineRequest {
             client_capabilities: CAPABILITIES,
             identity,
         };
-        let answer = self.call_provider(|provider, call| provider.import_resource_state(call, request)).await?;
-        self.check_diagnostics(&answer.diagnostics)?;
-        self.ensure_no_violations(&rules::deferral(false, answer.deferred))?;
-        let mut found = answer.imported_resources;
+        let response = self.call_provider(|provider, call| provider.import_resource_state(call, request)).await?;
+        self.check_diagnostics(&response.diagnostics)?;
+        self.ensure_no_violations(&rules::deferral(false, response.deferred))?;
+        let mut found = response.imported_resources;
         // An import can return related resources too. Select the requested one.
         if found.len() > 1 {
             found.retain(|found| found.type_name == self.type_name);
@@ -195,8 +195,8 @@ impl EngineRequest {
     /// bridge's placeholder. An ID that is itself a secret, as after some imports, is replaced by the resource name.
     fn encode_state_with_id(&self, id: &str, found: &PriorState) -> Result<AppliedResource, RequestError> {
         let applied = self.encode_state(found)?;
-        if !applied.left_out.is_empty() {
-            return Err(self.provider_error(&applied.left_out));
+        if !applied.output_errors.is_empty() {
+            return Err(self.provider_error(&applied.output_errors));
         }
         let changes = id.is_empty()
             || self.reveals_secret(id, &found.value)

@@ -121,10 +121,10 @@ impl EngineRequest {
         method: PulumiMethod,
         package: Arc<LoadedPackage>,
         subject: Subject,
-        surroundings: OperationContext,
+        context: OperationContext,
     ) -> Result<Self, RequestError> {
         match package.component(&subject.token)?.filter(|component| component.kind.is_resource()) {
-            Some(component) => Ok(Self::new(method, package, subject, Some(component), surroundings)),
+            Some(component) => Ok(Self::new(method, package, subject, Some(component), context)),
             None => Err(unknown_resource_error(&package, &subject.token)),
         }
     }
@@ -132,12 +132,12 @@ impl EngineRequest {
     pub(crate) fn for_function(
         package: Arc<LoadedPackage>,
         token: String,
-        surroundings: OperationContext,
+        context: OperationContext,
     ) -> Result<Self, RequestError> {
         match package.component(&token)?.filter(|component| !component.kind.is_resource()) {
             Some(component) => {
                 let subject = Subject { token, ..Subject::default() };
-                Ok(Self::new(PulumiMethod::Invoke, package, subject, Some(component), surroundings))
+                Ok(Self::new(PulumiMethod::Invoke, package, subject, Some(component), context))
             }
             None => Err(RequestError::InvalidRequest(unknown_token_message(&package, "function", &token))),
         }
@@ -158,9 +158,9 @@ impl EngineRequest {
         method: PulumiMethod,
         package: Arc<LoadedPackage>,
         subject: Subject,
-        surroundings: OperationContext,
+        context: OperationContext,
     ) -> Self {
-        Self::new(method, package, subject, None, surroundings)
+        Self::new(method, package, subject, None, context)
     }
 
     fn new(
@@ -168,11 +168,11 @@ impl EngineRequest {
         package: Arc<LoadedPackage>,
         subject: Subject,
         component: Option<Arc<ComponentNames>>,
-        surroundings: OperationContext,
+        context: OperationContext,
     ) -> Self {
         let verb = method_verb(method);
         let type_name = component.as_ref().map(|names| Arc::clone(&names.type_name)).unwrap_or_default();
-        let OperationContext { engine, deployment, cancellation, interrupt, limits } = surroundings;
+        let OperationContext { engine, deployment, cancellation, interrupt, limits } = context;
         let engine = engine.for_operation();
         let log = engine.about(&subject.urn);
         let deadline = limits.timeout.and_then(|timeout| Instant::now().checked_add(timeout));
@@ -205,14 +205,14 @@ impl EngineRequest {
 
     /// A later operation on the same resource, which outlives this request and has no timeout.
     pub(super) fn follow_up(&self, method: PulumiMethod) -> Self {
-        let surroundings = OperationContext {
+        let context = OperationContext {
             engine: self.engine.clone(),
             deployment: Arc::clone(&self.deployment),
             cancellation: self.cancellation.clone(),
             interrupt: self.call.cancellation().clone(),
             limits: Timeouts { timeout: None, ..self.limits },
         };
-        Self::new(method, Arc::clone(&self.package), self.subject.clone(), self.component.clone(), surroundings)
+        Self::new(method, Arc::clone(&self.package), self.subject.clone(), self.component.clone(), context)
     }
 
     /// The same operation for requests whose results are never applied. It logs no warnings.
@@ -332,11 +332,11 @@ impl EngineRequest {
             return self.engine.masked(text).to_string();
         }
         let provider = &self.package.served.package.names.provider;
-        let wording = NameTranslator::from_tables(
+        let translator = NameTranslator::from_tables(
             &[self.fields(), provider],
             self.conventions().translates_double_quoted_names(),
         );
-        wording.translate(&self.engine.masked(text)).into_owned()
+        translator.translate(&self.engine.masked(text)).into_owned()
     }
 
     /// Registers the secrets in these properties for redaction.

@@ -18,6 +18,10 @@ use super::{
 };
 use crate::proto::Struct;
 
+// Released names.
+#[doc(hidden)]
+pub use self::WireErrorKind as WireProblem;
+
 /// The key that identifies a special object.
 pub const SIGNATURE_KEY: &str = "4dabf18193072939515e22adb298388d";
 
@@ -61,21 +65,21 @@ pub fn is_unknown(text: &str) -> bool {
 }
 
 /// Whether a protobuf JSON object is a secret or a secret output.
-pub(crate) fn has_secret_signature(members: &serde_json::Map<String, serde_json::Value>) -> bool {
-    match members.get(SIGNATURE_KEY).and_then(serde_json::Value::as_str) {
+pub(crate) fn has_secret_signature(fields: &serde_json::Map<String, serde_json::Value>) -> bool {
+    match fields.get(SIGNATURE_KEY).and_then(serde_json::Value::as_str) {
         Some(signature::SECRET) => true,
-        Some(signature::OUTPUT) => members.get("secret") == Some(&serde_json::Value::Bool(true)),
+        Some(signature::OUTPUT) => fields.get("secret") == Some(&serde_json::Value::Bool(true)),
         _ => false,
     }
 }
 
 /// An error decoding a property value.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-#[error("failed to decode a property value from the Pulumi engine{}: {problem}", path_suffix(&.trail.to_path()))]
+#[error("failed to decode a property value from the Pulumi engine{}: {problem}", path_suffix(&.path.to_path()))]
 pub struct WireError {
-    trail: ErrorPath,
+    path: ErrorPath,
     /// The cause. It never includes a value.
-    pub problem: WireProblem,
+    pub problem: WireErrorKind,
 }
 
 pub(crate) fn path_suffix(path: &PropertyPath) -> String {
@@ -84,17 +88,17 @@ pub(crate) fn path_suffix(path: &PropertyPath) -> String {
 
 impl WireError {
     fn prepend_key(self, name: &str) -> Self {
-        Self { trail: self.trail.prepend_key(name), ..self }
+        Self { path: self.path.prepend_key(name), ..self }
     }
 
     fn prepend_index(self, index: usize) -> Self {
-        Self { trail: self.trail.prepend_index(index), ..self }
+        Self { path: self.path.prepend_index(index), ..self }
     }
 }
 
 /// The cause of a [`WireError`].
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-pub enum WireProblem {
+pub enum WireErrorKind {
     /// A special object has an unknown signature.
     #[error("unknown signature `{0}`")]
     Signature(String),
@@ -117,7 +121,7 @@ pub enum WireProblem {
 /// Reads an object; an absent one is empty.
 ///
 /// # Errors
-/// See [`WireProblem`].
+/// See [`WireErrorKind`].
 pub fn decode(message: Option<Struct>) -> Result<PropertyMap, WireError> {
     let fields = message.unwrap_or_default().fields.into_iter();
     let fields = fields.map(|(key, value)| {
@@ -125,8 +129,8 @@ pub fn decode(message: Option<Struct>) -> Result<PropertyMap, WireError> {
         match decode_value(value, levels) {
             Ok(value) => Ok((key, value)),
             // The full path would be too long to display.
-            Err(WireError { problem: WireProblem::TooDeep, .. }) => {
-                Err(WireError { trail: ErrorPath::default(), problem: WireProblem::TooDeep }.prepend_key(&key))
+            Err(WireError { problem: WireErrorKind::TooDeep, .. }) => {
+                Err(WireError { path: ErrorPath::default(), problem: WireErrorKind::TooDeep }.prepend_key(&key))
             }
             Err(error) => Err(error.prepend_key(&key)),
         }
@@ -146,8 +150,8 @@ fn encode_fields(properties: &PropertyMap) -> Fields {
 
 type Fields = BTreeMap<String, Value>;
 
-fn wire_error<T>(problem: WireProblem) -> Result<T, WireError> {
-    Err(WireError { trail: ErrorPath::default(), problem })
+fn wire_error<T>(problem: WireErrorKind) -> Result<T, WireError> {
+    Err(WireError { path: ErrorPath::default(), problem })
 }
 
 /// Decodes entries with a remaining depth of `levels`.
@@ -165,7 +169,7 @@ fn decode_fields(fields: Fields, levels: usize) -> Result<PropertyMap, WireError
 fn decode_value(value: Value, levels: usize) -> Result<PropertyValue, WireError> {
     let inner = |levels: usize| match levels.checked_sub(1) {
         Some(inner) => Ok(inner),
-        None => wire_error(WireProblem::TooDeep),
+        None => wire_error(WireErrorKind::TooDeep),
     };
     Ok(match value.kind {
         None | Some(Kind::NullValue(_)) => PropertyValue::Null,
@@ -191,7 +195,7 @@ fn decode_object(mut fields: Fields, levels: usize) -> Result<PropertyValue, Wir
     match kind.as_str() {
         signature::SECRET => match fields.remove("value") {
             Some(inner) => Ok(decode_value(inner, levels)?.into_secret()),
-            None => wire_error(WireProblem::Member { kind: "secret", member: "value" }),
+            None => wire_error(WireErrorKind::Member { kind: "secret", member: "value" }),
         },
         signature::OUTPUT => decode_output(fields, levels),
         signature::RESOURCE => decode_resource(&fields),
@@ -209,9 +213,9 @@ fn decode_object(mut fields: Fields, levels: usize) -> Result<PropertyValue, Wir
                 Ok(text) => PropertyValue::String(text),
                 Err(error) => PropertyValue::Bytes(error.into_bytes()),
             }),
-            None => wire_error(WireProblem::Member { kind: "byte string", member: "value" }),
+            None => wire_error(WireErrorKind::Member { kind: "byte string", member: "value" }),
         },
-        other => wire_error(WireProblem::Signature(other.to_owned())),
+        other => wire_error(WireErrorKind::Signature(other.to_owned())),
     }
 }
 
@@ -230,7 +234,7 @@ fn decode_output(mut fields: Fields, levels: usize) -> Result<PropertyValue, Wir
 
 fn decode_resource(fields: &Fields) -> Result<PropertyValue, WireError> {
     let Some(urn) = string_field(fields, "urn") else {
-        return wire_error(WireProblem::Member { kind: "resource reference", member: "urn" });
+        return wire_error(WireErrorKind::Member { kind: "resource reference", member: "urn" });
     };
     let id = string_field(fields, "id").map(|id| {
         if id.is_empty() || is_unknown(&id) { ResourceReferenceId::Unknown } else { ResourceReferenceId::Known(id) }
@@ -257,13 +261,13 @@ fn as_str(value: &Value) -> Option<&str> {
     }
 }
 
-fn string_field(fields: &Fields, member: &str) -> Option<String> {
-    fields.get(member).and_then(as_str).map(str::to_owned)
+fn string_field(fields: &Fields, field: &str) -> Option<String> {
+    fields.get(field).and_then(as_str).map(str::to_owned)
 }
 
 /// Returns a non-empty field. SDKs write empty strings for unused fields.
-fn non_empty_field(fields: &Fields, member: &str) -> Option<String> {
-    string_field(fields, member).filter(|text| !text.is_empty())
+fn non_empty_field(fields: &Fields, field: &str) -> Option<String> {
+    string_field(fields, field).filter(|text| !text.is_empty())
 }
 
 pub(super) fn encode_value(value: &PropertyValue) -> Value {
@@ -368,13 +372,13 @@ mod tests {
             any::<i32>().prop_map(|number| PropertyValue::Number(f64::from(number) / 8.0)),
             text.prop_map(PropertyValue::String),
             Just(PropertyValue::Bytes(vec![0xff, 0x00])),
-            (proptest::option::of("[0-9a-f]{4}"), "[a-z]{1,4}", 0..4).prop_map(|(hash, place, which)| {
+            (proptest::option::of("[0-9a-f]{4}"), "[a-z]{1,4}", 0..4).prop_map(|(hash, location, which)| {
                 PropertyValue::Asset(Asset {
                     hash,
                     content: match which {
-                        0 => Some(AssetContent::Text(place)),
-                        1 => Some(AssetContent::Path(place)),
-                        2 => Some(AssetContent::Uri(place)),
+                        0 => Some(AssetContent::Text(location)),
+                        1 => Some(AssetContent::Path(location)),
+                        2 => Some(AssetContent::Uri(location)),
                         _ => None,
                     },
                 })
@@ -434,7 +438,7 @@ mod tests {
             "failed to decode a property value from the Pulumi engine at `p`: unknown signature `beef`"
         );
         let bare = decode(Some(object(&[(SIGNATURE_KEY, string_value(signature::SECRET))]))).expect_err("no value");
-        assert_eq!(bare.problem, WireProblem::Member { kind: "secret", member: "value" });
+        assert_eq!(bare.problem, WireErrorKind::Member { kind: "secret", member: "value" });
     }
 
     #[test]
@@ -445,7 +449,7 @@ mod tests {
 
     #[test]
     fn depth_is_bounded() {
-        for (name, most) in [("p", MAX_NESTING), ("__p", MAX_RECORD_NESTING)] {
+        for (name, max) in [("p", MAX_NESTING), ("__p", MAX_RECORD_NESTING)] {
             let nested = |levels| {
                 let value = (0..levels).fold(PropertyValue::Null, |value, _| PropertyValue::Array(vec![value]));
                 BTreeMap::from([(name.to_owned(), value)])
@@ -454,13 +458,13 @@ mod tests {
                 let message = encode(&nested(levels)).encode_to_vec();
                 decode(Some(Struct::decode(message.as_slice()).expect("a message")))
             };
-            assert_eq!(nested(most)[name].nesting(), most);
-            assert_eq!(decoded(most), Ok(nested(most)));
-            for deeper in [most + 1, 600] {
+            assert_eq!(nested(max)[name].nesting(), max);
+            assert_eq!(decoded(max), Ok(nested(max)));
+            for deeper in [max + 1, 600] {
                 let error = decoded(deeper).expect_err("too deep");
                 assert_eq!(
-                    (&error.problem, error.trail.to_path().to_string()),
-                    (&WireProblem::TooDeep, name.to_owned())
+                    (&error.problem, error.path.to_path().to_string()),
+                    (&WireErrorKind::TooDeep, name.to_owned())
                 );
             }
         }

@@ -19,7 +19,7 @@ use crate::property_value::wire::{SIGNATURE_KEY, has_secret_signature};
 pub(super) struct MetadataRedactor<'a> {
     pub(super) placeholders: &'a Placeholders,
     /// Whether the records are in a response; see [`Placeholders::hide_part`].
-    pub(super) is_answer: bool,
+    pub(super) is_response: bool,
 }
 
 impl MetadataRedactor<'_> {
@@ -28,7 +28,7 @@ impl MetadataRedactor<'_> {
     pub(super) fn redact(&self, record: &mut Json) -> bool {
         match record {
             Json::String(text) => self.redact_plaintext(text),
-            Json::Object(members) if has_secret_signature(members) => match members.get_mut("value") {
+            Json::Object(fields) if has_secret_signature(fields) => match fields.get_mut("value") {
                 Some(Json::String(text)) => return self.redact_secret(text),
                 Some(other) => self.redact_all(other),
                 None => {}
@@ -94,8 +94,8 @@ impl MetadataRedactor<'_> {
     fn redact_all(&self, json: &mut Json) {
         match json {
             Json::Array(items) => items.iter_mut().for_each(|item| self.redact_all(item)),
-            Json::Object(members) => {
-                let members = members.iter_mut().filter(|(name, _)| *name != SIGNATURE_KEY);
+            Json::Object(fields) => {
+                let members = fields.iter_mut().filter(|(name, _)| *name != SIGNATURE_KEY);
                 members.for_each(|(_, member)| self.redact_all(member));
             }
             Json::String(_) => self.redact_leaves(json),
@@ -105,7 +105,7 @@ impl MetadataRedactor<'_> {
 
     /// Redacts a secret value, or part of a secret in a response.
     pub(super) fn redact_value(&self, json: &mut Json) {
-        match self.is_answer {
+        match self.is_response {
             true => self.placeholders.hide_part(json),
             false => self.placeholders.replace(json),
         }
@@ -117,13 +117,13 @@ impl MetadataRedactor<'_> {
             Json::String(text) => {
                 let masked = self.placeholders.masked(text);
                 match masked == *text {
-                    true if self.is_answer => self.placeholders.hide_part(json),
+                    true if self.is_response => self.placeholders.hide_part(json),
                     true => *text = self.placeholders.text(text),
                     false => *text = masked,
                 }
             }
             Json::Array(items) => items.iter_mut().for_each(|item| self.redact_leaves(item)),
-            Json::Object(members) => members.values_mut().for_each(|member| self.redact_leaves(member)),
+            Json::Object(fields) => fields.values_mut().for_each(|member| self.redact_leaves(member)),
             _ => {}
         }
     }
@@ -146,9 +146,9 @@ mod tests {
 
     const SECRET_SIGNATURE: &str = "1b47061264138c4ac30d75fd1eb44270";
 
-    fn redact_record(placeholders: &Placeholders, is_answer: bool, record: &Json) -> Option<Json> {
+    fn redact_record(placeholders: &Placeholders, is_response: bool, record: &Json) -> Option<Json> {
         let mut json = json!({SIGNATURE_KEY: SECRET_SIGNATURE, "value": record.to_string()});
-        let is_left = MetadataRedactor { placeholders, is_answer }.redact(&mut json);
+        let is_left = MetadataRedactor { placeholders, is_response }.redact(&mut json);
         is_left.then(|| serde_json::from_str(json["value"].as_str().unwrap()).unwrap())
     }
 
@@ -159,9 +159,9 @@ mod tests {
         let private = r#"{"digest":"canary","pin":1234567}"#;
         let of_placeholder = STANDARD.encode(r#"{"digest":"denobridge-secret-1","pin":900000001}"#);
         let record = json!({"private": STANDARD.encode(private)});
-        for is_answer in [false, true] {
+        for is_response in [false, true] {
             let expected = json!({"private": of_placeholder});
-            assert_eq!(redact_record(&placeholders, is_answer, &record), Some(expected));
+            assert_eq!(redact_record(&placeholders, is_response, &record), Some(expected));
         }
         // The provider receives the same placeholder.
         assert_eq!(placeholders.bytes(private.as_bytes()), r#"{"digest":"denobridge-secret-1","pin":900000001}"#);
@@ -173,7 +173,7 @@ mod tests {
         let of_placeholder = STANDARD.encode("denobridge-secret-1");
         for name in ["private", "private_state"] {
             let mut record = json!(json!({"form": 1, name: STANDARD.encode("canary")}).to_string());
-            assert!(MetadataRedactor { placeholders: &placeholders, is_answer: false }.redact(&mut record));
+            assert!(MetadataRedactor { placeholders: &placeholders, is_response: false }.redact(&mut record));
             assert_eq!(record, json!({"form": 1, name: of_placeholder}).to_string());
         }
     }

@@ -10,7 +10,7 @@ mod secrets;
 
 use std::sync::Arc;
 
-use denobridge_core::recording::{CallStart, Exchange, Recorder, Side};
+use denobridge_core::recording::{CallProtocol, CallStart, Exchange, Recorder};
 use serde_json::{Value as Json, json};
 use tonic::Status;
 
@@ -42,10 +42,10 @@ impl RecordedResponse for ListPage {
 /// An engine call that is being recorded.
 pub(crate) struct RecordedCall {
     recorder: Arc<Recorder>,
-    begun: CallStart,
+    start: CallStart,
     procedure: &'static str,
     request: Json,
-    about: messages::CallTarget,
+    target: messages::CallTarget,
 }
 
 impl RecordedCall {
@@ -57,40 +57,40 @@ impl RecordedCall {
         packages: &[Arc<LoadedPackage>],
         request: &impl prost::Message,
     ) -> Self {
-        let (recorder, begun) = (Arc::clone(recorder), recorder.begin());
+        let (recorder, start) = (Arc::clone(recorder), recorder.begin());
         let request =
             messages::request_to_json(procedure, &request.encode_to_vec()).unwrap_or_else(decode_error_to_json);
-        let about = messages::CallTarget::from_request(&request);
+        let target = messages::CallTarget::from_request(&request);
         let mut concealed = request.clone();
-        MessageRedactor::new(recorder.placeholders(), packages, &about, procedure).redact_message(&mut concealed);
-        recorder.placeholders().assign(about.urn.as_deref(), &concealed);
-        Self { recorder, begun, procedure, request, about }
+        MessageRedactor::new(recorder.placeholders(), packages, &target, procedure).redact_message(&mut concealed);
+        recorder.placeholders().assign(target.urn.as_deref(), &concealed);
+        Self { recorder, start, procedure, request, target }
     }
 
     /// Writes the finished call, using the currently loaded packages.
-    pub(crate) fn finish(self, packages: &[Arc<LoadedPackage>], answer: Result<&impl RecordedResponse, &Status>) {
-        let Self { recorder, begun, procedure, mut request, about } = self;
-        let answer = match answer {
-            Ok(answer) => Ok(answer.to_json(procedure).unwrap_or_else(decode_error_to_json)),
+    pub(crate) fn finish(self, packages: &[Arc<LoadedPackage>], result: Result<&impl RecordedResponse, &Status>) {
+        let Self { recorder, start, procedure, mut request, target } = self;
+        let result = match result {
+            Ok(response) => Ok(response.to_json(procedure).unwrap_or_else(decode_error_to_json)),
             Err(status) => Err(messages::status_to_json(status)),
         };
-        let concealing = MessageRedactor::new(recorder.placeholders(), packages, &about, procedure);
-        concealing.redact_message(&mut request);
-        recorder.placeholders().mask_call(about.urn.as_deref(), &mut [&mut request]);
-        let concealing = concealing.for_response();
+        let redactor = MessageRedactor::new(recorder.placeholders(), packages, &target, procedure);
+        redactor.redact_message(&mut request);
+        recorder.placeholders().mask_call(target.urn.as_deref(), &mut [&mut request]);
+        let redactor = redactor.for_response();
         let conceal = |mut json: Json| {
-            concealing.redact_message(&mut json);
+            redactor.redact_message(&mut json);
             json
         };
         let exchange = Exchange {
-            side: Side::Door,
+            side: CallProtocol::Door,
             procedure: procedure.to_owned(),
-            resource: about.token,
-            subject: about.urn,
+            resource: target.token,
+            subject: target.urn,
             request,
-            answer: answer.map(conceal).map_err(conceal),
+            answer: result.map(conceal).map_err(conceal),
         };
-        recorder.end(begun, exchange);
+        recorder.end(start, exchange);
     }
 }
 

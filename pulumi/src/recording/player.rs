@@ -69,9 +69,9 @@ impl Player {
 
 fn encode_response(
     procedure: &str,
-    answer: Result<Response<impl RecordedResponse>, Status>,
+    result: Result<Response<impl RecordedResponse>, Status>,
 ) -> Result<Result<Json, Json>, String> {
-    Ok(match answer {
+    Ok(match result {
         Ok(response) => Ok(response.into_inner().to_json(procedure)?),
         Err(status) => Err(messages::status_to_json(&status)),
     })

@@ -21,14 +21,14 @@ pub(super) struct MessageRedactor<'a> {
     /// Properties that are secret wherever they are.
     names: BTreeSet<String>,
     /// Whether this is a response, where one nested secret makes the whole property secret.
-    is_answer: bool,
+    is_response: bool,
 }
 
 impl<'a> MessageRedactor<'a> {
     pub(super) fn new(
         placeholders: &'a Placeholders,
         packages: &[Arc<LoadedPackage>],
-        about: &CallTarget,
+        target: &CallTarget,
         procedure: &str,
     ) -> Self {
         let mut names = BTreeSet::new();
@@ -37,16 +37,16 @@ impl<'a> MessageRedactor<'a> {
             if matches!(procedure, "CheckConfig" | "DiffConfig" | "Configure") {
                 names.extend(known.configuration.iter().cloned());
             }
-            let token = about.token.as_deref().unwrap_or_default();
+            let token = target.token.as_deref().unwrap_or_default();
             names.extend(known.by_token.get(token).into_iter().flatten().cloned());
-            names.extend(known.of_types.iter().cloned());
+            names.extend(known.nested.iter().cloned());
         }
-        Self { placeholders, names, is_answer: false }
+        Self { placeholders, names, is_response: false }
     }
 
     /// Switches to redacting the response, after the request is recorded.
     pub(super) fn for_response(self) -> Self {
-        Self { is_answer: true, ..self }
+        Self { is_response: true, ..self }
     }
 
     /// Redacts a request, response or error. Message fields and diff entries are not property values, even if the names
@@ -64,14 +64,14 @@ impl<'a> MessageRedactor<'a> {
     fn redact_value(&self, json: &mut Json) {
         match json {
             Json::Array(items) => items.iter_mut().for_each(|item| self.redact_value(item)),
-            Json::Object(members) if has_secret_signature(members) => {
-                if let Some(secret) = members.get_mut("value") {
+            Json::Object(fields) if has_secret_signature(fields) => {
+                if let Some(secret) = fields.get_mut("value") {
                     self.redact_secret(secret);
                 }
             }
-            Json::Object(members) => {
+            Json::Object(fields) => {
                 let records = self.metadata_redactor();
-                members.retain(|name, member| {
+                fields.retain(|name, member| {
                     // Configuration keys can have a package prefix.
                     match name.rsplit(':').next() {
                         Some(name) if self.names.contains(name) => self.redact_secret(member),
@@ -86,22 +86,22 @@ impl<'a> MessageRedactor<'a> {
     }
 
     fn metadata_redactor(&self) -> MetadataRedactor<'_> {
-        MetadataRedactor { placeholders: self.placeholders, is_answer: self.is_answer }
+        MetadataRedactor { placeholders: self.placeholders, is_response: self.is_response }
     }
 
     fn redact_secret(&self, json: &mut Json) {
         match json {
             Json::String(text) if is_unknown(text) => {}
             Json::Array(items) => items.iter_mut().for_each(|item| self.redact_secret(item)),
-            Json::Object(members) if members.contains_key(SIGNATURE_KEY) => {
+            Json::Object(fields) if fields.contains_key(SIGNATURE_KEY) => {
                 // Also redact an asset's hash, which could identify its content.
                 for name in ["value", "text", "hash", "assets"] {
-                    if let Some(member) = members.get_mut(name) {
+                    if let Some(member) = fields.get_mut(name) {
                         self.redact_secret(member);
                     }
                 }
             }
-            Json::Object(members) => members.values_mut().for_each(|member| self.redact_secret(member)),
+            Json::Object(fields) => fields.values_mut().for_each(|member| self.redact_secret(member)),
             other => self.metadata_redactor().redact_value(other),
         }
     }
@@ -114,7 +114,7 @@ pub(crate) struct SecretNames {
     /// Secret properties of resources and functions.
     by_token: BTreeMap<String, BTreeSet<String>>,
     /// Secret properties of all nested types.
-    of_types: BTreeSet<String>,
+    nested: BTreeSet<String>,
 }
 
 impl SecretNames {
@@ -130,8 +130,7 @@ impl SecretNames {
                 found.by_token.entry(token.clone()).or_default().append(&mut names);
             }
         }
-        object_entries(&schema["types"])
-            .for_each(|(_, described)| collect_secret_names(described, &mut found.of_types));
+        object_entries(&schema["types"]).for_each(|(_, described)| collect_secret_names(described, &mut found.nested));
         found
     }
 }
@@ -168,7 +167,7 @@ mod tests {
     fn finds_secrets_by_wrapper_and_name() {
         let placeholders = Placeholders::default();
         let names = ["token".to_owned()].into_iter().collect();
-        let concealing = MessageRedactor { placeholders: &placeholders, names, is_answer: false };
+        let redactor = MessageRedactor { placeholders: &placeholders, names, is_response: false };
         let unknown = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
         let mut message = json!({
             "news": {
@@ -179,7 +178,7 @@ mod tests {
             },
             "variables": {"p:config:token": "canary"},
         });
-        concealing.redact_message(&mut message);
+        redactor.redact_message(&mut message);
         let expected = json!({
             "news": {
                 "a": {
@@ -213,7 +212,7 @@ mod tests {
                 ("p:index:f".to_owned(), names(&["pin", "answer"])),
             ]
             .into(),
-            of_types: names(&["inner"]),
+            nested: names(&["inner"]),
         };
         assert_eq!(SecretNames::from_schema(&schema), expected);
     }
@@ -223,12 +222,12 @@ mod tests {
     fn does_not_redact_message_fields() {
         let placeholders = Placeholders::default();
         let names = ["password".to_owned(), "name".to_owned()].into_iter().collect();
-        let concealing = MessageRedactor { placeholders: &placeholders, names, is_answer: true };
+        let redactor = MessageRedactor { placeholders: &placeholders, names, is_response: true };
         let diff = json!({"password": {"kind": "UPDATE", "inputDiff": true}});
-        let mut answer = json!({"name": "visible", "detailedDiff": diff, "properties": {"name": "canary"}});
-        concealing.redact_message(&mut answer);
+        let mut response = json!({"name": "visible", "detailedDiff": diff, "properties": {"name": "canary"}});
+        redactor.redact_message(&mut response);
         let properties = json!({"name": "denobridge-secret-1"});
-        assert_eq!(answer, json!({"name": "visible", "detailedDiff": diff, "properties": properties}));
+        assert_eq!(response, json!({"name": "visible", "detailedDiff": diff, "properties": properties}));
     }
 
     /// In a response, one nested secret makes the whole property secret.
@@ -238,16 +237,16 @@ mod tests {
         placeholders.text("hunter2");
         placeholders.replace(&mut json!(12));
         placeholders.mask(&mut json!({"mode": "visible", "note": "for hunter2"}), &[]);
-        let concealing = MessageRedactor { placeholders: &placeholders, names: BTreeSet::new(), is_answer: true };
+        let redactor = MessageRedactor { placeholders: &placeholders, names: BTreeSet::new(), is_response: true };
         let record = "{\"hidden\":\"hunter2\",\"mode\":\"visible\",\"version\":1}";
-        let mut answer = json!({"properties": {
+        let mut response = json!({"properties": {
             "props": {SIGNATURE_KEY: SECRET_SIGNATURE, "value": {
                 "new": "never seen", "mode": "visible", "note": "for hunter2", "on": true, "none": null, "empty": "",
                 "password": "hunter2", "pin": 12.0, "size": 1.5,
             }},
             "__meta": {SIGNATURE_KEY: SECRET_SIGNATURE, "value": record},
         }});
-        concealing.redact_message(&mut answer);
+        redactor.redact_message(&mut response);
         let hidden = json!({"$hidden": true});
         let expected = json!({"properties": {
             "props": {SIGNATURE_KEY: SECRET_SIGNATURE, "value": {
@@ -259,7 +258,7 @@ mod tests {
                 "value": "{\"hidden\":\"denobridge-secret-1\",\"mode\":{\"$hidden\":true},\"version\":1}",
             },
         }});
-        assert_eq!(answer, expected);
+        assert_eq!(response, expected);
         assert_eq!(placeholders.masked("it was never seen, but visible"), "it was denobridge-secret-2, but visible");
     }
 }

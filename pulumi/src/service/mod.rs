@@ -217,17 +217,17 @@ impl Service {
         let token = shared.child_token();
         // Cancels the request if the engine disconnects.
         let hung_up = token.clone().drop_guard();
-        let answer = shared.tasks.spawn(work(Arc::clone(&shared), token, request.into_inner())).await;
+        let result = shared.tasks.spawn(work(Arc::clone(&shared), token, request.into_inner())).await;
         hung_up.disarm();
-        let answer: Result<T, Status> = match answer {
-            Ok(answer) => answer.map_err(Status::from),
+        let result: Result<T, Status> = match result {
+            Ok(result) => result.map_err(Status::from),
             // The panic message may contain secrets, so it only appears in the plugin's own log.
             Err(_) => Err(RequestError::Bridge(format!("{procedure} panicked")).into()),
         };
         if let Some(recorded) = recorded {
-            recorded.finish(&shared.packages.loaded_packages(), answer.as_ref());
+            recorded.finish(&shared.packages.loaded_packages(), result.as_ref());
         }
-        answer.map(Response::new)
+        result.map(Response::new)
     }
 }
 
@@ -241,12 +241,12 @@ fn instance_state<Q>(request: &Request<Q>) -> Result<Arc<InstanceState>, Status>
 fn respond_and_record<T: prost::Message>(
     procedure: &'static str,
     request: &Request<impl prost::Message>,
-    answer: T,
+    response: T,
 ) -> Result<Response<T>, Status> {
     if let Some(recorder) = &instance_state(request)?.options.recorder {
-        RecordedCall::start(recorder, procedure, &[], request.get_ref()).finish(&[], Ok(&answer));
+        RecordedCall::start(recorder, procedure, &[], request.get_ref()).finish(&[], Ok(&response));
     }
-    Ok(Response::new(answer))
+    Ok(Response::new(response))
 }
 
 fn unimplemented<T>(procedure: &'static str) -> Result<Response<T>, Status> {

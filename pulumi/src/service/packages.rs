@@ -17,7 +17,7 @@ pub(crate) struct PackageRegistry {
     is_recorded: bool,
     parameterized: Mutex<ParameterizedPackages>,
     /// The base package, which needs no parameter.
-    own: OnceCell<Arc<LoadedPackage>>,
+    base: OnceCell<Arc<LoadedPackage>>,
 }
 
 #[derive(Default)]
@@ -28,7 +28,7 @@ struct ParameterizedPackages {
 
 impl PackageRegistry {
     pub(crate) fn new(source: Arc<dyn PackageSource>, is_recorded: bool) -> Self {
-        Self { source, is_recorded, parameterized: Mutex::default(), own: OnceCell::new() }
+        Self { source, is_recorded, parameterized: Mutex::default(), base: OnceCell::new() }
     }
 
     /// Loads and registers the package for a parameter.
@@ -90,11 +90,11 @@ impl PackageRegistry {
     pub(crate) fn loaded_packages(&self) -> Vec<Arc<LoadedPackage>> {
         let parameterized = self.lock();
         let packages = parameterized.by_name.values().map(|(_, package)| package);
-        packages.chain(self.own.get()).cloned().collect()
+        packages.chain(self.base.get()).cloned().collect()
     }
 
     async fn base_package(&self, call: &Call) -> Result<Arc<LoadedPackage>, RequestError> {
-        self.own.get_or_try_init(|| self.load(call, Parameter::None)).await.cloned()
+        self.base.get_or_try_init(|| self.load(call, Parameter::None)).await.cloned()
     }
 
     async fn load(&self, call: &Call, parameter: Parameter) -> Result<Arc<LoadedPackage>, RequestError> {

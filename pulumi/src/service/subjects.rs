@@ -50,11 +50,11 @@ impl InstanceState {
             "" => self.packages.latest(&call).await?,
             name => self.packages.get(&call, Some(name)).await?,
         };
-        let surroundings = self.operation_context(token, timeout);
+        let context = self.operation_context(token, timeout);
         if subject.is_provider() {
-            return Ok(EngineRequest::for_provider(method, package, subject, surroundings));
+            return Ok(EngineRequest::for_provider(method, package, subject, context));
         }
         self.require_configured()?;
-        EngineRequest::for_resource(method, package, subject, surroundings)
+        EngineRequest::for_resource(method, package, subject, context)
     }
 }

@@ -110,19 +110,19 @@ pub struct EncodedState {
 
 /// Writes a state.
 #[must_use]
-pub fn write(conventions: Conventions, value: &Value, names: &ObjectNames, kept: &StateMetadata) -> EncodedState {
+pub fn write(conventions: Conventions, value: &Value, names: &ObjectNames, metadata: &StateMetadata) -> EncodedState {
     let mut outputs = outputs::for_programs(outputs::root(value, names));
     let mut left_out = Vec::new();
     outputs.retain(|name, property| {
-        let fits = property.nesting() <= wire::MAX_NESTING;
-        if !fits {
+        let matches = property.nesting() <= wire::MAX_NESTING;
+        if !matches {
             left_out.push(name.clone());
         }
-        fits
+        matches
     });
     let records = match conventions {
-        Conventions::Own => own::encode_metadata(value, &outputs, names, kept),
-        Conventions::GoBridge => go_bridge::encode_metadata(value, &outputs, names, kept),
+        Conventions::Own => own::encode_metadata(value, &outputs, names, metadata),
+        Conventions::GoBridge => go_bridge::encode_metadata(value, &outputs, names, metadata),
     };
     outputs.extend(records);
     EncodedState { outputs, left_out }

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use denobridge_core::cty::{Marks, Number, Type, Value, convert, unify};
 use denobridge_core::schema::Nesting;
-use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source};
+use denobridge_sdk_gen::{Field, FieldSource, ObjectNames, Shape};
 
-use super::{TranslateError, TranslateProblem};
+use super::{TranslateError, TranslateErrorKind};
 use crate::property_value::{Asset, AssetContent, Output, PropertyMap, PropertyValue, ResourceReferenceId};
 
 /// The source of the values, which determines how strictly they are validated.
@@ -62,7 +62,7 @@ pub fn unexpected_properties(properties: &PropertyMap, names: &ObjectNames) -> V
 /// Converts array elements individually, so their types can differ.
 ///
 /// # Errors
-/// See [`TranslateProblem`].
+/// See [`TranslateErrorKind`].
 pub fn elements(field: &Field, property: Option<&PropertyValue>, origin: Origin) -> Result<Vec<Value>, TranslateError> {
     let element = field.shape.element().unwrap_or(&Shape::Dynamic);
     let ty = field.ty.element().cloned().unwrap_or(Type::Dynamic);
@@ -90,10 +90,10 @@ fn check_settable(name: &str, value: &PropertyValue, names: &ObjectNames) -> Opt
     }
     match names.by_pulumi(name) {
         Some(field) if field.is_input() => None,
-        Some(_) => Some(TranslateError::new(TranslateProblem::ReadOnly).prepend_key(name)),
+        Some(_) => Some(TranslateError::new(TranslateErrorKind::ReadOnly).prepend_key(name)),
         None => {
             let known = names.fields().filter(|field| field.is_input()).map(|field| field.pulumi.to_string()).collect();
-            let problem = TranslateProblem::UnknownProperty { name: name.to_owned(), known };
+            let problem = TranslateErrorKind::UnknownProperty { name: name.to_owned(), known };
             Some(TranslateError::new(problem).prepend_key(name))
         }
     }
@@ -102,7 +102,7 @@ fn check_settable(name: &str, value: &PropertyValue, names: &ObjectNames) -> Opt
 /// One property as the value of its attribute or block.
 ///
 /// # Errors
-/// See [`TranslateProblem`].
+/// See [`TranslateErrorKind`].
 pub fn field_value(field: &Field, property: Option<&PropertyValue>, origin: Origin) -> Result<Value, TranslateError> {
     let Some(property) = property.filter(|property| !property.is_null()) else { return Ok(unset_value(field)) };
     if field.flattened
@@ -117,7 +117,7 @@ pub fn field_value(field: &Field, property: Option<&PropertyValue>, origin: Orig
 
 /// The value of an unset attribute or block.
 fn unset_value(field: &Field) -> Value {
-    let Source::Block(nesting) = field.source else { return Value::null(field.ty.clone()) };
+    let FieldSource::Block(nesting) = field.source else { return Value::null(field.ty.clone()) };
     match (nesting, &field.shape) {
         (Nesting::Group, Shape::Object(names)) => {
             Value::object(names.fields().map(|inner| (Arc::clone(&inner.terraform), unset_value(inner))))
@@ -174,12 +174,12 @@ fn convert_value(value: &PropertyValue, shape: &Shape, ty: &Type, origin: Origin
     }
 }
 
-fn unsupported<T>(what: &'static str, why: &'static str) -> Result<T, TranslateError> {
-    Err(TranslateError::new(TranslateProblem::Unsupported(what, why)))
+fn unsupported<T>(what: &'static str, reason: &'static str) -> Result<T, TranslateError> {
+    Err(TranslateError::new(TranslateErrorKind::Unsupported(what, reason)))
 }
 
 fn kind_mismatch<T>(expected: &'static str, value: &PropertyValue) -> Result<T, TranslateError> {
-    Err(TranslateError::new(TranslateProblem::Kind { expected, found: value.kind_name() }))
+    Err(TranslateError::new(TranslateErrorKind::Kind { expected, found: value.kind_name() }))
 }
 
 /// Returns an asset's content, which is unknown if the engine sent only a hash. [`crate::assets`] has already loaded
@@ -206,7 +206,7 @@ fn convert_string(value: &PropertyValue) -> Result<Value, TranslateError> {
         PropertyValue::Bool(value) => Ok(Value::string(value.to_string())),
         PropertyValue::Number(double) => match exact(*double) {
             Some(number) => Ok(Value::string(number.to_string())),
-            None => Err(TranslateError::new(TranslateProblem::NotFinite)),
+            None => Err(TranslateError::new(TranslateErrorKind::NotFinite)),
         },
         other => kind_mismatch("a string", other),
     }
@@ -216,14 +216,14 @@ fn convert_number(value: &PropertyValue) -> Result<Value, TranslateError> {
     match value {
         PropertyValue::Number(double) => match exact(*double) {
             Some(number) => Ok(Value::number(number)),
-            None => Err(TranslateError::new(TranslateProblem::NotFinite)),
+            None => Err(TranslateError::new(TranslateErrorKind::NotFinite)),
         },
         // Some SDKs send an empty string for an unset number.
         PropertyValue::String(text) if text.is_empty() => Ok(Value::null(Type::Number)),
         // Programs pass numbers beyond double precision as strings.
         PropertyValue::String(text) => match text.parse::<Number>() {
             Ok(number) => Ok(Value::number(number)),
-            Err(_) => Err(TranslateError::new(TranslateProblem::NotANumber)),
+            Err(_) => Err(TranslateError::new(TranslateErrorKind::NotANumber)),
         },
         other => kind_mismatch("a number", other),
     }
@@ -290,7 +290,7 @@ fn unify_element_types(element: &Type, items: Vec<Value>) -> Result<(Type, Vec<V
     if !element.has_dynamic() || items.is_empty() {
         return Ok((element.clone(), items));
     }
-    let mixed = || TranslateError::new(TranslateProblem::MixedElements);
+    let mixed = || TranslateError::new(TranslateErrorKind::MixedElements);
     let types: Vec<Type> = items.iter().map(Value::ty).collect();
     let common = unify::unify(&types, false).ok_or_else(mixed)?;
     let items = items.iter().map(|item| convert::convert(item, &common).map_err(|_| mixed()));
@@ -329,7 +329,7 @@ fn convert_object(value: &PropertyValue, names: &ObjectNames, origin: Origin) ->
 fn convert_tuple(value: &PropertyValue, shapes: &[Shape], ty: &Type, origin: Origin) -> Result<Value, TranslateError> {
     let PropertyValue::Array(items) = value else { return kind_mismatch("an array", value) };
     if items.len() != shapes.len() {
-        let problem = TranslateProblem::Length { expected: shapes.len(), found: items.len() };
+        let problem = TranslateErrorKind::Length { expected: shapes.len(), found: items.len() };
         return Err(TranslateError::new(problem));
     }
     let element_type = |index: usize, shape: &Shape| match ty {

@@ -27,18 +27,22 @@ use thiserror::Error;
 
 use crate::property_value::ErrorPath;
 
+// Released names.
+#[doc(hidden)]
+pub use self::TranslateErrorKind as TranslateProblem;
+
 /// An error converting a property value to its schema type.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("{problem}")]
 pub struct TranslateError {
-    trail: ErrorPath,
+    path: ErrorPath,
     /// The cause. It never includes a value.
-    pub problem: TranslateProblem,
+    pub problem: TranslateErrorKind,
 }
 
 /// The cause of a [`TranslateError`].
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-pub enum TranslateProblem {
+pub enum TranslateErrorKind {
     /// The value has the wrong type.
     #[error("expected {expected}, found {found}")]
     Kind {
@@ -95,26 +99,26 @@ fn format_suggestion(name: &str, known: &[String]) -> String {
 }
 
 impl TranslateError {
-    fn new(problem: TranslateProblem) -> Self {
-        Self { trail: ErrorPath::default(), problem }
+    fn new(problem: TranslateErrorKind) -> Self {
+        Self { path: ErrorPath::default(), problem }
     }
 
     /// Creates an error for a top-level property.
-    pub(crate) fn at_property(name: &str, problem: TranslateProblem) -> Self {
+    pub(crate) fn at_property(name: &str, problem: TranslateErrorKind) -> Self {
         Self::new(problem).prepend_key(name)
     }
 
     pub(crate) fn prepend_key(self, name: &str) -> Self {
-        Self { trail: self.trail.prepend_key(name), ..self }
+        Self { path: self.path.prepend_key(name), ..self }
     }
 
     fn prepend_index(self, index: usize) -> Self {
-        Self { trail: self.trail.prepend_index(index), ..self }
+        Self { path: self.path.prepend_index(index), ..self }
     }
 
     /// The path of the invalid value.
     #[must_use]
     pub fn path(&self) -> PropertyPath {
-        self.trail.to_path()
+        self.path.to_path()
     }
 }

@@ -1,7 +1,7 @@
 //! Converts Terraform values to Pulumi property values.
 
 use denobridge_core::cty::{Number, Value, ValueKind};
-use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source};
+use denobridge_sdk_gen::{Field, FieldSource, ObjectNames, Shape};
 
 use crate::property_value::{PropertyMap, PropertyValue};
 
@@ -31,7 +31,8 @@ pub fn field_property(field: &Field, object: &Value) -> Option<PropertyValue> {
         return None;
     }
     let value = object.attribute(&field.terraform)?;
-    let is_nothing = matches!(field.source, Source::Block(_)) && value.is_known() && is_empty_collection(value, field);
+    let is_nothing =
+        matches!(field.source, FieldSource::Block(_)) && value.is_known() && is_empty_collection(value, field);
     if value.is_null() || (is_nothing && !field.kept_empty) {
         return None;
     }

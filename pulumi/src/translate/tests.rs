@@ -210,16 +210,16 @@ proptest! {
             })
         });
         let identity = state::StoredIdentity { schema_version: 1, raw: serde_json::json!({ "key": "k" }) };
-        let kept = state::StateMetadata {
+        let metadata = state::StateMetadata {
             schema_version: 3,
             private: vec![1, 2].into(),
             private_is_secret: secret,
             identity: Some(identity),
         };
-        let written = state::write(Conventions::Own, &value, &names, &kept).outputs;
+        let written = state::write(Conventions::Own, &value, &names, &metadata).outputs;
         let read = state::read(Conventions::Own, &written, &names).expect("reads");
         prop_assert_eq!(read.problems, vec![]);
-        prop_assert_eq!(read.kept, kept);
+        prop_assert_eq!(read.kept, metadata);
         // A null of the whole attribute has no type worth keeping; a sensitive attribute is always a secret.
         let expected = mark_sensitive_attribute(&erase_null_types(&value));
         prop_assert!(read.value == expected, "{:?} is not {:?}", read.value.without_marks_deep(), expected.without_marks_deep());
@@ -322,10 +322,10 @@ fn resource_reference_converts_to_id() {
 
 #[test]
 fn errors_use_pulumi_paths() {
-    let wrong = PropertyValue::Array(vec!["a".into(), object(&[])]);
-    assert_eq!(translate_property("aList", wrong), Err("aList[1]: expected a string, found an object".to_owned()));
-    let wrong = object(&[("k.dot", object(&[("inner_name", "x".into())]))]);
-    let error = translate_property("aMap", wrong).expect_err("refused");
+    let invalid = PropertyValue::Array(vec!["a".into(), object(&[])]);
+    assert_eq!(translate_property("aList", invalid), Err("aList[1]: expected a string, found an object".to_owned()));
+    let invalid = object(&[("k.dot", object(&[("inner_name", "x".into())]))]);
+    let error = translate_property("aMap", invalid).expect_err("refused");
     assert_eq!(
         error,
         "aMap[\"k.dot\"].inner_name: unknown property; did you mean `innerName`? Valid properties: count, \

@@ -43,12 +43,12 @@ impl EntryPath {
     }
 
     /// The file's location in an unpacked package.
-    pub(super) fn to_path(&self, folder: &Path) -> PathBuf {
+    pub(super) fn to_path(&self, dir: &Path) -> PathBuf {
         #[cfg(unix)]
         let name = <OsStr as std::os::unix::ffi::OsStrExt>::from_bytes(&self.0);
         #[cfg(not(unix))]
         let name = self.to_string();
-        folder.join(name)
+        dir.join(name)
     }
 }
 

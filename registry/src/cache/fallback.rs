@@ -5,7 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::InstallRecord;
-use crate::hashes::Sum;
+use crate::hashes::Checksum;
 
 /// An optional second folder for records. Its records only save hashing; they never define the expected checksums.
 #[derive(Clone, Debug, Default)]
@@ -35,7 +35,7 @@ impl FallbackStore {
 
 /// The file name of a record that is keyed by `path`.
 pub(super) fn record_file_name(path: &Path) -> String {
-    format!("{}.json", Sum::of(path.as_os_str().as_encoded_bytes()))
+    format!("{}.json", Checksum::of(path.as_os_str().as_encoded_bytes()))
 }
 
 fn write(path: &Path, record: &InstallRecord) -> io::Result<()> {

@@ -19,8 +19,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 #[derive(Debug)]
 pub(crate) struct InstallLock {
     _heartbeat: Heartbeat,
-    _theirs: File,
-    _ours: File,
+    _go_lock: File,
+    _lock: File,
 }
 
 impl InstallLock {
@@ -31,8 +31,8 @@ impl InstallLock {
                 Err(TryLockError::WouldBlock) => Ok(false),
                 Err(TryLockError::Error(error)) => Err(error),
             });
-            let (_ours, _theirs) = (file.await?, wait_for_lock(theirs, try_go_lock).await?);
-            Ok(Self { _heartbeat: Heartbeat::start(ours.to_owned()), _theirs, _ours })
+            let (_lock, _go_lock) = (file.await?, wait_for_lock(theirs, try_go_lock).await?);
+            Ok(Self { _heartbeat: Heartbeat::start(ours.to_owned()), _go_lock, _lock })
         };
         let late = || Err(InstallError::Locked { path: ours.to_owned(), limit });
         heartbeat::wait(ours, limit, both).await.unwrap_or_else(late)

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::entry_path::EntryPath;
 use super::unpack::{ArchiveHashes, hash_file};
 use crate::error::InstallError;
-use crate::hashes::{PackageHash, Sum};
+use crate::hashes::{Checksum, PackageHash};
 use crate::stamp::FileStamp;
 
 /// The format version. Records of other versions are ignored.
@@ -35,7 +35,7 @@ pub(crate) struct InstallRecord {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct FileRecord {
-    sum: Sum,
+    sum: Checksum,
     stamp: FileStamp,
 }
 
@@ -49,10 +49,10 @@ pub(super) enum Freshness {
 
 impl InstallRecord {
     /// Creates a record from known checksums.
-    pub(super) fn from_contents(contents: ArchiveHashes, folder: &Path) -> Result<Self, InstallError> {
+    pub(super) fn from_contents(contents: ArchiveHashes, dir: &Path) -> Result<Self, InstallError> {
         let mut files = BTreeMap::new();
         for (name, sum) in contents.files {
-            let path = name.to_path(folder);
+            let path = name.to_path(dir);
             let stamp = FileStamp::of(&path.symlink_metadata().map_err(InstallError::io(path))?);
             files.insert(name, FileRecord { sum, stamp });
         }
@@ -67,13 +67,13 @@ impl InstallRecord {
 
     /// Writes the record atomically.
     pub(super) fn write(&self, path: &Path) -> io::Result<()> {
-        let folder = path.parent().unwrap_or(Path::new("."));
+        let dir = path.parent().unwrap_or(Path::new("."));
         let mut builder = tempfile::Builder::new();
         builder.prefix(".record-");
         // Other users of a shared cache must be able to read the record.
         #[cfg(unix)]
         builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o644));
-        let mut file = builder.tempfile_in(folder)?;
+        let mut file = builder.tempfile_in(dir)?;
         serde_json::to_writer(&mut file, self)?;
         file.flush()?;
         file.as_file().sync_all()?;
@@ -100,8 +100,8 @@ impl InstallRecord {
     }
 
     /// Compares a folder with the record, reading only files whose metadata changed.
-    pub(super) fn compare(&self, folder: &Path, fallback: &Self) -> Result<Freshness, InstallError> {
-        let (now, is_new) = self.refresh(folder, fallback)?;
+    pub(super) fn compare(&self, dir: &Path, fallback: &Self) -> Result<Freshness, InstallError> {
+        let (now, is_new) = self.refresh(dir, fallback)?;
         if !is_new {
             return Ok(Freshness::Unchanged);
         }
@@ -123,12 +123,12 @@ impl InstallRecord {
 
     /// Returns the folder's current record and whether it changed. A file is hashed only if neither this
     /// record nor `fallback` has its current metadata.
-    pub(super) fn refresh(&self, folder: &Path, fallback: &Self) -> Result<(Self, bool), InstallError> {
+    pub(super) fn refresh(&self, dir: &Path, fallback: &Self) -> Result<(Self, bool), InstallError> {
         let mut now = Self { form: FORMAT_VERSION, files: BTreeMap::new(), ..self.clone() };
         let mut names = Vec::new();
-        list_files(folder, &EntryPath::default(), &mut names)?;
+        list_files(dir, &EntryPath::default(), &mut names)?;
         for name in names {
-            let path = name.to_path(folder);
+            let path = name.to_path(dir);
             // Follow symbolic links, as execution does.
             let stamp = FileStamp::of(&path.metadata().map_err(InstallError::io(&path))?);
             let known = [self, fallback]
@@ -150,9 +150,9 @@ impl InstallRecord {
 }
 
 /// The paths of all files below a folder.
-fn list_files(folder: &Path, prefix: &EntryPath, names: &mut Vec<EntryPath>) -> Result<(), InstallError> {
-    let io = |error| InstallError::io(folder)(error);
-    for entry in fs::read_dir(folder).map_err(io)? {
+fn list_files(dir: &Path, prefix: &EntryPath, names: &mut Vec<EntryPath>) -> Result<(), InstallError> {
+    let io = |error| InstallError::io(dir)(error);
+    for entry in fs::read_dir(dir).map_err(io)? {
         let entry = entry.map_err(io)?;
         let name = prefix.join(&entry.file_name());
         if entry.file_type().map_err(io)?.is_dir() {

@@ -17,13 +17,13 @@ use zip::{System, ZipArchive};
 use super::entry_path::EntryPath;
 use crate::error::InstallError;
 use crate::executable;
-use crate::hashes::{PackageHash, Sum};
+use crate::hashes::{Checksum, PackageHash};
 use crate::limits::MAX_PACKAGE_FILES;
 
 /// Reads a provider's archive.
 pub(crate) struct Unpacker<'a> {
     /// The archive's URL or path, for messages.
-    pub(crate) place: &'a str,
+    pub(crate) location: &'a str,
     pub(crate) provider_type: &'a str,
     /// The limit on the total size of the files.
     pub(crate) max_bytes: u64,
@@ -31,7 +31,7 @@ pub(crate) struct Unpacker<'a> {
 
 /// The checksums of an archive's content.
 pub(crate) struct ArchiveHashes {
-    pub(super) files: BTreeMap<EntryPath, Sum>,
+    pub(super) files: BTreeMap<EntryPath, Checksum>,
     /// The `h1:` hash that Terraform computes without unpacking, and that mirrors publish. It covers every entry under its
     /// literal name, so it differs from the hash of the unpacked files if there are directory entries or `./` prefixes.
     pub(super) hash_of_entries: PackageHash,
@@ -40,19 +40,22 @@ pub(crate) struct ArchiveHashes {
 impl ArchiveHashes {
     /// The `h1:` hashes of the package, unpacked and packed.
     pub(crate) fn hashes(&self) -> [PackageHash; 2] {
-        [PackageHash::from_entries(self.files.iter().map(|(name, sum)| (name.as_bytes(), *sum))), self.hash_of_entries]
+        [
+            PackageHash::from_entries(self.files.iter().map(|(name, checksum)| (name.as_bytes(), *checksum))),
+            self.hash_of_entries,
+        ]
     }
 }
 
 impl Unpacker<'_> {
-    /// Hashes the archive's entries, and writes them to `folder` if one is given.
-    pub(crate) fn unpack(&self, archive: &mut File, folder: Option<&Path>) -> Result<ArchiveHashes, InstallError> {
+    /// Hashes the archive's entries, and writes them to `dir` if one is given.
+    pub(crate) fn unpack(&self, archive: &mut File, dir: Option<&Path>) -> Result<ArchiveHashes, InstallError> {
         let mut zip = ZipArchive::new(&mut *archive).map_err(|error| self.invalid_archive(error))?;
         if zip.len() > MAX_PACKAGE_FILES {
             return Err(self.invalid_archive(format!("the archive contains more than {MAX_PACKAGE_FILES} files")));
         }
-        if let Some(folder) = folder {
-            fs::create_dir(folder).map_err(InstallError::io(folder))?;
+        if let Some(dir) = dir {
+            fs::create_dir(dir).map_err(InstallError::io(dir))?;
         }
         let (mut files, mut entries) = (BTreeMap::new(), BTreeMap::new());
         let mut left = self.max_bytes;
@@ -64,8 +67,8 @@ impl Unpacker<'_> {
             let Some(name) = name.filter(|name| is_directory || !name.as_bytes().is_empty()) else {
                 return Err(self.invalid_archive(format!("invalid file name {:?}", String::from_utf8_lossy(&given))));
             };
-            let path = folder.map(|folder| name.to_path(folder));
-            let sum = match &path {
+            let path = dir.map(|dir| name.to_path(dir));
+            let checksum = match &path {
                 Some(path) if !is_directory => {
                     let mode = normalize_mode(
                         entry.unix_mode(),
@@ -73,45 +76,54 @@ impl Unpacker<'_> {
                     );
                     self.extract_file(&mut entry, path, mode, &mut left)?
                 }
-                _ => self.copy_and_hash(&mut entry, &mut io::sink(), Path::new(self.place), &mut left)?,
+                _ => self.copy_and_hash(&mut entry, &mut io::sink(), Path::new(self.location), &mut left)?,
             };
             if !is_directory {
-                files.insert(name, sum);
+                files.insert(name, checksum);
             } else if let Some(path) = path {
                 fs::create_dir_all(&path).map_err(InstallError::io(&path))?;
             }
-            entries.insert(given, sum);
+            entries.insert(given, checksum);
         }
         let hash_of_entries = self.hash_entries(archive, &entries)?;
         Ok(ArchiveHashes { files, hash_of_entries })
     }
 
     /// Terraform hashes a repeated name once per occurrence. `ZipArchive` hides repetitions, so this lists the names again.
-    fn hash_entries(&self, archive: &mut File, sums: &BTreeMap<Vec<u8>, Sum>) -> Result<PackageHash, InstallError> {
-        let mut directory =
-            ZipIterable::try_new(archive, Config::default()).map_err(|error| self.invalid_archive(error))?;
+    fn hash_entries(
+        &self,
+        archive: &mut File,
+        checksums: &BTreeMap<Vec<u8>, Checksum>,
+    ) -> Result<PackageHash, InstallError> {
+        let mut dir = ZipIterable::try_new(archive, Config::default()).map_err(|error| self.invalid_archive(error))?;
         let mut entries = Vec::new();
-        for entry in directory.files().map_err(|error| self.invalid_archive(error))? {
+        for entry in dir.files().map_err(|error| self.invalid_archive(error))? {
             let entry = entry.map_err(|error| self.invalid_archive(error))?;
-            let (name, sum) = sums
+            let (name, checksum) = checksums
                 .get_key_value(entry.name_raw())
                 .ok_or_else(|| self.invalid_archive("the archive has conflicting lists of files"))?;
-            entries.push((name.as_slice(), *sum));
+            entries.push((name.as_slice(), *checksum));
         }
         Ok(PackageHash::from_entries(entries))
     }
 
-    fn extract_file(&self, entry: &mut impl Read, path: &Path, mode: u32, left: &mut u64) -> Result<Sum, InstallError> {
+    fn extract_file(
+        &self,
+        entry: &mut impl Read,
+        path: &Path,
+        mode: u32,
+        left: &mut u64,
+    ) -> Result<Checksum, InstallError> {
         let io = |error| InstallError::io(path)(error);
         if let Some(parent) = path.parent() {
             fs::create_dir_all(parent).map_err(InstallError::io(parent))?;
         }
         let mut file = File::create(path).map_err(io)?;
-        let sum = self.copy_and_hash(entry, &mut file, path, left)?;
+        let checksum = self.copy_and_hash(entry, &mut file, path, left)?;
         set_mode(&file, mode).map_err(io)?;
         // Sync before the rename, so that a crash cannot leave a partial installation.
         file.sync_all().map_err(io)?;
-        Ok(sum)
+        Ok(checksum)
     }
 
     /// Copies and hashes an entry, and subtracts its size from `left`. Write errors name `path`.
@@ -121,25 +133,25 @@ impl Unpacker<'_> {
         to: &mut impl Write,
         path: &Path,
         left: &mut u64,
-    ) -> Result<Sum, InstallError> {
-        let too_large = || InstallError::TooLarge { place: self.place.to_owned(), limit: self.max_bytes };
-        let mut sum = Sha256::new();
+    ) -> Result<Checksum, InstallError> {
+        let too_large = || InstallError::TooLarge { place: self.location.to_owned(), limit: self.max_bytes };
+        let mut hasher = Sha256::new();
         let mut buffer = vec![0; 64 << 10];
         loop {
             let chunk = match from.read(&mut buffer) {
-                Ok(0) => return Ok(Sum(sum.finalize().into())),
+                Ok(0) => return Ok(Checksum(hasher.finalize().into())),
                 Ok(length) => &buffer[..length],
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
                 Err(error) => return Err(self.invalid_archive(error)),
             };
             *left = left.checked_sub(chunk.len() as u64).ok_or_else(too_large)?;
-            sum.update(chunk);
+            hasher.update(chunk);
             to.write_all(chunk).map_err(|error| InstallError::io(path)(error))?;
         }
     }
 
     fn invalid_archive(&self, reason: impl Display) -> InstallError {
-        InstallError::Archive { place: self.place.to_owned(), reason: reason.to_string() }
+        InstallError::Archive { place: self.location.to_owned(), reason: reason.to_string() }
     }
 }
 
@@ -169,11 +181,11 @@ fn set_mode(_: &File, _: u32) -> io::Result<()> {
 }
 
 /// Hashes a file from the start.
-pub(crate) fn hash_file(file: &mut File) -> io::Result<Sum> {
+pub(crate) fn hash_file(file: &mut File) -> io::Result<Checksum> {
     file.seek(SeekFrom::Start(0))?;
-    let mut sum = Sha256::new();
-    io::copy(file, &mut sum)?;
-    Ok(Sum(sum.finalize().into()))
+    let mut hasher = Sha256::new();
+    io::copy(file, &mut hasher)?;
+    Ok(Checksum(hasher.finalize().into()))
 }
 
 #[cfg(test)]

@@ -68,9 +68,9 @@ fn from_json(json: serde_json::Value, depth: usize) -> Result<Value, String> {
             let values = values.into_iter().map(|value| from_json(value, depth + 1));
             Value::List(values.collect::<Result<_, _>>()?)
         }
-        serde_json::Value::Object(members) => {
+        serde_json::Value::Object(fields) => {
             let item = |(key, value)| Ok(Item { keys: vec![key], line: 0, value: from_json(value, depth + 1)? });
-            Value::Body(Body { items: members.into_iter().map(item).collect::<Result<_, String>>()? })
+            Value::Body(Body { items: fields.into_iter().map(item).collect::<Result<_, String>>()? })
         }
     })
 }

@@ -36,7 +36,7 @@ pub(super) struct CredentialsHelper {
     /// The file that configures the helper.
     file: String,
     /// Responses by host. Requests are serialized because the helper may prompt the user.
-    said: Arc<Mutex<BTreeMap<String, Option<Token>>>>,
+    tokens: Arc<Mutex<BTreeMap<String, Option<Token>>>>,
 }
 
 impl CredentialsHelper {
@@ -48,33 +48,33 @@ impl CredentialsHelper {
         environment: &Environment,
     ) -> Result<Self, String> {
         let program_name = format!("{EXECUTABLE_PREFIX}{name}{}", std::env::consts::EXE_SUFFIX);
-        let folders = plugin_dirs(environment);
-        let files = folders.iter().rev().flat_map(fs::read_dir).flatten().flatten().map(|entry| entry.path());
+        let dirs = plugin_dirs(environment);
+        let files = dirs.iter().rev().flat_map(fs::read_dir).flatten().flatten().map(|entry| entry.path());
         let programs = files
             .filter_map(|path| Some((parse_helper_version(&path, name)?, path)))
             .filter(|(_, path)| path.is_file());
         let Some((_, program)) = programs.max_by(|(one, _), (other, _)| one.cmp(other)) else {
-            let folders: Vec<_> = folders.iter().map(|folder| folder.display().to_string()).collect();
+            let dirs: Vec<_> = dirs.iter().map(|dir| dir.display().to_string()).collect();
             return Err(format!(
                 "ignoring the credentials_helper {name:?} in {file}: {program_name} was not found in {}",
-                folders.join(" or ")
+                dirs.join(" or ")
             ));
         };
         let arguments = arguments.into_iter().map(str::to_owned).collect();
-        Ok(Self { name: name.to_owned(), program, arguments, file: file.to_owned(), said: Arc::default() })
+        Ok(Self { name: name.to_owned(), program, arguments, file: file.to_owned(), tokens: Arc::default() })
     }
 
     /// The token for a host, if the helper knows one.
     pub(super) async fn token_for(&self, host: &str, limit: Duration) -> Result<Option<Token>, ConfigurationError> {
-        let mut said = self.said.lock().await;
-        if let Some(token) = said.get(host) {
+        let mut reported = self.tokens.lock().await;
+        if let Some(token) = reported.get(host) {
             return Ok(token.clone());
         }
         let token = self.request_token(host, limit).await.map_err(|reason| {
-            let place = format!("the credentials_helper {:?} in {}", self.name, self.file);
-            ConfigurationError::new(place, format!("{} {reason} (requested host: {host})", self.program.display()))
+            let location = format!("the credentials_helper {:?} in {}", self.name, self.file);
+            ConfigurationError::new(location, format!("{} {reason} (requested host: {host})", self.program.display()))
         })?;
-        said.insert(host.to_owned(), token.clone());
+        reported.insert(host.to_owned(), token.clone());
         Ok(token)
     }
 
@@ -88,9 +88,9 @@ impl CredentialsHelper {
         if !output.status.success() {
             return Err(describe_failure(&output));
         }
-        let answer: Map<String, Value> =
+        let response: Map<String, Value> =
             serde_json::from_slice(&output.stdout).map_err(|_| "did not print a JSON object".to_owned())?;
-        match answer.get("token") {
+        match response.get("token") {
             None | Some(Value::Null) => Ok(None),
             Some(Value::String(token)) if token.is_empty() => Ok(None),
             Some(Value::String(token)) => {
@@ -132,9 +132,9 @@ mod tests {
 
     /// A helper whose program is this script.
     fn helper(home: &std::path::Path, script: &str) -> CredentialsHelper {
-        let folder = home.join(".terraform.d/plugins");
-        fs::create_dir_all(&folder).unwrap();
-        let program = folder.join("terraform-credentials-vault");
+        let dir = home.join(".terraform.d/plugins");
+        fs::create_dir_all(&dir).unwrap();
+        let program = dir.join("terraform-credentials-vault");
         denobridge_registry_testing::write_executable(&program, format!("#!/bin/sh\n{script}\n")).unwrap();
         let environment = Environment::new([("HOME".to_owned(), home.to_str().unwrap().to_owned())], home);
         CredentialsHelper::find("vault", vec!["--from", "here"], "FILE", &environment).unwrap()
@@ -153,21 +153,21 @@ mod tests {
             );
         }
         assert_eq!(tokens, [Some("hunter2".to_owned()), None, Some("hunter2".to_owned()), None]);
-        let asked = fs::read_to_string(home.path().join(".terraform.d/plugins/asked")).unwrap();
-        assert_eq!(asked, "--from here get known.example\n--from here get other.example\n");
+        let requested = fs::read_to_string(home.path().join(".terraform.d/plugins/asked")).unwrap();
+        assert_eq!(requested, "--from here get known.example\n--from here get other.example\n");
     }
 
     #[tokio::test]
     async fn errors_omit_stdout() {
-        let mut told = String::new();
+        let mut message = String::new();
         for script in ["echo 'no such user' >&2; exit 3", "echo hunter2", r#"echo '{"token": 7}'"#, "exec sleep 60"] {
             let home = tempfile::tempdir().unwrap();
             let limit = Duration::from_millis(if script.contains("sleep") { 200 } else { 60_000 });
             let error = helper(home.path(), script).token_for("a.example", limit).await.unwrap_err().to_string();
-            told.push_str(&error.replace(home.path().to_str().unwrap(), "HOME"));
-            told.push('\n');
+            message.push_str(&error.replace(home.path().to_str().unwrap(), "HOME"));
+            message.push('\n');
         }
-        insta::assert_snapshot!(told, @r#"
+        insta::assert_snapshot!(message, @r#"
         failed to use the credentials_helper "vault" in FILE: HOME/.terraform.d/plugins/terraform-credentials-vault failed with exit status: 3: no such user (requested host: a.example)
         failed to use the credentials_helper "vault" in FILE: HOME/.terraform.d/plugins/terraform-credentials-vault did not print a JSON object (requested host: a.example)
         failed to use the credentials_helper "vault" in FILE: HOME/.terraform.d/plugins/terraform-credentials-vault returned a token that is not a string (requested host: a.example)

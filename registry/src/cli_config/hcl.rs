@@ -284,7 +284,7 @@ mod tests {
 
     #[test]
     fn syntax_errors_include_line_number() {
-        for (text, told) in [
+        for (text, message) in [
             ("a = ", "line 1: expected a value, found the end of the file"),
             ("\n= 1", "line 2: expected a name before \"=\""),
             ("a {\n b = 1\n", "line 3: unclosed block"),
@@ -297,7 +297,7 @@ mod tests {
             ("a = <<E\nb\n", "line 3: unterminated heredoc: expected \"E\""),
             ("}", "line 1: expected a name, found '}'"),
         ] {
-            assert_eq!(parse(text).unwrap_err(), told, "{text}");
+            assert_eq!(parse(text).unwrap_err(), message, "{text}");
         }
         let deep = "a = ".to_owned() + &"[".repeat(100_000);
         assert_eq!(parse(&deep).unwrap_err(), "line 1: the configuration is nested too deeply");

@@ -23,7 +23,7 @@ pub(crate) struct InstallationConfig {
 /// An installation method and the providers that it applies to.
 #[derive(Clone, Debug)]
 pub(crate) struct InstallationMethod {
-    pub(crate) place: MethodKind,
+    pub(crate) kind: MethodKind,
     include: Vec<ProviderPattern>,
     exclude: Vec<ProviderPattern>,
 }
@@ -36,7 +36,7 @@ pub(crate) enum MethodKind {
     /// A network mirror.
     NetworkMirror { url: Url, download_retries: Option<u32>, trusts_all_hashes: bool },
     /// A filesystem mirror.
-    FilesystemMirror { folder: PathBuf },
+    FilesystemMirror { dir: PathBuf },
     /// A mirror in an OCI registry.
     OciMirror { template: RepositoryTemplate },
 }
@@ -83,10 +83,10 @@ impl ProviderPattern {
     }
 
     fn matches(&self, address: &ProviderAddress) -> bool {
-        let fits = |pattern: &Option<String>, part: &str| pattern.as_deref().is_none_or(|pattern| pattern == part);
-        fits(&self.hostname, &address.hostname)
-            && fits(&self.namespace, &address.namespace)
-            && fits(&self.provider_type, &address.provider_type)
+        let matches = |pattern: &Option<String>, part: &str| pattern.as_deref().is_none_or(|pattern| pattern == part);
+        matches(&self.hostname, &address.hostname)
+            && matches(&self.namespace, &address.namespace)
+            && matches(&self.provider_type, &address.provider_type)
     }
 }
 
@@ -102,8 +102,8 @@ pub(super) fn parse(
     let mut installation = InstallationConfig { methods: Vec::new(), file: file.to_owned() };
     let mut overrides = DevOverrides::new();
     for item in &body.items {
-        let place = if item.line == 0 { String::new() } else { format!("line {}: ", item.line) };
-        let fault = |reason: String| format!("{place}invalid `provider_installation` block: {reason}");
+        let location = if item.line == 0 { String::new() } else { format!("line {}: ", item.line) };
+        let fault = |reason: String| format!("{location}invalid `provider_installation` block: {reason}");
         for (kind, block) in method_blocks(item).map_err(fault)? {
             if kind != "dev_overrides" {
                 installation.methods.push(parse_method(kind, block, environment).map_err(fault)?);
@@ -138,7 +138,7 @@ fn parse_method(kind: &str, block: &Body, environment: &Environment) -> Result<I
             download_retries: block.number("download_retry_count")?,
             trusts_all_hashes: block.boolean("trust_all_hashes")?,
         },
-        "filesystem_mirror" => MethodKind::FilesystemMirror { folder: environment.resolve(required("path")?) },
+        "filesystem_mirror" => MethodKind::FilesystemMirror { dir: environment.resolve(required("path")?) },
         "oci_mirror" => {
             let text = block.string("repository_template")?.unwrap_or_default().to_owned();
             MethodKind::OciMirror {
@@ -147,7 +147,7 @@ fn parse_method(kind: &str, block: &Body, environment: &Environment) -> Result<I
         }
         _ => return Err(format!("unknown installation method {kind:?}")),
     };
-    Ok(InstallationMethod { place, include: patterns("include")?, exclude: patterns("exclude")? })
+    Ok(InstallationMethod { kind: place, include: patterns("include")?, exclude: patterns("exclude")? })
 }
 
 /// Whether the patterns name exactly one hostname, namespace and type, respectively. As in OpenTofu, `*` does not count.
@@ -171,17 +171,17 @@ fn parse_mirror_url(text: &str) -> Result<Url, String> {
         _ => return Err(invalid("must start with https://")),
     };
     if !url.path().ends_with('/') {
-        let folder = format!("{}/", url.path());
-        url.set_path(&folder);
+        let dir = format!("{}/", url.path());
+        url.set_path(&dir);
     }
     Ok(url)
 }
 
 fn parse_dev_overrides(block: &Body, environment: &Environment) -> Result<DevOverrides, String> {
     let entry = |item: &Item| match (item.keys.as_slice(), &item.value) {
-        ([address], Value::String(folder)) => {
+        ([address], Value::String(dir)) => {
             let address = ProviderAddress::parse(address).map_err(|error| error.to_string())?;
-            Ok((address, environment.resolve(folder)))
+            Ok((address, environment.resolve(dir)))
         }
         _ => Err(format!("the override {:?} must map a provider address to a directory", item.keys.join(" "))),
     };
@@ -206,7 +206,7 @@ mod tests {
 
     #[test]
     fn patterns_select_providers() {
-        for (method, address, fits) in [
+        for (method, address, matches) in [
             ("", "a/b", true),
             (r#"include = ["a/*"]"#, "a/b", true),
             (r#"include = ["a/*"]"#, "other.example/a/b", false),
@@ -217,7 +217,7 @@ mod tests {
             (r#"include = ["a/b"] exclude = ["a/*"]"#, "a/b", false),
             (r#"exclude = ["a/*"]"#, "c/b", true),
         ] {
-            assert_eq!(method_applies(method, address), fits, "{method} {address}");
+            assert_eq!(method_applies(method, address), matches, "{method} {address}");
         }
     }
 
@@ -233,7 +233,7 @@ mod tests {
                }"#,
         )
         .unwrap();
-        let places: Vec<_> = read.methods.iter().map(|method| format!("{:?}", method.place)).collect();
+        let places: Vec<_> = read.methods.iter().map(|method| format!("{:?}", method.kind)).collect();
         assert_eq!(places[0], r#"FilesystemMirror { folder: "/work/mirror" }"#);
         assert!(
             places[1].contains(r#"path: "/x/""#) && places[1].contains("download_retries: Some(5)"),
@@ -256,7 +256,7 @@ mod tests {
 
     #[test]
     fn rejects_invalid_methods() {
-        for (methods, told) in [
+        for (methods, message) in [
             ("network_mirror { url = \"http://m/\" }", "the network_mirror URL \"http://m/\" must start with https://"),
             ("filesystem_mirror {}", "filesystem_mirror requires \"path\""),
             ("direct { include = \"a/*\" }", "\"include\" must be a list of strings"),
@@ -277,7 +277,7 @@ mod tests {
         ] {
             let error = parse_installation(&format!("provider_installation {{\n{methods}\n}}")).unwrap_err();
             let line = 1 + 1 + methods.matches('\n').count();
-            assert_eq!(error, format!("line {line}: invalid `provider_installation` block: {told}"));
+            assert_eq!(error, format!("line {line}: invalid `provider_installation` block: {message}"));
         }
     }
 }

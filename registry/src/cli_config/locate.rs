@@ -9,64 +9,64 @@ use crate::platform::Platform;
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct ConfigPaths {
     /// The explicitly specified file, which replaces all others and is expected to exist.
-    pub(super) named: Option<PathBuf>,
+    pub(super) explicit: Option<PathBuf>,
     /// The user's file.
     pub(super) file: Option<PathBuf>,
     /// The folder whose `*.tfrc` and `*.tfrc.json` are read.
-    pub(super) folder: Option<PathBuf>,
+    pub(super) dir: Option<PathBuf>,
 }
 
 pub(super) fn config_paths(environment: &Environment) -> ConfigPaths {
-    let named =
+    let explicit =
         environment.path_variable("TF_CLI_CONFIG_FILE").or_else(|| environment.path_variable("TERRAFORM_CONFIG"));
-    if named.is_some() {
-        return ConfigPaths { named, ..ConfigPaths::default() };
+    if explicit.is_some() {
+        return ConfigPaths { explicit, ..ConfigPaths::default() };
     }
-    let (file, folder) = if cfg!(windows) { windows_config_paths(environment) } else { unix_config_paths(environment) };
-    ConfigPaths { named: None, file, folder }
+    let (file, dir) = if cfg!(windows) { windows_config_paths(environment) } else { unix_config_paths(environment) };
+    ConfigPaths { explicit: None, file, dir }
 }
 
 fn windows_config_paths(environment: &Environment) -> (Option<PathBuf>, Option<PathBuf>) {
-    let Some(folder) = environment.path_variable("APPDATA") else { return (None, None) };
-    let file = [folder.join("tofu.rc"), folder.join("terraform.rc")].into_iter().find(|file| file.exists());
-    (file, Some(folder.join("terraform.d")))
+    let Some(dir) = environment.path_variable("APPDATA") else { return (None, None) };
+    let file = [dir.join("tofu.rc"), dir.join("terraform.rc")].into_iter().find(|file| file.exists());
+    (file, Some(dir.join("terraform.d")))
 }
 
 fn unix_config_paths(environment: &Environment) -> (Option<PathBuf>, Option<PathBuf>) {
     let Some(home) = environment.home() else { return (None, None) };
-    let xdg = environment.path_variable("XDG_CONFIG_HOME").map(|folder| folder.join("opentofu"));
+    let xdg = environment.path_variable("XDG_CONFIG_HOME").map(|dir| dir.join("opentofu"));
     let files =
         [Some(home.join(".tofurc")), Some(home.join(".terraformrc")), xdg.as_ref().map(|xdg| xdg.join("tofurc"))];
     let file = files.into_iter().flatten().find(|file| file.exists());
-    let folder = home.join(".terraform.d");
-    let folder = if folder.exists() { folder } else { xdg.unwrap_or(folder) };
-    (file, Some(folder))
+    let dir = home.join(".terraform.d");
+    let dir = if dir.exists() { dir } else { xdg.unwrap_or(dir) };
+    (file, Some(dir))
 }
 
 /// Terraform's implied local mirrors, used when there is no `provider_installation` block.
 pub(crate) fn implied_mirrors(environment: &Environment) -> Vec<PathBuf> {
-    let mut folders = vec![environment.resolve("terraform.d/plugins")];
+    let mut dirs = vec![environment.resolve("terraform.d/plugins")];
     let home = environment.home();
     if cfg!(windows) {
         if let Some(data) = environment.path_variable("APPDATA") {
-            folders.push(data.join("terraform.d/plugins"));
-            folders.push(data.join("HashiCorp/Terraform/plugins"));
+            dirs.push(data.join("terraform.d/plugins"));
+            dirs.push(data.join("HashiCorp/Terraform/plugins"));
         }
-        return folders;
+        return dirs;
     }
-    folders.extend(home.as_ref().map(|home| home.join(".terraform.d/plugins")));
+    dirs.extend(home.as_ref().map(|home| home.join(".terraform.d/plugins")));
     let data = environment.path_variable("XDG_DATA_HOME");
-    folders.extend(data.as_ref().map(|data| data.join("opentofu/plugins")));
+    dirs.extend(data.as_ref().map(|data| data.join("opentofu/plugins")));
     if cfg!(target_os = "macos") {
         let library = "Library/Application Support/io.terraform/plugins";
-        folders.extend(home.map(|home| home.join(library)));
-        folders.push(PathBuf::from("/").join(library));
-        return folders;
+        dirs.extend(home.map(|home| home.join(library)));
+        dirs.push(PathBuf::from("/").join(library));
+        return dirs;
     }
-    folders.extend(data.or_else(|| Some(home?.join(".local/share"))).map(|data| data.join("terraform/plugins")));
+    dirs.extend(data.or_else(|| Some(home?.join(".local/share"))).map(|data| data.join("terraform/plugins")));
     let system = environment.variable("XDG_DATA_DIRS").unwrap_or("/usr/local/share:/usr/share");
-    folders.extend(std::env::split_paths(system).map(|folder| folder.join("terraform/plugins")));
-    folders
+    dirs.extend(std::env::split_paths(system).map(|dir| dir.join("terraform/plugins")));
+    dirs
 }
 
 /// The plugin folders that Terraform searches for credentials helpers.
@@ -79,7 +79,7 @@ pub(super) fn plugin_dirs(environment: &Environment) -> Vec<PathBuf> {
     };
     let platform = Platform::current().to_string();
     let plugins = roots.into_iter().flatten().map(|root| root.join("plugins"));
-    plugins.flat_map(|folder| [folder.join(&platform), folder]).collect()
+    plugins.flat_map(|dir| [dir.join(&platform), dir]).collect()
 }
 
 #[cfg(test)]
@@ -100,14 +100,14 @@ mod tests {
         };
         std::fs::create_dir_all(path("xdg/opentofu")).unwrap();
         assert_eq!(config_paths(&variables(&[])).file, None);
-        assert_eq!(config_paths(&variables(&[])).folder, Some(path("xdg/opentofu")));
+        assert_eq!(config_paths(&variables(&[])).dir, Some(path("xdg/opentofu")));
         for name in ["xdg/opentofu/tofurc", ".terraformrc", ".tofurc"] {
             std::fs::write(path(name), "").unwrap();
             assert_eq!(config_paths(&variables(&[])).file, Some(path(name)));
         }
         std::fs::create_dir(path(".terraform.d")).unwrap();
-        assert_eq!(config_paths(&variables(&[])).folder, Some(path(".terraform.d")));
+        assert_eq!(config_paths(&variables(&[])).dir, Some(path(".terraform.d")));
         let named = config_paths(&variables(&[("TF_CLI_CONFIG_FILE", "my.tfrc")]));
-        assert_eq!(named, ConfigPaths { named: Some(path("my.tfrc")), ..ConfigPaths::default() });
+        assert_eq!(named, ConfigPaths { explicit: Some(path("my.tfrc")), ..ConfigPaths::default() });
     }
 }

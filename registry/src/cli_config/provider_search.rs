@@ -64,7 +64,7 @@ impl ProviderSearch {
         let Some(installation) = &self.configuration.installation else { return true };
         let shortened = self.resolve_shorthand(address);
         installation.methods.iter().any(|method| {
-            matches!(&method.place, MethodKind::FilesystemMirror { folder } if without_dots(folder) == without_dots(implied_mirror))
+            matches!(&method.kind, MethodKind::FilesystemMirror { dir } if without_dots(dir) == without_dots(implied_mirror))
                 && (method.applies_to(address) || shortened.as_ref().is_some_and(|address| method.applies_to(address)))
         })
     }
@@ -79,12 +79,12 @@ impl ProviderSearch {
 }
 
 fn terraform_config_files(environment: &Environment) -> Vec<PathBuf> {
-    if let Some(named) = locate::config_paths(environment).named {
+    if let Some(named) = locate::config_paths(environment).explicit {
         return vec![named];
     }
-    let (base, file, folder) = match cfg!(windows) {
+    let (base, file, dir) = match cfg!(windows) {
         true => (environment.path_variable("APPDATA"), "terraform.rc", "terraform.d"),
         false => (environment.home(), ".terraformrc", ".terraform.d"),
     };
-    base.into_iter().flat_map(|base| [vec![base.join(file)], list_config_files(&base.join(folder))]).flatten().collect()
+    base.into_iter().flat_map(|base| [vec![base.join(file)], list_config_files(&base.join(dir))]).flatten().collect()
 }

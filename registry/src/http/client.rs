@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use denobridge_download::{self as download, Access, Client, Document, Downloader, Failure, FetchError};
+use denobridge_download::{self as download, Client, Document, Downloader, FetchError, FetchErrorKind, OriginTokens};
 use reqwest::Url;
 use reqwest::header::{ACCEPT, HeaderMap, HeaderValue, USER_AGENT};
 
@@ -34,7 +34,7 @@ impl HttpClient {
     }
 
     /// Reads a JSON or text document.
-    pub(crate) async fn get(&self, url: &Url, access: &Access) -> Result<Document, FetchError> {
+    pub(crate) async fn get(&self, url: &Url, access: &OriginTokens) -> Result<Document, FetchError> {
         let limits = download::Limits {
             max_bytes: Some(MAX_DOCUMENT_BYTES),
             size_setting: None,
@@ -48,12 +48,12 @@ impl HttpClient {
     }
 
     /// Reads a document and, like OpenTofu, requires the JSON content type. This detects captive portals.
-    pub(crate) async fn get_json(&self, url: &Url, access: &Access) -> Result<Document, FetchError> {
+    pub(crate) async fn get_json(&self, url: &Url, access: &OriginTokens) -> Result<Document, FetchError> {
         let document = self.get(url, access).await?;
         let content_type =
             document.headers.get("content-type").and_then(|value| value.to_str().ok()).unwrap_or_default();
         if content_type.split(';').next().map(str::trim) != Some("application/json") {
-            return Err(FetchError::new(&document.url, access, Failure::NotJson(content_type.to_owned())));
+            return Err(FetchError::new(&document.url, access, FetchErrorKind::NotJson(content_type.to_owned())));
         }
         Ok(document)
     }
@@ -62,7 +62,7 @@ impl HttpClient {
     pub(crate) async fn download(
         &self,
         url: &Url,
-        access: &Access,
+        access: &OriginTokens,
         retries: Option<u32>,
         path: &Path,
     ) -> Result<(), InstallError> {
@@ -76,7 +76,7 @@ impl HttpClient {
             first_delay: self.limits.first_pause,
         };
         self.download_with_auth(url, access, limits, path).await.map_err(|error| match error.failure {
-            Failure::Write(error) => InstallError::io(path)(error),
+            FetchErrorKind::Write(error) => InstallError::io(path)(error),
             _ => error.into(),
         })
     }
@@ -88,7 +88,7 @@ impl HttpClient {
     async fn download_with_auth(
         &self,
         url: &Url,
-        access: &Access,
+        access: &OriginTokens,
         limits: download::Limits,
         path: &Path,
     ) -> Result<(), FetchError> {

@@ -1,34 +1,40 @@
 //! Suggests a fix for a failed registry request.
 
-use denobridge_download::{Credentials, Failure, FetchError, certificate_hint};
+use denobridge_download::{Credentials, FetchError, FetchErrorKind, certificate_hint};
 
 /// Returns the hint, or an empty string if there is none.
 pub(crate) fn hint(error: &FetchError) -> String {
     match (&error.failure, error.status()) {
         (_, Some(401 | 403)) => return credentials_hint(error),
-        (Failure::Status { retry_after: Some(wait), .. }, Some(429)) => {
+        (FetchErrorKind::Status { retry_after: Some(wait), .. }, Some(429)) => {
             return format!("the rate limit was exceeded; retry in {wait:?}, or use a mirror");
         }
         (_, Some(429)) => "the rate limit was exceeded; retry later, or use a mirror",
         (_, Some(500..)) => "retry later, or use a mirror",
         (_, Some(404 | 410))
-        | (Failure::TooManyRedirects | Failure::InvalidRedirect | Failure::InsecureRedirect(_), _) => {
-            "report the broken link to the registry's operator, or select another version"
-        }
-        (Failure::Proxy { .. }, _) => "correct or unset the variable, or add the host to NO_PROXY",
-        (Failure::Certificate(reason), _) => certificate_hint(reason)
+        | (
+            FetchErrorKind::TooManyRedirects | FetchErrorKind::InvalidRedirect | FetchErrorKind::InsecureRedirect(_),
+            _,
+        ) => "report the broken link to the registry's operator, or select another version",
+        (FetchErrorKind::Proxy { .. }, _) => "correct or unset the variable, or add the host to NO_PROXY",
+        (FetchErrorKind::Certificate(reason), _) => certificate_hint(reason)
             .unwrap_or("to trust a private certificate authority, set SSL_CERT_FILE to its certificate"),
         (
-            Failure::Connection(_) | Failure::TimedOut { .. } | Failure::Stalled { .. } | Failure::Interrupted { .. },
+            FetchErrorKind::Connection(_)
+            | FetchErrorKind::TimedOut { .. }
+            | FetchErrorKind::Stalled { .. }
+            | FetchErrorKind::Interrupted { .. },
             _,
         ) => {
             "check your network connection, set HTTPS_PROXY, or configure a `network_mirror` or `filesystem_mirror` in \
              the Terraform CLI configuration (TF_CLI_CONFIG_FILE). A cached provider works offline if you specify its \
              exact version."
         }
-        (Failure::InvalidToken(_), _) => "remove line breaks and control characters from the token",
-        (Failure::Gzip(_), _) => "retry later; if the error persists, report it to the server's operator",
-        (Failure::NotJson(_), _) => "check the hostname; a proxy or captive portal may have intercepted the request",
+        (FetchErrorKind::InvalidToken(_), _) => "remove line breaks and control characters from the token",
+        (FetchErrorKind::Gzip(_), _) => "retry later; if the error persists, report it to the server's operator",
+        (FetchErrorKind::NotJson(_), _) => {
+            "check the hostname; a proxy or captive portal may have intercepted the request"
+        }
         _ => "",
     }
     .to_owned()

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use denobridge_download::{Access, Token};
+use denobridge_download::{OriginTokens, Token};
 use denobridge_process::user_file;
 use reqwest::Url;
 
@@ -18,11 +18,11 @@ pub(super) fn path(environment: &Environment) -> Option<PathBuf> {
 /// Returns the login for the origin of `url`, unless the URL has its own.
 ///
 /// OpenTofu never reads the file, so an unreadable file or unknown syntax is not an error.
-pub(super) fn find_credentials(path: &Path, url: &Url) -> Option<Access> {
+pub(super) fn find_credentials(path: &Path, url: &Url) -> Option<OriginTokens> {
     let bytes = fs::read(path).ok()?;
     let text = user_file::decode(bytes.clone()).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned());
     let entry = find_entry(&text, url)?;
-    Some(Access::trusting(url, Token::basic(entry.login, entry.password, path.display().to_string())))
+    Some(OriginTokens::trusting(url, Token::basic(entry.login, entry.password, path.display().to_string())))
 }
 
 #[derive(Default)]

@@ -23,8 +23,8 @@ pub(super) fn provider_from_entry(
     entry: &CacheEntry,
     record: &InstallRecord,
 ) -> Result<InstalledProvider, InstallError> {
-    let folder = entry.dir();
-    let path = executable::find_required(&folder, &address.provider_type, &folder.display().to_string())?;
+    let dir = entry.dir();
+    let path = executable::find_required(&dir, &address.provider_type, &dir.display().to_string())?;
     let hashes: BTreeSet<_> = record.hashes.iter().copied().chain(record.package_hashes()).collect();
     Ok(InstalledProvider { path, version: version.clone(), hashes: hashes.into_iter().collect(), warnings: Vec::new() })
 }
@@ -36,8 +36,8 @@ impl Installer {
         requirement: &Requirement,
         package: Package,
     ) -> Result<InstalledProvider, InstallError> {
-        if let PackageLocation::Folder(folder) = package.content {
-            return self.use_external_dir(requirement, &package.version, folder, package.warnings).await;
+        if let PackageLocation::Folder(dir) = package.content {
+            return self.use_external_dir(requirement, &package.version, dir, package.warnings).await;
         }
         let entry = self.cache.entry(&requirement.address, &package.version);
         let lock = entry.lock(&self.configuration.limits).await?;
@@ -58,15 +58,11 @@ impl Installer {
         run_blocking(move || work.install(staging.path(), &lock)).await
     }
 
-    /// Returns the path of an archive, after downloading it to `folder` if it is remote.
-    pub(super) async fn fetch_archive(
-        &self,
-        content: &PackageLocation,
-        folder: &Path,
-    ) -> Result<PathBuf, InstallError> {
+    /// Returns the path of an archive, after downloading it to `dir` if it is remote.
+    pub(super) async fn fetch_archive(&self, content: &PackageLocation, dir: &Path) -> Result<PathBuf, InstallError> {
         match content {
             PackageLocation::Download { url, access, retries } => {
-                let path = folder.join("archive.zip");
+                let path = dir.join("archive.zip");
                 self.http_client()?.download(url, access, *retries, &path).await?;
                 Ok(path)
             }
@@ -75,9 +71,9 @@ impl Installer {
     }
 
     /// Computes the `h1:` hash of an external folder.
-    pub(super) async fn hash_dir(&self, folder: PathBuf) -> Result<PackageHash, InstallError> {
+    pub(super) async fn hash_dir(&self, dir: PathBuf) -> Result<PackageHash, InstallError> {
         let cache = self.cache.clone();
-        run_blocking(move || cache.hash_external_dir(&folder)).await
+        run_blocking(move || cache.hash_external_dir(&dir)).await
     }
 
     /// Uses an external folder in place, because its owner may change it.
@@ -85,17 +81,17 @@ impl Installer {
         &self,
         requirement: &Requirement,
         version: &Version,
-        folder: PathBuf,
+        dir: PathBuf,
         warnings: Vec<String>,
     ) -> Result<InstalledProvider, InstallError> {
         let address = &requirement.address;
-        let path = executable::find_required(&folder, &address.provider_type, &folder.display().to_string())?;
+        let path = executable::find_required(&dir, &address.provider_type, &dir.display().to_string())?;
         if self.hash_only_to_verify && requirement.recorded.is_empty() {
             return Ok(InstalledProvider { path, version: version.clone(), hashes: Vec::new(), warnings });
         }
-        let place = folder.display().to_string();
-        let hashes = vec![self.hash_dir(folder).await?];
-        check_recorded_hashes(requirement, version, &place, &hashes)?;
+        let location = dir.display().to_string();
+        let hashes = vec![self.hash_dir(dir).await?];
+        check_recorded_hashes(requirement, version, &location, &hashes)?;
         Ok(InstalledProvider { path, version: version.clone(), hashes, warnings })
     }
 }
@@ -113,53 +109,56 @@ impl PendingArchive {
     fn install(self, staging: &Path, lock: &InstallLock) -> Result<InstalledProvider, InstallError> {
         let Requirement { address, .. } = &self.requirement;
         let Package { version, warnings, .. } = &self.package;
-        let place = self.package.content.describe();
+        let location = self.package.content.describe();
         // Open the archive once, so that the verified file is the one unpacked.
         let mut archive = File::open(&self.archive).map_err(InstallError::io(&self.archive))?;
-        let sum = PackageHash::Archive(hash_file(&mut archive).map_err(InstallError::io(&self.archive))?);
-        self.check_archive(sum, &place)?;
-        let unpacker =
-            Unpacker { place: &place, provider_type: &address.provider_type, max_bytes: self.limits.package_bytes };
+        let checksum = PackageHash::Archive(hash_file(&mut archive).map_err(InstallError::io(&self.archive))?);
+        self.check_archive(checksum, &location)?;
+        let unpacker = Unpacker {
+            location: &location,
+            provider_type: &address.provider_type,
+            max_bytes: self.limits.package_bytes,
+        };
         let mut record = self.entry.unpack(&mut archive, staging, &unpacker)?;
-        record.archive = Some(sum);
+        record.archive = Some(checksum);
         record.hashes = self.package.hashes.clone();
         record.covers_all_platforms = self.package.covers_all_platforms;
-        self.check_content(&record, &place)?;
-        executable::find_required(&unpacked_path(staging), &address.provider_type, &place)?;
+        self.check_content(&record, &location)?;
+        executable::find_required(&unpacked_path(staging), &address.provider_type, &location)?;
         self.entry.commit(staging, &record, lock)?;
         let installed = provider_from_entry(address, version, &self.entry, &record)?;
         Ok(InstalledProvider { warnings: warnings.clone(), ..installed })
     }
 
     /// Verifies the archive before unpacking it, if the source publishes archive hashes.
-    fn check_archive(&self, sum: PackageHash, place: &str) -> Result<(), InstallError> {
+    fn check_archive(&self, checksum: PackageHash, location: &str) -> Result<(), InstallError> {
         let are_all_archives = |hashes: &[PackageHash]| {
             !hashes.is_empty() && hashes.iter().all(|hash| matches!(hash, PackageHash::Archive(_)))
         };
-        if are_all_archives(&self.package.required) && !self.package.required.contains(&sum) {
-            return Err(self.mismatch_error(sum, place));
+        if are_all_archives(&self.package.required) && !self.package.required.contains(&checksum) {
+            return Err(self.mismatch_error(checksum, location));
         }
         if are_all_archives(&self.requirement.recorded) {
-            check_recorded_hashes(&self.requirement, &self.package.version, place, &[sum])?;
+            check_recorded_hashes(&self.requirement, &self.package.version, location, &[checksum])?;
         }
         Ok(())
     }
 
-    fn check_content(&self, record: &InstallRecord, place: &str) -> Result<(), InstallError> {
+    fn check_content(&self, record: &InstallRecord, location: &str) -> Result<(), InstallError> {
         let own = record.accepted_hashes();
         let required = &self.package.required;
         if !required.is_empty() && !required.iter().any(|hash| own.contains(hash)) {
-            return Err(self.mismatch_error(record.content_hash(), place));
+            return Err(self.mismatch_error(record.content_hash(), location));
         }
-        check_recorded_hashes(&self.requirement, &self.package.version, place, &own)
+        check_recorded_hashes(&self.requirement, &self.package.version, location, &own)
     }
 
-    fn mismatch_error(&self, found: PackageHash, place: &str) -> InstallError {
+    fn mismatch_error(&self, found: PackageHash, location: &str) -> InstallError {
         let expected: Vec<_> = self.package.required.iter().map(ToString::to_string).collect();
         InstallError::Unverified {
             address: self.requirement.address.clone(),
             version: self.package.version.clone(),
-            place: place.to_owned(),
+            place: location.to_owned(),
             reason: VerificationError::WrongArchive { found, expected: expected.join(" or ") },
         }
     }
@@ -168,7 +167,7 @@ impl PendingArchive {
 fn check_recorded_hashes(
     requirement: &Requirement,
     version: &Version,
-    place: &str,
+    location: &str,
     found: &[PackageHash],
 ) -> Result<(), InstallError> {
     if matches_recorded_hashes(requirement, found) {
@@ -177,7 +176,7 @@ fn check_recorded_hashes(
     Err(InstallError::NotAsRecorded {
         address: requirement.address.clone(),
         version: version.clone(),
-        place: place.to_owned(),
+        place: location.to_owned(),
         found: found.to_vec(),
         recorded: requirement.recorded.clone(),
     })

@@ -92,7 +92,7 @@ impl Installer {
             let found = match package.content {
                 PackageLocation::Download { .. } => package.hashes,
                 PackageLocation::Archive(path) => self.hash_archive(address, path, None).await?,
-                PackageLocation::Folder(folder) => vec![self.hash_dir(folder).await?],
+                PackageLocation::Folder(dir) => vec![self.hash_dir(dir).await?],
             };
             if !found.is_empty() {
                 hashes.extend(found);
@@ -171,32 +171,32 @@ impl Installer {
         }
         let scratch = tempfile::tempdir().map_err(InstallError::io(std::env::temp_dir()))?;
         let files = unpacked_path(scratch.path());
-        let (hashes, folder) = match &package.content {
-            PackageLocation::Folder(folder) => (vec![self.hash_dir(folder.clone()).await?], folder),
+        let (hashes, dir) = match &package.content {
+            PackageLocation::Folder(dir) => (vec![self.hash_dir(dir.clone()).await?], dir),
             content => {
                 let archive = self.fetch_archive(content, scratch.path()).await?;
                 (self.hash_archive(address, archive, Some(&files)).await?, &files)
             }
         };
-        let program = executable::find_required(folder, &address.provider_type, &package.content.describe())?;
+        let program = executable::find_required(dir, &address.provider_type, &package.content.describe())?;
         let is_native = self.platform.matches_executable(&program).map_err(InstallError::io(&program))?;
         Ok(matches_recorded_hashes(requirement, &hashes) && !is_native)
     }
 
-    /// Computes all hashes of an archive, and unpacks it if `folder` is given.
+    /// Computes all hashes of an archive, and unpacks it if `dir` is given.
     async fn hash_archive(
         &self,
         address: &ProviderAddress,
         path: PathBuf,
-        folder: Option<&Path>,
+        dir: Option<&Path>,
     ) -> Result<Vec<PackageHash>, InstallError> {
-        let (provider_type, folder) = (address.provider_type.clone(), folder.map(Path::to_owned));
+        let (provider_type, dir) = (address.provider_type.clone(), dir.map(Path::to_owned));
         let max_bytes = self.configuration.limits.package_bytes;
         run_blocking(move || {
             let mut archive = File::open(&path).map_err(InstallError::io(&path))?;
             let mut hashes = vec![PackageHash::Archive(hash_file(&mut archive).map_err(InstallError::io(&path))?)];
-            let unpacker = Unpacker { place: &path.display().to_string(), provider_type: &provider_type, max_bytes };
-            hashes.extend(unpacker.unpack(&mut archive, folder.as_deref())?.hashes());
+            let unpacker = Unpacker { location: &path.display().to_string(), provider_type: &provider_type, max_bytes };
+            hashes.extend(unpacker.unpack(&mut archive, dir.as_deref())?.hashes());
             Ok(hashes)
         })
         .await

@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::{parse_json, response_error};
 use crate::cli_config::{CliConfig, Token};
 use crate::error::InstallError;
-use crate::http::{Access, HttpClient};
+use crate::http::{HttpClient, OriginTokens};
 
 /// The service ID of provider registries.
 pub(crate) const PROVIDERS_SERVICE: &str = "providers.v1";
@@ -22,7 +22,7 @@ pub(super) struct RegistryEndpoint {
     /// Ends with a slash.
     pub(super) url: Url,
     /// Grants the host's token to the host and to the registry URL that the host itself declares.
-    pub(super) access: Access,
+    pub(super) access: OriginTokens,
 }
 
 /// Discovers the registry URL, unless a `host` block configures it.
@@ -32,28 +32,28 @@ pub(super) async fn discover(
     host: &str,
 ) -> Result<RegistryEndpoint, InstallError> {
     let base = Url::parse(&format!("https://{host}/.well-known/terraform.json"));
-    let asked = base.map_err(|error| InstallError::Answer { place: host.to_owned(), reason: error.to_string() })?;
-    let mut access = Access::default();
+    let requested = base.map_err(|error| InstallError::Answer { place: host.to_owned(), reason: error.to_string() })?;
+    let mut access = OriginTokens::default();
     let token = configuration.token_for(host).await?;
-    access.grant(&asked, token.as_ref());
+    access.grant(&requested, token.as_ref());
     if let Some(configured) = configuration.registries.get(host) {
         let place = "its `host` block in the CLI configuration".to_owned();
         let configured = configured.as_ref().ok_or(InstallError::NoRegistry { host: host.to_owned(), place })?;
-        let url = service_url(&asked, configured)?;
+        let url = service_url(&requested, configured)?;
         access.grant(&url, token.as_ref());
         return Ok(RegistryEndpoint { url, access });
     }
     let no_registry =
         |place: &Url| InstallError::NoRegistry { host: host.to_owned(), place: crate::http::display_url(place) };
-    let document = match http.get_json(&asked, &access).await {
-        Err(error) if error.status() == Some(404) => return Err(no_registry(&asked)),
+    let document = match http.get_json(&requested, &access).await {
+        Err(error) if error.status() == Some(404) => return Err(no_registry(&requested)),
         document => document?,
     };
     let services: BTreeMap<String, Value> = parse_json(&document)?;
     let Some(Value::String(service)) = services.get(PROVIDERS_SERVICE) else { return Err(no_registry(&document.url)) };
     let url = service_url(&document.url, service)?;
     // A redirect target must not decide who receives the host's token.
-    let says_it_itself = document.url.origin() == asked.origin();
+    let says_it_itself = document.url.origin() == requested.origin();
     let token = if says_it_itself { token } else { token_for_url(&url, configuration).await? };
     access.grant(&url, token.as_ref());
     Ok(RegistryEndpoint { url, access })
@@ -73,8 +73,8 @@ fn service_url(base: &Url, service: &str) -> Result<Url, InstallError> {
     let url = base.join(service).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
     let mut url = url.ok_or_else(|| response_error(base, format!("invalid service URL {:?}", redact_url(service))))?;
     if !url.path().ends_with('/') {
-        let folder = format!("{}/", url.path());
-        url.set_path(&folder);
+        let dir = format!("{}/", url.path());
+        url.set_path(&dir);
     }
     Ok(url)
 }

@@ -19,14 +19,14 @@ use crate::version::parse_version;
 
 /// A filesystem mirror. Its content is trusted.
 pub(crate) struct FilesystemMirror {
-    folder: PathBuf,
+    dir: PathBuf,
     must_exist: bool,
 }
 
 /// The folder that contains a provider's versions.
-pub(crate) fn provider_dir(folder: &Path, address: &ProviderAddress) -> PathBuf {
+pub(crate) fn provider_dir(dir: &Path, address: &ProviderAddress) -> PathBuf {
     // Terraform includes the port in the folder name on every platform, although Windows reserves the colon.
-    folder.join(&address.hostname).join(&address.namespace).join(&address.provider_type)
+    dir.join(&address.hostname).join(&address.namespace).join(&address.provider_type)
 }
 
 /// A version for a platform.
@@ -38,17 +38,17 @@ struct MirrorPackage {
 
 impl FilesystemMirror {
     /// An explicitly configured mirror, which must exist.
-    pub(crate) fn configured(folder: PathBuf) -> Self {
-        Self { folder, must_exist: true }
+    pub(crate) fn configured(dir: PathBuf) -> Self {
+        Self { dir, must_exist: true }
     }
 
     /// An implied mirror, which may be absent.
-    pub(crate) fn implied(folder: PathBuf) -> Self {
-        Self { folder, must_exist: false }
+    pub(crate) fn implied(dir: PathBuf) -> Self {
+        Self { dir, must_exist: false }
     }
 
     pub(crate) fn root(&self) -> &Path {
-        &self.folder
+        &self.dir
     }
 
     /// Whether it has any version of a provider, for any platform.
@@ -87,8 +87,8 @@ impl FilesystemMirror {
         version: &Version,
         platform: &Platform,
     ) -> Result<Option<Package>, InstallError> {
-        let fits = |found: &MirrorPackage| found.version == *version && found.platform == *platform;
-        let found = self.list_packages(address)?.into_iter().find(fits);
+        let matches = |found: &MirrorPackage| found.version == *version && found.platform == *platform;
+        let found = self.list_packages(address)?.into_iter().find(matches);
         Ok(found.map(|found| Package {
             version: found.version,
             content: found.content,
@@ -101,35 +101,35 @@ impl FilesystemMirror {
 
     /// Lists a provider's packages, archives first, because they can be checked against signed checksums.
     fn list_packages(&self, address: &ProviderAddress) -> Result<Vec<MirrorPackage>, InstallError> {
-        if self.must_exist && !self.folder.is_dir() {
+        if self.must_exist && !self.dir.is_dir() {
             let missing = io::Error::new(io::ErrorKind::NotFound, "the `filesystem_mirror` path is not a directory");
-            return Err(InstallError::io(&self.folder)(missing));
+            return Err(InstallError::io(&self.dir)(missing));
         }
         let mut archives = Vec::new();
-        let mut folders = Vec::new();
-        for path in read_dir_sorted(&provider_dir(&self.folder, address))? {
+        let mut dirs = Vec::new();
+        for path in read_dir_sorted(&provider_dir(&self.dir, address))? {
             if path.is_dir() {
-                folders.extend(unpacked_packages(&path)?);
+                dirs.extend(unpacked_packages(&path)?);
             } else {
                 archives.extend(parse_archive_path(&path, &address.provider_type));
             }
         }
-        archives.extend(folders);
+        archives.extend(dirs);
         Ok(archives)
     }
 }
 
 /// Lists a folder in name order. A missing folder is empty.
-fn read_dir_sorted(folder: &Path) -> Result<Vec<PathBuf>, InstallError> {
-    let entries = match fs::read_dir(folder) {
+fn read_dir_sorted(dir: &Path) -> Result<Vec<PathBuf>, InstallError> {
+    let entries = match fs::read_dir(dir) {
         Ok(entries) => entries,
         Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => {
             return Ok(Vec::new());
         }
-        Err(error) => return Err(InstallError::io(folder)(error)),
+        Err(error) => return Err(InstallError::io(dir)(error)),
     };
     let paths: io::Result<Vec<_>> = entries.map(|entry| entry.map(|entry| entry.path())).collect();
-    let mut paths = paths.map_err(InstallError::io(folder))?;
+    let mut paths = paths.map_err(InstallError::io(dir))?;
     paths.sort();
     Ok(paths)
 }
@@ -138,8 +138,8 @@ fn file_name(path: &Path) -> Option<&str> {
     path.file_name()?.to_str()
 }
 
-fn unpacked_packages(version_folder: &Path) -> Result<Vec<MirrorPackage>, InstallError> {
-    let Some(version) = file_name(version_folder).and_then(|name| parse_version(name).ok()) else {
+fn unpacked_packages(version_dir: &Path) -> Result<Vec<MirrorPackage>, InstallError> {
+    let Some(version) = file_name(version_dir).and_then(|name| parse_version(name).ok()) else {
         return Ok(Vec::new());
     };
     let found = |path: PathBuf| {
@@ -150,7 +150,7 @@ fn unpacked_packages(version_folder: &Path) -> Result<Vec<MirrorPackage>, Instal
             content: PackageLocation::Folder(path),
         })
     };
-    Ok(read_dir_sorted(version_folder)?.into_iter().filter_map(found).collect())
+    Ok(read_dir_sorted(version_dir)?.into_iter().filter_map(found).collect())
 }
 
 fn parse_archive_path(path: &Path, provider_type: &str) -> Option<MirrorPackage> {
@@ -170,8 +170,8 @@ mod tests {
 
     #[test]
     fn finds_both_layouts_and_ignores_others() {
-        let folder = tempfile::tempdir().unwrap();
-        let below = |path: &str| folder.path().join("registry.opentofu.org/a/b").join(path);
+        let dir = tempfile::tempdir().unwrap();
+        let below = |path: &str| dir.path().join("registry.opentofu.org/a/b").join(path);
         for path in ["1.0.0/linux_amd64", "1.0.0/darwin_arm64", "1.1.0/linux", "x/linux_amd64"] {
             fs::create_dir_all(below(path)).unwrap();
         }
@@ -182,7 +182,7 @@ mod tests {
         ] {
             fs::write(below(path), "").unwrap();
         }
-        let mirror = FilesystemMirror::configured(folder.path().to_owned());
+        let mirror = FilesystemMirror::configured(dir.path().to_owned());
         let address = ProviderAddress::parse("a/b").unwrap();
         let listed = mirror.versions(&address).unwrap().unwrap().listed;
         let mut listed: Vec<_> =

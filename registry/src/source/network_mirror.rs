@@ -17,7 +17,7 @@ use crate::address::ProviderAddress;
 use crate::cli_config::CliConfig;
 use crate::error::InstallError;
 use crate::hashes::parse_known_hashes;
-use crate::http::{Access, Document, HttpClient};
+use crate::http::{Document, HttpClient, OriginTokens};
 use crate::platform::Platform;
 use crate::version::parse_version;
 
@@ -61,8 +61,8 @@ impl NetworkMirror {
         &self.url
     }
 
-    async fn credentials(&self) -> Result<Access, InstallError> {
-        let mut access = Access::default();
+    async fn credentials(&self) -> Result<OriginTokens, InstallError> {
+        let mut access = OriginTokens::default();
         access.grant(&self.url, token_for_url(&self.url, &self.configuration).await?.as_ref());
         Ok(access)
     }

@@ -93,15 +93,15 @@ impl OciMirror {
             || response_error(&url, format!("the manifest for {platform} is listed in the index but does not exist"));
         let manifest = self.client.get(&url, Some(manifest::ACCEPT)).await?.ok_or_else(missing)?;
         check_digest(&digest, &manifest.body).map_err(|reason| response_error(&url, reason))?;
-        let sum =
+        let checksum =
             parse_json::<Manifest>(&manifest)?.archive_checksum().map_err(|reason| response_error(&url, reason))?;
 
-        let url = self.client.url(&format!("blobs/sha256:{sum}"))?;
+        let url = self.client.url(&format!("blobs/sha256:{checksum}"))?;
         Ok(Some(Package {
             version: version.clone(),
             content: PackageLocation::Download { url, access: self.client.credentials().await, retries: None },
-            required: vec![PackageHash::Archive(sum)],
-            hashes: vec![PackageHash::Archive(sum)],
+            required: vec![PackageHash::Archive(checksum)],
+            hashes: vec![PackageHash::Archive(checksum)],
             covers_all_platforms: false,
             warnings: Vec::new(),
         }))

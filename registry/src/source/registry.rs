@@ -16,7 +16,7 @@ use super::{ListedVersion, Package, PackageLocation, VersionListing, parse_json,
 use crate::address::ProviderAddress;
 use crate::cli_config::CliConfig;
 use crate::error::InstallError;
-use crate::hashes::{PackageHash, Sum, parse_known_hashes};
+use crate::hashes::{Checksum, PackageHash, parse_known_hashes};
 use crate::http::{Document, HttpClient};
 use crate::platform::Platform;
 use crate::verification::{ArchiveMetadata, SignaturePolicy, verify};
@@ -160,9 +160,9 @@ impl Registry {
             return Ok(());
         }
         let listed = self.versions(address).await?.unwrap_or_default().listed;
-        let fits =
+        let matches =
             listed.iter().filter(|listed| listed.protocols.iter().any(|protocol| is_supported_protocol(protocol)));
-        let closest = fits.map(|listed| listed.version.clone()).max();
+        let closest = matches.map(|listed| listed.version.clone()).max();
         Err(InstallError::Protocol { address: address.clone(), version: version.clone(), protocols, closest })
     }
 
@@ -173,18 +173,19 @@ impl Registry {
         version: &Version,
         platform: &Platform,
         metadata: &PackageMetadata,
-        asked: &Url,
+        requested: &Url,
     ) -> Result<Package, InstallError> {
         let access = &self.endpoint().await?.access;
         let url = |given: &str, name| {
-            let url = asked.join(given).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
-            url.filter(|_| !given.is_empty())
-                .ok_or_else(|| response_error(asked, format!("`{name}` is not a valid URL: {:?}", redact_url(given))))
+            let url = requested.join(given).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
+            url.filter(|_| !given.is_empty()).ok_or_else(|| {
+                response_error(requested, format!("`{name}` is not a valid URL: {:?}", redact_url(given)))
+            })
         };
         let archive = url(&metadata.download_url, "download_url")?;
-        let checksum = Sum::parse(&metadata.shasum);
+        let checksum = Checksum::parse(&metadata.shasum);
         let checksum = checksum.ok_or_else(|| {
-            response_error(asked, format!("`shasum` is not a SHA-256 checksum: {:?}", metadata.shasum))
+            response_error(requested, format!("`shasum` is not a SHA-256 checksum: {:?}", metadata.shasum))
         })?;
         let keys = metadata.signing_keys.gpg_public_keys.iter().flatten();
         let keys: Vec<String> = keys.map(|key| key.ascii_armor.clone()).collect();
@@ -210,7 +211,7 @@ impl Registry {
             let announced = parse_known_hashes(package.hashes.iter().flatten());
             if *name == platform.to_string() && !announced.is_empty() && !announced.contains(&required[0]) {
                 return Err(response_error(
-                    asked,
+                    requested,
                     format!(
                         "the package checksum {checksum} (`shasum`) is missing from the hashes listed for {platform}"
                     ),

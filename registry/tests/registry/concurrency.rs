@@ -24,10 +24,10 @@ async fn install_in_child(address: &str) {
 /// Large enough to be killed in the middle of.
 const PACKAGE_SIZE: usize = 8 << 20;
 
-fn spawn_install(machine: &TestContext, address: &str) -> Child {
+fn spawn_install(context: &TestContext, address: &str) -> Child {
     let mut command = Command::new(std::env::current_exe().unwrap());
     command.args(["--exact", "concurrency::concurrent_installs_survive_killed_downloader"]).env_clear();
-    command.envs(&machine.variables).env(ADDRESS_ENV_VAR, address);
+    command.envs(&context.variables).env(ADDRESS_ENV_VAR, address);
     command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
 }
 
@@ -36,17 +36,17 @@ async fn concurrent_installs_survive_killed_downloader() {
     if let Ok(address) = std::env::var(ADDRESS_ENV_VAR) {
         return install_in_child(&address).await;
     }
-    let (_authority, registry, machine) = setup_registry().await;
+    let (_authority, registry, context) = setup_registry().await;
     let content: Vec<u8> = (0..PACKAGE_SIZE).map(|index| u8::try_from(index * 7 % 251).unwrap()).collect();
     registry.publish(&Package::new("acme/random", "1.0.0").with_executable(&content), &[&SigningKey::new()]);
     let address = format!("{}/acme/random", registry.host());
     registry.server.inject_fault(".zip", Fault::Delay(Duration::from_secs(3600)));
-    let mut first = spawn_install(&machine, &address);
+    let mut first = spawn_install(&context, &address);
     while registry.download_count() == 0 {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
-    let mut others: Vec<Child> = (0..16).map(|_| spawn_install(&machine, &address)).collect();
-    let left = machine.file_names(&machine.cache_path(&address, "1.0.0"));
+    let mut others: Vec<Child> = (0..16).map(|_| spawn_install(&context, &address)).collect();
+    let left = context.file_names(&context.cache_path(&address, "1.0.0"));
     assert!(left.iter().any(|name| name.starts_with(".PLATFORM-")), "it is in the middle: {left:?}");
     registry.server.clear_faults();
     first.kill().unwrap();
@@ -61,23 +61,22 @@ async fn concurrent_installs_survive_killed_downloader() {
         assert!(status.success(), "{status}");
     }
     assert_eq!(registry.download_count(), 2, "the one that was killed, and one for all others");
-    let left = machine.file_names(&machine.cache_path(&address, "1.0.0"));
+    let left = context.file_names(&context.cache_path(&address, "1.0.0"));
     assert_eq!(left, ["PLATFORM", "PLATFORM.denobridge.json", "PLATFORM.denobridge.lock", "PLATFORM.lock"]);
 }
 
 #[tokio::test]
 async fn lock_timeout_names_lock_file() {
-    let (_authority, registry, mut machine) = setup_registry().await;
+    let (_authority, registry, mut context) = setup_registry().await;
     registry.publish(&Package::new("acme/random", "1.0.0"), &[&SigningKey::new()]);
     let address = format!("{}/acme/random", registry.host());
-    let folder = machine.cache_path(&address, "1.0.0");
-    std::fs::create_dir_all(&folder).unwrap();
-    let held = std::fs::File::create(
-        folder.join(format!("{}.denobridge.lock", denobridge_registry_testing::current_platform())),
-    );
+    let dir = context.cache_path(&address, "1.0.0");
+    std::fs::create_dir_all(&dir).unwrap();
+    let held =
+        std::fs::File::create(dir.join(format!("{}.denobridge.lock", denobridge_registry_testing::current_platform())));
     held.as_ref().unwrap().lock().unwrap();
-    machine.set_env("DENOBRIDGE_PROVIDER_LOCK_TIMEOUT", "1");
-    insta::assert_snapshot!(machine.install_output(&address, "1.0.0").await, @"
+    context.set_env("DENOBRIDGE_PROVIDER_LOCK_TIMEOUT", "1");
+    insta::assert_snapshot!(context.install_output(&address, "1.0.0").await, @"
     timed out after 1s waiting for another process to release HOME/.pulumi/dynamic_tf_plugins/HOST/acme/random/1.0.0/PLATFORM.denobridge.lock
     hint: stop the other process, or increase DENOBRIDGE_PROVIDER_LOCK_TIMEOUT
     ");

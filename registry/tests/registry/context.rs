@@ -18,13 +18,13 @@ impl TestContext {
     pub(crate) fn new(authority: &CertificateAuthority) -> Self {
         let home = tempfile::tempdir().unwrap();
         fs::write(home.path().join("ca.pem"), authority.certificate_pem()).unwrap();
-        let mut machine = Self { home, variables: BTreeMap::new() };
-        machine.set_env("HOME", machine.path("").to_str().unwrap());
-        machine.set_env("SSL_CERT_FILE", machine.path("ca.pem").to_str().unwrap());
-        machine.set_env("XDG_DATA_DIRS", machine.path("share").to_str().unwrap());
+        let mut context = Self { home, variables: BTreeMap::new() };
+        context.set_env("HOME", context.path("").to_str().unwrap());
+        context.set_env("SSL_CERT_FILE", context.path("ca.pem").to_str().unwrap());
+        context.set_env("XDG_DATA_DIRS", context.path("share").to_str().unwrap());
         // Repetitions pause for half a second at first.
-        machine.set_env("TF_REGISTRY_DISCOVERY_RETRY", "1").set_env("TF_PROVIDER_DOWNLOAD_RETRY", "1");
-        machine
+        context.set_env("TF_REGISTRY_DISCOVERY_RETRY", "1").set_env("TF_PROVIDER_DOWNLOAD_RETRY", "1");
+        context
     }
 
     pub(crate) fn set_env(&mut self, name: &str, value: &str) -> &mut Self {
@@ -47,14 +47,14 @@ impl TestContext {
     /// Adds an unpacked provider to a mirror or cache.
     pub(crate) fn write_unpacked_provider(
         &self,
-        folder: &str,
+        dir: &str,
         address: &str,
         version: &str,
         platform: &str,
         content: &[u8],
     ) {
         let name = address.rsplit('/').next().unwrap();
-        self.write(&format!("{folder}/{address}/{version}/{platform}/terraform-provider-{name}"), content);
+        self.write(&format!("{dir}/{address}/{version}/{platform}/terraform-provider-{name}"), content);
     }
 
     pub(crate) fn path(&self, name: &str) -> PathBuf {
@@ -124,8 +124,8 @@ impl TestContext {
     }
 
     /// The names in a folder, in order.
-    pub(crate) fn file_names(&self, folder: &Path) -> Vec<String> {
-        let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    pub(crate) fn file_names(&self, dir: &Path) -> Vec<String> {
+        let entries = fs::read_dir(dir).into_iter().flatten().flatten();
         let mut names: Vec<_> = entries.map(|entry| self.normalize(&entry.file_name().to_string_lossy())).collect();
         names.sort();
         names
@@ -136,6 +136,6 @@ impl TestContext {
 pub(crate) async fn setup_registry() -> (CertificateAuthority, Registry, TestContext) {
     let authority = CertificateAuthority::new();
     let registry = Registry::start(&authority).await;
-    let machine = TestContext::new(&authority);
-    (authority, registry, machine)
+    let context = TestContext::new(&authority);
+    (authority, registry, context)
 }

@@ -8,16 +8,16 @@ use serde_json::json;
 use super::context::{TestContext, setup_registry};
 
 async fn setup_published() -> (denobridge_registry_testing::CertificateAuthority, Registry, TestContext, String) {
-    let (authority, registry, machine) = setup_registry().await;
+    let (authority, registry, context) = setup_registry().await;
     registry.publish(&Package::new("acme/random", "1.0.0"), &[&SigningKey::new()]);
     let address = format!("{}/acme/random", registry.host());
-    (authority, registry, machine, address)
+    (authority, registry, context, address)
 }
 
 #[tokio::test]
 async fn reports_host_errors() {
-    let (_authority, registry, mut machine, address) = setup_published().await;
-    machine.set_env("TF_REGISTRY_CLIENT_TIMEOUT", "1").set_env("DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT", "1");
+    let (_authority, registry, mut context, address) = setup_published().await;
+    context.set_env("TF_REGISTRY_CLIENT_TIMEOUT", "1").set_env("DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT", "1");
     let says = |status, text: &str| Fault::Respond(Response { status, ..Response::bytes(text.as_bytes().to_vec()) });
     let redirect = |to: &str| Fault::Respond(Response::status(302).header("Location", to));
     let circle = format!("{}/v1/providers/acme/random/versions", registry.server.url());
@@ -46,12 +46,12 @@ async fn reports_host_errors() {
     ] {
         registry.server.clear_faults();
         registry.server.inject_fault(part, fault);
-        texts.push(format!("{name}: {}", machine.install_output(&address, "").await));
-        let left = machine.file_names(&machine.cache_path(&address, "1.0.0"));
+        texts.push(format!("{name}: {}", context.install_output(&address, "").await));
+        let left = context.file_names(&context.cache_path(&address, "1.0.0"));
         assert!(left.iter().all(|name| name.ends_with(".lock")), "{name}: {left:?}");
     }
     registry.server.clear_faults();
-    machine.install(&address, "").await.unwrap();
+    context.install(&address, "").await.unwrap();
     insta::assert_snapshot!(texts.join("\n"), @r#"
     no discovery document: HOST is not a provider registry: https://HOST/.well-known/terraform.json does not list the "providers.v1" service
     hint: check the hostname in the address. If HOST is unreachable, configure a `network_mirror` or `filesystem_mirror` in the Terraform CLI configuration.
@@ -91,45 +91,47 @@ async fn reports_host_errors() {
 
 #[tokio::test]
 async fn retries_transient_errors() {
-    let (_authority, registry, machine, address) = setup_published().await;
+    let (_authority, registry, context, address) = setup_published().await;
     for part in ["terraform.json", "versions", "download", "SUMS", ".zip"] {
         registry.server.inject_fault(part, Fault::RespondTimes(1, Response::status(503)));
     }
     registry.server.inject_fault(".sig", Fault::RespondTimes(1, Response::status(429).header("Retry-After", "1")));
-    machine.install(&address, "").await.unwrap();
+    context.install(&address, "").await.unwrap();
     assert_eq!(registry.download_count(), 2);
 }
 
 #[tokio::test]
 async fn sends_token_only_to_its_host() {
-    let (authority, registry, mut machine, address) = setup_published().await;
+    let (authority, registry, mut context, address) = setup_published().await;
     let host = registry.host();
-    machine.set_env(&format!("TF_TOKEN_{host}"), "hunter2");
+    context.set_env(&format!("TF_TOKEN_{host}"), "hunter2");
     let name = format!("terraform-provider-random_1.0.0_{}.zip", current_platform());
     let archive = Package::new("acme/random", "1.0.0").build_archive();
     let elsewhere = Server::start(&authority, move |_| Response::bytes(archive.clone())).await;
     let redirect = Response::status(307).header("Location", &format!("{}/{name}?X-Signature=s3cret", elsewhere.url()));
     registry.server.inject_fault(".zip", Fault::Respond(redirect));
-    machine.install(&address, "").await.unwrap();
-    assert!(registry.server.requests().iter().all(|asked| asked.authorization.as_deref() == Some("Bearer hunter2")));
+    context.install(&address, "").await.unwrap();
+    assert!(
+        registry.server.requests().iter().all(|request| request.authorization.as_deref() == Some("Bearer hunter2"))
+    );
     assert_eq!(elsewhere.requests().len(), 1);
     assert_eq!(elsewhere.requests()[0].authorization, None);
 }
 
 #[tokio::test]
 async fn reports_token_errors() {
-    let (authority, registry, mut machine, address) = setup_published().await;
+    let (authority, registry, mut context, address) = setup_published().await;
     let host = registry.host();
     registry.server.inject_fault("versions", Fault::Respond(Response::status(401)));
-    machine.write_config(&format!("credentials \"{host}\" {{ token = \"hunter2\" }}"));
-    let wrong = machine.install_output(&address, "").await;
+    context.write_config(&format!("credentials \"{host}\" {{ token = \"hunter2\" }}"));
+    let wrong = context.install_output(&address, "").await;
     let elsewhere = Server::start(&authority, |_| Response::status(403)).await;
     let redirect = Response::status(302).header("Location", &format!("{}/x?X-Signature=s3cret", elsewhere.url()));
     registry.server.inject_fault("versions", Fault::Respond(redirect));
-    machine.set_env("TF_TOKEN_other_example", "x");
-    let not_sent = machine.install_output(&address, "").await;
-    machine.write_config(&format!("credentials \"{host}\" {{ token = \"hunter\\n2\" }}"));
-    let unusable = machine.install_output(&address, "").await;
+    context.set_env("TF_TOKEN_other_example", "x");
+    let not_sent = context.install_output(&address, "").await;
+    context.write_config(&format!("credentials \"{host}\" {{ token = \"hunter\\n2\" }}"));
+    let unusable = context.install_output(&address, "").await;
     let texts = [wrong, not_sent, unusable].join("\n");
     assert!(!texts.contains("hunter") && !texts.contains("s3cret"));
     insta::assert_snapshot!(texts, @"
@@ -144,72 +146,72 @@ async fn reports_token_errors() {
 
 #[tokio::test]
 async fn discovery_redirect_does_not_leak_token() {
-    let (authority, registry, mut machine, _) = setup_published().await;
+    let (authority, registry, mut context, _) = setup_published().await;
     let to = format!("{}/.well-known/terraform.json", registry.server.url());
     let front = Server::start(&authority, move |_| Response::status(302).header("Location", &to)).await;
-    machine.set_env(&format!("TF_TOKEN_{}", front.host()), "hunter2");
-    machine.install(&format!("{}/acme/random", front.host()), "").await.unwrap();
+    context.set_env(&format!("TF_TOKEN_{}", front.host()), "hunter2");
+    context.install(&format!("{}/acme/random", front.host()), "").await.unwrap();
     assert_eq!(front.requests()[0].authorization.as_deref(), Some("Bearer hunter2"));
-    assert!(registry.server.requests().iter().all(|asked| asked.authorization.is_none()));
+    assert!(registry.server.requests().iter().all(|request| request.authorization.is_none()));
 }
 
 #[tokio::test]
 async fn rejects_untrusted_certificate_with_hint() {
-    let (_authority, registry, mut machine, address) = setup_published().await;
-    machine.set_env("SSL_CERT_FILE", "");
-    insta::assert_snapshot!(machine.install_output(&address, "").await, @"
+    let (_authority, registry, mut context, address) = setup_published().await;
+    context.set_env("SSL_CERT_FILE", "");
+    insta::assert_snapshot!(context.install_output(&address, "").await, @"
     failed to fetch https://HOST/.well-known/terraform.json: invalid peer certificate: the issuer is not trusted
     hint: to trust a private certificate authority, set SSL_CERT_FILE to its certificate
     ");
-    machine.set_env("SSL_CERT_DIR", machine.path("certificates").to_str().unwrap());
-    std::fs::create_dir(machine.path("certificates")).unwrap();
-    std::fs::rename(machine.path("ca.pem"), machine.path("certificates/ca.pem")).unwrap();
-    machine.install(&address, "").await.unwrap();
+    context.set_env("SSL_CERT_DIR", context.path("certificates").to_str().unwrap());
+    std::fs::create_dir(context.path("certificates")).unwrap();
+    std::fs::rename(context.path("ca.pem"), context.path("certificates/ca.pem")).unwrap();
+    context.install(&address, "").await.unwrap();
     drop(registry);
 }
 
 #[tokio::test]
 async fn proxy_applies_except_to_loopback() {
-    let (_authority, registry, mut machine, address) = setup_published().await;
+    let (_authority, registry, mut context, address) = setup_published().await;
     let proxy = Proxy::start(registry.server.port()).await;
-    machine.set_env("https_proxy", &format!("http://{}", proxy.address()));
-    machine.install("registry.example/acme/random", "").await.unwrap();
+    context.set_env("https_proxy", &format!("http://{}", proxy.address()));
+    context.install("registry.example/acme/random", "").await.unwrap();
     assert!(
         proxy.requested_hosts().iter().all(|host| host == "registry.example:443")
             && !proxy.requested_hosts().is_empty()
     );
-    let asked = proxy.requested_hosts().len();
-    machine.install(&address, "").await.unwrap();
-    assert_eq!(proxy.requested_hosts().len(), asked);
+    let request_count = proxy.requested_hosts().len();
+    context.install(&address, "").await.unwrap();
+    assert_eq!(proxy.requested_hosts().len(), request_count);
 }
 
 #[tokio::test]
 async fn socks_proxy_resolves_hostnames() {
     for (variable, scheme) in [("ALL_PROXY", "socks5"), ("all_proxy", "socks5h"), ("HTTPS_PROXY", "SOCKS5")] {
-        let (_authority, registry, mut machine, address) = setup_published().await;
+        let (_authority, registry, mut context, address) = setup_published().await;
         let proxy = Proxy::start(registry.server.port()).await;
-        machine.set_env(variable, &format!("{scheme}://{}", proxy.address()));
-        machine.install("registry.example/acme/random", "").await.unwrap();
+        context.set_env(variable, &format!("{scheme}://{}", proxy.address()));
+        context.install("registry.example/acme/random", "").await.unwrap();
         assert!(
             proxy.requested_hosts().iter().all(|host| host == "registry.example:443")
                 && !proxy.requested_hosts().is_empty()
         );
-        let asked = proxy.requested_hosts().len();
-        machine.install(&address, "").await.unwrap();
-        assert_eq!(proxy.requested_hosts().len(), asked, "{variable}");
+        let request_count = proxy.requested_hosts().len();
+        context.install(&address, "").await.unwrap();
+        assert_eq!(proxy.requested_hosts().len(), request_count, "{variable}");
     }
 }
 
 #[tokio::test]
 async fn proxy_error_omits_password() {
-    let (_authority, _registry, mut machine, _) = setup_published().await;
-    let mut told = Vec::new();
+    let (_authority, _registry, mut context, _) = setup_published().await;
+    let mut messages = Vec::new();
     for proxy in ["socks9://user:hunter2@127.0.0.1:1", "http://user:hunter2@:x"] {
-        machine.set_env("HTTPS_PROXY", proxy);
-        told.push(machine.install_output("registry.example/acme/random", "").await);
+        context.set_env("HTTPS_PROXY", proxy);
+        messages.push(context.install_output("registry.example/acme/random", "").await);
     }
-    assert!(!told.concat().contains("hunter2"), "{told:?}");
-    insta::assert_snapshot!(told.join("\n"), @r#"
+    assert!(!messages.concat().contains("hunter2"), "{messages:?}");
+    insta::assert_snapshot!(messages.join("\n"), @r#"
     failed to fetch https://registry.example/.well-known/terraform.json: failed to use HTTPS_PROXY: unsupported proxy scheme "socks9": expected http, https, socks5 or socks5h
     hint: correct or unset the variable, or add the host to NO_PROXY
     failed to fetch https://registry.example/.well-known/terraform.json: failed to use HTTPS_PROXY: invalid proxy URL: empty host
@@ -219,16 +221,16 @@ async fn proxy_error_omits_password() {
 
 #[tokio::test]
 async fn rejects_malicious_archives() {
-    let (_authority, registry, mut machine, _) = setup_published().await;
+    let (_authority, registry, mut context, _) = setup_published().await;
     let key = SigningKey::new();
     let package = |name: &str| Package::new(&format!("acme/{name}"), "1.0.0");
     registry.publish(&package("escape").with_file("../../evil", b""), &[&key]);
     registry.publish(&package("bomb").with_file("zeros", &vec![0; 3 << 20]), &[&key]);
     registry.publish(&package("empty").without_files().with_file("README.md", b"hello"), &[&key]);
     registry.publish(&package("page"), &[]);
-    machine.set_env("DENOBRIDGE_PROVIDER_MAX_BYTES", "1048576");
+    context.set_env("DENOBRIDGE_PROVIDER_MAX_BYTES", "1048576");
     let page = format!("[\"{}/acme/page\"]", registry.host());
-    machine.write_config(&format!(
+    context.write_config(&format!(
         "provider_installation {{ network_mirror {{ url = \"{}\" include = {page} }}\n direct {{ exclude = {page} }} }}",
         registry.mirror_url()
     ));
@@ -243,7 +245,7 @@ async fn rejects_malicious_archives() {
     let mut texts = Vec::new();
     for name in ["escape", "bomb", "empty", "page"] {
         texts
-            .push(format!("{name}: {}", machine.install_output(&format!("{}/acme/{name}", registry.host()), "").await));
+            .push(format!("{name}: {}", context.install_output(&format!("{}/acme/{name}", registry.host()), "").await));
     }
     insta::assert_snapshot!(texts.join("\n"), @r#"
     escape: failed to unpack https://HOST/files/terraform-provider-escape_1.0.0_PLATFORM.zip: invalid file name "../../evil"
@@ -265,8 +267,8 @@ async fn install_on_small_disk(address: &str) {
     let requirement = denobridge_registry::Requirement::parse(address, "1.0.0").unwrap();
     let installer = denobridge_registry::Installer::from_environment(&environment).unwrap();
     println!("told: {}", installer.install(&requirement).await.unwrap_err().report());
-    let folder = environment.variable("PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR").unwrap();
-    let left = std::fs::read_dir(format!("{folder}/{address}/1.0.0")).unwrap().flatten();
+    let dir = environment.variable("PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR").unwrap();
+    let left = std::fs::read_dir(format!("{dir}/{address}/1.0.0")).unwrap().flatten();
     let left: Vec<_> =
         left.map(|entry| entry.file_name()).filter(|name| !name.to_string_lossy().ends_with("lock")).collect();
     assert!(left.is_empty(), "{left:?}");
@@ -279,30 +281,32 @@ async fn full_disk_leaves_no_partial_install() {
         return install_on_small_disk(&address).await;
     }
     let mount = "mount -t tmpfs -o size=256k none \"$PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR\"";
-    let (_authority, registry, mut machine, address) = setup_published().await;
+    let (_authority, registry, mut context, address) = setup_published().await;
     let noise: Vec<u8> = (0..1u32 << 20).map(|n| n.wrapping_mul(2_654_435_761).to_le_bytes()[3]).collect();
     registry.publish(&Package::new("acme/random", "1.0.0").with_file("noise", &noise), &[&SigningKey::new()]);
-    std::fs::create_dir(machine.path("small")).unwrap();
-    machine.set_env("PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR", machine.path("small").to_str().unwrap());
-    machine.set_env(SMALL_DISK_ENV_VAR, &address);
+    std::fs::create_dir(context.path("small")).unwrap();
+    context.set_env("PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR", context.path("small").to_str().unwrap());
+    context.set_env(SMALL_DISK_ENV_VAR, &address);
     let script = format!("{mount} && \"$0\" --ignored --nocapture failures::full_disk_leaves_no_partial_install");
     let mut command = tokio::process::Command::new("unshare");
     command.args(["-rm", "sh", "-c", &script]).arg(std::env::current_exe().unwrap());
-    command.env_clear().env("PATH", std::env::var_os("PATH").unwrap()).envs(&machine.variables);
+    command.env_clear().env("PATH", std::env::var_os("PATH").unwrap()).envs(&context.variables);
     let output = command.output().await.unwrap();
     let text = String::from_utf8(output.stdout).unwrap();
     assert!(output.status.success(), "{text}{}", String::from_utf8_lossy(&output.stderr));
-    let told = text.lines().find_map(|line| line.split_once("told: ")).unwrap().1;
-    let told = regex::Regex::new(r"-\w{6}/").unwrap().replace(told, "-RANDOM/").into_owned();
-    insta::assert_snapshot!(machine.normalize(&told), @"HOME/small/HOST/acme/random/1.0.0/.PLATFORM-RANDOM/unpacked/noise: No space left on device (os error 28)");
+    let message = text.lines().find_map(|line| line.split_once("told: ")).unwrap().1;
+    let message = regex::Regex::new(r"-\w{6}/").unwrap().replace(message, "-RANDOM/").into_owned();
+    insta::assert_snapshot!(context.normalize(&message), @"HOME/small/HOST/acme/random/1.0.0/.PLATFORM-RANDOM/unpacked/noise: No space left on device (os error 28)");
 }
 
 #[tokio::test]
 async fn token_follows_discovered_registry_url() {
-    let (authority, registry, mut machine, _) = setup_published().await;
+    let (authority, registry, mut context, _) = setup_published().await;
     let service = json!({ "providers.v1": format!("{}/v1/providers", registry.server.url()) });
     let front = Server::start(&authority, move |_| Response::json(&service)).await;
-    machine.set_env(&format!("TF_TOKEN_{}", front.host()), "hunter2");
-    machine.install(&format!("{}/acme/random", front.host()), "").await.unwrap();
-    assert!(registry.server.requests().iter().all(|asked| asked.authorization.as_deref() == Some("Bearer hunter2")));
+    context.set_env(&format!("TF_TOKEN_{}", front.host()), "hunter2");
+    context.install(&format!("{}/acme/random", front.host()), "").await.unwrap();
+    assert!(
+        registry.server.requests().iter().all(|request| request.authorization.as_deref() == Some("Bearer hunter2"))
+    );
 }

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::PathBuf;
 
-use denobridge_registry::{InstallError, Installer, PackageHash, Requirement, Sum};
+use denobridge_registry::{Checksum, InstallError, Installer, PackageHash, Requirement};
 use denobridge_registry_testing::{CertificateAuthority, current_platform};
 
 use super::context::TestContext;
@@ -11,17 +11,17 @@ use super::context::TestContext;
 const EXECUTABLE: &str = "terraform-provider-x";
 
 fn setup_mirror() -> (TestContext, Installer, Requirement, PathBuf) {
-    let machine = TestContext::new(&CertificateAuthority::new());
-    let folder = machine.path("mirror/unreachable.example/acme/x/1.0.0").join(current_platform());
-    fs::create_dir_all(&folder).unwrap();
-    fs::write(folder.join(EXECUTABLE), "one").unwrap();
-    machine.write_config("provider_installation { filesystem_mirror { path = \"mirror\" } }");
-    let installer = Installer::from_environment(&machine.environment()).unwrap();
-    (machine, installer, Requirement::parse("unreachable.example/acme/x", "1.0.0").unwrap(), folder.join(EXECUTABLE))
+    let context = TestContext::new(&CertificateAuthority::new());
+    let dir = context.path("mirror/unreachable.example/acme/x/1.0.0").join(current_platform());
+    fs::create_dir_all(&dir).unwrap();
+    fs::write(dir.join(EXECUTABLE), "one").unwrap();
+    context.write_config("provider_installation { filesystem_mirror { path = \"mirror\" } }");
+    let installer = Installer::from_environment(&context.environment()).unwrap();
+    (context, installer, Requirement::parse("unreachable.example/acme/x", "1.0.0").unwrap(), dir.join(EXECUTABLE))
 }
 
 fn expected_hashes(content: &[u8]) -> Vec<PackageHash> {
-    vec![PackageHash::of_files([(EXECUTABLE, Sum::of(content))])]
+    vec![PackageHash::of_files([(EXECUTABLE, Checksum::of(content))])]
 }
 
 #[tokio::test]
@@ -36,17 +36,18 @@ async fn skips_hashing_without_recorded_hashes() {
 #[tokio::test]
 async fn hashes_once_with_unwritable_cache() {
     for (is_writable, records) in [(true, ".pulumi/dynamic_tf_plugins/.checked"), (false, "fallback")] {
-        let (machine, installer, requirement, executable) = setup_mirror();
+        let (context, installer, requirement, executable) = setup_mirror();
         if !is_writable {
-            fs::write(machine.path(".pulumi"), "").unwrap();
+            fs::write(context.path(".pulumi"), "").unwrap();
         }
-        let installer = installer.with_checksum_fallback(machine.path("fallback"));
+        let installer = installer.with_checksum_fallback(context.path("fallback"));
         assert_eq!(installer.install(&requirement).await.unwrap().hashes, expected_hashes(b"one"));
 
         // The marker is returned only if the file is not hashed again.
-        let record = fs::read_dir(machine.path(records)).unwrap().next().unwrap().unwrap().path();
+        let record = fs::read_dir(context.path(records)).unwrap().next().unwrap().unwrap().path();
         let text = fs::read_to_string(&record).unwrap();
-        fs::write(&record, text.replace(&Sum::of(b"one").to_string(), &Sum::of(b"marker").to_string())).unwrap();
+        fs::write(&record, text.replace(&Checksum::of(b"one").to_string(), &Checksum::of(b"marker").to_string()))
+            .unwrap();
         assert_eq!(installer.install(&requirement).await.unwrap().hashes, expected_hashes(b"marker"));
 
         fs::write(executable, "changed").unwrap();

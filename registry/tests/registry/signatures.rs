@@ -6,7 +6,7 @@ use super::context::setup_registry;
 
 #[tokio::test]
 async fn accepts_any_listed_key_or_subkey() {
-    let (_authority, registry, machine) = setup_registry().await;
+    let (_authority, registry, context) = setup_registry().await;
     let (one, other) = (SigningKey::new(), SigningKey::with_subkey());
     registry.publish(&Package::new("acme/primary", "1.0.0"), &[&one]);
     registry.publish(&Package::new("acme/subkey", "1.0.0"), &[&other]);
@@ -15,17 +15,17 @@ async fn accepts_any_listed_key_or_subkey() {
     let both = Package::new("acme/platforms", "1.0.0").for_platforms(&[&current_platform(), "plan9_mips"]);
     registry.publish(&both, &[&one]);
     for name in ["acme/primary", "acme/subkey", "acme/rsa", "acme/second"] {
-        let installed = machine.install(&format!("{}/{name}", registry.host()), "").await.unwrap();
+        let installed = context.install(&format!("{}/{name}", registry.host()), "").await.unwrap();
         assert_eq!(installed.warnings, [""; 0], "{name}");
     }
-    let hashes = machine.install(&format!("{}/acme/platforms", registry.host()), "").await.unwrap().hashes;
-    let kinds: Vec<_> = hashes.iter().map(|hash| machine.normalize(&hash.to_string())).collect();
+    let hashes = context.install(&format!("{}/acme/platforms", registry.host()), "").await.unwrap().hashes;
+    let kinds: Vec<_> = hashes.iter().map(|hash| context.normalize(&hash.to_string())).collect();
     assert_eq!(kinds, ["zh:SUM", "h1:SUM"], "both platforms have the same archive here");
 }
 
 #[tokio::test]
 async fn rejects_improperly_signed_packages() {
-    let (_authority, registry, machine) = setup_registry().await;
+    let (_authority, registry, context) = setup_registry().await;
     let (key, stranger) = (SigningKey::new(), SigningKey::new());
     registry.publish_signed(&Package::new("acme/stranger", "1.0.0"), Some(&stranger), &[&key]);
     registry.publish(&Package::new("acme/unsigned", "1.0.0"), &[]);
@@ -44,9 +44,9 @@ async fn rejects_improperly_signed_packages() {
     let mut texts = Vec::new();
     for name in ["stranger", "unsigned", "revoked", "certifier", "sha1", "garbled", "forged", "unlisted", "replaced"] {
         texts
-            .push(format!("{name}: {}", machine.install_output(&format!("{}/acme/{name}", registry.host()), "").await));
-        let folder = machine.cache_path(&registry.host(), "acme").join(name).join("1.0.0");
-        let left = machine.file_names(&folder);
+            .push(format!("{name}: {}", context.install_output(&format!("{}/acme/{name}", registry.host()), "").await));
+        let dir = context.cache_path(&registry.host(), "acme").join(name).join("1.0.0");
+        let left = context.file_names(&dir);
         assert!(left.iter().all(|name| name.ends_with(".lock")), "{left:?}");
     }
     insta::assert_snapshot!(texts.join("\n"), @"
@@ -73,17 +73,17 @@ async fn rejects_improperly_signed_packages() {
 
 #[tokio::test]
 async fn detects_modified_checksum_list() {
-    let (_authority, registry, machine) = setup_registry().await;
+    let (_authority, registry, context) = setup_registry().await;
     let package = Package::new("acme/random", "1.0.0");
     registry.publish(&package, &[&SigningKey::new()]);
-    let sum = {
+    let checksum = {
         use sha2::Digest as _;
         sha2::Sha256::digest(package.build_archive()).iter().map(|byte| format!("{byte:02x}")).collect::<String>()
     };
     // The same entry, in other words: the list still has the archive.
-    let list = format!("{sum} *{}\n", package.archive_name(&current_platform()));
+    let list = format!("{checksum} *{}\n", package.archive_name(&current_platform()));
     registry.replace_file("terraform-provider-random_1.0.0_SHA256SUMS", list.as_bytes());
-    insta::assert_snapshot!(machine.install_output(&format!("{}/acme/random", registry.host()), "").await, @"
+    insta::assert_snapshot!(context.install_output(&format!("{}/acme/random", registry.host()), "").await, @"
     failed to verify HOST/acme/random 1.0.0 from the registry HOST: the signature from key KEY does not match the checksum file
     hint: the package may have been tampered with; contact the registry's operator, or select another version
     ");
@@ -91,13 +91,13 @@ async fn detects_modified_checksum_list() {
 
 #[tokio::test]
 async fn expired_key_warns_unless_enforced() {
-    let (_authority, registry, mut machine) = setup_registry().await;
+    let (_authority, registry, mut context) = setup_registry().await;
     registry.publish(&Package::new("acme/random", "1.0.0"), &[&SigningKey::expired()]);
     let address = format!("{}/acme/random", registry.host());
-    machine.set_env("OPENTOFU_ENFORCE_GPG_EXPIRATION", "true");
-    let enforced = machine.install_output(&address, "").await;
-    machine.set_env("OPENTOFU_ENFORCE_GPG_EXPIRATION", "");
-    let tolerated = machine.install_output(&address, "").await;
+    context.set_env("OPENTOFU_ENFORCE_GPG_EXPIRATION", "true");
+    let enforced = context.install_output(&address, "").await;
+    context.set_env("OPENTOFU_ENFORCE_GPG_EXPIRATION", "");
+    let tolerated = context.install_output(&address, "").await;
     insta::assert_snapshot!(format!("{enforced}\n{tolerated}"), @"
     failed to verify HOST/acme/random 1.0.0 from the registry HOST: the key KEY has expired, and OPENTOFU_ENFORCE_GPG_EXPIRATION is true
     hint: ask the author for a new key, or unset OPENTOFU_ENFORCE_GPG_EXPIRATION to continue with a warning
@@ -108,22 +108,22 @@ async fn expired_key_warns_unless_enforced() {
 
 #[tokio::test]
 async fn accepts_valid_key_among_expired_keys() {
-    let (_authority, registry, machine) = setup_registry().await;
+    let (_authority, registry, context) = setup_registry().await;
     let (good, expired) = (SigningKey::new(), SigningKey::expired());
     registry.publish_signed(&Package::new("acme/random", "1.0.0"), Some(&good), &[&expired, &good]);
-    let installed = machine.install(&format!("{}/acme/random", registry.host()), "").await.unwrap();
+    let installed = context.install(&format!("{}/acme/random", registry.host()), "").await.unwrap();
     assert_eq!(installed.warnings, [""; 0]);
 }
 
 #[tokio::test]
 async fn sha1_requires_opt_in() {
-    let (_authority, registry, mut machine) = setup_registry().await;
+    let (_authority, registry, mut context) = setup_registry().await;
     let (key, package) = (SigningKey::rsa().with_sha1(), Package::new("acme/random", "1.0.0"));
     let address = format!("{}/acme/random", registry.host());
-    machine.set_env("DENOBRIDGE_PROVIDER_ALLOW_SHA1", "true");
+    context.set_env("DENOBRIDGE_PROVIDER_ALLOW_SHA1", "true");
     registry.publish(&package, &[&key]);
     registry.replace_file("terraform-provider-random_1.0.0_SHA256SUMS.sig", &key.sign(b"another document"));
-    assert!(machine.install_output(&address, "").await.contains("does not match the checksum file"));
+    assert!(context.install_output(&address, "").await.contains("does not match the checksum file"));
     registry.publish(&package, &[&key]);
-    insta::assert_snapshot!(machine.install_output(&address, "").await, @"installed 1.0.0; accepting the insecure SHA-1 signature of HOST/acme/random because DENOBRIDGE_PROVIDER_ALLOW_SHA1 is set");
+    insta::assert_snapshot!(context.install_output(&address, "").await, @"installed 1.0.0; accepting the insecure SHA-1 signature of HOST/acme/random because DENOBRIDGE_PROVIDER_ALLOW_SHA1 is set");
 }

@@ -11,31 +11,31 @@ use super::tools::{locked_hashes, run_init};
 
 #[tokio::test]
 async fn records_same_registry_hashes() {
-    let (_authority, registry, machine) = setup_registry().await;
+    let (_authority, registry, context) = setup_registry().await;
     let package = Package::new("acme/random", "1.4.0").with_file("docs/b.md", b"b").with_file("LICENSE", b"a");
     let other = Package::new("acme/random", "1.3.0");
     for package in [package.for_platforms(&[&current_platform(), "plan9_mips"]), other] {
         registry.publish(&package, &[&SigningKey::with_subkey()]);
     }
     let address = format!("{}/acme/random", registry.host());
-    let told = run_init("terraform", &machine, &address, "~> 1.0").await.unwrap();
-    assert!(told.contains("v1.4.0") && told.contains("self-signed"), "{told}");
-    let installed = machine.install(&address, "~> 1.0").await.unwrap();
+    let message = run_init("terraform", &context, &address, "~> 1.0").await.unwrap();
+    assert!(message.contains("v1.4.0") && message.contains("self-signed"), "{message}");
+    let installed = context.install(&address, "~> 1.0").await.unwrap();
     let hashes: BTreeSet<_> = installed.hashes.iter().map(ToString::to_string).collect();
-    assert_eq!(hashes, locked_hashes(&machine));
+    assert_eq!(hashes, locked_hashes(&context));
 }
 
 #[tokio::test]
 async fn shares_mirror_and_plugin_cache() {
-    let (_authority, registry, mut machine) = setup_registry().await;
+    let (_authority, registry, mut context) = setup_registry().await;
     registry.publish(&Package::new("acme/random", "1.0.0"), &[]);
-    machine
+    context
         .write_config(&format!("provider_installation {{ network_mirror {{ url = \"{}\" }} }}", registry.mirror_url()));
-    machine.set_env("TF_PLUGIN_CACHE_DIR", machine.path("plugin-cache").to_str().unwrap());
-    fs::create_dir(machine.path("plugin-cache")).unwrap();
-    run_init("terraform", &machine, "unreachable.example/acme/random", "1.0.0").await.unwrap();
+    context.set_env("TF_PLUGIN_CACHE_DIR", context.path("plugin-cache").to_str().unwrap());
+    fs::create_dir(context.path("plugin-cache")).unwrap();
+    run_init("terraform", &context, "unreachable.example/acme/random", "1.0.0").await.unwrap();
     drop(registry);
-    let installed = machine.install("unreachable.example/acme/random", "1.0.0").await.unwrap();
-    assert!(installed.path.starts_with(machine.path("plugin-cache")), "{installed:?}");
-    assert!(locked_hashes(&machine).contains(&installed.hashes[0].to_string()));
+    let installed = context.install("unreachable.example/acme/random", "1.0.0").await.unwrap();
+    assert!(installed.path.starts_with(context.path("plugin-cache")), "{installed:?}");
+    assert!(locked_hashes(&context).contains(&installed.hashes[0].to_string()));
 }

@@ -12,20 +12,20 @@ pub(crate) const TOOLS: [&str; 2] = ["terraform", "tofu"];
 #[expect(clippy::expect_used, reason = "a missing tool must fail the test")]
 pub(crate) async fn run_init(
     tool: &str,
-    machine: &TestContext,
+    context: &TestContext,
     address: &str,
     version: &str,
 ) -> Result<String, String> {
     let pinned = format!("{}/../.tools/bin/{tool}", env!("CARGO_MANIFEST_DIR"));
     let program = std::env::var_os(format!("DENOBRIDGE_TEST_{}", tool.to_uppercase())).unwrap_or_else(|| pinned.into());
-    let folder = machine.path("project");
-    let _ = fs::remove_dir_all(&folder);
-    fs::create_dir(&folder).unwrap();
+    let dir = context.path("project");
+    let _ = fs::remove_dir_all(&dir);
+    fs::create_dir(&dir).unwrap();
     let provider = format!("random = {{ source = {address:?}, version = {version:?} }}");
     let block = format!("terraform {{\n required_providers {{\n {provider}\n }}\n}}\n");
-    fs::write(folder.join("main.tf"), block).unwrap();
+    fs::write(dir.join("main.tf"), block).unwrap();
     let mut command = Command::new(program);
-    command.args(["init", "-no-color"]).current_dir(folder).env_clear().envs(&machine.variables);
+    command.args(["init", "-no-color"]).current_dir(dir).env_clear().envs(&context.variables);
     command.env("CHECKPOINT_DISABLE", "1");
     let output = tokio::task::spawn_blocking(move || command.output()).await.unwrap();
     let output = output.expect("the tool is not installed: run `cargo xtask tools`");
@@ -34,20 +34,20 @@ pub(crate) async fn run_init(
 }
 
 /// The hashes that the last `init` recorded.
-pub(crate) fn locked_hashes(machine: &TestContext) -> BTreeSet<String> {
-    let lock = fs::read_to_string(machine.path("project/.terraform.lock.hcl")).unwrap();
+pub(crate) fn locked_hashes(context: &TestContext) -> BTreeSet<String> {
+    let lock = fs::read_to_string(context.path("project/.terraform.lock.hcl")).unwrap();
     let quoted = lock.split('"').filter(|text| text.starts_with("h1:") || text.starts_with("zh:"));
     quoted.map(str::to_owned).collect()
 }
 
 /// Checks that both tools and denobridge install the same version with the same hashes, and returns that version.
-pub(crate) async fn assert_installs_match(machine: &TestContext, address: &str, constraint: &str) -> String {
-    let installed = machine.install(address, constraint).await.unwrap();
+pub(crate) async fn assert_installs_match(context: &TestContext, address: &str, constraint: &str) -> String {
+    let installed = context.install(address, constraint).await.unwrap();
     let hashes: BTreeSet<_> = installed.hashes.iter().map(ToString::to_string).collect();
     for tool in TOOLS {
-        let output = run_init(tool, machine, address, constraint).await.unwrap();
+        let output = run_init(tool, context, address, constraint).await.unwrap();
         assert!(output.contains(&format!("v{}", installed.version)), "{output}");
-        assert_eq!(hashes, locked_hashes(machine), "{tool}");
+        assert_eq!(hashes, locked_hashes(context), "{tool}");
     }
     installed.version.to_string()
 }

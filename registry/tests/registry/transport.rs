@@ -18,7 +18,7 @@ const BASIC_AUTH_HEADER: &str = "Basic YWRhOnAlNDA6c3M=";
 /// A registry with one provider, and a machine that trusts the registry's certificate.
 struct TransportFixture {
     registry: Registry,
-    machine: TestContext,
+    context: TestContext,
     address: String,
 }
 
@@ -26,12 +26,12 @@ impl TransportFixture {
     async fn new(authority: &CertificateAuthority) -> Self {
         let registry = Registry::start(authority).await;
         registry.publish(&Package::new("acme/random", "1.0.0"), &[&SigningKey::new()]);
-        Self { address: format!("{}/acme/random", registry.host()), machine: TestContext::new(authority), registry }
+        Self { address: format!("{}/acme/random", registry.host()), context: TestContext::new(authority), registry }
     }
 
     /// Whether Terraform, OpenTofu and denobridge, in this order, install the provider.
     async fn install_with_each_tool(&self) -> [bool; 3] {
-        self.machine
+        self.context
             .write_config(&format!("provider_installation {{\n direct {{ include = [{:?}] }}\n}}", self.address));
         let terraform = self.init_succeeds("terraform", "DENOBRIDGE_TEST_TERRAFORM");
         let (terraform, tofu) = tokio::join!(terraform, self.init_succeeds("tofu", "DENOBRIDGE_TEST_OPENTOFU"));
@@ -44,7 +44,7 @@ impl TransportFixture {
         let text = format!("terraform {{\n required_providers {{\n {provider}\n }}\n}}\n");
         fs::write(project.path().join("main.tf"), text).unwrap();
         let mut command = tokio::process::Command::new(find_tool(name, variable).unwrap());
-        command.args(["init", "-no-color"]).current_dir(&project).env_clear().envs(&self.machine.variables);
+        command.args(["init", "-no-color"]).current_dir(&project).env_clear().envs(&self.context.variables);
         let output = command.env("CHECKPOINT_DISABLE", "1").output().await.unwrap();
         println!("{name}: {}", String::from_utf8_lossy(&output.stderr));
         output.status.success()
@@ -52,19 +52,19 @@ impl TransportFixture {
 
     /// Installs into an empty cache.
     async fn install(&self) -> Result<(), String> {
-        let _ = fs::remove_dir_all(self.machine.path(".pulumi"));
-        let installed = self.machine.install(&self.address, "").await;
-        installed.map(drop).map_err(|error| self.machine.normalize(&error.report()))
+        let _ = fs::remove_dir_all(self.context.path(".pulumi"));
+        let installed = self.context.install(&self.address, "").await;
+        installed.map(drop).map_err(|error| self.context.normalize(&error.report()))
     }
 
     fn set_path_env(&mut self, variable: &str, names: &[&str]) {
-        let paths = std::env::join_paths(names.iter().map(|name| self.machine.path(name))).unwrap();
-        self.machine.set_env(variable, paths.to_str().unwrap());
+        let paths = std::env::join_paths(names.iter().map(|name| self.context.path(name))).unwrap();
+        self.context.set_env(variable, paths.to_str().unwrap());
     }
 
     fn write_netrc(&self, name: &str) {
         let text = format!("machine {}\n  login ada\n  password p%40:ss\n", self.registry.host());
-        fs::write(self.machine.path(name), text).unwrap();
+        fs::write(self.context.path(name), text).unwrap();
     }
 }
 
@@ -72,20 +72,20 @@ impl TransportFixture {
 async fn self_signed_certificate_requires_trust() {
     let setup = TransportFixture::new(&CertificateAuthority::self_signed()).await;
     assert_eq!(setup.install_with_each_tool().await, [true; 3]);
-    fs::write(setup.machine.path("ca.pem"), CertificateAuthority::self_signed().certificate_pem()).unwrap();
+    fs::write(setup.context.path("ca.pem"), CertificateAuthority::self_signed().certificate_pem()).unwrap();
     assert!(setup.install().await.unwrap_err().contains("invalid peer certificate"));
 }
 
 #[tokio::test]
 async fn skips_unusable_certificate_paths() {
     let mut setup = TransportFixture::new(&CertificateAuthority::new()).await;
-    let machine = &setup.machine;
-    fs::create_dir_all(machine.path("certificates/nested")).unwrap();
+    let context = &setup.context;
+    fs::create_dir_all(context.path("certificates/nested")).unwrap();
     let malformed = "-----BEGIN CERTIFICATE-----\n!\n-----END CERTIFICATE-----\n";
     let not_x509 = malformed.replace('!', "AQID");
-    let bundle = format!("{malformed}{not_x509}{}", fs::read_to_string(machine.path("ca.pem")).unwrap());
-    fs::write(machine.path("certificates/bundle"), bundle).unwrap();
-    fs::write(machine.path("certificates/binary.der"), [0x30, 0x82, 0xff]).unwrap();
+    let bundle = format!("{malformed}{not_x509}{}", fs::read_to_string(context.path("ca.pem")).unwrap());
+    fs::write(context.path("certificates/bundle"), bundle).unwrap();
+    fs::write(context.path("certificates/binary.der"), [0x30, 0x82, 0xff]).unwrap();
     setup.set_path_env("SSL_CERT_FILE", &["missing.pem"]);
     setup.set_path_env("SSL_CERT_DIR", &["missing", "certificates"]);
     assert_eq!(setup.install_with_each_tool().await, [true; 3]);
@@ -102,12 +102,12 @@ async fn ignores_irrelevant_proxy_variables() {
     let mut setup = TransportFixture::new(&CertificateAuthority::new()).await;
     let proxy = Proxy::start(setup.registry.server.port()).await;
     let unusable = format!("socks://{}", proxy.address());
-    setup.machine.set_env("HTTPS_PROXY", &unusable).set_env("http_proxy", "http://:x").set_env("ALL_PROXY", &unusable);
+    setup.context.set_env("HTTPS_PROXY", &unusable).set_env("http_proxy", "http://:x").set_env("ALL_PROXY", &unusable);
     assert_eq!(setup.install_with_each_tool().await, [true; 3]);
     assert!(proxy.requested_hosts().is_empty());
 
-    setup.machine.set_env("HTTPS_PROXY", "").set_env("https_proxy", &format!("ada:secret@{}", proxy.address()));
-    setup.machine.set_env("NO_PROXY", "registry.example:8443, .registry.example, 10.0.0.0/99");
+    setup.context.set_env("HTTPS_PROXY", "").set_env("https_proxy", &format!("ada:secret@{}", proxy.address()));
+    setup.context.set_env("NO_PROXY", "registry.example:8443, .registry.example, 10.0.0.0/99");
     setup.address = "registry.example/acme/random".to_owned();
     assert_eq!(setup.install_with_each_tool().await, [true; 3]);
     assert!(!proxy.requested_hosts().is_empty());
@@ -120,7 +120,7 @@ async fn decodes_gzip_responses() {
     assert_eq!(setup.install_with_each_tool().await, [true; 3]);
 
     setup.registry.server.inject_fault(".zip", Fault::Respond(Response::bytes(vec![0; 1 << 20]).gzip()));
-    setup.machine.set_env("DENOBRIDGE_PROVIDER_MAX_BYTES", "100000");
+    setup.context.set_env("DENOBRIDGE_PROVIDER_MAX_BYTES", "100000");
     assert!(setup.install().await.unwrap_err().contains("the response exceeds 100000 bytes"));
 }
 
@@ -145,7 +145,7 @@ async fn netrc_preserves_token_and_anonymous_access() {
     let error = setup.install().await.unwrap_err();
     assert!(error.contains("401 Unauthorized") && error.contains("HOME/logins"), "{error}");
 
-    setup.machine.set_env(&format!("TF_TOKEN_{}", setup.registry.host()), "token");
+    setup.context.set_env(&format!("TF_TOKEN_{}", setup.registry.host()), "token");
     for header in ["Bearer token", BASIC_AUTH_HEADER] {
         setup.registry.server.inject_fault(".zip", Fault::RequireAuth(Some(header.to_owned())));
         setup.install().await.unwrap();
@@ -180,10 +180,10 @@ impl ProgressSink for RecordingProgress {
 #[tokio::test]
 async fn slow_download_reports_progress_without_timeout() {
     let mut setup = TransportFixture::new(&CertificateAuthority::new()).await;
-    setup.machine.set_env("DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT", "2").set_env("DENOBRIDGE_PROVIDER_LOCK_TIMEOUT", "2");
+    setup.context.set_env("DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT", "2").set_env("DENOBRIDGE_PROVIDER_LOCK_TIMEOUT", "2");
     setup.registry.server.inject_fault(".zip", Fault::Trickle(30, Duration::from_millis(100)));
     let reports = Arc::new(RecordingProgress::default());
-    let install = || setup.machine.install(&setup.address, "");
+    let install = || setup.context.install(&setup.address, "");
     progress::report_to(reports.clone(), async { tokio::try_join!(install(), install()) }).await.unwrap();
     assert_eq!(setup.registry.download_count(), 1);
     let reports = reports.0.lock().unwrap().join("\n");
@@ -195,7 +195,7 @@ async fn slow_download_reports_progress_without_timeout() {
 #[tokio::test]
 async fn stalled_download_times_out() {
     let mut setup = TransportFixture::new(&CertificateAuthority::new()).await;
-    setup.machine.set_env("DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT", "1");
+    setup.context.set_env("DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT", "1");
     setup.registry.server.inject_fault(".zip", Fault::Trickle(1, Duration::from_secs(60)));
     let error = setup.install().await.unwrap_err();
     assert!(

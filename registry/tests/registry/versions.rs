@@ -6,40 +6,40 @@ use super::context::setup_registry;
 
 #[tokio::test]
 async fn selects_latest_match_and_caches_exact_version() {
-    let (_authority, registry, machine) = setup_registry().await;
+    let (_authority, registry, context) = setup_registry().await;
     let key = SigningKey::new();
     for version in ["1.0.0", "1.4.0", "2.0.0", "3.0.0-beta1"] {
         registry.publish(&Package::new("acme/random", version), &[&key]);
     }
     let address = format!("{}/acme/random", registry.host());
     for (constraint, version) in [("", "2.0.0"), ("~> 1.0", "1.4.0"), ("3.0.0-beta1", "3.0.0-beta1"), ("1", "1.0.0")] {
-        let installed = machine.install(&address, constraint).await.unwrap();
+        let installed = context.install(&address, constraint).await.unwrap();
         assert_eq!(installed.version.to_string(), version, "{constraint}");
         assert_eq!(installed.warnings, [""; 0]);
-        let said = std::fs::read_to_string(&installed.path).unwrap();
-        assert!(said.ends_with(&format!("echo {version}\n")), "{said}");
+        let message = std::fs::read_to_string(&installed.path).unwrap();
+        assert!(message.ends_with(&format!("echo {version}\n")), "{message}");
     }
-    let asked = registry.server.requests().len();
-    machine.install(&address, "2.0.0").await.unwrap();
-    assert_eq!(registry.server.requests().len(), asked, "the cache answers for exact versions");
+    let request_count = registry.server.requests().len();
+    context.install(&address, "2.0.0").await.unwrap();
+    assert_eq!(registry.server.requests().len(), request_count, "the cache answers for exact versions");
     registry.publish(&Package::new("acme/random", "2.1.0"), &[&key]);
-    assert_eq!(machine.install(&address, "").await.unwrap().version.to_string(), "2.1.0", "and for nothing else");
+    assert_eq!(context.install(&address, "").await.unwrap().version.to_string(), "2.1.0", "and for nothing else");
 }
 
 #[tokio::test]
 async fn falls_back_to_latest_installed_offline() {
-    let (_authority, registry, machine) = setup_registry().await;
+    let (_authority, registry, context) = setup_registry().await;
     registry.publish(&Package::new("acme/random", "1.0.0"), &[&SigningKey::new()]);
     let address = format!("{}/acme/random", registry.host());
-    machine.install(&address, "").await.unwrap();
-    let asked = registry.server.requests().len();
-    let offline = machine.install_offline(&address, "").await.unwrap();
-    assert_eq!(registry.server.requests().len(), asked);
-    let not_here = machine.install_offline(&address, "2.0.0").await.unwrap_err().report();
+    context.install(&address, "").await.unwrap();
+    let request_count = registry.server.requests().len();
+    let offline = context.install_offline(&address, "").await.unwrap();
+    assert_eq!(registry.server.requests().len(), request_count);
+    let not_here = context.install_offline(&address, "2.0.0").await.unwrap_err().report();
     drop(registry);
-    let unreachable = machine.install(&address, "~> 1.0").await.unwrap();
+    let unreachable = context.install(&address, "~> 1.0").await.unwrap();
     let texts =
-        [offline.warnings[0].clone(), unreachable.warnings[0].clone(), not_here].map(|text| machine.normalize(&text));
+        [offline.warnings[0].clone(), unreachable.warnings[0].clone(), not_here].map(|text| context.normalize(&text));
     insta::assert_snapshot!(texts.join("\n"), @"
     using HOST/acme/random 1.0.0, the latest installed version; could not check for a newer one: network access is disabled
     using HOST/acme/random 1.0.0, the latest installed version; could not check for a newer one: failed to fetch https://HOST/.well-known/terraform.json: client error (Connect): tcp connect error: Connection refused (os error 111)
@@ -50,7 +50,7 @@ async fn falls_back_to_latest_installed_offline() {
 
 #[tokio::test]
 async fn not_found_errors_list_alternatives() {
-    let (_authority, registry, machine) = setup_registry().await;
+    let (_authority, registry, context) = setup_registry().await;
     let key = SigningKey::new();
     registry.publish(&Package::new("acme/random", "1.0.0"), &[&key]);
     registry.publish(&Package::new("acme/other", "1.0.0").for_platforms(&["plan9_mips", "linux_riscv64"]), &[&key]);
@@ -71,7 +71,7 @@ async fn not_found_errors_list_alternatives() {
         ("a b/c", ""),
         ("acme/random", "v1"),
     ] {
-        texts.push(format!("{name} {version}: {}", machine.install_output(&format!("{host}/{name}"), version).await));
+        texts.push(format!("{name} {version}: {}", context.install_output(&format!("{host}/{name}"), version).await));
     }
     insta::assert_snapshot!(texts.join("\n"), @r#"
     acme/none : provider HOST/acme/none was not found in the registry HOST

@@ -76,11 +76,11 @@ mod tests {
 
     #[test]
     fn generated_documents_are_up_to_date() {
-        let folder = denobridge_test_support::project_root().join("docs/reference");
+        let dir = denobridge_test_support::project_root().join("docs/reference");
         for contract in Contract::ALL {
-            let (file, text) = (folder.join(contract.file_name()), contract.text());
+            let (file, text) = (dir.join(contract.file_name()), contract.text());
             if std::env::var_os("UPDATE_EXPECT").is_some() {
-                std::fs::create_dir_all(&folder).unwrap();
+                std::fs::create_dir_all(&dir).unwrap();
                 std::fs::write(&file, &text).unwrap();
             }
             let committed = std::fs::read_to_string(&file).unwrap_or_default();
@@ -92,12 +92,12 @@ mod tests {
     fn all_references_resolve() {
         fn check_references(part: &Value, document: &Value) {
             match part {
-                Value::Object(members) => {
-                    if let Some(Value::String(reference)) = members.get("$ref") {
+                Value::Object(fields) => {
+                    if let Some(Value::String(reference)) = fields.get("$ref") {
                         let pointer = reference.strip_prefix('#').unwrap_or_default();
                         assert!(document.pointer(pointer).is_some(), "{reference}");
                     }
-                    members.values().for_each(|member| check_references(member, document));
+                    fields.values().for_each(|member| check_references(member, document));
                 }
                 Value::Array(items) => items.iter().for_each(|item| check_references(item, document)),
                 _ => {}

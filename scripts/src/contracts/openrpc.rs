@@ -138,8 +138,8 @@ impl MethodsBuilder {
         // OpenRPC lists each field as a named parameter, so the struct gets no schema of its own.
         let params = P::json_schema(&mut self.generator).to_value();
         let required = params["required"].as_array().cloned().unwrap_or_default();
-        let members = params["properties"].as_object().cloned().unwrap_or_default();
-        let params: Vec<Value> = members
+        let fields = params["properties"].as_object().cloned().unwrap_or_default();
+        let params: Vec<Value> = fields
             .into_iter()
             .map(
                 |(name, schema)| json!({ "required": required.contains(&json!(name)), "name": name, "schema": schema }),

@@ -27,8 +27,8 @@ pub(super) fn validate(config: &Value) -> Diagnostics {
     let unknown_transport = unknown_transport.map(|error| ("transport", ScriptErrorKind::UnknownTransport(error)));
     let errors = no_path.into_iter().chain(unknown_transport).map(|(name, kind)| {
         let error = ScriptError { script: String::new(), method: None, kind };
-        let advice = error.advice().map(|advice| format!("\n\nhint: {advice}")).unwrap_or_default();
-        let detail = format!("{}{advice}", error.detail());
+        let hint = error.advice().map(|hint| format!("\n\nhint: {hint}")).unwrap_or_default();
+        let detail = format!("{}{hint}", error.detail());
         Diagnostic::error(error.summary(), detail).at(Path::root().attribute(name))
     });
     errors.chain(validate_permissions(config).err()).chain(unrestricted_permissions_warning(config)).collect()
@@ -69,7 +69,7 @@ pub(super) struct ScriptCall<'c> {
     progress: Option<ProgressSink>,
     reported_id: Option<ReportedId>,
     /// The params that the configuration omits.
-    left_out: Vec<&'static str>,
+    omitted: Vec<&'static str>,
 }
 
 impl<'c> ScriptCall<'c> {
@@ -83,8 +83,8 @@ impl<'c> ScriptCall<'c> {
         let scripts = script_runner(context, operation)?;
         let owner = scripts.owner.clone();
         Self::with_scripts(context, scripts, operation, object, others).map_err(|error| {
-            let advice = owner.and_then(|owner| owner.hint(&error));
-            operation.error_diagnostic(&error, advice)
+            let hint = owner.and_then(|owner| owner.hint(&error));
+            operation.error_diagnostic(&error, hint)
         })
     }
 
@@ -103,7 +103,7 @@ impl<'c> ScriptCall<'c> {
             secrets.add_all(attribute(value, "write_only_props"));
             secrets.add_marked(value);
         }
-        let left_out = if attribute(object, "props").is_null() { vec!["props", "nextProps"] } else { Vec::new() };
+        let omitted = if attribute(object, "props").is_null() { vec!["props", "nextProps"] } else { Vec::new() };
         Ok(Self {
             context,
             scripts,
@@ -113,14 +113,14 @@ impl<'c> ScriptCall<'c> {
             secrets,
             progress: None,
             reported_id: None,
-            left_out,
+            omitted,
         })
     }
 
     /// Records whether the prior object had props.
     pub(super) fn with_prior(mut self, prior: &Value) -> Self {
         if attribute(prior, "props").is_null() {
-            self.left_out.push("currentProps");
+            self.omitted.push("currentProps");
         }
         self
     }
@@ -153,7 +153,7 @@ impl<'c> ScriptCall<'c> {
         let options = CallOptions {
             secrets: self.secrets.clone(),
             progress: self.progress.clone(),
-            left_out: self.left_out.clone(),
+            left_out: self.omitted.clone(),
             ..CallOptions::default()
         };
         self.scripts
@@ -173,7 +173,7 @@ impl<'c> ScriptCall<'c> {
         json: Json,
         unknown: &[Vec<Json>],
     ) -> Result<(Response, Diagnostics), Diagnostic> {
-        let mut response = Response::parse(json).map_err(|wrong| self.invalid_response(&wrong))?;
+        let mut response = Response::parse(json).map_err(|error| self.invalid_response(&error))?;
         if let Some((open, secret)) = self.operation.result_fields() {
             response.normalize_legacy_fields(open, secret);
         }
@@ -184,7 +184,7 @@ impl<'c> ScriptCall<'c> {
     /// The diagnostics of a response or of a listed object.
     pub(super) fn diagnostics(&self, response: &Response, unknown: &[Vec<Json>]) -> Diagnostics {
         // A malformed diagnostic must not discard the response, which may contain an object's ID.
-        let (reported, wrong) = response.diagnostics();
+        let (reported, error) = response.diagnostics();
         let reports = DiagnosticConverter {
             call: self.context.call(),
             script: &self.spec.script,
@@ -194,21 +194,21 @@ impl<'c> ScriptCall<'c> {
             whole_paths: self.scripts.owner.is_some(),
         };
         let mut diagnostics = reports.convert_all(reported);
-        wrong.iter().for_each(|wrong| diagnostics.push(self.invalid_response(wrong)));
+        error.iter().for_each(|error| diagnostics.push(self.invalid_response(error)));
         diagnostics
     }
 
     /// Adds the response's results to `object`.
     pub(super) fn merge_results(&self, response: &Response, object: Value) -> Result<Value, Diagnostic> {
         let none = Value::null(Type::Dynamic);
-        let value = |member| response.get_value(member, &none).map_err(|wrong| self.invalid_response(&wrong));
+        let value = |field| response.get_value(field, &none).map_err(|error| self.invalid_response(&error));
         let (result, sensitive) = (value("result")?, value("sensitiveResult")?);
         Ok(object.with_attribute("result", result).with_attribute("sensitive_result", sensitive))
     }
 
     /// Reports an error for `done: false`. An omitted `done` counts as success.
     pub(super) fn check_done(&self, response: &Response, diagnostics: &mut Diagnostics) -> Result<(), Diagnostic> {
-        let done = response.get_bool("done").map_err(|wrong| self.invalid_response(&wrong))?;
+        let done = response.get_bool("done").map_err(|error| self.invalid_response(&error))?;
         if done == Some(false) && !diagnostics.has_errors() {
             diagnostics.push(self.contract_violation("did not complete the operation: it returned `done: false`."));
         }
@@ -229,12 +229,12 @@ impl<'c> ScriptCall<'c> {
                 return Diagnostic::error("Unknown permission", detail).at(Path::root().attribute("permissions"));
             }
         }
-        let advice = self.scripts.owner.as_ref().and_then(|owner| owner.hint(error));
-        self.operation.error_diagnostic(error, advice)
+        let hint = self.scripts.owner.as_ref().and_then(|owner| owner.hint(error));
+        self.operation.error_diagnostic(error, hint)
     }
 
-    pub(super) fn invalid_response(&self, wrong: &InvalidResponse) -> Diagnostic {
-        self.operation.invalid_response(&redact_urls(&self.spec.script), wrong)
+    pub(super) fn invalid_response(&self, error: &InvalidResponse) -> Diagnostic {
+        self.operation.invalid_response(&redact_urls(&self.spec.script), error)
     }
 
     /// The diagnostic for a contract violation. `what` follows the script's name.

@@ -18,8 +18,8 @@ pub(super) fn script_configuration(provider: &Value) -> Configuration {
     let (sensitive, unknown_secrets) = values::to_json_with_unknowns(secret, "sensitiveConfig");
     unknown.extend(unknown_secrets);
     let mut params = json!({ "config": config, "sensitiveConfig": sensitive });
-    if let (Json::Object(members), false) = (&mut params, unknown.is_empty()) {
-        members.insert("unknownPaths".to_owned(), json!(unknown));
+    if let (Json::Object(fields), false) = (&mut params, unknown.is_empty()) {
+        fields.insert("unknownPaths".to_owned(), json!(unknown));
     }
     let mut secrets = Secrets::default();
     secrets.add_all(secret);

@@ -6,7 +6,7 @@ use denobridge_core::provider::Deferred;
 use denobridge_core::schema::Schema;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::Context;
-use denobridge_framework::erased::{DataRead, ErasedDataSource};
+use denobridge_framework::erased::{ErasedDataSource, ReadResult};
 use serde_json::json;
 
 use super::call::{ScriptCall, props_json};
@@ -26,24 +26,24 @@ impl ErasedDataSource for ScriptDataSource {
         super::call::validate(config)
     }
 
-    async fn read(&self, context: &Context, config: Value) -> DataRead {
-        read(context, config).await.unwrap_or_else(DataRead::failed)
+    async fn read(&self, context: &Context, config: Value) -> ReadResult {
+        read(context, config).await.unwrap_or_else(ReadResult::failed)
     }
 }
 
-async fn read(context: &Context, config: Value) -> Result<DataRead, Diagnostic> {
+async fn read(context: &Context, config: Value) -> Result<ReadResult, Diagnostic> {
     let call = ScriptCall::new(context, ScriptMethod::ReadData, &config, &[])?;
     if call.depends_on_unknown_settings().await {
         // Terraform rejects unknown values in the result of a data source.
         if !context.client_capabilities().deferral_allowed {
             return Err(unknown_settings::data_source_error());
         }
-        return Ok(DataRead { deferred: Some(Deferred::ProviderConfigUnknown), ..DataRead::default() });
+        return Ok(ReadResult { deferred: Some(Deferred::ProviderConfigUnknown), ..ReadResult::default() });
     }
     let (response, diagnostics) = call.request(&json!({ "props": props_json(&config) })).await?;
     if diagnostics.has_errors() {
-        return Ok(DataRead::failed(diagnostics));
+        return Ok(ReadResult::failed(diagnostics));
     }
     let state = call.merge_results(&response, config)?;
-    Ok(DataRead { state: Some(state), deferred: None, diagnostics })
+    Ok(ReadResult { state: Some(state), deferred: None, diagnostics })
 }

@@ -98,19 +98,19 @@ impl ScriptMethod {
         Diagnostic::error(self.error_summary(), detail)
     }
 
-    /// The diagnostic for a failed call. `advice` from the script's owner overrides the default hint.
-    pub(super) fn error_diagnostic(self, error: &ScriptError, advice: Option<String>) -> Diagnostic {
+    /// The diagnostic for a failed call. `hint` from the script's owner overrides the default hint.
+    pub(super) fn error_diagnostic(self, error: &ScriptError, hint: Option<String>) -> Diagnostic {
         let mut detail = format!("{}.\n\n{}", error.summary(), error.detail());
-        let advice = match &error.kind {
-            _ if advice.is_some() => advice,
+        let hint = match &error.kind {
+            _ if hint.is_some() => hint,
             // These methods use the path in the state, not the one in the configuration.
             ScriptErrorKind::Missing { .. } if matches!(self, Self::Read | Self::Delete) => {
                 Some(MISSING_SCRIPT_HINT.to_owned())
             }
-            _ => error.advice().map(|advice| format!("hint: {advice}")),
+            _ => error.advice().map(|hint| format!("hint: {hint}")),
         };
-        if let Some(advice) = advice {
-            detail = format!("{detail}\n\n{advice}");
+        if let Some(hint) = hint {
+            detail = format!("{detail}\n\n{hint}");
         }
         let (summary, attribute) = match &error.kind {
             ScriptErrorKind::Deno(_) | ScriptErrorKind::NotStarted { .. } => ("Failed to start Deno", None),
@@ -125,9 +125,9 @@ impl ScriptMethod {
         }
     }
 
-    pub(super) fn invalid_response(self, script: &str, wrong: &InvalidResponse) -> Diagnostic {
+    pub(super) fn invalid_response(self, script: &str, error: &InvalidResponse) -> Diagnostic {
         self.error(format!(
-            "Script {script} returned an invalid response to \"{}\": {wrong}.\n\n\
+            "Script {script} returned an invalid response to \"{}\": {error}.\n\n\
              hint: this is a bug in the script; `denobridge contract` prints the expected format",
             self.name()
         ))

@@ -112,8 +112,8 @@ async fn call(context: &Context, scripts: Arc<ScriptRunner>, object: &Value) -> 
     let failed = |error| call_error(&error, owner.as_deref());
     let call = ScriptCall::with_scripts(context, scripts, ScriptMethod::CallFunction, object, &[]).map_err(failed)?;
     let json = call.send(&params).await.map_err(failed)?;
-    let said = |diagnostic: Diagnostic| diagnostics_to_error(diagnostic.into());
-    let (response, diagnostics) = call.parse_response(json, &[]).map_err(said)?;
+    let reported = |diagnostic: Diagnostic| diagnostics_to_error(diagnostic.into());
+    let (response, diagnostics) = call.parse_response(json, &[]).map_err(reported)?;
     for warning in diagnostics.iter().filter(|diagnostic| diagnostic.severity == Severity::Warning) {
         // Functions cannot return warnings.
         context.call().log(LogLevel::Warn, "script", &format!("{}: {}", warning.summary, warning.detail));
@@ -121,13 +121,13 @@ async fn call(context: &Context, scripts: Arc<ScriptRunner>, object: &Value) -> 
     if diagnostics.has_errors() {
         return Err(diagnostics_to_error(diagnostics));
     }
-    response.get_value("result", &Value::null(Type::Dynamic)).map_err(|wrong| said(call.invalid_response(&wrong)))
+    response.get_value("result", &Value::null(Type::Dynamic)).map_err(|wrong| reported(call.invalid_response(&wrong)))
 }
 
 fn call_error(error: &ScriptError, owner: Option<&dyn HintProvider>) -> FunctionError {
-    let advice = owner.and_then(|owner| owner.hint(error)).or_else(|| error_hint(error));
-    let advice = advice.map(|advice| format!("\n\n{advice}")).unwrap_or_default();
-    let text = format!("{}.\n\n{}{advice}", error.summary(), error.detail());
+    let hint = owner.and_then(|owner| owner.hint(error)).or_else(|| error_hint(error));
+    let hint = hint.map(|hint| format!("\n\n{hint}")).unwrap_or_default();
+    let text = format!("{}.\n\n{}{hint}", error.summary(), error.detail());
     let about_script = matches!(error.kind, ScriptErrorKind::Missing { .. }) || error.is_method_not_found();
     function_error(&text, about_script.then_some(argument::PATH))
 }
@@ -147,7 +147,7 @@ fn error_hint(error: &ScriptError) -> Option<String> {
         ScriptErrorKind::Refused { .. } if error.is_method_not_found() => {
             Some("hint: implement the \"call\" method in the script".to_owned())
         }
-        _ => error.advice().map(|advice| format!("hint: {advice}")),
+        _ => error.advice().map(|hint| format!("hint: {hint}")),
     }
 }
 

@@ -32,21 +32,21 @@ pub(super) fn parse(text: &str) -> Result<ImportId, Diagnostic> {
 
 fn parse_json(text: &str) -> Result<ImportId, String> {
     let json = serde_json::from_str(text).map_err(|error| format!("The import ID is not valid JSON: {error}."))?;
-    let members = object_fields("The import ID", json)?;
-    let id = match members.get("id").and_then(object_id::parse) {
+    let fields = object_fields("The import ID", json)?;
+    let id = match fields.get("id").and_then(object_id::parse) {
         Some(id) => id,
-        None => required_field(&members, "id", "the ID of the object")?,
+        None => required_field(&fields, "id", "the ID of the object")?,
     };
     let mut attributes = vec![
         ("id", Value::string(id)),
-        ("path", Value::string(required_field(&members, "path", "the script that manages the object")?)),
+        ("path", Value::string(required_field(&fields, "path", "the script that manages the object")?)),
     ];
     for name in ["config_file", "transport"] {
-        if let Some(text) = string_field(&members, name)? {
+        if let Some(text) = string_field(&fields, name)? {
             attributes.push((name, Value::string(text)));
         }
     }
-    match members.get("props") {
+    match fields.get("props") {
         None | Some(Json::Null) => {}
         Some(props @ Json::Object(_)) => {
             let props = values::from_json(props).map_err(|error| format!("Invalid \"props\": {error}."))?;
@@ -54,11 +54,11 @@ fn parse_json(text: &str) -> Result<ImportId, String> {
         }
         Some(other) => return Err(type_error("props", "an object", other)),
     }
-    match members.get("permissions") {
+    match fields.get("permissions") {
         None | Some(Json::Null) => {}
         Some(permissions) => attributes.push(("permissions", parse_permissions(permissions.clone())?)),
     }
-    Ok(ImportId { attributes, warnings: members.keys().filter_map(|name| unknown_field_warning(name)).collect() })
+    Ok(ImportId { attributes, warnings: fields.keys().filter_map(|name| unknown_field_warning(name)).collect() })
 }
 
 /// Without this warning, a typo such as "permission" would only surface later as a permission error.
@@ -72,20 +72,20 @@ fn unknown_field_warning(name: &str) -> Option<Diagnostic> {
 /// The fields of an object, with lowercase names.
 fn object_fields(what: &str, json: Json) -> Result<Map<String, Json>, String> {
     match json {
-        Json::Object(members) => {
-            Ok(members.into_iter().map(|(name, value)| (name.to_ascii_lowercase(), value)).collect())
+        Json::Object(fields) => {
+            Ok(fields.into_iter().map(|(name, value)| (name.to_ascii_lowercase(), value)).collect())
         }
         other => Err(format!("{what} must be an object, not {}.", JsonKind::from_json(&other))),
     }
 }
 
-fn required_field(members: &Map<String, Json>, name: &str, meaning: &str) -> Result<String, String> {
-    let text = string_field(members, name)?.filter(|text| !text.is_empty());
+fn required_field(fields: &Map<String, Json>, name: &str, meaning: &str) -> Result<String, String> {
+    let text = string_field(fields, name)?.filter(|text| !text.is_empty());
     text.ok_or_else(|| format!("Missing required field \"{name}\" ({meaning})."))
 }
 
-fn string_field(members: &Map<String, Json>, name: &str) -> Result<Option<String>, String> {
-    match members.get(name) {
+fn string_field(fields: &Map<String, Json>, name: &str) -> Result<Option<String>, String> {
+    match fields.get(name) {
         None | Some(Json::Null) => Ok(None),
         Some(Json::String(text)) => Ok(Some(text.clone())),
         Some(other) => Err(type_error(name, "a string", other)),
@@ -94,13 +94,13 @@ fn string_field(members: &Map<String, Json>, name: &str) -> Result<Option<String
 
 /// Omitted lists stay null, so a configuration that also omits them plans no change.
 fn parse_permissions(json: Json) -> Result<Value, String> {
-    let members = object_fields("\"permissions\"", json)?;
-    let all = match members.get("all") {
+    let fields = object_fields("\"permissions\"", json)?;
+    let all = match fields.get("all") {
         None | Some(Json::Null) => Value::null(Type::Bool),
         Some(Json::Bool(all)) => Value::bool(*all),
         Some(other) => return Err(type_error("permissions.all", "a boolean", other)),
     };
-    let list = |name: &str| match members.get(name) {
+    let list = |name: &str| match fields.get(name) {
         None | Some(Json::Null) => Ok(Value::null(Type::list(Type::String))),
         Some(Json::Array(items)) => {
             let items = items.iter().map(|item| match item {

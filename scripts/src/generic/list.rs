@@ -8,7 +8,7 @@ use denobridge_core::planning::empty_block;
 use denobridge_core::schema::Schema;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::Context;
-use denobridge_framework::erased::{ErasedListResource, ListQuery, ListSink, Listed};
+use denobridge_framework::erased::{ErasedListResource, ListItem, ListQuery, ListSink};
 use serde_json::{Value as Json, json};
 
 use super::call::{ScriptCall, attribute, props_json};
@@ -34,7 +34,7 @@ async fn list(context: &Context, query: ListQuery, found: &ListSink) -> Result<D
     super::call::validate_permissions(&query.config)?;
     let call = ScriptCall::new(context, ScriptMethod::List, &query.config, &[])?;
     let mut left = usize::try_from(query.limit).ok().filter(|limit| *limit > 0);
-    let (mut said, mut cursor) = (Diagnostics::new(), Json::Null);
+    let (mut reported, mut cursor) = (Diagnostics::new(), Json::Null);
     loop {
         let (response, diagnostics) = call
             .request(&json!({
@@ -45,19 +45,19 @@ async fn list(context: &Context, query: ListQuery, found: &ListSink) -> Result<D
             }))
             .await?;
         let failed = diagnostics.has_errors();
-        said.extend(diagnostics);
+        reported.extend(diagnostics);
         if failed {
-            return Ok(said);
+            return Ok(reported);
         }
         for (index, object) in parse_page(&call, &response)?.into_iter().enumerate() {
             if left == Some(0) || !found.push(parse_list_item(&call, &query, index, object)?).await {
-                return Ok(said);
+                return Ok(reported);
             }
             left = left.map(|left| left - 1);
         }
         match response.get("cursor") {
-            None => return Ok(said),
-            Some(_) if left == Some(0) => return Ok(said),
+            None => return Ok(reported),
+            Some(_) if left == Some(0) => return Ok(reported),
             Some(next) if *next == cursor => {
                 return Err(call.contract_violation(
                     "returned an unchanged `cursor` from \"list\", which would cause an infinite loop.\n\n\
@@ -79,17 +79,17 @@ fn parse_page(call: &ScriptCall<'_>, response: &Response) -> Result<Vec<Json>, D
     }
 }
 
-fn parse_list_item(call: &ScriptCall<'_>, query: &ListQuery, index: usize, json: Json) -> Result<Listed, Diagnostic> {
-    let refused = |wanted, found: &Json, member: &str| {
-        call.invalid_response(&type_mismatch(format!("objects[{index}]{member}"), wanted, found))
+fn parse_list_item(call: &ScriptCall<'_>, query: &ListQuery, index: usize, json: Json) -> Result<ListItem, Diagnostic> {
+    let refused = |wanted, found: &Json, field: &str| {
+        call.invalid_response(&type_mismatch(format!("objects[{index}]{field}"), wanted, found))
     };
     let Json::Object(_) = &json else { return Err(refused("an object", &json, "")) };
-    let item = Response::parse(json).map_err(|wrong| call.invalid_response(&wrong))?;
+    let item = Response::parse(json).map_err(|error| call.invalid_response(&error))?;
     let Ok(Some(id)) = item.id() else {
         return Err(refused("a non-empty string or a number", item.get("id").unwrap_or(&Json::Null), ".id"));
     };
     let display_name =
-        item.get_str("displayName").map_err(|wrong| call.invalid_response(&wrong))?.unwrap_or(&id).to_owned();
+        item.get_str("displayName").map_err(|error| call.invalid_response(&error))?.unwrap_or(&id).to_owned();
     let mut diagnostics = call.diagnostics(&item, &[]);
     let is_whole = item.get("props").is_some() || item.get("state").is_some();
     let object = (query.include_object && is_whole).then(|| build_object(call, &query.config, &item, &id));
@@ -98,13 +98,13 @@ fn parse_list_item(call: &ScriptCall<'_>, query: &ListQuery, index: usize, json:
         None
     });
     let identity = resource::identity::from_object(&query.config, &Value::string(&id));
-    Ok(Listed { identity, display_name, object, diagnostics })
+    Ok(ListItem { identity, display_name, object, diagnostics })
 }
 
 /// The object as `read` would return it.
 fn build_object(call: &ScriptCall<'_>, config: &Value, item: &Response, id: &str) -> Result<Value, Diagnostic> {
     let value =
-        |member| item.get_value(member, &Value::null(Type::Dynamic)).map_err(|wrong| call.invalid_response(&wrong));
+        |field| item.get_value(field, &Value::null(Type::Dynamic)).map_err(|error| call.invalid_response(&error));
     let parts = [
         ("id", Value::string(id)),
         ("path", attribute(config, "path").clone()),

@@ -74,6 +74,10 @@ pub(crate) use schema::{permission_attributes as permissions_schema, provider as
 pub(crate) use settings::Settings;
 pub(crate) use write_only::{DETECT_WRITE_ONLY_CHANGES, copy_hashes};
 
+// Released names.
+#[doc(hidden)]
+pub use self::GenericOptions as ScriptedOptions;
+
 /// The provider's name, which prefixes all its type names.
 pub const PROVIDER_NAME: &str = denobridge_core::well_known::PLUGIN_NAME;
 /// Terraform's name of the resource, and of the list resource that finds its objects.
@@ -92,7 +96,7 @@ pub const INTEGRATIONS_SETTING: &str = "integrations";
 
 /// Process-level options of the generic provider.
 #[derive(Clone, Default)]
-pub struct ScriptedOptions {
+pub struct GenericOptions {
     /// Owns the script processes. Keep a clone to shut them down.
     pub runtime: Runtime,
     /// The Deno executable for functions, which have no provider configuration. Defaults to the environment's.
@@ -103,8 +107,8 @@ pub struct ScriptedOptions {
 ///
 /// # Errors
 /// Only on a bug in denobridge, because the components are fixed.
-pub fn provider(options: ScriptedOptions) -> Result<Arc<dyn Provider>, BuildError> {
-    let ScriptedOptions { runtime, deno } = options;
+pub fn provider(options: GenericOptions) -> Result<Arc<dyn Provider>, BuildError> {
+    let GenericOptions { runtime, deno } = options;
     let functions = function::ScriptFunction::new(runtime.clone(), deno);
     let provider = ProviderBuilder::new(PROVIDER_NAME)
         .config_schema(schema::provider())

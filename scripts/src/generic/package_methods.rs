@@ -16,7 +16,7 @@ pub(crate) async fn evaluate(context: &Context, object: &Value, calls: &[Json]) 
         return Err(diagnostics);
     }
     let results =
-        response.get_value("results", &Value::null(Type::Dynamic)).map_err(|wrong| call.invalid_response(&wrong))?;
+        response.get_value("results", &Value::null(Type::Dynamic)).map_err(|error| call.invalid_response(&error))?;
     match results.as_elements() {
         Some(results) if results.len() == calls.len() => Ok(results.to_vec()),
         _ => Err(call.contract_violation("did not return one item in `results` for each call in \"evaluate\".").into()),

@@ -15,15 +15,15 @@ pub(super) enum InvalidResponse {
     #[error("expected an object, found {0}")]
     NotAnObject(JsonKind),
     /// A field has the wrong type.
-    #[error("`{member}` must be {wanted}, not {found}")]
+    #[error("`{field}` must be {expected}, not {actual}")]
     FieldType {
         /// The field's path, in JavaScript syntax.
-        member: String,
-        wanted: &'static str,
-        found: JsonKind,
+        field: String,
+        expected: &'static str,
+        actual: JsonKind,
     },
-    #[error("`{member}` cannot be stored: {error}")]
-    Value { member: &'static str, error: ValueError },
+    #[error("`{field}` cannot be stored: {error}")]
+    Value { field: &'static str, error: ValueError },
 }
 
 /// The type of a JSON value.
@@ -86,7 +86,7 @@ impl Response {
     /// Parses a response. Null counts as an empty object.
     pub(super) fn parse(json: Json) -> Result<Self, InvalidResponse> {
         match json {
-            Json::Object(members) => Ok(Self(members)),
+            Json::Object(fields) => Ok(Self(fields)),
             Json::Null => Ok(Self(Map::new())),
             other => Err(InvalidResponse::NotAnObject(JsonKind::from_json(&other))),
         }
@@ -97,12 +97,12 @@ impl Response {
     }
 
     /// A field of any type.
-    pub(super) fn get(&self, member: &str) -> Option<&Json> {
-        self.0.get(member).filter(|json| !json.is_null())
+    pub(super) fn get(&self, field: &str) -> Option<&Json> {
+        self.0.get(field).filter(|json| !json.is_null())
     }
 
-    pub(super) fn get_str(&self, member: &str) -> Result<Option<&str>, InvalidResponse> {
-        self.get(member).map(|json| json.as_str().ok_or_else(|| type_mismatch(member, "a string", json))).transpose()
+    pub(super) fn get_str(&self, field: &str) -> Result<Option<&str>, InvalidResponse> {
+        self.get(field).map(|json| json.as_str().ok_or_else(|| type_mismatch(field, "a string", json))).transpose()
     }
 
     /// The object's ID. An empty string counts as absent.
@@ -113,8 +113,8 @@ impl Response {
     }
 
     /// A boolean field.
-    pub(super) fn get_bool(&self, member: &str) -> Result<Option<bool>, InvalidResponse> {
-        self.get(member).map(|json| json.as_bool().ok_or_else(|| type_mismatch(member, "a boolean", json))).transpose()
+    pub(super) fn get_bool(&self, field: &str) -> Result<Option<bool>, InvalidResponse> {
+        self.get(field).map(|json| json.as_bool().ok_or_else(|| type_mismatch(field, "a boolean", json))).transpose()
     }
 
     /// The valid diagnostics, and an error for each malformed one.
@@ -123,14 +123,14 @@ impl Response {
         let Some(items) = json.as_array() else {
             return (Vec::new(), vec![type_mismatch("diagnostics", "an array", json)]);
         };
-        let mut said = (Vec::new(), Vec::new());
+        let mut response = (Vec::new(), Vec::new());
         for (index, item) in items.iter().enumerate() {
             match ScriptDiagnostic::parse(index, item) {
-                Ok(reported) => said.0.push(reported),
-                Err(wrong) => said.1.push(wrong),
+                Ok(reported) => response.0.push(reported),
+                Err(error) => response.1.push(error),
             }
         }
-        said
+        response
     }
 
     /// Works around the Go provider's TypeScript library. When a result has diagnostics, that library does not split
@@ -144,28 +144,28 @@ impl Response {
             let stray: Vec<String> =
                 self.0.keys().filter(|name| !CONTRACT_FIELDS.contains(&name.as_str())).cloned().collect();
             if !stray.is_empty() {
-                let members = stray.into_iter().filter_map(|name| self.0.remove_entry(&name)).collect();
-                self.0.insert(open.to_owned(), Json::Object(members));
+                let fields = stray.into_iter().filter_map(|name| self.0.remove_entry(&name)).collect();
+                self.0.insert(open.to_owned(), Json::Object(fields));
             }
         }
         if self.get(secret).is_none()
-            && let Some(Json::Object(members)) = self.0.get_mut(open)
-            && let Some(sensitive) = members.remove("sensitive")
+            && let Some(Json::Object(fields)) = self.0.get_mut(open)
+            && let Some(sensitive) = fields.remove("sensitive")
         {
             self.0.insert(secret.to_owned(), sensitive);
         }
     }
 
     /// Converts a field to a value, keeping the types of `prior` where possible.
-    pub(super) fn get_value(&self, member: &'static str, prior: &Value) -> Result<Value, InvalidResponse> {
-        let Some(json) = self.get(member) else { return Ok(Value::null(Type::Dynamic)) };
+    pub(super) fn get_value(&self, field: &'static str, prior: &Value) -> Result<Value, InvalidResponse> {
+        let Some(json) = self.get(field) else { return Ok(Value::null(Type::Dynamic)) };
         let value = if prior.is_known() { values::reconcile(prior, json) } else { values::from_json(json) };
-        value.map_err(|error| InvalidResponse::Value { member, error })
+        value.map_err(|error| InvalidResponse::Value { field, error })
     }
 }
 
-pub(super) fn type_mismatch(member: impl Into<String>, wanted: &'static str, found: &Json) -> InvalidResponse {
-    InvalidResponse::FieldType { member: member.into(), wanted, found: JsonKind::from_json(found) }
+pub(super) fn type_mismatch(member: impl Into<String>, expected: &'static str, found: &Json) -> InvalidResponse {
+    InvalidResponse::FieldType { field: member.into(), expected, actual: JsonKind::from_json(found) }
 }
 
 /// A diagnostic as a script reported it.
@@ -182,13 +182,13 @@ pub(super) struct ScriptDiagnostic {
 impl ScriptDiagnostic {
     fn parse(index: usize, json: &Json) -> Result<Self, InvalidResponse> {
         let member = |name: &str| format!("diagnostics[{index}]{}{name}", if name.is_empty() { "" } else { "." });
-        let Json::Object(members) = json else { return Err(type_mismatch(member(""), "an object", json)) };
-        let text = |name: &str| match members.get(name) {
+        let Json::Object(fields) = json else { return Err(type_mismatch(member(""), "an object", json)) };
+        let text = |name: &str| match fields.get(name) {
             None | Some(Json::Null) => Ok(String::new()),
             Some(Json::String(text)) => Ok(text.clone()),
             Some(other) => Err(type_mismatch(member(name), "a string", other)),
         };
-        let prop_path = match members.get("propPath") {
+        let prop_path = match fields.get("propPath") {
             None | Some(Json::Null) => Vec::new(),
             Some(Json::Array(steps)) => {
                 let is_step = |step: &&Json| !step.is_string() && !step.is_u64();

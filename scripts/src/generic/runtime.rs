@@ -204,9 +204,9 @@ impl ScriptRunner {
         });
         let progress = if call.log_sink().enabled(LogLevel::Trace) {
             let (log, script, method) = (Arc::clone(call.log_sink()), spec.script.clone(), method.to_owned());
-            Arc::new(move |told: String| {
-                traffic::log_progress(&*log, &script, &method, &told);
-                progress(told);
+            Arc::new(move |output: String| {
+                traffic::log_progress(&*log, &script, &method, &output);
+                progress(output);
             })
         } else {
             progress
@@ -220,12 +220,12 @@ impl ScriptRunner {
             ..options
         };
         options.secrets.extend(&self.secrets);
-        let (log, began) = (call.log_sink(), Instant::now());
+        let (log, started) = (call.log_sink(), Instant::now());
         let fields = call.extension::<SensitiveFields>().unwrap_or_default();
         let redaction = traffic::RedactionRules { secrets: &options.secrets, fields: &fields };
         traffic::log_call(&**log, &spec.script, method, params, redaction);
         let outcome = self.pool.call_with_reported_id(spec, method, params, &options, reported_id).await;
-        traffic::log_outcome(&**log, &spec.script, method, &outcome, began.elapsed(), redaction);
+        traffic::log_outcome(&**log, &spec.script, method, &outcome, started.elapsed(), redaction);
         outcome
     }
 

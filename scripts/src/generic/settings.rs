@@ -8,10 +8,10 @@ use denobridge_core::cty::{self, Value};
 
 use super::configuration;
 use super::write_only::ChangeDetection;
-use denobridge_deno::install::Source;
+use denobridge_deno::install::ReleaseSource;
 use denobridge_deno::limits::setting;
 use denobridge_deno::{
-    Configuration, Deno, DenoSource, FindError, Inherited, Limits, Remote, ScriptSpec, Search, Transport,
+    Configuration, Deno, DenoSearch, DenoSource, FindError, InheritedEnv, Limits, RemoteServer, ScriptSpec, Transport,
     VersionRequest,
 };
 
@@ -75,26 +75,26 @@ fn bool_setting(object: &Value, name: &str) -> Option<bool> {
     object.attribute(name).and_then(Value::as_bool)
 }
 
-fn read_deno_search(config: &Value, limits: &Limits) -> Result<Search, Diagnostic> {
+fn read_deno_search(config: &Value, limits: &Limits) -> Result<DenoSearch, Diagnostic> {
     let version = VersionRequest::parse(string_setting(config, "deno_version")).map_err(|error| {
         Diagnostic::error(error.summary(), format!("{error}.\n\nhint: {}", error.advice()))
             .at(cty::Path::root().attribute("deno_version"))
     })?;
     let allowed = bool_setting(config, "deno_download").unwrap_or(true);
-    Ok(Search {
+    Ok(DenoSearch {
         source: DenoSource::from_environment(string_setting(config, "deno_binary_path")),
         version,
-        download: allowed.then(|| Source::new(string_setting(config, "deno_mirror"))),
+        download: allowed.then(|| ReleaseSource::new(string_setting(config, "deno_mirror"))),
         download_limit: limits.download,
-        ..Search::from_environment()
+        ..DenoSearch::from_environment()
     })
 }
 
-fn read_inherited_env(config: &Value) -> Inherited {
+fn read_inherited_env(config: &Value) -> InheritedEnv {
     let Some(names) = config.attribute("inherit_environment").and_then(Value::as_elements) else {
-        return Inherited::All;
+        return InheritedEnv::All;
     };
-    Inherited::Only(names.iter().filter_map(Value::as_str).map(str::to_owned).collect())
+    InheritedEnv::Only(names.iter().filter_map(Value::as_str).map(str::to_owned).collect())
 }
 
 fn read_transport(config: &Value) -> Result<Transport, Diagnostic> {
@@ -103,10 +103,10 @@ fn read_transport(config: &Value) -> Result<Transport, Diagnostic> {
     })
 }
 
-fn read_remote(config: &Value) -> Result<Option<Remote>, Diagnostic> {
+fn read_remote(config: &Value) -> Result<Option<RemoteServer>, Diagnostic> {
     let Some(given) = config.attribute("remote") else { return Ok(None) };
     let Some(url) = string_setting(given, "url") else { return Ok(None) };
-    Remote::new(url, string_setting(given, "token")).map(Some).map_err(|error| {
+    RemoteServer::new(url, string_setting(given, "token")).map(Some).map_err(|error| {
         let path = cty::Path::root().attribute("remote").attribute("url");
         Diagnostic::error("Invalid remote URL", format!("`remote.url` {error}.")).at(path)
     })
@@ -152,10 +152,10 @@ fn parse_duration_limit(
     name: &str,
     number: &cty::Number,
     wanted: &str,
-    fits: impl Fn(f64) -> bool,
+    matches: impl Fn(f64) -> bool,
 ) -> Result<Duration, Diagnostic> {
     let seconds = number.to_f64();
-    let duration = Some(seconds).filter(|seconds| fits(*seconds) && *seconds <= MAX_TIMEOUT_SECS);
+    let duration = Some(seconds).filter(|seconds| matches(*seconds) && *seconds <= MAX_TIMEOUT_SECS);
     let duration = duration.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
     duration.ok_or_else(|| invalid_limit(name, &format!("must be {wanted} and at most {MAX_TIMEOUT_SECS} seconds")))
 }

@@ -112,7 +112,7 @@ pub(super) fn log_outcome(
     script: &str,
     method: &str,
     outcome: &Result<Json, ScriptError>,
-    took: Duration,
+    elapsed: Duration,
     redaction: RedactionRules<'_>,
 ) {
     if !sink.enabled(LogLevel::Trace) {
@@ -121,7 +121,7 @@ pub(super) fn log_outcome(
     if OPTIONAL_METHODS.contains(&method) && outcome.as_ref().is_err_and(ScriptError::is_method_not_found) {
         return TrafficLine::Unimplemented { method }.write(sink, script);
     }
-    let milliseconds = &took.as_millis().to_string();
+    let milliseconds = &elapsed.as_millis().to_string();
     match outcome {
         Ok(result) => TrafficLine::Response { method, result: &redacted_json(result, redaction), milliseconds }
             .write(sink, script),
@@ -134,12 +134,12 @@ fn redacted_json(json: &Json, redaction: RedactionRules<'_>) -> String {
     fn redact_secret_fields(json: &Json) -> Json {
         match json {
             Json::Array(items) => items.iter().map(redact_secret_fields).collect(),
-            Json::Object(members) => {
+            Json::Object(fields) => {
                 let member = |(name, value): (&String, &Json)| {
                     let secret = SECRET_FIELDS.contains(&name.as_str()) && !value.is_null();
                     (name.clone(), if secret { Json::from(MASK) } else { redact_secret_fields(value) })
                 };
-                Json::Object(members.iter().map(member).collect())
+                Json::Object(fields.iter().map(member).collect())
             }
             other => other.clone(),
         }
@@ -189,8 +189,8 @@ mod tests {
         let params = json!({ "props": { "url": "https://me:hunter2@host" }, "writeOnlyProps": { "pin": 1234 } });
         log_call(&kept, "s.ts", "create", &params, redaction);
         log_progress(&kept, "s.ts", "create", "half way");
-        let answer = Ok(json!({ "id": "1", "sensitiveState": { "pin": 1234 }, "state": null }));
-        log_outcome(&kept, "s.ts", "create", &answer, Duration::from_millis(12), redaction);
+        let result = Ok(json!({ "id": "1", "sensitiveState": { "pin": 1234 }, "state": null }));
+        log_outcome(&kept, "s.ts", "create", &result, Duration::from_millis(12), redaction);
         let script = || "s.ts".to_owned();
         let failure = ScriptError { script: script(), method: None, kind: ScriptErrorKind::ShutDown };
         log_outcome(&kept, "s.ts", "create", &Err(failure), Duration::ZERO, redaction);

@@ -30,14 +30,14 @@ pub(crate) fn to_json(value: &Value) -> Json {
 
 /// Converts a value to JSON and lists the paths of its unknown values. Paths start with `root`.
 pub(crate) fn to_json_with_unknowns(value: &Value, root: &str) -> (Json, Vec<Vec<Json>>) {
-    let mut unknown = UnknownPathCollector { path: vec![root.into()], found: Vec::new() };
+    let mut unknown = UnknownPathCollector { path: vec![root.into()], paths: Vec::new() };
     let json = JsonEncoder { unknown: Some(&mut unknown) }.encode(value);
-    (json, unknown.found)
+    (json, unknown.paths)
 }
 
 struct UnknownPathCollector {
     path: Vec<Json>,
-    found: Vec<Vec<Json>>,
+    paths: Vec<Vec<Json>>,
 }
 
 struct JsonEncoder<'u> {
@@ -50,7 +50,7 @@ impl JsonEncoder<'_> {
             ValueKind::Null(_) => Json::Null,
             ValueKind::Unknown(..) => {
                 if let Some(unknown) = &mut self.unknown {
-                    unknown.found.push(unknown.path.clone());
+                    unknown.paths.push(unknown.path.clone());
                 }
                 Json::Null
             }
@@ -106,9 +106,9 @@ fn infer_value(json: &Json, depth: usize) -> Result<Value, ValueError> {
             let depth = inner(depth)?;
             infer_array(items.iter().map(|item| infer_value(item, depth)).collect::<Result<_, _>>()?)
         }
-        Json::Object(members) => {
+        Json::Object(fields) => {
             let depth = inner(depth)?;
-            let attributes = members.iter().map(|(name, item)| Ok((normalize_name(name), infer_value(item, depth)?)));
+            let attributes = fields.iter().map(|(name, item)| Ok((normalize_name(name), infer_value(item, depth)?)));
             Value::object(attributes.collect::<Result<Vec<_>, ValueError>>()?)
         }
     })
@@ -146,8 +146,8 @@ fn reconcile_inner(prior: &Value, json: &Json, depth: usize) -> Result<Value, Va
     }
     let Some(inner) = depth.checked_sub(1) else { return Err(ValueError::TooDeep) };
     match (prior.kind(), json) {
-        (ValueKind::Object(before), Json::Object(members)) => {
-            let attributes = members.iter().map(|(name, item)| {
+        (ValueKind::Object(before), Json::Object(fields)) => {
+            let attributes = fields.iter().map(|(name, item)| {
                 let name = normalize_name(name);
                 let value = match before.get(&name) {
                     Some(prior) => reconcile_inner(prior, item, inner)?,
@@ -196,20 +196,20 @@ fn from_json_with_type(json: &Json, ty: &Type, depth: usize) -> Result<Option<Va
         (Type::Set(element), Json::Array(array)) => {
             items(array, element)?.map(|items| Value::set((**element).clone(), items))
         }
-        (Type::Map(element), Json::Object(members)) => {
-            let entries = members.iter().filter_map(|(key, item)| {
+        (Type::Map(element), Json::Object(fields)) => {
+            let entries = fields.iter().filter_map(|(key, item)| {
                 from_json_with_type(item, element, inner).transpose().map(|value| value.map(|value| (key, value)))
             });
             let entries = entries.collect::<Result<Vec<_>, _>>()?;
-            (entries.len() == members.len()).then(|| Value::map((**element).clone(), entries))
+            (entries.len() == fields.len()).then(|| Value::map((**element).clone(), entries))
         }
         (Type::Tuple(types), Json::Array(array)) if types.len() == array.len() => {
             let items =
                 array.iter().zip(types.iter()).map(|(item, ty)| from_json_with_type(item, ty, inner).transpose());
             items.collect::<Option<Result<Vec<_>, _>>>().transpose()?.map(Value::tuple)
         }
-        (Type::Object(object), Json::Object(members)) if object.attributes.len() == members.len() => {
-            let attributes = members.iter().map(|(name, item)| {
+        (Type::Object(object), Json::Object(fields)) if object.attributes.len() == fields.len() => {
+            let attributes = fields.iter().map(|(name, item)| {
                 let name = normalize_name(name);
                 let ty = object.attributes.get(&name)?;
                 from_json_with_type(item, ty, inner).transpose().map(|value| value.map(|value| (name, value)))

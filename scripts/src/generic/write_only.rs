@@ -159,8 +159,8 @@ fn write_go_json(json: &Json, out: &mut String) {
             }
             out.push(']');
         }
-        Json::Object(members) => {
-            let mut members: Vec<_> = members.iter().collect();
+        Json::Object(fields) => {
+            let mut members: Vec<_> = fields.iter().collect();
             members.sort_by_key(|(name, _)| *name);
             out.push('{');
             for (name, item) in members {

@@ -25,7 +25,7 @@ impl BundledDeno {
 
     /// The executable, unless `DENOBRIDGE_DENO` is set or `deno_version` excludes it.
     pub(super) fn select(&self, deno_version: Option<&str>) -> Option<PathBuf> {
-        let matches = VersionRequest::parse(deno_version).is_ok_and(|wish| wish.accepts(&self.version));
+        let matches = VersionRequest::parse(deno_version).is_ok_and(|request| request.accepts(&self.version));
         (matches && DenoSource::from_environment(None).variable.is_none()).then(|| self.program.clone())
     }
 

@@ -5,7 +5,7 @@ use std::path::Path;
 use denobridge_core::cty::{Type, json};
 use serde_json::Value as Json;
 
-use super::TypedError;
+use super::ProviderError;
 use super::folder::{MANIFEST, Manifest};
 use super::schema::{Property, SchemaLocation, Shape, read_object};
 use denobridge_deno::library;
@@ -13,10 +13,10 @@ use denobridge_deno::library;
 const HEADER: &str = "// Generated from denobridge.json by `denobridge new sdk`. Do not edit.";
 
 /// The source of the library's config module; `None` for a package without settings.
-pub fn generate_module(manifest: &Manifest) -> Result<Option<String>, TypedError> {
+pub fn generate_module(manifest: &Manifest) -> Result<Option<String>, ProviderError> {
     let Some(schema) = &manifest.config else { return Ok(None) };
     let properties = read_object(schema, &SchemaLocation::new(MANIFEST, "config"))?;
-    let (secret, plain): (Vec<_>, Vec<_>) = properties.into_iter().partition(|property| property.facts.sensitive);
+    let (secret, plain): (Vec<_>, Vec<_>) = properties.into_iter().partition(|property| property.metadata.sensitive);
     let mut fields = render_fields(&plain);
     if !secret.is_empty() {
         let optional = if secret.iter().any(is_always_set) { "" } else { "?" };
@@ -29,20 +29,20 @@ pub fn generate_module(manifest: &Manifest) -> Result<Option<String>, TypedError
 }
 
 /// A warning if the generated type in a package folder no longer matches the manifest.
-pub(super) fn outdated_warning(folder: &Path) -> Option<String> {
-    let path = folder.join(library::VENDOR_DIR).join(library::CONFIG_MODULE);
+pub(super) fn outdated_warning(dir: &Path) -> Option<String> {
+    let path = dir.join(library::VENDOR_DIR).join(library::CONFIG_MODULE);
     let stored = std::fs::read_to_string(path).ok().filter(|text| text.starts_with(HEADER))?;
-    let current = generate_module(&Manifest::of_folder(folder).ok()?).ok()?.unwrap_or_default();
+    let current = generate_module(&Manifest::of_folder(dir).ok()?).ok()?.unwrap_or_default();
     stored.lines().ne(current.lines()).then(|| {
         format!(
             "the type of `context.config` does not match `config` in {MANIFEST}\nhint: run `denobridge new sdk` in {}",
-            folder.display()
+            dir.display()
         )
     })
 }
 
 fn is_always_set(property: &Property) -> bool {
-    property.required || property.facts.default.as_ref().is_some_and(|default| !default.is_null())
+    property.required || property.metadata.default.as_ref().is_some_and(|default| !default.is_null())
 }
 
 fn render_object(properties: &[Property]) -> String {
@@ -61,10 +61,10 @@ fn render_fields(properties: &[Property]) -> String {
 }
 
 fn render_field(property: &Property) -> String {
-    let comment = property.facts.description.as_ref().map(|text| format!("/** {} */\n", text.replace("*/", "*\\/")));
+    let comment = property.metadata.description.as_ref().map(|text| format!("/** {} */\n", text.replace("*/", "*\\/")));
     let name = Json::from(&*property.script);
     let optional = if is_always_set(property) { "" } else { "?" };
-    let literals = property.facts.allowed.iter().filter_map(|value| json::to_json(value, &value.ty()).ok());
+    let literals = property.metadata.allowed.iter().filter_map(|value| json::to_json(value, &value.ty()).ok());
     let literals =
         render_union(literals.map(|literal| literal.to_string())).filter(|_| !property.shape.contains_object());
     let null = if property.is_null_if_absent() { " | null" } else { "" };
@@ -96,5 +96,5 @@ fn render_type(ty: &Type) -> String {
 }
 
 fn render_union(members: impl Iterator<Item = String>) -> Option<String> {
-    members.reduce(|union, member| format!("{union} | {member}"))
+    members.reduce(|union, field| format!("{union} | {field}"))
 }

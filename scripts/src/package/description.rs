@@ -116,7 +116,7 @@ mod tests {
 
     #[test]
     fn ignores_null_and_unknown_fields() {
-        let read = |answer| serde_json::from_value::<Description>(answer).unwrap();
+        let read = |response| serde_json::from_value::<Description>(response).unwrap();
         let bare = read(json!({ "kind": "function" }));
         let members = [
             "name",

@@ -21,7 +21,7 @@ pub(super) enum EnvAccess {
 pub(super) fn required_permissions(config: Option<&Json>) -> Vec<String> {
     let properties =
         config.and_then(|schema| read_object(schema, &SchemaLocation::new("", "")).ok()).unwrap_or_default();
-    properties.iter().filter_map(|property| Some(env_permission(property.facts.variable.as_ref()?))).collect()
+    properties.iter().filter_map(|property| Some(env_permission(property.metadata.variable.as_ref()?))).collect()
 }
 
 fn env_permission(variable: &str) -> String {
@@ -30,7 +30,7 @@ fn env_permission(variable: &str) -> String {
 
 fn omitted_settings<'p>(properties: &'p [Property], config: &Value) -> Vec<(&'p Property, &'p str)> {
     let omitted = properties.iter().filter(|property| attribute(config, &property.terraform).is_null());
-    omitted.filter_map(|property| Some((property, property.facts.variable.as_deref()?))).collect()
+    omitted.filter_map(|property| Some((property, property.metadata.variable.as_deref()?))).collect()
 }
 
 /// Makes the settings that a variable may supply unknown. Validation must also succeed without credentials.

@@ -7,7 +7,7 @@ use thiserror::Error;
 
 /// An error building a provider from a package. The message identifies the file to fix.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-pub enum TypedError {
+pub enum ProviderError {
     /// A schema cannot be converted to attributes.
     #[error("{file}: {place}: {fault}")]
     Schema {

@@ -23,7 +23,7 @@ pub(super) struct PackageHints {
     /// The requests for variables that supply settings. They are only needed if a setting is omitted.
     optional: Vec<String>,
     /// Whether the hints are for functions, which never have permissions.
-    of_functions: bool,
+    is_function: bool,
 }
 
 impl PackageHints {
@@ -36,7 +36,7 @@ impl PackageHints {
             grant,
             deny: Vec::new(),
             optional: env_fallback::required_permissions(package.config.as_ref()),
-            of_functions: false,
+            is_function: false,
         }
     }
 
@@ -47,7 +47,7 @@ impl PackageHints {
 
     /// Switches to the hints for functions.
     pub(super) fn for_functions(self) -> Self {
-        Self { of_functions: true, ..self }
+        Self { is_function: true, ..self }
     }
 
     /// Warns about overlooked requests. A narrower grant or a denial is deliberate, and causes no warning.
@@ -56,7 +56,7 @@ impl PackageHints {
         let refused: Vec<(&str, Vec<String>)> = self
             .scripts
             .iter()
-            .map(|(_, file, asks)| (file.as_str(), missing_grants(asks, &self.grant, &ignored)))
+            .map(|(_, file, requested)| (file.as_str(), missing_grants(requested, &self.grant, &ignored)))
             .filter(|(_, refused)| !refused.is_empty())
             .collect();
         if refused.is_empty() {
@@ -90,8 +90,8 @@ impl PackageHints {
     }
 
     fn denial_hint(&self, script: &str, entry: &str) -> Option<String> {
-        let (_, file, asks) = self.scripts.iter().find(|(location, ..)| location == script)?;
-        if self.of_functions {
+        let (_, file, requested) = self.scripts.iter().find(|(location, ..)| location == script)?;
+        if self.is_function {
             return Some(
                 "Functions run before the provider is configured and have no permissions.\n\n\
                  hint: use a data source to read external data"
@@ -103,7 +103,7 @@ impl PackageHints {
                 "hint: {entry:?} is blocked by `permissions.deny` in the provider configuration; remove the matching entry to allow it"
             ));
         }
-        if covers_entry(asks, entry) {
+        if covers_entry(requested, entry) {
             let asked = format!("Package {} requests this permission for {file}, but it is not granted.", self.package);
             return Some(format!("{asked}\n\n{}", self.grant_hint(&[entry.to_owned()])));
         }
@@ -124,7 +124,7 @@ impl HintProvider for PackageHints {
                  hint: reinstall the package or restore its directory",
                 self.package
             )),
-            _ => error.advice().map(|advice| format!("hint: {}", rewrite_setting_names(&advice))),
+            _ => error.advice().map(|hint| format!("hint: {}", rewrite_setting_names(&hint))),
         }
     }
 }
@@ -156,7 +156,7 @@ mod tests {
             grant: PermissionGrant { all: false, allow },
             deny: Vec::new(),
             optional: Vec::new(),
-            of_functions: false,
+            is_function: false,
         }
     }
 
@@ -198,16 +198,16 @@ mod tests {
 
     #[test]
     fn denial_hint_depends_on_request() {
-        let asked = package_hints(&[]).denial_hint("/p/bucket.ts", "write=/srv/a").unwrap();
+        let requested = package_hints(&[]).denial_hint("/p/bucket.ts", "write=/srv/a").unwrap();
         assert!(
-            asked.starts_with(
+            requested.starts_with(
                 "Package my-infra requests this permission for bucket.ts, but it is not granted.\n\nhint: grant"
             ),
-            "{asked}"
+            "{requested}"
         );
-        assert!(asked.contains(r#"{ allow = ["write=/srv/a"] }"#), "{asked}");
-        let not_asked = package_hints(&[]).denial_hint("/p/zone.ts", "env=HOME").unwrap();
-        assert!(not_asked.contains(r#"to add "env=HOME" to the `permissions` of zone.ts"#), "{not_asked}");
+        assert!(requested.contains(r#"{ allow = ["write=/srv/a"] }"#), "{requested}");
+        let not_requested = package_hints(&[]).denial_hint("/p/zone.ts", "env=HOME").unwrap();
+        assert!(not_requested.contains(r#"to add "env=HOME" to the `permissions` of zone.ts"#), "{not_requested}");
         let function = package_hints(&[]).for_functions().denial_hint("/p/zone.ts", "env=HOME").unwrap();
         assert!(function.contains("have no permissions"), "{function}");
     }

@@ -42,10 +42,10 @@ pub fn local(given: &str, environment: &Environment) -> Result<PathBuf, String> 
         return if path.exists() { Ok(path) } else { Err(format!("no such file or directory: {}", path.display())) };
     }
     let candidates = local_candidates(given, environment);
-    if let Some(place) = candidates.iter().find(|place| place.exists()) {
-        return Ok(place.clone());
+    if let Some(location) = candidates.iter().find(|location| location.exists()) {
+        return Ok(location.clone());
     }
-    let looked_for: Vec<_> = candidates.iter().map(|place| normalize_path(place).display().to_string()).collect();
+    let looked_for: Vec<_> = candidates.iter().map(|location| normalize_path(location).display().to_string()).collect();
     Err(format!("no such file or directory: {}", looked_for.join(" or ")))
 }
 

@@ -39,7 +39,7 @@ mod validation;
 pub use collect::{CollectError, CollectedScript, Collector, CollectorOptions, LIMIT_VARIABLE, Outcome};
 pub use definition::{PackageScript, ScriptPackage};
 pub use description::{Deprecation, Description, FunctionDescription, Kind, ParameterDescription};
-pub use error::{SchemaErrorKind, TypedError};
+pub use error::{ProviderError, SchemaErrorKind};
 pub use location::{ScriptsRequest, is_url};
 pub use provider::{component_names, provider, type_prefix};
 #[doc(hidden)]
@@ -47,7 +47,10 @@ pub use rules::{is_equal_by_rule, schema_warnings};
 
 // Released names.
 #[doc(hidden)]
-pub use self::{CollectedScript as Collected, SchemaErrorKind as SchemaFault, ScriptsRequest as WantedScripts};
+pub use self::{
+    CollectedScript as Collected, ProviderError as TypedError, SchemaErrorKind as SchemaFault,
+    ScriptsRequest as WantedScripts,
+};
 
 /// The deprecation message, which may be empty, or `None` if the item is not deprecated.
 fn deprecation_message(given: Option<&Deprecation>) -> Option<String> {

@@ -99,12 +99,12 @@ mod tests {
             ("", "read write", ""),
             ("read=/srv", "write=/srv net", ""),
         ];
-        for (asks, allow, expected) in cases {
+        for (requested, allow, expected) in cases {
             let found = effective_permissions(
-                &split_entries(asks),
+                &split_entries(requested),
                 &PermissionGrant { all: false, allow: split_entries(allow) },
             );
-            assert_eq!(found, split_entries(expected), "asks for {asks}, granted {allow}");
+            assert_eq!(found, split_entries(expected), "asks for {requested}, granted {allow}");
         }
     }
 

@@ -19,21 +19,21 @@ use super::names::snake_case;
 use super::permissions::PermissionGrant;
 use super::provider_config::ProviderConfig;
 use super::schema::{SchemaLocation, markdown_description, without_computed};
-use super::{Kind, ScriptPackage, TypedError, deprecation_message};
+use super::{Kind, ProviderError, ScriptPackage, deprecation_message};
 use crate::generic::sensitive_fields::SensitiveFields;
-use crate::generic::{ScriptFunction, ScriptedOptions};
+use crate::generic::{GenericOptions, ScriptFunction};
 
 /// Builds a package's provider, with one component for each script.
 ///
 /// # Errors
 /// A schema cannot be converted for Terraform, or two scripts define the same component.
-pub fn provider(package: &ScriptPackage, options: ScriptedOptions) -> Result<Arc<dyn Provider>, TypedError> {
+pub fn provider(package: &ScriptPackage, options: GenericOptions) -> Result<Arc<dyn Provider>, ProviderError> {
     let prefix = type_prefix(package)?;
     let configuration = Arc::new(ProviderConfig::from_package(package, &prefix)?);
-    let ScriptedOptions { runtime, deno } = options;
+    let GenericOptions { runtime, deno } = options;
     let deno = deno.or_else(|| BundledDeno::from_package(package)?.select(None));
-    let adviser = PackageHints::new(package, &prefix, PermissionGrant::default()).for_functions();
-    let functions = Arc::new(ScriptFunction::new(runtime.clone(), deno).with_hints(Arc::new(adviser)));
+    let hints = PackageHints::new(package, &prefix, PermissionGrant::default()).for_functions();
+    let functions = Arc::new(ScriptFunction::new(runtime.clone(), deno).with_hints(Arc::new(hints)));
     let validated = Arc::clone(&configuration);
     let builder = ProviderBuilder::new(&prefix)
         .config_schema(configuration.schema())
@@ -54,10 +54,10 @@ pub fn provider(package: &ScriptPackage, options: ScriptedOptions) -> Result<Arc
 ///
 /// # Errors
 /// The package name is invalid.
-pub fn type_prefix(package: &ScriptPackage) -> Result<String, TypedError> {
+pub fn type_prefix(package: &ScriptPackage) -> Result<String, ProviderError> {
     let name = &package.name;
     let prefix = snake_case(name).filter(|_| super::folder::check_name(name).is_ok());
-    prefix.ok_or_else(|| TypedError::PackageName { name: name.clone() })
+    prefix.ok_or_else(|| ProviderError::PackageName { name: name.clone() })
 }
 
 /// The Pulumi names of a package's components, by kind and Terraform name, for
@@ -65,7 +65,7 @@ pub fn type_prefix(package: &ScriptPackage) -> Result<String, TypedError> {
 ///
 /// # Errors
 /// A name is invalid in Terraform or Pulumi.
-pub fn component_names(package: &ScriptPackage) -> Result<BTreeMap<(ComponentKind, String), String>, TypedError> {
+pub fn component_names(package: &ScriptPackage) -> Result<BTreeMap<(ComponentKind, String), String>, ProviderError> {
     let prefix = type_prefix(package)?;
     let mut names = BTreeMap::new();
     for script in &package.scripts {
@@ -92,10 +92,10 @@ pub fn component_names(package: &ScriptPackage) -> Result<BTreeMap<(ComponentKin
 struct NameRegistry<'p>(BTreeMap<(ComponentKind, String), &'p str>);
 
 impl<'p> NameRegistry<'p> {
-    fn register(&mut self, kind: ComponentKind, name: &str, file: &'p str) -> Result<(), TypedError> {
+    fn register(&mut self, kind: ComponentKind, name: &str, file: &'p str) -> Result<(), ProviderError> {
         match self.0.insert((kind, name.to_owned()), file) {
             None => Ok(()),
-            Some(first) => Err(TypedError::SameName {
+            Some(first) => Err(ProviderError::SameName {
                 first: first.to_owned(),
                 second: file.to_owned(),
                 kind: kind_name(kind),
@@ -115,7 +115,7 @@ struct TypedProviderBuilder<'p> {
 }
 
 impl<'p> TypedProviderBuilder<'p> {
-    fn with_script(mut self, script: &'p PackageScript) -> Result<Self, TypedError> {
+    fn with_script(mut self, script: &'p PackageScript) -> Result<Self, ProviderError> {
         if script.description.kind == Kind::Function {
             return self.with_functions(script);
         }
@@ -142,7 +142,7 @@ impl<'p> TypedProviderBuilder<'p> {
         Ok(self)
     }
 
-    fn with_functions(mut self, script: &'p PackageScript) -> Result<Self, TypedError> {
+    fn with_functions(mut self, script: &'p PackageScript) -> Result<Self, ProviderError> {
         for (name, described) in &script.description.functions {
             let scripts = Arc::clone(&self.functions);
             let (name, function) =
@@ -163,7 +163,7 @@ impl<'p> TypedProviderBuilder<'p> {
         })
     }
 
-    fn script_component(&self, script: &PackageScript, name: &ComponentName) -> Result<Component, TypedError> {
+    fn script_component(&self, script: &PackageScript, name: &ComponentName) -> Result<Component, ProviderError> {
         let description = &script.description;
         let is_resource = description.kind == Kind::Resource;
         let has_state = description.kind != Kind::Action;
@@ -178,14 +178,18 @@ impl<'p> TypedProviderBuilder<'p> {
         self.build_component(script, &outline)
     }
 
-    fn build_component(&self, script: &PackageScript, outline: &ComponentSchemas<'_>) -> Result<Component, TypedError> {
+    fn build_component(
+        &self,
+        script: &PackageScript,
+        outline: &ComponentSchemas<'_>,
+    ) -> Result<Component, ProviderError> {
         let layout = AttributeLayout::from_schemas(outline)?;
-        let (member, props) = outline.props;
-        let place = |member| SchemaLocation::new(&script.file, member);
+        let (field, props) = outline.props;
+        let location = |field| SchemaLocation::new(&script.file, field);
         Ok(Component {
             script: self.build_script(script, &layout),
-            props: build_validator(props, &layout.props, &place(member))?,
-            write_only: build_validator(outline.write_only, &layout.write_only, &place("writeOnlyProps"))?,
+            props: build_validator(props, &layout.props, &location(field))?,
+            write_only: build_validator(outline.write_only, &layout.write_only, &location("writeOnlyProps"))?,
             layout,
         })
     }
@@ -195,7 +199,7 @@ impl<'p> TypedProviderBuilder<'p> {
         script: &PackageScript,
         name: &ComponentName,
         resource: &Arc<TypedResource>,
-    ) -> Result<Option<TypedList>, TypedError> {
+    ) -> Result<Option<TypedList>, ProviderError> {
         let Some(list) = &script.description.list else { return Ok(None) };
         let name = name.to_list_name();
         let props = ("list", Some(list));

@@ -10,7 +10,7 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::ConfigureContext;
 use denobridge_framework::provider::Configured;
 use denobridge_framework::schema::{SchemaKind, is_reserved};
-use denobridge_sdk_gen::native::{self, Level};
+use denobridge_sdk_gen::native::{self, PropertyScope};
 
 use super::bundled_deno::BundledDeno;
 use super::component::PackageData;
@@ -24,7 +24,7 @@ use super::schema::{
     read_object, to_script_object, without_computed,
 };
 use super::validation::{self, ObjectValidator};
-use super::{ScriptPackage, TypedError, net_placeholders};
+use super::{ProviderError, ScriptPackage, net_placeholders};
 use crate::generic::{Runtime, Settings, permissions_schema, provider_schema};
 use denobridge_deno::Permissions;
 
@@ -47,12 +47,12 @@ pub(super) struct ProviderConfig {
 
 impl ProviderConfig {
     /// Reads the package's `config` schema. `provider` is the Terraform type prefix.
-    pub(super) fn from_package(package: &ScriptPackage, provider: &str) -> Result<Self, TypedError> {
-        let place = SchemaLocation::new("denobridge.json", "config");
+    pub(super) fn from_package(package: &ScriptPackage, provider: &str) -> Result<Self, ProviderError> {
+        let location = SchemaLocation::new("denobridge.json", "config");
         let (mut properties, checker) = match &package.config {
             Some(schema) => {
-                let properties = read_object(schema, &place)?;
-                let checker = ObjectValidator::new(schema, &properties, &place)?;
+                let properties = read_object(schema, &location)?;
+                let checker = ObjectValidator::new(schema, &properties, &location)?;
                 (properties, Some(checker))
             }
             None => (Vec::new(), None),
@@ -63,19 +63,19 @@ impl ProviderConfig {
             if is_ours || is_reserved(SchemaKind::Provider, &property.terraform) {
                 property.prefix_terraform_name(provider);
             }
-            if is_ours || !native::is_property_name(Level::Provider, &property.script) {
+            if is_ours || !native::is_property_name(PropertyScope::Provider, &property.script) {
                 property.prefix_pulumi_name(&camel_case(provider));
             }
             if let Some(other) = names.insert(Arc::clone(&property.terraform), Arc::clone(&property.script)) {
                 let (other, name) = (other.to_string(), property.terraform.to_string());
-                return Err(place.property(&property.script).error(SchemaErrorKind::SameName { other, name }));
+                return Err(location.property(&property.script).error(SchemaErrorKind::SameName { other, name }));
             }
         }
         let requested = package.scripts.iter().flat_map(|script| net_placeholders::referenced_settings(&script.asks));
         for name in requested {
             if !properties.iter().any(|property| *property.script == name && property.shape == Shape::String) {
                 let reason = format!("the permission \"net={{{name}}}\" requires a string setting of that name");
-                return Err(place.error(SchemaErrorKind::Invalid(reason)));
+                return Err(location.error(SchemaErrorKind::Invalid(reason)));
             }
         }
         let schema = schema(package, &properties);
@@ -160,12 +160,12 @@ impl ProviderConfig {
             (script.file.clone(), Permissions { all: false, allow, deny: deny.clone() })
         });
         let permissions = permissions.collect();
-        let adviser = PackageHints::new(&package, &self.provider, grant).with_denials(deny);
+        let hints = PackageHints::new(&package, &self.provider, grant).with_denials(deny);
         let mut scripts = runtime.create_runner(settings, context.call.log_sink());
         // `try` and `check` supply their own hints, which name command-line flags.
         if scripts.owner.is_none() {
-            diagnostics.extend(adviser.missing_grants_warning().filter(|_| is_known));
-            scripts.owner = Some(Arc::new(adviser));
+            diagnostics.extend(hints.missing_grants_warning().filter(|_| is_known));
+            scripts.owner = Some(Arc::new(hints));
         }
         let data = PackageData { scripts: Arc::new(scripts), permissions };
         Ok(Configured { data: Some(Arc::new(data)), diagnostics })
@@ -210,7 +210,7 @@ impl ProviderConfig {
             return generic;
         }
         let marked = mark_sensitive(&self.schema.block, config);
-        let is_secret = |property: &Property| property.facts.sensitive;
+        let is_secret = |property: &Property| property.metadata.sensitive;
         let secret = to_script_object(&self.properties, &marked, &is_secret);
         let is_nothing = secret.as_entries().is_some_and(BTreeMap::is_empty);
         let secret = if is_nothing { Value::null(Type::Dynamic) } else { secret };
@@ -221,7 +221,7 @@ impl ProviderConfig {
 }
 
 fn schema(package: &ScriptPackage, properties: &[Property]) -> Schema {
-    let asks: Vec<String> = package
+    let requested: Vec<String> = package
         .scripts
         .iter()
         .filter(|script| !script.asks.is_empty())
@@ -230,13 +230,13 @@ fn schema(package: &ScriptPackage, properties: &[Property]) -> Schema {
             format!("{} for `{}`", flags.join(", "), script.file)
         })
         .collect();
-    let asks = match asks.is_empty() {
+    let requested = match requested.is_empty() {
         true => "The package requests no permissions.".to_owned(),
-        false => format!("The package requests {}.", asks.join("; ")),
+        false => format!("The package requests {}.", requested.join("; ")),
     };
     let text = format!(
         "The permissions to grant to the package's scripts. A script only receives permissions that are both \
-         requested and granted. {asks}"
+         requested and granted. {requested}"
     );
     let optional = |attribute: Attribute, text: &str| Attribute {
         optional: true,
@@ -265,7 +265,7 @@ fn schema(package: &ScriptPackage, properties: &[Property]) -> Schema {
 
 fn setting_attribute(property: &Property) -> Attribute {
     let mut setting = without_computed(build_attribute(property, AttributeRole::Input));
-    if let Some(variable) = &property.facts.variable {
+    if let Some(variable) = &property.metadata.variable {
         (setting.required, setting.optional) = (false, true);
         let text = format!("{} Defaults to the environment variable `{variable}`.", setting.description.text);
         setting.description = markdown_description(Some(text.trim_start()));

@@ -25,7 +25,7 @@ use super::folder::{FolderError, LoadOptions, LoadedPackage, MANIFEST, Manifest,
 use denobridge_deno::Deno;
 use denobridge_deno::command::{ConfigurationFile, Location};
 use denobridge_deno::imports::ScriptImports;
-use denobridge_download::{Access, Downloader, Limits, progress};
+use denobridge_download::{Downloader, Limits, OriginTokens, progress};
 use denobridge_process::files::write_atomically;
 use denobridge_process::user_file;
 
@@ -80,7 +80,7 @@ impl RemoteLoader<'_> {
         &self,
         call: &Call,
         url: &str,
-        wishes: &LoadOptions,
+        options: &LoadOptions,
         pin: Option<&PackagePin>,
     ) -> Result<(LoadedPackage, PackagePin), FolderError> {
         let named = resolve_url(url).await?;
@@ -111,22 +111,22 @@ impl RemoteLoader<'_> {
         let pin = PackagePin { manifest: named.digest, lock };
         let config_file = Some(config_file.display().to_string());
         let assembly = PackageBuilder {
-            place: url,
+            location: url,
             manifest: named.manifest,
             stem: &named.stem,
             locations,
             config_file,
-            named: all,
+            explicit: all,
         };
-        Ok((assembly.build(call, collected, wishes)?, pin))
+        Ok((assembly.build(call, collected, options)?, pin))
     }
 
     /// Generates a lock file for all imported modules.
     async fn generate_lock(&self, url: &str, addresses: &[String]) -> Result<String, FolderError> {
         let failed = |reason: &str| remote_error(url, reason);
         let deno = self.deno.locate().await.map_err(|error| failed(&error.to_string()))?;
-        let folder = tempfile::tempdir().map_err(|error| failed(&error.to_string()))?;
-        let lock = folder.path().join("deno.lock");
+        let dir = tempfile::tempdir().map_err(|error| failed(&error.to_string()))?;
+        let lock = dir.path().join("deno.lock");
         let scripts: Vec<_> = addresses.iter().cloned().map(Location::Remote).collect();
         let flags = ScriptImports::new(&ConfigurationFile::Off, None, &scripts)
             .flags()
@@ -137,7 +137,7 @@ impl RemoteLoader<'_> {
             .arg(&lock)
             .args(flags)
             .args(addresses);
-        command.current_dir(folder.path()).stdin(Stdio::null()).kill_on_drop(true);
+        command.current_dir(dir.path()).stdin(Stdio::null()).kill_on_drop(true);
         // Deno's output is shown to users, and `RUST_BACKTRACE` is not meant for Deno.
         command.env("NO_COLOR", "1").env("RUST_BACKTRACE", "0");
         let output = command.output().await.map_err(|error| failed(&format!("failed to start Deno: {error}")))?;
@@ -150,17 +150,17 @@ impl RemoteLoader<'_> {
 
     /// Writes a Deno configuration that enforces the lock file.
     fn write_deno_config(&self, lock: &str) -> std::io::Result<PathBuf> {
-        let folder = self.cache.join("packages").join(sha256_hex(lock.as_bytes()));
+        let dir = self.cache.join("packages").join(sha256_hex(lock.as_bytes()));
         let config = json!({ "lock": { "path": "./deno.lock", "frozen": true } }).to_string();
-        std::fs::create_dir_all(&folder)?;
+        std::fs::create_dir_all(&dir)?;
         for (name, text) in [("deno.lock", lock), ("deno.json", &config)] {
-            let path = folder.join(name);
+            let path = dir.join(name);
             if std::fs::read_to_string(&path).is_ok_and(|present| present == text) {
                 continue;
             }
             write_atomically(&path, text.as_bytes())?;
         }
-        Ok(folder.join("deno.json"))
+        Ok(dir.join("deno.json"))
     }
 }
 
@@ -202,7 +202,7 @@ async fn resolve_url(url: &str) -> Result<ResolvedPackage, FolderError> {
 }
 
 async fn fetch_manifest(url: &Url) -> Result<Vec<u8>, String> {
-    let response = Downloader::system()?.read(url, &Access::default(), MANIFEST_LIMITS).await;
+    let response = Downloader::system()?.read(url, &OriginTokens::default(), MANIFEST_LIMITS).await;
     response.map(|document| document.body).map_err(|error| error.failure.to_string())
 }
 

@@ -12,7 +12,7 @@ use super::component::ComponentName;
 use super::folder::Manifest;
 use super::rules::CREATE_FIRST;
 use super::schema::{Property, SchemaLocation, read_object};
-use super::{ScriptPackage, TypedError, component_names, type_prefix};
+use super::{ProviderError, ScriptPackage, component_names, type_prefix};
 
 /// The schema keyword that opts in to exact element types. Nested properties inherit it.
 pub(super) const EXACT_TYPES: &str = "x-exact-types";
@@ -21,7 +21,7 @@ pub(super) const EXACT_TYPES: &str = "x-exact-types";
 ///
 /// # Errors
 /// The package or a component has an invalid name.
-pub fn package_options(package: &ScriptPackage, manifest: &Manifest) -> Result<PackageOptions, TypedError> {
+pub fn package_options(package: &ScriptPackage, manifest: &Manifest) -> Result<PackageOptions, ProviderError> {
     let manifest = manifest.clone();
     Ok(PackageOptions {
         name: package.name.clone(),
@@ -123,10 +123,10 @@ fn schema_collections(schemas: &[&Option<Json>]) -> Vec<Collection> {
 fn find_collections(properties: &[Property], parent: &[String], exact: bool, found: &mut Vec<Collection>) {
     for property in properties {
         let path = [parent, &[property.script.to_string()]].concat();
-        let exact = exact || property.facts.exact_types;
+        let exact = exact || property.metadata.exact_types;
         if let Some(nested) = property.shape.properties() {
             find_collections(nested, &path, exact, found);
-        } else if let Some(element) = property.facts.element.clone() {
+        } else if let Some(element) = property.metadata.element.clone() {
             found.push(Collection { path, element, exact });
         }
     }

@@ -13,8 +13,8 @@ use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, Provider};
 use denobridge_sdk_gen::ComponentKind;
 
 use super::folder::SkippedFiles;
-use super::{Kind, PackageScript, ScriptPackage, TypedError, component_names, provider};
-use crate::generic::{Runtime, ScriptedOptions};
+use super::{Kind, PackageScript, ProviderError, ScriptPackage, component_names, provider};
+use crate::generic::{GenericOptions, Runtime};
 
 type ComponentKey = (ComponentKind, String);
 
@@ -42,7 +42,7 @@ pub fn guarded_provider(
     placeholders: &[PackageScript],
     skipped: &SkippedFiles,
     runtime: Runtime,
-) -> Result<Arc<dyn Provider>, TypedError> {
+) -> Result<Arc<dyn Provider>, ProviderError> {
     let mut extended = package.clone();
     let mut errors = BTreeMap::new();
     for script in placeholders {
@@ -60,7 +60,7 @@ pub fn guarded_provider(
         extended.scripts.push(placeholder);
     }
     let warnings = skipped.iter().map(|(file, reason)| Diagnostic::warning(format!("Skipping {file}"), reason));
-    let inner = provider(&extended, ScriptedOptions { runtime, deno: None })?;
+    let inner = provider(&extended, GenericOptions { runtime, deno: None })?;
     Ok(Arc::new(Layered(Guard { inner, errors, warnings: warnings.collect() })))
 }
 

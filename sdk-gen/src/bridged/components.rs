@@ -10,7 +10,7 @@ use super::fields::TableBuilder;
 use super::naming::{ROOT_MODULE, component_token};
 use super::{BridgedOptions, ExtraBridgedOptions, Repair, extra_kinds, services, tokens};
 use crate::error::{GenerateError, SchemaError, skip_invalid};
-use crate::names::{ComponentNames, NameSource, ObjectNames, ResourceId, Returns, pulumi_only_inputs};
+use crate::names::{ComponentNames, NameSource, ObjectNames, ResourceId, ReturnKind, pulumi_only_inputs};
 use crate::native::ComponentKind;
 
 /// The provider configuration and the components that pass the package's filters.
@@ -133,17 +133,17 @@ impl ComponentRegistry {
     }
 
     fn build_names(&self, component: &Component, block: &Block) -> Result<ComponentNames, GenerateError> {
-        let (builder, place, type_name) = (self.table_builder(), component.describe(), &component.type_name);
+        let (builder, location, type_name) = (self.table_builder(), component.describe(), &component.type_name);
         let (fields, id) = match component.kind {
-            ComponentKind::Resource => builder.resource_table(type_name, block, &place)?,
-            ComponentKind::DataSource => (builder.block_table(block, &place, 0)?, ResourceId::Absent),
-            kind => (builder.native_table(kind, block, &place)?, ResourceId::Absent),
+            ComponentKind::Resource => builder.resource_table(type_name, block, &location)?,
+            ComponentKind::DataSource => (builder.block_table(block, &location, 0)?, ResourceId::Absent),
+            kind => (builder.native_table(kind, block, &location)?, ResourceId::Absent),
         };
         let mut names = ComponentNames { id, ..component.to_names(fields) };
         if component.kind == ComponentKind::ListResource {
             let identity = self.catalog.identities().get(type_name);
             names.returns =
-                Returns::Object(builder.list_result_table(identity, self.resource_fields(type_name)?, &place)?);
+                ReturnKind::Object(builder.list_result_table(identity, self.resource_fields(type_name)?, &location)?);
         }
         Ok(names)
     }
@@ -213,7 +213,7 @@ impl Component {
             fields,
             own: pulumi_only_inputs(self.kind),
             parameters: Arc::default(),
-            returns: Returns::Fields,
+            returns: ReturnKind::Fields,
             id: ResourceId::Absent,
         }
     }

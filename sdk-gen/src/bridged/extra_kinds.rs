@@ -14,7 +14,7 @@ use super::naming::to_pascal_case;
 use super::tokens::TokenNames;
 use super::types::Direction;
 use super::writer::{ModuleWriter, PropertyLocation, WriterContext, required_properties};
-use crate::names::{ComponentNames, Field, Returns};
+use crate::names::{ComponentNames, Field, ReturnKind};
 use crate::native::ComponentKind;
 use crate::package::describe_pulumi_only;
 use crate::package::docs::DocSource;
@@ -68,7 +68,7 @@ pub(super) fn component_module(
     let mut writer = ModuleWriter::new(context);
     writer.objects.visit(name, fields.fields().filter(|field| field.is_input()), docs, Direction::Input);
     writer.objects.visit(name, fields.fields().filter(|field| field.is_output()), docs, Direction::Output);
-    if let Returns::Object(result) = &names.returns {
+    if let ReturnKind::Object(result) = &names.returns {
         writer.objects.visit(name, result.fields(), DocSource::None, Direction::Output);
     }
     let mut inputs = writer.properties(name, fields, docs, PropertyLocation::TopLevel, Field::is_input);
@@ -108,7 +108,7 @@ pub(super) fn component_module(
 
 fn outputs_spec(writer: &ModuleWriter<'_>, name: &str, names: &ComponentNames, docs: DocSource<'_>) -> ObjectTypeSpec {
     let (fields, docs) = match &names.returns {
-        Returns::Object(result) => (result, DocSource::None),
+        ReturnKind::Object(result) => (result, DocSource::None),
         _ => (&names.fields, docs),
     };
     let mut properties = writer.properties(name, fields, docs, PropertyLocation::TopLevel, Field::is_output);

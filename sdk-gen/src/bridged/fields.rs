@@ -16,7 +16,7 @@ use super::naming::{property_name, to_camel_case, upper_first};
 use super::table_cache::{SchemaPart, TableCache};
 use super::{BridgedOptions, Repair, Repairs};
 use crate::error::SchemaError;
-use crate::names::{Field, ObjectNames, ResourceId, Returns, Shape, Source, apply_nesting};
+use crate::names::{Field, FieldSource, ObjectNames, ResourceId, ReturnKind, Shape, apply_nesting};
 use crate::native::{self, ComponentKind};
 
 /// A property name that is reserved everywhere.
@@ -92,11 +92,11 @@ impl<'s> TableBuilder<'s> {
     pub(super) fn block_table(
         &self,
         block: &'s Block,
-        place: &str,
+        location: &str,
         depth: usize,
     ) -> Result<Arc<ObjectNames>, SchemaError> {
         self.cache.get_or_build(SchemaPart::Block(block), depth, || {
-            Ok(self.build_table(self.block_fields(block, place, depth)?))
+            Ok(self.build_table(self.block_fields(block, location, depth)?))
         })
     }
 
@@ -120,15 +120,15 @@ impl<'s> TableBuilder<'s> {
         renamed
     }
 
-    fn block_fields(&self, block: &'s Block, place: &str, depth: usize) -> Result<Vec<Field>, SchemaError> {
+    fn block_fields(&self, block: &'s Block, location: &str, depth: usize) -> Result<Vec<Field>, SchemaError> {
         let blocks = block.blocks.iter().map(|nested| &*nested.name);
         let taken = block.attributes.iter().map(|attribute| &*attribute.name).chain(blocks).collect();
         let mut fields = Vec::with_capacity(block.attributes.len() + block.blocks.len());
         for attribute in &block.attributes {
-            fields.push(self.attribute_field(attribute, &taken, place, depth)?);
+            fields.push(self.attribute_field(attribute, &taken, location, depth)?);
         }
         for nested in &block.blocks {
-            fields.push(self.nested_block_field(nested, &taken, place, depth)?);
+            fields.push(self.nested_block_field(nested, &taken, location, depth)?);
         }
         Ok(fields)
     }
@@ -137,13 +137,13 @@ impl<'s> TableBuilder<'s> {
         &self,
         attribute: &'s Attribute,
         taken: &BTreeSet<&str>,
-        place: &str,
+        location: &str,
         depth: usize,
     ) -> Result<Field, SchemaError> {
-        let inside = nested_location(place, &attribute.name, depth)?;
+        let inside = nested_location(location, &attribute.name, depth)?;
         let (shape, source) = match &attribute.ty {
             AttributeType::Plain(ty) => {
-                (self.build_shape(ty, TypeOwner::Attributes, &inside, depth + 1)?, Source::Attribute)
+                (self.build_shape(ty, TypeOwner::Attributes, &inside, depth + 1)?, FieldSource::Attribute)
             }
             AttributeType::Nested(nested) => {
                 let object = self.cache.get_or_build(SchemaPart::Attributes(&nested.attributes), depth, || {
@@ -152,7 +152,7 @@ impl<'s> TableBuilder<'s> {
                         nested.attributes.iter().map(|member| self.attribute_field(member, &taken, &inside, depth + 1));
                     Ok(self.build_table(fields.collect::<Result<_, _>>()?))
                 })?;
-                (apply_nesting(nested.nesting, Shape::Object(object)), Source::NestedAttribute(nested.nesting))
+                (apply_nesting(nested.nesting, Shape::Object(object)), FieldSource::NestedAttribute(nested.nesting))
             }
         };
         Ok(Field {
@@ -170,16 +170,16 @@ impl<'s> TableBuilder<'s> {
         &self,
         nested: &'s NestedBlock,
         taken: &BTreeSet<&str>,
-        place: &str,
+        location: &str,
         depth: usize,
     ) -> Result<Field, SchemaError> {
-        let content = self.block_table(&nested.block, &nested_location(place, &nested.name, depth)?, depth + 1)?;
+        let content = self.block_table(&nested.block, &nested_location(location, &nested.name, depth)?, depth + 1)?;
         let flattened = nested.max_items == 1 && matches!(nested.nesting, Nesting::List | Nesting::Set);
         let field = build_field(&nested.name, taken, apply_nesting(nested.nesting, Shape::Object(content)), flattened);
         Ok(Field {
             // The shape's type reuses the types of nested tables. Only dynamic content can imply a different type.
             ty: if field.ty.has_dynamic() { nested.implied_type() } else { field.ty.clone() },
-            source: Source::Block(nested.nesting),
+            source: FieldSource::Block(nested.nesting),
             required: nested.min_items > 0,
             optional: nested.min_items == 0,
             kept_empty: !flattened,
@@ -187,9 +187,9 @@ impl<'s> TableBuilder<'s> {
         })
     }
 
-    fn build_shape(&self, ty: &Type, of: TypeOwner, place: &str, depth: usize) -> Result<Shape, SchemaError> {
-        check_depth(place, depth)?;
-        let element = |ty: &Type| Ok(Arc::new(self.build_shape(ty, of, place, depth + 1)?));
+    fn build_shape(&self, ty: &Type, owner: TypeOwner, location: &str, depth: usize) -> Result<Shape, SchemaError> {
+        check_depth(location, depth)?;
+        let element = |ty: &Type| Ok(Arc::new(self.build_shape(ty, owner, location, depth + 1)?));
         Ok(match ty {
             Type::String => Shape::String,
             Type::Number => Shape::Number,
@@ -199,8 +199,8 @@ impl<'s> TableBuilder<'s> {
             Type::Set(ty) => Shape::Set(element(ty)?),
             Type::Map(ty) => Shape::Map(element(ty)?),
             Type::Object(object) => {
-                let build = || self.object_table(object, of, place, depth);
-                Shape::Object(match of {
+                let build = || self.object_table(object, owner, location, depth);
+                Shape::Object(match owner {
                     TypeOwner::Attributes => {
                         self.cache.get_or_build(SchemaPart::Type(Arc::clone(object)), depth, build)?
                     }
@@ -212,29 +212,29 @@ impl<'s> TableBuilder<'s> {
                 let repairs = &self.repairs.clone().with_identifiers(false);
                 let Self { package, prefix, renamed, .. } = *self;
                 let untyped = TableBuilder { package, prefix, repairs, renamed, cache: TableCache::default() };
-                let elements = elements.iter().map(|ty| untyped.build_shape(ty, of, place, depth + 1));
+                let elements = elements.iter().map(|ty| untyped.build_shape(ty, owner, location, depth + 1));
                 Shape::Tuple(elements.collect::<Result<_, _>>()?)
             }
-            Type::Tuple(_) => return Err(SchemaError::Tuple { place: place.to_owned() }),
+            Type::Tuple(_) => return Err(SchemaError::Tuple { place: location.to_owned() }),
         })
     }
 
     fn object_table(
         &self,
         object: &ObjectType,
-        of: TypeOwner,
-        place: &str,
+        owner: TypeOwner,
+        location: &str,
         depth: usize,
     ) -> Result<Arc<ObjectNames>, SchemaError> {
         let taken = object.attributes.keys().map(|name| &**name).collect();
-        let all_optional = of == TypeOwner::Attributes && object.optional.is_empty();
-        let members = object.attributes.iter().map(|(name, ty)| {
-            let shape = self.build_shape(ty, of, &nested_location(place, name, depth)?, depth + 1)?;
+        let all_optional = owner == TypeOwner::Attributes && object.optional.is_empty();
+        let fields = object.attributes.iter().map(|(name, ty)| {
+            let shape = self.build_shape(ty, owner, &nested_location(location, name, depth)?, depth + 1)?;
             let optional = all_optional || object.optional.contains(name);
             let member = build_field(name, &taken, shape, false);
             Ok(Field { optional, required: !optional, ..member })
         });
-        Ok(self.build_table(members.collect::<Result<_, SchemaError>>()?))
+        Ok(self.build_table(fields.collect::<Result<_, SchemaError>>()?))
     }
 
     /// The table of a resource, and where its Pulumi id comes from.
@@ -242,9 +242,9 @@ impl<'s> TableBuilder<'s> {
         &self,
         type_name: &str,
         block: &'s Block,
-        place: &str,
+        location: &str,
     ) -> Result<(Arc<ObjectNames>, ResourceId), SchemaError> {
-        let mut fields = self.block_fields(block, place, 0)?;
+        let mut fields = self.block_fields(block, location, 0)?;
         let taken: BTreeSet<_> = fields.iter().map(|field| Arc::clone(&field.terraform)).collect();
         let mut id = ResourceId::Absent;
         for field in &mut fields {
@@ -256,14 +256,17 @@ impl<'s> TableBuilder<'s> {
                         id = ResourceId::Computed;
                         continue;
                     }
-                    field.pulumi = self.first_unused_name(&self.id_name_candidates(type_name), &taken, place, "id")?;
+                    field.pulumi =
+                        self.first_unused_name(&self.id_name_candidates(type_name), &taken, location, "id")?;
                     id = self.id_source(field);
                 }
                 "urn" => {
-                    field.pulumi = self.first_unused_name(&[format!("{}_urn", self.package)], &taken, place, "urn")?
+                    field.pulumi =
+                        self.first_unused_name(&[format!("{}_urn", self.package)], &taken, location, "urn")?
                 }
                 RESERVED_NAME => {
-                    field.pulumi = self.first_unused_name(&["pulumi_info".to_owned()], &taken, place, RESERVED_NAME)?
+                    field.pulumi =
+                        self.first_unused_name(&["pulumi_info".to_owned()], &taken, location, RESERVED_NAME)?
                 }
                 "name" if field.ty == Type::String && (field.optional || field.required) => {
                     let autonamed = Annotations { autonamed: true, ..Annotations::default() };
@@ -280,9 +283,9 @@ impl<'s> TableBuilder<'s> {
         &self,
         kind: ComponentKind,
         block: &'s Block,
-        place: &str,
+        location: &str,
     ) -> Result<Arc<ObjectNames>, SchemaError> {
-        let mut fields = self.block_fields(block, place, 0)?;
+        let mut fields = self.block_fields(block, location, 0)?;
         for field in fields.iter_mut().filter(|field| native::is_reserved(kind.level(), &field.pulumi)) {
             field.pulumi = format!("{}Value", field.pulumi).into();
         }
@@ -295,7 +298,7 @@ impl<'s> TableBuilder<'s> {
         &self,
         identity: Option<&IdentitySchema>,
         resource: Option<Arc<ObjectNames>>,
-        place: &str,
+        location: &str,
     ) -> Result<Arc<ObjectNames>, SchemaError> {
         let found = |terraform: &str, pulumi: &str, shape: Shape| Field {
             computed: true,
@@ -306,7 +309,7 @@ impl<'s> TableBuilder<'s> {
             let identity = self.build_shape(
                 &identity.implied_type(),
                 TypeOwner::Functions,
-                &nested_location(place, "identity", 0)?,
+                &nested_location(location, "identity", 0)?,
                 1,
             )?;
             fields.push(found("identity", "identity", identity));
@@ -343,12 +346,12 @@ impl<'s> TableBuilder<'s> {
         &self,
         candidates: &[String],
         taken: &BTreeSet<Arc<str>>,
-        place: &str,
+        location: &str,
         attribute: &str,
     ) -> Result<Arc<str>, SchemaError> {
         let free = candidates.iter().find(|candidate| !taken.contains(candidate.as_str()));
         free.map(|name| to_camel_case(name).into()).ok_or_else(|| SchemaError::NoFreeName {
-            place: place.to_owned(),
+            place: location.to_owned(),
             attribute: attribute.to_owned(),
             tried: candidates.join(", "),
         })
@@ -358,30 +361,30 @@ impl<'s> TableBuilder<'s> {
     pub(super) fn function_table(
         &self,
         signature: &FunctionSignature,
-        place: &str,
-    ) -> Result<(Vec<Field>, Returns), SchemaError> {
+        location: &str,
+    ) -> Result<(Vec<Field>, ReturnKind), SchemaError> {
         let mut fields: Vec<Field> = Vec::new();
         for (index, parameter) in signature.parameters.iter().enumerate() {
             let required = !parameter.allow_null || signature.parameters.iter().skip(index).any(|p| !p.allow_null);
-            let field = self.parameter_field(parameter, parameter.ty.clone(), &fields, place)?;
+            let field = self.parameter_field(parameter, parameter.ty.clone(), &fields, location)?;
             fields.push(Field { required, optional: !required, ..field });
         }
         if let Some(rest) = &signature.variadic {
-            let field = self.parameter_field(rest, Type::list(rest.ty.clone()), &fields, place)?;
+            let field = self.parameter_field(rest, Type::list(rest.ty.clone()), &fields, location)?;
             fields.push(Field { optional: true, ..field });
         }
         self.repair_identifiers(&mut fields, identifiers::repair_parameters);
         let returns = match self.build_shape(
             &signature.returns,
             TypeOwner::Functions,
-            &nested_location(place, "result", 0)?,
+            &nested_location(location, "result", 0)?,
             1,
         )? {
-            Shape::Object(names) => Returns::Object(names),
+            Shape::Object(names) => ReturnKind::Object(names),
             shape => {
                 let ty = signature.returns.without_optional();
                 let field = Field::new(native::RESULT.into(), native::RESULT.into(), ty, shape);
-                Returns::Value(Box::new(Field { computed: true, ..field }))
+                ReturnKind::Value(Box::new(Field { computed: true, ..field }))
             }
         };
         Ok((fields, returns))
@@ -393,7 +396,7 @@ impl<'s> TableBuilder<'s> {
         parameter: &FunctionParameter,
         ty: Type,
         before: &[Field],
-        place: &str,
+        location: &str,
     ) -> Result<Field, SchemaError> {
         let camel = to_camel_case(&parameter.name);
         let repaired =
@@ -403,7 +406,7 @@ impl<'s> TableBuilder<'s> {
         let numbered = (2..).map(|number| format!("{base}{number}"));
         let name: Arc<str> =
             std::iter::once(base.clone()).chain(numbered).find(|name| !taken(name)).unwrap_or_default().into();
-        let shape = self.build_shape(&ty, TypeOwner::Functions, &nested_location(place, &parameter.name, 0)?, 1)?;
+        let shape = self.build_shape(&ty, TypeOwner::Functions, &nested_location(location, &parameter.name, 0)?, 1)?;
         let known = parameter.name.is_empty() || before.iter().any(|field| field.terraform == parameter.name);
         let terraform = if known { Arc::clone(&name) } else { Arc::clone(&parameter.name) };
         Ok(Field::new(terraform, name, ty.without_optional(), shape))
@@ -418,15 +421,15 @@ fn build_field(name: &Arc<str>, taken: &BTreeSet<&str>, shape: Shape, flattened:
     Field { flattened, script: to_camel_case(name).into(), ..Field::new(Arc::clone(name), pulumi, ty, shape) }
 }
 
-fn nested_location(place: &str, name: &str, depth: usize) -> Result<String, SchemaError> {
+fn nested_location(location: &str, name: &str, depth: usize) -> Result<String, SchemaError> {
     let separator = if depth == 0 { ", " } else { "." };
-    let inside = [place, separator, name].concat();
+    let inside = [location, separator, name].concat();
     check_depth(&inside, depth)?;
     Ok(inside)
 }
 
-fn check_depth(place: &str, depth: usize) -> Result<(), SchemaError> {
-    if depth >= MAX_DEPTH { Err(SchemaError::TooDeep { place: place.to_owned() }) } else { Ok(()) }
+fn check_depth(location: &str, depth: usize) -> Result<(), SchemaError> {
+    if depth >= MAX_DEPTH { Err(SchemaError::TooDeep { place: location.to_owned() }) } else { Ok(()) }
 }
 
 /// The type name for a function parameter or one of its fields.

@@ -9,7 +9,7 @@ use super::naming::{lower_first, to_pascal_case};
 use super::types::nested_table;
 use crate::languages;
 use crate::names::Field;
-use crate::native::{self, Level};
+use crate::native::{self, PropertyScope};
 
 /// New names, keyed by the old ones.
 pub(super) type Renames = BTreeMap<Arc<str>, Arc<str>>;
@@ -62,7 +62,14 @@ fn to_identifier(name: &str) -> String {
 
 /// Checks every level, so that an attribute has the same name in a resource and in its data source.
 fn is_reserved(name: &str) -> bool {
-    let levels = [Level::Provider, Level::Resource, Level::Action, Level::Function, Level::List, Level::Nested];
+    let levels = [
+        PropertyScope::Provider,
+        PropertyScope::Resource,
+        PropertyScope::Action,
+        PropertyScope::Function,
+        PropertyScope::List,
+        PropertyScope::Nested,
+    ];
     levels.into_iter().any(|level| native::is_reserved(level, name))
 }
 

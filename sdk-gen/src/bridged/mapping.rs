@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 use super::naming::property_name;
 use super::tokens::common_first_word;
 use crate::error::{GenerateError, skip_invalid};
-use crate::names::{ComponentNames, Field, ObjectNames, PackageNames, Shape, Source};
+use crate::names::{ComponentNames, Field, FieldSource, ObjectNames, PackageNames, Shape};
 use crate::native::ComponentKind;
 
 /// The Go bridge's numeric type codes.
@@ -141,7 +141,7 @@ fn name_overrides(names: &ObjectNames) -> Value {
         let is_array = matches!(field.shape, Shape::List(_) | Shape::Set(_)) && !field.flattened;
         let default = property_name(&field.terraform, is_array.then_some(&siblings));
         let name = Some(&*field.pulumi).filter(|name| *name != default);
-        let element = element_overrides(&field.shape, field.source == Source::Attribute);
+        let element = element_overrides(&field.shape, field.source == FieldSource::Attribute);
         (&*field.terraform, omit_empty([("name", name.into()), ("element", element)]))
     }))
 }
@@ -163,10 +163,10 @@ fn encode_object(names: &ObjectNames) -> Value {
 }
 
 fn encode_field(field: &Field) -> Value {
-    let is_plain = field.source == Source::Attribute;
+    let is_plain = field.source == FieldSource::Attribute;
     let mut schema = encode_shape(&field.shape, is_plain);
     for (name, holds) in [
-        ("optional", field.optional || (matches!(field.source, Source::Block(_)) && !field.required)),
+        ("optional", field.optional || (matches!(field.source, FieldSource::Block(_)) && !field.required)),
         ("required", field.required),
         ("computed", field.computed),
         ("sensitive", field.sensitive),

@@ -13,7 +13,7 @@ use super::types::Direction;
 use super::writer::{FunctionTypeWriter, ModuleWriter, PropertyLocation, WriterContext, required_properties};
 use super::{Repair, markdown};
 use crate::error::SchemaError;
-use crate::names::{ComponentNames, Field, Returns};
+use crate::names::{ComponentNames, Field, ReturnKind};
 use crate::package::docs::DocSource;
 use crate::package::spec::{FunctionSpec, ObjectTypeSpec, PropertySpec, ResourceSpec, ReturnSpec, TypeSpec};
 
@@ -106,7 +106,7 @@ pub(super) fn function_module(
     context: WriterContext<'_>,
     name: &str,
     parameters: &[Field],
-    returns: &Returns,
+    returns: &ReturnKind,
     signature: &FunctionSignature,
 ) -> Result<Module, SchemaError> {
     let mut types = FunctionTypeWriter { context, types: BTreeMap::new() };
@@ -122,9 +122,9 @@ pub(super) fn function_module(
     }
     let result = format!("{name}Result");
     let outputs = match returns {
-        Returns::Object(table) => ReturnSpec::Object(types.object_spec(&result, table)?),
-        Returns::Value(field) => ReturnSpec::Value(types.type_spec(&result, &field.shape)?),
-        Returns::Fields => ReturnSpec::Value(TypeSpec::any()),
+        ReturnKind::Object(table) => ReturnSpec::Object(types.object_spec(&result, table)?),
+        ReturnKind::Value(field) => ReturnSpec::Value(types.type_spec(&result, &field.shape)?),
+        ReturnKind::Fields => ReturnSpec::Value(TypeSpec::any()),
     };
     let texts = [signature.summary.as_str(), &signature.description.text];
     let texts: Vec<_> = texts.into_iter().filter(|text| !text.is_empty()).collect();
@@ -153,6 +153,6 @@ pub(super) fn component_description(context: WriterContext<'_>, text: &str) -> S
 }
 
 pub(super) fn component_deprecation(context: WriterContext<'_>, block: &Block) -> Option<String> {
-    let said = context.repairs.contains(Repair::Deprecations);
-    said.then(|| context.format_deprecation(block.deprecation.as_deref())).flatten()
+    let reported = context.repairs.contains(Repair::Deprecations);
+    reported.then(|| context.format_deprecation(block.deprecation.as_deref())).flatten()
 }

@@ -63,18 +63,18 @@ impl WriterContext<'_> {
         self,
         field: &Field,
         entry: &FieldDocs<'_>,
-        place: PropertyLocation,
+        location: PropertyLocation,
         ty: TypeSpec,
     ) -> PropertySpec {
         const WRITE_ONLY_NOTE: &str = "**NOTE:** This field is write-only and its value will not be updated in state as part of read operations.\n";
-        let described = place != PropertyLocation::DataSource || self.repairs.contains(Repair::Descriptions);
+        let described = location != PropertyLocation::DataSource || self.repairs.contains(Repair::Descriptions);
         let mut description = if described { self.format_description(&entry.description.text) } else { String::new() };
         if field.write_only {
             description.insert_str(0, WRITE_ONLY_NOTE);
         }
         PropertySpec {
             ty,
-            description: if place == PropertyLocation::Nested {
+            description: if location == PropertyLocation::Nested {
                 markdown::terminate_lines(&description)
             } else {
                 description
@@ -108,12 +108,12 @@ impl WriterContext<'_> {
         self,
         fields: impl Iterator<Item = &'f Field>,
         docs: DocSource<'_>,
-        place: PropertyLocation,
+        location: PropertyLocation,
         token: impl Fn(&Field, &ObjectNames) -> Rc<str>,
     ) -> Properties {
         let property = |field: &Field| {
             let ty = self.type_spec(pulumi_shape(field), &|table| token(field, table));
-            (field.pulumi.to_string(), self.property_spec(field, &docs.find(&field.terraform), place, ty))
+            (field.pulumi.to_string(), self.property_spec(field, &docs.find(&field.terraform), location, ty))
         };
         fields.map(property).collect()
     }
@@ -132,12 +132,13 @@ impl<'s> ModuleWriter<'s> {
         parent: &str,
         fields: &ObjectNames,
         docs: DocSource<'_>,
-        place: PropertyLocation,
+        location: PropertyLocation,
         keep: impl Fn(&Field) -> bool,
     ) -> Properties {
         let kept = fields.fields().filter(|field| keep(field));
-        self.context
-            .properties(kept, docs, place, |field, table| self.objects.token(&nested_type_name(parent, field), table))
+        self.context.properties(kept, docs, location, |field, table| {
+            self.objects.token(&nested_type_name(parent, field), table)
+        })
     }
 
     /// The named types of the module.

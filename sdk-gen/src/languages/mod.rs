@@ -32,7 +32,7 @@ pub(crate) use helper_classes::HelperClasses;
 pub(crate) fn is_reserved_object_member(name: &str) -> bool {
     const MEMBERS: &str =
         "constructor hasOwnProperty isPrototypeOf propertyIsEnumerable toLocaleString toString valueOf";
-    MEMBERS.split_ascii_whitespace().any(|member| member == name)
+    MEMBERS.split_ascii_whitespace().any(|field| field == name)
 }
 
 /// Whether the class of a resource has a member of that name in some SDK: `getProvider` in TypeScript, the static `get` in

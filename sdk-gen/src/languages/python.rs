@@ -16,7 +16,7 @@
 //!
 //! Source: `genResource`, `genFunction`, `genAwaitableType`, `genType` in `pkg/codegen/python/gen.go`.
 
-use crate::native::Level;
+use crate::native::PropertyScope;
 
 /// The members of a `dict`.
 const DICT_MEMBERS: [&str; 11] =
@@ -45,17 +45,17 @@ const RESOURCE_MEMBERS: [&str; 5] = [
 const CONSTRUCTOR_NAMES: [&str; 4] = ["isinstance", "opts", "resource_name", "super"];
 
 /// Whether the property name is reserved at this level.
-pub(crate) fn is_reserved_property(level: Level, name: &str) -> bool {
+pub(crate) fn is_reserved_property(level: PropertyScope, name: &str) -> bool {
     let name = self::to_snake_case(name);
     let is_in = |names: &[&str]| names.contains(&name.as_str());
     let is_used_by_resources = || name == WARNINGS_MODULE || is_in(&CONSTRUCTOR_NAMES) || is_in(&RESOURCE_MEMBERS);
     name == "str"
         || is_in(&IMPORTED_MODULES)
         || match level {
-            Level::Provider => is_used_by_resources(),
-            Level::Resource | Level::Action => name == "exists" || is_used_by_resources(),
-            Level::Function | Level::List => name == "opts" || is_in(&FUNCTION_BUILTINS),
-            Level::Nested => name == WARNINGS_MODULE || is_in(&DICT_MEMBERS),
+            PropertyScope::Provider => is_used_by_resources(),
+            PropertyScope::Resource | PropertyScope::Action => name == "exists" || is_used_by_resources(),
+            PropertyScope::Function | PropertyScope::List => name == "opts" || is_in(&FUNCTION_BUILTINS),
+            PropertyScope::Nested => name == WARNINGS_MODULE || is_in(&DICT_MEMBERS),
         }
 }
 
@@ -97,9 +97,9 @@ pub(crate) fn to_snake_case(name: &str) -> String {
             }
             PreviousChar::Upper | PreviousChar::Acronym if upper => last = PreviousChar::Acronym,
             PreviousChar::Acronym if !character.is_ascii_digit() && character != 's' => {
-                let begun = word.pop();
+                let started = word.pop();
                 words.push(std::mem::take(&mut word));
-                word.extend(begun);
+                word.extend(started);
                 last = PreviousChar::Other;
             }
             _ => last = PreviousChar::Other,
@@ -133,7 +133,14 @@ mod tests {
 
     #[test]
     fn reserved_names_depend_on_level() {
-        let all = [Level::Provider, Level::Resource, Level::Action, Level::Function, Level::List, Level::Nested];
+        let all = [
+            PropertyScope::Provider,
+            PropertyScope::Resource,
+            PropertyScope::Action,
+            PropertyScope::Function,
+            PropertyScope::List,
+            PropertyScope::Nested,
+        ];
         let taken = |name| all.into_iter().filter(|level| is_reserved_property(*level, name)).collect::<Vec<_>>();
         assert_eq!(taken("str"), all);
         assert_eq!(taken("_builtins"), all);

@@ -36,10 +36,10 @@ enum Direction {
 /// Widens the unions that Python cannot handle.
 pub(crate) fn widen(spec: &mut PackageSpec) {
     let types = std::mem::take(&mut spec.types);
-    let mut widening = UnionWidener { types: &types, twins: BTreeMap::new() };
+    let mut widening = UnionWidener { types: &types, variants: BTreeMap::new() };
     let given = widening.reachable_tokens(root_types(spec, Direction::Input));
     let returned = widening.reachable_tokens(root_types(spec, Direction::Output));
-    widening.twins = widening.output_variants(given.intersection(&returned));
+    widening.variants = widening.output_variants(given.intersection(&returned));
     for resource in spec.resources.values_mut() {
         widening.widen_properties(resource.properties.values_mut(), Direction::Output);
         widening.widen_properties(resource.input_properties.values_mut(), Direction::Input);
@@ -56,24 +56,24 @@ pub(crate) fn widen(spec: &mut PackageSpec) {
         }
     }
     for (token, ty) in &types {
-        let way = if given.contains(token) { Direction::Input } else { Direction::Output };
-        spec.types.insert(token.clone(), widening.widen_complex_type(ty, way));
-        if let Some(twin) = widening.twins.get(token) {
+        let direction = if given.contains(token) { Direction::Input } else { Direction::Output };
+        spec.types.insert(token.clone(), widening.widen_complex_type(ty, direction));
+        if let Some(twin) = widening.variants.get(token) {
             spec.types.insert(twin.clone(), widening.widen_complex_type(ty, Direction::Output));
         }
     }
 }
 
 /// The types of all inputs or all outputs.
-fn root_types(spec: &PackageSpec, way: Direction) -> Vec<&TypeSpec> {
+fn root_types(spec: &PackageSpec, direction: Direction) -> Vec<&TypeSpec> {
     let mut properties: Vec<&PropertySpec> = Vec::new();
     let mut values = Vec::new();
-    if way == Direction::Input {
+    if direction == Direction::Input {
         properties.extend(spec.config.variables.values());
         properties.extend(spec.provider.input_properties.values());
     }
     for resource in spec.resources.values() {
-        match way {
+        match direction {
             Direction::Input => {
                 properties.extend(resource.input_properties.values());
                 properties.extend(resource.state_inputs.iter().flat_map(|state| state.properties.values()));
@@ -82,7 +82,7 @@ fn root_types(spec: &PackageSpec, way: Direction) -> Vec<&TypeSpec> {
         }
     }
     for function in spec.functions.values() {
-        match (way, &function.outputs) {
+        match (direction, &function.outputs) {
             (Direction::Input, _) => {
                 properties.extend(function.inputs.iter().flat_map(|inputs| inputs.properties.values()))
             }
@@ -99,7 +99,7 @@ struct UnionWidener<'t> {
     /// The package's original types.
     types: &'t BTreeMap<String, ComplexTypeSpec>,
     /// Maps input types to their output variants.
-    twins: BTreeMap<String, String>,
+    variants: BTreeMap<String, String>,
 }
 
 impl UnionWidener<'_> {
@@ -145,30 +145,30 @@ impl UnionWidener<'_> {
     }
 
     /// Whether Python fails on some values of this type, ignoring referenced types.
-    fn is_unsupported(&self, ty: &TypeSpec, way: Direction) -> bool {
+    fn is_unsupported(&self, ty: &TypeSpec, direction: Direction) -> bool {
         let is_object = |ty: &TypeSpec| ty.is_map() || self.resolve_object(ty).is_some();
-        ty.alternatives().iter().any(|one| one.is_array() || (way == Direction::Output && is_object(one)))
-            || ty.children().any(|part| self.is_unsupported(part, way))
+        ty.alternatives().iter().any(|one| one.is_array() || (direction == Direction::Output && is_object(one)))
+            || ty.children().any(|part| self.is_unsupported(part, direction))
     }
 
-    fn widen_type(&self, ty: &mut TypeSpec, way: Direction) {
-        if let (Direction::Output, Some(twin)) = (way, ty.token().and_then(|token| self.twins.get(token))) {
+    fn widen_type(&self, ty: &mut TypeSpec, direction: Direction) {
+        if let (Direction::Output, Some(twin)) = (direction, ty.token().and_then(|token| self.variants.get(token))) {
             *ty = TypeSpec::named(twin);
         }
-        if !ty.alternatives().is_empty() && self.is_unsupported(ty, way) {
+        if !ty.alternatives().is_empty() && self.is_unsupported(ty, direction) {
             *ty = TypeSpec::any();
         }
-        ty.children_mut().for_each(|part| self.widen_type(part, way));
+        ty.children_mut().for_each(|part| self.widen_type(part, direction));
     }
 
-    fn widen_properties<'p>(&self, properties: impl Iterator<Item = &'p mut PropertySpec>, way: Direction) {
-        properties.for_each(|property| self.widen_type(&mut property.ty, way));
+    fn widen_properties<'p>(&self, properties: impl Iterator<Item = &'p mut PropertySpec>, direction: Direction) {
+        properties.for_each(|property| self.widen_type(&mut property.ty, direction));
     }
 
-    fn widen_complex_type(&self, ty: &ComplexTypeSpec, way: Direction) -> ComplexTypeSpec {
+    fn widen_complex_type(&self, ty: &ComplexTypeSpec, direction: Direction) -> ComplexTypeSpec {
         let mut ty = ty.clone();
         if let ComplexTypeSpec::Object(object) = &mut ty {
-            self.widen_properties(object.properties.values_mut(), way);
+            self.widen_properties(object.properties.values_mut(), direction);
         }
         ty
     }

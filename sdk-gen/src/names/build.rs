@@ -9,15 +9,16 @@ use denobridge_core::schema::{
     Annotations, Attribute, AttributeType, Block, FunctionSignature, NestedBlock, Nesting, ProviderSchema, Schema,
 };
 
-use super::{ComponentNames, Field, ObjectNames, ResourceId, Returns, Shape, Source};
+use super::{ComponentNames, Field, FieldSource, ObjectNames, ResourceId, ReturnKind, Shape};
 use crate::case::camel_case;
 use crate::error::SchemaError;
-use crate::native::{self, ComponentKind, Level};
+use crate::native::{self, ComponentKind, PropertyScope};
 
 /// The table of the provider's configuration.
 pub(crate) fn build_provider(schema: &Schema) -> Result<Arc<ObjectNames>, SchemaError> {
-    let place = SchemaLocation { text: "provider configuration".to_owned(), level: Level::Provider, depth: 0 };
-    block_table(&schema.block, &place)
+    let location =
+        SchemaLocation { text: "provider configuration".to_owned(), level: PropertyScope::Provider, depth: 0 };
+    block_table(&schema.block, &location)
 }
 
 /// The tables of a component with a schema. `all` is the full provider schema.
@@ -28,12 +29,12 @@ pub(crate) fn build_component(
     schema: &Schema,
     all: &ProviderSchema,
 ) -> Result<Arc<ComponentNames>, SchemaError> {
-    let place = SchemaLocation::root(kind, type_name);
-    let fields = block_table(&schema.block, &place)?;
+    let location = SchemaLocation::root(kind, type_name);
+    let fields = block_table(&schema.block, &location)?;
     let id = if kind == ComponentKind::Resource { resource_id(&fields) } else { ResourceId::Absent };
     let returns = match kind {
-        ComponentKind::ListResource => Returns::Object(list_result_table(type_name, all, &place)?),
-        _ => Returns::Fields,
+        ComponentKind::ListResource => ReturnKind::Object(list_result_table(type_name, all, &location)?),
+        _ => ReturnKind::Fields,
     };
     let (own, type_name) = (pulumi_only_inputs(kind), Arc::clone(type_name));
     let parameters = Arc::default();
@@ -47,26 +48,26 @@ pub(crate) fn build_function(
     signature: &FunctionSignature,
 ) -> Result<Arc<ComponentNames>, SchemaError> {
     let kind = ComponentKind::Function;
-    let place = SchemaLocation::root(kind, name);
+    let location = SchemaLocation::root(kind, name);
     let mut fields = Vec::new();
     for parameter in &signature.parameters {
         let (required, optional) = (!parameter.allow_null, parameter.allow_null);
-        fields.push(Field { required, optional, ..plain_field(&parameter.name, &parameter.ty, &place)? });
+        fields.push(Field { required, optional, ..plain_field(&parameter.name, &parameter.ty, &location)? });
     }
     if let Some(rest) = &signature.variadic {
-        fields.push(Field { optional: true, ..plain_field(&rest.name, &Type::list(rest.ty.clone()), &place)? });
+        fields.push(Field { optional: true, ..plain_field(&rest.name, &Type::list(rest.ty.clone()), &location)? });
     }
-    let returned = build_shape(&signature.returns, &place.child("result")?)?;
+    let returned = build_shape(&signature.returns, &location.child("result")?)?;
     let returns = match returned {
-        Shape::Object(names) => Returns::Object(names),
+        Shape::Object(names) => ReturnKind::Object(names),
         shape => {
             let ty = signature.returns.without_optional();
             let field = Field::new(native::RESULT.into(), native::RESULT.into(), ty, shape);
-            Returns::Value(Box::new(Field { computed: true, ..field }))
+            ReturnKind::Value(Box::new(Field { computed: true, ..field }))
         }
     };
     let parameters = fields.iter().map(|field| Arc::clone(&field.terraform)).collect();
-    let (fields, own, type_name) = (build_table(fields, &place)?, pulumi_only_inputs(kind), Arc::clone(name));
+    let (fields, own, type_name) = (build_table(fields, &location)?, pulumi_only_inputs(kind), Arc::clone(name));
     let id = ResourceId::Absent;
     Ok(Arc::new(ComponentNames { kind, token, type_name, fields, own, parameters, returns, id }))
 }
@@ -91,19 +92,23 @@ pub(crate) fn pulumi_only_inputs(kind: ComponentKind) -> Arc<ObjectNames> {
 fn list_result_table(
     type_name: &str,
     all: &ProviderSchema,
-    place: &SchemaLocation,
+    location: &SchemaLocation,
 ) -> Result<Arc<ObjectNames>, SchemaError> {
-    let place = SchemaLocation { level: Level::Nested, ..place.child("results")? };
+    let location = SchemaLocation { level: PropertyScope::Nested, ..location.child("results")? };
     let found = |terraform: &str, pulumi: &str, shape: Shape| Field {
         computed: true,
         ..Field::new(terraform.into(), pulumi.into(), shape.ty(), shape)
     };
     let mut fields = vec![found("display_name", "displayName", Shape::String)];
     if let Some(identity) = all.identities.get(type_name) {
-        fields.push(found("identity", "identity", build_shape(&identity.implied_type(), &place.child("identity")?)?));
+        fields.push(found(
+            "identity",
+            "identity",
+            build_shape(&identity.implied_type(), &location.child("identity")?)?,
+        ));
     }
     if let Some(resource) = all.resources.get(type_name) {
-        let object = Shape::Object(block_table(&resource.block, &place.child("resource")?)?);
+        let object = Shape::Object(block_table(&resource.block, &location.child("resource")?)?);
         // Only present with `includeResource`.
         fields.push(Field { computed: false, optional: true, ..found("resource", "resource", object) });
     }
@@ -124,7 +129,7 @@ fn resource_id(fields: &ObjectNames) -> ResourceId {
 struct SchemaLocation {
     /// For messages.
     text: String,
-    level: Level,
+    level: PropertyScope,
     depth: usize,
 }
 
@@ -135,46 +140,46 @@ impl SchemaLocation {
 
     fn child(&self, name: &str) -> Result<Self, SchemaError> {
         let text = match self.level {
-            Level::Nested => format!("{}.{name}", self.text),
+            PropertyScope::Nested => format!("{}.{name}", self.text),
             _ => format!("{}, {name}", self.text),
         };
         if self.depth >= MAX_DEPTH {
             return Err(SchemaError::TooDeep { place: text });
         }
-        Ok(Self { text, level: Level::Nested, depth: self.depth + 1 })
+        Ok(Self { text, level: PropertyScope::Nested, depth: self.depth + 1 })
     }
 }
 
-fn block_table(block: &Block, place: &SchemaLocation) -> Result<Arc<ObjectNames>, SchemaError> {
-    let mut fields = attribute_fields(&block.attributes, place)?;
+fn block_table(block: &Block, location: &SchemaLocation) -> Result<Arc<ObjectNames>, SchemaError> {
+    let mut fields = attribute_fields(&block.attributes, location)?;
     for nested in &block.blocks {
-        fields.push(nested_block_field(nested, place)?);
+        fields.push(nested_block_field(nested, location)?);
     }
-    build_table(fields, place)
+    build_table(fields, location)
 }
 
-fn attribute_fields(attributes: &[Attribute], place: &SchemaLocation) -> Result<Vec<Field>, SchemaError> {
-    attributes.iter().map(|item| attribute_field(item, place)).collect()
+fn attribute_fields(attributes: &[Attribute], location: &SchemaLocation) -> Result<Vec<Field>, SchemaError> {
+    attributes.iter().map(|item| attribute_field(item, location)).collect()
 }
 
-fn attribute_field(attribute: &Attribute, place: &SchemaLocation) -> Result<Field, SchemaError> {
-    let inside = place.child(&attribute.name)?;
+fn attribute_field(attribute: &Attribute, location: &SchemaLocation) -> Result<Field, SchemaError> {
+    let inside = location.child(&attribute.name)?;
     let (shape, source) = match &attribute.ty {
-        AttributeType::Plain(ty) => (build_shape(ty, &inside)?, Source::Attribute),
+        AttributeType::Plain(ty) => (build_shape(ty, &inside)?, FieldSource::Attribute),
         AttributeType::Nested(nested) => {
             let objects = build_table(attribute_fields(&nested.attributes, &inside)?, &inside)?;
-            (apply_nesting(nested.nesting, Shape::Object(objects)), Source::NestedAttribute(nested.nesting))
+            (apply_nesting(nested.nesting, Shape::Object(objects)), FieldSource::NestedAttribute(nested.nesting))
         }
     };
     let ty = attribute.implied_type();
-    let is_id = place.level == Level::Resource
+    let is_id = location.level == PropertyScope::Resource
         && &*attribute.name == "id"
         && ty == Type::String
         && attribute.computed
         && !attribute.required
         && !attribute.optional
         && !attribute.sensitive;
-    let names = named_field(&attribute.name, attribute.annotations.as_deref(), is_id, place)?;
+    let names = named_field(&attribute.name, attribute.annotations.as_deref(), is_id, location)?;
     Ok(Field {
         ty,
         shape,
@@ -191,47 +196,47 @@ fn attribute_field(attribute: &Attribute, place: &SchemaLocation) -> Result<Fiel
     })
 }
 
-fn nested_block_field(nested: &NestedBlock, place: &SchemaLocation) -> Result<Field, SchemaError> {
-    let content = block_table(&nested.block, &place.child(&nested.name)?)?;
+fn nested_block_field(nested: &NestedBlock, location: &SchemaLocation) -> Result<Field, SchemaError> {
+    let content = block_table(&nested.block, &location.child(&nested.name)?)?;
     Ok(Field {
         ty: nested.implied_type(),
         shape: apply_nesting(nested.nesting, Shape::Object(content)),
-        source: Source::Block(nested.nesting),
+        source: FieldSource::Block(nested.nesting),
         required: nested.min_items > 0,
         optional: nested.min_items == 0,
         computed: nested.block.computed,
-        ..named_field(&nested.name, None, false, place)?
+        ..named_field(&nested.name, None, false, location)?
     })
 }
 
 /// A field of a plain type that is neither required nor optional yet.
-fn plain_field(name: &Arc<str>, ty: &Type, place: &SchemaLocation) -> Result<Field, SchemaError> {
-    let shape = build_shape(ty, &place.child(name)?)?;
-    Ok(Field { ty: ty.without_optional(), shape, ..named_field(name, None, false, place)? })
+fn plain_field(name: &Arc<str>, ty: &Type, location: &SchemaLocation) -> Result<Field, SchemaError> {
+    let shape = build_shape(ty, &location.child(name)?)?;
+    Ok(Field { ty: ty.without_optional(), shape, ..named_field(name, None, false, location)? })
 }
 
 /// The structure of a type.
-fn build_shape(ty: &Type, place: &SchemaLocation) -> Result<Shape, SchemaError> {
+fn build_shape(ty: &Type, location: &SchemaLocation) -> Result<Shape, SchemaError> {
     Ok(match ty {
         Type::String => Shape::String,
         Type::Number => Shape::Number,
         Type::Bool => Shape::Bool,
         Type::Dynamic => Shape::Dynamic,
-        Type::List(element) => Shape::List(Arc::new(build_shape(element, &place.child("*")?)?)),
-        Type::Set(element) => Shape::Set(Arc::new(build_shape(element, &place.child("*")?)?)),
-        Type::Map(element) => Shape::Map(Arc::new(build_shape(element, &place.child("*")?)?)),
+        Type::List(element) => Shape::List(Arc::new(build_shape(element, &location.child("*")?)?)),
+        Type::Set(element) => Shape::Set(Arc::new(build_shape(element, &location.child("*")?)?)),
+        Type::Map(element) => Shape::Map(Arc::new(build_shape(element, &location.child("*")?)?)),
         Type::Object(object) => {
-            let members = object.attributes.iter().map(|(name, ty)| {
+            let fields = object.attributes.iter().map(|(name, ty)| {
                 let optional = object.optional.contains(name);
-                Ok(Field { required: !optional, optional, ..plain_field(name, ty, place)? })
+                Ok(Field { required: !optional, optional, ..plain_field(name, ty, location)? })
             });
-            Shape::Object(build_table(members.collect::<Result<_, _>>()?, place)?)
+            Shape::Object(build_table(fields.collect::<Result<_, _>>()?, location)?)
         }
         Type::Tuple(elements) => {
             let elements = elements
                 .iter()
                 .enumerate()
-                .map(|(index, element)| build_shape(element, &place.child(&index.to_string())?));
+                .map(|(index, element)| build_shape(element, &location.child(&index.to_string())?));
             Shape::Tuple(elements.collect::<Result<_, _>>()?)
         }
     })
@@ -252,24 +257,24 @@ fn named_field(
     terraform: &Arc<str>,
     annotations: Option<&Annotations>,
     is_id: bool,
-    place: &SchemaLocation,
+    location: &SchemaLocation,
 ) -> Result<Field, SchemaError> {
     let explicit = annotations.and_then(|annotations| annotations.pulumi_name.clone());
     let pulumi = match explicit {
         _ if is_id => Arc::clone(terraform),
-        Some(name) if native::is_reserved(place.level, &name) => {
+        Some(name) if native::is_reserved(location.level, &name) => {
             return Err(SchemaError::ReservedName {
-                place: place.text.clone(),
+                place: location.text.clone(),
                 attribute: terraform.to_string(),
                 name: name.to_string(),
             });
         }
         Some(name) => name,
-        None => native::property_name(place.level, terraform).into(),
+        None => native::property_name(location.level, terraform).into(),
     };
     if let Some(problem) = native::property_name_error(&pulumi) {
         return Err(SchemaError::InvalidName {
-            place: place.text.clone(),
+            place: location.text.clone(),
             attribute: terraform.to_string(),
             name: pulumi.to_string(),
             problem,
@@ -281,11 +286,11 @@ fn named_field(
 }
 
 /// Sorts fields into a table and rejects duplicate names.
-fn build_table(mut fields: Vec<Field>, place: &SchemaLocation) -> Result<Arc<ObjectNames>, SchemaError> {
+fn build_table(mut fields: Vec<Field>, location: &SchemaLocation) -> Result<Arc<ObjectNames>, SchemaError> {
     fields.sort_by(|left, right| left.terraform.cmp(&right.terraform));
-    ensure_unique(fields.iter(), "Terraform", place, |field| field.terraform.to_string())?;
+    ensure_unique(fields.iter(), "Terraform", location, |field| field.terraform.to_string())?;
     // Some SDK generators ignore case and non-alphanumeric characters.
-    ensure_unique(fields.iter(), "Pulumi programs", place, |field| {
+    ensure_unique(fields.iter(), "Pulumi programs", location, |field| {
         field
             .pulumi
             .chars()
@@ -295,14 +300,14 @@ fn build_table(mut fields: Vec<Field>, place: &SchemaLocation) -> Result<Arc<Obj
     })?;
     // Only explicit script names can collide: the built-in `id` can coexist with a script's renamed `id`.
     let is_scripts = |field: &&Field| field.annotations.as_ref().is_some_and(|given| given.script_name.is_some());
-    ensure_unique(fields.iter().filter(is_scripts), "scripts", place, |field| field.script.to_string())?;
+    ensure_unique(fields.iter().filter(is_scripts), "scripts", location, |field| field.script.to_string())?;
     Ok(Arc::new(ObjectNames::new(fields)))
 }
 
 fn ensure_unique<'f>(
     fields: impl Iterator<Item = &'f Field>,
     language: &'static str,
-    place: &SchemaLocation,
+    location: &SchemaLocation,
     key: impl Fn(&Field) -> String,
 ) -> Result<(), SchemaError> {
     let mut seen: BTreeMap<String, &Field> = BTreeMap::new();
@@ -314,7 +319,7 @@ fn ensure_unique<'f>(
                 _ => &field.pulumi,
             };
             return Err(SchemaError::NameCollision {
-                place: place.text.clone(),
+                place: location.text.clone(),
                 first: first.terraform.to_string(),
                 second: field.terraform.to_string(),
                 name: name.to_string(),

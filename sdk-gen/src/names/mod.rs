@@ -18,6 +18,10 @@ pub use package::PackageNames;
 
 use crate::native::ComponentKind;
 
+// Released names.
+#[doc(hidden)]
+pub use self::{FieldSource as Source, ReturnKind as Returns};
+
 /// The names of one component.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ComponentNames {
@@ -36,14 +40,14 @@ pub struct ComponentNames {
     /// the signature, because a bridged provider's parameter names can be missing or duplicated.
     pub parameters: Arc<[Arc<str>]>,
     /// The return type.
-    pub returns: Returns,
+    pub returns: ReturnKind,
     /// Where its Pulumi id comes from.
     pub id: ResourceId,
 }
 
 /// A component's return type in Pulumi.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Returns {
+pub enum ReturnKind {
     /// The component's output fields.
     Fields,
     /// A separate object type.
@@ -91,7 +95,7 @@ pub struct Field {
     /// The structure of the value, including nested name tables.
     pub shape: Shape,
     /// Which part of a schema it comes from.
-    pub source: Source,
+    pub source: FieldSource,
     /// The program must set it.
     pub required: bool,
     /// The program may set it.
@@ -114,7 +118,7 @@ pub struct Field {
 
 /// Which part of a schema a field comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Source {
+pub enum FieldSource {
     /// An attribute of a plain type, or a field of an object type.
     Attribute,
     /// An attribute with nested attributes.
@@ -223,7 +227,7 @@ impl Field {
             pulumi,
             ty,
             shape,
-            source: Source::Attribute,
+            source: FieldSource::Attribute,
             required: false,
             optional: false,
             computed: false,

@@ -9,7 +9,7 @@ use super::types::{Direction, TypeWriter};
 use super::{describe_component, filter_properties, pulumi_names, pulumi_only_properties};
 use crate::error::SchemaError;
 use crate::languages;
-use crate::names::{ComponentNames, Field, ObjectNames, Returns};
+use crate::names::{ComponentNames, Field, ObjectNames, ReturnKind};
 use crate::native::{ComponentKind, RESULT};
 
 /// A data source, an ephemeral resource or a list resource as a function called `name`.
@@ -32,7 +32,7 @@ pub(super) fn from_schema(
     defaults::add_defaults(&mut inputs, fields);
     let inputs = object_spec(inputs, pulumi_names(fields, |field| field.required));
     let outputs = match &names.returns {
-        Returns::Fields => {
+        ReturnKind::Fields => {
             let mut properties = filter_properties(fields, &all, Field::is_output);
             if names.kind == ComponentKind::EphemeralResource {
                 // Ephemeral results are secret regardless of the schema, except for the program's own inputs.
@@ -130,24 +130,24 @@ fn function_description(signature: &FunctionSignature) -> String {
 fn return_spec(
     name: &str,
     names: &ComponentNames,
-    returns: &Returns,
+    returns: &ReturnKind,
     types: &mut TypeWriter<'_>,
 ) -> Result<ReturnSpec, SchemaError> {
     // The suffix separates result types from parameter types. List result types already have it.
     let suffix = if names.kind == ComponentKind::Function { "Result" } else { "" };
-    let (name, place) = (format!("{name}{suffix}"), format!("the result of the {}", describe_component(names)));
+    let (name, location) = (format!("{name}{suffix}"), format!("the result of the {}", describe_component(names)));
     let fields = match returns {
-        Returns::Fields => &names.fields,
-        Returns::Object(fields) => fields,
-        Returns::Value(field) => {
+        ReturnKind::Fields => &names.fields,
+        ReturnKind::Object(fields) => fields,
+        ReturnKind::Value(field) => {
             let field = ObjectNames::new(vec![(**field).clone()]);
             let mut properties =
-                types.root_properties(&name, &place, &field, DocSource::None, Direction::OutputOnly)?;
+                types.root_properties(&name, &location, &field, DocSource::None, Direction::OutputOnly)?;
             let ty = properties.pop_first().map(|(_, PropertySpec { ty, .. })| ty);
             return Ok(ReturnSpec::Value(ty.unwrap_or_default()));
         }
     };
-    let properties = types.root_properties(&name, &place, fields, DocSource::None, Direction::OutputOnly)?;
+    let properties = types.root_properties(&name, &location, fields, DocSource::None, Direction::OutputOnly)?;
     Ok(ReturnSpec::Object(object_spec(properties, pulumi_names(fields, |field| field.required || field.computed))))
 }
 

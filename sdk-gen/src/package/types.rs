@@ -63,14 +63,14 @@ impl<'p> TypeWriter<'p> {
 
     fn property_spec(&mut self, field: &Field, parent: &TypeLocation<'_>) -> Result<PropertySpec, SchemaError> {
         let entry = parent.docs.find(&field.terraform);
-        let place = TypeLocation {
+        let location = TypeLocation {
             type_name: native::type_name(&parent.type_name, &field.pulumi),
             path: format!("{}{}", parent.path, field.terraform),
             docs: entry.inside,
             side: if field.is_input() { parent.side } else { Direction::OutputOnly },
         };
         Ok(PropertySpec {
-            ty: self.field_type(field, &place)?,
+            ty: self.field_type(field, &location)?,
             description: docs::description_text(&entry.description),
             deprecation_message: docs::deprecation_message(entry.deprecation),
             secret: field.sensitive,
@@ -80,52 +80,52 @@ impl<'p> TypeWriter<'p> {
         })
     }
 
-    fn field_type(&mut self, field: &Field, place: &TypeLocation<'_>) -> Result<TypeSpec, SchemaError> {
+    fn field_type(&mut self, field: &Field, location: &TypeLocation<'_>) -> Result<TypeSpec, SchemaError> {
         if let Some(annotations) = &field.annotations {
             if !annotations.union_of.is_empty() {
                 return Ok(TypeSpec::one_of(annotations.union_of.iter().map(verbatim_type)));
             }
             let primitive = matches!(field.shape, Shape::String | Shape::Number | Shape::Bool);
             if !annotations.enum_values.is_empty() && primitive {
-                return self.enum_type(field, &annotations.enum_values, place);
+                return self.enum_type(field, &annotations.enum_values, location);
             }
         }
         if let Some(integers) = integer_type(&field.shape).filter(|_| field.is_whole()) {
             return Ok(integers);
         }
         match field.shape.element() {
-            Some(element) if field.flattened => self.shape_type(element, place),
-            _ => self.shape_type(&field.shape, place),
+            Some(element) if field.flattened => self.shape_type(element, location),
+            _ => self.shape_type(&field.shape, location),
         }
     }
 
-    fn shape_type(&mut self, shape: &Shape, place: &TypeLocation<'_>) -> Result<TypeSpec, SchemaError> {
+    fn shape_type(&mut self, shape: &Shape, location: &TypeLocation<'_>) -> Result<TypeSpec, SchemaError> {
         Ok(match shape {
             Shape::String => TypeSpec::string(),
             Shape::Number => TypeSpec::number(),
             Shape::Bool => TypeSpec::boolean(),
             Shape::Dynamic => TypeSpec::any(),
-            Shape::List(element) | Shape::Set(element) => TypeSpec::array(self.shape_type(element, place)?),
-            Shape::Map(element) => TypeSpec::map(self.shape_type(element, place)?),
-            Shape::Object(names) => self.object_type(names, place)?,
+            Shape::List(element) | Shape::Set(element) => TypeSpec::array(self.shape_type(element, location)?),
+            Shape::Map(element) => TypeSpec::map(self.shape_type(element, location)?),
+            Shape::Object(names) => self.object_type(names, location)?,
             Shape::Tuple(elements) => {
                 let elements = elements.iter().enumerate().map(|(index, element)| {
-                    let mut place = place.clone();
-                    place.type_name.push_str(&format!("Item{}", index + 1));
-                    place.path.push_str(&format!("[{index}]"));
-                    self.shape_type(element, &place)
+                    let mut location = location.clone();
+                    location.type_name.push_str(&format!("Item{}", index + 1));
+                    location.path.push_str(&format!("[{index}]"));
+                    self.shape_type(element, &location)
                 });
                 TypeSpec::array(TypeSpec::one_of(elements.collect::<Result<Vec<_>, _>>()?))
             }
         })
     }
 
-    fn object_type(&mut self, names: &ObjectNames, place: &TypeLocation<'_>) -> Result<TypeSpec, SchemaError> {
-        let inside = TypeLocation { path: format!("{}.", place.path), ..place.clone() };
+    fn object_type(&mut self, names: &ObjectNames, location: &TypeLocation<'_>) -> Result<TypeSpec, SchemaError> {
+        let inside = TypeLocation { path: format!("{}.", location.path), ..location.clone() };
         let mut properties = Properties::new();
         let (mut for_inputs, mut for_outputs) = (Vec::new(), Vec::new());
         // Output-only types omit write-only fields.
-        let kept = |field: &&Field| !(field.write_only && place.side == Direction::OutputOnly);
+        let kept = |field: &&Field| !(field.write_only && location.side == Direction::OutputOnly);
         for field in names.properties().filter(kept) {
             properties.insert(field.pulumi.to_string(), self.property_spec(field, &inside)?);
             if field.required {
@@ -137,7 +137,7 @@ impl<'p> TypeWriter<'p> {
         }
         for_inputs.sort();
         for_outputs.sort();
-        let spec = match place.side {
+        let spec = match location.side {
             Direction::OutputOnly => ObjectTypeSpec { properties, required: for_outputs, ..ObjectTypeSpec::default() },
             // Inputs and outputs share one required list. It follows the inputs, minus write-only properties. Only
             // TypeScript supports separate lists.
@@ -148,17 +148,17 @@ impl<'p> TypeWriter<'p> {
                 ObjectTypeSpec { properties, required, language, ..ObjectTypeSpec::default() }
             }
         };
-        self.add_type(ComplexTypeSpec::Object(spec), place)
+        self.add_type(ComplexTypeSpec::Object(spec), location)
     }
 
     fn enum_type(
         &mut self,
         field: &Field,
         values: &[Value],
-        place: &TypeLocation<'_>,
+        location: &TypeLocation<'_>,
     ) -> Result<TypeSpec, SchemaError> {
-        let ty = if field.is_whole() { TypeSpec::integer() } else { self.shape_type(&field.shape, place)? };
-        let error = |problem: String| SchemaError::InvalidEnum { attribute: place.path.clone(), problem };
+        let ty = if field.is_whole() { TypeSpec::integer() } else { self.shape_type(&field.shape, location)? };
+        let error = |problem: String| SchemaError::InvalidEnum { attribute: location.path.clone(), problem };
         let mut specs: Vec<EnumValueSpec> = Vec::new();
         for (index, value) in values.iter().enumerate() {
             if value.ty() != field.ty {
@@ -179,13 +179,13 @@ impl<'p> TypeWriter<'p> {
             let nameless = value.as_str().is_some_and(|text| !text.contains(|c: char| c.is_ascii_alphanumeric()));
             specs.push(EnumValueSpec { name: nameless.then(|| format!("Value{}", index + 1)), value });
         }
-        self.add_type(ComplexTypeSpec::Enum(EnumTypeSpec { ty, values: specs }), place)
+        self.add_type(ComplexTypeSpec::Enum(EnumTypeSpec { ty, values: specs }), location)
     }
 
-    fn add_type(&mut self, spec: ComplexTypeSpec, place: &TypeLocation<'_>) -> Result<TypeSpec, SchemaError> {
-        let token = native::token(self.package, &place.type_name);
-        if let Some(first) = self.owners.insert(token.to_lowercase(), place.path.clone()) {
-            return Err(SchemaError::TokenCollision { first, second: place.path.clone(), token });
+    fn add_type(&mut self, spec: ComplexTypeSpec, location: &TypeLocation<'_>) -> Result<TypeSpec, SchemaError> {
+        let token = native::token(self.package, &location.type_name);
+        if let Some(first) = self.owners.insert(token.to_lowercase(), location.path.clone()) {
+            return Err(SchemaError::TokenCollision { first, second: location.path.clone(), token });
         }
         let reference = TypeSpec::named(&token);
         self.types.insert(token, spec);

@@ -7,7 +7,7 @@ use denobridge_core::schema::{
     Attribute, Description, FunctionParameter, FunctionSignature, IdentityAttribute, IdentitySchema, Nesting,
     ProviderSchema,
 };
-use denobridge_sdk_gen::{ComponentKind, Package, Returns, generate};
+use denobridge_sdk_gen::{ComponentKind, Package, ReturnKind, generate};
 use serde_json::{Value as Json, json};
 
 use crate::support::{acme_options, acme_schema, block, computed, optional, required, schema};
@@ -146,9 +146,11 @@ fn renames_reserved_pulumi_inputs() {
 fn return_types_have_name_tables() {
     let names = package().names;
     let returns = |token: &str| names.component(token).unwrap().returns.clone();
-    assert_eq!(returns("acme:index:getZone"), Returns::Fields);
-    assert!(matches!(returns("acme:index:joinId"), Returns::Value(field) if field.ty == Type::String));
-    assert!(matches!(returns("acme:index:parseId"), Returns::Object(fields) if fields.by_pulumi("zoneName").is_some()));
+    assert_eq!(returns("acme:index:getZone"), ReturnKind::Fields);
+    assert!(matches!(returns("acme:index:joinId"), ReturnKind::Value(field) if field.ty == Type::String));
+    assert!(
+        matches!(returns("acme:index:parseId"), ReturnKind::Object(fields) if fields.by_pulumi("zoneName").is_some())
+    );
 }
 
 #[test]

@@ -65,9 +65,9 @@ fn dotnet_members_differ_from_class_names() {
         for (class, other, properties) in dotnet_classes(&schema) {
             let mut members = BTreeSet::from([other.to_owned()]);
             for (name, property) in properties.as_object().into_iter().flatten() {
-                let member = dotnet_member(name, property);
-                assert_ne!(member, class, "{}", package.names.package);
-                assert!(members.insert(member), "{name} of {class} in {}", package.names.package);
+                let field = dotnet_member(name, property);
+                assert_ne!(field, class, "{}", package.names.package);
+                assert!(members.insert(field), "{name} of {class} in {}", package.names.package);
             }
         }
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use denobridge_core::cty::{Path, PathStep, Type, Value};
 use denobridge_core::schema::{Attribute, Nesting, Schema};
 use denobridge_sdk_gen::{
-    ComponentKind, ObjectNames, PackageNames, PropertyPath, PropertyStep, ResourceId, Shape, Source, generate,
+    ComponentKind, FieldSource, ObjectNames, PackageNames, PropertyPath, PropertyStep, ResourceId, Shape, generate,
 };
 use proptest::prelude::*;
 
@@ -104,7 +104,7 @@ fn maps_all_block_nesting_modes() {
         let attributes = vec![optional("some_name", Type::String), optional("any_thing", Type::Dynamic)];
         let (fields, _) = resource_names(schema(vec![], vec![block("my_block", nesting, attributes)]));
         let field = fields.by_pulumi("myBlock").unwrap();
-        assert_eq!(field.source, Source::Block(nesting));
+        assert_eq!(field.source, FieldSource::Block(nesting));
         let content = match (&field.shape, nesting) {
             (Shape::Object(names), Nesting::Single | Nesting::Group) => names,
             (Shape::List(element), Nesting::List)

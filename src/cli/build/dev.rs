@@ -34,13 +34,10 @@ pub(crate) async fn run(arguments: DevArgs) -> ExitCode {
     print_result(install(&arguments).await)
 }
 
-/// Installs the package at `path` into the default mirror of the project in `folder`.
-pub(in crate::cli) async fn install_in_project(path: &Path, folder: &Path) -> Result<(), String> {
+/// Installs the package at `path` into the default mirror of the project in `dir`.
+pub(in crate::cli) async fn install_in_project(path: &Path, dir: &Path) -> Result<(), String> {
     let package = PackageArgs { path: path.to_owned(), version: None, address: None, allow: Vec::new() };
-    install(&DevArgs { package, mirror: folder.join(DEFAULT_MIRROR) })
-        .await
-        .map(drop)
-        .map_err(|error| error.to_string())
+    install(&DevArgs { package, mirror: dir.join(DEFAULT_MIRROR) }).await.map(drop).map_err(|error| error.to_string())
 }
 
 async fn install(DevArgs { package, mirror }: &DevArgs) -> Result<String, BuildError> {
@@ -49,10 +46,10 @@ async fn install(DevArgs { package, mirror }: &DevArgs) -> Result<String, BuildE
     load_schema(&call, &opened).await?;
     let (name, version) = (&opened.package.name, installable_version(&opened.package.version));
     let address = SourceAddress::parse(package.address.as_deref(), name)?;
-    let folders = address.mirror_dirs(mirror);
+    let dirs = address.mirror_dirs(mirror);
     let platform = Platform::current().to_string();
     let archive = format!("terraform-provider-{name}_{version}_{platform}.zip");
-    ensure_no_conflicts(folders.iter().map(|folder| folder.join(&archive)))?;
+    ensure_no_conflicts(dirs.iter().map(|dir| dir.join(&archive)))?;
 
     let absolute = |path: &Path| std::path::absolute(path).map_err(writing(path));
     let live = DevPackage {
@@ -63,8 +60,8 @@ async fn install(DevArgs { package, mirror }: &DevArgs) -> Result<String, BuildE
         snapshot: absolute(&mirror.join(address.qualified()).join("schemas.json"))?,
     };
     let executable = std::env::current_exe().map_err(BuildError::CurrentExe)?;
-    for folder in folders {
-        let provider = provider_path(&folder, name, version);
+    for dir in dirs {
+        let provider = provider_path(&dir, name, version);
         // With a link, upgrading denobridge would invalidate the checksum in the lock file.
         link_or_copy(&executable, &provider, true).map_err(writing(&provider))?;
         let sidecar = provider.with_file_name(Sidecar::file_name(name));

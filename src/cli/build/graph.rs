@@ -127,10 +127,10 @@ impl ModuleGraph {
     }
 }
 
-/// A Deno subcommand that runs in `folder`, from which Deno discovers its configuration.
-pub(super) fn deno_command(deno: &Path, subcommand: &str, folder: &Path) -> Command {
+/// A Deno subcommand that runs in `dir`, from which Deno discovers its configuration.
+pub(super) fn deno_command(deno: &Path, subcommand: &str, dir: &Path) -> Command {
     let mut command = Command::new(deno);
-    command.args([subcommand, "--quiet"]).current_dir(folder).stdin(Stdio::null()).kill_on_drop(true);
+    command.args([subcommand, "--quiet"]).current_dir(dir).stdin(Stdio::null()).kill_on_drop(true);
     // Deno's errors are shown to users, and `RUST_BACKTRACE` is not meant for Deno.
     command.envs([("NO_COLOR", "1"), ("DENO_NO_UPDATE_CHECK", "1"), ("RUST_BACKTRACE", "0")]);
     command
@@ -163,24 +163,24 @@ mod tests {
 
     /// A folder with files in it, and a Deno whose starts are counted.
     fn setup_project(files: &[(&str, &str)]) -> (tempfile::TempDir, PathBuf) {
-        let place = tempfile::tempdir().unwrap();
-        let deno = place.path().join("counted-deno");
-        let starts = place.path().join("starts");
+        let temp = tempfile::tempdir().unwrap();
+        let deno = temp.path().join("counted-deno");
+        let starts = temp.path().join("starts");
         let counted =
             format!("#!/bin/sh\necho \"$*\" >> '{}'\nexec '{}' \"$@\"\n", starts.display(), testing::deno().display());
         denobridge_registry_testing::write_executable(&deno, counted).unwrap();
         for (name, text) in files {
-            let path = place.path().join(name);
+            let path = temp.path().join(name);
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             std::fs::write(path, text).unwrap();
         }
-        (place, deno)
+        (temp, deno)
     }
 
     /// What two scripts of the package `infra` load.
-    async fn loaded_modules(place: &Path, deno: &Path, scripts: [&str; 2]) -> Result<BTreeSet<PathBuf>, BuildError> {
-        let scripts = scripts.map(|script| place.join(script));
-        Ok(ModuleGraph::resolve(deno_command(deno, "info", &place.join("infra")), &scripts)
+    async fn loaded_modules(path: &Path, deno: &Path, scripts: [&str; 2]) -> Result<BTreeSet<PathBuf>, BuildError> {
+        let scripts = scripts.map(|script| path.join(script));
+        Ok(ModuleGraph::resolve(deno_command(deno, "info", &path.join("infra")), &scripts)
             .await?
             .local_files()
             .collect())
@@ -188,7 +188,7 @@ mod tests {
 
     #[tokio::test]
     async fn runs_deno_once_for_all_scripts() {
-        let (place, deno) = setup_project(&[
+        let (temp, deno) = setup_project(&[
             ("infra/deno.json", r#"{"imports": {"shared/": "../shared/"}}"#),
             ("infra/one.ts", "import 'shared/both.ts';"),
             ("infra/deep er/two.ts", "import 'shared/both.ts'; import '../own.ts';"),
@@ -197,25 +197,25 @@ mod tests {
             ("shared/more.ts", "export {};"),
             ("shared/unused.ts", ""),
         ]);
-        let place = place.path().canonicalize().unwrap();
-        let files = loaded_modules(&place, &deno, ["infra/one.ts", "infra/deep er/two.ts"]).await.unwrap();
-        let names: Vec<_> = files.iter().map(|file| file.strip_prefix(&place).unwrap().to_str().unwrap()).collect();
+        let path = temp.path().canonicalize().unwrap();
+        let files = loaded_modules(&path, &deno, ["infra/one.ts", "infra/deep er/two.ts"]).await.unwrap();
+        let names: Vec<_> = files.iter().map(|file| file.strip_prefix(&path).unwrap().to_str().unwrap()).collect();
         let expected = ["infra/deep er/two.ts", "infra/one.ts", "infra/own.ts", "shared/both.ts", "shared/more.ts"];
         assert_eq!(names, expected);
-        assert_eq!(std::fs::read_to_string(place.join("starts")).unwrap().lines().count(), 1);
+        assert_eq!(std::fs::read_to_string(path.join("starts")).unwrap().lines().count(), 1);
     }
 
     #[tokio::test]
     async fn missing_module_error_names_script() {
-        let (place, deno) = setup_project(&[
+        let (temp, deno) = setup_project(&[
             ("infra/good.ts", "import './shared.ts';"),
             ("infra/bad.ts", "import './shared.ts'; import './between.ts';"),
             ("infra/shared.ts", "import './between_not.ts';"),
             ("infra/between_not.ts", ""),
             ("infra/between.ts", "await import('./gone.ts');"),
         ]);
-        let place = place.path().canonicalize().unwrap();
-        let error = loaded_modules(&place, &deno, ["infra/good.ts", "infra/bad.ts"]).await.unwrap_err().to_string();
+        let path = temp.path().canonicalize().unwrap();
+        let error = loaded_modules(&path, &deno, ["infra/good.ts", "infra/bad.ts"]).await.unwrap_err().to_string();
         assert!(error.contains("gone.ts, imported by ") && error.contains("bad.ts: "), "{error}");
     }
 }

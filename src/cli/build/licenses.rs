@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use denobridge_core::url::redact_url;
 use denobridge_deno::release::BUNDLED_CACHE_DIR;
-use denobridge_download::{Access, Downloader, Limits};
+use denobridge_download::{Downloader, Limits, OriginTokens};
 use denobridge_process::user_file;
 use reqwest::Url;
 use serde_json::Value as Json;
@@ -23,11 +23,11 @@ const MAX_DOWNLOAD_BYTES: u64 = 64 << 20;
 /// How long a registry may send nothing.
 const READ_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Adds the licenses of denobridge and of the package in `folder`.
-pub(super) fn add_project_licenses(staging: &StagingDir, folder: &Path) -> Result<(), BuildError> {
+/// Adds the licenses of denobridge and of the package in `dir`.
+pub(super) fn add_project_licenses(staging: &StagingDir, dir: &Path) -> Result<(), BuildError> {
     staging.write("licenses/denobridge/LICENSE-APACHE", include_str!("../../../LICENSE-APACHE"))?;
     staging.write("licenses/denobridge/LICENSE-MIT", include_str!("../../../LICENSE-MIT"))?;
-    for entry in fs::read_dir(folder).map_err(read_error(folder))?.flatten() {
+    for entry in fs::read_dir(dir).map_err(read_error(dir))?.flatten() {
         if is_license_file(&entry.file_name().to_string_lossy()) && entry.path().is_file() {
             copy_file(&entry.path(), &staging.root.join("licenses/package").join(entry.file_name()))?;
         }
@@ -58,10 +58,10 @@ pub(super) async fn add_bundled_licenses(
 
 /// Completes the index for one platform. Each npm package is bundled whole, with its license files.
 pub(super) fn render_index(common: &str, packages: &[NpmPackage]) -> String {
-    let line = |NpmPackage { folder, manifest }: &NpmPackage| {
+    let line = |NpmPackage { dir, manifest }: &NpmPackage| {
         let field = |name: &str| manifest[name].as_str().unwrap_or_default();
         let (name, version, license) = (field("name"), field("version"), declared_license(manifest));
-        format!("npm:{name}@{version}: {license}; {BUNDLED_CACHE_DIR}/{}\n", to_slash_path(folder))
+        format!("npm:{name}@{version}: {license}; {BUNDLED_CACHE_DIR}/{}\n", to_slash_path(dir))
     };
     [common.to_owned()].into_iter().chain(packages.iter().map(line)).collect()
 }
@@ -81,7 +81,11 @@ async fn add_jsr_licenses(staging: &StagingDir, id: &str, jsr: &Url) -> Result<S
             first_delay: Duration::from_millis(250),
             ..Limits::default()
         };
-        client.read(&url, &Access::default(), limits).await.map(|document| document.body).map_err(failed_to(&task))
+        client
+            .read(&url, &OriginTokens::default(), limits)
+            .await
+            .map(|document| document.body)
+            .map_err(failed_to(&task))
     };
     #[derive(serde::Deserialize)]
     struct JsrMetadata {

@@ -63,11 +63,11 @@ pub(super) fn ensure_no_conflicts(paths: impl Iterator<Item = PathBuf>) -> Resul
     if existing.is_empty() { Ok(()) } else { Err(BuildError::MirrorConflict(existing)) }
 }
 
-/// Copies the zip archives among `release_files` into the provider's `folder` in a mirror.
-pub(super) fn copy_archives(release_files: &[PathBuf], folder: &Path) -> Result<Vec<PathBuf>, BuildError> {
-    std::fs::create_dir_all(folder).map_err(writing(folder))?;
+/// Copies the zip archives among `release_files` into the provider's `dir` in a mirror.
+pub(super) fn copy_archives(release_files: &[PathBuf], dir: &Path) -> Result<Vec<PathBuf>, BuildError> {
+    std::fs::create_dir_all(dir).map_err(writing(dir))?;
     let copy = |archive: &PathBuf| {
-        let file = folder.join(archive.file_name().unwrap_or_default());
+        let file = dir.join(archive.file_name().unwrap_or_default());
         // Terraform may be reading the archive that this one replaces.
         copy_atomically(archive, &file).map_err(writing(&file))?;
         Ok(file)
@@ -75,10 +75,10 @@ pub(super) fn copy_archives(release_files: &[PathBuf], folder: &Path) -> Result<
     release_files.iter().filter(|file| file.extension() == Some("zip".as_ref())).map(copy).collect()
 }
 
-/// The newest release in `folders` that is not newer than `version`, if denobridge built it.
-pub(super) fn previous_release(folders: &[PathBuf], name: &str, version: &str) -> Option<Release> {
+/// The newest release in `dirs` that is not newer than `version`, if denobridge built it.
+pub(super) fn previous_release(dirs: &[PathBuf], name: &str, version: &str) -> Option<Release> {
     let current = Version::parse(version).ok()?;
-    let entries = folders.iter().flat_map(std::fs::read_dir).flatten().flatten();
+    let entries = dirs.iter().flat_map(std::fs::read_dir).flatten().flatten();
     let archives = entries.filter_map(|entry| {
         // terraform-provider-NAME_VERSION_OS_ARCH.zip
         let version = Version::parse(entry.file_name().to_str()?.strip_suffix(".zip")?.split('_').nth(1)?).ok()?;
@@ -96,35 +96,35 @@ mod tests {
 
     #[test]
     fn hostless_address_uses_both_registries() {
-        let folders = |given| SourceAddress::parse(given, "infra").map(|address| address.mirror_dirs(Path::new("m")));
+        let dirs = |given| SourceAddress::parse(given, "infra").map(|address| address.mirror_dirs(Path::new("m")));
         let both = ["m/registry.terraform.io/local/infra", "m/registry.opentofu.org/local/infra"];
-        assert_eq!(folders(Some("local/infra")).unwrap(), both.map(PathBuf::from));
-        assert_eq!(folders(None).unwrap(), [both[0], both[1], "m/denobridge.invalid/local/infra"].map(PathBuf::from));
-        assert_eq!(folders(Some("example.com/acme/infra")).unwrap(), [Path::new("m/example.com/acme/infra")]);
+        assert_eq!(dirs(Some("local/infra")).unwrap(), both.map(PathBuf::from));
+        assert_eq!(dirs(None).unwrap(), [both[0], both[1], "m/denobridge.invalid/local/infra"].map(PathBuf::from));
+        assert_eq!(dirs(Some("example.com/acme/infra")).unwrap(), [Path::new("m/example.com/acme/infra")]);
         for invalid in ["infra", "acme/other", "../../infra", "/acme/infra"] {
-            assert!(folders(Some(invalid)).is_err(), "{invalid}");
+            assert!(dirs(Some(invalid)).is_err(), "{invalid}");
         }
     }
 
     /// Compressing a program takes most of the time of a build.
     #[test]
     fn copies_release_zip_archives() {
-        let place = tempfile::tempdir().unwrap();
-        let path = |name: &str| place.path().join(name);
+        let temp = tempfile::tempdir().unwrap();
+        let path = |name: &str| temp.path().join(name);
         std::fs::write(path("program"), "program").unwrap();
         let targets = ["linux_amd64", "windows_arm64"]
             .map(|platform| format!("{platform}={}", path("program").display()).parse().unwrap());
         let packager = denobridge_release::Packager { name: "infra", version: "1.2.0", targets: &targets, files: &[] };
-        let made = packager.terraform(&path("terraform"), None).unwrap();
+        let created = packager.terraform(&path("terraform"), None).unwrap();
         // Without the executable, the archives cannot be rebuilt.
         std::fs::remove_file(path("program")).unwrap();
         for _ in 0..2 {
-            let mirrored = copy_archives(&made, &path("mirror/example.com/acme/infra")).unwrap();
+            let mirrored = copy_archives(&created, &path("mirror/example.com/acme/infra")).unwrap();
             assert_eq!(mirrored.len(), 2);
-            for (mirrored, made) in mirrored.iter().zip(&made) {
+            for (mirrored, created) in mirrored.iter().zip(&created) {
                 assert!(mirrored.starts_with(path("mirror/example.com/acme/infra")), "{}", mirrored.display());
-                assert_eq!(mirrored.file_name(), made.file_name());
-                assert_eq!(std::fs::read(mirrored).unwrap(), std::fs::read(made).unwrap());
+                assert_eq!(mirrored.file_name(), created.file_name());
+                assert_eq!(std::fs::read(mirrored).unwrap(), std::fs::read(created).unwrap());
             }
         }
     }

@@ -31,7 +31,7 @@ use denobridge_deno::FindError;
 use denobridge_framework::documentation::{self, Documentation};
 use denobridge_process::files::without_dots;
 use denobridge_release::{Content, Entry, Packager, Target, UNSIGNED_NOTICE, require_empty};
-use denobridge_scripts::generic::{Runtime, ScriptedOptions};
+use denobridge_scripts::generic::{GenericOptions, Runtime};
 use denobridge_scripts::package::schema_warnings;
 use thiserror::Error;
 
@@ -40,7 +40,7 @@ use self::staging::StagingDir;
 use self::standalone::StandaloneBundle;
 use super::print_result;
 use crate::script_package::folder::{self, FolderError, LoadOptions, LoadedPackage};
-use crate::script_package::{self, CollectError, Collector, CollectorOptions, Release, TypedError};
+use crate::script_package::{self, CollectError, Collector, CollectorOptions, ProviderError, Release};
 
 /// Arguments shared by `denobridge build` and `denobridge dev`.
 #[derive(Debug, Args)]
@@ -102,7 +102,7 @@ enum BuildError {
     #[error(transparent)]
     Collect(#[from] CollectError),
     #[error(transparent)]
-    Typed(#[from] TypedError),
+    Typed(#[from] ProviderError),
     #[error("failed to {task}: {reason}")]
     Failed { task: String, reason: String },
     #[error("failed to load {module}, imported by {script}: {reason}")]
@@ -144,12 +144,12 @@ pub(super) async fn run(arguments: BuildArgs) -> ExitCode {
 async fn build_with_cleanup(arguments: &BuildArgs) -> Result<String, BuildError> {
     require_empty(&arguments.out)?;
     let out = without_dots(&std::path::absolute(&arguments.out).map_err(failed_to("resolve --out"))?);
-    let mut created = Vec::from(["terraform", "docs", "pulumi"].map(|folder| out.join(folder)));
-    created.retain(|folder| !folder.exists());
+    let mut created = Vec::from(["terraform", "docs", "pulumi"].map(|dir| out.join(dir)));
+    created.retain(|dir| !dir.exists());
     build(arguments).await.inspect_err(|_| {
-        for folder in created {
+        for dir in created {
             // The build's own error matters more.
-            let _ = std::fs::remove_dir_all(folder);
+            let _ = std::fs::remove_dir_all(dir);
         }
     })
 }
@@ -162,7 +162,7 @@ async fn build(arguments: &BuildArgs) -> Result<String, BuildError> {
     let (name, version) = (&opened.package.name, installable_version(&opened.package.version));
     let address = SourceAddress::parse(arguments.package.address.as_deref(), name)?;
     let mirrors = arguments.mirror.as_deref().map(|mirror| address.mirror_dirs(mirror)).unwrap_or_default();
-    ensure_no_conflicts(mirrors.iter().map(|folder| folder.join(version)))?;
+    ensure_no_conflicts(mirrors.iter().map(|dir| dir.join(version)))?;
     let targets = resolve_targets(arguments)?;
 
     let deno = options.deno.locate().await?;
@@ -189,7 +189,7 @@ async fn build(arguments: &BuildArgs) -> Result<String, BuildError> {
     let packager = Packager { name, version, targets: &targets, files: &entries };
     let terraform =
         packager.terraform_with(&arguments.out.join("terraform"), arguments.sign.as_deref(), &platform_files)?;
-    let mut made = terraform.clone();
+    let mut created = terraform.clone();
     let pages = Documentation::new(script_package::type_prefix(&opened.package)?, Arc::clone(&schema)).generate().pages;
     documentation::write(&arguments.out, &pages)?;
     if arguments.pulumi {
@@ -197,12 +197,12 @@ async fn build(arguments: &BuildArgs) -> Result<String, BuildError> {
         // Unlike Terraform, Pulumi installs version 0.0.0.
         let packager = Packager { version: &opened.package.version, ..packager };
         let schema = package.schema.to_value();
-        made.extend(packager.pulumi_with(&arguments.out.join("pulumi"), Some(&schema), &platform_files)?);
+        created.extend(packager.pulumi_with(&arguments.out.join("pulumi"), Some(&schema), &platform_files)?);
     }
     for mirror in &mirrors {
-        made.extend(copy_archives(&terraform, mirror)?);
+        created.extend(copy_archives(&terraform, mirror)?);
     }
-    Ok(format_summary(&opened, &made, arguments))
+    Ok(format_summary(&opened, &created, arguments))
 }
 
 /// The platforms to build for.
@@ -222,8 +222,8 @@ async fn load_package(call: &Call, arguments: &PackageArgs, collector: Collector
     for entry in &arguments.allow {
         folder::check_permission(entry).map_err(|problem| wrong("allow", entry, problem))?;
     }
-    let wishes = LoadOptions { allow: arguments.allow.clone(), ..LoadOptions::default() };
-    let mut opened = folder::open(call, &arguments.path, &wishes, &collector).await?;
+    let options = LoadOptions { allow: arguments.allow.clone(), ..LoadOptions::default() };
+    let mut opened = folder::open(call, &arguments.path, &options, &collector).await?;
     for warning in schema_warnings(&opened.package) {
         eprintln!("warning: {warning}");
     }
@@ -239,13 +239,13 @@ async fn load_package(call: &Call, arguments: &PackageArgs, collector: Collector
 
 /// The Terraform schema, from which the documentation and the Pulumi package are generated.
 async fn load_schema(call: &Call, opened: &LoadedPackage) -> Result<Arc<ProviderSchema>, BuildError> {
-    let options = ScriptedOptions { runtime: Runtime::default(), deno: None };
+    let options = GenericOptions { runtime: Runtime::default(), deno: None };
     let provider = script_package::provider(&opened.package, options)?;
     schema_of(call, &*provider).await.map_err(BuildError::Schema)
 }
 
-fn format_summary(opened: &LoadedPackage, made: &[PathBuf], arguments: &BuildArgs) -> String {
-    let mut lines: Vec<String> = made.iter().map(|file| file.display().to_string()).collect();
+fn format_summary(opened: &LoadedPackage, created: &[PathBuf], arguments: &BuildArgs) -> String {
+    let mut lines: Vec<String> = created.iter().map(|file| file.display().to_string()).collect();
     lines.push(arguments.out.join("docs").display().to_string());
     if let Some(permissions) = script_package::told_permissions(&opened.package) {
         lines.push(permissions);

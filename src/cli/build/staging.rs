@@ -38,19 +38,19 @@ pub(super) struct StagingDir {
 }
 
 impl StagingDir {
-    /// Stages the package in `folder`.
-    pub(super) async fn create(package: &ScriptPackage, folder: &Path, deno: &Path) -> Result<Self, BuildError> {
-        let folder = &without_dots(folder);
+    /// Stages the package in `dir`.
+    pub(super) async fn create(package: &ScriptPackage, dir: &Path, deno: &Path) -> Result<Self, BuildError> {
+        let dir = &without_dots(dir);
         let temporary = create_private_dir().map_err(failed_to("create a temporary folder"))?;
         let root = without_dots(&temporary.path().join(Release::folder_name(&package.name)));
         let mut staging = Self { package: package.clone(), root, deno: deno.to_owned(), temporary };
         // The sidecar file marks the folder as a release. Its content is not needed until the archives are written.
         write(&staging.temporary.path().join(Release::file_name(&package.name)), "")?;
 
-        let project = Project::find(&ConfigurationFile::Discovered, Some(folder));
-        let graphs = staging.source_graphs(folder).await?;
+        let project = Project::find(&ConfigurationFile::Discovered, Some(dir));
+        let graphs = staging.source_graphs(dir).await?;
         let files: BTreeSet<PathBuf> = graphs.iter().flat_map(|(_, graph)| graph.local_files()).collect();
-        let relocation = ModuleRelocator::new(&common_ancestor(folder, &files)?, &staging.root);
+        let relocation = ModuleRelocator::new(&common_ancestor(dir, &files)?, &staging.root);
         let relocation = relocation.map_err(failed_to("package the scripts"))?;
         staging.copy_modules(&files, &relocation)?;
         let imports = graphs.iter().flat_map(|(imports, graph)| graph.imports(imports.project()));
@@ -58,27 +58,27 @@ impl StagingDir {
         staging.write_descriptor(&ReleaseDescriptor::default())?;
         let projects = [&project].into_iter().chain(graphs.iter().map(|(imports, _)| imports.project()));
         staging.lock_dependencies(&projects.collect::<Vec<_>>()).await?;
-        licenses::add_project_licenses(&staging, folder)?;
+        licenses::add_project_licenses(&staging, dir)?;
         Ok(staging)
     }
 
     /// Resolves each script with the configuration that applies to it during development.
-    async fn source_graphs(&self, folder: &Path) -> Result<Vec<(ScriptImports, ModuleGraph)>, BuildError> {
+    async fn source_graphs(&self, dir: &Path) -> Result<Vec<(ScriptImports, ModuleGraph)>, BuildError> {
         let mut groups: BTreeMap<_, Vec<PathBuf>> = BTreeMap::new();
         for script in &self.package.scripts {
             let path = without_dots(Path::new(&script.location));
             let imports = ScriptImports::for_script(&ConfigurationFile::Discovered, &Location::File(path.clone()));
-            let own_folder = imports.project().folder.clone().filter(|own| own.starts_with(folder));
+            let own_folder = imports.project().folder.clone().filter(|own| own.starts_with(dir));
             groups
-                .entry((own_folder.unwrap_or_else(|| folder.to_owned()), imports.needs_npm_cache()))
+                .entry((own_folder.unwrap_or_else(|| dir.to_owned()), imports.needs_npm_cache()))
                 .or_default()
                 .push(path);
         }
         let mut graphs = Vec::new();
-        for ((folder, _), scripts) in groups {
+        for ((dir, _), scripts) in groups {
             let locations: Vec<_> = scripts.iter().cloned().map(Location::File).collect();
-            let imports = ScriptImports::new(&ConfigurationFile::Discovered, Some(&folder), &locations);
-            let mut info = deno_command(&self.deno, "info", &folder);
+            let imports = ScriptImports::new(&ConfigurationFile::Discovered, Some(&dir), &locations);
+            let mut info = deno_command(&self.deno, "info", &dir);
             info.args(self.import_flag()).args(imports.flags().map_err(failed_to("resolve the scripts' imports"))?);
             graphs.push((imports, ModuleGraph::resolve(info, &scripts).await?));
         }
@@ -186,14 +186,13 @@ impl StagingDir {
     }
 }
 
-/// The deepest folder that contains `folder` and all `files`, except those of the script library.
-fn common_ancestor(folder: &Path, files: &BTreeSet<PathBuf>) -> Result<PathBuf, BuildError> {
+/// The deepest folder that contains `dir` and all `files`, except those of the script library.
+fn common_ancestor(dir: &Path, files: &BTreeSet<PathBuf>) -> Result<PathBuf, BuildError> {
     let library = library::extracted_dir().ok();
     let files = files.iter().filter(|file| library.as_ref().is_none_or(|library| !file.starts_with(library)));
-    let mut common = folder;
+    let mut common = dir;
     for file in files {
-        common =
-            common.ancestors().find(|folder| file.starts_with(folder)).ok_or_else(|| outside_package_error(file))?;
+        common = common.ancestors().find(|dir| file.starts_with(dir)).ok_or_else(|| outside_package_error(file))?;
     }
     Ok(common.to_owned())
 }
@@ -210,9 +209,9 @@ pub(super) fn read_error(path: &Path) -> impl FnOnce(std::io::Error) -> BuildErr
     failed_to(format!("read {}", path.display()))
 }
 
-/// The files in `folder` and its subfolders, as relative paths.
-pub(super) fn list_relative_files(folder: &Path) -> Result<Vec<PathBuf>, BuildError> {
-    list_files(folder).map_err(read_error(folder))
+/// The files in `dir` and its subfolders, as relative paths.
+pub(super) fn list_relative_files(dir: &Path) -> Result<Vec<PathBuf>, BuildError> {
+    list_files(dir).map_err(read_error(dir))
 }
 
 /// Writes a file and creates its folder.

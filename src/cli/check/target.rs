@@ -40,11 +40,11 @@ pub(super) async fn load(
     let root = is_script.then(|| find_package_root(path)).flatten().unwrap_or_else(|| path.clone());
     // Without a manifest, only the command line can request permissions.
     let has_manifest = folder::root(&root).join(MANIFEST).is_file();
-    let wishes = LoadOptions {
+    let options = LoadOptions {
         allow: if has_manifest { Vec::new() } else { permissions.allow.clone() },
         ..LoadOptions::default()
     };
-    let opened = folder::open(&Call::new(), &root, &wishes, &settings.collector()?).await;
+    let opened = folder::open(&Call::new(), &root, &options, &settings.collector()?).await;
     let package = opened.map_err(|error| error.to_string())?.package;
 
     let resources = package.scripts.iter().filter(|script| script.description.kind == Kind::Resource);

@@ -13,23 +13,23 @@ use crate::cli::hosts::{SystemEnv, Tool};
 use crate::identity::VERSION;
 
 /// Runs all checks in dependency order.
-pub(super) async fn run_all(machine: &SystemEnv) -> Vec<CheckResult> {
-    let found = Deno::from(machine.deno_search()).locate().await;
+pub(super) async fn run_all(system: &SystemEnv) -> Vec<CheckResult> {
+    let found = Deno::from(system.deno_search()).locate().await;
     let mut findings =
-        vec![check_denobridge(machine), check_deno(machine, &found).await, check_deno_cache(found.ok().as_deref())];
+        vec![check_denobridge(system), check_deno(system, &found).await, check_deno_cache(found.ok().as_deref())];
     for tool in [Tool::Terraform, Tool::Opentofu, Tool::Pulumi] {
-        findings.extend(check_host(machine, tool));
+        findings.extend(check_host(system, tool));
     }
     findings
 }
 
-fn check_denobridge(machine: &SystemEnv) -> CheckResult {
-    let place = machine.program.as_deref().map_or_else(|| "unknown location".into(), Path::to_string_lossy);
+fn check_denobridge(system: &SystemEnv) -> CheckResult {
+    let place = system.program.as_deref().map_or_else(|| "unknown location".into(), Path::to_string_lossy);
     CheckResult::new(CheckStatus::Passed, "denobridge", format!("{VERSION} for {}, {place}", Platform::current()))
 }
 
 /// Checks the Deno executable that a provider would use.
-async fn check_deno(machine: &SystemEnv, found: &Result<PathBuf, FindError>) -> CheckResult {
+async fn check_deno(system: &SystemEnv, found: &Result<PathBuf, FindError>) -> CheckResult {
     let subject = "Deno";
     match found {
         Ok(program) => match query_version(program).await {
@@ -37,7 +37,7 @@ async fn check_deno(machine: &SystemEnv, found: &Result<PathBuf, FindError>) -> 
             Err(error) => CheckResult::new(CheckStatus::Failed, subject, error.to_string()).with_hint(error.advice()),
         },
         // Deno is downloaded on demand if there is a cache folder.
-        Err(FindError::NotAllowed { wish, found }) if machine.deno_search().cache.is_some() => {
+        Err(FindError::NotAllowed { wish, found }) if system.deno_search().cache.is_some() => {
             let found = format!("no installed version matches {wish}{found}");
             CheckResult::new(CheckStatus::Limited, subject, found).with_hint(
                 "Deno will be downloaded when the first script runs. To avoid the download, install Deno 2 \
@@ -65,11 +65,11 @@ fn check_deno_cache(deno: Option<&Path>) -> CheckResult {
     let info = capture_stdout(deno, &["info", "--json"])
         .ok()
         .and_then(|text| serde_json::from_str::<serde_json::Value>(&text).ok());
-    let Some(folder) = info.as_ref().and_then(|info| info["denoDir"].as_str()).map(PathBuf::from) else {
+    let Some(dir) = info.as_ref().and_then(|info| info["denoDir"].as_str()).map(PathBuf::from) else {
         return CheckResult::new(CheckStatus::Limited, subject, "`deno info` did not report a cache folder");
     };
-    let shown = folder.display();
-    match check_writable(&folder) {
+    let shown = dir.display();
+    match check_writable(&dir) {
         Ok(true) => CheckResult::new(CheckStatus::Passed, subject, shown.to_string()),
         Ok(false) => CheckResult::new(CheckStatus::Passed, subject, format!("{shown} (not created yet)")),
         Err(error) => CheckResult::new(CheckStatus::Failed, subject, format!("{shown} is not writable: {error}"))
@@ -81,23 +81,23 @@ fn check_deno_cache(deno: Option<&Path>) -> CheckResult {
 }
 
 /// Returns whether the folder exists. Fails if it is not writable.
-fn check_writable(folder: &Path) -> std::io::Result<bool> {
-    let existing = folder.ancestors().find(|folder| folder.is_dir());
+fn check_writable(dir: &Path) -> std::io::Result<bool> {
+    let existing = dir.ancestors().find(|dir| dir.is_dir());
     let Some(existing) = existing else { return Ok(false) };
     let probe = existing.join(format!(".denobridge-doctor-{}", std::process::id()));
     std::fs::write(&probe, b"")?;
     std::fs::remove_file(&probe)?;
-    Ok(existing == folder)
+    Ok(existing == dir)
 }
 
 /// Checks a tool, its denobridge plugin and the project in the working folder.
-fn check_host(machine: &SystemEnv, tool: Tool) -> Vec<CheckResult> {
+fn check_host(system: &SystemEnv, tool: Tool) -> Vec<CheckResult> {
     let (subject, oldest) = match tool {
         Tool::Terraform => ("Terraform", [1, 11, 0]),
         Tool::Opentofu => ("OpenTofu", [1, 11, 0]),
         Tool::Pulumi => ("Pulumi", [3, 200, 0]),
     };
-    let Some(path) = machine.find_on_path(tool.executable_name()) else {
+    let Some(path) = system.find_on_path(tool.executable_name()) else {
         return vec![CheckResult::new(
             CheckStatus::Absent,
             subject,
@@ -122,7 +122,7 @@ fn check_host(machine: &SystemEnv, tool: Tool) -> Vec<CheckResult> {
         }
         Err(reason) => CheckResult::new(CheckStatus::Failed, subject, format!("{shown}: {reason}")),
     };
-    [found, plugins::check(machine, tool)].into_iter().chain(project::check(machine, tool)).collect()
+    [found, plugins::check(system, tool)].into_iter().chain(project::check(system, tool)).collect()
 }
 
 #[cfg(test)]
@@ -137,41 +137,41 @@ mod tests {
     use crate::cli::link::provider_path;
 
     struct Fixture {
-        folder: tempfile::TempDir,
-        machine: SystemEnv,
+        dir: tempfile::TempDir,
+        system: SystemEnv,
     }
 
     impl Fixture {
         fn new() -> Self {
-            let folder = tempfile::tempdir().unwrap();
-            let home = folder.path().to_owned();
+            let dir = tempfile::tempdir().unwrap();
+            let home = dir.path().to_owned();
             std::fs::create_dir(home.join("bin")).unwrap();
-            let mut machine = SystemEnv::with_home(&home);
-            machine.variables.insert("DENOBRIDGE_CACHE".to_owned(), home.join("downloads").into());
-            Self { folder, machine }
+            let mut system = SystemEnv::with_home(&home);
+            system.variables.insert("DENOBRIDGE_CACHE".to_owned(), home.join("downloads").into());
+            Self { dir, system }
         }
 
         fn write_program(&self, name: &str, text: &str) {
-            let path = self.folder.path().join("bin").join(name);
+            let path = self.dir.path().join("bin").join(name);
             write_executable(&path, format!("#!/bin/sh\n{text}\n")).unwrap();
         }
 
         fn install_plugin(&self, tool: Tool, version: &str, target: &str) {
             let file = if tool == Tool::Pulumi {
-                self.folder
+                self.dir
                     .path()
                     .join(format!(".pulumi/plugins/resource-denobridge-v{version}/pulumi-resource-denobridge"))
             } else {
-                let folder = provider_dir(&user_mirror_dir(&self.machine).unwrap(), &go_provider_address(tool));
-                provider_path(&folder, "denobridge", version)
+                let dir = provider_dir(&user_mirror_dir(&self.system).unwrap(), &go_provider_address(tool));
+                provider_path(&dir, "denobridge", version)
             };
             std::fs::create_dir_all(file.parent().unwrap()).unwrap();
-            symlink(self.folder.path().join(target), file).unwrap();
+            symlink(self.dir.path().join(target), file).unwrap();
         }
 
         async fn report(&self) -> String {
-            let lines: Vec<String> = run_all(&self.machine).await.iter().map(ToString::to_string).collect();
-            let text = lines.join("\n").replace(&*self.folder.path().to_string_lossy(), "[HOME]");
+            let lines: Vec<String> = run_all(&self.system).await.iter().map(ToString::to_string).collect();
+            let text = lines.join("\n").replace(&*self.dir.path().to_string_lossy(), "[HOME]");
             text.replace(VERSION, "[VERSION]").replace(&Platform::current().to_string(), "[PLATFORM]")
         }
     }
@@ -205,16 +205,16 @@ mod tests {
         let line = |report: String| report.lines().find(|line| line.contains(" Deno ")).unwrap_or_default().to_owned();
         let none = "Deno               no installed version matches 2.0.0 or newer ([HOME]/bin/deno is 1.46.3)";
         assert_eq!(line(fake.report().await), format!("note  {none}"));
-        let downloaded = fake.folder.path().join("downloads/deno/v2.4.0");
+        let downloaded = fake.dir.path().join("downloads/deno/v2.4.0");
         std::fs::create_dir_all(&downloaded).unwrap();
         write_executable(&downloaded.join("deno"), "#!/bin/sh\necho deno 2.4.0\n").unwrap();
         assert_eq!(line(fake.report().await), "ok    Deno               2.4.0, [HOME]/downloads/deno/v2.4.0/deno");
-        let node = fake.folder.path().join("bin/node");
-        fake.machine.variables.insert("DENOBRIDGE_DENO".to_owned(), node.into());
+        let node = fake.dir.path().join("bin/node");
+        fake.system.variables.insert("DENOBRIDGE_DENO".to_owned(), node.into());
         let named = "BAD   Deno               \"[HOME]/bin/node\" (from the environment variable DENOBRIDGE_DENO) is \
                      not a Deno executable: `--version` printed \"v22\"";
         assert_eq!(line(fake.report().await), named);
-        fake.machine.variables.retain(|name, _| name == "PATH");
+        fake.system.variables.retain(|name, _| name == "PATH");
         assert_eq!(line(fake.report().await), format!("BAD   {none}"), "nor could it be downloaded");
     }
 
@@ -225,7 +225,7 @@ mod tests {
         fake.write_program("terraform", "echo Terraform v1.5.7");
         fake.write_program("tofu", "echo no home >&2; exit 3");
         fake.write_program("pulumi", "echo v3.100.0");
-        std::fs::write(fake.folder.path().join("other"), "").unwrap();
+        std::fs::write(fake.dir.path().join("other"), "").unwrap();
         fake.install_plugin(Tool::Terraform, VERSION, "gone");
         fake.install_plugin(Tool::Pulumi, VERSION, "other");
         insta::assert_snapshot!(fake.report().await);

@@ -36,12 +36,12 @@ struct CheckResult {
     /// The observed version, path or error.
     found: String,
     /// The suggested fix.
-    advice: Option<String>,
+    hint: Option<String>,
 }
 
 impl CheckResult {
     fn new(verdict: CheckStatus, subject: &'static str, found: impl Into<String>) -> Self {
-        Self { verdict, subject, found: found.into(), advice: None }
+        Self { verdict, subject, found: found.into(), hint: None }
     }
 
     /// A check that could not be completed. The error's hint becomes the advice.
@@ -53,8 +53,8 @@ impl CheckResult {
         }
     }
 
-    fn with_hint(mut self, advice: impl Into<String>) -> Self {
-        self.advice = Some(advice.into());
+    fn with_hint(mut self, hint: impl Into<String>) -> Self {
+        self.hint = Some(hint.into());
         self
     }
 }
@@ -68,8 +68,8 @@ impl fmt::Display for CheckResult {
             CheckStatus::Failed => "BAD ",
         };
         write!(formatter, "{mark}  {:<18} {}", self.subject, self.found)?;
-        if let Some(advice) = &self.advice {
-            for line in advice.lines() {
+        if let Some(hint) = &self.hint {
+            for line in hint.lines() {
                 write!(formatter, "\n      {:<18} {line}", "")?;
             }
         }

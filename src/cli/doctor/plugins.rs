@@ -14,48 +14,46 @@ use crate::cli::link::provider_path;
 
 const LABEL: &str = "  plugin";
 
-pub(super) fn check(machine: &SystemEnv, tool: Tool) -> CheckResult {
-    let finding = if tool == Tool::Pulumi { check_pulumi(machine) } else { check_terraform(machine, tool) };
+pub(super) fn check(system: &SystemEnv, tool: Tool) -> CheckResult {
+    let finding = if tool == Tool::Pulumi { check_pulumi(system) } else { check_terraform(system, tool) };
     finding.unwrap_or_else(|error| CheckResult::from_error(LABEL, &error))
 }
 
-fn check_terraform(machine: &SystemEnv, tool: Tool) -> Result<CheckResult, HostError> {
-    let (search, mirror) = (load_provider_search(machine, tool)?, user_mirror_dir(machine)?);
+fn check_terraform(system: &SystemEnv, tool: Tool) -> Result<CheckResult, HostError> {
+    let (search, mirror) = (load_provider_search(system, tool)?, user_mirror_dir(system)?);
     let addresses = [local_address(), go_provider_address(tool)];
     if let Some(file) =
         search.installation_file().filter(|_| addresses.iter().any(|one| search.dev_override(one).is_some()))
     {
         return Ok(CheckResult::new(CheckStatus::Passed, LABEL, format!("dev_overrides entry in {file}")));
     }
-    let files = addresses.iter().map(|address| provider_dir(&mirror, address)).flat_map(|folder| {
-        sorted_entries(&folder)
-            .into_iter()
-            .map(move |version| provider_path(&folder, PROVIDER_NAME, file_name(&version)))
+    let files = addresses.iter().map(|address| provider_dir(&mirror, address)).flat_map(|dir| {
+        sorted_entries(&dir).into_iter().map(move |version| provider_path(&dir, PROVIDER_NAME, file_name(&version)))
     });
-    let finding = check_installed(machine, tool, files.collect())?;
+    let finding = check_installed(system, tool, files.collect())?;
     Ok(match hidden_mirror_hint(&search, &mirror).filter(|_| finding.verdict == CheckStatus::Passed) {
-        Some(advice) => CheckResult { verdict: CheckStatus::Limited, ..finding }.with_hint(advice),
+        Some(hint) => CheckResult { verdict: CheckStatus::Limited, ..finding }.with_hint(hint),
         None => finding,
     })
 }
 
-fn check_pulumi(machine: &SystemEnv) -> Result<CheckResult, HostError> {
-    let plugins = plugins_dir(machine)?;
+fn check_pulumi(system: &SystemEnv) -> Result<CheckResult, HostError> {
+    let plugins = plugins_dir(system)?;
     let versions = installed_versions(&plugins, PROVIDER_NAME);
     let files =
         versions.iter().rev().map(|version| Plugin { plugins: &plugins, name: PROVIDER_NAME, version }.executable());
-    check_installed(machine, Tool::Pulumi, files.collect())
+    check_installed(system, Tool::Pulumi, files.collect())
 }
 
 /// Looks for this build among the installed copies of the plugin.
-fn check_installed(machine: &SystemEnv, tool: Tool, mut files: Vec<PathBuf>) -> Result<CheckResult, HostError> {
+fn check_installed(system: &SystemEnv, tool: Tool, mut files: Vec<PathBuf>) -> Result<CheckResult, HostError> {
     files.retain(|file| file.symlink_metadata().is_ok());
     let problem = |verdict, found| {
         CheckResult::new(verdict, LABEL, found).with_hint(format!("Run `denobridge install {}`.", tool.cli_name()))
     };
     let describe = |file: &Path, state: &str| format!("{} is {state}", file.display());
     for file in &files {
-        if BinaryKind::identify(file, machine.current_exe()?)? == Some(BinaryKind::Current) {
+        if BinaryKind::identify(file, system.current_exe()?)? == Some(BinaryKind::Current) {
             return Ok(CheckResult::new(CheckStatus::Passed, LABEL, file.display().to_string()));
         }
     }

@@ -6,7 +6,7 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 use denobridge_deno::install::cache_folder_of;
-use denobridge_deno::{DenoSource, Search, VersionRequest};
+use denobridge_deno::{DenoSearch, DenoSource, VersionRequest};
 
 use crate::cli::hosts::SystemEnv;
 
@@ -15,14 +15,14 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 
 impl SystemEnv {
     /// A provider's default search for Deno, with downloads disabled.
-    pub(super) fn deno_search(&self) -> Search {
+    pub(super) fn deno_search(&self) -> DenoSearch {
         let source = DenoSource {
             configured: None,
             variable: self.var(denobridge_deno::find::ENVIRONMENT_VARIABLE).cloned(),
             search_path: self.var("PATH").cloned(),
         };
         let cache = cache_folder_of(std::env::consts::OS, &|name| self.var(name).cloned());
-        Search { source, version: VersionRequest::Any, download: None, cache, download_limit: TIMEOUT }
+        DenoSearch { source, version: VersionRequest::Any, download: None, cache, download_limit: TIMEOUT }
     }
 }
 

@@ -10,8 +10,8 @@ use crate::cli::hosts::{
 const LABEL: &str = "  project";
 
 /// One finding for each plugin that denobridge can serve. There are none outside a project.
-pub(super) fn check(machine: &SystemEnv, tool: Tool) -> Vec<CheckResult> {
-    let findings = if tool == Tool::Pulumi { check_pulumi(machine) } else { check_terraform(machine, tool) };
+pub(super) fn check(system: &SystemEnv, tool: Tool) -> Vec<CheckResult> {
+    let findings = if tool == Tool::Pulumi { check_pulumi(system) } else { check_terraform(system, tool) };
     match findings {
         Ok(findings) => findings,
         // The plugin check reports an invalid CLI configuration.
@@ -20,10 +20,10 @@ pub(super) fn check(machine: &SystemEnv, tool: Tool) -> Vec<CheckResult> {
     }
 }
 
-fn check_terraform(machine: &SystemEnv, tool: Tool) -> Result<Vec<CheckResult>, HostError> {
+fn check_terraform(system: &SystemEnv, tool: Tool) -> Result<Vec<CheckResult>, HostError> {
     let switch = format!("To run this denobridge, run `denobridge switch {}`.", tool.cli_name());
     let init = format!("Run `{} init`, then check again.", tool.executable_name());
-    let selections = terraform::Project::open(machine, tool)?.resolve_providers()?;
+    let selections = terraform::Project::open(system, tool)?.resolve_providers()?;
     let findings = selections.iter().map(|selection| match selection.outcome {
         PluginStatus::NotInstalled => check_selection(selection, CheckStatus::Absent, &init),
         PluginStatus::ChecksumMismatch => check_selection(selection, CheckStatus::Failed, &switch),
@@ -32,11 +32,11 @@ fn check_terraform(machine: &SystemEnv, tool: Tool) -> Result<Vec<CheckResult>, 
     Ok(findings.collect())
 }
 
-fn check_pulumi(machine: &SystemEnv) -> Result<Vec<CheckResult>, HostError> {
-    let Some(project) = pulumi_project::Project::find(machine)? else { return Ok(Vec::new()) };
-    let findings = project.requirements(machine).into_iter().map(|(name, version)| {
-        let selection = pulumi::resolve_plugin(machine, Some(&project), name, version.as_ref())?;
-        let (verdict, advice) = match (name == PROVIDER_NAME, &selection.outcome) {
+fn check_pulumi(system: &SystemEnv) -> Result<Vec<CheckResult>, HostError> {
+    let Some(project) = pulumi_project::Project::find(system)? else { return Ok(Vec::new()) };
+    let findings = project.requirements(system).into_iter().map(|(name, version)| {
+        let selection = pulumi::resolve_plugin(system, Some(&project), name, version.as_ref())?;
+        let (verdict, hint) = match (name == PROVIDER_NAME, &selection.outcome) {
             (true, PluginStatus::NotInstalled) => {
                 (CheckStatus::Failed, "Run `denobridge install pulumi` in this folder.")
             }
@@ -46,14 +46,14 @@ fn check_pulumi(machine: &SystemEnv) -> Result<Vec<CheckResult>, HostError> {
             }
             (false, _) => (CheckStatus::Limited, "To run this denobridge, run `denobridge switch pulumi`."),
         };
-        Ok(check_selection(&selection, verdict, advice))
+        Ok(check_selection(&selection, verdict, hint))
     });
     let conflict = project.check_package_names().err().map(|error| Ok(CheckResult::from_error(LABEL, &error)));
     findings.chain(conflict).collect()
 }
 
-/// `verdict` and `advice` apply unless the project runs this build.
-fn check_selection(selection: &ResolvedPlugin, verdict: CheckStatus, advice: &str) -> CheckResult {
+/// `verdict` and `hint` apply unless the project runs this build.
+fn check_selection(selection: &ResolvedPlugin, verdict: CheckStatus, hint: &str) -> CheckResult {
     if matches!(selection.outcome, PluginStatus::Runs(BinaryKind::Current, _)) {
         return CheckResult::new(CheckStatus::Passed, LABEL, selection.to_string());
     }
@@ -61,5 +61,5 @@ fn check_selection(selection: &ResolvedPlugin, verdict: CheckStatus, advice: &st
         .overridden_by
         .as_ref()
         .map(|setting| format!("To run the installed plugin, remove this one from {setting}."));
-    CheckResult::new(verdict, LABEL, selection.to_string()).with_hint(removal.unwrap_or_else(|| advice.to_owned()))
+    CheckResult::new(verdict, LABEL, selection.to_string()).with_hint(removal.unwrap_or_else(|| hint.to_owned()))
 }

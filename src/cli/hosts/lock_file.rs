@@ -29,10 +29,10 @@ pub(in crate::cli) struct LockedProvider {
 }
 
 impl LockFile {
-    /// Reads the lock file of the project in `folder`, with the blocks of providers named `provider_type`. A missing file
+    /// Reads the lock file of the project in `dir`, with the blocks of providers named `provider_type`. A missing file
     /// is empty.
-    pub(crate) fn read(folder: &Path, provider_type: &str) -> Result<Self, HostError> {
-        let path = folder.join(".terraform.lock.hcl");
+    pub(crate) fn read(dir: &Path, provider_type: &str) -> Result<Self, HostError> {
+        let path = dir.join(".terraform.lock.hcl");
         let text = match user_file::read_text(&path) {
             Err(error) if error.kind() == ErrorKind::NotFound => String::new(),
             text => text.map_err(read_error(&path))?,
@@ -109,11 +109,11 @@ mod tests {
 
     #[test]
     fn set_hashes_preserves_other_content() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join(".terraform.lock.hcl");
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join(".terraform.lock.hcl");
         for text in [LOCK_FILE.to_owned(), LOCK_FILE.replace('\n', "\r\n")] {
             std::fs::write(&path, &text).unwrap();
-            let file = LockFile::read(folder.path(), "denobridge").unwrap();
+            let file = LockFile::read(dir.path(), "denobridge").unwrap();
             let address = file.providers[0].address.clone();
             file.set_hashes(&address, &["h1:new".to_owned()]).unwrap();
             assert_eq!(std::fs::read_to_string(&path).unwrap(), text.replace("zh:old", "h1:new"));
@@ -122,10 +122,10 @@ mod tests {
 
     #[test]
     fn invalid_files_are_rejected() {
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         for text in [format!("<<<<<<< HEAD\n{LOCK_FILE}"), LOCK_FILE.replace("0.4.1", "../..")] {
-            std::fs::write(folder.path().join(".terraform.lock.hcl"), text).unwrap();
-            assert!(LockFile::read(folder.path(), "denobridge").is_err());
+            std::fs::write(dir.path().join(".terraform.lock.hcl"), text).unwrap();
+            assert!(LockFile::read(dir.path(), "denobridge").is_err());
         }
     }
 }

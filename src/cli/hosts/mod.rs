@@ -77,8 +77,8 @@ pub(super) fn write_error(path: &Path) -> impl Fn(io::Error) -> HostError {
 }
 
 /// The sorted entries of a folder. A missing or unreadable folder has none.
-pub(super) fn sorted_entries(folder: &Path) -> Vec<PathBuf> {
-    let mut paths: Vec<_> = folder.read_dir().into_iter().flatten().flatten().map(|entry| entry.path()).collect();
+pub(super) fn sorted_entries(dir: &Path) -> Vec<PathBuf> {
+    let mut paths: Vec<_> = dir.read_dir().into_iter().flatten().flatten().map(|entry| entry.path()).collect();
     paths.sort();
     paths
 }

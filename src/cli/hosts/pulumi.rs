@@ -12,16 +12,16 @@ use super::pulumi_project::Project;
 use super::{HostError, PluginStatus, ResolvedPlugin, SystemEnv, file_name, remove_path, sorted_entries};
 
 /// The folder of installed plugins. Pulumi prefers the user database to `HOME`.
-pub(in crate::cli) fn plugins_dir(machine: &SystemEnv) -> Result<PathBuf, HostError> {
-    let default = || Some(machine.account_home.clone().or_else(|| machine.var_path("HOME"))?.join(".pulumi"));
-    Ok(machine.var_path("PULUMI_HOME").or_else(default).ok_or(HostError::NoHome("PULUMI_HOME"))?.join("plugins"))
+pub(in crate::cli) fn plugins_dir(system: &SystemEnv) -> Result<PathBuf, HostError> {
+    let default = || Some(system.account_home.clone().or_else(|| system.var_path("HOME"))?.join(".pulumi"));
+    Ok(system.var_path("PULUMI_HOME").or_else(default).ok_or(HostError::NoHome("PULUMI_HOME"))?.join("plugins"))
 }
 
 /// The versions of a plugin that have a folder in `plugins`.
 pub(in crate::cli) fn installed_versions(plugins: &Path, name: &str) -> BTreeSet<Version> {
     let prefix = format!("resource-{name}-v");
-    let folders = sorted_entries(plugins).into_iter().filter(|folder| folder.is_dir());
-    folders.filter_map(|folder| file_name(&folder).strip_prefix(&prefix)?.parse().ok()).collect()
+    let dirs = sorted_entries(plugins).into_iter().filter(|dir| dir.is_dir());
+    dirs.filter_map(|dir| file_name(&dir).strip_prefix(&prefix)?.parse().ok()).collect()
 }
 
 /// One version of a plugin in a plugins folder.
@@ -65,41 +65,41 @@ impl Plugin<'_> {
     }
 }
 
-/// The executable of the plugin `name` in `folder`.
-pub(in crate::cli) fn executable_path(folder: &Path, name: &str) -> PathBuf {
-    folder.join(format!("pulumi-resource-{name}{}", std::env::consts::EXE_SUFFIX))
+/// The executable of the plugin `name` in `dir`.
+pub(in crate::cli) fn executable_path(dir: &Path, name: &str) -> PathBuf {
+    dir.join(format!("pulumi-resource-{name}{}", std::env::consts::EXE_SUFFIX))
 }
 
 /// Resolves a plugin. Without a version, Pulumi selects the latest installed one.
 pub(in crate::cli) fn resolve_plugin(
-    machine: &SystemEnv,
+    system: &SystemEnv,
     project: Option<&Project>,
     name: &str,
     version: Option<&Version>,
 ) -> Result<ResolvedPlugin, HostError> {
-    let (outcome, overridden_by) = if is_attached(machine, name) {
+    let (outcome, overridden_by) = if is_attached(system, name) {
         (PluginStatus::Attaches, Some("PULUMI_DEBUG_PROVIDERS".to_owned()))
-    } else if let Some((project, folder)) = project.and_then(|one| Some((one, one.plugin_dir(name, version)?))) {
+    } else if let Some((project, dir)) = project.and_then(|one| Some((one, one.plugin_dir(name, version)?))) {
         let setting = format!("`plugins` in {}", project.file.display());
-        (PluginStatus::from_file(Some(executable_path(&folder, name)), machine)?, Some(setting))
-    } else if let Some(file) = find_on_path(machine, name) {
-        (PluginStatus::from_file(Some(file), machine)?, Some("PATH".to_owned()))
+        (PluginStatus::from_file(Some(executable_path(&dir, name)), system)?, Some(setting))
+    } else if let Some(file) = find_on_path(system, name) {
+        (PluginStatus::from_file(Some(file), system)?, Some("PATH".to_owned()))
     } else {
-        (PluginStatus::from_file(find_installed(&plugins_dir(machine)?, name, version), machine)?, None)
+        (PluginStatus::from_file(find_installed(&plugins_dir(system)?, name, version), system)?, None)
     };
     let plugin = version.map_or_else(|| name.to_owned(), |version| format!("{name} {version}"));
     Ok(ResolvedPlugin { plugin, outcome, overridden_by })
 }
 
-fn is_attached(machine: &SystemEnv, name: &str) -> bool {
-    let value = machine.var("PULUMI_DEBUG_PROVIDERS").map(|value| value.to_string_lossy()).unwrap_or_default();
+fn is_attached(system: &SystemEnv, name: &str) -> bool {
+    let value = system.var("PULUMI_DEBUG_PROVIDERS").map(|value| value.to_string_lossy()).unwrap_or_default();
     value.split(',').any(|entry| entry.split(':').next() == Some(name))
 }
 
-fn find_on_path(machine: &SystemEnv, name: &str) -> Option<PathBuf> {
-    let ignored = machine.var("PULUMI_IGNORE_AMBIENT_PLUGINS");
+fn find_on_path(system: &SystemEnv, name: &str) -> Option<PathBuf> {
+    let ignored = system.var("PULUMI_IGNORE_AMBIENT_PLUGINS");
     let is_ignored = ignored.is_some_and(|value| value == "1" || value.eq_ignore_ascii_case("true"));
-    machine.find_on_path(&format!("pulumi-resource-{name}")).filter(|_| !is_ignored)
+    system.find_on_path(&format!("pulumi-resource-{name}")).filter(|_| !is_ignored)
 }
 
 fn find_installed(plugins: &Path, name: &str, wanted: Option<&Version>) -> Option<PathBuf> {
@@ -116,13 +116,13 @@ mod tests {
 
     #[test]
     fn home_dir_precedence() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = |name: &str| folder.path().join(name);
-        let mut machine = SystemEnv { account_home: None, ..SystemEnv::with_home(folder.path()) };
-        assert_eq!(plugins_dir(&machine).unwrap(), path(".pulumi/plugins"));
-        machine.account_home = Some(path("account"));
-        assert_eq!(plugins_dir(&machine).unwrap(), path("account/.pulumi/plugins"));
-        machine.variables.insert("PULUMI_HOME".to_owned(), "relative".into());
-        assert_eq!(plugins_dir(&machine).unwrap(), path("relative/plugins"));
+        let dir = tempfile::tempdir().unwrap();
+        let path = |name: &str| dir.path().join(name);
+        let mut system = SystemEnv { account_home: None, ..SystemEnv::with_home(dir.path()) };
+        assert_eq!(plugins_dir(&system).unwrap(), path(".pulumi/plugins"));
+        system.account_home = Some(path("account"));
+        assert_eq!(plugins_dir(&system).unwrap(), path("account/.pulumi/plugins"));
+        system.variables.insert("PULUMI_HOME".to_owned(), "relative".into());
+        assert_eq!(plugins_dir(&system).unwrap(), path("relative/plugins"));
     }
 }

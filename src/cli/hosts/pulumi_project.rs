@@ -22,17 +22,17 @@ pub(in crate::cli) type Requirement = (&'static str, Option<Version>);
 /// A Pulumi project.
 pub(in crate::cli) struct Project {
     pub file: PathBuf,
-    folder: PathBuf,
+    dir: PathBuf,
     document: Yaml,
 }
 
 impl Project {
     /// Finds the project that contains the working folder.
-    pub(crate) fn find(machine: &SystemEnv) -> Result<Option<Self>, HostError> {
-        let Some((folder, file)) = pulumi_project::find_nearest(&machine.working_folder) else { return Ok(None) };
+    pub(crate) fn find(system: &SystemEnv) -> Result<Option<Self>, HostError> {
+        let Some((dir, file)) = pulumi_project::find_nearest(&system.working_dir) else { return Ok(None) };
         let text = user_file::read_text(&file).map_err(read_error(&file))?;
         let document = serde_yaml_ng::from_str(&text).map_err(read_error(&file))?;
-        Ok(Some(Self { file, folder: folder.to_owned(), document }))
+        Ok(Some(Self { file, dir: dir.to_owned(), document }))
     }
 
     /// The folder that `plugins.providers` specifies for a plugin.
@@ -42,7 +42,7 @@ impl Project {
             provider["name"].as_str() == Some(name)
                 && version.as_ref().zip(wanted).is_none_or(|(one, other)| one == other)
         })?;
-        Some(self.folder.join(provider["path"].as_str()?))
+        Some(self.dir.join(provider["path"].as_str()?))
     }
 
     /// Detects a `packages` entry named `denobridge` next to packages that denobridge serves. `pulumi install` substitutes
@@ -58,11 +58,11 @@ impl Project {
     }
 
     /// The plugins that the project file, the SDKs and the stacks in a local backend require.
-    pub(crate) fn requirements(&self, machine: &SystemEnv) -> BTreeSet<Requirement> {
+    pub(crate) fn requirements(&self, system: &SystemEnv) -> BTreeSet<Requirement> {
         let packages = self.document["packages"].as_mapping().into_iter().flat_map(|packages| packages.values());
         let mut all: BTreeSet<_> = packages.filter_map(package_requirement).collect();
-        all.extend(find_sdk_files(&self.folder, MAX_SDK_DEPTH).iter().filter_map(|file| sdk_requirement(file)));
-        all.extend(self.stack_files(machine).iter().flat_map(|file| stack_requirements(file)));
+        all.extend(find_sdk_files(&self.dir, MAX_SDK_DEPTH).iter().filter_map(|file| sdk_requirement(file)));
+        all.extend(self.stack_files(system).iter().flat_map(|file| stack_requirements(file)));
         // A YAML program can use the generic package without an SDK.
         let resources = self.document["resources"].as_mapping().into_iter().flat_map(|resources| resources.values());
         all.extend(resources.filter_map(|resource| {
@@ -71,13 +71,13 @@ impl Project {
         all
     }
 
-    fn stack_files(&self, machine: &SystemEnv) -> Vec<PathBuf> {
-        let variable = machine.var("PULUMI_BACKEND_URL").and_then(|url| url.to_str());
+    fn stack_files(&self, system: &SystemEnv) -> Vec<PathBuf> {
+        let variable = system.var("PULUMI_BACKEND_URL").and_then(|url| url.to_str());
         let url = variable.or(self.document["backend"]["url"].as_str());
         let Some(path) = url.and_then(|url| url.strip_prefix("file://")?.split('?').next()) else { return Vec::new() };
-        let backend = match path.strip_prefix('~').zip(machine.account_home.as_ref()) {
+        let backend = match path.strip_prefix('~').zip(system.account_home.as_ref()) {
             Some((rest, home)) => home.join(rest.trim_start_matches('/')),
-            None => self.folder.join(path),
+            None => self.dir.join(path),
         };
         let stacks = backend.join(".pulumi/stacks").join(self.document["name"].as_str().unwrap_or_default());
         sorted_entries(&stacks).into_iter().filter(|file| file_name(file).ends_with(".json")).collect()
@@ -104,9 +104,9 @@ fn package_requirement(package: &Yaml) -> Option<Requirement> {
 }
 
 /// The files that can declare the plugin of an SDK. Links and nested projects are skipped.
-fn find_sdk_files(folder: &Path, depth: usize) -> Vec<PathBuf> {
+fn find_sdk_files(dir: &Path, depth: usize) -> Vec<PathBuf> {
     let mut files = Vec::new();
-    for path in sorted_entries(folder) {
+    for path in sorted_entries(dir) {
         let name = file_name(&path);
         if matches!(name, "package.json" | "pulumi-plugin.json") || name.ends_with(".yaml") {
             files.push(path);
@@ -155,7 +155,7 @@ mod tests {
 
     #[test]
     fn collects_project_sdk_and_stack_requirements() {
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         let provider = r#"{"type": "pulumi:providers:a", "inputs": {"__internal": {"name": "terraform-bridge", "version": "0.0.6"}}}"#;
         for (file, text) in [
             (
@@ -176,10 +176,10 @@ mod tests {
             ("nested/Pulumi.yaml", "name: nested"),
             ("nested/pulumi-plugin.json", r#"{"name": "denobridge", "version": "9.0.0"}"#),
         ] {
-            denobridge_process::files::write_if_changed(&folder.path().join(file), text.as_bytes()).unwrap();
+            denobridge_process::files::write_if_changed(&dir.path().join(file), text.as_bytes()).unwrap();
         }
-        let machine = SystemEnv { working_folder: folder.path().join("sdks"), ..SystemEnv::with_home(folder.path()) };
-        let found = Project::find(&machine).unwrap().unwrap().requirements(&machine);
+        let system = SystemEnv { working_dir: dir.path().join("sdks"), ..SystemEnv::with_home(dir.path()) };
+        let found = Project::find(&system).unwrap().unwrap().requirements(&system);
         let found: Vec<_> =
             found.iter().map(|(name, version)| (*name, version.as_ref().map(|one| one.patch))).collect();
         let expected = [

@@ -28,9 +28,9 @@ pub(in crate::cli) enum PluginStatus {
 
 impl PluginStatus {
     /// The outcome of starting `file`.
-    pub(crate) fn from_file(file: Option<PathBuf>, machine: &SystemEnv) -> Result<Self, HostError> {
+    pub(crate) fn from_file(file: Option<PathBuf>, system: &SystemEnv) -> Result<Self, HostError> {
         let Some(file) = file else { return Ok(Self::NotInstalled) };
-        Ok(BinaryKind::identify(&file, machine.current_exe()?)?
+        Ok(BinaryKind::identify(&file, system.current_exe()?)?
             .map_or(Self::NotInstalled, |build| Self::Runs(build, file)))
     }
 }

@@ -14,7 +14,7 @@ pub(in crate::cli) struct SystemEnv {
     pub variables: BTreeMap<String, OsString>,
     /// The home folder in the user database, which can differ from `HOME`.
     pub account_home: Option<PathBuf>,
-    pub working_folder: PathBuf,
+    pub working_dir: PathBuf,
     /// The denobridge executable.
     pub program: Option<PathBuf>,
 }
@@ -25,7 +25,7 @@ impl SystemEnv {
         Self {
             variables: index_by_name(std::env::vars_os(), cfg!(windows)),
             account_home: user_home_dir(),
-            working_folder: std::env::current_dir().unwrap_or_else(|_| PathBuf::from(".")),
+            working_dir: std::env::current_dir().unwrap_or_else(|_| PathBuf::from(".")),
             program: std::env::current_exe().ok(),
         }
     }
@@ -37,7 +37,7 @@ impl SystemEnv {
 
     /// The value of a variable as an absolute path.
     pub(crate) fn var_path(&self, name: &str) -> Option<PathBuf> {
-        self.var(name).map(|path| self.working_folder.join(path))
+        self.var(name).map(|path| self.working_dir.join(path))
     }
 
     /// Finds an executable on `PATH`.
@@ -53,7 +53,7 @@ impl SystemEnv {
     /// The environment for reading the Terraform CLI configuration.
     pub(crate) fn terraform_env(&self) -> Environment {
         let unicode = |(name, value): (&String, &OsString)| Some((name.clone(), value.to_str()?.to_owned()));
-        Environment::new(self.variables.iter().filter_map(unicode), &self.working_folder)
+        Environment::new(self.variables.iter().filter_map(unicode), &self.working_dir)
     }
 }
 
@@ -88,7 +88,7 @@ impl SystemEnv {
         Self {
             variables: variables.into_iter().map(|(name, path)| (name.to_owned(), path.into())).collect(),
             account_home: Some(home.to_owned()),
-            working_folder: home.to_owned(),
+            working_dir: home.to_owned(),
             program: Some(program),
         }
     }

@@ -44,26 +44,26 @@ pub(in crate::cli) fn package_dir(root: &Path, locked: &LockedProvider) -> PathB
 }
 
 /// The folder that `init` fills for the project in the working folder.
-pub(in crate::cli) fn data_dir(machine: &SystemEnv) -> PathBuf {
-    machine.var_path("TF_DATA_DIR").unwrap_or_else(|| machine.working_folder.join(".terraform"))
+pub(in crate::cli) fn data_dir(system: &SystemEnv) -> PathBuf {
+    system.var_path("TF_DATA_DIR").unwrap_or_else(|| system.working_dir.join(".terraform"))
 }
 
 /// The user's implied local mirror, which both tools search.
-pub(in crate::cli) fn user_mirror_dir(machine: &SystemEnv) -> Result<PathBuf, HostError> {
-    let folder = match cfg!(windows) {
-        true => machine.var_path("APPDATA").ok_or(HostError::NoHome("APPDATA"))?.join("terraform.d"),
+pub(in crate::cli) fn user_mirror_dir(system: &SystemEnv) -> Result<PathBuf, HostError> {
+    let dir = match cfg!(windows) {
+        true => system.var_path("APPDATA").ok_or(HostError::NoHome("APPDATA"))?.join("terraform.d"),
         false => {
-            let home = machine.var_path("HOME").or_else(|| machine.account_home.clone());
+            let home = system.var_path("HOME").or_else(|| system.account_home.clone());
             home.ok_or(HostError::NoHome("HOME"))?.join(".terraform.d")
         }
     };
-    Ok(folder.join("plugins"))
+    Ok(dir.join("plugins"))
 }
 
 /// Reads the tool's CLI configuration.
-pub(in crate::cli) fn load_provider_search(machine: &SystemEnv, tool: Tool) -> Result<ProviderSearch, HostError> {
+pub(in crate::cli) fn load_provider_search(system: &SystemEnv, tool: Tool) -> Result<ProviderSearch, HostError> {
     let read = if tool == Tool::Opentofu { ProviderSearch::of_opentofu } else { ProviderSearch::of_terraform };
-    Ok(read(&machine.terraform_env())?)
+    Ok(read(&system.terraform_env())?)
 }
 
 /// The fix for a `provider_installation` block that hides the user's mirror, or `None` if the tool searches the mirror.
@@ -78,22 +78,22 @@ pub(in crate::cli) fn hidden_mirror_hint(search: &ProviderSearch, mirror: &Path)
 }
 
 /// The file that the tools start from a package folder.
-pub(in crate::cli) fn find_executable(folder: &Path) -> Option<PathBuf> {
+pub(in crate::cli) fn find_executable(dir: &Path) -> Option<PathBuf> {
     let prefix = format!("{EXECUTABLE_PREFIX}{PROVIDER_NAME}");
-    sorted_entries(folder).into_iter().find(|file| {
+    sorted_entries(dir).into_iter().find(|file| {
         let suffix = file_name(file).strip_prefix(&prefix);
         suffix.is_some_and(|suffix| suffix.is_empty() || suffix.starts_with(['_', '.'])) && !file.is_dir()
     })
 }
 
 /// The `h1:` checksum of an unpacked package.
-pub(in crate::cli) fn package_hash(folder: &Path) -> Result<String, HostError> {
-    Ok(PackageHash::of_folder(folder).map_err(read_error(folder))?.to_string())
+pub(in crate::cli) fn package_hash(dir: &Path) -> Result<String, HostError> {
+    Ok(PackageHash::of_folder(dir).map_err(read_error(dir))?.to_string())
 }
 
 /// The project in the working folder.
 pub(in crate::cli) struct Project<'a> {
-    machine: &'a SystemEnv,
+    system: &'a SystemEnv,
     tool: Tool,
     pub search: ProviderSearch,
     /// The text of the root module, in lowercase.
@@ -102,24 +102,24 @@ pub(in crate::cli) struct Project<'a> {
 
 impl<'a> Project<'a> {
     /// Reads the root module and the CLI configuration.
-    pub(crate) fn open(machine: &'a SystemEnv, tool: Tool) -> Result<Self, HostError> {
+    pub(crate) fn open(system: &'a SystemEnv, tool: Tool) -> Result<Self, HostError> {
         let is_configuration = |file: &PathBuf| {
             let name = file_name(file).trim_end_matches(".json");
             name.ends_with(".tf") || (tool == Tool::Opentofu && name.ends_with(".tofu"))
         };
-        let files = sorted_entries(&machine.working_folder).into_iter().filter(is_configuration);
+        let files = sorted_entries(&system.working_dir).into_iter().filter(is_configuration);
         let configuration = files.filter_map(|file| user_file::read_text(file).ok()).collect::<String>().to_lowercase();
-        Ok(Self { machine, tool, search: load_provider_search(machine, tool)?, configuration })
+        Ok(Self { system, tool, search: load_provider_search(system, tool)?, configuration })
     }
 
     /// The folder that `init` fills, usually `.terraform`.
     pub(crate) fn data_dir(&self) -> PathBuf {
-        data_dir(self.machine)
+        data_dir(self.system)
     }
 
     /// Reads the lock file.
     pub(crate) fn lock_file(&self) -> Result<LockFile, HostError> {
-        LockFile::read(&self.machine.working_folder, PROVIDER_NAME)
+        LockFile::read(&self.system.working_dir, PROVIDER_NAME)
     }
 
     /// The locked denobridge providers. An entry from the other tool's registry applies only if the configuration
@@ -162,9 +162,9 @@ impl<'a> Project<'a> {
         let plugin = locked.map_or_else(|| address.to_string(), |locked| format!("{address} {}", locked.version));
         let (outcome, overridden_by) = if self.is_attached(address) {
             (PluginStatus::Attaches, Some("TF_REATTACH_PROVIDERS".to_owned()))
-        } else if let Some(folder) = self.search.dev_override(address) {
+        } else if let Some(dir) = self.search.dev_override(address) {
             let setting = format!("dev_overrides in {}", self.search.installation_file().unwrap_or_default());
-            (PluginStatus::from_file(find_executable(folder), self.machine)?, Some(setting))
+            (PluginStatus::from_file(find_executable(dir), self.system)?, Some(setting))
         } else {
             (locked.map_or(Ok(PluginStatus::NotInstalled), |locked| self.check_installed(locked))?, None)
         };
@@ -172,14 +172,14 @@ impl<'a> Project<'a> {
     }
 
     fn is_attached(&self, address: &ProviderAddress) -> bool {
-        let value = self.machine.var("TF_REATTACH_PROVIDERS").map(|value| value.to_string_lossy().to_lowercase());
+        let value = self.system.var("TF_REATTACH_PROVIDERS").map(|value| value.to_string_lossy().to_lowercase());
         let sources = [address.to_string(), format!("{}/{}", address.namespace, address.provider_type)];
         value.is_some_and(|value| sources.iter().any(|source| value.contains(&format!("\"{source}\""))))
     }
 
     fn check_installed(&self, locked: &LockedProvider) -> Result<PluginStatus, HostError> {
         let package = package_dir(&self.data_dir().join("providers"), locked);
-        let outcome = PluginStatus::from_file(find_executable(&package), self.machine)?;
+        let outcome = PluginStatus::from_file(find_executable(&package), self.system)?;
         let is_checked = outcome != PluginStatus::NotInstalled && !locked.hashes.is_empty();
         Ok(if is_checked && !locked.hashes.contains(&package_hash(&package)?) {
             PluginStatus::ChecksumMismatch

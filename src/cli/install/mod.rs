@@ -46,13 +46,13 @@ pub(super) fn run(arguments: &InstallArgs) -> ExitCode {
     print_result(install(arguments, &SystemEnv::current()))
 }
 
-fn install(arguments: &InstallArgs, machine: &SystemEnv) -> Result<String, InstallError> {
+fn install(arguments: &InstallArgs, system: &SystemEnv) -> Result<String, InstallError> {
     let version =
         |given: &str| parse_version(given).map_err(|reason| InstallError::Version { given: given.into(), reason });
     let requested = version(&arguments.as_version)?;
     Ok(match arguments.tool {
-        Tool::Pulumi => pulumi::install(arguments, machine, &version(VERSION)?, requested)?,
-        Tool::Terraform | Tool::Opentofu => terraform::install(arguments, machine, &requested)?,
+        Tool::Pulumi => pulumi::install(arguments, system, &version(VERSION)?, requested)?,
+        Tool::Terraform | Tool::Opentofu => terraform::install(arguments, system, &requested)?,
     })
 }
 
@@ -62,8 +62,8 @@ pub(super) fn parse_version(text: &str) -> Result<Version, &'static str> {
 }
 
 /// Installs the executable at `file`. Returns a line for the report.
-fn install_binary(machine: &SystemEnv, file: &Path, copy: bool) -> Result<String, HostError> {
-    let program = machine.current_exe()?;
+fn install_binary(system: &SystemEnv, file: &Path, copy: bool) -> Result<String, HostError> {
+    let program = system.current_exe()?;
     let placed = link_or_copy(program, file, copy).map_err(write_error(file))?;
     let (file, program) = (file.display(), program.display());
     Ok(match placed {
@@ -73,9 +73,9 @@ fn install_binary(machine: &SystemEnv, file: &Path, copy: bool) -> Result<String
     })
 }
 
-/// The line that tells the user how to remove `folders`. The tools treat even an empty folder as an installed plugin.
-fn uninstall_hint<'a>(folders: impl Iterator<Item = &'a Path>) -> String {
-    format!("To uninstall: {}\n", Shell::current().remove_dirs_command(folders))
+/// The line that tells the user how to remove `dirs`. The tools treat even an empty folder as an installed plugin.
+fn uninstall_hint<'a>(dirs: impl Iterator<Item = &'a Path>) -> String {
+    format!("To uninstall: {}\n", Shell::current().remove_dirs_command(dirs))
 }
 
 #[cfg(test)]
@@ -95,13 +95,13 @@ mod tests {
 
     #[test]
     fn serves_only_earlier_pulumi_plugin_versions() {
-        let folder = tempfile::tempdir().unwrap();
-        let (machine, plugins) = (SystemEnv::with_home(folder.path()), folder.path().join(".pulumi/plugins"));
+        let dir = tempfile::tempdir().unwrap();
+        let (system, plugins) = (SystemEnv::with_home(dir.path()), dir.path().join(".pulumi/plugins"));
         std::fs::create_dir_all(plugins.join("resource-denobridge-v70.0.0")).unwrap();
         let project = "packages: { a: denobridge@80.0.0, b: denobridge@100.0.0 }";
-        std::fs::write(folder.path().join("Pulumi.yaml"), project).unwrap();
+        std::fs::write(dir.path().join("Pulumi.yaml"), project).unwrap();
         let current = Version::new(90, 0, 0);
-        let report = pulumi::install(&install_args(Tool::Pulumi), &machine, &current, current.clone()).unwrap();
+        let report = pulumi::install(&install_args(Tool::Pulumi), &system, &current, current.clone()).unwrap();
         let installed: Vec<_> = installed_versions(&plugins, "denobridge").iter().map(ToString::to_string).collect();
         assert_eq!(installed, [RELEASES, &["70.0.0", "80.0.0", "90.0.0"]].concat());
         assert!(report.contains("v70.0.0") && report.contains("requires denobridge 100.0.0"), "{report}");
@@ -109,23 +109,23 @@ mod tests {
 
     #[test]
     fn reports_hidden_mirror() {
-        let folder = tempfile::tempdir().unwrap();
-        let mut machine = SystemEnv::with_home(folder.path());
-        machine.variables.insert("TF_CLI_CONFIG_FILE".to_owned(), "cli.tfrc".into());
-        let mirror = crate::cli::hosts::terraform::user_mirror_dir(&machine).unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let mut system = SystemEnv::with_home(dir.path());
+        system.variables.insert("TF_CLI_CONFIG_FILE".to_owned(), "cli.tfrc".into());
+        let mirror = crate::cli::hosts::terraform::user_mirror_dir(&system).unwrap();
         for (method, warns) in
             [("direct {}".to_owned(), true), (format!("filesystem_mirror {{ path = {mirror:?} }}"), false)]
         {
-            std::fs::write(folder.path().join("cli.tfrc"), format!("provider_installation {{\n{method}\n}}")).unwrap();
-            assert_eq!(install(&install_args(Tool::Opentofu), &machine).unwrap().contains("warning:"), warns);
+            std::fs::write(dir.path().join("cli.tfrc"), format!("provider_installation {{\n{method}\n}}")).unwrap();
+            assert_eq!(install(&install_args(Tool::Opentofu), &system).unwrap().contains("warning:"), warns);
         }
     }
 
     #[test]
     fn fails_without_home_dir() {
-        let folder = tempfile::tempdir().unwrap();
-        let machine = SystemEnv { variables: [].into(), account_home: None, ..SystemEnv::with_home(folder.path()) };
-        let error = install(&install_args(Tool::Pulumi), &machine).unwrap_err();
+        let dir = tempfile::tempdir().unwrap();
+        let system = SystemEnv { variables: [].into(), account_home: None, ..SystemEnv::with_home(dir.path()) };
+        let error = install(&install_args(Tool::Pulumi), &system).unwrap_err();
         assert!(error.to_string().ends_with("hint: set PULUMI_HOME"), "{error}");
     }
 }

@@ -19,15 +19,15 @@ const NEXT_STEPS: &str = "\nTo add a package or a Terraform provider, run `pulum
 /// Installs the plugin as `current`, as `requested`, and as every earlier version that is released, installed or required.
 pub(super) fn install(
     arguments: &InstallArgs,
-    machine: &SystemEnv,
+    system: &SystemEnv,
     current: &Version,
     requested: Version,
 ) -> Result<String, HostError> {
-    let plugins = arguments.dir.clone().map_or_else(|| plugins_dir(machine), Ok)?;
+    let plugins = arguments.dir.clone().map_or_else(|| plugins_dir(system), Ok)?;
     let mut warnings = String::new();
     // Installation does not depend on the project, so an invalid project file is not an error.
-    let project = Project::find(machine).inspect_err(|error| warnings += &format!("warning: {error}\n")).ok().flatten();
-    let required = project.iter().flat_map(|project| project.requirements(machine));
+    let project = Project::find(system).inspect_err(|error| warnings += &format!("warning: {error}\n")).ok().flatten();
+    let required = project.iter().flat_map(|project| project.requirements(system));
     let required: Vec<_> = required.filter_map(|(name, version)| version.filter(|_| name == PROVIDER_NAME)).collect();
 
     let mut versions = installed_versions(&plugins, PROVIDER_NAME);
@@ -35,13 +35,13 @@ pub(super) fn install(
     versions.retain(|version| version < current);
     versions.extend([current.clone(), requested]);
 
-    let (mut report, mut folders) = (String::new(), Vec::new());
+    let (mut report, mut dirs) = (String::new(), Vec::new());
     for version in versions.iter().rev() {
         let plugin = Plugin { plugins: &plugins, name: PROVIDER_NAME, version };
         plugin.remove_if_partial()?;
-        report += &install_binary(machine, &plugin.executable(), arguments.copy)?;
+        report += &install_binary(system, &plugin.executable(), arguments.copy)?;
         plugin.clear_schema_cache()?;
-        folders.push(plugin.dir());
+        dirs.push(plugin.dir());
     }
 
     if let Some(later) =
@@ -51,10 +51,10 @@ pub(super) fn install(
     }
     let conflict = project.as_ref().and_then(|project| project.check_package_names().err());
     warnings.extend(conflict.map(|error| format!("warning: {error}\n")));
-    let selection = resolve_plugin(machine, project.as_ref(), PROVIDER_NAME, Some(current)).ok();
+    let selection = resolve_plugin(system, project.as_ref(), PROVIDER_NAME, Some(current)).ok();
     let shadowing = selection.filter(|one| {
         one.overridden_by.is_some() && !matches!(one.outcome, PluginStatus::Runs(BinaryKind::Current, _))
     });
     warnings.extend(shadowing.map(|selection| format!("warning: {selection}\n")));
-    Ok(report + &uninstall_hint(folders.iter().map(AsRef::as_ref)) + NEXT_STEPS + &warnings)
+    Ok(report + &uninstall_hint(dirs.iter().map(AsRef::as_ref)) + NEXT_STEPS + &warnings)
 }

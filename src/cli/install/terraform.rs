@@ -10,15 +10,15 @@ use crate::cli::hosts::terraform::{
 use crate::cli::hosts::{HostError, SystemEnv};
 use crate::cli::link::provider_path;
 
-pub(super) fn install(arguments: &InstallArgs, machine: &SystemEnv, version: &Version) -> Result<String, HostError> {
+pub(super) fn install(arguments: &InstallArgs, system: &SystemEnv, version: &Version) -> Result<String, HostError> {
     let tool = arguments.tool;
-    let mirror = arguments.dir.clone().map_or_else(|| user_mirror_dir(machine), Ok)?;
+    let mirror = arguments.dir.clone().map_or_else(|| user_mirror_dir(system), Ok)?;
     let files = [local_address(), go_provider_address(tool)]
         .map(|address| provider_path(&provider_dir(&mirror, &address), PROVIDER_NAME, &version.to_string()));
     let mut report = String::new();
     for file in &files {
         // With a link, upgrading denobridge would invalidate the checksum in every project's lock file.
-        report += &install_binary(machine, file, true)?;
+        report += &install_binary(system, file, true)?;
     }
     report += &uninstall_hint(files.iter().filter_map(|file| file.parent()));
     report += &format!(
@@ -29,10 +29,10 @@ pub(super) fn install(arguments: &InstallArgs, machine: &SystemEnv, version: &Ve
         argument = tool.cli_name(),
         address = local_address(),
     );
-    let advice = match load_provider_search(machine, tool) {
-        Ok(search) => hidden_mirror_hint(&search, &machine.working_folder.join(mirror)),
+    let hint = match load_provider_search(system, tool) {
+        Ok(search) => hidden_mirror_hint(&search, &system.working_dir.join(mirror)),
         Err(error) => Some(error.to_string()),
     };
-    report.extend(advice.map(|advice| format!("\nwarning: {advice}\n")));
+    report.extend(hint.map(|hint| format!("\nwarning: {hint}\n")));
     Ok(report)
 }

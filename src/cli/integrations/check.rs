@@ -6,7 +6,7 @@ use std::sync::Arc;
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_integrations::Hook;
 use denobridge_integrations::configuration::{
-    Configuration, ConfigurationErrors, Discovery, GATE, Integration, Search, SeveralFiles, VARIABLE,
+    AmbiguousConfigError, ConfigSearch, Configuration, ConfigurationErrors, Discovery, GATE, Integration, VARIABLE,
 };
 use denobridge_integrations::process::{self, Client, Limits};
 use denobridge_integrations::protocol::{Host, HostKind, Initialize, PROTOCOL_VERSION, ShutdownReason};
@@ -25,7 +25,7 @@ pub(super) enum CheckError {
     #[error("{0}")]
     Configuration(#[from] ConfigurationErrors),
     #[error("{0}")]
-    MultipleFiles(#[from] SeveralFiles),
+    MultipleFiles(#[from] AmbiguousConfigError),
     #[error("no integration configuration file found\nhint: pass the path to a file, or create integrations.toml")]
     NotFound,
     #[error(
@@ -69,9 +69,9 @@ pub(super) async fn run(arguments: &CheckArgs) -> Result<bool, CheckError> {
 /// Locates the configuration file. As in a run, a discovered file is untrusted, but it can still be validated.
 fn find_config(only_looks: bool) -> Result<PathBuf, CheckError> {
     let variable = |name: &str| std::env::var_os(name);
-    let working_directory = std::env::current_dir().unwrap_or_default();
-    let shorter = |file: PathBuf| file.strip_prefix(&working_directory).map(Path::to_path_buf).unwrap_or(file);
-    let search = Search { variable: &variable, named: None, working_directory: &working_directory };
+    let working_dir = std::env::current_dir().unwrap_or_default();
+    let shorter = |file: PathBuf| file.strip_prefix(&working_dir).map(Path::to_path_buf).unwrap_or(file);
+    let search = ConfigSearch { variable: &variable, named: None, working_directory: &working_dir };
     match search.find()? {
         Discovery::Nothing => Err(CheckError::NotFound),
         Discovery::File(file) => Ok(shorter(file)),
@@ -108,7 +108,7 @@ async fn check_integration(integration: Arc<Integration>, events: &EventSet) -> 
             false
         }
     };
-    client.take_remarks().iter().for_each(|remark| println!("  warning: {remark}"));
+    client.take_remarks().iter().for_each(|warning| println!("  warning: {warning}"));
     client.shutdown(ShutdownReason::Complete).await;
     is_well
 }
@@ -120,20 +120,20 @@ async fn send_events(client: &Client, events: &EventSet) -> bool {
         return false;
     }
     let integration = client.integration();
-    let (mut is_well, mut fit, mut asked) = (true, 0, 0);
+    let (mut is_well, mut fit, mut requested) = (true, 0, 0);
     for event in &events.all {
-        let provider = event.about.run.provider.as_ref();
+        let provider = event.summary.run.provider.as_ref();
         if provider.is_some_and(|provider| !integration.is_for(&provider.address)) {
             continue;
         }
         fit += 1;
-        let type_name = event.about.resource.as_ref().map(|resource| &*resource.type_name);
-        let outcome = match client.wants(event.hook, type_name, event.about.action).await {
+        let type_name = event.summary.resource.as_ref().map(|resource| &*resource.type_name);
+        let outcome = match client.wants(event.hook, type_name, event.summary.action).await {
             Ok(false) => continue,
             Ok(true) => client.call(event.hook, &event.params).await,
             Err(failure) => Err(failure),
         };
-        asked += 1;
+        requested += 1;
         match outcome {
             Ok(result) => print!("{}", display::format_result(event, &result)),
             Err(failure) => {
@@ -145,14 +145,14 @@ async fn send_events(client: &Client, events: &EventSet) -> bool {
             }
         }
     }
-    if asked == 0 {
+    if requested == 0 {
         println!("  initialized, but no hooks were called: {}", events.explain_no_events(integration, fit));
     }
     is_well
 }
 
 fn initialize_params(integration: &Integration, first: &HookEvent) -> Initialize {
-    let run = first.about.run.clone();
+    let run = first.summary.run.clone();
     let kind = run.host;
     let name = match kind {
         HostKind::Terraform => "terraform",

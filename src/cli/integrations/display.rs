@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use denobridge_core::url::redact_urls;
-use denobridge_integrations::configuration::{FailMode, Integration, Program, Values};
+use denobridge_integrations::configuration::{FailMode, Integration, Program, ValueMode};
 use denobridge_integrations::process::lines;
 use denobridge_integrations::protocol::{HookResult, RequestedAction, Status};
 
@@ -26,9 +26,9 @@ pub(super) fn format_integration(integration: &Integration) -> String {
         FailMode::Hard => "hard",
     };
     let values = match integration.values {
-        Values::None => "none",
-        Values::Redacted => "redacted",
-        Values::Full => "full",
+        ValueMode::None => "none",
+        ValueMode::Redacted => "redacted",
+        ValueMode::Full => "full",
     };
     let hooks = match &integration.hooks {
         None => "all subscribed".to_owned(),

@@ -25,7 +25,7 @@ pub(super) struct HookEvent {
     pub(super) hook: Hook,
     /// The serialized params, sent unchanged.
     pub(super) params: Arc<str>,
-    pub(super) about: EventSummary,
+    pub(super) summary: EventSummary,
     /// The event's label in the report, if any.
     label: Option<String>,
 }
@@ -44,10 +44,10 @@ pub(super) enum LoadEventsError {
     #[error("failed to read {}: {reason}", .path.display())]
     Unreadable { path: PathBuf, reason: std::io::Error },
     #[error(
-        "{}:{line}: invalid report entry: {what}\n\
+        "{}:{line}: invalid report entry: {reason}\n\
          hint: pass a RUN.jsonl file from the configured `report` directory", .path.display()
     )]
-    Line { path: PathBuf, line: usize, what: String },
+    Line { path: PathBuf, line: usize, reason: String },
     #[error("{} contains no events\nhint: pass a RUN.jsonl file from the configured `report` directory", .0.display())]
     Empty(PathBuf),
 }
@@ -64,7 +64,7 @@ impl EventSet {
             }
             match parse_line(text) {
                 Ok(event) => all.extend(event),
-                Err(what) => return Err(LoadEventsError::Line { path: path.to_owned(), line, what }),
+                Err(what) => return Err(LoadEventsError::Line { path: path.to_owned(), line, reason: what }),
             }
         }
         if all.is_empty() { Err(LoadEventsError::Empty(path.to_owned())) } else { Ok(Self { all, are_recorded: true }) }
@@ -83,7 +83,7 @@ impl EventSet {
             return format!("no {what} matches the integration's hooks and filters");
         }
         // Run-wide stages have no provider and match every scope.
-        let about = self.all.iter().filter_map(|event| event.about.run.provider.as_ref());
+        let about = self.all.iter().filter_map(|event| event.summary.run.provider.as_ref());
         let mut providers: Vec<&str> = about.map(|provider| &*provider.address).collect();
         providers.sort_unstable();
         providers.dedup();
@@ -126,13 +126,13 @@ fn parse_line(text: &[u8]) -> Result<Option<HookEvent>, String> {
 impl HookEvent {
     /// Fails if `params` lacks the fields common to all events.
     fn from_params(hook: Hook, label: Option<String>, params: &Json) -> Result<Self, ()> {
-        let about = EventSummary::deserialize(params).map_err(drop)?;
-        Ok(Self { hook, params: params.to_string().into(), about, label })
+        let summary = EventSummary::deserialize(params).map_err(drop)?;
+        Ok(Self { hook, params: params.to_string().into(), summary, label })
     }
 
     /// The display name of the event's resource.
     pub(super) fn resource_name(&self) -> String {
-        match (&self.label, &self.about.resource) {
+        match (&self.label, &self.summary.resource) {
             (_, None) => String::new(),
             (Some(label), _) => label.clone(),
             (None, Some(resource)) => match (&resource.address, &resource.urn) {

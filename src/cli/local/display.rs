@@ -85,7 +85,7 @@ fn write_json(json: &Json, start: String, indent: usize, lines: &mut Vec<String>
     let on_one_line = format_inline(json);
     let parts: Vec<(String, &Json)> = match json {
         _ if start.chars().count() + on_one_line.chars().count() <= MAX_LINE_WIDTH => return start + &on_one_line,
-        Json::Object(members) => members.iter().map(|(name, value)| (format!("{}: ", quote(name)), value)).collect(),
+        Json::Object(fields) => fields.iter().map(|(name, value)| (format!("{}: ", quote(name)), value)).collect(),
         Json::Array(items) => items.iter().map(|item| (String::new(), item)).collect(),
         _ => return start + &truncate(&on_one_line),
     };
@@ -102,9 +102,9 @@ fn write_json(json: &Json, start: String, indent: usize, lines: &mut Vec<String>
 
 fn format_inline(json: &Json) -> String {
     match json {
-        Json::Object(members) => {
-            let members = members.iter().map(|(name, value)| format!("{}: {}", quote(name), format_inline(value)));
-            format!("{{{}}}", members.collect::<Vec<_>>().join(", "))
+        Json::Object(fields) => {
+            let fields = fields.iter().map(|(name, value)| format!("{}: {}", quote(name), format_inline(value)));
+            format!("{{{}}}", fields.collect::<Vec<_>>().join(", "))
         }
         Json::Array(items) => format!("[{}]", items.iter().map(format_inline).collect::<Vec<_>>().join(", ")),
         leaf => leaf.to_string(),

@@ -4,10 +4,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use denobridge_core::Provider;
-use denobridge_deno::program::Search;
+use denobridge_deno::program::DenoSearch;
 use denobridge_deno::{DenoSource, ScriptError, ScriptErrorKind};
 use denobridge_framework::host::Host;
-use denobridge_scripts::generic::{HintProvider, Runtime, ScriptedOptions};
+use denobridge_scripts::generic::{GenericOptions, HintProvider, Runtime};
 use serde_json::{Value as Json, json};
 
 use super::printer::Printer;
@@ -17,8 +17,8 @@ use crate::script_package::{self, Collector, CollectorOptions, ScriptPackage};
 
 /// The nearest directory above `script` that has a manifest.
 pub(crate) fn find_package_root(script: &Path) -> Option<PathBuf> {
-    let directory = folder::root(script).canonicalize().ok()?;
-    directory.ancestors().find(|directory| directory.join(MANIFEST).is_file()).map(Path::to_owned)
+    let dir = folder::root(script).canonicalize().ok()?;
+    dir.ancestors().find(|dir| dir.join(MANIFEST).is_file()).map(Path::to_owned)
 }
 
 /// Provider settings from the command line.
@@ -64,7 +64,7 @@ impl ProviderSettings {
         options.cache = None;
         if let Some(deno) = self.deno.as_deref() {
             let source = DenoSource::from_environment(Some(deno));
-            options.deno = Search { source, ..Search::from_environment() }.into();
+            options.deno = DenoSearch { source, ..DenoSearch::from_environment() }.into();
         }
         Ok(Collector::new(options))
     }
@@ -77,7 +77,7 @@ impl ProviderSettings {
         hint: PermissionHint,
     ) -> Result<Arc<dyn Provider>, String> {
         let runtime = runtime.with_hints(Arc::new(hint));
-        let options = ScriptedOptions { runtime, deno: self.deno.as_ref().map(Into::into) };
+        let options = GenericOptions { runtime, deno: self.deno.as_ref().map(Into::into) };
         script_package::provider(package, options).map_err(|error| error.to_string())
     }
 

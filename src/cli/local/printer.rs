@@ -152,10 +152,10 @@ impl Printer {
             Severity::Error => ("error", Style::red),
             Severity::Warning => ("warning", Style::yellow),
         };
-        let place =
+        let location =
             if diagnostic.attribute.is_root() { String::new() } else { format!(" (at {})", diagnostic.attribute) };
         self.write_line(&format!(
-            "{} {}{place}",
+            "{} {}{location}",
             paint(self.style, &format!("{label}:")),
             self.redact(&diagnostic.summary)
         ));

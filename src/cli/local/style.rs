@@ -6,21 +6,21 @@ use anstyle::{AnsiColor, Effects};
 /// Styles text if colours are enabled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Style {
-    on: bool,
+    enabled: bool,
 }
 
 impl Style {
     /// Disables colours.
     #[cfg(test)]
-    pub(crate) const PLAIN: Self = Self { on: false };
+    pub(crate) const PLAIN: Self = Self { enabled: false };
 
     /// Enables colours if stdout supports them, honouring `NO_COLOR` and `CLICOLOR`.
     pub(crate) fn for_stdout() -> Self {
-        Self { on: AutoStream::choice(&std::io::stdout()) != ColorChoice::Never }
+        Self { enabled: AutoStream::choice(&std::io::stdout()) != ColorChoice::Never }
     }
 
     fn paint(self, style: anstyle::Style, text: &str) -> String {
-        if self.on { format!("{style}{text}{style:#}") } else { text.to_owned() }
+        if self.enabled { format!("{style}{text}{style:#}") } else { text.to_owned() }
     }
 
     pub(crate) fn bold(self, text: &str) -> String {

@@ -15,7 +15,7 @@ use crate::cli::build::dev;
 use crate::cli::hosts::lock_file::LockFile;
 use crate::cli::hosts::terraform::{data_dir, package_dir};
 use crate::cli::hosts::{SystemEnv, pulumi};
-use crate::packages::{Packages, Unparameterized, VERSION};
+use crate::packages::{BasePackage, Packages, VERSION};
 use crate::plugins::embedded;
 use crate::script_package::{DevPackage, ScriptPackages};
 
@@ -35,30 +35,29 @@ impl MigrationHost {
     }
 }
 
-fn env_for_dir(folder: &Path) -> SystemEnv {
-    SystemEnv { working_folder: folder.to_owned(), ..SystemEnv::current() }
+fn env_for_dir(dir: &Path) -> SystemEnv {
+    SystemEnv { working_dir: dir.to_owned(), ..SystemEnv::current() }
 }
 
 #[async_trait]
 impl Host for MigrationHost {
-    async fn load(&self, parameter: Parameter, folder: &Path) -> Result<ServedPackage> {
+    async fn load(&self, parameter: Parameter, dir: &Path) -> Result<ServedPackage> {
         let plugin = PluginIdentity { name: PROVIDER_NAME.to_owned(), version: VERSION.to_owned() };
-        let (environment, runtime) = (env_for_dir(folder).terraform_env(), self.runtime.clone());
+        let (environment, runtime) = (env_for_dir(dir).terraform_env(), self.runtime.clone());
         let bridge = Arc::new(Bridge::new(plugin.clone(), environment.clone()));
         self.bridges.lock().push(Arc::clone(&bridge));
         let scripts = ScriptPackages::new(plugin, environment, runtime.clone());
-        let packages =
-            Packages::new(Unparameterized::scripts(move || embedded(runtime.clone())), bridge, Some(scripts));
+        let packages = Packages::new(BasePackage::scripts(move || embedded(runtime.clone())), bridge, Some(scripts));
         packages.resolve(&Call::new(), parameter).await.map_err(Error::new)
     }
 
-    fn locked_package(&self, folder: &Path, address: &str) -> Result<Option<Vec<String>>> {
+    fn locked_package(&self, dir: &Path, address: &str) -> Result<Option<Vec<String>>> {
         let name = address.rsplit('/').next().unwrap_or(address);
-        let providers = LockFile::read(folder, name).map_err(Error::new)?.providers;
+        let providers = LockFile::read(dir, name).map_err(Error::new)?.providers;
         let Some(locked) = providers.iter().find(|locked| locked.address.to_string() == address) else {
             return Ok(None);
         };
-        let installed = package_dir(&data_dir(&env_for_dir(folder)).join("providers"), locked);
+        let installed = package_dir(&data_dir(&env_for_dir(dir)).join("providers"), locked);
         Ok(Some(match DevPackage::from_dir(&installed, name).map_err(Error::new)? {
             Some(DevPackage { source, allow, .. }) => {
                 let allow = allow.into_iter().flat_map(|permission| ["--allow".to_owned(), permission]);
@@ -79,7 +78,7 @@ impl Host for MigrationHost {
         Ok(())
     }
 
-    async fn install_scripts(&self, scripts: &Path, folder: &Path) -> Result<()> {
-        dev::install_in_project(scripts, folder).await.map_err(Error::new)
+    async fn install_scripts(&self, scripts: &Path, dir: &Path) -> Result<()> {
+        dev::install_in_project(scripts, dir).await.map_err(Error::new)
     }
 }

@@ -144,10 +144,10 @@ impl ProjectDir {
 
 impl Drop for ProjectDir {
     fn drop(&mut self) {
-        for folder in &self.created {
+        for dir in &self.created {
             // Windows cannot remove the working directory.
-            let _ = std::env::set_current_dir(folder.parent().unwrap_or(folder));
-            let _ = std::fs::remove_dir(folder);
+            let _ = std::env::set_current_dir(dir.parent().unwrap_or(dir));
+            let _ = std::fs::remove_dir(dir);
         }
     }
 }
@@ -179,19 +179,19 @@ impl ImportArgs {
         Ok(())
     }
 
-    fn into_options(self, machine: &SystemEnv) -> Result<ImportOptions, Error> {
+    fn into_options(self, system: &SystemEnv) -> Result<ImportOptions, Error> {
         self.ensure_options_apply()?;
-        let absolute = |path: &PathBuf| absolute_path(machine, path);
+        let absolute = |path: &PathBuf| absolute_path(system, path);
         let mut options = ImportOptions::default();
         options.folder = absolute(&self.dir);
         options.flavor = Some(match self.to {
             Destination::Terraform => Flavor::Terraform,
             Destination::Opentofu => Flavor::OpenTofu,
-            Destination::Pulumi => detect_tool(machine, &options.folder).into(),
+            Destination::Pulumi => detect_tool(system, &options.folder).into(),
         });
         options.target = if self.to == Destination::Pulumi { ImportTarget::Pulumi } else { ImportTarget::Terraform };
         options.provider = match self.provider.starts_with('.') {
-            true => absolute_path(machine, Path::new(&self.provider)).display().to_string(),
+            true => absolute_path(system, Path::new(&self.provider)).display().to_string(),
             false => self.provider,
         };
         options.version = self.version;
@@ -206,7 +206,7 @@ impl ImportArgs {
         options.parents = split_pairs("--parent", &self.parent)?;
         options.ids_file = self.ids.as_ref().map(absolute);
         options.states =
-            self.state.iter().map(absolute).map(|it| (it.clone(), detect_tool(machine, &it).into())).collect();
+            self.state.iter().map(absolute).map(|it| (it.clone(), detect_tool(system, &it).into())).collect();
         options.names = self.name;
         options.excluded_names = self.exclude_name;
         options.excludes_defaults = self.exclude_defaults;

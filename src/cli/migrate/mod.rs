@@ -128,40 +128,40 @@ async fn run_until_interrupted(noun: &str, work: impl AsyncFnOnce(&MigrationHost
 }
 
 async fn migrate(direction: Direction, plugins: &MigrationHost) -> Result<(), Error> {
-    let machine = SystemEnv::current();
+    let system = SystemEnv::current();
     match direction {
         Direction::ToPulumi { common, language } => {
-            let ([from, to], overrides) = (common.resolve_dirs(&machine), common.overrides(&machine));
-            denobridge_migrate::to_pulumi_with(plugins, &common.into_options(&machine, from, to), &language, &overrides)
+            let ([from, to], overrides) = (common.resolve_dirs(&system), common.overrides(&system));
+            denobridge_migrate::to_pulumi_with(plugins, &common.into_options(&system, from, to), &language, &overrides)
                 .await
         }
         Direction::ToTerraform(common) => {
-            let ([from, to], overrides) = (common.resolve_dirs(&machine), common.overrides(&machine));
-            denobridge_migrate::to_terraform_with(plugins, &common.into_options(&machine, to, from), &overrides).await
+            let ([from, to], overrides) = (common.resolve_dirs(&system), common.overrides(&system));
+            denobridge_migrate::to_terraform_with(plugins, &common.into_options(&system, to, from), &overrides).await
         }
     }
 }
 
 impl CommonArgs {
-    fn resolve_dirs(&self, machine: &SystemEnv) -> [PathBuf; 2] {
-        [&self.from, self.to.as_ref().unwrap_or(&self.from)].map(|path| absolute_path(machine, path))
+    fn resolve_dirs(&self, system: &SystemEnv) -> [PathBuf; 2] {
+        [&self.from, self.to.as_ref().unwrap_or(&self.from)].map(|path| absolute_path(system, path))
     }
 
-    fn overrides(&self, machine: &SystemEnv) -> Overrides {
+    fn overrides(&self, system: &SystemEnv) -> Overrides {
         let mut overrides = Overrides::default();
         overrides.accept_changes = self.accept_changes;
-        overrides.variable_files = self.var_file.iter().map(|file| absolute_path(machine, file)).collect();
+        overrides.variable_files = self.var_file.iter().map(|file| absolute_path(system, file)).collect();
         overrides
     }
 
-    fn into_options(self, machine: &SystemEnv, terraform_folder: PathBuf, pulumi_folder: PathBuf) -> Options {
+    fn into_options(self, system: &SystemEnv, terraform_folder: PathBuf, pulumi_folder: PathBuf) -> Options {
         let located = |argument: String| match argument.starts_with('.') {
-            true => absolute_path(machine, Path::new(&argument)).display().to_string(),
+            true => absolute_path(system, Path::new(&argument)).display().to_string(),
             false => argument,
         };
         let packages = self.package.into_iter().map(|(name, words)| (name, words.into_iter().map(located).collect()));
         Options {
-            flavor: self.tool.unwrap_or_else(|| detect_tool(machine, &terraform_folder)).into(),
+            flavor: self.tool.unwrap_or_else(|| detect_tool(system, &terraform_folder)).into(),
             terraform_folder,
             pulumi_folder,
             stack: self.stack,
@@ -175,16 +175,16 @@ impl CommonArgs {
     }
 }
 
-fn absolute_path(machine: &SystemEnv, path: &Path) -> PathBuf {
-    let path = machine.working_folder.join(path);
+fn absolute_path(system: &SystemEnv, path: &Path) -> PathBuf {
+    let path = system.working_dir.join(path);
     // `..` after a link leads elsewhere than the path suggests, which would break the relative paths of packages.
     let real = path.canonicalize().ok().filter(|_| cfg!(unix));
     real.unwrap_or_else(|| without_dots(&path))
 }
 
-fn detect_tool(machine: &SystemEnv, folder: &Path) -> Tool {
-    let lock_file = std::fs::read_to_string(folder.join(".terraform.lock.hcl")).unwrap_or_default();
-    let is_installed = |program| machine.find_on_path(program).is_some();
+fn detect_tool(system: &SystemEnv, dir: &Path) -> Tool {
+    let lock_file = std::fs::read_to_string(dir.join(".terraform.lock.hcl")).unwrap_or_default();
+    let is_installed = |program| system.find_on_path(program).is_some();
     let prefers_opentofu = lock_file.contains("tofu init") || lock_file.contains(OPENTOFU_REGISTRY);
     if is_installed("tofu") && (prefers_opentofu || !is_installed("terraform")) {
         Tool::Opentofu

@@ -17,19 +17,19 @@ use reqwest::Url;
 use super::{NewError, write_error};
 use crate::script_package::folder::Manifest;
 
-/// `denobridge new sdk`: brings the copy in `folder` and the import map up to date. Returns the report.
-pub(super) fn update(folder: &Path) -> Result<String, NewError> {
-    let report = write_files(folder, &library_files(folder, config_module(folder)?))? + &add_import_mapping(folder)?;
-    Ok(if report.is_empty() { format!("{} is up to date\n", folder.join(VENDOR_DIR).display()) } else { report })
+/// `denobridge new sdk`: brings the copy in `dir` and the import map up to date. Returns the report.
+pub(super) fn update(dir: &Path) -> Result<String, NewError> {
+    let report = write_files(dir, &library_files(dir, config_module(dir)?))? + &add_import_mapping(dir)?;
+    Ok(if report.is_empty() { format!("{} is up to date\n", dir.join(VENDOR_DIR).display()) } else { report })
 }
 
-/// Writes the copy unless `folder` has one, which its scripts may rely on. Returns the report.
-pub(super) fn write_if_missing(folder: &Path) -> Result<String, NewError> {
+/// Writes the copy unless `dir` has one, which its scripts may rely on. Returns the report.
+pub(super) fn write_if_missing(dir: &Path) -> Result<String, NewError> {
     // An invalid manifest must not prevent adding a script; it only leaves the config untyped.
-    let files = library_files(folder, config_module(folder).unwrap_or_default());
-    let copy = folder.join(VENDOR_DIR);
+    let files = library_files(dir, config_module(dir).unwrap_or_default());
+    let copy = dir.join(VENDOR_DIR);
     if !copy.exists() {
-        return write_files(folder, &files);
+        return write_files(dir, &files);
     }
     if files.iter().all(|(path, source)| fs::read(path).is_ok_and(|present| present == *source)) {
         return Ok(String::new());
@@ -38,46 +38,42 @@ pub(super) fn write_if_missing(folder: &Path) -> Result<String, NewError> {
         "warning: {} is outdated or modified, so the new script may not work with it\n\
          hint: run `denobridge new sdk --dir {}` to overwrite it\n",
         copy.display(),
-        shell::quote_path(folder)
+        shell::quote_path(dir)
     ))
 }
 
-fn config_module(folder: &Path) -> Result<Option<String>, NewError> {
-    Ok(config_type::generate_module(&Manifest::of_folder(folder)?)?)
+fn config_module(dir: &Path) -> Result<Option<String>, NewError> {
+    Ok(config_type::generate_module(&Manifest::of_folder(dir)?)?)
 }
 
 /// The paths and contents of an up-to-date copy.
-fn library_files(folder: &Path, config_module: Option<String>) -> Vec<(PathBuf, Vec<u8>)> {
+fn library_files(dir: &Path, config_module: Option<String>) -> Vec<(PathBuf, Vec<u8>)> {
     let file = |(path, source): (PathBuf, &[u8])| {
         let generated = config_module.as_ref().filter(|_| path == Path::new(CONFIG_MODULE));
-        (folder.join(VENDOR_DIR).join(path), generated.map_or(source, String::as_bytes).to_vec())
+        (dir.join(VENDOR_DIR).join(path), generated.map_or(source, String::as_bytes).to_vec())
     };
     library::files().into_iter().map(file).collect()
 }
 
-fn write_files(folder: &Path, files: &[(PathBuf, Vec<u8>)]) -> Result<String, NewError> {
+fn write_files(dir: &Path, files: &[(PathBuf, Vec<u8>)]) -> Result<String, NewError> {
     let mut changed = false;
     for (path, source) in files {
         changed |= write_if_changed(path, source).map_err(write_error(path))?;
     }
-    Ok(if changed {
-        format!("wrote {} (the script library)\n", folder.join(VENDOR_DIR).display())
-    } else {
-        String::new()
-    })
+    Ok(if changed { format!("wrote {} (the script library)\n", dir.join(VENDOR_DIR).display()) } else { String::new() })
 }
 
-/// Maps the library's name to the copy, in the import map that applies to `folder`. Returns the report.
-pub(super) fn add_import_mapping(folder: &Path) -> Result<String, NewError> {
-    let folder = without_dots(&std::path::absolute(folder).map_err(write_error(folder))?);
-    let imports = ScriptImports::new(&ConfigurationFile::Discovered, Some(&folder), &find_modules(&folder));
-    let path = import_map_path(&imports, &folder)?;
+/// Maps the library's name to the copy, in the import map that applies to `dir`. Returns the report.
+pub(super) fn add_import_mapping(dir: &Path) -> Result<String, NewError> {
+    let dir = without_dots(&std::path::absolute(dir).map_err(write_error(dir))?);
+    let imports = ScriptImports::new(&ConfigurationFile::Discovered, Some(&dir), &find_modules(&dir));
+    let path = import_map_path(&imports, &dir)?;
     let invalid = |reason: String| NewError::ImportMap { path: path.clone(), reason };
     let before = match user_file::read_text(&path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => "{}\n".to_owned(),
         read => read.map_err(|error| invalid(error.to_string()))?,
     };
-    let copy = relative_path(&path, &folder.join(VENDOR_DIR))
+    let copy = relative_path(&path, &dir.join(VENDOR_DIR))
         .ok_or_else(|| invalid("the file and the library are on different drives".to_owned()))?;
     let names = ALL_EXPORTS.iter().map(|export| (format!("{PACKAGE_NAME}{}", export.subpath), export.file));
     let used = imports.library_imports().map(|(specifier, file)| (specifier.to_owned(), file));
@@ -91,7 +87,7 @@ pub(super) fn add_import_mapping(folder: &Path) -> Result<String, NewError> {
 }
 
 /// The existing import map, or the place for a new `deno.json`.
-fn import_map_path(imports: &ScriptImports, folder: &Path) -> Result<PathBuf, NewError> {
+fn import_map_path(imports: &ScriptImports, dir: &Path) -> Result<PathBuf, NewError> {
     let project = imports.project();
     match (&project.config, &project.folder) {
         (Some(config), _) => project.import_map_file().ok_or_else(|| NewError::ImportMap {
@@ -100,14 +96,14 @@ fn import_map_path(imports: &ScriptImports, folder: &Path) -> Result<PathBuf, Ne
         }),
         // A deno.json below package.json would hide node_modules from the scripts.
         (None, Some(root)) if imports.uses_node_modules() => Ok(root.join("deno.json")),
-        (None, _) => Ok(folder.join("deno.json")),
+        (None, _) => Ok(dir.join("deno.json")),
     }
 }
 
 /// The scripts and tests in a folder and its subfolders.
-fn find_modules(folder: &Path) -> Vec<Location> {
+fn find_modules(dir: &Path) -> Vec<Location> {
     let mut found = Vec::new();
-    for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+    for entry in fs::read_dir(dir).into_iter().flatten().flatten() {
         let name = entry.file_name().to_string_lossy().into_owned();
         if [".ts", ".mts", ".js", ".mjs"].iter().any(|extension| name.ends_with(extension)) {
             found.push(Location::File(entry.path()));

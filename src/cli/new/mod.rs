@@ -16,7 +16,7 @@ use denobridge_deno::library::VENDOR_DIR as LIBRARY_FOLDER;
 use thiserror::Error;
 
 use super::print_result;
-use crate::script_package::TypedError;
+use crate::script_package::ProviderError;
 use crate::script_package::folder::FolderError;
 
 /// Arguments of `denobridge new`.
@@ -80,7 +80,7 @@ enum NewError {
     #[error(transparent)]
     Manifest(#[from] FolderError),
     #[error(transparent)]
-    Config(#[from] TypedError),
+    Config(#[from] ProviderError),
 }
 
 /// Writes the files and prints the next steps.
@@ -108,8 +108,8 @@ fn ensure_absent(paths: impl IntoIterator<Item = PathBuf>) -> Result<(), NewErro
 
 /// Writes a file that must not exist, and returns the line that reports it.
 fn write_new_file(path: &Path, text: &str) -> Result<String, NewError> {
-    if let Some(folder) = path.parent() {
-        fs::create_dir_all(folder).map_err(write_error(path))?;
+    if let Some(dir) = path.parent() {
+        fs::create_dir_all(dir).map_err(write_error(path))?;
     }
     File::create_new(path).and_then(|mut file| file.write_all(text.as_bytes())).map_err(write_error(path))?;
     Ok(format!("wrote {}\n", path.display()))

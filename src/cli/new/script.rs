@@ -35,13 +35,13 @@ impl Starter {
     /// Writes the script and its test. Returns the report and the next steps.
     ///
     /// The library is imported by path, which needs no `deno.json`, unless `by_name` is set.
-    pub(super) fn create(&self, name: &str, folder: &Path, by_name: bool) -> Result<String, NewError> {
+    pub(super) fn create(&self, name: &str, dir: &Path, by_name: bool) -> Result<String, NewError> {
         validate_name(name)?;
-        let (script, test) = (folder.join(format!("{name}.ts")), folder.join(format!("{name}_test.ts")));
+        let (script, test) = (dir.join(format!("{name}.ts")), dir.join(format!("{name}_test.ts")));
         ensure_absent([script.clone(), test.clone()])?;
-        let mut report = library::write_if_missing(folder)?;
+        let mut report = library::write_if_missing(dir)?;
         if by_name {
-            report += &library::add_import_mapping(folder)?;
+            report += &library::add_import_mapping(dir)?;
         }
         for (path, template) in [(&script, self.script), (&test, self.test)] {
             let text = ALL_EXPORTS.iter().fold(template.replace("NAME", name), |text, export| {
@@ -55,11 +55,11 @@ impl Starter {
             report += &write_new_file(path, &text)?;
         }
         let path = script.to_string_lossy().replace(std::path::MAIN_SEPARATOR, "/");
-        let path = if folder.is_absolute() || path.starts_with('.') { path } else { format!("./{path}") };
+        let path = if dir.is_absolute() || path.starts_with('.') { path } else { format!("./{path}") };
         let usage = self.usage(name, &path);
         let command = match by_name {
             // `deno test` looks for the import map in the working directory.
-            true => format!("cd {} && deno test {name}_test.ts", shell::quote_path(folder)),
+            true => format!("cd {} && deno test {name}_test.ts", shell::quote_path(dir)),
             false => format!("deno test {}", shell::quote_path(&test)),
         };
         Ok(format!("{report}\nTest it:\n  {command}\n\n{usage}"))

@@ -6,28 +6,28 @@ use serde_json::json;
 
 use super::*;
 
-fn new(folder: &Path, words: &[&str]) -> Result<String, NewError> {
+fn new(dir: &Path, words: &[&str]) -> Result<String, NewError> {
     #[derive(Parser)]
     struct TestCli {
         #[command(flatten)]
         arguments: NewArgs,
     }
-    create(&TestCli::try_parse_from([&["new", "--dir", folder.to_str().unwrap()], words].concat()).unwrap().arguments)
+    create(&TestCli::try_parse_from([&["new", "--dir", dir.to_str().unwrap()], words].concat()).unwrap().arguments)
 }
 
 fn temp_project(files: &[(&str, &str)]) -> tempfile::TempDir {
-    let folder = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     for (name, text) in files {
-        write_new_file(&folder.path().join(name), text).unwrap();
+        write_new_file(&dir.path().join(name), text).unwrap();
     }
-    folder
+    dir
 }
 
-fn run_deno(folder: &Path, words: &[&str]) {
+fn run_deno(dir: &Path, words: &[&str]) {
     let cache = tempfile::tempdir().unwrap();
     let mut command = Command::new(deno());
     let output =
-        command.args(words).current_dir(folder).env("DENO_DIR", cache.path()).env("NO_COLOR", "1").output().unwrap();
+        command.args(words).current_dir(dir).env("DENO_DIR", cache.path()).env("NO_COLOR", "1").output().unwrap();
     let printed = [output.stdout, output.stderr].concat();
     assert!(output.status.success(), "deno {words:?}\n{}", String::from_utf8_lossy(&printed));
 }
@@ -35,64 +35,64 @@ fn run_deno(folder: &Path, words: &[&str]) {
 #[test]
 fn starters_are_formatted_and_pass_tests() {
     let parent = temp_project(&[]);
-    let folder = parent.path().join("not yet created");
+    let dir = parent.path().join("not yet created");
     for kind in ["resource", "datasource", "ephemeral", "action", "function"] {
-        new(&folder, &[kind, &format!("my-{kind}")]).unwrap();
+        new(&dir, &[kind, &format!("my-{kind}")]).unwrap();
     }
-    new(&folder, &["action", "by_name", "--jsr"]).unwrap();
-    run_deno(&folder, &["fmt", "--check"]);
-    run_deno(&folder, &["lint"]);
-    run_deno(&folder, &["test", "--no-remote"]);
+    new(&dir, &["action", "by_name", "--jsr"]).unwrap();
+    run_deno(&dir, &["fmt", "--check"]);
+    run_deno(&dir, &["lint"]);
+    run_deno(&dir, &["test", "--no-remote"]);
 }
 
 #[test]
 fn writes_nothing_if_file_exists() {
     for (kind, existing, other) in [("resource", "a_test.ts", "a.ts"), ("package", "a/note.ts", "a/README.md")] {
-        let folder = temp_project(&[(existing, "mine")]);
-        assert!(matches!(new(folder.path(), &[kind, "a"]), Err(NewError::Exists(_))));
-        assert!(!folder.path().join(other).exists());
-        assert_eq!(fs::read_to_string(folder.path().join(existing)).unwrap(), "mine");
+        let dir = temp_project(&[(existing, "mine")]);
+        assert!(matches!(new(dir.path(), &[kind, "a"]), Err(NewError::Exists(_))));
+        assert!(!dir.path().join(other).exists());
+        assert_eq!(fs::read_to_string(dir.path().join(existing)).unwrap(), "mine");
     }
 }
 
 #[test]
 fn invalid_names_are_rejected() {
-    let folder = temp_project(&[]);
+    let dir = temp_project(&[]);
     for name in ["", "1st", "a/b", "../a", "a.b", "a b", "é"] {
-        assert!(matches!(new(folder.path(), &["action", name]), Err(NewError::ScriptName(_))), "{name}");
-        assert!(matches!(new(folder.path(), &["package", name]), Err(NewError::PackageName(_))), "{name}");
+        assert!(matches!(new(dir.path(), &["action", name]), Err(NewError::ScriptName(_))), "{name}");
+        assert!(matches!(new(dir.path(), &["package", name]), Err(NewError::PackageName(_))), "{name}");
     }
-    assert!(matches!(new(folder.path(), &["package", "pulumi"]), Err(NewError::ReservedName(_))));
+    assert!(matches!(new(dir.path(), &["package", "pulumi"]), Err(NewError::ReservedName(_))));
 }
 
 #[test]
 fn updates_outdated_library_only_on_request() {
-    let folder = temp_project(&[("denobridge-sdk/src/zod.ts", "older")]);
-    let module = || fs::read_to_string(folder.path().join("denobridge-sdk/src/zod.ts")).unwrap();
-    assert!(new(folder.path(), &["action", "one"]).unwrap().contains("hint: run `denobridge new sdk"));
+    let dir = temp_project(&[("denobridge-sdk/src/zod.ts", "older")]);
+    let module = || fs::read_to_string(dir.path().join("denobridge-sdk/src/zod.ts")).unwrap();
+    assert!(new(dir.path(), &["action", "one"]).unwrap().contains("hint: run `denobridge new sdk"));
     assert_eq!(module(), "older");
-    new(folder.path(), &["sdk"]).unwrap();
+    new(dir.path(), &["sdk"]).unwrap();
     assert!(module().contains("ZodResourceProvider"));
-    assert!(new(folder.path(), &["sdk"]).unwrap().ends_with("is up to date\n"));
-    assert!(!new(folder.path(), &["action", "two"]).unwrap().contains("warning"));
+    assert!(new(dir.path(), &["sdk"]).unwrap().ends_with("is up to date\n"));
+    assert!(!new(dir.path(), &["action", "two"]).unwrap().contains("warning"));
 }
 
 #[test]
 fn preserves_import_map_entries_and_comments() {
     let config = r#"{ /* Mine. */ "imports": { "own": "./own.ts", "sdk": "jsr:@denobridge/script-sdk@^0.1" } }"#;
     let script = "import 'own'; import 'sdk'; import 'sdk/testing'; import 'jsr:@denobridge/script-sdk';";
-    let folder = temp_project(&[("deno.jsonc", config), ("own.ts", ""), ("my pkg/a.ts", script)]);
-    new(&folder.path().join("my pkg"), &["sdk"]).unwrap();
-    run_deno(folder.path(), &["run", "--no-remote", "my pkg/a.ts"]);
-    assert!(fs::read_to_string(folder.path().join("deno.jsonc")).unwrap().contains("/* Mine. */"));
+    let dir = temp_project(&[("deno.jsonc", config), ("own.ts", ""), ("my pkg/a.ts", script)]);
+    new(&dir.path().join("my pkg"), &["sdk"]).unwrap();
+    run_deno(dir.path(), &["run", "--no-remote", "my pkg/a.ts"]);
+    assert!(fs::read_to_string(dir.path().join("deno.jsonc")).unwrap().contains("/* Mine. */"));
 }
 
 #[test]
 fn leaves_invalid_import_map_unchanged() {
     for config in ["{", "[]", r#"{ "imports": 1 }"#] {
-        let folder = temp_project(&[("deno.json", config)]);
-        assert!(matches!(new(folder.path(), &["sdk"]), Err(NewError::ImportMap { .. })), "{config}");
-        assert_eq!(fs::read_to_string(folder.path().join("deno.json")).unwrap(), config);
+        let dir = temp_project(&[("deno.json", config)]);
+        assert!(matches!(new(dir.path(), &["sdk"]), Err(NewError::ImportMap { .. })), "{config}");
+        assert_eq!(fs::read_to_string(dir.path().join("deno.json")).unwrap(), config);
     }
 }
 
@@ -116,7 +116,7 @@ fn scripts_see_provider_config_type() {
             config.token;
           },
         });"#;
-    let folder = temp_project(&[("denobridge.json", &manifest.to_string()), ("a.ts", script)]);
-    new(folder.path(), &["sdk"]).unwrap();
-    run_deno(folder.path(), &["check", "--no-remote", "a.ts"]);
+    let dir = temp_project(&[("denobridge.json", &manifest.to_string()), ("a.ts", script)]);
+    new(dir.path(), &["sdk"]).unwrap();
+    run_deno(dir.path(), &["check", "--no-remote", "a.ts"]);
 }

@@ -99,7 +99,7 @@ fn isolate_process_group(_: &mut Command) -> bool {
 struct Signal {
     number: i32,
     /// Whether a terminal sends this signal to the whole foreground group on a key press.
-    is_of_a_key: bool,
+    is_keyboard: bool,
 }
 
 impl Signal {
@@ -109,7 +109,7 @@ impl Signal {
         let signal = rustix::process::Signal::from_named_raw(self.number);
         let (Some(child), Some(signal)) = (child, signal) else { return };
         // The child may have just exited.
-        let _ = match (self.is_of_a_key, is_alone) {
+        let _ = match (self.is_keyboard, is_alone) {
             (true, false) => Ok(()),
             (true, true) => rustix::process::kill_process_group(child, signal),
             (false, _) => rustix::process::kill_process(child, signal),
@@ -202,13 +202,13 @@ impl SignalListener {
 
     async fn next(&mut self) -> Signal {
         use tokio::signal::unix::SignalKind;
-        let (kind, is_of_a_key) = tokio::select! {
+        let (kind, is_keyboard) = tokio::select! {
             () = wait_for_signal(&mut self.interrupt) => (SignalKind::interrupt(), true),
             () = wait_for_signal(&mut self.quit) => (SignalKind::quit(), true),
             () = wait_for_signal(&mut self.terminate) => (SignalKind::terminate(), false),
             () = wait_for_signal(&mut self.hang_up) => (SignalKind::hangup(), false),
         };
-        Signal { number: kind.as_raw_value(), is_of_a_key }
+        Signal { number: kind.as_raw_value(), is_keyboard }
     }
 }
 

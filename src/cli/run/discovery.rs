@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use denobridge_integrations::configuration::{Discovery, GATE, Search, SeveralFiles, VARIABLE};
+use denobridge_integrations::configuration::{AmbiguousConfigError, ConfigSearch, Discovery, GATE, VARIABLE};
 use thiserror::Error;
 
 /// The reason no configuration file can be used.
@@ -31,7 +31,7 @@ pub(super) enum DiscoveryError {
     )]
     Disabled,
     #[error(transparent)]
-    MultipleFiles(#[from] SeveralFiles),
+    MultipleFiles(#[from] AmbiguousConfigError),
 }
 
 /// The file, as an absolute path.
@@ -49,14 +49,14 @@ fn find_config_from(
     if let Some(named) = named {
         return Ok(here.join(named));
     }
-    let working_directory = here.join(chdir_arg(words).unwrap_or_default());
+    let working_dir = here.join(chdir_arg(words).unwrap_or_default());
     if variable(VARIABLE).is_some_and(|value| value.is_empty()) {
         return Err(DiscoveryError::Disabled);
     }
-    match (Search { variable, named: None, working_directory: &working_directory }).find()? {
+    match (ConfigSearch { variable, named: None, working_directory: &working_dir }).find()? {
         Discovery::File(file) => Ok(file),
         Discovery::Gated(file) => Err(DiscoveryError::Untrusted(file)),
-        Discovery::Nothing => Err(DiscoveryError::NotFound(working_directory)),
+        Discovery::Nothing => Err(DiscoveryError::NotFound(working_dir)),
     }
 }
 
@@ -129,20 +129,20 @@ mod tests {
 
     #[test]
     fn missing_file_errors_include_hint() {
-        let folder = tempfile::tempdir().unwrap();
-        let root = folder.path().join("root");
+        let dir = tempfile::tempdir().unwrap();
+        let root = dir.path().join("root");
         std::fs::create_dir(&root).unwrap();
         let find = |named: Option<&str>, given: &[(&str, &str)]| {
             let variable = |name: &str| {
-                let home = (name == "HOME" || name == "XDG_CONFIG_HOME").then(|| folder.path().join("home").into());
+                let home = (name == "HOME" || name == "XDG_CONFIG_HOME").then(|| dir.path().join("home").into());
                 given.iter().find(|(other, _)| *other == name).map(|(_, value)| (*value).into()).or(home)
             };
-            find_config_from(folder.path(), named.map(Path::new), &split_args("terraform -chdir=root plan"), &variable)
+            find_config_from(dir.path(), named.map(Path::new), &split_args("terraform -chdir=root plan"), &variable)
                 .map_err(|error| error.to_string())
         };
         assert!(find(None, &[]).unwrap_err().contains("--integrations"));
         assert!(find(None, &[(VARIABLE, "")]).unwrap_err().contains("is empty"));
-        assert_eq!(find(Some("mine.toml"), &[]), Ok(folder.path().join("mine.toml")));
+        assert_eq!(find(Some("mine.toml"), &[]), Ok(dir.path().join("mine.toml")));
         std::fs::write(root.join("integrations.toml"), "").unwrap();
         assert!(find(None, &[]).unwrap_err().contains("TF_EXPERIMENT_integration_sdk=1"));
         assert_eq!(find(None, &[(GATE, "1")]), Ok(root.join("integrations.toml")));

@@ -19,7 +19,7 @@ use clap::Args;
 use denobridge_core::{Diagnostic, Severity};
 use denobridge_integrations::configuration::{ConfigurationErrors, ConfigurationFile, FailMode};
 use denobridge_integrations::run_state::{HostProcess, RunFolder};
-use denobridge_integrations::supervisor::{Wrapper, WrapperOptions};
+use denobridge_integrations::supervisor::{Supervisor, SupervisorOptions};
 use rand::Rng as _;
 use thiserror::Error;
 
@@ -108,16 +108,16 @@ async fn run_command(arguments: RunArgs) -> Result<u8, RunError> {
     let words: Vec<String> = command.iter().map(|word| word.to_string_lossy().into_owned()).collect();
     let file = discovery::find_config(integrations.as_deref(), &words)?;
     let configuration = ConfigurationFile::read(&file)?;
-    let folder = RunFolder::begin(&HostProcess::this_process()).map_err(RunError::Folder)?;
+    let dir = RunFolder::begin(&HostProcess::this_process()).map_err(RunError::Folder)?;
     let enforces = configuration.configuration.integrations.iter().any(|one| one.fail_mode == FailMode::Hard);
     let rules = RunPolicy { file, enforces, allows_unchecked: allow_unchecked };
-    let code = run_in_dir(&folder, configuration, &rules, &command, &words).await;
-    folder.remove();
+    let code = run_in_dir(&dir, configuration, &rules, &command, &words).await;
+    dir.remove();
     code
 }
 
 async fn run_in_dir(
-    folder: &RunFolder,
+    dir: &RunFolder,
     ConfigurationFile { configuration, report, .. }: ConfigurationFile,
     rules: &RunPolicy,
     command: &[OsString],
@@ -125,19 +125,19 @@ async fn run_in_dir(
 ) -> Result<u8, RunError> {
     let Some((program, arguments)) = command.split_first() else { return Ok(EXIT_SETUP_FAILED) };
     let pipe = if discovery::emits_json_events(words) { Pipe::new().map_err(RunError::Pipe)? } else { None };
-    let options = WrapperOptions {
-        engine: engine_options(configuration, folder.clone()),
+    let options = SupervisorOptions {
+        engine: engine_options(configuration, dir.clone()),
         arguments: words.get(1..).unwrap_or_default().to_vec(),
         token: format!("{:032x}", rand::rng().random::<u128>()),
         tell: Arc::new(print_diagnostic),
         stream: pipe.as_ref().map(Pipe::source),
     };
-    let wrapper = Wrapper::start_with_report(options, report).await.map_err(RunError::Folder)?;
+    let wrapper = Supervisor::start_with_report(options, report).await.map_err(RunError::Folder)?;
     let ended = async {
         // Installed before any child starts, so that a signal never leaves one behind.
         let signals = SignalListener::new().map_err(|reason| RunError::Program { program: program.clone(), reason })?;
         let (program, pipe, interrupt) = (Path::new(program), pipe.as_ref(), &|| wrapper.interrupt());
-        let guard = CommandRunner { rules, run: folder, program, arguments, pipe, signals, interrupt };
+        let guard = CommandRunner { rules, run: dir, program, arguments, pipe, signals, interrupt };
         match Tool::detect(program) {
             Some(tool) => guard.run_tool(tool).await,
             None => guard.run_script().await,
@@ -161,10 +161,10 @@ fn final_exit_code(ended: Termination, is_refused: bool) -> u8 {
 }
 
 /// Prints a diagnostic from the end of a stage.
-fn print_diagnostic(said: &Diagnostic) {
-    let word = if said.severity == Severity::Error { "error" } else { "warning" };
-    let detail: String = said.detail.lines().map(|line| format!("\n  {line}")).collect();
-    print_line(&format!("{word}: {}{detail}", said.summary));
+fn print_diagnostic(diagnostics: &Diagnostic) {
+    let word = if diagnostics.severity == Severity::Error { "error" } else { "warning" };
+    let detail: String = diagnostics.detail.lines().map(|line| format!("\n  {line}")).collect();
+    print_line(&format!("{word}: {}{detail}", diagnostics.summary));
 }
 
 /// Writes a line to stderr. A write error must not affect policy enforcement.

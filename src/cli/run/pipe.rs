@@ -7,7 +7,7 @@ use std::io;
 use std::process::Command;
 use std::sync::Arc;
 
-use denobridge_integrations::supervisor::Source;
+use denobridge_integrations::supervisor::OutputSource;
 #[cfg(unix)]
 use denobridge_integrations::supervisor::Stream;
 
@@ -48,9 +48,9 @@ mod unix {
         /// Whether the line is too long.
         is_lost: bool,
         /// Whether writing to stdout failed. The command continues, because it may be applying changes.
-        is_unheard: bool,
+        write_failed: bool,
         /// Whether the pipe is closed.
-        is_over: bool,
+        is_closed: bool,
         edit: Option<LineFilter>,
     }
 
@@ -65,7 +65,7 @@ mod unix {
         }
 
         /// The parsed output, and a callback that drains the pipe.
-        pub(in super::super) fn source(&self) -> Source {
+        pub(in super::super) fn source(&self) -> OutputSource {
             let (reader, stream, state) = (Arc::clone(&self.reader), Arc::clone(&self.stream), Arc::clone(&self.state));
             (Arc::clone(&self.stream), Arc::new(move || read_available(&reader, &stream, &state)))
         }
@@ -91,7 +91,7 @@ mod unix {
         fn spawn_forwarder(&self) -> io::Result<()> {
             let (reader, state, (_, read)) = (Arc::clone(&self.reader), Arc::clone(&self.state), self.source());
             let copy = move || {
-                while !state.lock().is_over {
+                while !state.lock().is_closed {
                     // The read that follows detects any error.
                     let _ = poll(&mut [PollFd::new(&*reader, PollFlags::IN)], None);
                     read();
@@ -105,17 +105,18 @@ mod unix {
     fn read_available(mut reader: &PipeReader, stream: &Stream, state: &Mutex<PipeState>) {
         let mut state = state.lock();
         let mut chunk = vec![0; CHUNK_SIZE];
-        while !state.is_over {
+        while !state.is_closed {
             match reader.read(&mut chunk) {
-                Ok(0) => state.is_over = true,
+                Ok(0) => state.is_closed = true,
                 Ok(count) => {
                     let bytes = state.feed(&chunk[..count], stream);
                     let mut out = io::stdout().lock();
-                    state.is_unheard = state.is_unheard || out.write_all(&bytes).and_then(|()| out.flush()).is_err();
+                    state.write_failed =
+                        state.write_failed || out.write_all(&bytes).and_then(|()| out.flush()).is_err();
                 }
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) if error.kind() == ErrorKind::WouldBlock => return,
-                Err(_) => state.is_over = true,
+                Err(_) => state.is_closed = true,
             }
         }
     }
@@ -158,7 +159,7 @@ impl Pipe {
     }
 
     /// An empty source.
-    pub(super) fn source(&self) -> Source {
+    pub(super) fn source(&self) -> OutputSource {
         (Arc::default(), Arc::new(|| {}))
     }
 

@@ -8,7 +8,7 @@ use std::process::Command;
 
 use denobridge_integrations::configuration::VARIABLE;
 use denobridge_integrations::run_state::{COMMAND_ENV_VAR, CommandDir, RUN_VARIABLE, RunFolder};
-use denobridge_integrations::supervisor::{CheckResult, CheckedCommand, Subject, is_terraform};
+use denobridge_integrations::supervisor::{CheckResult, CheckSubject, CheckedCommand, is_terraform};
 use serde::{Deserialize, Serialize};
 
 use super::child::{self, SignalListener, Termination};
@@ -73,7 +73,7 @@ pub(super) struct CommandRunner<'a> {
 /// A command that is registered with the run.
 pub(super) struct Session {
     connection: CheckedCommand,
-    pub(super) folder: CommandDir,
+    pub(super) dir: CommandDir,
 }
 
 impl CommandRunner<'_> {
@@ -111,7 +111,7 @@ impl CommandRunner<'_> {
         shim::uninstall(&mut command);
         // Pass the file explicitly, so that providers do not depend on discovery.
         command.env(RUN_VARIABLE, self.run.path()).env(VARIABLE, &self.rules.file);
-        command.envs(session.map(|session| (COMMAND_ENV_VAR, session.folder.path())));
+        command.envs(session.map(|session| (COMMAND_ENV_VAR, session.dir.path())));
         command
     }
 
@@ -137,9 +137,9 @@ impl CommandRunner<'_> {
     }
 
     pub(super) async fn start_session(&self) -> Result<Session, RunError> {
-        let folder = CommandDir::create(self.run).map_err(RunError::Folder)?;
-        let connection = CheckedCommand::begin(self.run, &folder).await.map_err(RunError::Decision)?;
-        Ok(Session { connection, folder })
+        let dir = CommandDir::create(self.run).map_err(RunError::Folder)?;
+        let connection = CheckedCommand::begin(self.run, &dir).await.map_err(RunError::Decision)?;
+        Ok(Session { connection, dir })
     }
 
     /// Runs the last step.
@@ -176,7 +176,7 @@ impl CommandRunner<'_> {
     pub(super) async fn check_plan(
         &mut self,
         session: &mut Session,
-        subject: &Subject,
+        subject: &CheckSubject,
     ) -> Result<CheckResult, EarlyExit> {
         let decision = self.signals.run_interruptible(session.connection.check(subject), self.interrupt).await;
         Ok(decision.map_err(EarlyExit::Terminated)?.map_err(RunError::Decision)?)
@@ -186,7 +186,7 @@ impl CommandRunner<'_> {
     pub(super) async fn enforce_plan(
         &mut self,
         session: &mut Session,
-        subject: &Subject,
+        subject: &CheckSubject,
     ) -> Result<CheckResult, EarlyExit> {
         let decision = self.check_plan(session, subject).await?;
         if !decision.is_accepted {
@@ -204,6 +204,6 @@ impl CommandRunner<'_> {
 impl Drop for Session {
     /// A plan holds secrets in plaintext.
     fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(self.folder.path());
+        let _ = std::fs::remove_dir_all(self.dir.path());
     }
 }

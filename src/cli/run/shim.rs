@@ -32,15 +32,14 @@ const PULUMI_ENV_VARS: [&str; 2] = ["PULUMI_OPTION_TARGET", "PULUMI_OPTION_REFRE
 
 /// Creates the shims, and adds them to the environment of a script.
 pub(super) fn install(script: &mut Command, run: &RunFolder, rules: &RunPolicy) -> io::Result<()> {
-    let (folder, executable) = (run.path().join(SHIM_DIR), std::env::current_exe()?);
-    std::fs::create_dir(&folder)?;
-    std::fs::write(folder.join(POLICY_FILE), serde_json::to_vec(rules)?)?;
+    let (dir, executable) = (run.path().join(SHIM_DIR), std::env::current_exe()?);
+    std::fs::create_dir(&dir)?;
+    std::fs::write(dir.join(POLICY_FILE), serde_json::to_vec(rules)?)?;
     // A script may test which of the programs are installed.
     for name in PROGRAMS.into_iter().filter(|name| find_real_program(name.as_ref()).is_ok()) {
-        link(&executable, &folder.join(name).with_extension(std::env::consts::EXE_EXTENSION))?;
+        link(&executable, &dir.join(name).with_extension(std::env::consts::EXE_EXTENSION))?;
     }
-    script
-        .env("PATH", std::env::join_paths([folder].into_iter().chain(original_path_dirs())).map_err(io::Error::other)?);
+    script.env("PATH", std::env::join_paths([dir].into_iter().chain(original_path_dirs())).map_err(io::Error::other)?);
     if rules.enforces && !rules.allows_unchecked {
         script.env(COMMAND_ENV_VAR, UNCHECKED);
         for name in TERRAFORM_ENV_VARS {
@@ -60,7 +59,7 @@ pub(super) fn was_used(run: &RunFolder) -> bool {
 
 /// Removes what [`install`] added to this process's environment.
 pub(super) fn uninstall(command: &mut Command) {
-    if path_dirs().iter().any(|folder| folder.ends_with(SHIM_DIR))
+    if path_dirs().iter().any(|dir| dir.ends_with(SHIM_DIR))
         && let Ok(path) = std::env::join_paths(original_path_dirs())
     {
         command.env("PATH", path);
@@ -82,7 +81,7 @@ pub(super) fn original_env_var(name: &str) -> Option<String> {
 
 /// A call of a shim.
 pub(crate) struct Shim {
-    folder: PathBuf,
+    dir: PathBuf,
     name: OsString,
 }
 
@@ -91,8 +90,8 @@ impl Shim {
     #[must_use]
     pub(crate) fn detect(program: &Path) -> Option<Self> {
         let name = program.file_stem().filter(|name| PROGRAMS.iter().any(|known| name == known))?;
-        let mut folders = program.parent().map(Path::to_owned).into_iter().chain(path_dirs());
-        Some(Self { folder: folders.find(|folder| folder.ends_with(SHIM_DIR))?, name: name.to_owned() })
+        let mut dirs = program.parent().map(Path::to_owned).into_iter().chain(path_dirs());
+        Some(Self { dir: dirs.find(|dir| dir.ends_with(SHIM_DIR))?, name: name.to_owned() })
     }
 
     pub(super) async fn run(&self, arguments: &[OsString]) -> Result<Termination, RunError> {
@@ -114,10 +113,10 @@ impl Shim {
     }
 
     fn open(&self) -> io::Result<(RunFolder, RunPolicy)> {
-        let rules = serde_json::from_slice(&std::fs::read(self.folder.join(POLICY_FILE))?)?;
+        let rules = serde_json::from_slice(&std::fs::read(self.dir.join(POLICY_FILE))?)?;
         // Without this file, the run only prints a needless warning.
-        let _ = std::fs::write(self.folder.join(USED_MARKER), "");
-        let run = self.folder.parent().unwrap_or(&self.folder);
+        let _ = std::fs::write(self.dir.join(USED_MARKER), "");
+        let run = self.dir.parent().unwrap_or(&self.dir);
         Ok((RunFolder::at(run.to_owned(), &run.file_name().unwrap_or_default().to_string_lossy())?, rules))
     }
 }
@@ -127,7 +126,7 @@ fn path_dirs() -> Vec<PathBuf> {
 }
 
 fn original_path_dirs() -> impl Iterator<Item = PathBuf> {
-    path_dirs().into_iter().filter(|folder| !folder.ends_with(SHIM_DIR))
+    path_dirs().into_iter().filter(|dir| !dir.ends_with(SHIM_DIR))
 }
 
 fn find_real_program(name: &OsStr) -> io::Result<PathBuf> {

@@ -5,7 +5,7 @@ use std::io::{self, IsTerminal as _, Read as _, Write as _};
 use std::path::Path;
 use std::process::Command;
 
-use denobridge_integrations::supervisor::{CommandLine, Flag, Invocation, Subject};
+use denobridge_integrations::supervisor::{CheckSubject, CommandLine, Flag, Invocation};
 use serde_json::Value as Json;
 
 use super::child::Termination;
@@ -88,7 +88,7 @@ async fn copy_piped_var_files(
             continue;
         }
         // The extension selects the syntax.
-        let copy = session.folder.path().join(format!("{index}-{}", source.file_name().unwrap_or_default().display()));
+        let copy = session.dir.path().join(format!("{index}-{}", source.file_name().unwrap_or_default().display()));
         flag.value = Some(copy.display().to_string());
         let (sender, copied) = tokio::sync::oneshot::channel();
         std::thread::spawn(move || sender.send(std::fs::read(source).and_then(|text| std::fs::write(copy, text))));
@@ -116,7 +116,7 @@ async fn plan_file_command(
 async fn write_plan(guard: &mut CommandRunner<'_>, line: CommandLine) -> Result<Termination, EarlyExit> {
     let mut session = guard.start_session().await?;
     let command = plan_file_command(guard, &session, line).await?;
-    let subject = Subject::PlanFile(Invocation::from(&command));
+    let subject = CheckSubject::PlanFile(Invocation::from(&command));
     let ended = guard.run_final_step(command, guard.pipe).await?;
     if matches!(ended, Termination::Code(0 | EXIT_HAS_CHANGES))
         && !guard.check_plan(&mut session, &subject).await?.is_accepted
@@ -129,7 +129,7 @@ async fn write_plan(guard: &mut CommandRunner<'_>, line: CommandLine) -> Result<
 async fn apply_saved_plan(guard: &mut CommandRunner<'_>, line: CommandLine) -> Result<Termination, EarlyExit> {
     let mut session = guard.start_session().await?;
     let command = plan_file_command(guard, &session, line).await?;
-    guard.enforce_plan(&mut session, &Subject::PlanFile(Invocation::from(&command))).await?;
+    guard.enforce_plan(&mut session, &CheckSubject::PlanFile(Invocation::from(&command))).await?;
     Ok(guard.run_final_step(command, guard.pipe).await?)
 }
 
@@ -145,7 +145,7 @@ async fn plan_and_apply(guard: &mut CommandRunner<'_>, mut line: CommandLine) ->
         return Err(fail_with("-json requires -auto-approve or a plan file"));
     }
     let is_destroy = line.subcommand == "destroy";
-    let file = session.folder.path().join("tfplan");
+    let file = session.dir.path().join("tfplan");
 
     let mut plan = build_subcommand(guard, &session, line, "plan", |flag| !APPLY_FLAGS.contains(&flag.name.as_str()));
     plan.args(is_destroy.then_some("-destroy")).args(["-detailed-exitcode", "-out"]).arg(&file);
@@ -167,7 +167,7 @@ async fn plan_and_apply(guard: &mut CommandRunner<'_>, mut line: CommandLine) ->
         apply.arg(&file);
         apply
     };
-    let subject = Subject::PlanFile(Invocation::from(&apply(guard, &session, true)));
+    let subject = CheckSubject::PlanFile(Invocation::from(&apply(guard, &session, true)));
     let decision = guard.enforce_plan(&mut session, &subject).await?;
     if has_changes && !is_approved {
         confirm(guard, line).await?;
@@ -192,7 +192,7 @@ fn build_subcommand(
     is_kept: impl Fn(&Flag) -> bool,
 ) -> Command {
     let mut command = guard.command(Some(session));
-    command.args(line.chdir.iter().map(|directory| format!("-chdir={directory}"))).arg(subcommand);
+    command.args(line.chdir.iter().map(|dir| format!("-chdir={dir}"))).arg(subcommand);
     command.args(line.flags.iter().filter(|flag| is_kept(flag)).map(Flag::to_argument));
     // `line` already has the flags that apply to the user's subcommand.
     command.env_remove("TF_CLI_ARGS").env_remove(format!("TF_CLI_ARGS_{subcommand}"));
@@ -223,15 +223,15 @@ async fn confirm(guard: &mut CommandRunner<'_>, line: &CommandLine) -> Result<()
     let print = |text: &str| io::stdout().write_all(text.as_bytes()).and_then(|()| io::stdout().flush());
     let prompt =
         format!("\n{question}\n  The integrations accepted this plan. Type 'yes' to apply it.\n\n  Enter a value: ");
-    let (sender, answer) = tokio::sync::oneshot::channel();
+    let (sender, response) = tokio::sync::oneshot::channel();
     // The runtime would wait for a blocking task at exit.
     std::thread::spawn(move || sender.send(print(&prompt).and_then(|()| read_line())));
     let interrupted = |_| {
         let _ = print("\n");
         fail_with("failed to ask for approval: interrupted")
     };
-    match guard.run_until_signal(answer).await.map_err(interrupted)? {
-        Ok(Ok(answer)) if answer.trim() == "yes" => print("\n").map_err(|error| RunError::Pipe(error).into()),
+    match guard.run_until_signal(response).await.map_err(interrupted)? {
+        Ok(Ok(response)) if response.trim() == "yes" => print("\n").map_err(|error| RunError::Pipe(error).into()),
         Ok(Err(error)) => Err(fail_with(&format!("failed to ask for approval: {error}\nhint: pass -auto-approve"))),
         _ => {
             let _ = print(&format!("\n{name} cancelled.\n"));

@@ -66,13 +66,13 @@ pub(super) fn run(arguments: &SwitchArgs) -> ExitCode {
     print_result(switch(arguments, &SystemEnv::current()))
 }
 
-fn switch(SwitchArgs { tool, undo, as_version }: &SwitchArgs, machine: &SystemEnv) -> Result<String, SwitchError> {
+fn switch(SwitchArgs { tool, undo, as_version }: &SwitchArgs, system: &SystemEnv) -> Result<String, SwitchError> {
     match (tool, undo) {
-        (Tool::Pulumi, false) => pulumi::switch(machine, as_version),
-        (Tool::Pulumi, true) => pulumi::undo(machine),
+        (Tool::Pulumi, false) => pulumi::switch(system, as_version),
+        (Tool::Pulumi, true) => pulumi::undo(system),
         _ if !as_version.is_empty() => Err(SwitchError::VersionFromLockFile),
-        (_, false) => terraform::switch(machine, *tool),
-        (_, true) => terraform::undo(machine, *tool),
+        (_, false) => terraform::switch(system, *tool),
+        (_, true) => terraform::undo(system, *tool),
     }
 }
 
@@ -93,7 +93,7 @@ fn ensure_switched(selection: ResolvedPlugin) -> Result<String, SwitchError> {
     }
 }
 
-/// Waits for other `switch` commands in `folder`, on systems that can lock a folder. Dropping the result unlocks it.
-fn lock_dir(folder: &Path) -> Option<File> {
-    File::open(folder).ok().filter(|folder| folder.lock().is_ok())
+/// Waits for other `switch` commands in `dir`, on systems that can lock a folder. Dropping the result unlocks it.
+fn lock_dir(dir: &Path) -> Option<File> {
+    File::open(dir).ok().filter(|dir| dir.lock().is_ok())
 }

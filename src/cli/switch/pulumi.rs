@@ -13,9 +13,9 @@ use crate::cli::hosts::{BinaryKind, HostError, SystemEnv, file_name, write_error
 use crate::plugins::GO_PLUGIN_NAMES;
 
 /// Replaces every version of the Go bridge that is installed, required by the project or listed in `more`.
-pub(super) fn switch(machine: &SystemEnv, more: &[Version]) -> Result<String, SwitchError> {
-    let (plugins, project) = (plugins_dir(machine)?, Project::find(machine)?);
-    let required = project.iter().flat_map(|project| project.requirements(machine));
+pub(super) fn switch(system: &SystemEnv, more: &[Version]) -> Result<String, SwitchError> {
+    let (plugins, project) = (plugins_dir(system)?, Project::find(system)?);
+    let required = project.iter().flat_map(|project| project.requirements(system));
     let required = required.filter_map(|(name, version)| GO_PLUGIN_NAMES.contains(&name).then_some((name, version?)));
     let mut versions = known_versions(&plugins);
     versions.extend(required.chain(more.iter().map(|version| (GO_PLUGIN_NAMES[0], version.clone()))));
@@ -23,7 +23,7 @@ pub(super) fn switch(machine: &SystemEnv, more: &[Version]) -> Result<String, Sw
         return Err(SwitchError::NoGoBridge);
     }
     for (name, version) in &versions {
-        reject_override(resolve_plugin(machine, project.as_ref(), name, Some(version))?)?;
+        reject_override(resolve_plugin(system, project.as_ref(), name, Some(version))?)?;
     }
 
     std::fs::create_dir_all(&plugins).map_err(write_error(&plugins))?;
@@ -32,9 +32,9 @@ pub(super) fn switch(machine: &SystemEnv, more: &[Version]) -> Result<String, Sw
     for (name, version) in &versions {
         let plugin = Plugin { plugins: &plugins, name, version };
         plugin.remove_if_partial()?;
-        plugin_slot(machine, &plugin)?.install(machine.current_exe()?, file_name(&plugin.executable()), false)?;
+        plugin_slot(system, &plugin)?.install(system.current_exe()?, file_name(&plugin.executable()), false)?;
         plugin.clear_schema_cache()?;
-        report += &ensure_switched(resolve_plugin(machine, project.as_ref(), name, Some(version))?)?;
+        report += &ensure_switched(resolve_plugin(system, project.as_ref(), name, Some(version))?)?;
     }
     Ok(report
         + "\nThis applies to all of your Pulumi projects. For any other version, Pulumi downloads the Go bridge.\n\
@@ -42,27 +42,27 @@ pub(super) fn switch(machine: &SystemEnv, more: &[Version]) -> Result<String, Sw
 }
 
 /// Restores the Go bridge. Versions without a backup are uninstalled, so that Pulumi downloads them.
-pub(super) fn undo(machine: &SystemEnv) -> Result<String, SwitchError> {
-    let (plugins, project) = (plugins_dir(machine)?, Project::find(machine)?);
+pub(super) fn undo(system: &SystemEnv) -> Result<String, SwitchError> {
+    let (plugins, project) = (plugins_dir(system)?, Project::find(system)?);
     let _lock = lock_dir(&plugins);
     let versions = known_versions(&plugins);
     let mut is_restored = false;
     for (name, version) in &versions {
         let plugin = Plugin { plugins: &plugins, name, version };
-        let slot = plugin_slot(machine, &plugin)?;
+        let slot = plugin_slot(system, &plugin)?;
         let is_denobridge =
             slot.occupant.map_or_else(|| plugin.executable().is_symlink(), |one| one != BinaryKind::ThirdParty);
         if is_denobridge || slot.has_backup() {
             plugin.clear_schema_cache()?;
             plugin.remove_if_partial()?;
-            self::plugin_slot(machine, &plugin)?.restore()?;
+            self::plugin_slot(system, &plugin)?.restore()?;
             is_restored = true;
         }
         remove_empty_parents(&slot.backup, &plugins);
     }
     let mut report = if is_restored { "Restored the previous plugins.\n" } else { "Nothing to undo.\n" }.to_owned();
     for (name, version) in &versions {
-        let selection = resolve_plugin(machine, project.as_ref(), name, Some(version))?;
+        let selection = resolve_plugin(system, project.as_ref(), name, Some(version))?;
         if let Some(setting) = selection.overridden_by.clone().filter(|_| selection.is_denobridge()) {
             return Err(SwitchError::Overridden { selection: Box::new(selection), setting });
         }
@@ -85,8 +85,8 @@ fn known_versions(plugins: &Path) -> BTreeSet<(&'static str, Version)> {
         .collect()
 }
 
-fn plugin_slot(machine: &SystemEnv, plugin: &Plugin<'_>) -> Result<PluginSlot, HostError> {
-    let folder = plugin.dir();
-    let occupant = BinaryKind::identify(&plugin.executable(), machine.current_exe()?)?;
-    Ok(PluginSlot { backup: backup_dir(plugin.plugins).join(file_name(&folder)), folder, occupant })
+fn plugin_slot(system: &SystemEnv, plugin: &Plugin<'_>) -> Result<PluginSlot, HostError> {
+    let dir = plugin.dir();
+    let occupant = BinaryKind::identify(&plugin.executable(), system.current_exe()?)?;
+    Ok(PluginSlot { backup: backup_dir(plugin.plugins).join(file_name(&dir)), dir, occupant })
 }

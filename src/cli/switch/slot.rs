@@ -11,7 +11,7 @@ use crate::cli::link::link_or_copy;
 /// The folder can be a link into a plugin cache or mirror that other projects share, so it is renamed as a whole and
 /// never written to.
 pub(super) struct PluginSlot {
-    pub folder: PathBuf,
+    pub dir: PathBuf,
     /// The location of the original. It must be on the same file system, where the tool does not look for plugins.
     pub backup: PathBuf,
     /// The executable that the tool currently finds in the folder.
@@ -26,15 +26,15 @@ impl PluginSlot {
         link_or_copy(program, &staged.join(name), copy).map_err(write_error(&staged))?;
         let is_original = match self.occupant {
             Some(build) => build == BinaryKind::ThirdParty,
-            None => exists(&self.folder) && !exists(&self.backup),
+            None => exists(&self.dir) && !exists(&self.backup),
         };
         if is_original {
             // An earlier backup holds the same version, which the tool has since installed again.
             self.remove_atomic(&self.backup)?;
-            rename(&self.folder, &self.backup)?;
+            rename(&self.dir, &self.backup)?;
         }
-        self.remove_atomic(&self.folder)?;
-        rename(&staged, &self.folder)
+        self.remove_atomic(&self.dir)?;
+        rename(&staged, &self.dir)
     }
 
     /// Removes denobridge and puts the original back.
@@ -42,9 +42,9 @@ impl PluginSlot {
         if self.occupant == Some(BinaryKind::ThirdParty) {
             self.remove_atomic(&self.backup)?;
         } else {
-            self.remove_atomic(&self.folder)?;
+            self.remove_atomic(&self.dir)?;
             if self.has_backup() {
-                rename(&self.backup, &self.folder)?;
+                rename(&self.backup, &self.dir)?;
             }
         }
         remove_path(&self.temp_path("new"))
@@ -71,9 +71,9 @@ impl PluginSlot {
 
 /// Removes the empty folders above `path`, up to but excluding `root`.
 pub(super) fn remove_empty_parents(path: &Path, root: &Path) {
-    for folder in path.ancestors().skip(1).take_while(|folder| folder.starts_with(root) && *folder != root) {
+    for dir in path.ancestors().skip(1).take_while(|dir| dir.starts_with(root) && *dir != root) {
         // Removal fails for a folder that is not empty.
-        let _ = fs::remove_dir(folder);
+        let _ = fs::remove_dir(dir);
     }
 }
 

@@ -24,16 +24,16 @@ use crate::cli::link::provider_path;
 const BACKUP_DIR: &str = "denobridge-switch";
 
 /// Makes the project run this build of denobridge.
-pub(super) fn switch(machine: &SystemEnv, tool: Tool) -> Result<String, SwitchError> {
-    let _lock = lock_dir(&machine.working_folder);
-    let project = Project::open(machine, tool)?;
+pub(super) fn switch(system: &SystemEnv, tool: Tool) -> Result<String, SwitchError> {
+    let _lock = lock_dir(&system.working_dir);
+    let project = Project::open(system, tool)?;
     let providers = locked_providers(&project, tool)?;
     for locked in &providers {
         reject_override(project.resolve_provider(&locked.address, Some(locked))?)?;
     }
     let mut is_durable = true;
     for locked in &providers {
-        is_durable &= ProviderSwitcher { machine, project: &project, locked }.switch()?;
+        is_durable &= ProviderSwitcher { system, project: &project, locked }.switch()?;
     }
     let mut report = String::new();
     for locked in locked_providers(&project, tool)? {
@@ -54,12 +54,12 @@ pub(super) fn switch(machine: &SystemEnv, tool: Tool) -> Result<String, SwitchEr
 }
 
 /// Restores the checksums and packages from before the first switch.
-pub(super) fn undo(machine: &SystemEnv, tool: Tool) -> Result<String, SwitchError> {
-    let _lock = lock_dir(&machine.working_folder);
-    let project = Project::open(machine, tool)?;
+pub(super) fn undo(system: &SystemEnv, tool: Tool) -> Result<String, SwitchError> {
+    let _lock = lock_dir(&system.working_dir);
+    let project = Project::open(system, tool)?;
     let mut is_restored = false;
     for locked in &locked_providers(&project, tool)? {
-        is_restored |= ProviderSwitcher { machine, project: &project, locked }.undo()?;
+        is_restored |= ProviderSwitcher { system, project: &project, locked }.undo()?;
     }
     let mut report = if is_restored { "Undid the switch.\n" } else { "Nothing to undo.\n" }.to_owned();
     for locked in locked_providers(&project, tool)? {
@@ -71,26 +71,26 @@ pub(super) fn undo(machine: &SystemEnv, tool: Tool) -> Result<String, SwitchErro
         }
         report += &format!("{selection}\n");
         if !matches!(selection.outcome, PluginStatus::Runs(..)) {
-            report += &reinstall_hints(machine, tool, &locked);
+            report += &reinstall_hints(system, tool, &locked);
         }
     }
     Ok(report)
 }
 
 /// Explains how to install the previous provider, and what can prevent that.
-fn reinstall_hints(machine: &SystemEnv, tool: Tool, locked: &LockedProvider) -> String {
+fn reinstall_hints(system: &SystemEnv, tool: Tool, locked: &LockedProvider) -> String {
     let mut hints = String::new();
     // A registry always supplies `zh:` checksums, and `switch` removes them.
     if !locked.hashes.iter().any(|hash| hash.starts_with("zh:")) {
         hints +=
             "hint: if someone else had already switched .terraform.lock.hcl, restore that file from version control\n";
     }
-    if let Ok(mirror) = user_mirror_dir(machine)
-        && let folder = provider_dir(&mirror, &locked.address)
-        && folder.exists()
+    if let Ok(mirror) = user_mirror_dir(system)
+        && let dir = provider_dir(&mirror, &locked.address)
+        && dir.exists()
         && locked.address != local_address()
     {
-        hints += &format!("hint: remove {}, which hides the provider in the registry\n", folder.display());
+        hints += &format!("hint: remove {}, which hides the provider in the registry\n", dir.display());
     }
     hints + &format!("hint: run `{} init`\n", tool.executable_name())
 }
@@ -101,7 +101,7 @@ fn locked_providers(project: &Project<'_>, tool: Tool) -> Result<Vec<LockedProvi
 
 /// One entry of the lock file.
 struct ProviderSwitcher<'a> {
-    machine: &'a SystemEnv,
+    system: &'a SystemEnv,
     project: &'a Project<'a>,
     locked: &'a LockedProvider,
 }
@@ -116,7 +116,7 @@ impl ProviderSwitcher<'_> {
         }
         let file = provider_path(Path::new(""), PROVIDER_NAME, &version.to_string());
         // With a link, upgrading denobridge would invalidate the checksum.
-        let occupy = |slot: &PluginSlot| slot.install(self.machine.current_exe()?, file_name(&file), true);
+        let occupy = |slot: &PluginSlot| slot.install(self.system.current_exe()?, file_name(&file), true);
         let installed = self.installed_slot()?;
         occupy(&installed)?;
 
@@ -131,7 +131,7 @@ impl ProviderSwitcher<'_> {
 
         // At the local address, the other checksums belong to the denobridge builds of other team members.
         let mut hashes = if is_local { hashes.clone() } else { Vec::new() };
-        hashes.push(package_hash(&installed.folder)?);
+        hashes.push(package_hash(&installed.dir)?);
         hashes.sort();
         hashes.dedup();
         self.project.lock_file()?.set_hashes(address, &hashes)?;
@@ -157,13 +157,13 @@ impl ProviderSwitcher<'_> {
         mirrored.restore()?;
         remove_path(&saved)?;
         remove_empty_parents(&installed.backup, &self.project.data_dir());
-        remove_empty_parents(&mirrored.backup, &self.machine.working_folder);
-        remove_empty_parents(&mirrored.folder, &self.machine.working_folder);
+        remove_empty_parents(&mirrored.backup, &self.system.working_dir);
+        remove_empty_parents(&mirrored.dir, &self.system.working_dir);
         Ok(true)
     }
 
     fn local_dir(&self) -> PathBuf {
-        self.machine.working_folder.join("terraform.d")
+        self.system.working_dir.join("terraform.d")
     }
 
     /// The original checksums, one per line. They are outside the data folder, which users often delete.
@@ -182,9 +182,9 @@ impl ProviderSwitcher<'_> {
     }
 
     fn slot(&self, root: &Path, packages: &str) -> Result<PluginSlot, HostError> {
-        let folder = package_dir(&root.join(packages), self.locked);
-        let program = self.machine.current_exe()?;
-        let occupant = find_executable(&folder).map_or(Ok(None), |file| BinaryKind::identify(&file, program))?;
-        Ok(PluginSlot { folder, backup: package_dir(&root.join(BACKUP_DIR), self.locked), occupant })
+        let dir = package_dir(&root.join(packages), self.locked);
+        let program = self.system.current_exe()?;
+        let occupant = find_executable(&dir).map_or(Ok(None), |file| BinaryKind::identify(&file, program))?;
+        Ok(PluginSlot { dir, backup: package_dir(&root.join(BACKUP_DIR), self.locked), occupant })
     }
 }

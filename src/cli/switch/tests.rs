@@ -16,14 +16,14 @@ const GO_BRIDGE_DIR: &str = ".pulumi/plugins/resource-terraform-provider-v0.9.0"
 
 /// A home folder that is also a project, with the Go provider and the Go bridge installed.
 struct TestContext {
-    folder: tempfile::TempDir,
-    machine: SystemEnv,
+    dir: tempfile::TempDir,
+    system: SystemEnv,
 }
 
 impl TestContext {
     fn new() -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        let home = Self { machine: SystemEnv::with_home(folder.path()), folder };
+        let dir = tempfile::tempdir().unwrap();
+        let home = Self { system: SystemEnv::with_home(dir.path()), dir };
         let package = package_path(".terraform/providers");
         home.write(&format!("{package}/terraform-provider-denobridge_v0.4.1"), "Go provider");
         home.write(&format!("{package}/LICENSE"), "license");
@@ -35,7 +35,7 @@ impl TestContext {
     }
 
     fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
+        self.dir.path().join(name)
     }
 
     fn write(&self, name: &str, text: &str) {
@@ -44,12 +44,12 @@ impl TestContext {
     }
 
     fn run(&self, tool: Tool, undo: bool) -> Result<String, String> {
-        switch(&SwitchArgs { tool, undo, as_version: Vec::new() }, &self.machine).map_err(|error| error.to_string())
+        switch(&SwitchArgs { tool, undo, as_version: Vec::new() }, &self.system).map_err(|error| error.to_string())
     }
 
     /// Every file with its content, and every folder.
     fn snapshot(&self) -> BTreeMap<PathBuf, Option<String>> {
-        let (mut all, mut open) = (BTreeMap::new(), sorted_entries(self.folder.path()));
+        let (mut all, mut open) = (BTreeMap::new(), sorted_entries(self.dir.path()));
         while let Some(path) = open.pop() {
             open.extend(sorted_entries(&path));
             all.insert(path.clone(), fs::read_to_string(path).ok());
@@ -116,7 +116,7 @@ fn rejects_override_before_any_change() {
         home.write("go/terraform-provider-denobridge", "Go provider");
         home.write("go/pulumi-resource-terraform-provider", "Go bridge");
         if name == setting {
-            home.machine.variables.insert(name.to_owned(), value.into());
+            home.system.variables.insert(name.to_owned(), value.into());
         } else {
             home.write(name, &value);
         }
@@ -139,8 +139,8 @@ fn ignores_other_registry_unless_specified() {
 fn undo_in_clone_reports_blockers() {
     let home = TestContext::new();
     home.run(Tool::Terraform, false).unwrap();
-    for folder in [".terraform", "terraform.d"] {
-        fs::remove_dir_all(home.path(folder)).unwrap();
+    for dir in [".terraform", "terraform.d"] {
+        fs::remove_dir_all(home.path(dir)).unwrap();
     }
     home.write(&format!(".terraform.d/plugins/{ADDRESS}/0.1.0/file"), "");
     home.run(Tool::Terraform, false).unwrap();

@@ -1,6 +1,6 @@
 //! Runs a script through the generic provider, as `denobridge_resource` and its siblings do.
 
-use denobridge_scripts::generic::{self, ScriptedOptions};
+use denobridge_scripts::generic::{self, GenericOptions};
 use serde_json::{Value as Json, json};
 
 use super::args::ScriptKind;
@@ -12,7 +12,7 @@ pub(super) async fn build_target(run: &TryContext<'_>, kind: ScriptKind) -> Resu
     arguments.validate_for_kind(kind)?;
 
     let settings = &inputs.settings;
-    let options = ScriptedOptions { runtime: run.runtime.clone(), deno: settings.deno.as_ref().map(Into::into) };
+    let options = GenericOptions { runtime: run.runtime.clone(), deno: settings.deno.as_ref().map(Into::into) };
     let provider = generic::provider(options).map_err(|error| error.to_string())?;
     let host = local::start_host(provider, run.printer, &run.interrupts.stop).await?;
     let config = json!({

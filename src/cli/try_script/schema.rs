@@ -32,10 +32,10 @@ pub(super) async fn load_schema(
             collector.collect_remote(&call, config_file.as_deref(), std::slice::from_ref(address)).await
         }
         Location::File(path) => {
-            let folder = path.parent().map_or_else(PathBuf::new, PathBuf::from);
+            let dir = path.parent().map_or_else(PathBuf::new, PathBuf::from);
             // `--config-file` is relative to the working directory, not to the script.
             let config_file = config_file.map(|path| here.join(path).display().to_string());
-            collector.collect(&call, &folder, config_file.as_deref(), &[file_name(path)]).await
+            collector.collect(&call, &dir, config_file.as_deref(), &[file_name(path)]).await
         }
     };
     let collected = collected.map_err(|error| redact_urls(&error.to_string()))?.pop();

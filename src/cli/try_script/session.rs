@@ -134,9 +134,9 @@ impl<'s> ResourceSession<'s> {
     /// Warns if `read` omits a state field, because references to it become null.
     fn warn_missing_state_fields(&mut self, before: &Value, after: &Value) {
         let has = |object: &Value, name: &str| object.attribute(name).is_some_and(|value| !value.is_null());
-        for (name, member) in [("state", "state"), ("sensitive_state", "sensitiveState")] {
+        for (name, field) in [("state", "state"), ("sensitive_state", "sensitiveState")] {
             if has(before, name) && !has(after, name) {
-                let summary = format!("`read` did not return `{member}`");
+                let summary = format!("`read` did not return `{field}`");
                 let detail = "The next refresh will store the field as null, which breaks references to it.\n\
                  hint: return the complete state from `read`, as `create` and `update` do";
                 self.findings.warn(&summary, detail);

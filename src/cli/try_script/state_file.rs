@@ -147,12 +147,12 @@ mod tests {
 
     #[test]
     fn round_trips_without_leftover_files() {
-        let folder = tempfile::tempdir().unwrap();
-        let file = StateFile::new(folder.path().join("state.json"));
+        let dir = tempfile::tempdir().unwrap();
+        let file = StateFile::new(dir.path().join("state.json"));
         assert_eq!(file.read().unwrap(), None);
         file.write(Some(&sample_state())).unwrap();
         assert_eq!(file.read().unwrap(), Some(sample_state()));
-        assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1);
+        assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
         file.write(None).unwrap();
         assert_eq!(file.read().unwrap(), None);
         file.write(None).unwrap();
@@ -162,25 +162,25 @@ mod tests {
     #[test]
     fn has_owner_only_permissions() {
         use std::os::unix::fs::PermissionsExt;
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("state.json");
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("state.json");
         StateFile::new(path.clone()).write(Some(&sample_state())).unwrap();
         assert_eq!(fs::metadata(path).unwrap().permissions().mode() & 0o777, 0o600);
     }
 
     #[test]
     fn detects_unwritable_path_early() {
-        let folder = tempfile::tempdir().unwrap();
-        let error = StateFile::new(folder.path().join("absent/state.json")).check_writable().unwrap_err();
+        let dir = tempfile::tempdir().unwrap();
+        let error = StateFile::new(dir.path().join("absent/state.json")).check_writable().unwrap_err();
         assert!(error.ends_with("no changes were made") && error.contains("absent/state.json"), "{error}");
-        StateFile::new(folder.path().join("state.json")).check_writable().unwrap();
-        assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 0, "the check leaves nothing");
+        StateFile::new(dir.path().join("state.json")).check_writable().unwrap();
+        assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 0, "the check leaves nothing");
     }
 
     #[test]
     fn rejects_other_file_formats() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("terraform.tfstate");
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("terraform.tfstate");
         fs::write(&path, "{\"version\": 4}").unwrap();
         let error = StateFile::new(path).read().unwrap_err();
         assert!(error.contains("terraform.tfstate is not a valid `denobridge try` state file"), "{error}");

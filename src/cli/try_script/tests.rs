@@ -37,9 +37,9 @@ struct Fixture(tempfile::TempDir);
 
 impl Fixture {
     fn new() -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        std::fs::write(folder.path().join("note.ts"), include_str!("testdata/note.ts")).unwrap();
-        Self(folder)
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join("note.ts"), include_str!("testdata/note.ts")).unwrap();
+        Self(dir)
     }
 
     fn path(&self, name: &str) -> String {
@@ -96,145 +96,145 @@ fn planned_action(shown: &str) -> &str {
 
 #[tokio::test]
 async fn runs_full_lifecycle() {
-    let desk = Fixture::new();
-    let versions =
-        [desk.props("a", "one"), desk.props("a", "two"), desk.props("b", "two")].map(|props| props.to_string());
-    let (good, shown) = desk
+    let fixture = Fixture::new();
+    let versions = [fixture.props("a", "one"), fixture.props("a", "two"), fixture.props("b", "two")]
+        .map(|props| props.to_string());
+    let (good, shown) = fixture
         .run(&["--allow", "read,write", "--props", &versions[0], "--then", &versions[1], "--then", &versions[2]])
         .await;
     insta::assert_snapshot!(shown);
     assert!(good);
-    assert!(!Path::new(&desk.path("a")).exists() && !Path::new(&desk.path("b")).exists());
+    assert!(!Path::new(&fixture.path("a")).exists() && !Path::new(&fixture.path("b")).exists());
 }
 
 #[tokio::test]
 async fn detects_drift_on_read() {
-    let desk = Fixture::new();
-    let mut props = desk.props("a", "one");
+    let fixture = Fixture::new();
+    let mut props = fixture.props("a", "one");
     props["mischief"] = json!("drift");
-    let (good, shown) = desk.run(&["--allow", "read,write", "--props", &props.to_string()]).await;
+    let (good, shown) = fixture.run(&["--allow", "read,write", "--props", &props.to_string()]).await;
     insta::assert_snapshot!(shown);
     assert!(!good);
-    assert!(!Path::new(&desk.path("a")).exists(), "what was made is deleted also when something went wrong");
+    assert!(!Path::new(&fixture.path("a")).exists(), "what was made is deleted also when something went wrong");
 }
 
 #[tokio::test]
 async fn cleans_up_partial_create() {
-    let desk = Fixture::new();
-    let mut props = desk.props("a", "one");
+    let fixture = Fixture::new();
+    let mut props = fixture.props("a", "one");
     props["mischief"] = json!("half");
-    let (good, shown) = desk.run(&["--allow", "read,write", "--props", &props.to_string()]).await;
+    let (good, shown) = fixture.run(&["--allow", "read,write", "--props", &props.to_string()]).await;
     insta::assert_snapshot!(shown);
     assert!(!good);
-    assert!(!Path::new(&desk.path("a")).exists());
+    assert!(!Path::new(&fixture.path("a")).exists());
 }
 
 #[tokio::test]
 async fn reports_exception_and_missing_permission() {
-    let desk = Fixture::new();
-    let mut props = desk.props("a", "one");
-    let (good, shown) = desk.run(&["--allow", "read", "--props", &props.to_string()]).await;
+    let fixture = Fixture::new();
+    let mut props = fixture.props("a", "one");
+    let (good, shown) = fixture.run(&["--allow", "read", "--props", &props.to_string()]).await;
     insta::assert_snapshot!("a_missing_permission", shown);
     assert!(!good);
     props["mischief"] = json!("throw");
-    let (good, shown) = desk.run(&["--allow-all", "--props", &props.to_string()]).await;
+    let (good, shown) = fixture.run(&["--allow-all", "--props", &props.to_string()]).await;
     insta::assert_snapshot!("a_throw", shown);
     assert!(!good);
 }
 
 #[tokio::test]
 async fn runs_steps_with_state_file() {
-    let desk = Fixture::new();
-    let (one, two) = (desk.props("a", "one"), desk.props("a", "two"));
-    let file = desk.path("a");
-    let (good, shown) = desk.run_step(&one, &["--plan"]).await;
+    let fixture = Fixture::new();
+    let (one, two) = (fixture.props("a", "one"), fixture.props("a", "two"));
+    let file = fixture.path("a");
+    let (good, shown) = fixture.run_step(&one, &["--plan"]).await;
     assert!(good && planned_action(&shown) == "create" && !Path::new(&file).exists(), "{shown}");
-    assert!(!Path::new(&desk.path("state.json")).exists(), "a plan stores nothing");
-    let (good, shown) = desk.run_step(&one, &[]).await;
+    assert!(!Path::new(&fixture.path("state.json")).exists(), "a plan stores nothing");
+    let (good, shown) = fixture.run_step(&one, &[]).await;
     assert!(good && std::fs::read_to_string(&file).unwrap() == "one", "{shown}");
-    let (good, shown) = desk.run_step(&one, &[]).await;
+    let (good, shown) = fixture.run_step(&one, &[]).await;
     assert!(good && planned_action(&shown) == "no change", "{shown}");
-    let (good, shown) = desk.run_step(&two, &[]).await;
+    let (good, shown) = fixture.run_step(&two, &[]).await;
     assert!(good && planned_action(&shown) == "update" && std::fs::read_to_string(&file).unwrap() == "two", "{shown}");
     std::fs::write(&file, "edited").unwrap();
-    let (good, shown) = desk.run_step(&two, &["--refresh"]).await;
+    let (good, shown) = fixture.run_step(&two, &["--refresh"]).await;
     assert!(good && shown.contains(r#"~ props.text = "two" -> "edited""#), "{shown}");
-    let (good, shown) = desk.run_step(&two, &[]).await;
+    let (good, shown) = fixture.run_step(&two, &[]).await;
     assert!(good && planned_action(&shown) == "update" && std::fs::read_to_string(&file).unwrap() == "two", "{shown}");
-    let (good, shown) = desk.run_step(&desk.props("b", "two"), &[]).await;
+    let (good, shown) = fixture.run_step(&fixture.props("b", "two"), &[]).await;
     assert!(good && planned_action(&shown) == "replace" && !Path::new(&file).exists(), "{shown}");
-    std::fs::remove_file(desk.path("b")).unwrap();
-    let (good, shown) = desk.run_step(&desk.props("b", "two"), &[]).await;
+    std::fs::remove_file(fixture.path("b")).unwrap();
+    let (good, shown) = fixture.run_step(&fixture.props("b", "two"), &[]).await;
     assert!(good && shown.contains("the object no longer exists") && planned_action(&shown) == "create", "{shown}");
-    let (good, shown) = desk.run_step(&two, &["--destroy"]).await;
-    assert!(good && !Path::new(&desk.path("b")).exists(), "{shown}");
-    assert!(!Path::new(&desk.path("state.json")).exists());
-    let (good, shown) = desk.run_step(&two, &["--destroy"]).await;
+    let (good, shown) = fixture.run_step(&two, &["--destroy"]).await;
+    assert!(good && !Path::new(&fixture.path("b")).exists(), "{shown}");
+    assert!(!Path::new(&fixture.path("state.json")).exists());
+    let (good, shown) = fixture.run_step(&two, &["--destroy"]).await;
     assert!(good && shown.contains("there is nothing to delete"), "{shown}");
 }
 
 #[tokio::test]
 async fn plan_is_empty_after_import() {
-    let desk = Fixture::new();
-    let file = desk.path("a");
+    let fixture = Fixture::new();
+    let file = fixture.path("a");
     std::fs::write(&file, "one").unwrap();
-    let props = desk.props("a", "one");
-    let (good, shown) = desk.run_step(&props, &["--import", &file]).await;
+    let props = fixture.props("a", "one");
+    let (good, shown) = fixture.run_step(&props, &["--import", &file]).await;
     assert!(good && shown.contains("✓ imported"), "{shown}");
-    let (good, shown) = desk.run_step(&props, &["--plan"]).await;
+    let (good, shown) = fixture.run_step(&props, &["--plan"]).await;
     assert!(good && planned_action(&shown) == "no change", "{shown}");
-    let (good, shown) = desk.run_step(&props, &["--import", &file]).await;
+    let (good, shown) = fixture.run_step(&props, &["--import", &file]).await;
     assert!(!good && shown.contains("already tracks an object"), "{shown}");
 }
 
 #[tokio::test]
 async fn stores_and_replaces_partially_created_object() {
-    let desk = Fixture::new();
-    let mut props = desk.props("a", "one");
+    let fixture = Fixture::new();
+    let mut props = fixture.props("a", "one");
     props["mischief"] = json!("half");
-    let (good, shown) = desk.run_step(&props, &[]).await;
-    assert!(!good && Path::new(&desk.path("state.json")).exists(), "{shown}");
-    let (good, shown) = desk.run_step(&desk.props("a", "one"), &["--plan"]).await;
+    let (good, shown) = fixture.run_step(&props, &[]).await;
+    assert!(!good && Path::new(&fixture.path("state.json")).exists(), "{shown}");
+    let (good, shown) = fixture.run_step(&fixture.props("a", "one"), &["--plan"]).await;
     assert!(good && planned_action(&shown) == "replace" && shown.contains("tainted by a failed create"), "{shown}");
 }
 
 #[tokio::test]
 async fn interrupt_cancels_call_and_keeps_state() {
-    let desk = Fixture::new();
-    let (good, _) = desk.run_step(&desk.props("a", "one"), &[]).await;
+    let fixture = Fixture::new();
+    let (good, _) = fixture.run_step(&fixture.props("a", "one"), &[]).await;
     assert!(good);
-    let before = std::fs::read(desk.path("state.json")).unwrap();
-    let mut props = desk.props("b", "two");
+    let before = std::fs::read(fixture.path("state.json")).unwrap();
+    let mut props = fixture.props("b", "two");
     props["mischief"] = json!("slow");
-    let (props, state, stop) = (props.to_string(), desk.path("other.json"), CancellationToken::new());
+    let (props, state, stop) = (props.to_string(), fixture.path("other.json"), CancellationToken::new());
     let interrupt = async {
-        while !Path::new(&desk.path("b")).exists() {
+        while !Path::new(&fixture.path("b")).exists() {
             tokio::time::sleep(std::time::Duration::from_millis(20)).await;
         }
         stop.cancel();
     };
     let arguments = ["--allow", "read,write", "--state", &state, "--props", &props];
     let started = std::time::Instant::now();
-    let ((good, shown), ()) = tokio::join!(desk.run_until(&stop, &arguments), interrupt);
+    let ((good, shown), ()) = tokio::join!(fixture.run_until(&stop, &arguments), interrupt);
     assert!(!good && shown.contains("cancel"), "{shown}");
     assert!(started.elapsed().as_secs() < 30, "the call was waited for");
-    assert_eq!(std::fs::read(desk.path("state.json")).unwrap(), before);
+    assert_eq!(std::fs::read(fixture.path("state.json")).unwrap(), before);
 }
 
 #[tokio::test]
 async fn redacts_secrets() {
-    let desk = Fixture::new();
-    let props = desk.props("a", "one").to_string();
+    let fixture = Fixture::new();
+    let props = fixture.props("a", "one").to_string();
     let secret = r#"{"pin":"canary-8471"}"#;
     let (good, shown) =
-        desk.run(&["--allow", "read,write", "--props", &props, "--write-only-props", secret, "--verbose"]).await;
+        fixture.run(&["--allow", "read,write", "--props", &props, "--write-only-props", secret, "--verbose"]).await;
     assert!(good && shown.contains("(sensitive)"), "{shown}");
     assert!(!shown.contains("canary"), "{shown}");
 }
 
 #[tokio::test]
 async fn rejects_invalid_arguments_before_running() {
-    let desk = Fixture::new();
+    let fixture = Fixture::new();
     let cases: [(&[&str], &str); 4] = [
         (&["--props", "{"], "--props: invalid JSON"),
         (&["--props", "[1]"], "--props: a JSON object is required"),
@@ -242,7 +242,7 @@ async fn rejects_invalid_arguments_before_running() {
         (&["--allow", "wrte"], "\"wrte\" is not a Deno permission"),
     ];
     for (arguments, expected) in cases {
-        let (good, shown) = desk.run(arguments).await;
+        let (good, shown) = fixture.run(arguments).await;
         assert!(!good && shown.contains(expected), "{arguments:?}: {shown}");
     }
 }

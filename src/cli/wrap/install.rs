@@ -9,7 +9,7 @@ use denobridge_process::shell::Shell;
 use super::{WrapArgs, WrapError};
 use crate::cli::link::{self, LinkOutcome, provider_path};
 use crate::sidecar::Sidecar;
-use crate::wrapped::Wrapped;
+use crate::wrapped::WrappedProvider;
 
 /// The paths of an installed wrapper.
 pub(super) struct InstalledWrapper {
@@ -20,12 +20,12 @@ pub(super) struct InstalledWrapper {
 }
 
 /// Installs denobridge and its sidecar file in the mirror.
-pub(super) fn install_wrapper(arguments: &WrapArgs, wrapped: &Wrapped) -> Result<InstalledWrapper, WrapError> {
+pub(super) fn install_wrapper(arguments: &WrapArgs, wrapped: &WrappedProvider) -> Result<InstalledWrapper, WrapError> {
     let failed = |path: PathBuf| move |reason| WrapError::Install { path, reason };
     let mirror = std::path::absolute(&arguments.dir).map_err(failed(arguments.dir.clone()))?;
-    let folder = wrapped.address.split('/').fold(mirror.clone(), |folder, part| folder.join(part));
+    let dir = wrapped.address.split('/').fold(mirror.clone(), |dir, part| dir.join(part));
     let name = wrapped.provider_type();
-    let program = provider_path(&folder, name, &wrapped.version);
+    let program = provider_path(&dir, name, &wrapped.version);
     let ours = std::env::current_exe().map_err(failed(program.clone()))?;
     let placed = link::link_or_copy(&ours, &program, arguments.copy).map_err(failed(program.clone()))?;
     let sidecar = program.with_file_name(Sidecar::file_name(name));
@@ -34,7 +34,7 @@ pub(super) fn install_wrapper(arguments: &WrapArgs, wrapped: &Wrapped) -> Result
 }
 
 /// Formats the report and the next steps.
-pub(super) fn format_report(arguments: &WrapArgs, wrapped: &Wrapped, wrapper: &InstalledWrapper) -> String {
+pub(super) fn format_report(arguments: &WrapArgs, wrapped: &WrappedProvider, wrapper: &InstalledWrapper) -> String {
     let done = match wrapper.placed {
         LinkOutcome::Linked => "linked to denobridge",
         LinkOutcome::Copied => "a copy of denobridge",
@@ -43,9 +43,9 @@ pub(super) fn format_report(arguments: &WrapArgs, wrapped: &Wrapped, wrapper: &I
     let (address, mirror) = (&wrapped.address, wrapper.mirror.to_string_lossy());
     let source = quote_for_cli_config(address);
     let (configuration, next) = if arguments.dev {
-        let folder = quote_for_cli_config(&wrapper.program.parent().unwrap_or(&wrapper.mirror).to_string_lossy());
+        let dir = quote_for_cli_config(&wrapper.program.parent().unwrap_or(&wrapper.mirror).to_string_lossy());
         let configuration =
-            format!("provider_installation {{\n  dev_overrides {{\n    {source} = {folder}\n  }}\n  direct {{}}\n}}\n");
+            format!("provider_installation {{\n  dev_overrides {{\n    {source} = {dir}\n  }}\n  direct {{}}\n}}\n");
         (
             configuration,
             "`terraform init` is not required. Terraform will warn that a development override is in effect.\n"

@@ -15,7 +15,7 @@ use thiserror::Error;
 use super::link::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
 use super::print_result;
 use crate::sidecar::SidecarError;
-use crate::wrapped::Wrapped;
+use crate::wrapped::WrappedProvider;
 
 /// The default mirror, relative to the working directory.
 const DEFAULT_MIRROR_DIR: &str = ".denobridge/providers";
@@ -90,28 +90,28 @@ async fn wrap(arguments: &WrapArgs, environment: &Environment) -> Result<String,
 }
 
 /// Resolves a provider by path.
-fn resolve_local(arguments: &WrapArgs, environment: &Environment) -> Result<Wrapped, WrapError> {
+fn resolve_local(arguments: &WrapArgs, environment: &Environment) -> Result<WrappedProvider, WrapError> {
     let found = LocalProvider::find(&arguments.provider, environment)?;
     let Some(address) = &arguments.address else { return Err(WrapError::NoAddress(found.given)) };
     let version = if arguments.version.is_empty() { DEFAULT_VERSION } else { &arguments.version };
     let version = version.strip_prefix('v').unwrap_or(version);
     let version = parse_version(version).map_err(|_| WrapError::Version(version.to_owned()))?;
     let address = ProviderAddress::parse(&qualify_address(arguments, address)).map_err(InstallError::from)?;
-    Ok(Wrapped { address: address.to_string(), version: version.to_string(), program: found.executable })
+    Ok(WrappedProvider { address: address.to_string(), version: version.to_string(), program: found.executable })
 }
 
 /// Resolves a provider by address, from a local installation or its registry.
 async fn resolve_installed(
     arguments: &WrapArgs,
     environment: &Environment,
-) -> Result<(Wrapped, Vec<String>), WrapError> {
+) -> Result<(WrappedProvider, Vec<String>), WrapError> {
     if arguments.address.is_some() {
         return Err(WrapError::ConflictingAddress(arguments.provider.clone()));
     }
     let requirement = Requirement::parse(&qualify_address(arguments, &arguments.provider), &arguments.version)?;
     let installed = Installer::from_environment(environment)?.install(&requirement).await?;
     let (address, version) = (requirement.address.to_string(), installed.version.to_string());
-    Ok((Wrapped { address, version, program: installed.path }, installed.warnings))
+    Ok((WrappedProvider { address, version, program: installed.path }, installed.warnings))
 }
 
 /// Qualifies the address with the tool's default host and namespace.
@@ -125,14 +125,14 @@ fn qualify_address(arguments: &WrapArgs, address: &str) -> String {
 }
 
 /// Resolves an existing wrapper to the provider that it wraps.
-fn resolve_wrapped(found: Wrapped) -> Result<Wrapped, WrapError> {
-    let program = match Wrapped::behind(&found.program)? {
+fn resolve_wrapped(found: WrappedProvider) -> Result<WrappedProvider, WrapError> {
+    let program = match WrappedProvider::behind(&found.program)? {
         Some(inner) => inner.program,
         None => found.program,
     };
     // The path must not depend on Terraform's working directory.
     let absolute = std::path::absolute(&program).map_err(|reason| WrapError::Install { path: program, reason })?;
-    Ok(Wrapped { program: absolute, ..found })
+    Ok(WrappedProvider { program: absolute, ..found })
 }
 
 #[cfg(test)]
@@ -145,60 +145,60 @@ mod tests {
 
     use super::*;
 
-    fn wrap_args(folder: &Path) -> WrapArgs {
+    fn wrap_args(dir: &Path) -> WrapArgs {
         WrapArgs {
-            provider: folder.join("terraform-provider-time").display().to_string(),
+            provider: dir.join("terraform-provider-time").display().to_string(),
             version: "0.13.1".to_owned(),
             address: Some("hashicorp/time".to_owned()),
-            dir: folder.join("mirror"),
+            dir: dir.join("mirror"),
             copy: false,
             tofu: false,
             dev: false,
         }
     }
 
-    async fn run_wrap(arguments: &WrapArgs, folder: &Path) -> Result<String, String> {
-        let told = wrap(arguments, &Environment::new([], folder)).await.map_err(|error| error.to_string())?;
-        let told = told.replace(&*folder.to_string_lossy(), "[DIR]");
-        Ok(told.replace(&Platform::current().to_string(), "[PLATFORM]"))
+    async fn run_wrap(arguments: &WrapArgs, dir: &Path) -> Result<String, String> {
+        let message = wrap(arguments, &Environment::new([], dir)).await.map_err(|error| error.to_string())?;
+        let message = message.replace(&*dir.to_string_lossy(), "[DIR]");
+        Ok(message.replace(&Platform::current().to_string(), "[PLATFORM]"))
     }
 
-    fn write_fake_provider(folder: &Path) {
-        let provider = folder.join("terraform-provider-time");
+    fn write_fake_provider(dir: &Path) {
+        let provider = dir.join("terraform-provider-time");
         std::fs::write(&provider, "#!/bin/sh\n").unwrap();
         std::fs::set_permissions(&provider, std::fs::Permissions::from_mode(0o755)).unwrap();
     }
 
     #[tokio::test]
     async fn uses_mirror_layout() {
-        let folder = tempfile::tempdir().unwrap();
-        write_fake_provider(folder.path());
-        let arguments = wrap_args(folder.path());
-        insta::assert_snapshot!(run_wrap(&arguments, folder.path()).await.unwrap());
-        let place = folder.path().join("mirror/registry.terraform.io/hashicorp/time/0.13.1");
-        let program = place.join(Platform::current().to_string()).join("terraform-provider-time_v0.13.1");
+        let dir = tempfile::tempdir().unwrap();
+        write_fake_provider(dir.path());
+        let arguments = wrap_args(dir.path());
+        insta::assert_snapshot!(run_wrap(&arguments, dir.path()).await.unwrap());
+        let path = dir.path().join("mirror/registry.terraform.io/hashicorp/time/0.13.1");
+        let program = path.join(Platform::current().to_string()).join("terraform-provider-time_v0.13.1");
         assert!(program.exists());
-        let inner = Wrapped::behind(&program).unwrap().unwrap();
-        assert_eq!(inner.program, folder.path().join("terraform-provider-time"));
+        let inner = WrappedProvider::behind(&program).unwrap().unwrap();
+        assert_eq!(inner.program, dir.path().join("terraform-provider-time"));
 
         // Wrapping a wrapper resolves to the original provider.
         let again = WrapArgs { provider: program.display().to_string(), dev: true, ..arguments };
-        insta::assert_snapshot!("for_development", run_wrap(&again, folder.path()).await.unwrap());
-        assert_eq!(Wrapped::behind(&program).unwrap().unwrap(), inner);
+        insta::assert_snapshot!("for_development", run_wrap(&again, dir.path()).await.unwrap());
+        assert_eq!(WrappedProvider::behind(&program).unwrap().unwrap(), inner);
     }
 
     #[tokio::test]
     async fn rejects_invalid_arguments() {
-        let folder = tempfile::tempdir().unwrap();
-        write_fake_provider(folder.path());
-        let all = wrap_args(folder.path());
-        let nameless = WrapArgs { address: None, ..wrap_args(folder.path()) };
-        let twice = WrapArgs { provider: "hashicorp/time".to_owned(), ..wrap_args(folder.path()) };
+        let dir = tempfile::tempdir().unwrap();
+        write_fake_provider(dir.path());
+        let all = wrap_args(dir.path());
+        let nameless = WrapArgs { address: None, ..wrap_args(dir.path()) };
+        let twice = WrapArgs { provider: "hashicorp/time".to_owned(), ..wrap_args(dir.path()) };
         let latest = WrapArgs { version: "latest".to_owned(), ..all };
         for (arguments, expected) in
             [(nameless, "--as"), (twice, "--as only applies to local executables"), (latest, "MAJOR.MINOR.PATCH")]
         {
-            let error = run_wrap(&arguments, folder.path()).await.unwrap_err();
+            let error = run_wrap(&arguments, dir.path()).await.unwrap_err();
             assert!(error.contains(expected), "{error}");
         }
     }

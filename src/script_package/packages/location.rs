@@ -42,11 +42,11 @@ mod tests {
 
     #[test]
     fn relativizes_absolute_paths_and_warns() {
-        let folder = tempfile::tempdir().unwrap();
-        let home = folder.path().to_str().unwrap();
-        std::fs::create_dir_all(folder.path().join("project/infra")).unwrap();
-        std::fs::write(folder.path().join("project/Pulumi.yaml"), "").unwrap();
-        let environment = Environment::new([("HOME".to_owned(), home.to_owned())], folder.path().join("project"));
+        let dir = tempfile::tempdir().unwrap();
+        let home = dir.path().to_str().unwrap();
+        std::fs::create_dir_all(dir.path().join("project/infra")).unwrap();
+        std::fs::write(dir.path().join("project/Pulumi.yaml"), "").unwrap();
+        let environment = Environment::new([("HOME".to_owned(), home.to_owned())], dir.path().join("project"));
         for (given, expected, warns) in [
             (format!("{home}/project/infra").as_str(), "./infra", true),
             (&format!("file://{home}/project/infra"), "./infra", true),

@@ -14,13 +14,13 @@ pub(crate) struct SchemaCapture {
 
 impl SchemaCapture {
     /// Stores the response to GetProviderSchema, or GetSchema in protocol 5.
-    pub(crate) fn set_schema(&self, answer: Bytes) {
-        *self.schema.lock() = Some(answer);
+    pub(crate) fn set_schema(&self, response: Bytes) {
+        *self.schema.lock() = Some(response);
     }
 
     /// Stores the response to GetResourceIdentitySchemas.
-    pub(crate) fn set_identities(&self, answer: Bytes) {
-        *self.identities.lock() = Some(answer);
+    pub(crate) fn set_identities(&self, response: Bytes) {
+        *self.identities.lock() = Some(response);
     }
 
     /// Takes the schema response if one was captured.

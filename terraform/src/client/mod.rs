@@ -34,7 +34,7 @@ pub(crate) use transport::Transport;
 pub const DEFAULT_STOP_GRACE: Duration = Duration::from_secs(120);
 
 /// A provider in another process.
-pub struct ForeignProvider {
+pub struct ExternalProvider {
     /// The display name in messages, such as `hashicorp/random 3.6.3`.
     name: String,
     transport: Transport,
@@ -45,7 +45,7 @@ pub struct ForeignProvider {
     schema: OnceCell<Arc<LoadedSchema>>,
     schema_store: Option<Arc<dyn SchemaStore>>,
     /// Schema responses captured by the gRPC proxy.
-    overheard: Arc<SchemaCapture>,
+    capture: Arc<SchemaCapture>,
     stopped: OnceCell<()>,
 }
 
@@ -68,7 +68,7 @@ impl LoadedSchema {
     }
 }
 
-impl ForeignProvider {
+impl ExternalProvider {
     pub(crate) fn new(
         name: String,
         protocol: u32,
@@ -78,8 +78,8 @@ impl ForeignProvider {
     ) -> Self {
         let encoded = RawSchemaClient::new(protocol, channel.clone());
         let transport = Transport::new(protocol, channel);
-        let (schema, overheard, stopped) = (OnceCell::new(), Arc::default(), OnceCell::new());
-        Self { name, transport, encoded, process, stop_grace, schema, schema_store: None, overheard, stopped }
+        let (schema, capture, stopped) = (OnceCell::new(), Arc::default(), OnceCell::new());
+        Self { name, transport, encoded, process, stop_grace, schema, schema_store: None, capture, stopped }
     }
 
     /// Sets how long a cancelled call is awaited before it is abandoned.
@@ -98,7 +98,7 @@ impl ForeignProvider {
 
     /// The cache of proxied schema responses, which avoids requesting them again.
     pub(crate) fn captured_schemas(&self) -> &Arc<SchemaCapture> {
-        &self.overheard
+        &self.capture
     }
 
     /// The protocol version: 5 or 6.
@@ -169,13 +169,13 @@ impl ForeignProvider {
 
     /// Sends Stop at most once, because the Go SDKs also apply it to all later calls.
     async fn stop(&self) -> Result<StopProviderResponse, CallError> {
-        let mut answer = Ok(StopProviderResponse::default());
+        let mut result = Ok(StopProviderResponse::default());
         self.stopped
             .get_or_init(async || {
-                let asked = self.transport.stop_provider(pb::stop_provider::Request {}).await;
-                answer = asked.map(Into::into).map_err(|status| self.map_status("StopProvider", &status));
+                let response = self.transport.stop_provider(pb::stop_provider::Request {}).await;
+                result = response.map(Into::into).map_err(|status| self.map_status("StopProvider", &status));
             })
             .await;
-        answer
+        result
     }
 }

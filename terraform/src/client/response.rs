@@ -5,13 +5,13 @@ use std::time::Duration;
 use denobridge_core::{Call, CallError};
 use tonic::{Code, Status};
 
-use super::ForeignProvider;
+use super::ExternalProvider;
 
 /// How long to wait for the process to exit after a connection failure. On a busy machine, the connection can close long
 /// before the exit is reported.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(5);
 
-impl ForeignProvider {
+impl ExternalProvider {
     /// Waits for a response.
     ///
     /// A cancelled call is still awaited, because the provider returns partial state that must not be lost. The call is
@@ -32,21 +32,21 @@ impl ForeignProvider {
             return Err(CallError::Unavailable { message });
         }
         let mut work = std::pin::pin!(work);
-        let answered = tokio::select! {
-            answered = &mut work => answered,
+        let response = tokio::select! {
+            response = &mut work => response,
             () = wait_for_deadline(call) => return Err(self.deadline_error()),
             () = call.cancellation().cancelled() => {
                 // Wait for the response even if Stop fails.
                 let _ = self.stop().await;
                 tokio::select! {
-                    answered = &mut work => answered,
+                    response = &mut work => response,
                     () = wait_for_deadline(call) => return Err(self.deadline_error()),
                     () = tokio::time::sleep(self.stop_grace) => return Err(CallError::Cancelled),
                 }
             }
         };
-        match answered {
-            Ok(answer) => Ok(answer),
+        match response {
+            Ok(result) => Ok(result),
             Err(status) => Err(self.status_to_error(procedure, status).await),
         }
     }
@@ -71,16 +71,16 @@ impl ForeignProvider {
 
     /// Converts a status without checking the process.
     pub(super) fn map_status(&self, procedure: &'static str, status: &Status) -> CallError {
-        let said = status.message();
+        let message = status.message();
         match status.code() {
             Code::Unimplemented => CallError::Unimplemented { procedure },
             Code::Cancelled => CallError::Cancelled,
             Code::DeadlineExceeded => self.deadline_error(),
             Code::Unavailable => CallError::Unavailable {
-                message: format!("failed to connect to {} for {procedure}: {said}", self.name),
+                message: format!("failed to connect to {} for {procedure}: {message}", self.name),
             },
             code => CallError::Internal {
-                message: format!("{} returned gRPC status {code:?} for {procedure}: {said}", self.name),
+                message: format!("{} returned gRPC status {code:?} for {procedure}: {message}", self.name),
             },
         }
     }

@@ -27,7 +27,7 @@ use denobridge_core::{Call, CallError, Diagnostic, Diagnostics};
 use futures::StreamExt as _;
 use tonic::Status;
 
-use super::ForeignProvider;
+use super::ExternalProvider;
 use crate::streams::until_completed;
 use crate::wire6::{ComponentKind, host};
 
@@ -48,7 +48,7 @@ macro_rules! call_provider {
 }
 
 #[async_trait]
-impl Provider for ForeignProvider {
+impl Provider for ExternalProvider {
     async fn get_metadata(&self, call: &Call, _: GetMetadataRequest) -> Result<GetMetadataResponse, CallError> {
         Ok(self.await_response(call, "GetMetadata", self.transport.get_metadata()).await?.into())
     }

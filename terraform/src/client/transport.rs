@@ -127,22 +127,22 @@ impl Transport {
         &self,
         request: pb::list_resource::Request,
     ) -> Result<Streaming<pb::list_resource::Event>, Status> {
-        let answer = match self {
+        let result = match self {
             Self::V6(client) => client.clone().list_resource(request).await,
             Self::V5(client) => client.clone().list_resource(request).await,
         };
-        Ok(answer?.into_inner())
+        Ok(result?.into_inner())
     }
 
     pub(super) async fn invoke_action(
         &self,
         request: pb::invoke_action::Request,
     ) -> Result<Streaming<pb::invoke_action::Event>, Status> {
-        let answer = match self {
+        let result = match self {
             Self::V6(client) => client.clone().invoke_action(request).await,
             Self::V5(client) => client.clone().invoke_action(request).await,
         };
-        Ok(answer?.into_inner())
+        Ok(result?.into_inner())
     }
 
     pub(super) async fn read_state_bytes(

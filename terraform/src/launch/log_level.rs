@@ -49,21 +49,21 @@ mod tests {
 
     impl LogSink for MinLevelSink {
         fn enabled(&self, level: LogLevel) -> bool {
-            self.0.is_some_and(|least| level >= least)
+            self.0.is_some_and(|min_level| level >= min_level)
         }
 
         fn log(&self, _: LogLevel, _: &str, _: &str, _: &[(&str, &str)]) {}
     }
 
-    fn format_variables(program: &str, least: Option<LogLevel>, set: &[&str]) -> Vec<String> {
-        let variables = log_env_vars(Path::new(program), &MinLevelSink(least), |name| set.contains(&name));
+    fn format_variables(program: &str, min_level: Option<LogLevel>, set: &[&str]) -> Vec<String> {
+        let variables = log_env_vars(Path::new(program), &MinLevelSink(min_level), |name| set.contains(&name));
         variables.into_iter().map(|(name, level)| format!("{}={level}", name.display())).collect()
     }
 
     #[test]
     fn passes_lowest_enabled_level() {
         use LogLevel::{Debug, Error, Info, Trace, Warn};
-        for (least, level) in [
+        for (min_level, level) in [
             (Some(Trace), "TRACE"),
             (Some(Debug), "DEBUG"),
             (Some(Info), "INFO"),
@@ -72,7 +72,7 @@ mod tests {
             (None, "ERROR"),
         ] {
             let expected = [format!("TF_LOG_SDK={level}"), format!("TF_LOG_PROVIDER_MY_CLOUD={level}")];
-            assert_eq!(format_variables("/p/terraform-provider-my-cloud_v1.2.3_x5", least, &[]), expected);
+            assert_eq!(format_variables("/p/terraform-provider-my-cloud_v1.2.3_x5", min_level, &[]), expected);
         }
     }
 

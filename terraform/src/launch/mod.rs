@@ -1,6 +1,6 @@
 //! Launches a provider as Terraform does, or attaches to a running one.
 //!
-//! The result is a [`ForeignProvider`], which stops its process in [`ForeignProvider::shutdown`] or kills it on drop.
+//! The result is a [`ExternalProvider`], which stops its process in [`ExternalProvider::shutdown`] or kills it on drop.
 //! The plugin side of the handshake is in `serve`.
 
 mod channel;
@@ -25,7 +25,7 @@ use thiserror::Error;
 use tokio::process::Child;
 use tonic::transport::Channel;
 
-use crate::client::{DEFAULT_STOP_GRACE, ForeignProvider};
+use crate::client::{DEFAULT_STOP_GRACE, ExternalProvider};
 use crate::cookie::MAGIC_COOKIE;
 use channel::Address;
 use handshake::Handshake;
@@ -194,9 +194,9 @@ pub enum LaunchError {
 ///
 /// # Errors
 /// The program fails to start, exits early, times out or is not a compatible plugin.
-pub async fn launch(options: LaunchOptions) -> Result<ForeignProvider, LaunchError> {
+pub async fn launch(options: LaunchOptions) -> Result<ExternalProvider, LaunchError> {
     let PluginConnection { protocol, channel, process } = connect(&options).await?;
-    Ok(ForeignProvider::new(options.name, protocol, channel, Some(process), options.stop_grace))
+    Ok(ExternalProvider::new(options.name, protocol, channel, Some(process), options.stop_grace))
 }
 
 /// A provider that was started, and the connection to it.
@@ -234,11 +234,11 @@ pub(crate) async fn connect(options: &LaunchOptions) -> Result<PluginConnection,
 ///
 /// # Errors
 /// The connection fails.
-pub async fn attach(name: &str, reattach: &Reattach) -> Result<ForeignProvider, LaunchError> {
+pub async fn attach(name: &str, reattach: &Reattach) -> Result<ExternalProvider, LaunchError> {
     let channel = channel::connect(reattach.address.clone(), None)
         .await
         .map_err(|reason| LaunchError::NotConnected { name: name.to_owned(), reason, said: String::new() })?;
-    Ok(ForeignProvider::new(name.to_owned(), reattach.protocol, channel, None, DEFAULT_STOP_GRACE))
+    Ok(ExternalProvider::new(name.to_owned(), reattach.protocol, channel, None, DEFAULT_STOP_GRACE))
 }
 
 async fn spawn_with_retry(options: &LaunchOptions, client_certificate: &str) -> Result<SpawnedProcess, LaunchError> {
@@ -256,7 +256,7 @@ fn spawn_error(options: &LaunchOptions, reason: io::Error) -> LaunchError {
 
 fn build_command(options: &LaunchOptions, client_certificate: &str) -> Command {
     let is_set = |name: &str| std::env::var_os(name).is_some_and(|level| !level.is_empty());
-    let (told, standard_error) = match options.listener {
+    let (reported, standard_error) = match options.listener {
         Listener::Us => (log_level::log_env_vars(&options.program, &*options.log, is_set), Stdio::piped()),
         Listener::Host => (Vec::new(), Stdio::inherit()),
     };
@@ -272,13 +272,13 @@ fn build_command(options: &LaunchOptions, client_certificate: &str) -> Command {
         .env_remove("PLUGIN_UNIX_SOCKET_DIR")
         .env_remove("PLUGIN_UNIX_SOCKET_GROUP")
         .env_remove("PLUGIN_MULTIPLEX_GRPC")
-        .envs(told)
+        .envs(reported)
         .envs(options.environment.iter().map(|(name, value)| (name, value)))
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .stderr(standard_error);
-    if let Some(directory) = &options.directory {
-        command.current_dir(directory);
+    if let Some(dir) = &options.directory {
+        command.current_dir(dir);
     }
     command
 }

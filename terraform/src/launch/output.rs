@@ -32,7 +32,7 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) struct OutputCollector {
     name: String,
     log: Arc<dyn LogSink>,
-    kept: Mutex<RecentOutput>,
+    recent: Mutex<RecentOutput>,
     /// The tasks that read the pipes and the stdio stream.
     readers: TaskTracker,
 }
@@ -46,7 +46,7 @@ struct RecentOutput {
 
 impl OutputCollector {
     pub(super) fn new(name: String, log: Arc<dyn LogSink>) -> Self {
-        Self { name, log, kept: Mutex::default(), readers: TaskTracker::new() }
+        Self { name, log, recent: Mutex::default(), readers: TaskTracker::new() }
     }
 
     /// Reads standard error to its end.
@@ -105,7 +105,7 @@ impl OutputCollector {
 
     /// Formats the recent output as an error suffix, which is empty if there was none.
     pub(crate) fn recent_output(&self) -> String {
-        let kept = self.kept.lock();
+        let kept = self.recent.lock();
         if kept.lines.is_empty() {
             return String::new();
         }
@@ -134,7 +134,7 @@ impl OutputCollector {
     }
 
     fn store_line(&self, line: &str) {
-        let mut kept = self.kept.lock();
+        let mut kept = self.recent.lock();
         if !kept.panicked && (line.starts_with("panic: ") || line.starts_with("fatal error: ")) {
             kept.panicked = true;
             kept.lines.clear();
@@ -146,8 +146,12 @@ impl OutputCollector {
             }
             kept.lines.pop_front();
         }
-        let fits = line.len() <= MAX_RECENT_LINE_LEN;
-        kept.lines.push_back(if fits { line.to_owned() } else { format!("(omitted a line of {} bytes)", line.len()) });
+        let matches = line.len() <= MAX_RECENT_LINE_LEN;
+        kept.lines.push_back(if matches {
+            line.to_owned()
+        } else {
+            format!("(omitted a line of {} bytes)", line.len())
+        });
     }
 }
 

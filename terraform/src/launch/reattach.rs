@@ -51,13 +51,13 @@ fn parse_entry(entry: &Value) -> Result<Reattach, String> {
         version => parse_protocol_version(&version.to_string())?,
     };
     let address = &entry["Addr"];
-    let place = text(address, "String");
-    if place.is_empty() {
+    let location = text(address, "String");
+    if location.is_empty() {
         return Err("missing field Addr.String".to_owned());
     }
     let address = match text(address, "Network").as_str() {
-        "unix" => Address::Unix(PathBuf::from(place)),
-        "tcp" => Address::Tcp(place),
+        "unix" => Address::Unix(PathBuf::from(location)),
+        "tcp" => Address::Tcp(location),
         network => return Err(format!("invalid Addr.Network: expected \"unix\" or \"tcp\", found {network:?}")),
     };
     Ok(Reattach { protocol, address })

@@ -22,11 +22,11 @@ pub(super) type Response = http::Response<Body>;
 /// The connection to the provider fails before a response arrives.
 pub(super) async fn forward(channel: &Channel, request: Request) -> Result<Response, Status> {
     let mut channel = channel.clone();
-    let answered = match channel.ready().await {
+    let response = match channel.ready().await {
         Ok(channel) => channel.call(request).await,
         Err(error) => Err(error),
     };
-    answered.map_err(|error| connection_lost_status(&error))
+    response.map_err(|error| connection_lost_status(&error))
 }
 
 /// Like [`forward`], but converts a connection failure, even mid-stream, to the status that the host would have produced.

@@ -23,7 +23,7 @@ use crate::wire6;
 pub(super) struct ProxiedCall {
     /// The host's request, until it is forwarded.
     request: Mutex<Option<Request>>,
-    answer: Mutex<Option<UpstreamResponse>>,
+    response: Mutex<Option<UpstreamResponse>>,
 }
 
 /// The provider's original response.
@@ -35,7 +35,7 @@ pub(super) enum UpstreamResponse {
         head: response::Parts,
         received: body::BufferedBody,
         /// The number of diagnostics in the message.
-        said: usize,
+        diagnostics: usize,
     },
     /// A stream and its messages that have not been forwarded yet.
     Stream { head: response::Parts, waiting: VecDeque<QueuedMessage>, trailers: Option<HeaderMap> },
@@ -53,20 +53,20 @@ struct ObservedMessage {
     /// The decompressed message.
     message: Bytes,
     /// The number of diagnostics in the message.
-    said: usize,
+    diagnostics: usize,
 }
 
 impl ProxiedCall {
     pub(super) fn new(request: Request) -> Self {
-        Self { request: Mutex::new(Some(request)), answer: Mutex::new(None) }
+        Self { request: Mutex::new(Some(request)), response: Mutex::new(None) }
     }
 
-    /// Forwards the request and waits for a unary response. `said` counts its diagnostics.
+    /// Forwards the request and waits for a unary response. `reported` counts its diagnostics.
     pub(super) async fn forward_unary<R: Message + Default>(
         &self,
         provider: &UpstreamProvider,
         procedure: &'static str,
-        said: impl FnOnce(&R) -> usize,
+        reported: impl FnOnce(&R) -> usize,
     ) -> Result<R, CallError> {
         let (head, body) = self.forward(provider, procedure).await?.into_parts();
         let received = match body::read_unary(&head.headers, body).await {
@@ -79,8 +79,8 @@ impl ProxiedCall {
             Some(Err(status)) => Err(status.message().to_owned()),
             None => Err("the response is empty".to_owned()),
         };
-        let count = decoded.as_ref().map_or(0, said);
-        *self.answer.lock() = Some(UpstreamResponse::Unary { head, received, said: count });
+        let count = decoded.as_ref().map_or(0, reported);
+        *self.response.lock() = Some(UpstreamResponse::Unary { head, received, diagnostics: count });
         if status.code() != Code::Ok {
             return Err(provider.client().status_to_error(procedure, status).await);
         }
@@ -96,16 +96,16 @@ impl ProxiedCall {
         let (head, body) = self.forward(provider, PROCEDURE).await?.into_parts();
         // A status-only response has the status in its headers.
         if let Some(status) = Status::from_header_map(&head.headers).filter(|status| status.code() != Code::Ok) {
-            *self.answer.lock() =
-                Some(UpstreamResponse::Unary { head, received: body::BufferedBody::default(), said: 0 });
+            *self.response.lock() =
+                Some(UpstreamResponse::Unary { head, received: body::BufferedBody::default(), diagnostics: 0 });
             return Err(provider.client().status_to_error(PROCEDURE, status).await);
         }
         let headers = head.headers.clone();
-        *self.answer.lock() = Some(UpstreamResponse::Stream { head, waiting: VecDeque::new(), trailers: None });
-        let begun = (self, headers, body, FrameBuffer::default());
-        let events = stream::unfold(begun, |(passing, headers, mut body, mut frames)| async move {
-            let event = passing.next_event(&headers, &mut body, &mut frames).await?;
-            Some((event, (passing, headers, body, frames)))
+        *self.response.lock() = Some(UpstreamResponse::Stream { head, waiting: VecDeque::new(), trailers: None });
+        let started = (self, headers, body, FrameBuffer::default());
+        let events = stream::unfold(started, |(call, headers, mut body, mut frames)| async move {
+            let event = call.next_event(&headers, &mut body, &mut frames).await?;
+            Some((event, (call, headers, body, frames)))
         });
         Ok(events.boxed())
     }
@@ -125,7 +125,7 @@ impl ProxiedCall {
                     let event = event.and_then(wire6::host::invoke_action_event);
                     let seen = message
                         .zip(event.as_ref())
-                        .map(|(message, event)| ObservedMessage { message, said: diagnostic_count(event) });
+                        .map(|(message, event)| ObservedMessage { message, diagnostics: diagnostic_count(event) });
                     self.with_stream(|waiting, _| waiting.push_back(QueuedMessage { frame, seen }));
                     if event.is_some() {
                         return event;
@@ -167,8 +167,10 @@ impl ProxiedCall {
             }
         });
         let frame = match (original, event) {
-            (Some((frame, seen)), InvokeActionEvent::Completed(diagnostics)) if diagnostics.len() > seen.said => {
-                let more = wire6::completed_event(added_diagnostics(diagnostics, seen.said)).encode_to_vec();
+            (Some((frame, seen)), InvokeActionEvent::Completed(diagnostics))
+                if diagnostics.len() > seen.diagnostics =>
+            {
+                let more = wire6::completed_event(added_diagnostics(diagnostics, seen.diagnostics)).encode_to_vec();
                 frames::encode_frame(&seen.message, &more).unwrap_or(frame.bytes)
             }
             (Some((frame, _)), _) => frame.bytes,
@@ -191,7 +193,7 @@ impl ProxiedCall {
 
     /// The headers of the provider's stream, if any.
     pub(super) fn response_head(&self) -> Option<response::Parts> {
-        match &*self.answer.lock() {
+        match &*self.response.lock() {
             Some(UpstreamResponse::Stream { head, .. }) => Some(strip_content_length(head.clone())),
             _ => None,
         }
@@ -199,7 +201,7 @@ impl ProxiedCall {
 
     /// The provider's response, or `None` if it was not called.
     pub(super) fn take_response(&self) -> Option<UpstreamResponse> {
-        self.answer.lock().take()
+        self.response.lock().take()
     }
 
     async fn forward(&self, provider: &UpstreamProvider, procedure: &'static str) -> Result<Response, CallError> {
@@ -218,7 +220,7 @@ impl ProxiedCall {
         procedure: &'static str,
         status: Status,
     ) -> CallError {
-        *self.answer.lock() = Some(UpstreamResponse::Disconnected(status.clone()));
+        *self.response.lock() = Some(UpstreamResponse::Disconnected(status.clone()));
         provider.client().status_to_error(procedure, status).await
     }
 
@@ -226,7 +228,7 @@ impl ProxiedCall {
         &self,
         work: impl FnOnce(&mut VecDeque<QueuedMessage>, &mut Option<HeaderMap>) -> T,
     ) -> T {
-        match &mut *self.answer.lock() {
+        match &mut *self.response.lock() {
             Some(UpstreamResponse::Stream { waiting, trailers, .. }) => work(waiting, trailers),
             _ => T::default(),
         }
@@ -241,9 +243,11 @@ impl UpstreamResponse {
         more: impl FnOnce(Vec<pb::Diagnostic>) -> R,
     ) -> Response {
         match self {
-            Self::Unary { head, received: body::BufferedBody { message: Some(Ok(message)), trailers, .. }, said }
-                if diagnostics.len() > said =>
-            {
+            Self::Unary {
+                head,
+                received: body::BufferedBody { message: Some(Ok(message)), trailers, .. },
+                diagnostics: said,
+            } if diagnostics.len() > said => {
                 let more = more(wire6::diagnostics(added_diagnostics(diagnostics, said))).encode_to_vec();
                 append_fields(head, &message, &more, trailers)
             }
@@ -281,8 +285,8 @@ fn strip_content_length(mut head: response::Parts) -> response::Parts {
 }
 
 /// The diagnostics that the layers added.
-fn added_diagnostics(diagnostics: Diagnostics, said: usize) -> Diagnostics {
-    diagnostics.into_iter().skip(said).collect()
+fn added_diagnostics(diagnostics: Diagnostics, reported: usize) -> Diagnostics {
+    diagnostics.into_iter().skip(reported).collect()
 }
 
 fn diagnostic_count(event: &InvokeActionEvent) -> usize {

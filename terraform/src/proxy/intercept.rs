@@ -19,18 +19,18 @@ use crate::wire6::{self, ComponentKind, ComponentTypes};
 
 /// Handles a unary RPC: calls the layers and returns the response from the provider or a layer.
 macro_rules! intercept_unary {
-    ($observed:ident, $request:ident, $procedure:ident, |$asked:ident, $response:ident| $own:expr) => {{
-        let BufferedRequest { passing, message } = buffer_request($request).await?;
-        let $asked = pb::$procedure::Request::decode(message).map_err(decode_error)?;
-        let asked = $asked.clone().into();
-        let call = $observed.new_call(&passing);
-        let answered = $observed.mounted.$procedure(&call, asked).await;
+    ($observed:ident, $request:ident, $procedure:ident, |$decoded:ident, $response:ident| $own:expr) => {{
+        let BufferedRequest { call: proxied, message } = buffer_request($request).await?;
+        let $decoded = pb::$procedure::Request::decode(message).map_err(decode_error)?;
+        let request = $decoded.clone().into();
+        let call = $observed.new_call(&proxied);
+        let result = $observed.mounted.$procedure(&call, request).await;
         // Some responses only contain diagnostics.
         #[allow(clippy::needless_update)]
         let more = |diagnostics| pb::$procedure::Response { diagnostics, ..Default::default() };
-        Ok(match (passing.take_response(), answered) {
-            (Some(answer), Ok($response)) => answer.into_response($response.diagnostics, more),
-            (Some(answer), Err(_)) => answer.into_original(),
+        Ok(match (proxied.take_response(), result) {
+            (Some(upstream), Ok($response)) => upstream.into_response($response.diagnostics, more),
+            (Some(upstream), Err(_)) => upstream.into_original(),
             (None, Ok($response)) => body::local_response(&$own),
             (None, Err(error)) => body::error_to_status(&error).into_http(),
         })
@@ -40,8 +40,8 @@ macro_rules! intercept_unary {
 /// Handles a unary RPC whose response is encoded using a component's types.
 macro_rules! intercept_typed {
     ($observed:ident, $request:ident, $procedure:ident, $kind:ident) => {
-        intercept_unary!($observed, $request, $procedure, |asked, response| {
-            wire6::$procedure(response, &*$observed.component(ComponentKind::$kind, &asked.type_name).await)
+        intercept_unary!($observed, $request, $procedure, |decoded, response| {
+            wire6::$procedure(response, &*$observed.component(ComponentKind::$kind, &decoded.type_name).await)
         })
     };
 }
@@ -88,19 +88,19 @@ impl Interceptor {
 
     /// Forwards an action's events as they arrive.
     async fn invoke_action(&self, request: Request) -> Result<Response, Status> {
-        let BufferedRequest { passing, message } = buffer_request(request).await?;
+        let BufferedRequest { call, message } = buffer_request(request).await?;
         let asked = pb::invoke_action::Request::decode(message).map_err(decode_error)?;
-        let answered = self.mounted.invoke_action(&self.new_call(&passing), asked.into()).await;
-        let events = match answered {
-            Ok(answer) => answer.events,
+        let response = self.mounted.invoke_action(&self.new_call(&call), asked.into()).await;
+        let events = match response {
+            Ok(result) => result.events,
             Err(error) => {
-                let original = passing.take_response().map(|answer| answer.into_original());
+                let original = call.take_response().map(|result| result.into_original());
                 return Ok(original.unwrap_or_else(|| body::error_to_status(&error).into_http()));
             }
         };
-        let head = passing.response_head().unwrap_or_else(body::local_response_head);
-        let at_end = Arc::clone(&passing);
-        let events = events.map(move |event: InvokeActionEvent| Frame::data(passing.encode_event(event)));
+        let head = call.response_head().unwrap_or_else(body::local_response_head);
+        let at_end = Arc::clone(&call);
+        let events = events.map(move |event: InvokeActionEvent| Frame::data(call.encode_event(event)));
         let end = stream::once(async move {
             let (rest, trailers) = at_end.take_remaining();
             stream::iter([Frame::data(rest), Frame::trailers(trailers)])
@@ -108,8 +108,8 @@ impl Interceptor {
         Ok(body::streaming_response(head, events.chain(end.flatten())))
     }
 
-    fn new_call(&self, passing: &Arc<ProxiedCall>) -> Call {
-        Call::new().with_log(Arc::clone(&self.log)).with_extension(Arc::clone(passing))
+    fn new_call(&self, call: &Arc<ProxiedCall>) -> Call {
+        Call::new().with_log(Arc::clone(&self.log)).with_extension(Arc::clone(call))
     }
 
     /// The component's types. Without a schema, layers can only return diagnostics, and nulls encode the same in every
@@ -124,7 +124,7 @@ impl Interceptor {
 
 /// A request whose message was read.
 struct BufferedRequest {
-    passing: Arc<ProxiedCall>,
+    call: Arc<ProxiedCall>,
     message: bytes::Bytes,
 }
 
@@ -133,8 +133,8 @@ async fn buffer_request(request: Request) -> Result<BufferedRequest, Status> {
     let (head, body) = request.into_parts();
     let received = body::read_unary(&head.headers, body).await?;
     let message = received.message.ok_or_else(|| Status::internal("the request is empty"))??;
-    let passing = Arc::new(ProxiedCall::new(Request::from_parts(head, body::from_bytes(received.bytes))));
-    Ok(BufferedRequest { passing, message })
+    let call = Arc::new(ProxiedCall::new(Request::from_parts(head, body::from_bytes(received.bytes))));
+    Ok(BufferedRequest { call, message })
 }
 
 fn decode_error(error: prost::DecodeError) -> Status {

@@ -30,7 +30,7 @@ pub(super) struct ProxyService(Arc<ProxyState>);
 struct ProxyState {
     provider: UpstreamProvider,
     observed: Option<Interceptor>,
-    ending: CancellationToken,
+    shutdown: CancellationToken,
     closed: OnceCell<()>,
 }
 
@@ -47,13 +47,13 @@ impl ProxyService {
         provider: UpstreamProvider,
         observer: Option<Arc<dyn Observer>>,
         log: Arc<dyn LogSink>,
-        ending: CancellationToken,
+        shutdown: CancellationToken,
     ) -> Self {
         let observed = observer.map(|observer| {
             let mounted = observer.mount(Arc::new(Layered(provider.clone())));
             Interceptor { observer, mounted, provider: provider.clone(), log }
         });
-        Self(Arc::new(ProxyState { provider, observed, ending, closed: OnceCell::new() }))
+        Self(Arc::new(ProxyState { provider, observed, shutdown, closed: OnceCell::new() }))
     }
 
     /// Finishes the observer and shuts down the provider. Runs at most once.
@@ -75,7 +75,7 @@ impl ProxyService {
         match (&self.0.observed, procedure) {
             (_, "Shutdown") if service == "plugin.GRPCController" => {
                 self.close().await;
-                self.0.ending.cancel();
+                self.0.shutdown.cancel();
                 body::local_response(&Empty {})
             }
             (Some(observed), procedure) if is_provider => {
@@ -104,8 +104,8 @@ impl Interceptor {
 
     /// Forwards a schema request and caches the response for the layers.
     async fn capture_schema(&self, procedure: &str, request: Request) -> Result<Response, Status> {
-        let (head, answered) = body::forward(self.provider.channel(), request).await?.into_parts();
-        let received = body::read_unary(&head.headers, answered).await?;
+        let (head, response) = body::forward(self.provider.channel(), request).await?.into_parts();
+        let received = body::read_unary(&head.headers, response).await?;
         let Some(Ok(message)) = received.message else {
             return Ok(body::build_response(head, received.bytes, received.trailers));
         };
@@ -113,17 +113,17 @@ impl Interceptor {
             "GetResourceIdentitySchemas" => Bytes::new(),
             _ => self.extra_capabilities(procedure),
         };
-        let answer = match more.as_ref() {
+        let result = match more.as_ref() {
             [] => body::build_response(head, received.bytes, received.trailers),
             more => append_fields(head, &message, more, received.trailers),
         };
-        let overheard = self.provider.client().captured_schemas();
+        let capture = self.provider.client().captured_schemas();
         match procedure {
-            "GetResourceIdentitySchemas" => overheard.set_identities(message),
+            "GetResourceIdentitySchemas" => capture.set_identities(message),
             "GetMetadata" => {}
-            _ => overheard.set_schema(message),
+            _ => capture.set_schema(message),
         }
-        Ok(answer)
+        Ok(result)
     }
 
     /// The capabilities to add to the provider's.

@@ -15,14 +15,14 @@ use denobridge_core::{Call, CallError, Provider};
 use tonic::transport::Channel;
 
 use super::call::ProxiedCall;
-use crate::client::ForeignProvider;
+use crate::client::ExternalProvider;
 use crate::launch::ProviderProcess;
 use crate::proto::tfplugin6 as pb;
 
 /// Forwards calls that carry a [`ProxiedCall`] unchanged. Layers can also make their own calls, for example for the schema.
 #[derive(Clone)]
 pub(super) struct UpstreamProvider {
-    foreign: Arc<ForeignProvider>,
+    client: Arc<ExternalProvider>,
     channel: Channel,
 }
 
@@ -34,12 +34,12 @@ impl UpstreamProvider {
         process: ProviderProcess,
         stop_grace: Duration,
     ) -> Self {
-        let foreign = ForeignProvider::new(name, protocol, channel.clone(), Some(process), stop_grace);
-        Self { foreign: Arc::new(foreign), channel }
+        let foreign = ExternalProvider::new(name, protocol, channel.clone(), Some(process), stop_grace);
+        Self { client: Arc::new(foreign), channel }
     }
 
-    pub(super) fn client(&self) -> &ForeignProvider {
-        &self.foreign
+    pub(super) fn client(&self) -> &ExternalProvider {
+        &self.client
     }
 
     pub(super) fn channel(&self) -> &Channel {
@@ -52,17 +52,17 @@ macro_rules! forward_methods {
         #[async_trait]
         impl Layer for UpstreamProvider {
             fn inner(&self) -> &dyn Provider {
-                &*self.foreign
+                &*self.client
             }
 
             async fn schema_catalog(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
-                self.foreign.schema_catalog(call).await
+                self.client.schema_catalog(call).await
             }
 
             $(
                 async fn $procedure(&self, call: &Call, request: $request) -> Result<$response, CallError> {
                     let Some(passing) = call.extension::<ProxiedCall>() else {
-                        return self.foreign.$procedure(call, request).await;
+                        return self.client.$procedure(call, request).await;
                     };
                     let said = |answer: &pb::$procedure::Response| answer.diagnostics.len();
                     Ok(passing.forward_unary(self, $name, said).await?.into())
@@ -76,7 +76,7 @@ macro_rules! forward_methods {
             ) -> Result<InvokeActionResponse, CallError> {
                 match call.extension::<ProxiedCall>() {
                     Some(passing) => Ok(InvokeActionResponse { events: passing.forward_stream(self).await? }),
-                    None => self.foreign.invoke_action(call, request).await,
+                    None => self.client.invoke_action(call, request).await,
                 }
             }
         }

@@ -57,7 +57,7 @@ fn rpc_name(name: &str) -> &str {
     if number.is_some_and(|number| !number.is_empty() && number.bytes().all(|byte| byte.is_ascii_digit())) {
         return "GetProviderSchema";
     }
-    RPC_BY_CALLER.iter().find(|(asks, _)| *asks == function).map_or(function, |(_, procedure)| procedure)
+    RPC_BY_CALLER.iter().find(|(requested, _)| *requested == function).map_or(function, |(_, procedure)| procedure)
 }
 
 /// Parses a log.
@@ -110,9 +110,9 @@ fn encode_response(response: &Json, descriptor: &MessageDescriptor) -> Result<By
 /// Converts Go's `encoding/json` output to protobuf JSON. They differ only in `oneof` fields, which Go wraps in an
 /// object under the capitalized `oneof` name.
 fn from_go_json(json: Json, descriptor: &MessageDescriptor) -> Json {
-    let Json::Object(members) = json else { return json };
+    let Json::Object(fields) = json else { return json };
     let mut plain = Map::new();
-    for (name, member) in members {
+    for (name, member) in fields {
         let choice = descriptor.oneofs().find(|choice| to_pascal_case(choice.name()) == name);
         match (choice, member) {
             (Some(choice), Json::Object(chosen)) => {

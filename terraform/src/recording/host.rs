@@ -46,44 +46,47 @@ impl Host {
         if SERVER_HANDLED_RPCS.contains(&call.procedure.as_str()) {
             return Ok(None);
         }
-        let asked = self.send_request(call).await?;
-        Ok(Some(match (&call.answer, asked) {
-            (RecordedResponse::Error(error), answers) => self.compare_error(call, error, answers)?,
+        let requested = self.send_request(call).await?;
+        Ok(Some(match (&call.answer, requested) {
+            (RecordedResponse::Error(error), responses) => self.compare_error(call, error, responses)?,
             (_, Err(status)) => vec![unexpected_error(&status)],
-            (RecordedResponse::Encoded(recorded), Ok(answers)) => {
+            (RecordedResponse::Encoded(recorded), Ok(responses)) => {
                 let [mut recorded, now] =
-                    [self.tape.response_to_json(call, recorded)?, self.decode_unary(call, &answers)?];
+                    [self.tape.response_to_json(call, recorded)?, self.decode_unary(call, &responses)?];
                 drop_unreadable_identities(&mut recorded);
                 ignore_null_differences(differences(&recorded, &now))
             }
-            (RecordedResponse::Readable(recorded), Ok(answers)) if recorded.get("events").is_some() => {
-                ignore_null_differences(differences(recorded, &json!({"events": self.decode_stream(call, &answers)?})))
+            (RecordedResponse::Readable(recorded), Ok(responses)) if recorded.get("events").is_some() => {
+                ignore_null_differences(differences(
+                    recorded,
+                    &json!({"events": self.decode_stream(call, &responses)?}),
+                ))
             }
-            (RecordedResponse::Readable(recorded), Ok(answers)) => {
-                ignore_null_differences(differences(recorded, &self.decode_unary(call, &answers)?))
+            (RecordedResponse::Readable(recorded), Ok(responses)) => {
+                ignore_null_differences(differences(recorded, &self.decode_unary(call, &responses)?))
             }
         }))
     }
 
     async fn send_request(&self, call: &RecordedCall) -> Result<Result<Vec<Bytes>, Status>, String> {
-        let question = self.tape.encode_request(call)?;
+        let request = self.tape.encode_request(call)?;
         let path = format!("/tfplugin{}.Provider/{}", self.tape.protocol(), call.procedure);
         let path = PathAndQuery::try_from(path).map_err(|error| error.to_string())?;
         let mut grpc = self.grpc.clone();
         grpc.ready().await.map_err(|error| format!("failed to connect to the protocol server: {error}"))?;
         // A unary response is a stream of one message.
-        Ok(match grpc.server_streaming(Request::new(question), path, PassthroughCodec).await {
-            Ok(answers) => answers.into_inner().try_collect().await,
+        Ok(match grpc.server_streaming(Request::new(request), path, PassthroughCodec).await {
+            Ok(responses) => responses.into_inner().try_collect().await,
             Err(status) => Err(status),
         })
     }
 
-    fn decode_stream(&self, call: &RecordedCall, answers: &[Bytes]) -> Result<Vec<Json>, String> {
-        answers.iter().map(|answer| self.tape.response_to_json(call, answer)).collect()
+    fn decode_stream(&self, call: &RecordedCall, responses: &[Bytes]) -> Result<Vec<Json>, String> {
+        responses.iter().map(|response| self.tape.response_to_json(call, response)).collect()
     }
 
-    fn decode_unary(&self, call: &RecordedCall, answers: &[Bytes]) -> Result<Json, String> {
-        self.tape.response_to_json(call, answers.first().map(AsRef::as_ref).unwrap_or_default())
+    fn decode_unary(&self, call: &RecordedCall, responses: &[Bytes]) -> Result<Json, String> {
+        self.tape.response_to_json(call, responses.first().map(AsRef::as_ref).unwrap_or_default())
     }
 
     /// The protocol server converts errors to diagnostics so that Terraform displays them.
@@ -91,11 +94,11 @@ impl Host {
         &self,
         call: &RecordedCall,
         error: &Json,
-        answers: Result<Vec<Bytes>, Status>,
+        responses: Result<Vec<Bytes>, Status>,
     ) -> Result<Vec<Difference>, String> {
         let text = error_from_json(error).to_string();
-        let now = match answers {
-            Ok(answers) => Json::Array(self.decode_stream(call, &answers)?),
+        let now = match responses {
+            Ok(responses) => Json::Array(self.decode_stream(call, &responses)?),
             Err(status) => status.message().into(),
         };
         // Validation is optional. The server reports success if it is unimplemented.
@@ -110,9 +113,9 @@ impl Host {
 /// Go bridge logs have no identity schemas, so their identities cannot be decoded or returned by the protocol server.
 fn drop_unreadable_identities(json: &mut Json) {
     match json {
-        Json::Object(members) => {
-            members.retain(|_, member| member["identity_data"] != unreadable_placeholder());
-            members.values_mut().for_each(drop_unreadable_identities);
+        Json::Object(fields) => {
+            fields.retain(|_, member| member["identity_data"] != unreadable_placeholder());
+            fields.values_mut().for_each(drop_unreadable_identities);
         }
         Json::Array(items) => items.iter_mut().for_each(drop_unreadable_identities),
         _ => {}
@@ -131,11 +134,11 @@ fn unexpected_error(status: &Status) -> Difference {
     Difference { path: "error".to_owned(), recorded: None, now: Some(error) }
 }
 
-fn contains_text(answer: &Json, text: &str) -> bool {
-    match answer {
-        Json::String(said) => said.contains(text),
+fn contains_text(response: &Json, text: &str) -> bool {
+    match response {
+        Json::String(message) => message.contains(text),
         Json::Array(items) => items.iter().any(|item| contains_text(item, text)),
-        Json::Object(members) => members.values().any(|member| contains_text(member, text)),
+        Json::Object(fields) => fields.values().any(|member| contains_text(member, text)),
         _ => false,
     }
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use denobridge_core::cty::Value;
 use denobridge_core::provider::{GetProviderSchemaRequest, GetProviderSchemaResponse};
-use denobridge_core::recording::{CallStart, Exchange, MarkedState, Recorder, Side, error_to_json};
+use denobridge_core::recording::{CallProtocol, CallStart, Exchange, MarkedState, Recorder, error_to_json};
 use denobridge_core::{Call, CallError, DynamicValue, Provider};
 use futures::StreamExt as _;
 use prost::Message as _;
@@ -30,7 +30,7 @@ pub struct Recording {
 
 /// The provider's cached schema information.
 pub(super) struct CachedSchema {
-    pub answer: GetProviderSchemaResponse,
+    pub response: GetProviderSchemaResponse,
     pub components: ComponentCache,
 }
 
@@ -47,7 +47,7 @@ impl CallTarget<'_> {
 
 /// A call that is being recorded.
 pub(super) struct PendingCall {
-    begun: CallStart,
+    start: CallStart,
     procedure: &'static str,
     name: Option<String>,
     subject: Option<String>,
@@ -65,30 +65,30 @@ impl Recording {
 
     /// Loads and records the schema on first use. Recording any other call requires it.
     pub(super) async fn load_schema(&self, call: &Call) -> Option<&Arc<CachedSchema>> {
-        let ask = async || {
+        let send = async || {
             // One caller's cancellation must not abort the shared schema request.
             let call = call.clone().with_cancellation(CancellationToken::new());
-            let answer = self.inner.get_provider_schema(&call, GetProviderSchemaRequest {}).await?;
-            Ok::<_, CallError>(self.record_schema(answer))
+            let response = self.inner.get_provider_schema(&call, GetProviderSchemaRequest {}).await?;
+            Ok::<_, CallError>(self.record_schema(response))
         };
-        self.schema.get_or_try_init(ask).await.ok()
+        self.schema.get_or_try_init(send).await.ok()
     }
 
-    pub(super) fn record_schema(&self, answer: GetProviderSchemaResponse) -> Arc<CachedSchema> {
-        let identities = wire6::encode_identity_schemas(&answer.schema.identities);
+    pub(super) fn record_schema(&self, response: GetProviderSchemaResponse) -> Arc<CachedSchema> {
+        let identities = wire6::encode_identity_schemas(&response.schema.identities);
         let identities =
             pb::get_resource_identity_schemas::Response { identity_schemas: identities, ..Default::default() };
         let messages = [
-            ("GetProviderSchema", wire6::encode_provider_schema(&answer).encode_to_vec()),
+            ("GetProviderSchema", wire6::encode_provider_schema(&response).encode_to_vec()),
             ("GetResourceIdentitySchemas", identities.encode_to_vec()),
         ];
         for (procedure, message) in messages {
-            let about = MessageContext { schema: &answer.schema, procedure, name: "" };
+            let context = MessageContext { schema: &response.schema, procedure, name: "" };
             let json = messages::find_method(6, procedure)
-                .and_then(|method| messages::to_json(&message, &method.output(), about, None));
+                .and_then(|method| messages::to_json(&message, &method.output(), context, None));
             self.recorder.schema(procedure, json.unwrap_or_else(Json::String));
         }
-        Arc::new(CachedSchema { answer, components: ComponentCache::default() })
+        Arc::new(CachedSchema { response, components: ComponentCache::default() })
     }
 
     pub(super) fn find_target<'k>(
@@ -97,7 +97,7 @@ impl Recording {
         kind: ComponentKind,
         name: &str,
     ) -> Option<CallTarget<'k>> {
-        let schema = &known.answer.schema;
+        let schema = &known.response.schema;
         let component = known.components.find(schema, kind, name)?;
         let meta = schema.provider_meta.as_ref().map(|schema| schema.implied_type());
         Some(CallTarget { known, types: RequestTypes { component, meta } })
@@ -105,7 +105,7 @@ impl Recording {
 
     pub(super) fn begin(&self, call: &Call, procedure: &'static str, name: &str) -> PendingCall {
         PendingCall {
-            begun: self.recorder.begin(),
+            start: self.recorder.begin(),
             procedure,
             name: Some(name.to_owned()).filter(|name| !name.is_empty()),
             subject: call.subject().map(str::to_owned),
@@ -119,31 +119,32 @@ impl Recording {
         &self,
         known: Option<&Arc<CachedSchema>>,
         running: PendingCall,
-        answer: Result<Vec<Option<Vec<u8>>>, &CallError>,
+        result: Result<Vec<Option<Vec<u8>>>, &CallError>,
     ) {
-        let PendingCall { begun, procedure, name, subject, request, marked } = running;
+        let PendingCall { start, procedure, name, subject, request, marked } = running;
         let secrets = RedactionContext { placeholders: self.recorder.placeholders(), marked: &marked };
-        let said = |message: Option<&Vec<u8>>, is_request: bool| {
+        let reported = |message: Option<&Vec<u8>>, is_request: bool| {
             let (Some(message), Some(known)) = (message, known) else { return messages::unreadable_placeholder() };
-            let about =
-                MessageContext { schema: &known.answer.schema, procedure, name: name.as_deref().unwrap_or_default() };
+            let context =
+                MessageContext { schema: &known.response.schema, procedure, name: name.as_deref().unwrap_or_default() };
             let json = messages::find_method(6, procedure).and_then(|method| {
                 let descriptor = if is_request { method.input() } else { method.output() };
-                messages::to_json(message, &descriptor, about, Some(&secrets))
+                messages::to_json(message, &descriptor, context, Some(&secrets))
             });
             json.unwrap_or_else(|error| json!({"$unreadable": error}))
         };
-        let request = said(request.as_ref(), true);
+        let request = reported(request.as_ref(), true);
         let is_stream = matches!(procedure, "ListResource" | "InvokeAction");
-        let answer = match answer {
+        let answer = match result {
             Ok(events) if is_stream => {
-                Ok(json!({"events": events.iter().map(|event| said(event.as_ref(), false)).collect::<Vec<_>>()}))
+                Ok(json!({"events": events.iter().map(|event| reported(event.as_ref(), false)).collect::<Vec<_>>()}))
             }
-            Ok(response) => Ok(said(response.first().and_then(Option::as_ref), false)),
+            Ok(response) => Ok(reported(response.first().and_then(Option::as_ref), false)),
             Err(error) => Err(error_to_json(error)),
         };
         let procedure = procedure.to_owned();
-        self.recorder.end(begun, Exchange { side: Side::Seam, procedure, resource: name, subject, request, answer });
+        self.recorder
+            .end(start, Exchange { side: CallProtocol::Seam, procedure, resource: name, subject, request, answer });
     }
 }
 

@@ -57,12 +57,12 @@ impl RedactionContext<'_> {
 pub(super) fn to_json(
     bytes: &[u8],
     descriptor: &MessageDescriptor,
-    about: MessageContext<'_>,
+    context: MessageContext<'_>,
     secrets: Option<&RedactionContext<'_>>,
 ) -> Result<Json, String> {
     let message = DynamicMessage::decode(descriptor.clone(), bytes).map_err(|error| error.to_string())?;
     let mut json = to_protobuf_json(&message)?;
-    walk_message(descriptor, &mut json, about, &mut |leaf, json| {
+    walk_message(descriptor, &mut json, context, &mut |leaf, json| {
         *json = field_to_json(leaf, std::mem::take(json), secrets);
         Ok(())
     })?;
@@ -91,9 +91,9 @@ pub(super) fn strip_client_fields(bytes: &[u8], descriptor: MessageDescriptor) -
 pub(super) fn from_json(
     mut json: Json,
     descriptor: &MessageDescriptor,
-    about: MessageContext<'_>,
+    context: MessageContext<'_>,
 ) -> Result<Bytes, String> {
-    walk_message(descriptor, &mut json, about, &mut |leaf, json| {
+    walk_message(descriptor, &mut json, context, &mut |leaf, json| {
         *json = field_from_json(&leaf, std::mem::take(json)).map_err(|error| format!("{}: {error}", leaf.field))?;
         Ok(())
     })?;
@@ -119,27 +119,27 @@ type Visitor<'v> = &'v mut dyn FnMut(SpecialField<'_>, &mut Json) -> Result<(), 
 fn walk_message(
     descriptor: &MessageDescriptor,
     json: &mut Json,
-    about: MessageContext<'_>,
+    context: MessageContext<'_>,
     visit: Visitor<'_>,
 ) -> Result<(), String> {
-    let Json::Object(members) = json else { return Ok(()) };
+    let Json::Object(fields) = json else { return Ok(()) };
     // Imported resources specify their own type.
-    let own = ["type_name", "target_type_name", "action_type"].iter().find_map(|field| members.get(*field)?.as_str());
-    let own = own.unwrap_or(about.name).to_owned();
-    let about = MessageContext { name: &own, ..about };
+    let own = ["type_name", "target_type_name", "action_type"].iter().find_map(|field| fields.get(*field)?.as_str());
+    let own = own.unwrap_or(context.name).to_owned();
+    let context = MessageContext { name: &own, ..context };
     for field in descriptor.fields() {
-        let Some(member) = members.get_mut(field.name()) else { continue };
+        let Some(member) = fields.get_mut(field.name()) else { continue };
         if field.is_map() {
             let Kind::Message(entry) = field.kind() else { continue };
             let inside = entry.map_entry_value_field().kind();
             if let (Kind::Message(inside), Json::Object(entries)) = (inside, member) {
-                entries.values_mut().try_for_each(|entry| walk_message(&inside, entry, about, visit))?;
+                entries.values_mut().try_for_each(|entry| walk_message(&inside, entry, context, visit))?;
             }
         } else if let (true, Json::Array(items)) = (field.is_list(), &mut *member) {
             let mut items = items.iter_mut().enumerate();
-            items.try_for_each(|(index, item)| walk_field(&field, item, index, about, visit))?;
+            items.try_for_each(|(index, item)| walk_field(&field, item, index, context, visit))?;
         } else {
-            walk_field(&field, member, 0, about, visit)?;
+            walk_field(&field, member, 0, context, visit)?;
         }
     }
     Ok(())
@@ -149,7 +149,7 @@ fn walk_field(
     field: &FieldDescriptor,
     json: &mut Json,
     index: usize,
-    about: MessageContext<'_>,
+    context: MessageContext<'_>,
     visit: Visitor<'_>,
 ) -> Result<(), String> {
     let kind = match field.kind() {
@@ -157,11 +157,11 @@ fn walk_field(
         Kind::Message(message) => match message.name() {
             "DynamicValue" => SpecialFieldKind::Value,
             "RawState" => SpecialFieldKind::RawState,
-            _ => return walk_message(&message, json, about, visit),
+            _ => return walk_message(&message, json, context, visit),
         },
         _ => return Ok(()),
     };
-    let shape = about.field_schema(field.name(), index);
+    let shape = context.field_schema(field.name(), index);
     visit(SpecialField { field: field.name(), kind, shape }, json)
 }
 
@@ -218,11 +218,11 @@ fn field_from_json(leaf: &SpecialField<'_>, json: Json) -> Result<Json, String> 
             Ok(json!({"msgpack": STANDARD.encode(bytes)}))
         }
         SpecialFieldKind::RawState => {
-            let mut members = if let Json::Object(members) = json { members } else { Map::new() };
-            if let Some(state) = members.get_mut("json") {
+            let mut fields = if let Json::Object(fields) = json { fields } else { Map::new() };
+            if let Some(state) = fields.get_mut("json") {
                 *state = STANDARD.encode(state.to_string()).into();
             }
-            Ok(Json::Object(members))
+            Ok(Json::Object(fields))
         }
         SpecialFieldKind::Bytes if leaf.field == "type" => Ok(STANDARD.encode(json.to_string()).into()),
         SpecialFieldKind::Bytes => Ok(STANDARD.encode(json.as_str().unwrap_or_default()).into()),

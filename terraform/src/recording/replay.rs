@@ -1,6 +1,6 @@
 //! A provider that returns recorded responses.
 //!
-//! It is a [`ForeignProvider`] with an in-process connection. Each request is encoded as usual and looked up in the
+//! It is a [`ExternalProvider`] with an in-process connection. Each request is encoded as usual and looked up in the
 //! [`Tape`].
 
 use std::convert::Infallible;
@@ -23,7 +23,7 @@ use tower::service_fn;
 
 use super::codec::PassthroughCodec;
 use super::tape::{RECORDED_ERROR_PREFIX, Tape};
-use crate::client::{DEFAULT_STOP_GRACE, ForeignProvider};
+use crate::client::{DEFAULT_STOP_GRACE, ExternalProvider};
 
 /// The buffer size of the in-process connection.
 const BUFFER_BYTES: usize = 1 << 20;
@@ -49,7 +49,7 @@ pub fn provider(title: &str, tape: Arc<Tape>, schema: Option<GetProviderSchemaRe
     let served = stream::once(async move { Ok::<_, std::io::Error>(theirs) });
     let player = service_fn(move |request| serve_recorded(Arc::clone(&tape), request));
     tokio::spawn(Server::builder().serve_with_incoming(player, served));
-    let player = ForeignProvider::new(title.to_owned(), protocol, channel, None, DEFAULT_STOP_GRACE);
+    let player = ExternalProvider::new(title.to_owned(), protocol, channel, None, DEFAULT_STOP_GRACE);
     let player: Arc<dyn Provider> = Arc::new(Surrounded(RestoreErrorsLayer(Arc::new(player))));
     match schema {
         Some(schema) => Arc::new(Layered(SchemaOverride { inner: player, schema })),
@@ -69,9 +69,9 @@ impl Around for RestoreErrorsLayer {
         &self,
         _: &'static str,
         _: &Call,
-        answer: impl Future<Output = Result<T, CallError>> + Send,
+        response: impl Future<Output = Result<T, CallError>> + Send,
     ) -> Result<T, CallError> {
-        answer.await.map_err(|error| {
+        response.await.map_err(|error| {
             let message = error.to_string();
             let recorded =
                 message.split_once(RECORDED_ERROR_PREFIX).and_then(|(_, json)| serde_json::from_str(json).ok());
@@ -103,8 +103,8 @@ impl Layer for SchemaOverride {
 /// The server side of the connection. Unary responses are handled as streams of one message.
 async fn serve_recorded(tape: Arc<Tape>, request: http::Request<Body>) -> Result<http::Response<Body>, Infallible> {
     let procedure = request.uri().path().rsplit('/').next().unwrap_or_default().to_owned();
-    let answer = service_fn(|asked: Request<Bytes>| {
-        let events = tape.respond(&procedure, asked.get_ref());
+    let response = service_fn(|requested: Request<Bytes>| {
+        let events = tape.respond(&procedure, requested.get_ref());
         let events = events.map(|events| {
             let events: BoxStream<'static, _> = Box::pin(stream::iter(events.into_iter().map(Ok)));
             Response::new(events)
@@ -112,5 +112,5 @@ async fn serve_recorded(tape: Arc<Tape>, request: http::Request<Body>) -> Result
         std::future::ready(events)
     });
     let mut grpc = tonic::server::Grpc::new(PassthroughCodec).max_decoding_message_size(usize::MAX);
-    Ok(grpc.server_streaming(answer, request).await)
+    Ok(grpc.server_streaming(response, request).await)
 }

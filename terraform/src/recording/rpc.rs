@@ -92,7 +92,7 @@ macro_rules! record {
             ) -> Result<CallFunctionResponse, CallError> {
                 let known = self.load_schema(call).await;
                 let mut running = self.begin(call, "CallFunction", &request.name);
-                let signature = known.and_then(|known| known.answer.schema.functions.get(&request.name));
+                let signature = known.and_then(|known| known.response.schema.functions.get(&request.name));
                 request.arguments.iter().for_each(|argument| register_secrets(argument, &self.recorder));
                 running.request = signature.and_then(|signature| encode_message(host::call_function(request.clone(), signature)));
                 let answer = self.inner.call_function(call, request).await;
@@ -163,64 +163,64 @@ record! {
     components {
     validate_resource_config "ValidateResourceConfig" (ValidateResourceConfigRequest) -> ValidateResourceConfigResponse,
         Resource type_name [config],
-        |request, of| encode_message(host::validate_resource_config(request, &of.types)),
+        |request, target| encode_message(host::validate_resource_config(request, &target.types)),
         diagnostics!(validate_resource_config);
     upgrade_resource_state "UpgradeResourceState" (UpgradeResourceStateRequest) -> UpgradeResourceStateResponse,
         Resource type_name [],
         |request, _| encode_message(Ok(host::upgrade_resource_state(request))),
-        |response, of| wire6::upgrade_resource_state(response, of.component());
+        |response, target| wire6::upgrade_resource_state(response, target.component());
     upgrade_resource_identity "UpgradeResourceIdentity" (UpgradeResourceIdentityRequest) -> UpgradeResourceIdentityResponse,
         Resource type_name [],
         |request, _| encode_message(Ok(host::upgrade_resource_identity(request))),
-        |response, of| wire6::upgrade_resource_identity(response, of.component());
+        |response, target| wire6::upgrade_resource_identity(response, target.component());
     read_resource "ReadResource" (ReadResourceRequest) -> ReadResourceResponse,
         Resource type_name [current_state],
-        |request, of| encode_message(host::read_resource(request, &of.types)),
-        |response, of| wire6::read_resource(response, of.component());
+        |request, target| encode_message(host::read_resource(request, &target.types)),
+        |response, target| wire6::read_resource(response, target.component());
     plan_resource_change "PlanResourceChange" (PlanResourceChangeRequest) -> PlanResourceChangeResponse,
         Resource type_name [prior_state proposed_new_state config],
-        |request, of| encode_message(host::plan_resource_change(request, &of.types)),
-        |response, of| wire6::plan_resource_change(response, of.component());
+        |request, target| encode_message(host::plan_resource_change(request, &target.types)),
+        |response, target| wire6::plan_resource_change(response, target.component());
     apply_resource_change "ApplyResourceChange" (ApplyResourceChangeRequest) -> ApplyResourceChangeResponse,
         Resource type_name [prior_state planned_state config],
-        |request, of| encode_message(host::apply_resource_change(request, &of.types)),
-        |response, of| wire6::apply_resource_change(response, of.component());
+        |request, target| encode_message(host::apply_resource_change(request, &target.types)),
+        |response, target| wire6::apply_resource_change(response, target.component());
     import_resource_state "ImportResourceState" (ImportResourceStateRequest) -> ImportResourceStateResponse,
         Resource type_name [],
-        |request, of| encode_message(host::import_resource_state(request, &of.types)),
-        |response, of| wire6::import_resource_state(response, |name| {
-            of.known.components.find(&of.known.answer.schema, ComponentKind::Resource, name)
+        |request, target| encode_message(host::import_resource_state(request, &target.types)),
+        |response, target| wire6::import_resource_state(response, |name| {
+            target.known.components.find(&target.known.response.schema, ComponentKind::Resource, name)
         });
     generate_resource_config "GenerateResourceConfig" (GenerateResourceConfigRequest) -> GenerateResourceConfigResponse,
         Resource type_name [state],
-        |request, of| encode_message(host::generate_resource_config(request, &of.types)),
-        |response, of| wire6::generate_resource_config(response, of.component());
+        |request, target| encode_message(host::generate_resource_config(request, &target.types)),
+        |response, target| wire6::generate_resource_config(response, target.component());
     move_resource_state "MoveResourceState" (MoveResourceStateRequest) -> MoveResourceStateResponse,
         Resource target_type_name [],
         |request, _| encode_message(Ok(host::move_resource_state(request))),
-        |response, of| wire6::move_resource_state(response, of.component());
+        |response, target| wire6::move_resource_state(response, target.component());
     validate_data_resource_config "ValidateDataResourceConfig"
         (ValidateDataResourceConfigRequest) -> ValidateDataResourceConfigResponse,
         DataSource type_name [config],
-        |request, of| encode_message(host::validate_data_resource_config(request, &of.types)),
+        |request, target| encode_message(host::validate_data_resource_config(request, &target.types)),
         diagnostics!(validate_data_resource_config);
     read_data_source "ReadDataSource" (ReadDataSourceRequest) -> ReadDataSourceResponse,
         DataSource type_name [config],
-        |request, of| encode_message(host::read_data_source(request, &of.types)),
-        |response, of| wire6::read_data_source(response, of.component());
+        |request, target| encode_message(host::read_data_source(request, &target.types)),
+        |response, target| wire6::read_data_source(response, target.component());
     validate_ephemeral_resource_config "ValidateEphemeralResourceConfig"
         (ValidateEphemeralResourceConfigRequest) -> ValidateEphemeralResourceConfigResponse,
         EphemeralResource type_name [config],
-        |request, of| encode_message(host::validate_ephemeral_resource_config(request, &of.types)),
+        |request, target| encode_message(host::validate_ephemeral_resource_config(request, &target.types)),
         diagnostics!(validate_ephemeral_resource_config);
     open_ephemeral_resource "OpenEphemeralResource" (OpenEphemeralResourceRequest) -> OpenEphemeralResourceResponse,
         EphemeralResource type_name [config],
-        |request, of| encode_message(host::open_ephemeral_resource(request, &of.types)),
-        |response, of| wire6::open_ephemeral_resource(response, of.component());
+        |request, target| encode_message(host::open_ephemeral_resource(request, &target.types)),
+        |response, target| wire6::open_ephemeral_resource(response, target.component());
     renew_ephemeral_resource "RenewEphemeralResource" (RenewEphemeralResourceRequest) -> RenewEphemeralResourceResponse,
         EphemeralResource type_name [],
         |request, _| encode_message(Ok(host::renew_ephemeral_resource(request))),
-        |response, of| wire6::renew_ephemeral_resource(response, of.component());
+        |response, target| wire6::renew_ephemeral_resource(response, target.component());
     close_ephemeral_resource "CloseEphemeralResource" (CloseEphemeralResourceRequest) -> CloseEphemeralResourceResponse,
         EphemeralResource type_name [],
         |request, _| encode_message(Ok(host::close_ephemeral_resource(request))),
@@ -228,22 +228,22 @@ record! {
     validate_list_resource_config "ValidateListResourceConfig"
         (ValidateListResourceConfigRequest) -> ValidateListResourceConfigResponse,
         ListResource type_name [config],
-        |request, of| encode_message(host::validate_list_resource_config(request, &of.types)),
+        |request, target| encode_message(host::validate_list_resource_config(request, &target.types)),
         diagnostics!(validate_list_resource_config);
     validate_action_config "ValidateActionConfig" (ValidateActionConfigRequest) -> ValidateActionConfigResponse,
         Action type_name [config],
-        |request, of| encode_message(host::validate_action_config(request, &of.types)),
+        |request, target| encode_message(host::validate_action_config(request, &target.types)),
         diagnostics!(validate_action_config);
     plan_action "PlanAction" (PlanActionRequest) -> PlanActionResponse,
         Action type_name [config],
-        |request, of| encode_message(host::plan_action(request, &of.types)),
+        |request, target| encode_message(host::plan_action(request, &target.types)),
         |response, _| response.into();
 
     }
     provider {
     validate_provider_config "ValidateProviderConfig" (ValidateProviderConfigRequest) -> ValidateProviderConfigResponse,
-        |request, known| encode_message(host::validate_provider_config(&request, &known.answer.schema.provider.implied_type()));
+        |request, known| encode_message(host::validate_provider_config(&request, &known.response.schema.provider.implied_type()));
     configure_provider "ConfigureProvider" (ConfigureProviderRequest) -> ConfigureProviderResponse,
-        |request, known| encode_message(host::configure_provider(request, &known.answer.schema.provider.implied_type()));
+        |request, known| encode_message(host::configure_provider(request, &known.response.schema.provider.implied_type()));
     }
 }

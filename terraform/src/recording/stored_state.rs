@@ -19,9 +19,9 @@ pub(super) fn state_to_json(
     secrets: Option<&RedactionContext<'_>>,
 ) -> Json {
     let bytes = json.get("json").map(decode_bytes);
-    if let (Some(bytes), Some(members)) = (&bytes, json.as_object_mut()) {
+    if let (Some(bytes), Some(fields)) = (&bytes, json.as_object_mut()) {
         let state = serde_json::from_slice(bytes).unwrap_or_else(|_| unreadable_placeholder());
-        members.insert("json".to_owned(), state);
+        fields.insert("json".to_owned(), state);
     }
     let Some((secrets, shape)) = secrets.zip(shape) else { return json };
     let Some(block) = shape.block() else { return json };
@@ -89,8 +89,8 @@ fn collect_secret_attributes<'a>(attributes: &'a [Attribute], names: &mut BTreeS
 fn redact_by_name(json: &mut Json, names: &BTreeSet<&str>, placeholders: &Placeholders) {
     match json {
         Json::Array(items) => items.iter_mut().for_each(|item| redact_by_name(item, names, placeholders)),
-        Json::Object(members) => {
-            for (name, stored) in members {
+        Json::Object(fields) => {
+            for (name, stored) in fields {
                 if name.split('.').any(|step| names.contains(step)) {
                     redact_value(stored, &Type::Dynamic, placeholders);
                 } else {
@@ -105,17 +105,17 @@ fn redact_by_name(json: &mut Json, names: &BTreeSet<&str>, placeholders: &Placeh
 /// Redacts a stored secret, but preserves the type annotations of dynamic values.
 fn redact_value(stored: &mut Json, ty: &Type, placeholders: &Placeholders) {
     match (ty, stored) {
-        (Type::Dynamic, Json::Object(members)) if members.contains_key("type") && members.contains_key("value") => {
-            let others = members.iter_mut().filter(|(name, _)| *name != "type");
+        (Type::Dynamic, Json::Object(fields)) if fields.contains_key("type") && fields.contains_key("value") => {
+            let others = fields.iter_mut().filter(|(name, _)| *name != "type");
             others.for_each(|(_, stored)| placeholders.replace(stored));
         }
-        (Type::Object(object), Json::Object(members)) => {
-            for (name, stored) in members {
+        (Type::Object(object), Json::Object(fields)) => {
+            for (name, stored) in fields {
                 redact_value(stored, object.attributes.get(name.as_str()).unwrap_or(&Type::String), placeholders);
             }
         }
-        (Type::Map(element), Json::Object(members)) => {
-            members.values_mut().for_each(|stored| redact_value(stored, element, placeholders));
+        (Type::Map(element), Json::Object(fields)) => {
+            fields.values_mut().for_each(|stored| redact_value(stored, element, placeholders));
         }
         (Type::List(element) | Type::Set(element), Json::Array(items)) => {
             items.iter_mut().for_each(|stored| redact_value(stored, element, placeholders));

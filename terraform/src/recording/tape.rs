@@ -75,7 +75,7 @@ impl std::fmt::Display for UnmatchedRequest {
 pub struct Tape {
     protocol: u32,
     /// Whether the recording is a Go bridge log.
-    of_go: bool,
+    is_go_log: bool,
     schema: GetProviderSchemaResponse,
     calls: Vec<RecordedCall>,
     state: Mutex<ReplayState>,
@@ -93,7 +93,7 @@ impl Tape {
     #[must_use]
     pub fn new(schema: GetProviderSchemaResponse, calls: Vec<RecordedCall>) -> Self {
         let state = ReplayState { used: vec![false; calls.len()], ..ReplayState::default() };
-        Self { protocol: 6, of_go: false, schema, calls, state: Mutex::new(state) }
+        Self { protocol: 6, is_go_log: false, schema, calls, state: Mutex::new(state) }
     }
 
     /// Loads a Go bridge log.
@@ -116,7 +116,7 @@ impl Tape {
             let encoded = Some(entry.request);
             calls.push(RecordedCall { procedure: entry.procedure, resource, request, encoded, answer });
         }
-        Ok(Self { protocol: log.protocol, of_go: true, ..Self::new(schema, calls) })
+        Ok(Self { protocol: log.protocol, is_go_log: true, ..Self::new(schema, calls) })
     }
 
     /// The recorded provider schema.
@@ -172,27 +172,27 @@ impl Tape {
             // Replay has no running work to stop.
             "StopProvider" | "Stop" => return Ok(vec![Bytes::new()]),
             // The Go bridge only calls this RPC after a version change. Otherwise the stored state is current.
-            "UpgradeResourceState" if self.of_go && !self.calls.iter().any(|call| call.procedure == procedure) => {
+            "UpgradeResourceState" if self.is_go_log && !self.calls.iter().any(|call| call.procedure == procedure) => {
                 return Err(Status::unimplemented("the log does not contain an UpgradeResourceState call"));
             }
             _ => {}
         }
-        let (encoded, asked) = (request, decode_request(&self.schema.schema, self.protocol, procedure, request));
-        let (resource, request) = asked.map_err(Status::invalid_argument)?;
-        let answer = self.find_call(procedure, resource.as_deref(), &request, encoded).map_err(|unknown| {
+        let (encoded, requested) = (request, decode_request(&self.schema.schema, self.protocol, procedure, request));
+        let (resource, request) = requested.map_err(Status::invalid_argument)?;
+        let result = self.find_call(procedure, resource.as_deref(), &request, encoded).map_err(|unknown| {
             let message = format!("no recorded response: {unknown}");
             self.state.lock().unknown.push(unknown);
             Status::failed_precondition(message)
         })?;
-        let about =
+        let context =
             MessageContext { schema: &self.schema.schema, procedure, name: resource.as_deref().unwrap_or_default() };
         let message = |json: Json| {
-            let message = messages::from_json(json, &output, about);
+            let message = messages::from_json(json, &output, context);
             message.map_err(|error| {
                 Status::data_loss(format!("failed to decode the recorded {procedure} response: {error}"))
             })
         };
-        match answer {
+        match result {
             RecordedResponse::Encoded(bytes) => Ok(vec![bytes]),
             RecordedResponse::Error(error) => Err(Status::internal(format!("{RECORDED_ERROR_PREFIX}{error}"))),
             RecordedResponse::Readable(mut json) => match json.get_mut("events").map(Json::take) {
@@ -214,9 +214,9 @@ impl Tape {
     }
 
     /// Converts an encoded response to recording JSON.
-    pub(super) fn response_to_json(&self, call: &RecordedCall, answer: &[u8]) -> Result<Json, String> {
+    pub(super) fn response_to_json(&self, call: &RecordedCall, response: &[u8]) -> Result<Json, String> {
         let output = messages::find_method(self.protocol, &call.procedure)?.output();
-        messages::to_json(answer, &output, self.message_context(call), None)
+        messages::to_json(response, &output, self.message_context(call), None)
     }
 
     fn message_context<'a>(&'a self, call: &'a RecordedCall) -> MessageContext<'a> {
@@ -247,7 +247,7 @@ impl Tape {
             let mut found = differences(&call.request, request);
             // A value that was not sent is null.
             found.retain(|difference| difference.recorded.is_some() || difference.now != Some(Json::Null));
-            if self.of_go {
+            if self.is_go_log {
                 found.retain(|difference| {
                     !messages::CLIENT_FIELDS.iter().any(|field| difference.path.starts_with(field))
                 });
@@ -275,16 +275,17 @@ impl Tape {
 }
 
 /// Decodes a schema response from either protocol.
-fn decode_schema(protocol: u32, answer: &[u8]) -> Result<GetProviderSchemaResponse, String> {
+fn decode_schema(protocol: u32, response: &[u8]) -> Result<GetProviderSchemaResponse, String> {
     let unreadable = |error: prost::DecodeError| format!("failed to decode the recorded schema: {error}");
-    let answer = match protocol {
+    let response = match protocol {
         5 => {
-            let narrow = crate::proto::tfplugin5::get_provider_schema::Response::decode(answer).map_err(unreadable)?;
+            let narrow =
+                crate::proto::tfplugin5::get_provider_schema::Response::decode(response).map_err(unreadable)?;
             crate::wire5::widened_schema(narrow)
         }
-        _ => pb::get_provider_schema::Response::decode(answer).map_err(unreadable)?,
+        _ => pb::get_provider_schema::Response::decode(response).map_err(unreadable)?,
     };
-    Ok(host::decode_provider_schema(answer, Default::default()))
+    Ok(host::decode_provider_schema(response, Default::default()))
 }
 
 /// Decodes the recorded responses to GetProviderSchema and GetResourceIdentitySchemas.
@@ -294,8 +295,8 @@ fn decode_schema(protocol: u32, answer: &[u8]) -> Result<GetProviderSchemaRespon
 pub fn recorded_schema(schema: &Json, identities: Option<&Json>) -> Result<GetProviderSchemaResponse, String> {
     let nothing = ProviderSchema::default();
     let encoded = |procedure: &str, json: &Json| {
-        let about = MessageContext { schema: &nothing, procedure, name: "" };
-        messages::from_json(json.clone(), &messages::find_method(6, procedure)?.output(), about)
+        let context = MessageContext { schema: &nothing, procedure, name: "" };
+        messages::from_json(json.clone(), &messages::find_method(6, procedure)?.output(), context)
     };
     let schema = encoded("GetProviderSchema", schema)?;
     let schema = pb::get_provider_schema::Response::decode(schema).map_err(|error| error.to_string())?;
@@ -316,7 +317,7 @@ fn decode_request(
     let names = messages::to_json(request, &input, MessageContext { schema, procedure, name: "" }, None)?;
     let named = ["type_name", "target_type_name", "action_type", "name"].iter();
     let resource = named.filter_map(|field| names[*field].as_str()).next().map(str::to_owned);
-    let about = MessageContext { schema, procedure, name: resource.as_deref().unwrap_or_default() };
-    let request = messages::to_json(request, &input, about, None)?;
+    let context = MessageContext { schema, procedure, name: resource.as_deref().unwrap_or_default() };
+    let request = messages::to_json(request, &input, context, None)?;
     Ok((resource, request))
 }

@@ -74,11 +74,11 @@ impl Provider for EchoProvider {
         _: &Call,
         request: ApplyResourceChangeRequest,
     ) -> Result<ApplyResourceChangeResponse, CallError> {
-        let said = "stored canary-by-schema, canary-by-mark, Y2FuYXJ5LWJ5LXNjaGVtYQ==";
+        let message = "stored canary-by-schema, canary-by-mark, Y2FuYXJ5LWJ5LXNjaGVtYQ==";
         Ok(ApplyResourceChangeResponse {
             new_state: request.config,
             private: Bytes::from_static(b"{\"key\":\"canary-in-private\"}"),
-            diagnostics: Diagnostics::from(Diagnostic::warning("Told", said)),
+            diagnostics: Diagnostics::from(Diagnostic::warning("Told", message)),
             ..ApplyResourceChangeResponse::default()
         })
     }
@@ -201,10 +201,10 @@ async fn host_replays_requests_through_server() {
 
     // A response that differs from the recording is detected.
     let host = Host::new(Arc::clone(&tape), Arc::new(EchoProvider));
-    let mut told = Vec::new();
+    let mut messages = Vec::new();
     for call in tape.calls() {
         let differences = host.ask(call).await.unwrap().unwrap();
-        told.extend(differences.iter().map(|difference| format!("{} {}", call.procedure, difference.path)));
+        messages.extend(differences.iter().map(|difference| format!("{} {}", call.procedure, difference.path)));
     }
     let expected = [
         "ApplyResourceChange private.key",
@@ -212,7 +212,7 @@ async fn host_replays_requests_through_server() {
         "ReadResource error",
         "InvokeAction events[0].progress.message",
     ];
-    assert_eq!(told, expected);
+    assert_eq!(messages, expected);
 }
 
 #[tokio::test]
@@ -227,8 +227,8 @@ async fn unrecorded_request_fails() {
     };
     provider.read_resource(&Call::new(), read).await.unwrap_err();
     let unknown = tape.take_unknown();
-    let told: Vec<_> = unknown[0].differences.iter().flatten().map(|difference| &difference.path).collect();
-    assert_eq!(told, ["current_state.name", "current_state.pin", "current_state.tags.note", "current_state.token"]);
+    let messages: Vec<_> = unknown[0].differences.iter().flatten().map(|difference| &difference.path).collect();
+    assert_eq!(messages, ["current_state.name", "current_state.pin", "current_state.tags.note", "current_state.token"]);
 }
 
 /// Redaction preserves the type annotations of dynamic values in stored state.
@@ -244,10 +244,10 @@ fn redaction_preserves_stored_state_structure() {
             ..pb::upgrade_resource_state::Request::default()
         };
         let (procedure, placeholders) = ("UpgradeResourceState", Placeholders::default());
-        let about = MessageContext { schema: &schema, procedure, name: "vault_entry" };
+        let context = MessageContext { schema: &schema, procedure, name: "vault_entry" };
         let secrets = RedactionContext { placeholders: &placeholders, marked: &[] };
         let input = messages::find_method(6, procedure).unwrap().input();
-        let mut json = messages::to_json(&request.encode_to_vec(), &input, about, Some(&secrets)).unwrap();
+        let mut json = messages::to_json(&request.encode_to_vec(), &input, context, Some(&secrets)).unwrap();
         placeholders.mask(&mut json, &[]);
         json["raw_state"].take()
     };
@@ -277,8 +277,8 @@ fn redacts_short_marked_state_values() {
     let request = pb::upgrade_resource_state::Request { raw_state, ..Default::default() };
     let marked = sample_state(Value::string("a1"), "7", Value::string("7").with_marks(Marks::SECRET));
     let secrets = RedactionContext { placeholders: &Placeholders::default(), marked: &[marked] };
-    let about = MessageContext { schema: &schema(), procedure: "UpgradeResourceState", name: "vault_entry" };
-    let input = messages::find_method(6, about.procedure).unwrap().input();
-    let json = messages::to_json(&request.encode_to_vec(), &input, about, Some(&secrets)).unwrap();
+    let context = MessageContext { schema: &schema(), procedure: "UpgradeResourceState", name: "vault_entry" };
+    let input = messages::find_method(6, context.procedure).unwrap().input();
+    let json = messages::to_json(&request.encode_to_vec(), &input, context, Some(&secrets)).unwrap();
     assert_eq!(json["raw_state"]["json"], json!({"name": "7", "tags": {"note": "denobridge-secret-1"}}));
 }

@@ -26,9 +26,9 @@ use super::{ServeError, ServeOptions, ServerConfig, env_var, panic, run, shutdow
 pub async fn serve_debug(provider: Arc<dyn Provider>, options: ServeOptions) -> Result<(), ServeError> {
     panic::install_hook();
     let listener = Listener::open(&HostEnvironment::default()).await?;
-    let ending = CancellationToken::new();
-    shutdown::cancel_on_interrupt(ending.clone());
-    shutdown::cancel_on_termination(ending.clone());
+    let shutdown = CancellationToken::new();
+    shutdown::cancel_on_interrupt(shutdown.clone());
+    shutdown::cancel_on_termination(shutdown.clone());
 
     // There is no handshake to negotiate the version.
     let version = options.protocol_versions().into_iter().max().unwrap_or_default();
@@ -39,8 +39,8 @@ pub async fn serve_debug(provider: Arc<dyn Provider>, options: ServeOptions) -> 
 
     let log = Arc::new(HostLogSink::from_environment(options.provider_type(), Some(LogLevel::Info), env_var));
     let service = ProviderService::new(provider, log, ReconfigurePolicy::Allowed);
-    let served = ServerConfig { protocol: version, statuses: options.statuses, farewell: None };
-    run(service, served, listener, None, ending, ConnectionCounter::default()).await
+    let served = ServerConfig { protocol: version, statuses: options.statuses, on_shutdown: None };
+    run(service, served, listener, None, shutdown, ConnectionCounter::default()).await
 }
 
 /// `Test` stops Terraform from terminating the process. Without it, Terraform 1.11 also crashes on protocol 6.

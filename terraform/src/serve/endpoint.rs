@@ -21,7 +21,7 @@ pub(crate) struct PluginEndpoint {
     environment: HostEnvironment,
     listener: Listener,
     tls: Option<tls::ServerTls>,
-    ending: CancellationToken,
+    shutdown: CancellationToken,
     connections: ConnectionCounter,
 }
 
@@ -41,8 +41,8 @@ impl PluginEndpoint {
         let environment = HostEnvironment::read(env_var)?;
         let tls = environment.client_certificate.as_deref().map(tls::configure_auto_mtls).transpose()?;
         let listener = Listener::open(&environment).await?;
-        let (ending, connections) = (CancellationToken::new(), ConnectionCounter::default());
-        Ok(Self { environment, listener, tls, ending, connections })
+        let (shutdown, connections) = (CancellationToken::new(), ConnectionCounter::default());
+        Ok(Self { environment, listener, tls, shutdown, connections })
     }
 
     /// The host's protocol versions, unordered. Empty if unspecified.
@@ -52,7 +52,7 @@ impl PluginEndpoint {
 
     /// Cancelled at shutdown, regardless of the cause.
     pub(crate) fn shutdown_token(&self) -> &CancellationToken {
-        &self.ending
+        &self.shutdown
     }
 
     /// The host's log sink for a provider type.
@@ -69,14 +69,14 @@ impl PluginEndpoint {
         S: Service<http::Request<Body>, Response = http::Response<Body>, Error = Infallible> + Clone + Send + 'static,
         S::Future: Send,
     {
-        let Self { environment, listener, tls, ending, connections } = self;
-        shutdown::cancel_on_termination(ending.clone());
-        shutdown::cancel_on_host_exit(ending.clone(), connections.clone());
+        let Self { environment, listener, tls, shutdown, connections } = self;
+        shutdown::cancel_on_termination(shutdown.clone());
+        shutdown::cancel_on_host_exit(shutdown.clone(), connections.clone());
         let certificate = tls.as_ref().map(|tls| tls.certificate.as_ref());
-        let line = handshake::format_line(version, listener.address(), certificate, environment.asks_for_multiplexing);
+        let line = handshake::format_line(version, listener.address(), certificate, environment.multiplexing);
         print_handshake(&line).map_err(|error| ServeError::Handshake { message: error.to_string() })?;
         let acceptor = tls.map(|tls| TlsAcceptor::from(tls.config));
-        server::run(listener, acceptor, services, ending, connections).await
+        server::run(listener, acceptor, services, shutdown, connections).await
     }
 }
 

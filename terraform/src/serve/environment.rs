@@ -21,7 +21,7 @@ pub(super) struct HostEnvironment {
     /// Ports to choose from where there are no Unix sockets; `None` means any.
     pub ports: Option<(u16, u16)>,
     /// Whether the host requested broker multiplexing, in which case it expects an extra handshake field.
-    pub asks_for_multiplexing: bool,
+    pub multiplexing: bool,
 }
 
 impl HostEnvironment {
@@ -39,7 +39,7 @@ impl HostEnvironment {
             socket_directory: non_empty("PLUGIN_UNIX_SOCKET_DIR").map(PathBuf::from),
             socket_group: non_empty("PLUGIN_UNIX_SOCKET_GROUP"),
             ports: parse_port_range(non_empty("PLUGIN_MIN_PORT"), non_empty("PLUGIN_MAX_PORT"))?,
-            asks_for_multiplexing: non_empty("PLUGIN_MULTIPLEX_GRPC").is_some(),
+            multiplexing: non_empty("PLUGIN_MULTIPLEX_GRPC").is_some(),
         })
     }
 }
@@ -81,7 +81,7 @@ mod tests {
         assert_eq!(read.protocol_versions, [6, 5]);
         assert_eq!(read.ports, Some((10000, 25000)));
         assert_eq!(read.client_certificate.as_deref(), Some("pem"));
-        assert!(!read.asks_for_multiplexing);
+        assert!(!read.multiplexing);
     }
 
     #[test]

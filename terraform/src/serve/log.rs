@@ -20,7 +20,7 @@ const MAX_MESSAGE_BYTES: usize = 24 << 10;
 /// Writes entries at or above the user's log level to stderr.
 pub(super) struct HostLogSink {
     /// Least severe level that is written; `None` writes nothing.
-    least: Option<LogLevel>,
+    min_level: Option<LogLevel>,
 }
 
 impl HostLogSink {
@@ -35,13 +35,13 @@ impl HostLogSink {
         let set = [own.as_str(), "TF_LOG_PROVIDER", "TF_LOG"]
             .into_iter()
             .find_map(|name| variable(name).filter(|value| !value.is_empty()));
-        Self { least: set.map_or(default, |value| LogLevel::asked_for_by(&value)) }
+        Self { min_level: set.map_or(default, |value| LogLevel::asked_for_by(&value)) }
     }
 }
 
 impl LogSink for HostLogSink {
     fn enabled(&self, level: LogLevel) -> bool {
-        self.least.is_some_and(|least| level >= least)
+        self.min_level.is_some_and(|min_level| level >= min_level)
     }
 
     fn log(&self, level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)]) {
@@ -117,12 +117,12 @@ mod tests {
     /// Configurable log level.
     #[test]
     fn most_specific_variable_wins() {
-        assert_eq!(log_with(&[]).least, None);
-        assert_eq!(log_with(&[("TF_LOG", "info")]).least, Some(LogLevel::Info));
-        assert_eq!(log_with(&[("TF_LOG", "JSON")]).least, Some(LogLevel::Trace));
-        assert_eq!(log_with(&[("TF_LOG", "INFO"), ("TF_LOG_PROVIDER", "WARN")]).least, Some(LogLevel::Warn));
+        assert_eq!(log_with(&[]).min_level, None);
+        assert_eq!(log_with(&[("TF_LOG", "info")]).min_level, Some(LogLevel::Info));
+        assert_eq!(log_with(&[("TF_LOG", "JSON")]).min_level, Some(LogLevel::Trace));
+        assert_eq!(log_with(&[("TF_LOG", "INFO"), ("TF_LOG_PROVIDER", "WARN")]).min_level, Some(LogLevel::Warn));
         let all = [("TF_LOG", "INFO"), ("TF_LOG_PROVIDER", "WARN"), ("TF_LOG_PROVIDER_MY_CLOUD", "OFF")];
-        assert_eq!(log_with(&all).least, None);
+        assert_eq!(log_with(&all).min_level, None);
     }
 
     #[test]

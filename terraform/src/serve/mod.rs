@@ -72,7 +72,7 @@ pub struct WireStatus {
 
 /// Injects gRPC errors by RPC name, for testing hosts. This server converts provider errors to diagnostics, but other
 /// plugins can return statuses.
-pub type Statuses = Arc<dyn Fn(&str) -> Option<WireStatus> + Send + Sync>;
+pub type InjectedStatuses = Arc<dyn Fn(&str) -> Option<WireStatus> + Send + Sync>;
 
 /// A hook that runs before the response to `Shutdown`. Terraform was observed to wait indefinitely for that response,
 /// so the hook times out after [`FAREWELL_LIMIT`].
@@ -90,7 +90,7 @@ pub struct ServeOptions {
     /// The protocol versions to offer. The highest that the host supports is used. Empty means all.
     pub protocols: Vec<Protocol>,
     /// Optional gRPC error injection.
-    pub statuses: Option<Statuses>,
+    pub statuses: Option<InjectedStatuses>,
     /// An optional shutdown hook.
     pub farewell: Option<ShutdownHook>,
 }
@@ -110,15 +110,15 @@ impl ServeOptions {
 
     /// Makes selected RPCs fail with a gRPC status.
     #[must_use]
-    pub fn with_statuses(mut self, statuses: Statuses) -> Self {
+    pub fn with_statuses(mut self, statuses: InjectedStatuses) -> Self {
         self.statuses = Some(statuses);
         self
     }
 
     /// Sets the shutdown hook.
     #[must_use]
-    pub fn with_farewell(mut self, farewell: ShutdownHook) -> Self {
-        self.farewell = Some(farewell);
+    pub fn with_farewell(mut self, on_shutdown: ShutdownHook) -> Self {
+        self.farewell = Some(on_shutdown);
         self
     }
 
@@ -232,7 +232,7 @@ pub async fn serve(provider: Arc<dyn Provider>, options: impl Into<ServeOptions>
     let version = handshake::negotiate_version(endpoint.host_versions(), &options.protocol_versions());
     let log = Arc::new(HostLogSink::from_environment(options.provider_type(), None, env_var));
     let service = Arc::new(ProviderService::new(provider, log, ReconfigurePolicy::Denied));
-    let served = ServerConfig { protocol: version, statuses: options.statuses, farewell: options.farewell };
+    let served = ServerConfig { protocol: version, statuses: options.statuses, on_shutdown: options.farewell };
     let services = ServiceRouter::new(Arc::clone(&service), served, endpoint.shutdown_token().clone());
     let result = endpoint.serve(version, services).await;
     service.shutdown().await;
@@ -242,8 +242,8 @@ pub async fn serve(provider: Arc<dyn Provider>, options: impl Into<ServeOptions>
 /// How a provider is served.
 struct ServerConfig {
     protocol: u32,
-    statuses: Option<Statuses>,
-    farewell: Option<ShutdownHook>,
+    statuses: Option<InjectedStatuses>,
+    on_shutdown: Option<ShutdownHook>,
 }
 
 /// Serves `provider` over an in-process connection for replay, in a task that ends with the connection. There is no
@@ -252,7 +252,7 @@ pub(crate) fn serve_in_process(connection: DuplexStream, provider: Arc<dyn Provi
     let service = ProviderService::new(provider, Arc::clone(Call::new().log_sink()), ReconfigurePolicy::Allowed);
     let services = ServiceRouter::new(
         Arc::new(service),
-        ServerConfig { protocol, statuses: None, farewell: None },
+        ServerConfig { protocol, statuses: None, on_shutdown: None },
         CancellationToken::new(),
     );
     let connection = futures::stream::once(async move { Ok::<_, std::io::Error>(connection) });
@@ -264,12 +264,12 @@ async fn run(
     served: ServerConfig,
     listener: Listener,
     acceptor: Option<TlsAcceptor>,
-    ending: CancellationToken,
+    shutdown: CancellationToken,
     connections: ConnectionCounter,
 ) -> Result<(), ServeError> {
     let service = Arc::new(service);
-    let services = ServiceRouter::new(Arc::clone(&service), served, ending.clone());
-    let result = server::run(listener, acceptor, services, ending, connections).await;
+    let services = ServiceRouter::new(Arc::clone(&service), served, shutdown.clone());
+    let result = server::run(listener, acceptor, services, shutdown, connections).await;
     service.shutdown().await;
     result
 }

@@ -21,8 +21,8 @@ tokio::task_local! {
 }
 
 /// Marks a future as a request handler.
-pub(super) fn scope_request<T>(answer: impl Future<Output = T>) -> impl Future<Output = T> {
-    IN_REQUEST.scope((), answer)
+pub(super) fn scope_request<T>(response: impl Future<Output = T>) -> impl Future<Output = T> {
+    IN_REQUEST.scope((), response)
 }
 
 /// Marks a stream as a request handler.

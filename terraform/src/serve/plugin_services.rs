@@ -20,9 +20,9 @@ const PLUGIN_SERVICE: &str = "plugin";
 #[derive(Clone)]
 pub(super) struct PluginServices {
     /// Cancelled by `Shutdown` and by every other shutdown trigger.
-    pub ending: CancellationToken,
+    pub shutdown: CancellationToken,
     /// Runs before the response to `Shutdown`.
-    pub farewell: Option<ShutdownHook>,
+    pub on_shutdown: Option<ShutdownHook>,
 }
 
 type ResponseStream<T> = BoxStream<'static, Result<T, Status>>;
@@ -30,8 +30,8 @@ type ResponseStream<T> = BoxStream<'static, Result<T, Status>>;
 impl PluginServices {
     /// A stream that yields `first`, then stays open until shutdown.
     fn stream_until_shutdown<T: Send + 'static>(&self, first: Option<T>) -> ResponseStream<T> {
-        let ending = self.ending.clone();
-        let end = stream::once(async move { ending.cancelled_owned().await }).filter_map(|()| async { None });
+        let shutdown = self.shutdown.clone();
+        let end = stream::once(async move { shutdown.cancelled_owned().await }).filter_map(|()| async { None });
         stream::iter(first.map(Ok)).chain(end).boxed()
     }
 }
@@ -74,11 +74,11 @@ impl health_server::Health for PluginServices {
 #[async_trait]
 impl grpc_controller_server::GrpcController for PluginServices {
     async fn shutdown(&self, _: Request<Empty>) -> Result<Response<Empty>, Status> {
-        if let Some(farewell) = &self.farewell {
+        if let Some(on_shutdown) = &self.on_shutdown {
             // Unfinished work is abandoned after the timeout.
-            let _ = tokio::time::timeout(FAREWELL_LIMIT, farewell()).await;
+            let _ = tokio::time::timeout(FAREWELL_LIMIT, on_shutdown()).await;
         }
-        self.ending.cancel();
+        self.shutdown.cancel();
         Ok(Response::new(Empty {}))
     }
 }
@@ -103,6 +103,6 @@ impl grpc_broker_server::GrpcBroker for PluginServices {
         request: Request<Streaming<ConnInfo>>,
     ) -> Result<Response<Self::StartStreamStream>, Status> {
         let announcements = request.into_inner().filter_map(|_| async { None });
-        Ok(Response::new(Box::pin(announcements.take_until(self.ending.clone().cancelled_owned()))))
+        Ok(Response::new(Box::pin(announcements.take_until(self.shutdown.clone().cancelled_owned()))))
     }
 }

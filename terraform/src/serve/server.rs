@@ -23,7 +23,7 @@ use super::plugin_services::PluginServices;
 use super::provider6::ProviderService;
 use super::shutdown::DRAIN_TIMEOUT;
 use super::socket::Listener;
-use super::{ServeError, ServerConfig, Statuses, WireStatus};
+use super::{InjectedStatuses, ServeError, ServerConfig, WireStatus};
 use crate::proto::health::health_server::HealthServer;
 use crate::proto::plugin::grpc_broker_server::GrpcBrokerServer;
 use crate::proto::plugin::grpc_controller_server::GrpcControllerServer;
@@ -42,7 +42,7 @@ pub(super) struct ServiceRouter {
     /// The negotiated protocol version.
     protocol: u32,
     /// Injected gRPC errors.
-    statuses: Option<Statuses>,
+    statuses: Option<InjectedStatuses>,
     provider5: ProviderServer5<ProviderService>,
     provider6: ProviderServer6<ProviderService>,
     health: HealthServer<PluginServices>,
@@ -53,8 +53,8 @@ pub(super) struct ServiceRouter {
 
 impl ServiceRouter {
     /// Combines one version of the provider service with go-plugin's auxiliary services.
-    pub(super) fn new(provider: Arc<ProviderService>, served: ServerConfig, ending: CancellationToken) -> Self {
-        let companions = PluginServices { ending, farewell: served.farewell };
+    pub(super) fn new(provider: Arc<ProviderService>, served: ServerConfig, shutdown: CancellationToken) -> Self {
+        let companions = PluginServices { shutdown, on_shutdown: served.on_shutdown };
         Self {
             protocol: served.protocol,
             statuses: served.statuses,
@@ -109,7 +109,7 @@ impl Service<http::Request<Body>> for ServiceRouter {
     }
 }
 
-/// Serves until `ending`, then drains calls and connections with a timeout.
+/// Serves until `shutdown`, then drains calls and connections with a timeout.
 ///
 /// # Errors
 /// The server fails.
@@ -117,7 +117,7 @@ pub(super) async fn run<S>(
     listener: Listener,
     acceptor: Option<TlsAcceptor>,
     services: S,
-    ending: CancellationToken,
+    shutdown: CancellationToken,
     connections: ConnectionCounter,
 ) -> Result<(), ServeError>
 where
@@ -125,17 +125,17 @@ where
     S::Future: Send,
 {
     let (queue, accepted) = mpsc::channel(ACCEPT_BACKLOG);
-    let accepting = accept_loop(listener, acceptor, queue, ending.clone(), connections);
+    let accepting = accept_loop(listener, acceptor, queue, shutdown.clone(), connections);
     let serving = Server::builder().serve_with_incoming_shutdown(
         services,
         ReceiverStream::new(accepted),
-        ending.clone().cancelled_owned(),
+        shutdown.clone().cancelled_owned(),
     );
     let bounded = async {
         tokio::pin!(serving);
         tokio::select! {
             result = &mut serving => return result,
-            () = ending.cancelled() => {}
+            () = shutdown.cancelled() => {}
         }
         // An open client connection must not block shutdown.
         tokio::time::timeout(DRAIN_TIMEOUT, serving).await.unwrap_or(Ok(()))
@@ -149,12 +149,12 @@ async fn accept_loop(
     listener: Listener,
     acceptor: Option<TlsAcceptor>,
     queue: mpsc::Sender<Result<Connection, Infallible>>,
-    ending: CancellationToken,
+    shutdown: CancellationToken,
     connections: ConnectionCounter,
 ) {
     loop {
         let accepted = tokio::select! {
-            () = ending.cancelled() => return,
+            () = shutdown.cancelled() => return,
             accepted = listener.accept() => accepted,
         };
         let Ok(connection) = accepted else {

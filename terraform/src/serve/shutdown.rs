@@ -21,33 +21,33 @@ pub(super) fn ignore_interrupts() {
     });
 }
 
-pub(super) fn cancel_on_interrupt(ending: CancellationToken) {
+pub(super) fn cancel_on_interrupt(shutdown: CancellationToken) {
     let Ok(mut interrupts) = Signals::interrupts() else { return };
     tokio::spawn(async move {
         interrupts.next().await;
-        ending.cancel();
+        shutdown.cancel();
     });
 }
 
-/// Cancels `ending` on a request to terminate.
-pub(super) fn cancel_on_termination(ending: CancellationToken) {
+/// Cancels `shutdown` on a request to terminate.
+pub(super) fn cancel_on_termination(shutdown: CancellationToken) {
     #[cfg(unix)]
     {
         use tokio::signal::unix::{SignalKind, signal};
         let Ok(mut terminations) = signal(SignalKind::terminate()) else { return };
         tokio::spawn(async move {
             if terminations.recv().await.is_some() {
-                ending.cancel();
+                shutdown.cancel();
             }
         });
     }
     #[cfg(not(unix))]
-    let _ = ending;
+    let _ = shutdown;
 }
 
-/// Cancels `ending` when the host dies: the parent process has changed and no connection is open. Both conditions are
+/// Cancels `shutdown` when the host dies: the parent process has changed and no connection is open. Both conditions are
 /// needed, because a wrapper can start the plugin and exit.
-pub(super) fn cancel_on_host_exit(ending: CancellationToken, connections: ConnectionCounter) {
+pub(super) fn cancel_on_host_exit(shutdown: CancellationToken, connections: ConnectionCounter) {
     #[cfg(unix)]
     tokio::spawn(async move {
         let host = rustix::process::getppid();
@@ -55,16 +55,16 @@ pub(super) fn cancel_on_host_exit(ending: CancellationToken, connections: Connec
         interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         loop {
             tokio::select! {
-                () = ending.cancelled() => return,
+                () = shutdown.cancelled() => return,
                 _ = interval.tick() => {}
             }
             if rustix::process::getppid() != host && connections.is_empty() {
-                ending.cancel();
+                shutdown.cancel();
             }
         }
     });
     #[cfg(not(unix))]
-    let _ = (ending, connections);
+    let _ = (shutdown, connections);
 }
 
 /// The shutdown timeout for calls and connections. Hosts kill the plugin after two seconds.

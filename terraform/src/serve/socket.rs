@@ -73,7 +73,7 @@ impl Listener {
         let failed = |error: std::io::Error| ServeError::Listen { message: error.to_string() };
         let listener = match ports {
             None => TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.map_err(failed)?,
-            Some((least, most)) => bind_in_range(least, most).await?,
+            Some((min, max)) => bind_in_range(min, max).await?,
         };
         let address = Address::Tcp(listener.local_addr().map_err(failed)?);
         Ok(Self {
@@ -104,19 +104,19 @@ impl Listener {
 }
 
 /// Starts at a random port, so that plugins started together do not all try the same ones.
-async fn bind_in_range(least: u16, most: u16) -> Result<TcpListener, ServeError> {
-    let count = u32::from(most - least) + 1;
+async fn bind_in_range(min: u16, max: u16) -> Result<TcpListener, ServeError> {
+    let count = u32::from(max - min) + 1;
     let start = rand::rng().random_range(0..count);
     for offset in 0..count {
         // Within the range by the modulus, hence within 16 bits.
-        let port = u32::from(least) + (start + offset) % count;
+        let port = u32::from(min) + (start + offset) % count;
         let Ok(port) = u16::try_from(port) else { continue };
         if let Ok(listener) = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await {
             return Ok(listener);
         }
     }
     Err(ServeError::Listen {
-        message: format!("no free port in the range {least} to {most} (PLUGIN_MIN_PORT to PLUGIN_MAX_PORT)"),
+        message: format!("no free port in the range {min} to {max} (PLUGIN_MIN_PORT to PLUGIN_MAX_PORT)"),
     })
 }
 
@@ -140,12 +140,12 @@ mod unix {
         let temporary = std::env::temp_dir();
         let places = [environment.socket_directory.as_deref(), Some(temporary.as_path()), Some(Path::new("/tmp"))];
         let mut last_error = None;
-        for place in places.into_iter().flatten() {
+        for path in places.into_iter().flatten() {
             // `/plugin-` with six random characters, then `/socket`.
-            if place.as_os_str().as_bytes().len() + 21 > MAX_SOCKET_PATH_BYTES {
+            if path.as_os_str().as_bytes().len() + 21 > MAX_SOCKET_PATH_BYTES {
                 continue;
             }
-            match open_in(place, environment.socket_group.as_deref()) {
+            match open_in(path, environment.socket_group.as_deref()) {
                 Ok(listener) => return Ok(Some(listener)),
                 Err(error) => last_error = Some(error),
             }
@@ -157,28 +157,28 @@ mod unix {
         }
     }
 
-    fn open_in(place: &Path, group: Option<&str>) -> Result<Listener, ServeError> {
-        let failed = |error: std::io::Error| ServeError::Listen { message: format!("{}: {error}", place.display()) };
-        let directory = tempfile::Builder::new()
+    fn open_in(location: &Path, group: Option<&str>) -> Result<Listener, ServeError> {
+        let failed = |error: std::io::Error| ServeError::Listen { message: format!("{}: {error}", location.display()) };
+        let dir = tempfile::Builder::new()
             .prefix("plugin-")
             .permissions(Permissions::from_mode(0o700))
-            .tempdir_in(place)
+            .tempdir_in(location)
             .map_err(failed)?;
-        let path = directory.path().join("socket");
+        let path = dir.path().join("socket");
         let listener = UnixListener::bind(&path).map_err(failed)?;
         match group {
             None => set_permissions(&path, Permissions::from_mode(0o600)).map_err(failed)?,
-            Some(group) => grant_group_access(&directory, &path, group)?,
+            Some(group) => grant_group_access(&dir, &path, group)?,
         }
-        Ok(Listener { kind: ListenerKind::Unix(listener), address: Address::Unix(path), _directory: Some(directory) })
+        Ok(Listener { kind: ListenerKind::Unix(listener), address: Address::Unix(path), _directory: Some(dir) })
     }
 
-    fn grant_group_access(directory: &TempDir, socket: &Path, group: &str) -> Result<(), ServeError> {
+    fn grant_group_access(dir: &TempDir, socket: &Path, group: &str) -> Result<(), ServeError> {
         let failed = |error: std::io::Error| ServeError::Listen {
             message: format!("failed to assign the socket to group {group:?} (PLUGIN_UNIX_SOCKET_GROUP): {error}"),
         };
         let id = group_id(group).ok_or_else(|| failed(std::io::ErrorKind::NotFound.into()))?;
-        for (path, mode) in [(socket, 0o660), (directory.path(), 0o710)] {
+        for (path, mode) in [(socket, 0o660), (dir.path(), 0o710)] {
             chown(path, None, Some(id)).map_err(failed)?;
             set_permissions(path, Permissions::from_mode(mode)).map_err(failed)?;
         }
@@ -207,22 +207,22 @@ mod unix {
 
         #[tokio::test]
         async fn socket_is_private_and_removed_on_drop() {
-            let place = tempfile::tempdir().unwrap();
+            let temp = tempfile::tempdir().unwrap();
             let environment =
-                HostEnvironment { socket_directory: Some(place.path().to_owned()), ..HostEnvironment::default() };
+                HostEnvironment { socket_directory: Some(temp.path().to_owned()), ..HostEnvironment::default() };
             let listener = open(&environment).unwrap().unwrap();
             let Address::Unix(path) = listener.address().clone() else { panic!("not a Unix socket") };
-            assert!(path.starts_with(place.path()));
+            assert!(path.starts_with(temp.path()));
             assert_eq!(mode(&path), 0o600);
             assert_eq!(mode(path.parent().unwrap()), 0o700);
             drop(listener);
-            assert_eq!(std::fs::read_dir(place.path()).unwrap().count(), 0);
+            assert_eq!(std::fs::read_dir(temp.path()).unwrap().count(), 0);
         }
 
         #[tokio::test]
         async fn skips_overlong_socket_dir() {
-            let place = tempfile::tempdir().unwrap();
-            let long = place.path().join("x".repeat(100));
+            let temp = tempfile::tempdir().unwrap();
+            let long = temp.path().join("x".repeat(100));
             std::fs::create_dir(&long).unwrap();
             let environment = HostEnvironment { socket_directory: Some(long.clone()), ..HostEnvironment::default() };
             let listener = open(&environment).unwrap().unwrap();
@@ -233,9 +233,9 @@ mod unix {
 
         #[tokio::test]
         async fn grants_group_access_to_socket() {
-            let place = tempfile::tempdir().unwrap();
-            let own = std::os::unix::fs::MetadataExt::gid(&std::fs::metadata(place.path()).unwrap());
-            let listener = open_in(place.path(), Some(&own.to_string())).unwrap();
+            let temp = tempfile::tempdir().unwrap();
+            let own = std::os::unix::fs::MetadataExt::gid(&std::fs::metadata(temp.path()).unwrap());
+            let listener = open_in(temp.path(), Some(&own.to_string())).unwrap();
             let Address::Unix(path) = listener.address() else { panic!("not a Unix socket") };
             assert_eq!(mode(path), 0o660);
             assert_eq!(mode(path.parent().unwrap()), 0o710);
@@ -261,8 +261,8 @@ mod tests {
         let port = taken.local_addr().unwrap().port();
         let error = bind_in_range(port, port).await.unwrap_err();
         assert!(error.to_string().contains(&format!("no free port in the range {port} to {port}")), "{error}");
-        let most = port.saturating_add(50);
-        let other = bind_in_range(port, most).await.unwrap().local_addr().unwrap().port();
-        assert!(other != port && (port..=most).contains(&other));
+        let max = port.saturating_add(50);
+        let other = bind_in_range(port, max).await.unwrap().local_addr().unwrap().port();
+        assert!(other != port && (port..=max).contains(&other));
     }
 }

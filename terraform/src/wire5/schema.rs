@@ -32,45 +32,47 @@ pub(crate) fn provider_schema(offered: pb6::get_provider_schema::Response) -> pb
         server_capabilities: offered.server_capabilities,
         diagnostics: Vec::new(),
     };
-    diagnostics.extend(wire6::diagnostics(narrowing.misfits));
+    diagnostics.extend(wire6::diagnostics(narrowing.diagnostics));
     pb::get_provider_schema::Response { diagnostics, ..response }
 }
 
 /// Collects all unsupported features so that they are reported together.
 #[derive(Default)]
 struct SchemaDowngrader {
-    misfits: Diagnostics,
+    diagnostics: Diagnostics,
 }
 
 impl SchemaDowngrader {
-    fn report_unsupported(&mut self, what: &str, name: &str, place: &str) {
+    fn report_unsupported(&mut self, what: &str, name: &str, location: &str) {
         let detail = format!(
-            "{what} {name:?} in the {place} is not supported by protocol 5, which the client negotiated. \
+            "{what} {name:?} in the {location} is not supported by protocol 5, which the client negotiated. \
              Use Terraform 1.0 or later, or OpenTofu, which support protocol 6."
         );
-        self.misfits.push(Diagnostic::error("Provider requires protocol 6", detail));
+        self.diagnostics.push(Diagnostic::error("Provider requires protocol 6", detail));
     }
 
     fn convert_schemas(&mut self, schemas: BTreeMap<String, pb6::Schema>, kind: &str) -> BTreeMap<String, pb::Schema> {
         schemas
             .into_iter()
             .map(|(name, schema)| {
-                let place = format!("{kind} {name:?}");
-                (name, self.convert_schema(schema, &place))
+                let location = format!("{kind} {name:?}");
+                (name, self.convert_schema(schema, &location))
             })
             .collect()
     }
 
-    fn convert_schema(&mut self, schema: pb6::Schema, place: &str) -> pb::Schema {
-        let block = schema.block.map(|block| self.convert_block(block, "", place));
+    fn convert_schema(&mut self, schema: pb6::Schema, location: &str) -> pb::Schema {
+        let block = schema.block.map(|block| self.convert_block(block, "", location));
         pb::Schema { version: schema.version, block }
     }
 
     /// `within` is the path to the block, with a dot at its end.
-    fn convert_block(&mut self, block: pb6::schema::Block, within: &str, place: &str) -> pb::schema::Block {
-        let attributes = block.attributes.into_iter().map(|attribute| self.convert_attribute(attribute, within, place));
+    fn convert_block(&mut self, block: pb6::schema::Block, within: &str, location: &str) -> pb::schema::Block {
+        let attributes =
+            block.attributes.into_iter().map(|attribute| self.convert_attribute(attribute, within, location));
         let attributes = attributes.collect();
-        let block_types = block.block_types.into_iter().map(|nested| self.convert_nested_block(nested, within, place));
+        let block_types =
+            block.block_types.into_iter().map(|nested| self.convert_nested_block(nested, within, location));
         pb::schema::Block {
             version: block.version,
             attributes,
@@ -86,14 +88,14 @@ impl SchemaDowngrader {
         &mut self,
         nested: pb6::schema::NestedBlock,
         within: &str,
-        place: &str,
+        location: &str,
     ) -> pb::schema::NestedBlock {
         let path = format!("{within}{}", nested.type_name);
         let block = nested.block.map(|block| {
             if block.computed {
-                self.report_unsupported("The computed block", &path, place);
+                self.report_unsupported("The computed block", &path, location);
             }
-            self.convert_block(block, &format!("{path}."), place)
+            self.convert_block(block, &format!("{path}."), location)
         });
         pb::schema::NestedBlock {
             type_name: nested.type_name,
@@ -109,10 +111,10 @@ impl SchemaDowngrader {
         &mut self,
         attribute: pb6::schema::Attribute,
         within: &str,
-        place: &str,
+        location: &str,
     ) -> pb::schema::Attribute {
         if attribute.nested_type.is_some() {
-            self.report_unsupported("The nested attribute", &format!("{within}{}", attribute.name), place);
+            self.report_unsupported("The nested attribute", &format!("{within}{}", attribute.name), location);
         }
         pb::schema::Attribute {
             name: attribute.name,
@@ -201,13 +203,18 @@ mod tests {
         let outer = pb6::schema::Block { block_types: vec![nested("inner", inner)], ..Default::default() };
         let root = pb6::schema::Block { block_types: vec![nested("outer", outer)], ..Default::default() };
         let narrowed = provider_schema(resource(root));
-        let said: Vec<_> =
-            narrowed.diagnostics.iter().map(|said| said.detail.split(" is not supported").next().unwrap()).collect();
+        let reported: Vec<_> = narrowed
+            .diagnostics
+            .iter()
+            .map(|diagnostics| diagnostics.detail.split(" is not supported").next().unwrap())
+            .collect();
         let expected = [
             "The computed block \"outer.inner\" in the resource type \"tiny_note\"",
             "The nested attribute \"outer.inner.rules\" in the resource type \"tiny_note\"",
         ];
-        assert_eq!(said, expected);
-        assert!(narrowed.diagnostics.iter().all(|said| said.severity() == pb6::diagnostic::Severity::Error));
+        assert_eq!(reported, expected);
+        assert!(
+            narrowed.diagnostics.iter().all(|diagnostics| diagnostics.severity() == pb6::diagnostic::Severity::Error)
+        );
     }
 }

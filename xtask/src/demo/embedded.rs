@@ -39,8 +39,8 @@ impl Host for EmbeddedHost<'_> {
         self.stage.dir()
     }
 
-    fn plan(&mut self, wanted: &DesiredFile) -> Result<PlannedAction> {
-        let output = self.run(&["--props", &wanted.props().to_string(), "--plan"])?;
+    fn plan(&mut self, desired: &DesiredFile) -> Result<PlannedAction> {
+        let output = self.run(&["--props", &desired.props().to_string(), "--plan"])?;
         match output.lines().find_map(|line| line.strip_prefix("plan: ")) {
             Some("no change") => Ok(PlannedAction::None),
             Some("create") => Ok(PlannedAction::Create),
@@ -50,14 +50,14 @@ impl Host for EmbeddedHost<'_> {
         }
     }
 
-    fn apply(&mut self, wanted: &DesiredFile) -> Result<()> {
-        self.run(&["--props", &wanted.props().to_string()]).map(drop)
+    fn apply(&mut self, desired: &DesiredFile) -> Result<()> {
+        self.run(&["--props", &desired.props().to_string()]).map(drop)
     }
 
-    fn reimport(&mut self, wanted: &DesiredFile) -> Result<()> {
+    fn reimport(&mut self, desired: &DesiredFile) -> Result<()> {
         std::fs::remove_file(self.stage.path("state.json"))?;
-        let id = wanted.path.display().to_string();
-        self.run(&["--props", &wanted.props().to_string(), "--import", &id]).map(drop)
+        let id = desired.path.display().to_string();
+        self.run(&["--props", &desired.props().to_string(), "--import", &id]).map(drop)
     }
 
     fn state(&mut self) -> Result<Option<Value>> {

@@ -41,13 +41,13 @@ pub(super) trait Host {
     /// The folder in which the managed files go.
     fn dir(&self) -> &Path;
     /// Refreshes the state and plans.
-    fn plan(&mut self, wanted: &DesiredFile) -> Result<PlannedAction>;
+    fn plan(&mut self, desired: &DesiredFile) -> Result<PlannedAction>;
     /// Applies the change.
-    fn apply(&mut self, wanted: &DesiredFile) -> Result<()>;
+    fn apply(&mut self, desired: &DesiredFile) -> Result<()>;
     /// The script's outputs in the host's state, if the resource exists.
     fn state(&mut self) -> Result<Option<Value>>;
     /// Removes the resource from the state without deleting the file, then imports it by ID.
-    fn reimport(&mut self, wanted: &DesiredFile) -> Result<()>;
+    fn reimport(&mut self, desired: &DesiredFile) -> Result<()>;
     /// Removes everything it manages.
     fn destroy(&mut self) -> Result<()>;
 }
@@ -60,38 +60,38 @@ pub(super) fn format_subcommand(arguments: &[&str]) -> String {
 
 pub(super) fn run_lifecycle(host: &mut dyn Host) -> Result<()> {
     let first = host.dir().join("first.txt");
-    let mut wanted = DesiredFile { path: first.clone(), content: "hello\n".to_owned(), mode: "0644".to_owned() };
+    let mut desired = DesiredFile { path: first.clone(), content: "hello\n".to_owned(), mode: "0644".to_owned() };
 
     print_step("create");
-    apply_change(host, &wanted, PlannedAction::Create)?;
-    expect_plan(host, &wanted, PlannedAction::None)?;
+    apply_change(host, &desired, PlannedAction::Create)?;
+    expect_plan(host, &desired, PlannedAction::None)?;
 
     print_step("update in place");
-    wanted.content = "hello again\n".to_owned();
-    wanted.mode = "0600".to_owned();
-    apply_change(host, &wanted, PlannedAction::Update)?;
+    desired.content = "hello again\n".to_owned();
+    desired.mode = "0600".to_owned();
+    apply_change(host, &desired, PlannedAction::Update)?;
 
     print_step("replace");
-    wanted.path = host.dir().join("second.txt");
-    apply_change(host, &wanted, PlannedAction::Replace)?;
+    desired.path = host.dir().join("second.txt");
+    apply_change(host, &desired, PlannedAction::Replace)?;
     expect_absent(&first)?;
 
     print_step("drift: the file is edited externally");
-    std::fs::write(&wanted.path, "edited by hand\n").context("failed to edit the managed file")?;
-    apply_change(host, &wanted, PlannedAction::Update)?;
+    std::fs::write(&desired.path, "edited by hand\n").context("failed to edit the managed file")?;
+    apply_change(host, &desired, PlannedAction::Update)?;
 
     print_step("drift: the file is deleted externally");
-    std::fs::remove_file(&wanted.path).context("failed to delete the managed file")?;
-    apply_change(host, &wanted, PlannedAction::Create)?;
+    std::fs::remove_file(&desired.path).context("failed to delete the managed file")?;
+    apply_change(host, &desired, PlannedAction::Create)?;
 
     print_step("remove from state, then import by ID");
-    host.reimport(&wanted)?;
-    expect_file(host, &wanted)?;
-    expect_plan(host, &wanted, PlannedAction::None)?;
+    host.reimport(&desired)?;
+    expect_file(host, &desired)?;
+    expect_plan(host, &desired, PlannedAction::None)?;
 
     print_step("destroy");
     host.destroy()?;
-    expect_absent(&wanted.path)?;
+    expect_absent(&desired.path)?;
     ensure!(host.state()?.is_none(), "the file is still in the state");
     Ok(())
 }
@@ -100,43 +100,43 @@ fn print_step(title: &str) {
     println!("  {title}");
 }
 
-fn apply_change(host: &mut dyn Host, wanted: &DesiredFile, expected: PlannedAction) -> Result<()> {
-    expect_plan(host, wanted, expected)?;
-    host.apply(wanted)?;
-    expect_file(host, wanted)
+fn apply_change(host: &mut dyn Host, desired: &DesiredFile, expected: PlannedAction) -> Result<()> {
+    expect_plan(host, desired, expected)?;
+    host.apply(desired)?;
+    expect_file(host, desired)
 }
 
-fn expect_plan(host: &mut dyn Host, wanted: &DesiredFile, expected: PlannedAction) -> Result<()> {
-    let planned = host.plan(wanted)?;
+fn expect_plan(host: &mut dyn Host, desired: &DesiredFile, expected: PlannedAction) -> Result<()> {
+    let planned = host.plan(desired)?;
     ensure!(planned == expected, "planned {planned:?}, where {expected:?} is right");
     println!("    ✓ plan: {planned:?}");
     Ok(())
 }
 
 /// Checks that the file matches both the configuration and the state.
-fn expect_file(host: &mut dyn Host, wanted: &DesiredFile) -> Result<()> {
-    let shown = wanted.path.display();
-    let content = std::fs::read_to_string(&wanted.path).with_context(|| format!("failed to read {shown}"))?;
-    ensure!(content == wanted.content, "{shown} holds {content:?}, where {:?} is right", wanted.content);
-    expect_mode(wanted)?;
+fn expect_file(host: &mut dyn Host, desired: &DesiredFile) -> Result<()> {
+    let shown = desired.path.display();
+    let content = std::fs::read_to_string(&desired.path).with_context(|| format!("failed to read {shown}"))?;
+    ensure!(content == desired.content, "{shown} holds {content:?}, where {:?} is right", desired.content);
+    expect_mode(desired)?;
     let state = host.state()?.context("the file is missing from the state")?;
     let digest = hex::encode(Sha256::digest(&content));
     ensure!(state["digest"] == digest, "the state has the digest {}, expected {digest}", state["digest"]);
-    let file_name = wanted.path.file_name().unwrap_or_default().to_string_lossy();
+    let file_name = desired.path.file_name().unwrap_or_default().to_string_lossy();
     println!(
         "    ✓ on disk: {file_name} contains {content:?}, mode {}, SHA-256 {}… matches the state",
-        wanted.mode,
+        desired.mode,
         &digest[..8]
     );
     Ok(())
 }
 
 #[cfg(unix)]
-fn expect_mode(wanted: &DesiredFile) -> Result<()> {
+fn expect_mode(desired: &DesiredFile) -> Result<()> {
     use std::os::unix::fs::PermissionsExt;
-    let mode = std::fs::metadata(&wanted.path)?.permissions().mode() & 0o7777;
+    let mode = std::fs::metadata(&desired.path)?.permissions().mode() & 0o7777;
     let found = format!("{mode:04o}");
-    ensure!(found == wanted.mode, "{} has mode {found}, expected {}", wanted.path.display(), wanted.mode);
+    ensure!(found == desired.mode, "{} has mode {found}, expected {}", desired.path.display(), desired.mode);
     Ok(())
 }
 

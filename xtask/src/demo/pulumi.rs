@@ -25,8 +25,8 @@ impl<'stage> PulumiHost<'stage> {
     /// Installs the plugin and creates a stack.
     pub(super) fn prepare(stage: HostContext<'stage>, pulumi: &Path) -> Result<Self> {
         install_binary(&stage.binary, &stage.path("plugin"), "pulumi-resource-denobridge")?;
-        for folder in ["state", "home"] {
-            std::fs::create_dir(stage.path(folder)).with_context(|| format!("failed to create the folder {folder}"))?;
+        for dir in ["state", "home"] {
+            std::fs::create_dir(stage.path(dir)).with_context(|| format!("failed to create the folder {dir}"))?;
         }
         let host = Self { stage, pulumi: pulumi.to_path_buf() };
         host.stage.write("Pulumi.yaml", "name: denobridge-demo\nruntime: yaml\n")?;
@@ -58,7 +58,7 @@ impl<'stage> PulumiHost<'stage> {
         }
     }
 
-    fn write_program(&self, wanted: &DesiredFile) -> Result<()> {
+    fn write_program(&self, desired: &DesiredFile) -> Result<()> {
         let program = json!({
             "name": "denobridge-demo",
             "runtime": "yaml",
@@ -67,7 +67,7 @@ impl<'stage> PulumiHost<'stage> {
                     "type": RESOURCE_TOKEN,
                     "properties": {
                         "path": self.stage.script,
-                        "props": wanted.props(),
+                        "props": desired.props(),
                         "permissions": { "allow": ["read", "write"] },
                     },
                 },
@@ -83,8 +83,8 @@ impl Host for PulumiHost<'_> {
         self.stage.dir()
     }
 
-    fn plan(&mut self, wanted: &DesiredFile) -> Result<PlannedAction> {
-        self.write_program(wanted)?;
+    fn plan(&mut self, desired: &DesiredFile) -> Result<PlannedAction> {
+        self.write_program(desired)?;
         let preview = self.run(&["preview", "--refresh", "--json", "--show-sames"])?;
         let preview: Value = serde_json::from_str(&preview).context("pulumi preview printed invalid JSON")?;
         let steps = preview["steps"].as_array().context("the preview lists no steps")?;
@@ -101,17 +101,17 @@ impl Host for PulumiHost<'_> {
         }
     }
 
-    fn apply(&mut self, wanted: &DesiredFile) -> Result<()> {
-        self.write_program(wanted)?;
+    fn apply(&mut self, desired: &DesiredFile) -> Result<()> {
+        self.write_program(desired)?;
         self.run(&["up", "--yes", "--refresh", "--skip-preview"]).map(drop)
     }
 
-    fn reimport(&mut self, wanted: &DesiredFile) -> Result<()> {
+    fn reimport(&mut self, desired: &DesiredFile) -> Result<()> {
         self.run(&["state", "delete", URN, "--yes"])?;
         let id = json!({
-            "id": wanted.path,
+            "id": desired.path,
             "path": self.stage.script,
-            "props": wanted.props(),
+            "props": desired.props(),
             "permissions": { "allow": ["read", "write"] },
         });
         let id = id.to_string();

@@ -45,9 +45,9 @@ impl<'stage> TerraformHost<'stage> {
         Ok(output)
     }
 
-    fn write_configuration(&self, wanted: &DesiredFile) -> Result<()> {
-        let (script, path) = (quote_hcl(&self.stage.script.display()), quote_hcl(&wanted.path.display()));
-        let (content, mode) = (quote_hcl(&wanted.content), quote_hcl(&wanted.mode));
+    fn write_configuration(&self, desired: &DesiredFile) -> Result<()> {
+        let (script, path) = (quote_hcl(&self.stage.script.display()), quote_hcl(&desired.path.display()));
+        let (content, mode) = (quote_hcl(&desired.content), quote_hcl(&desired.mode));
         let text = format!(
             r#"terraform {{
   required_providers {{
@@ -75,8 +75,8 @@ impl Host for TerraformHost<'_> {
         self.stage.dir()
     }
 
-    fn plan(&mut self, wanted: &DesiredFile) -> Result<PlannedAction> {
-        self.write_configuration(wanted)?;
+    fn plan(&mut self, desired: &DesiredFile) -> Result<PlannedAction> {
+        self.write_configuration(desired)?;
         self.run(&["plan", "-input=false", "-no-color", "-out=plan.bin"])?;
         // Only needed to read the plan as JSON.
         let shown = process::capture(&mut self.command(&["show", "-json", "plan.bin"])?)?.into_stdout()?;
@@ -92,17 +92,17 @@ impl Host for TerraformHost<'_> {
         }
     }
 
-    fn apply(&mut self, wanted: &DesiredFile) -> Result<()> {
-        self.write_configuration(wanted)?;
+    fn apply(&mut self, desired: &DesiredFile) -> Result<()> {
+        self.write_configuration(desired)?;
         self.run(&["apply", "-input=false", "-no-color", "-auto-approve"]).map(drop)
     }
 
-    fn reimport(&mut self, wanted: &DesiredFile) -> Result<()> {
+    fn reimport(&mut self, desired: &DesiredFile) -> Result<()> {
         self.run(&["state", "rm", RESOURCE_ADDRESS])?;
         let id = json!({
-            "id": wanted.path,
+            "id": desired.path,
             "path": self.stage.script,
-            "props": wanted.props(),
+            "props": desired.props(),
             "permissions": { "allow": ["read", "write"] },
         });
         self.run(&["import", "-input=false", "-no-color", RESOURCE_ADDRESS, &id.to_string()]).map(drop)

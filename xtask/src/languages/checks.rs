@@ -35,13 +35,13 @@ pub(super) struct PackageResults<'a> {
 type ErrorsByPackage = BTreeMap<String, Vec<String>>;
 
 /// Checks every generated SDK.
-pub(super) fn check<'a>(workshop: &Workspace<'_>, packages: &'a [Package]) -> Result<Vec<PackageResults<'a>>> {
+pub(super) fn check<'a>(workspace: &Workspace<'_>, packages: &'a [Package]) -> Result<Vec<PackageResults<'a>>> {
     let mut found: BTreeMap<Language, ErrorsByPackage> = BTreeMap::new();
     let made = |language| packages.iter().filter(move |package| package.has_sdk(language));
-    found.insert(Language::Nodejs, typescript::check(workshop, made(Language::Nodejs))?);
-    found.insert(Language::Python, python::check(workshop, made(Language::Python))?);
-    found.insert(Language::Go, golang::check(workshop, made(Language::Go))?);
-    found.insert(Language::Java, java::check(workshop, made(Language::Java))?);
+    found.insert(Language::Nodejs, typescript::check(workspace, made(Language::Nodejs))?);
+    found.insert(Language::Python, python::check(workspace, made(Language::Python))?);
+    found.insert(Language::Go, golang::check(workspace, made(Language::Go))?);
+    found.insert(Language::Java, java::check(workspace, made(Language::Java))?);
     let checked = packages.iter().map(|package| {
         let outcome = |language: Language| (language, sdk_outcome(package, language, found.get(&language)));
         PackageResults { package, outcomes: Language::ALL.into_iter().map(outcome).collect() }

@@ -33,12 +33,12 @@ const ZONE_JSON: &str = r#"{"serial":1,"records":[{"name":"www","type":"A","valu
 type DiskSnapshot = BTreeMap<String, Vec<String>>;
 
 /// Runs Terraform and YAML, and compares their files with those of the other programs.
-pub(super) fn compare(workshop: &Workspace<'_>) -> Result<()> {
-    let kept = |language: Language| workshop.path("run").join(format!("{SCRIPT_PACKAGE}-{}/kept", language.name()));
+pub(super) fn compare(workspace: &Workspace<'_>) -> Result<()> {
+    let kept = |language: Language| workspace.path("run").join(format!("{SCRIPT_PACKAGE}-{}/kept", language.name()));
     println!("running {SCRIPT_PACKAGE} in terraform …");
-    let terraform = run_terraform(workshop)?;
+    let terraform = run_terraform(workspace)?;
     println!("running {SCRIPT_PACKAGE} in yaml …");
-    let yaml = run_pulumi_yaml(workshop)?;
+    let yaml = run_pulumi_yaml(workspace)?;
     for stage in STAGES {
         let expected = read_snapshot(&kept(Language::Nodejs).join(stage))?;
         let mut of_terraform = read_snapshot(&terraform.join(stage))?;
@@ -52,8 +52,8 @@ pub(super) fn compare(workshop: &Workspace<'_>) -> Result<()> {
 }
 
 /// Creates a tool's working directory, with the zone file.
-fn create_sandbox(workshop: &Workspace<'_>, name: &str) -> Result<PathBuf> {
-    let sandbox = workshop.path("run").join(format!("{SCRIPT_PACKAGE}-{name}"));
+fn create_sandbox(workspace: &Workspace<'_>, name: &str) -> Result<PathBuf> {
+    let sandbox = workspace.path("run").join(format!("{SCRIPT_PACKAGE}-{name}"));
     std::fs::create_dir_all(sandbox.join("data/zones")).context("failed to create a disk")?;
     std::fs::write(sandbox.join("data/zones/example.org.json"), format!("{ZONE_JSON}\n"))
         .context("failed to write a zone")?;
@@ -70,13 +70,13 @@ fn run_stages(sandbox: &Path, mut go_to: impl FnMut(&str) -> Result<()>) -> Resu
     Ok(kept)
 }
 
-fn run_terraform(workshop: &Workspace<'_>) -> Result<PathBuf> {
-    let sandbox = create_sandbox(workshop, "terraform")?;
-    let configuration = workshop.project.path("tests/cases/typed/terraform/main.tf");
+fn run_terraform(workspace: &Workspace<'_>) -> Result<PathBuf> {
+    let sandbox = create_sandbox(workspace, "terraform")?;
+    let configuration = workspace.project.path("tests/cases/typed/terraform/main.tf");
     std::fs::copy(configuration, sandbox.join("main.tf")).context("failed to copy a configuration")?;
-    let denobridge = install_binary(&workshop.plugin, &sandbox.join("bin"), "denobridge")?;
-    let mut build = workshop.command(&denobridge)?;
-    build.arg("build").arg(workshop.path("examples").join(SCRIPT_PACKAGE)).args([
+    let denobridge = install_binary(&workspace.plugin, &sandbox.join("bin"), "denobridge")?;
+    let mut build = workspace.command(&denobridge)?;
+    build.arg("build").arg(workspace.path("examples").join(SCRIPT_PACKAGE)).args([
         "--address",
         "acme/infra",
         "--mirror",
@@ -88,7 +88,7 @@ fn run_terraform(workshop: &Workspace<'_>) -> Result<PathBuf> {
     let text = format!("provider_installation {{\n  filesystem_mirror {{ path = {mirror} }}\n}}\n");
     std::fs::write(&settings, text).context("failed to write the Terraform CLI configuration")?;
     let terraform = |arguments: &[&str]| {
-        let mut command = workshop.command(workshop.tools.get(Tool::Terraform)?)?;
+        let mut command = workspace.command(workspace.tools.get(Tool::Terraform)?)?;
         isolate(&mut command, &settings);
         run_captured(command.args(arguments).args(["-input=false", "-no-color"]).current_dir(&sandbox))
     };
@@ -100,18 +100,18 @@ fn run_terraform(workshop: &Workspace<'_>) -> Result<PathBuf> {
     })
 }
 
-fn run_pulumi_yaml(workshop: &Workspace<'_>) -> Result<PathBuf> {
-    let sandbox = create_sandbox(workshop, Language::Yaml.name())?;
-    let sdk = workshop.path("sdks").join(SCRIPT_PACKAGE).join(Language::Yaml.name());
+fn run_pulumi_yaml(workspace: &Workspace<'_>) -> Result<PathBuf> {
+    let sandbox = create_sandbox(workspace, Language::Yaml.name())?;
+    let sdk = workspace.path("sdks").join(SCRIPT_PACKAGE).join(Language::Yaml.name());
     files::copy_dir(&sdk, &sandbox.join("sdks").join(Language::Yaml.name()))?;
     std::fs::create_dir_all(sandbox.join("state")).context("failed to create a backend")?;
-    let source = workshop.project.path("tests/cases/typed/pulumi/Pulumi.yaml");
+    let source = workspace.project.path("tests/cases/typed/pulumi/Pulumi.yaml");
     let program = std::fs::read_to_string(&source).with_context(|| format!("failed to read {}", source.display()))?;
     let larger = program.replace("maxSize: 1024", "maxSize: 2048");
     ensure!(larger != program, "{} has no bucket size to update", source.display());
     let write = |text: &str| std::fs::write(sandbox.join("Pulumi.yaml"), text).context("failed to write a program");
     let pulumi = |arguments: &[&str]| {
-        let mut command = workshop.command(workshop.tools.get(Tool::Pulumi)?)?;
+        let mut command = workspace.command(workspace.tools.get(Tool::Pulumi)?)?;
         command.env("PULUMI_BACKEND_URL", format!("file://{}", sandbox.join("state").display()));
         run_captured(command.args(arguments).arg("--non-interactive").current_dir(&sandbox))
     };
@@ -130,9 +130,9 @@ fn run_captured(command: &mut Command) -> Result<()> {
 }
 
 /// Reads a snapshot, without the values that vary between runs.
-fn read_snapshot(folder: &Path) -> Result<DiskSnapshot> {
+fn read_snapshot(dir: &Path) -> Result<DiskSnapshot> {
     let mut disk = DiskSnapshot::new();
-    let mut open = vec![folder.to_path_buf()];
+    let mut open = vec![dir.to_path_buf()];
     while let Some(inside) = open.pop() {
         for path in files::sorted_entries(&inside)? {
             if path.is_dir() {
@@ -140,7 +140,7 @@ fn read_snapshot(folder: &Path) -> Result<DiskSnapshot> {
                 continue;
             }
             let text = std::fs::read_to_string(&path).with_context(|| format!("failed to read {}", path.display()))?;
-            let name = path.strip_prefix(folder).unwrap_or(&path).display().to_string();
+            let name = path.strip_prefix(dir).unwrap_or(&path).display().to_string();
             let mut lines: Vec<String> = text.lines().map(strip_random_key).collect();
             if name == "journal" {
                 // The number and order of calls depend on the tool.
@@ -189,11 +189,11 @@ mod tests {
 
     #[test]
     fn snapshot_ignores_journal_order() {
-        let folder = tempfile::tempdir().unwrap();
-        std::fs::create_dir_all(folder.path().join("buckets")).unwrap();
-        std::fs::write(folder.path().join("buckets/a.json"), "{}\n").unwrap();
-        std::fs::write(folder.path().join("journal"), "unlocked\nlocked\nlocked\n").unwrap();
-        let disk = read_snapshot(folder.path()).unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::create_dir_all(dir.path().join("buckets")).unwrap();
+        std::fs::write(dir.path().join("buckets/a.json"), "{}\n").unwrap();
+        std::fs::write(dir.path().join("journal"), "unlocked\nlocked\nlocked\n").unwrap();
+        let disk = read_snapshot(dir.path()).unwrap();
         let journal = vec!["locked".to_owned(), "unlocked".to_owned()];
         let file = Path::new("buckets").join("a.json").display().to_string();
         assert_eq!(disk, DiskSnapshot::from([(file, vec!["{}".to_owned()]), ("journal".to_owned(), journal)]));

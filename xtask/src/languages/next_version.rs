@@ -21,19 +21,19 @@ const ADDED_RESOURCE_DIR: &str = "tests/languages/newer";
 const PYTHON_MODULES: [&str; 2] = ["pulumi_infra", "pulumi_infra_newer"];
 
 /// Generates its SDKs.
-pub(super) fn generate(workshop: &Workspace<'_>) -> Result<Package> {
+pub(super) fn generate(workspace: &Workspace<'_>) -> Result<Package> {
     println!("generating {SCRIPT_PACKAGE} {VERSION} …");
-    let folder = workshop.path("examples/newer");
-    files::copy_dir(&workshop.path("examples").join(SCRIPT_PACKAGE), &folder)?;
-    files::copy_dir(&workshop.project.path(ADDED_RESOURCE_DIR), &folder)?;
-    files::copy_dir(&workshop.project.path("tests/scripts"), &workshop.path("scripts"))?;
-    set_version(&folder.join("denobridge.json"))?;
-    let mut package = Package::from_scripts(workshop, SDK_NAME, &folder);
+    let dir = workspace.path("examples/newer");
+    files::copy_dir(&workspace.path("examples").join(SCRIPT_PACKAGE), &dir)?;
+    files::copy_dir(&workspace.project.path(ADDED_RESOURCE_DIR), &dir)?;
+    files::copy_dir(&workspace.project.path("tests/scripts"), &workspace.path("scripts"))?;
+    set_version(&dir.join("denobridge.json"))?;
+    let mut package = Package::from_scripts(workspace, SDK_NAME, &dir);
     for language in [Language::Nodejs, Language::Python] {
-        package.generate_sdk(workshop, language)?;
+        package.generate_sdk(workspace, language)?;
         ensure!(package.has_sdk(language), "failed to generate the SDKs of {SDK_NAME}: {:?}", package.refused);
     }
-    let sdk = package.sdk_dir(workshop, Language::Python);
+    let sdk = package.sdk_dir(workspace, Language::Python);
     let [module, newer] = PYTHON_MODULES.map(|module| sdk.join(module));
     std::fs::rename(module, newer).context("the Python SDK has no module")?;
     rename_module(&sdk)?;
@@ -48,8 +48,8 @@ fn set_version(manifest: &Path) -> Result<()> {
 }
 
 /// Renames the module in every file.
-fn rename_module(folder: &Path) -> Result<()> {
-    for path in files::sorted_entries(folder)? {
+fn rename_module(dir: &Path) -> Result<()> {
+    for path in files::sorted_entries(dir)? {
         if path.is_dir() {
             rename_module(&path)?;
         } else if path.extension().is_some_and(|extension| extension == "py" || extension == "toml") {

@@ -40,20 +40,20 @@ pub(super) struct Package {
 }
 
 /// Generates the SDKs of all packages.
-pub(super) fn generate(workshop: &Workspace<'_>, options: &Options) -> Result<Vec<Package>> {
-    write_schemas(workshop)?;
-    copy_scripts(workshop)?;
+pub(super) fn generate(workspace: &Workspace<'_>, options: &Options) -> Result<Vec<Package>> {
+    write_schemas(workspace)?;
+    copy_scripts(workspace)?;
     let mut packages = Vec::new();
-    for (name, source) in package_sources(workshop)? {
+    for (name, source) in package_sources(workspace)? {
         let is_left_out = options.names.is_empty() && !options.large && LARGE_PACKAGES.contains(&name.as_str());
         if is_left_out || !options.includes(&name) {
             continue;
         }
         println!("generating {name} …");
         let mut package = Package::new(name, source);
-        package.count_components(workshop)?;
+        package.count_components(workspace)?;
         for language in Language::ALL {
-            package.generate_sdk(workshop, language)?;
+            package.generate_sdk(workspace, language)?;
         }
         packages.push(package);
     }
@@ -61,25 +61,25 @@ pub(super) fn generate(workshop: &Workspace<'_>, options: &Options) -> Result<Ve
 }
 
 /// Writes the schemas of the recorded providers and edge-case packages.
-fn write_schemas(workshop: &Workspace<'_>) -> Result<()> {
-    let schemas = workshop.project.build("denobridge-test-fixtures", "package-schemas", Profile::Dev)?;
-    process::run(Command::new(schemas).arg(workshop.path("schemas")))
+fn write_schemas(workspace: &Workspace<'_>) -> Result<()> {
+    let schemas = workspace.project.build("denobridge-test-fixtures", "package-schemas", Profile::Dev)?;
+    process::run(Command::new(schemas).arg(workspace.path("schemas")))
 }
 
 /// Copies the examples and their library to an empty directory.
-fn copy_scripts(workshop: &Workspace<'_>) -> Result<()> {
-    for folder in ["examples", "script-sdk"] {
-        files::copy_dir(&workshop.project.path(folder), &workshop.path(folder))?;
+fn copy_scripts(workspace: &Workspace<'_>) -> Result<()> {
+    for dir in ["examples", "script-sdk"] {
+        files::copy_dir(&workspace.project.path(dir), &workspace.path(dir))?;
     }
     Ok(())
 }
 
-fn package_sources(workshop: &Workspace<'_>) -> Result<Vec<(String, PackageSource)>> {
-    let folder = workshop.path("schemas");
-    let generic = PackageSource { file: workshop.plugin.clone(), parameters: Vec::new() };
-    let scripts = PackageSource::from_scripts(workshop, &workshop.path("examples").join(SCRIPT_PACKAGE));
+fn package_sources(workspace: &Workspace<'_>) -> Result<Vec<(String, PackageSource)>> {
+    let dir = workspace.path("schemas");
+    let generic = PackageSource { file: workspace.plugin.clone(), parameters: Vec::new() };
+    let scripts = PackageSource::from_scripts(workspace, &workspace.path("examples").join(SCRIPT_PACKAGE));
     let mut sources = vec![(GENERIC_PACKAGE.to_owned(), generic), (SCRIPT_PACKAGE.to_owned(), scripts)];
-    for entry in std::fs::read_dir(&folder).with_context(|| format!("failed to read {}", folder.display()))? {
+    for entry in std::fs::read_dir(&dir).with_context(|| format!("failed to read {}", dir.display()))? {
         let path = entry?.path();
         let name = path.file_stem().context("the schema file has no name")?.to_string_lossy().into_owned();
         sources.push((name, PackageSource { file: path, parameters: Vec::new() }));
@@ -90,8 +90,8 @@ fn package_sources(workshop: &Workspace<'_>) -> Result<Vec<(String, PackageSourc
 
 impl PackageSource {
     /// A script directory. The path is absolute, so that programs can run anywhere.
-    fn from_scripts(workshop: &Workspace<'_>, folder: &Path) -> Self {
-        Self { file: workshop.plugin.clone(), parameters: vec![folder.display().to_string()] }
+    fn from_scripts(workspace: &Workspace<'_>, dir: &Path) -> Self {
+        Self { file: workspace.plugin.clone(), parameters: vec![dir.display().to_string()] }
     }
 
     /// The final command-line arguments.
@@ -107,13 +107,13 @@ impl Package {
     }
 
     /// A script package with no SDKs or component counts yet.
-    pub(super) fn from_scripts(workshop: &Workspace<'_>, name: &str, folder: &Path) -> Self {
-        Self::new(name.to_owned(), PackageSource::from_scripts(workshop, folder))
+    pub(super) fn from_scripts(workspace: &Workspace<'_>, name: &str, dir: &Path) -> Self {
+        Self::new(name.to_owned(), PackageSource::from_scripts(workspace, dir))
     }
 
     /// The SDK directory for a language.
-    pub(super) fn sdk_dir(&self, workshop: &Workspace<'_>, language: Language) -> PathBuf {
-        workshop.path("sdks").join(&self.name).join(language.name())
+    pub(super) fn sdk_dir(&self, workspace: &Workspace<'_>, language: Language) -> PathBuf {
+        workspace.path("sdks").join(&self.name).join(language.name())
     }
 
     pub(super) fn has_sdk(&self, language: Language) -> bool {
@@ -121,23 +121,24 @@ impl Package {
     }
 
     /// Generates the SDK for a language, or records the error.
-    pub(super) fn generate_sdk(&mut self, workshop: &Workspace<'_>, language: Language) -> Result<()> {
-        let mut generate = workshop.command(workshop.tools.get(crate::tools::Tool::Pulumi)?)?;
+    pub(super) fn generate_sdk(&mut self, workspace: &Workspace<'_>, language: Language) -> Result<()> {
+        let mut generate = workspace.command(workspace.tools.get(crate::tools::Tool::Pulumi)?)?;
         generate.args(["package", "gen-sdk"]).arg(&self.source.file).args(["--language", language.name(), "--local"]);
-        generate.arg("--out").arg(workshop.path("sdks").join(&self.name)).args(self.source.arguments());
+        generate.arg("--out").arg(workspace.path("sdks").join(&self.name)).args(self.source.arguments());
         let ended = process::capture(generate.stderr(std::process::Stdio::piped()))?;
         if !ended.status.success() {
             self.refused.push((language, ended.format_report()));
-        } else if !self.sdk_dir(workshop, language).is_dir() {
+        } else if !self.sdk_dir(workspace, language).is_dir() {
             bail!("gen-sdk succeeded but wrote no SDK of {} for {}", self.name, language.name());
         }
         Ok(())
     }
 
-    fn count_components(&mut self, workshop: &Workspace<'_>) -> Result<()> {
-        let mut ask = workshop.command(workshop.tools.get(crate::tools::Tool::Pulumi)?)?;
-        let schema =
-            process::capture(ask.args(["package", "get-schema"]).arg(&self.source.file).args(self.source.arguments()))?;
+    fn count_components(&mut self, workspace: &Workspace<'_>) -> Result<()> {
+        let mut command = workspace.command(workspace.tools.get(crate::tools::Tool::Pulumi)?)?;
+        let schema = process::capture(
+            command.args(["package", "get-schema"]).arg(&self.source.file).args(self.source.arguments()),
+        )?;
         let schema = schema.into_stdout()?;
         let schema: Value =
             serde_json::from_str(&schema).with_context(|| format!("invalid schema for {}", self.name))?;

@@ -117,9 +117,9 @@ mod tests {
 
     #[test]
     fn requires_existing_file_and_heading() {
-        let folder = tempfile::tempdir().unwrap();
-        let page = folder.path().join("page.md");
-        std::fs::write(folder.path().join("other.md"), "# Title\n").unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let page = dir.path().join("page.md");
+        std::fs::write(dir.path().join("other.md"), "# Title\n").unwrap();
         let text = "# Here\n";
         let fault = |link: &str| link_error(&page, text, link).unwrap();
         std::fs::write(&page, text).unwrap();

@@ -80,10 +80,10 @@ mod tests {
 
     #[test]
     fn go_vet_checks_test_files() {
-        let folder = tempfile::tempdir().unwrap();
-        std::fs::write(folder.path().join("go.mod"), "module example\n").unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join("go.mod"), "module example\n").unwrap();
         let vet = |body: &str| {
-            let file = folder.path().join("new_test.go");
+            let file = dir.path().join("new_test.go");
             std::fs::write(&file, format!("package example\nfunc f(x int) {{ {body} }}\n")).unwrap();
             go_vet(&[file]).map_err(|error| format!("{error:#}"))
         };
@@ -93,8 +93,8 @@ mod tests {
 
     #[test]
     fn lints_unlisted_files_and_rejects_stale_entries() {
-        let folder = tempfile::tempdir().unwrap();
-        let project = Project::with_root(folder.path());
+        let dir = tempfile::tempdir().unwrap();
+        let project = Project::with_root(dir.path());
         for name in ["old.py", "new.py", "new.sh", "new.go", "notes.txt"] {
             std::fs::write(project.path(name), "").unwrap();
         }

@@ -26,7 +26,7 @@ const INVALID_SCRIPT_SUFFIX: &str = ".wrong.ts";
 pub(super) fn check(project: &Project, deno: &Path) -> Result<()> {
     let mut scripts =
         files::find(project.root(), &|name| name.ends_with(".ts") && !name.ends_with(INVALID_SCRIPT_SUFFIX))?;
-    scripts.retain(|script| DENO_PROJECTS.iter().all(|folder| !script.starts_with(project.path(folder))));
+    scripts.retain(|script| DENO_PROJECTS.iter().all(|dir| !script.starts_with(project.path(dir))));
     for check in [&["fmt", "--check"][..], &["lint"], &["check"]] {
         let for_deno = |script: &&PathBuf| {
             check.first() == Some(&"fmt") || NODE_PROGRAMS.iter().all(|path| !script.starts_with(project.path(path)))
@@ -44,12 +44,12 @@ pub(super) fn check(project: &Project, deno: &Path) -> Result<()> {
         }
     }
     println!("{} scripts are formatted, pass the lints and type-check", scripts.len());
-    DENO_PROJECTS.iter().try_for_each(|folder| run_check_task(project, deno, folder))
+    DENO_PROJECTS.iter().try_for_each(|dir| run_check_task(project, deno, dir))
 }
 
 /// Runs the `check` task in a directory's `deno.json`.
-fn run_check_task(project: &Project, deno: &Path, folder: &str) -> Result<()> {
+fn run_check_task(project: &Project, deno: &Path, dir: &str) -> Result<()> {
     let mut command = Command::new(deno);
-    command.current_dir(project.path(folder)).args(["task", "check"]).env("NO_COLOR", "1").env_remove("RUST_BACKTRACE");
+    command.current_dir(project.path(dir)).args(["task", "check"]).env("NO_COLOR", "1").env_remove("RUST_BACKTRACE");
     process::run(&mut command)
 }

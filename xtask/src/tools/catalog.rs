@@ -20,7 +20,7 @@ const PROVIDERS: [(&str, &str); 10] = [
 
 /// The servers and ShellCheck.
 const SERVERS_ENV: CondaEnvironment = CondaEnvironment {
-    folder: "conda",
+    dir: "conda",
     packages: &[
         "etcd==3.4.16",
         "kubernetes-server==1.34.3",
@@ -32,15 +32,15 @@ const SERVERS_ENV: CondaEnvironment = CondaEnvironment {
 };
 
 /// Gitea and the Git that it runs, which stays off PATH.
-const GITEA_ENV: CondaEnvironment = CondaEnvironment { folder: "gitea", packages: &["gitea==1.25.5"] };
+const GITEA_ENV: CondaEnvironment = CondaEnvironment { dir: "gitea", packages: &["gitea==1.25.5"] };
 
 /// Pulumi's language host for Python. The environment also has an older CLI, so it stays off PATH.
 const PYTHON_HOST_ENV: CondaEnvironment =
-    CondaEnvironment { folder: "python-host", packages: &["pulumi-sdk-python==3.125.0"] };
+    CondaEnvironment { dir: "python-host", packages: &["pulumi-sdk-python==3.125.0"] };
 
 /// Rust with the standard libraries of other platforms.
 const CROSS_TOOLCHAIN: CondaEnvironment = CondaEnvironment {
-    folder: "cross",
+    dir: "cross",
     packages: &["rust==1.96.0", "rust-std-aarch64-apple-darwin==1.96.0", "rust-std-x86_64-pc-windows-msvc==1.96.0"],
 };
 
@@ -119,7 +119,7 @@ pub(super) enum ToolSource {
 /// conda-forge packages that are installed together. The solver chooses the versions of their shared libraries.
 pub(super) struct CondaEnvironment {
     /// The directory below `.tools/`.
-    pub folder: &'static str,
+    pub dir: &'static str,
     pub packages: &'static [&'static str],
 }
 
@@ -130,7 +130,7 @@ pub(super) struct CondaProgram {
     /// The file name, without a version or platform suffix.
     pub executable: String,
     /// The destination directory below `.tools/`.
-    pub folder: &'static str,
+    pub dir: &'static str,
 }
 
 impl Tool {
@@ -190,13 +190,13 @@ impl Tool {
     }
 
     pub(super) fn source(self) -> Result<ToolSource> {
-        let conda = |package: &str, version, executable: &str, folder| {
+        let conda = |package: &str, version, executable: &str, dir| {
             let (package, executable) = (package.to_owned(), executable.to_owned());
-            ToolSource::CondaProgram(CondaProgram { package, version, executable, folder })
+            ToolSource::CondaProgram(CondaProgram { package, version, executable, dir })
         };
-        let provider = |name, version, folder| {
+        let provider = |name, version, dir| {
             let package = Self::Provider(name).name();
-            conda(&package, version, &package, folder)
+            conda(&package, version, &package, dir)
         };
         Ok(match self {
             Self::Terraform => conda("terraform", "1.15.5", "terraform", "bin"),

@@ -15,21 +15,21 @@ impl CondaProgram {
     pub(super) fn install_spec(&self, tool: Tool) -> InstallSpec {
         InstallSpec {
             name: tool.name(),
-            path: store::executable_path(self.folder, &self.executable),
+            path: store::executable_path(self.dir, &self.executable),
             version: self.version.to_owned(),
             fingerprint: self.match_spec(),
         }
     }
 
     /// Installs the package into a temporary directory and keeps only the executable.
-    pub(super) fn install(&self, project: &Project, store: &ToolStore, recipe: &InstallSpec) -> Result<PathBuf> {
+    pub(super) fn install(&self, project: &Project, store: &ToolStore, spec: &InstallSpec) -> Result<PathBuf> {
         let prefix = store.temp_dir()?;
         install_packages(project, store, prefix.path(), &[&self.match_spec()])?;
         // Providers have a version suffix. Their directory depends on the age of the package.
         let plain = format!("{}{}", self.executable, std::env::consts::EXE_SUFFIX);
         let versioned = format!("{}_v{}", self.executable, self.version);
         let found = files::find(prefix.path(), &|name| name == plain || name.starts_with(&versioned))?;
-        store.commit(recipe, found.first().with_context(|| format!("{} does not contain {plain}", self.match_spec()))?)
+        store.commit(spec, found.first().with_context(|| format!("{} does not contain {plain}", self.match_spec()))?)
     }
 
     fn match_spec(&self) -> String {
@@ -39,12 +39,12 @@ impl CondaProgram {
 
 impl CondaEnvironment {
     pub(super) fn install_spec(&self, store: &ToolStore) -> InstallSpec {
-        store.environment_spec(self.folder, Path::new(self.folder).join("bin"), &self.packages.join("\n"))
+        store.environment_spec(self.dir, Path::new(self.dir).join("bin"), &self.packages.join("\n"))
     }
 
     /// Creates the environment and returns its `bin` directory.
-    pub(super) fn install(&self, project: &Project, store: &ToolStore, recipe: &InstallSpec) -> Result<PathBuf> {
-        store.create_environment(recipe, self.folder, |prefix| install_packages(project, store, prefix, self.packages))
+    pub(super) fn install(&self, project: &Project, store: &ToolStore, spec: &InstallSpec) -> Result<PathBuf> {
+        store.create_environment(spec, self.dir, |prefix| install_packages(project, store, prefix, self.packages))
     }
 }
 

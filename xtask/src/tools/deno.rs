@@ -23,10 +23,10 @@ const SOURCES: [(&str, FetchFn); 2] =
 /// Finds Deno 2 on PATH and resolves its real path. A version manager's shim adds 0.2 s to every start.
 pub(super) fn find_system_deno() -> Option<(PathBuf, String)> {
     let shim = process::find_on_path("deno")?;
-    let mut ask = Command::new(shim);
-    ask.args(["eval", "--no-config", "console.log(Deno.execPath()); console.log(Deno.version.deno)"]);
-    let answer = process::capture(&mut ask).ok()?.into_stdout().ok()?;
-    let (path, version) = answer.trim().split_once('\n')?;
+    let mut command = Command::new(shim);
+    command.args(["eval", "--no-config", "console.log(Deno.execPath()); console.log(Deno.version.deno)"]);
+    let response = process::capture(&mut command).ok()?.into_stdout().ok()?;
+    let (path, version) = response.trim().split_once('\n')?;
     is_version_at_least(version, (2, 0)).then(|| (PathBuf::from(path), version.to_owned()))
 }
 
@@ -48,20 +48,20 @@ pub(super) fn oldest_install_spec() -> InstallSpec {
     }
 }
 
-pub(super) fn download_oldest(store: &ToolStore, recipe: &InstallSpec) -> Result<PathBuf> {
+pub(super) fn download_oldest(store: &ToolStore, spec: &InstallSpec) -> Result<PathBuf> {
     let work = store.temp_dir()?;
     let binary = fetch_from_npm(work.path(), OLDEST_VERSION)?;
     ensure_runs(&binary)?;
-    store.commit(recipe, &binary)
+    store.commit(spec, &binary)
 }
 
 /// Downloads Deno with pip or npm, and returns the source.
-pub(super) fn download(store: &ToolStore, recipe: &InstallSpec) -> Result<(&'static str, PathBuf)> {
+pub(super) fn download(store: &ToolStore, spec: &InstallSpec) -> Result<(&'static str, PathBuf)> {
     let mut failures = Vec::new();
     for (how, fetch) in SOURCES {
         let work = store.temp_dir()?;
         match fetch(work.path()).and_then(|binary| ensure_runs(&binary).map(|()| binary)) {
-            Ok(binary) => return Ok((how, store.commit(recipe, &binary)?)),
+            Ok(binary) => return Ok((how, store.commit(spec, &binary)?)),
             Err(failure) => failures.push(format!("{how}: no: {failure:#}")),
         }
     }
@@ -105,8 +105,8 @@ fn ensure_runs(binary: &Path) -> Result<()> {
     process::capture(Command::new(binary).arg("--version"))?.into_stdout().map(drop)
 }
 
-fn list_files(folder: &Path) -> Result<impl Iterator<Item = PathBuf> + use<>> {
-    let entries = std::fs::read_dir(folder).with_context(|| format!("failed to read {}", folder.display()))?;
+fn list_files(dir: &Path) -> Result<impl Iterator<Item = PathBuf> + use<>> {
+    let entries = std::fs::read_dir(dir).with_context(|| format!("failed to read {}", dir.display()))?;
     Ok(entries.filter_map(|entry| entry.ok().map(|entry| entry.path())))
 }
 

@@ -23,7 +23,7 @@ struct GoProgram {
     /// The string variable that holds the program's version, which releases set at link time.
     version_variable: Option<&'static str>,
     /// The folder below `.tools/`: peers are kept off PATH.
-    folder: &'static str,
+    dir: &'static str,
 }
 
 /// The package path of a program whose source is in this repository.
@@ -40,77 +40,77 @@ fn go_program(tool: Tool) -> Result<GoProgram> {
             module: "github.com/pulumi/pulumi/pkg/v3",
             package: "github.com/pulumi/pulumi/pkg/v3/cmd/pulumi",
             version_variable: Some("github.com/pulumi/pulumi/sdk/v3/go/common/version.Version"),
-            folder: "bin",
+            dir: "bin",
         },
         Tool::PulumiYaml => GoProgram {
             pin: "tests/tools/pulumi-yaml",
             module: "github.com/pulumi/pulumi-yaml",
             package: "github.com/pulumi/pulumi-yaml/cmd/pulumi-language-yaml",
             version_variable: Some("github.com/pulumi/pulumi-yaml/pkg/version.Version"),
-            folder: "bin",
+            dir: "bin",
         },
         Tool::LanguageHosts => GoProgram {
             pin: "tests/tools/languages",
             module: "github.com/pulumi/pulumi/pkg/v3",
             package: LOCAL_PACKAGE,
             version_variable: None,
-            folder: "peers",
+            dir: "peers",
         },
         Tool::PulumiJava => GoProgram {
             pin: "tests/tools/pulumi-java",
             module: "github.com/pulumi/pulumi-java/pkg",
             package: "github.com/pulumi/pulumi-java/pkg/cmd/pulumi-language-java",
             version_variable: None,
-            folder: "peers",
+            dir: "peers",
         },
         Tool::TimeProvider => GoProgram {
             pin: "tests/tools/terraform-provider-time",
             module: "github.com/hashicorp/terraform-provider-time",
             package: "github.com/hashicorp/terraform-provider-time",
             version_variable: None,
-            folder: "bin",
+            dir: "bin",
         },
         Tool::EverythingProvider => GoProgram {
             pin: "tests/providers/everything",
             module: "github.com/hashicorp/terraform-plugin-framework",
             package: LOCAL_PACKAGE,
             version_variable: None,
-            folder: "bin",
+            dir: "bin",
         },
         Tool::ClassicProvider => GoProgram {
             pin: "tests/providers/classic",
             module: "github.com/hashicorp/terraform-plugin-sdk/v2",
             package: LOCAL_PACKAGE,
             version_variable: None,
-            folder: "bin",
+            dir: "bin",
         },
         Tool::OpenTofuFromSource => GoProgram {
             pin: "tests/tools/opentofu",
             module: "github.com/opentofu/opentofu",
             package: "github.com/opentofu/opentofu/cmd/tofu",
             version_variable: None,
-            folder: "opentofu",
+            dir: "opentofu",
         },
         Tool::GoBridge => GoProgram {
             pin: "tests/tools/go-bridge",
             module: "github.com/pulumi/pulumi-terraform-bridge/v3",
             package: "github.com/pulumi/pulumi-terraform-bridge/v3/dynamic",
             version_variable: None,
-            folder: "peers",
+            dir: "peers",
         },
         Tool::BenchProvider => GoProgram {
             pin: "tests/tools/bench-provider",
             module: "github.com/hashicorp/terraform-plugin-framework",
             package: LOCAL_PACKAGE,
             version_variable: None,
-            folder: "peers",
+            dir: "peers",
         },
         Tool::ParityProvider => GoProgram {
             pin: "tests/tools/parity-provider",
             module: "github.com/hashicorp/terraform-plugin-framework",
             package: LOCAL_PACKAGE,
             version_variable: None,
-            folder: "peers",
+            dir: "peers",
         },
         _ => bail!("{} is not built from Go modules", tool.name()),
     })
@@ -135,13 +135,13 @@ pub(super) fn install_spec(project: &Project, tool: Tool) -> Result<InstallSpec>
         digest.update([0]);
     }
     let fingerprint = hex::encode(digest.finalize());
-    let path = store::executable_path(program.folder, &tool.name());
+    let path = store::executable_path(program.dir, &tool.name());
     Ok(InstallSpec { name: tool.name(), path, version: version.to_owned(), fingerprint })
 }
 
 /// The contents of a local package's Go files, in a stable order.
-fn read_sources(folder: &Path) -> Result<Vec<String>> {
-    let entries = std::fs::read_dir(folder).with_context(|| format!("failed to read {}", folder.display()))?;
+fn read_sources(dir: &Path) -> Result<Vec<String>> {
+    let entries = std::fs::read_dir(dir).with_context(|| format!("failed to read {}", dir.display()))?;
     let files = entries.filter_map(|entry| entry.ok().map(|entry| entry.path()));
     let mut files: Vec<PathBuf> = files.filter(|file| file.extension().is_some_and(|end| end == "go")).collect();
     files.sort();
@@ -151,18 +151,18 @@ fn read_sources(folder: &Path) -> Result<Vec<String>> {
 }
 
 /// Builds the tool in a temporary directory and installs it atomically.
-pub(super) fn build(project: &Project, store: &ToolStore, tool: Tool, recipe: &InstallSpec) -> Result<PathBuf> {
+pub(super) fn build(project: &Project, store: &ToolStore, tool: Tool, spec: &InstallSpec) -> Result<PathBuf> {
     if process::find_on_path("go").is_none() {
         bail!("go is not on PATH\nhint: install Go 1.26.8 or newer from https://go.dev/dl/");
     }
     let program = go_program(tool)?;
-    println!("{:<36} {:<10} building from Go modules …", tool.name(), recipe.version);
+    println!("{:<36} {:<10} building from Go modules …", tool.name(), spec.version);
     let work = store.temp_dir()?;
     let binary = work.path().join(tool.name());
     // The symbol tables are a third of the size and serve no test.
     let mut linker_flags = "-s -w".to_owned();
     if let Some(variable) = program.version_variable {
-        linker_flags.push_str(&format!(" -X {variable}={}", recipe.version));
+        linker_flags.push_str(&format!(" -X {variable}={}", spec.version));
     }
     let mut build = Command::new("go");
     build.current_dir(project.path(program.pin));
@@ -174,7 +174,7 @@ pub(super) fn build(project: &Project, store: &ToolStore, tool: Tool, recipe: &I
     build.args(["-mod=readonly", "-ldflags", &linker_flags, "-o"]).arg(&binary).arg(program.package);
     // A user's go.work would add other modules.
     process::run(build.env("GOWORK", "off"))?;
-    store.commit(recipe, &binary)
+    store.commit(spec, &binary)
 }
 
 /// The version in a `require` line, within a block or alone.

@@ -27,31 +27,31 @@ pub(super) fn install_spec(project: &Project, store: &ToolStore) -> Result<Insta
 }
 
 /// Creates `node_modules` and `venv`, and returns the directory that contains them.
-pub(super) fn install(project: &Project, store: &ToolStore, recipe: &InstallSpec) -> Result<PathBuf> {
-    store.create_environment(recipe, DIR_NAME, |folder| {
-        std::fs::create_dir_all(folder)?;
+pub(super) fn install(project: &Project, store: &ToolStore, spec: &InstallSpec) -> Result<PathBuf> {
+    store.create_environment(spec, DIR_NAME, |dir| {
+        std::fs::create_dir_all(dir)?;
         for file in PINNED_FILES {
-            std::fs::copy(pinned_file_path(project, file), folder.join(file)).context("failed to copy a lock file")?;
+            std::fs::copy(pinned_file_path(project, file), dir.join(file)).context("failed to copy a lock file")?;
         }
-        install_npm(folder)?;
-        install_python(folder)
+        install_npm(dir)?;
+        install_python(dir)
     })
 }
 
-fn install_npm(folder: &Path) -> Result<()> {
+fn install_npm(dir: &Path) -> Result<()> {
     let npm = process::find_on_path("npm").context("npm is not on PATH\nhint: install Node.js 20 or newer")?;
     let mut install = Command::new(npm);
     install.args(["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--silent"]);
-    process::run(install.current_dir(folder))
+    process::run(install.current_dir(dir))
 }
 
-fn install_python(folder: &Path) -> Result<()> {
-    process::run(Command::new(python::system_interpreter()?).args(["-m", "venv", "venv"]).current_dir(folder))?;
+fn install_python(dir: &Path) -> Result<()> {
+    process::run(Command::new(python::system_interpreter()?).args(["-m", "venv", "venv"]).current_dir(dir))?;
     let interpreter = store::executable_path("venv", if cfg!(windows) { "Scripts/python" } else { "bin/python" });
-    let mut install = Command::new(folder.join(interpreter));
+    let mut install = Command::new(dir.join(interpreter));
     install.args(["-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--require-hashes"]);
     install.args(["--only-binary", ":all:", "--requirement", "requirements.txt"]);
-    process::run(install.current_dir(folder))
+    process::run(install.current_dir(dir))
 }
 
 fn pinned_file_path(project: &Project, file: &str) -> PathBuf {

@@ -11,35 +11,35 @@ use crate::project::Project;
 
 /// A virtual environment below `.tools/`.
 pub(super) struct VirtualEnv {
-    folder: &'static str,
+    dir: &'static str,
     requirements: &'static str,
 }
 
 /// The packages that tests and linters use.
 pub(super) const TEST_ENV: VirtualEnv =
-    VirtualEnv { folder: "python", requirements: "tests/tools/python/requirements.txt" };
+    VirtualEnv { dir: "python", requirements: "tests/tools/python/requirements.txt" };
 
 /// The conda installer alone, so that installing Terraform does not download moto.
 pub(super) const INSTALLER_ENV: VirtualEnv =
-    VirtualEnv { folder: "installer", requirements: "tests/tools/conda/requirements.txt" };
+    VirtualEnv { dir: "installer", requirements: "tests/tools/conda/requirements.txt" };
 
 impl VirtualEnv {
     pub(super) fn install_spec(&self, project: &Project, store: &ToolStore) -> Result<InstallSpec> {
         let file = project.path(self.requirements);
         let pins = std::fs::read_to_string(&file).with_context(|| format!("cannot read {}", file.display()))?;
         let interpreter = if cfg!(windows) { "Scripts/python" } else { "bin/python3" };
-        Ok(store.environment_spec(self.folder, store::executable_path(self.folder, interpreter), &pins))
+        Ok(store.environment_spec(self.dir, store::executable_path(self.dir, interpreter), &pins))
     }
 
     /// Creates the environment unless it is up to date, and returns its interpreter.
     pub(super) fn install(&self, project: &Project, store: &ToolStore) -> Result<PathBuf> {
-        let recipe = self.install_spec(project, store)?;
-        if let Some(interpreter) = store.cached(&recipe) {
+        let spec = self.install_spec(project, store)?;
+        if let Some(interpreter) = store.cached(&spec) {
             return Ok(interpreter);
         }
-        store.create_environment(&recipe, self.folder, |prefix| {
+        store.create_environment(&spec, self.dir, |prefix| {
             process::capture(Command::new(system_interpreter()?).args(["-m", "venv"]).arg(prefix))?.into_stdout()?;
-            let mut pip = Command::new(store.destination(&recipe));
+            let mut pip = Command::new(store.destination(&spec));
             pip.args(["-m", "pip", "install", "--quiet", "--no-compile", "--requirement"]);
             let installed = process::capture(pip.arg(project.path(self.requirements)))?.into_stdout();
             installed.map(drop).context("pip failed; the pinned packages need Python 3.11 or newer")

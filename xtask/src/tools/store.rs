@@ -20,9 +20,9 @@ pub(super) struct InstallSpec {
     pub fingerprint: String,
 }
 
-/// The path of an executable in `folder`, with the platform's suffix.
-pub(super) fn executable_path(folder: &str, name: &str) -> PathBuf {
-    Path::new(folder).join(format!("{name}{}", std::env::consts::EXE_SUFFIX))
+/// The path of an executable in `dir`, with the platform's suffix.
+pub(super) fn executable_path(dir: &str, name: &str) -> PathBuf {
+    Path::new(dir).join(format!("{name}{}", std::env::consts::EXE_SUFFIX))
 }
 
 /// The folder of installed tools.
@@ -34,8 +34,8 @@ impl ToolStore {
     /// Opens the folder, creating it when absent.
     pub(super) fn open(project: &Project) -> Result<Self> {
         let store = Self { root: project.path(".tools") };
-        for folder in [store.bin_dir(), store.stamps_dir(), store.staging_dir()] {
-            std::fs::create_dir_all(&folder).with_context(|| format!("failed to create {}", folder.display()))?;
+        for dir in [store.bin_dir(), store.stamps_dir(), store.staging_dir()] {
+            std::fs::create_dir_all(&dir).with_context(|| format!("failed to create {}", dir.display()))?;
         }
         Ok(store)
     }
@@ -69,10 +69,10 @@ impl ToolStore {
     }
 
     /// The installed program, if it matches the recipe.
-    pub(super) fn cached(&self, recipe: &InstallSpec) -> Option<PathBuf> {
-        let program = self.destination(recipe);
-        let stamp = std::fs::read_to_string(self.stamp_path(recipe)).ok()?;
-        (stamp == recipe.fingerprint && program.exists()).then_some(program)
+    pub(super) fn cached(&self, spec: &InstallSpec) -> Option<PathBuf> {
+        let program = self.destination(spec);
+        let stamp = std::fs::read_to_string(self.stamp_path(spec)).ok()?;
+        (stamp == spec.fingerprint && program.exists()).then_some(program)
     }
 
     /// A temporary staging directory.
@@ -82,30 +82,30 @@ impl ToolStore {
     }
 
     /// Moves a finished program to its destination.
-    pub(super) fn commit(&self, recipe: &InstallSpec, finished: &Path) -> Result<PathBuf> {
-        self.install_with_stamp(recipe, || {
-            let program = self.destination(recipe);
+    pub(super) fn commit(&self, spec: &InstallSpec, finished: &Path) -> Result<PathBuf> {
+        self.install_with_stamp(spec, || {
+            let program = self.destination(spec);
             make_executable(finished)?;
             std::fs::create_dir_all(program.parent().unwrap_or(&self.root))?;
             Ok(std::fs::rename(finished, program)?)
         })
     }
 
-    /// The recipe of an environment in `folder`. Environments contain absolute paths, so moving the project invalidates them.
-    pub(super) fn environment_spec(&self, folder: &str, path: PathBuf, pins: &str) -> InstallSpec {
+    /// The recipe of an environment in `dir`. Environments contain absolute paths, so moving the project invalidates them.
+    pub(super) fn environment_spec(&self, dir: &str, path: PathBuf, pins: &str) -> InstallSpec {
         let fingerprint = format!("{}\n{pins}", self.root.display());
-        InstallSpec { name: format!("{folder}-environment"), path, version: String::new(), fingerprint }
+        InstallSpec { name: format!("{dir}-environment"), path, version: String::new(), fingerprint }
     }
 
-    /// Deletes `folder` and calls `create` with its absolute path.
+    /// Deletes `dir` and calls `create` with its absolute path.
     pub(super) fn create_environment(
         &self,
-        recipe: &InstallSpec,
-        folder: &str,
+        spec: &InstallSpec,
+        dir: &str,
         create: impl FnOnce(&Path) -> Result<()>,
     ) -> Result<PathBuf> {
-        self.install_with_stamp(recipe, || {
-            let prefix = self.root.join(folder);
+        self.install_with_stamp(spec, || {
+            let prefix = self.root.join(dir);
             if prefix.exists() {
                 std::fs::remove_dir_all(&prefix)?;
             }
@@ -114,23 +114,23 @@ impl ToolStore {
     }
 
     /// Clears the stamp first and writes it last, so an interrupted installation never counts as complete.
-    fn install_with_stamp(&self, recipe: &InstallSpec, install: impl FnOnce() -> Result<()>) -> Result<PathBuf> {
-        let (destination, stamp) = (self.destination(recipe), self.stamp_path(recipe));
+    fn install_with_stamp(&self, spec: &InstallSpec, install: impl FnOnce() -> Result<()>) -> Result<PathBuf> {
+        let (destination, stamp) = (self.destination(spec), self.stamp_path(spec));
         let write =
             |text: &str| std::fs::write(&stamp, text).with_context(|| format!("failed to write {}", stamp.display()));
         write("")?;
         install().with_context(|| format!("failed to create {}", destination.display()))?;
-        write(&recipe.fingerprint)?;
+        write(&spec.fingerprint)?;
         Ok(destination)
     }
 
     /// The absolute path of the installed tool.
-    pub(super) fn destination(&self, recipe: &InstallSpec) -> PathBuf {
-        self.root.join(&recipe.path)
+    pub(super) fn destination(&self, spec: &InstallSpec) -> PathBuf {
+        self.root.join(&spec.path)
     }
 
-    fn stamp_path(&self, recipe: &InstallSpec) -> PathBuf {
-        self.stamps_dir().join(&recipe.name)
+    fn stamp_path(&self, spec: &InstallSpec) -> PathBuf {
+        self.stamps_dir().join(&spec.name)
     }
 }
 
@@ -160,8 +160,8 @@ mod tests {
 
     #[test]
     fn caches_program_until_spec_changes() {
-        let folder = tempfile::tempdir().unwrap();
-        let store = ToolStore::open(&Project::with_root(folder.path())).unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let store = ToolStore::open(&Project::with_root(dir.path())).unwrap();
         assert!(store.cached(&test_spec("a")).is_none());
         for fingerprint in ["a", "b"] {
             let work = store.temp_dir().unwrap();
@@ -177,15 +177,15 @@ mod tests {
 
     #[test]
     fn failed_installation_invalidates_environment() {
-        let folder = tempfile::tempdir().unwrap();
-        let store = ToolStore::open(&Project::with_root(folder.path())).unwrap();
-        let recipe = store.environment_spec("env", "env".into(), "pins");
+        let dir = tempfile::tempdir().unwrap();
+        let store = ToolStore::open(&Project::with_root(dir.path())).unwrap();
+        let spec = store.environment_spec("env", "env".into(), "pins");
         let create = |prefix: &Path| Ok(std::fs::create_dir(prefix)?);
-        let installed = store.create_environment(&recipe, "env", create).unwrap();
-        assert_eq!(store.cached(&recipe), Some(installed));
+        let installed = store.create_environment(&spec, "env", create).unwrap();
+        assert_eq!(store.cached(&spec), Some(installed));
 
-        let failed = store.create_environment(&recipe, "env", |prefix| create(prefix).and_then(|()| bail!("offline")));
+        let failed = store.create_environment(&spec, "env", |prefix| create(prefix).and_then(|()| bail!("offline")));
         assert_eq!(failed.unwrap_err().root_cause().to_string(), "offline");
-        assert_eq!(store.cached(&recipe), None);
+        assert_eq!(store.cached(&spec), None);
     }
 }

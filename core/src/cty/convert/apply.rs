@@ -7,51 +7,51 @@ use super::{ConversionMode, convert, is_convertible, mismatch, null_unknown, pri
 use crate::cty::error::TraversalError;
 use crate::cty::{ObjectType, PathStep, Type, Value, ValueKind, unify};
 
-/// Converts a value to `wanted`. `given` is its declared type, which is dynamic for elements of a dynamic collection.
+/// Converts a value to `target`. `given` is its declared type, which is dynamic for elements of a dynamic collection.
 pub(super) fn apply_conversion(
     value: &Value,
     given: &Type,
-    wanted: &Type,
+    target: &Type,
     mode: ConversionMode,
 ) -> Result<Value, TraversalError> {
-    if given == wanted || *wanted == Type::Dynamic {
+    if given == target || *target == Type::Dynamic {
         return Ok(value.clone());
     }
-    let converted = match null_unknown::convert_null_or_unknown(value, wanted) {
+    let converted = match null_unknown::convert_null_or_unknown(value, target) {
         Some(converted) => converted,
-        None => convert_known(value, given, wanted, mode)?,
+        None => convert_known(value, given, target, mode)?,
     };
     Ok(converted.with_marks(value.marks()))
 }
 
-fn convert_known(value: &Value, given: &Type, wanted: &Type, mode: ConversionMode) -> Result<Value, TraversalError> {
-    match (value.kind(), given, wanted) {
+fn convert_known(value: &Value, given: &Type, target: &Type, mode: ConversionMode) -> Result<Value, TraversalError> {
+    match (value.kind(), given, target) {
         // The concrete type is only available from the value.
-        (_, Type::Dynamic, _) => convert(value, wanted).map_err(|error| {
+        (_, Type::Dynamic, _) => convert(value, target).map_err(|error| {
             let steps = error.path.steps().iter().rev().cloned();
             steps.fold(TraversalError::new(error.message), TraversalError::with_parent)
         }),
-        (ValueKind::Object(attributes), Type::Object(given), Type::Object(wanted)) => {
-            object_to_object(attributes, given, wanted, mode)
+        (ValueKind::Object(attributes), Type::Object(given), Type::Object(target)) => {
+            object_to_object(attributes, given, target, mode)
         }
-        (ValueKind::Tuple(items), Type::Tuple(given), Type::Tuple(wanted)) => {
-            let pairs = given.iter().zip(wanted.iter());
-            Ok(Value::tuple(convert_each(items.iter().zip(pairs), |item, (given, wanted)| {
-                apply_conversion(item, given, wanted, mode)
+        (ValueKind::Tuple(items), Type::Tuple(given), Type::Tuple(target)) => {
+            let pairs = given.iter().zip(target.iter());
+            Ok(Value::tuple(convert_each(items.iter().zip(pairs), |item, (given, target)| {
+                apply_conversion(item, given, target, mode)
             })?))
         }
         (ValueKind::Tuple(items), Type::Tuple(types), Type::List(_) | Type::Set(_)) => {
-            tuple_to_collection(items, types, wanted, mode)
+            tuple_to_collection(items, types, target, mode)
         }
         (ValueKind::List(_, items) | ValueKind::Set(_, items), _, Type::List(_) | Type::Set(_)) => {
-            collection_to_collection(value, items, wanted, mode)
+            collection_to_collection(value, items, target, mode)
         }
-        (ValueKind::Map(element, entries), _, Type::Map(wanted)) => map_to_map(entries, element, wanted, mode),
-        (ValueKind::Map(element, entries), _, Type::Object(wanted)) => map_to_object(entries, element, wanted, mode),
-        (ValueKind::Object(attributes), Type::Object(given), Type::Map(wanted)) => {
-            object_to_map(attributes, given, wanted, mode)
+        (ValueKind::Map(element, entries), _, Type::Map(target)) => map_to_map(entries, element, target, mode),
+        (ValueKind::Map(element, entries), _, Type::Object(target)) => map_to_object(entries, element, target, mode),
+        (ValueKind::Object(attributes), Type::Object(given), Type::Map(target)) => {
+            object_to_map(attributes, given, target, mode)
         }
-        _ => primitive::convert(value, wanted),
+        _ => primitive::convert(value, target),
     }
 }
 
@@ -73,12 +73,12 @@ fn object_to_object(
     mode: ConversionMode,
 ) -> Result<Value, TraversalError> {
     let mut converted = BTreeMap::new();
-    for (name, wanted) in &wanted.attributes {
+    for (name, target) in &wanted.attributes {
         let value = match (attributes.get(name), given.attributes.get(name)) {
-            (Some(value), Some(given)) => apply_conversion(value, given, wanted, mode)
+            (Some(value), Some(given)) => apply_conversion(value, given, target, mode)
                 .map_err(|failure| failure.with_parent(PathStep::Attribute(Arc::clone(name))))?,
             // Only optional attributes may be absent.
-            _ => Value::null(wanted.without_optional()),
+            _ => Value::null(target.without_optional()),
         };
         converted.insert(Arc::clone(name), value);
     }
@@ -88,15 +88,15 @@ fn object_to_object(
 fn tuple_to_collection(
     items: &[Value],
     types: &[Type],
-    wanted: &Type,
+    target: &Type,
     mode: ConversionMode,
 ) -> Result<Value, TraversalError> {
-    let is_set = matches!(wanted, Type::Set(_));
-    let wanted = wanted.element().unwrap_or(&Type::Dynamic);
+    let is_set = matches!(target, Type::Set(_));
+    let target = target.element().unwrap_or(&Type::Dynamic);
     if types.is_empty() {
-        return Ok(new_collection(is_set, wanted.without_optional(), Vec::new()));
+        return Ok(new_collection(is_set, target.without_optional(), Vec::new()));
     }
-    let element = target_element_type(types.iter(), wanted, mode, true)
+    let element = target_element_type(types.iter(), target, mode, true)
         .ok_or_else(|| TraversalError::new("cannot find a common base type for all elements"))?;
     let mut items = convert_each(items.iter().zip(types), |item, given| apply_conversion(item, given, &element, mode))?;
     if !is_set {
@@ -108,11 +108,11 @@ fn tuple_to_collection(
 fn collection_to_collection(
     value: &Value,
     items: &[Value],
-    wanted: &Type,
+    target: &Type,
     mode: ConversionMode,
 ) -> Result<Value, TraversalError> {
-    let is_set = matches!(wanted, Type::Set(_));
-    let wanted = wanted.element().unwrap_or(&Type::Dynamic);
+    let is_set = matches!(target, Type::Set(_));
+    let target = target.element().unwrap_or(&Type::Dynamic);
     let given = match value.kind() {
         ValueKind::List(given, _) | ValueKind::Set(given, _) => given,
         _ => &Type::Dynamic,
@@ -123,13 +123,13 @@ fn collection_to_collection(
         return Ok(Value::unknown(Type::list(given.clone())));
     }
     if items.is_empty() {
-        let element = if *wanted == Type::Dynamic { given.clone() } else { wanted.without_optional() };
+        let element = if *target == Type::Dynamic { given.clone() } else { target.without_optional() };
         return Ok(new_collection(is_set, element, Vec::new()));
     }
     build_collection(
         is_set,
         convert_each(items.iter().zip(std::iter::repeat(given)), |item, given| {
-            apply_conversion(item, given, wanted, mode)
+            apply_conversion(item, given, target, mode)
         })?,
     )
 }
@@ -188,20 +188,20 @@ fn is_collection_or_object(ty: &Type) -> bool {
 fn map_to_map(
     entries: &BTreeMap<Arc<str>, Value>,
     given: &Type,
-    wanted: &Type,
+    target: &Type,
     mode: ConversionMode,
 ) -> Result<Value, TraversalError> {
     if entries.is_empty() {
-        let element = if *wanted == Type::Dynamic { given.clone() } else { wanted.without_optional() };
+        let element = if *target == Type::Dynamic { given.clone() } else { target.without_optional() };
         return Ok(ValueKind::Map(element, Arc::default()).into());
     }
     let mut converted = BTreeMap::new();
     for (key, value) in entries {
-        let value = apply_conversion(value, given, wanted, mode)
+        let value = apply_conversion(value, given, target, mode)
             .map_err(|failure| failure.with_parent(PathStep::Key(Arc::clone(key))))?;
         converted.insert(Arc::clone(key), value);
     }
-    if is_collection_or_object(wanted) {
+    if is_collection_or_object(target) {
         unify_elements(converted.values_mut(), ConversionMode::Safe)?;
     }
     build_map(converted, "element")
@@ -210,13 +210,13 @@ fn map_to_map(
 fn object_to_map(
     attributes: &BTreeMap<Arc<str>, Value>,
     given: &ObjectType,
-    wanted: &Type,
+    target: &Type,
     mode: ConversionMode,
 ) -> Result<Value, TraversalError> {
     if attributes.is_empty() {
-        return Ok(ValueKind::Map(wanted.without_optional(), Arc::default()).into());
+        return Ok(ValueKind::Map(target.without_optional(), Arc::default()).into());
     }
-    let element = target_element_type(given.attributes.values(), wanted, mode, false)
+    let element = target_element_type(given.attributes.values(), target, mode, false)
         .ok_or_else(|| TraversalError::new("cannot find a common base type for all elements"))?;
     let mut converted = BTreeMap::new();
     for ((name, value), given) in attributes.iter().zip(given.attributes.values()) {

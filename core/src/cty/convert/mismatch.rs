@@ -4,9 +4,9 @@ use super::{ConversionMode, is_convertible};
 use crate::cty::{ObjectType, Type};
 
 /// The reason. Only meaningful for types without a conversion.
-pub(super) fn mismatch_message(given: &Type, wanted: &Type) -> String {
-    match (given, wanted) {
-        (Type::Object(given), Type::Object(wanted)) => object_mismatch(given, wanted),
+pub(super) fn mismatch_message(given: &Type, target: &Type) -> String {
+    match (given, target) {
+        (Type::Object(given), Type::Object(target)) => object_mismatch(given, target),
         (Type::Tuple(_), Type::List(element)) if **element == Type::Dynamic => {
             "all list elements must have the same type".to_owned()
         }
@@ -24,23 +24,23 @@ pub(super) fn mismatch_message(given: &Type, wanted: &Type) -> String {
             let parts = given.attributes.iter().map(|(name, ty)| (format!("{name:?}"), ty));
             element_mismatch(parts, element)
         }
-        (Type::List(given) | Type::Set(given), Type::List(wanted)) => {
-            format!("incorrect list element type: {}", mismatch_message(given, wanted))
+        (Type::List(given) | Type::Set(given), Type::List(target)) => {
+            format!("incorrect list element type: {}", mismatch_message(given, target))
         }
-        (Type::List(given) | Type::Set(given), Type::Set(wanted)) => {
-            format!("incorrect set element type: {}", mismatch_message(given, wanted))
+        (Type::List(given) | Type::Set(given), Type::Set(target)) => {
+            format!("incorrect set element type: {}", mismatch_message(given, target))
         }
-        (Type::Map(given), Type::Map(wanted)) => {
-            format!("incorrect map element type: {}", mismatch_message(given, wanted))
+        (Type::Map(given), Type::Map(target)) => {
+            format!("incorrect map element type: {}", mismatch_message(given, target))
         }
-        (given, wanted) if should_show_actual_type(given, wanted) => {
+        (given, target) if should_show_actual_type(given, target) => {
             format!(
                 "{} required, but have {}",
-                friendly_name(wanted, FriendlyNameMode::Type),
+                friendly_name(target, FriendlyNameMode::Type),
                 friendly_name(given, FriendlyNameMode::Type)
             )
         }
-        (_, wanted) => format!("{} required", friendly_name(wanted, FriendlyNameMode::Constraint)),
+        (_, target) => format!("{} required", friendly_name(target, FriendlyNameMode::Constraint)),
     }
 }
 
@@ -59,10 +59,10 @@ fn object_mismatch(given: &ObjectType, wanted: &ObjectType) -> String {
         [names @ .., last] => return format!("attributes {}, and {last} are required", names.join(", ")),
     }
     let first_without = |mode: ConversionMode| {
-        wanted.attributes.iter().find_map(|(name, wanted)| {
+        wanted.attributes.iter().find_map(|(name, target)| {
             let given = given.attributes.get(name)?;
-            (!is_convertible(given, wanted, mode))
-                .then(|| format!("attribute {name:?}: {}", mismatch_message(given, wanted)))
+            (!is_convertible(given, target, mode))
+                .then(|| format!("attribute {name:?}: {}", mismatch_message(given, target)))
         })
     };
     first_without(ConversionMode::Unsafe)
@@ -72,20 +72,20 @@ fn object_mismatch(given: &ObjectType, wanted: &ObjectType) -> String {
 
 fn element_mismatch<'t>(mut parts: impl Iterator<Item = (String, &'t Type)>, element: &Type) -> String {
     match parts.find(|(_, part)| !is_convertible(part, element, ConversionMode::Unsafe)) {
-        Some((place, part)) => format!("element {place}: {}", mismatch_message(part, element)),
+        Some((location, part)) => format!("element {location}: {}", mismatch_message(part, element)),
         None => format!("all elements must be {}", friendly_name(element, FriendlyNameMode::Constraint)),
     }
 }
 
 /// Whether to name the actual type. It is omitted if another value of that type could convert.
-fn should_show_actual_type(given: &Type, wanted: &Type) -> bool {
-    if given.is_collection() && wanted.is_collection() {
+fn should_show_actual_type(given: &Type, target: &Type) -> bool {
+    if given.is_collection() && target.is_collection() {
         return false;
     }
-    given.is_primitive() != wanted.is_primitive()
-        || *wanted == Type::String
-        || matches!((given, wanted), (Type::Number, Type::Bool) | (Type::Bool, Type::Number))
-        || matches!((given, wanted), (Type::Tuple(_), Type::Object(_)))
+    given.is_primitive() != target.is_primitive()
+        || *target == Type::String
+        || matches!((given, target), (Type::Number, Type::Bool) | (Type::Bool, Type::Number))
+        || matches!((given, target), (Type::Tuple(_), Type::Object(_)))
 }
 
 /// Whether a name describes an actual type or a constraint.

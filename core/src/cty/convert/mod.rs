@@ -52,46 +52,46 @@ pub fn convert(value: &Value, ty: &Type) -> Result<Value, ConvertError> {
     })
 }
 
-/// Whether values of `given` convert to `wanted`; a type converts to itself.
-pub(super) fn is_convertible(given: &Type, wanted: &Type, mode: ConversionMode) -> bool {
-    if given == wanted {
+/// Whether values of `given` convert to `target`; a type converts to itself.
+pub(super) fn is_convertible(given: &Type, target: &Type, mode: ConversionMode) -> bool {
+    if given == target {
         return true;
     }
     let is_unsafe = mode == ConversionMode::Unsafe;
-    match (given, wanted) {
+    match (given, target) {
         (_, Type::Dynamic) => true,
         // The concrete type is only available from the value.
         (Type::Dynamic, _) => is_unsafe,
         (Type::Number | Type::Bool, Type::String) => true,
         (Type::String, Type::Number | Type::Bool) => is_unsafe,
-        (Type::Object(given), Type::Object(wanted)) => {
-            wanted.attributes.iter().all(|(name, wanted_type)| match given.attributes.get(name) {
+        (Type::Object(given), Type::Object(target)) => {
+            target.attributes.iter().all(|(name, wanted_type)| match given.attributes.get(name) {
                 Some(given_type) => is_convertible(given_type, wanted_type, mode),
-                None => wanted.optional.contains(name),
+                None => target.optional.contains(name),
             })
         }
-        (Type::Tuple(given), Type::Tuple(wanted)) => {
-            given.len() == wanted.len()
-                && given.iter().zip(wanted.iter()).all(|(given, wanted)| is_convertible(given, wanted, mode))
+        (Type::Tuple(given), Type::Tuple(target)) => {
+            given.len() == target.len()
+                && given.iter().zip(target.iter()).all(|(given, target)| is_convertible(given, target, mode))
         }
-        (Type::List(given), Type::List(wanted))
-        | (Type::Set(given), Type::List(wanted) | Type::Set(wanted))
-        | (Type::Map(given), Type::Map(wanted)) => is_convertible(given, wanted, mode),
+        (Type::List(given), Type::List(target))
+        | (Type::Set(given), Type::List(target) | Type::Set(target))
+        | (Type::Map(given), Type::Map(target)) => is_convertible(given, target, mode),
         // A set loses the order of a list.
-        (Type::List(given), Type::Set(wanted)) => is_unsafe && is_convertible(given, wanted, mode),
-        (Type::Tuple(given), Type::List(wanted) | Type::Set(wanted)) => {
-            given.is_empty() || target_element_type(given.iter(), wanted, mode, true).is_some()
+        (Type::List(given), Type::Set(target)) => is_unsafe && is_convertible(given, target, mode),
+        (Type::Tuple(given), Type::List(target) | Type::Set(target)) => {
+            given.is_empty() || target_element_type(given.iter(), target, mode, true).is_some()
         }
-        (Type::Object(given), Type::Map(wanted)) => {
-            given.attributes.is_empty() || target_element_type(given.attributes.values(), wanted, mode, false).is_some()
+        (Type::Object(given), Type::Map(target)) => {
+            given.attributes.is_empty() || target_element_type(given.attributes.values(), target, mode, false).is_some()
         }
         // A map may lack attributes. Optional attributes are checked only if the map has them.
-        (Type::Map(given), Type::Object(wanted)) => {
+        (Type::Map(given), Type::Object(target)) => {
             is_unsafe
-                && wanted
+                && target
                     .attributes
                     .iter()
-                    .all(|(name, ty)| is_convertible(given, ty, mode) || wanted.optional.contains(name))
+                    .all(|(name, ty)| is_convertible(given, ty, mode) || target.optional.contains(name))
         }
         _ => false,
     }
@@ -101,13 +101,13 @@ pub(super) fn is_convertible(given: &Type, wanted: &Type, mode: ConversionMode) 
 /// the parts. `None` if there is no such type. With `settled` a dynamic result counts only if all parts are dynamic.
 fn target_element_type<'t>(
     parts: impl Iterator<Item = &'t Type> + Clone,
-    wanted: &Type,
+    target: &Type,
     mode: ConversionMode,
     settled: bool,
 ) -> Option<Type> {
-    let element = match wanted {
+    let element = match target {
         Type::Dynamic => super::unify::unify_iter(parts.clone(), mode)?,
-        wanted => wanted.clone(),
+        target => target.clone(),
     };
     if settled && element == Type::Dynamic && parts.clone().any(|part| *part != Type::Dynamic) {
         return None;

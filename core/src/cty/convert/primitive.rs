@@ -4,8 +4,8 @@ use crate::cty::error::TraversalError;
 use crate::cty::{Number, NumberError, Type, Value, ValueKind};
 
 /// A known primitive as another primitive type.
-pub(super) fn convert(value: &Value, wanted: &Type) -> Result<Value, TraversalError> {
-    match (value.kind(), wanted) {
+pub(super) fn convert(value: &Value, target: &Type) -> Result<Value, TraversalError> {
+    match (value.kind(), target) {
         (ValueKind::Number(number), Type::String) => Ok(Value::string(number.to_string())),
         (ValueKind::Bool(value), Type::String) => Ok(Value::string(if *value { "true" } else { "false" })),
         (ValueKind::String(text), Type::Number) => {

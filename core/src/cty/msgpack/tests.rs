@@ -166,8 +166,8 @@ fn encode_rejects_type_mismatches() {
     assert_eq!(failure(Value::object::<&str>([]), object.clone()), "missing attribute \"a\"");
     let extra = Value::object([("a", Value::string("")), ("b", Value::string(""))]);
     assert_eq!(failure(extra, object.clone()), "unsupported attribute \"b\"");
-    let wrong = Value::tuple([Value::object([("a", Value::bool(true))])]);
-    assert_eq!(failure(wrong, Type::tuple([object])), "[0].a: string required, but received bool");
+    let invalid = Value::tuple([Value::object([("a", Value::bool(true))])]);
+    assert_eq!(failure(invalid, Type::tuple([object])), "[0].a: string required, but received bool");
 }
 
 #[test]

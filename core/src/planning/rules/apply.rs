@@ -13,48 +13,48 @@ use crate::schema::{Block, NestedBlock, Nesting};
 /// refinements. Terraform skips this check for deletes and for responses with errors.
 #[must_use]
 pub fn apply_result(block: &Block, planned: &Value, actual: &Value) -> Vec<Violation> {
-    let mut found = CompatibilityChecker { rule: Rule::AppliedAsPlanned, found: ViolationCollector::default() };
+    let mut found = CompatibilityChecker { rule: Rule::AppliedAsPlanned, collector: ViolationCollector::default() };
     found.check_block(block, planned, actual);
-    found.found.violations
+    found.collector.violations
 }
 
 /// Checks the apply-time plan against the original. The action must match, except that an update may become a no-op.
 /// Known values must not change, and unknown values may become known.
 #[must_use]
 pub fn final_plan(block: &Block, first: (Action, &Value), last: (Action, &Value)) -> Vec<Violation> {
-    let mut found = CompatibilityChecker { rule: Rule::FinalPlan, found: ViolationCollector::default() };
+    let mut found = CompatibilityChecker { rule: Rule::FinalPlan, collector: ViolationCollector::default() };
     if first.0 != last.0 && (first.0, last.0) != (Action::Update, Action::NoOp) {
         found.add(format!("the planned action changed from {} to {}", first.0, last.0));
     }
     found.check_block(block, first.1, last.1);
-    found.found.violations
+    found.collector.violations
 }
 
 struct CompatibilityChecker {
     rule: Rule,
-    found: ViolationCollector,
+    collector: ViolationCollector,
 }
 
 impl CompatibilityChecker {
     fn add(&mut self, message: impl Into<String>) {
-        self.found.add(self.rule, message);
+        self.collector.add(self.rule, message);
     }
 
     fn with_step(&mut self, step: PathStep, check: impl FnOnce(&mut Self)) {
-        self.found.path.push(step);
+        self.collector.path.push(step);
         check(self);
-        self.found.path.pop();
+        self.collector.path.pop();
     }
 
     /// Runs `check` and returns its violations without recording them.
     fn capture_violations(&mut self, check: impl FnOnce(&mut Self)) -> Vec<Violation> {
-        let before = self.found.violations.len();
+        let before = self.collector.violations.len();
         check(self);
-        self.found.violations.split_off(before)
+        self.collector.violations.split_off(before)
     }
 
     fn check_block(&mut self, block: &Block, planned: &Value, actual: &Value) {
-        let whole = if self.found.path.is_root() { "root object " } else { "" };
+        let whole = if self.collector.path.is_root() { "root object " } else { "" };
         match (planned.is_null(), actual.is_null()) {
             (true, false) => return self.add(format!("{whole}was absent, but now present")),
             (false, true) => return self.add(format!("{whole}was present, but now absent")),
@@ -71,7 +71,7 @@ impl CompatibilityChecker {
                 match (violations.is_empty(), secret) {
                     (true, _) => {}
                     (false, true) => found.add("inconsistent values for sensitive attribute"),
-                    (false, false) => found.found.violations.extend(violations),
+                    (false, false) => found.collector.violations.extend(violations),
                 }
             });
         }
@@ -207,14 +207,14 @@ impl CompatibilityChecker {
         let is_displaced = |(index, _): &(usize, _)| in_place.get(*index) != Some(&true);
         let hide = |element: &Value| block.map_or_else(|| element.clone(), |block| mark_sensitive(block, element));
         let candidates = compatible_candidates(block, &planned, &actual);
-        let before = self.found.violations.len();
+        let before = self.collector.violations.len();
         for (index, element) in planned.iter().enumerate().filter(is_displaced) {
             if !candidates.of(index).any(|at| self.is_compatible(block, element, actual[at])) {
                 let element = hide(element);
                 self.add(format!("planned set element {element:?} does not correlate with any element in actual"));
             }
         }
-        if self.found.violations.len() > before {
+        if self.collector.violations.len() > before {
             // The reverse check would report the same mismatch.
             return;
         }
@@ -277,9 +277,9 @@ fn satisfies_length_bounds(refinement: &Refinement, actual: &Value) -> bool {
     if !matches!(actual.kind(), ValueKind::List(..) | ValueKind::Set(..) | ValueKind::Map(..)) {
         return true;
     }
-    let most = element_count(actual) as u64;
+    let max = element_count(actual) as u64;
     // Unknown elements of a set may still turn out to be equal.
     let certain = !matches!(actual.kind(), ValueKind::Set(..)) || actual.is_wholly_known();
-    let least = if certain { most } else { most.min(1) };
-    refinement.length_min.is_none_or(|bound| most >= bound) && refinement.length_max.is_none_or(|bound| least <= bound)
+    let least = if certain { max } else { max.min(1) };
+    refinement.length_min.is_none_or(|bound| max >= bound) && refinement.length_max.is_none_or(|bound| least <= bound)
 }

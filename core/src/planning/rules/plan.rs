@@ -124,9 +124,9 @@ impl ViolationCollector {
             // Set elements cannot be correlated, so check only their count, allowing for unknown elements that may
             // merge.
             Nesting::Set => {
-                let (least, most) = length_bounds(planned);
+                let (least, max) = length_bounds(planned);
                 let (config_least, config_most) = length_bounds(config);
-                if config.is_known() && (config_most < least || config_least > most) {
+                if config.is_known() && (config_most < least || config_least > max) {
                     self.report_count_mismatch(RULE, config, planned);
                 }
             }
@@ -229,8 +229,8 @@ fn element_count(value: &Value) -> usize {
 
 /// The minimum and maximum final length of a set, whose unknown elements may merge.
 fn length_bounds(set: &Value) -> (usize, usize) {
-    let most = element_count(set);
-    if set.is_wholly_known() { (most, most) } else { (most.min(1), most) }
+    let max = element_count(set);
+    if set.is_wholly_known() { (max, max) } else { (max.min(1), max) }
 }
 
 /// The corresponding element of another value: null if missing, unknown if that value is unknown.

@@ -95,10 +95,10 @@ fn enforces_refinements() {
         (Type::list(Type::String), lengths.clone(), list(0), false),
         (Type::list(Type::String), lengths, list(3), false),
     ];
-    for (ty, refinement, actual, fits) in cases {
+    for (ty, refinement, actual, matches) in cases {
         let planned = Value::unknown_refined(ty, refinement);
         let found = check_value(&planned, &actual);
-        assert_eq!(found.is_empty(), fits, "{planned:?} became {actual:?}: {found:?}");
+        assert_eq!(found.is_empty(), matches, "{planned:?} became {actual:?}: {found:?}");
     }
 }
 

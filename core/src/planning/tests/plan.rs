@@ -71,14 +71,14 @@ fn checks_nested_attributes() {
     let one_item = |nesting, name| wrap_value(&items(nesting, [item(string(name), null_string())]));
     let two_items =
         |nesting| wrap_value(&items(nesting, [item(string("a"), null_string()), item(string("b"), null_string())]));
-    for (nesting, place) in [(Nesting::List, "x[0]"), (Nesting::Map, "x[\"a\"]"), (Nesting::Single, "x")] {
+    for (nesting, location) in [(Nesting::List, "x[0]"), (Nesting::Map, "x[\"a\"]"), (Nesting::Single, "x")] {
         let schema = block(vec![nested_attribute("x", nesting, "o", item_attributes())], Vec::new());
         let prior = wrap_value(&Value::null(nesting.wrap(item_type())));
         let config = one_item(nesting, "a");
         let computed = wrap_value(&items(nesting, [item(string("a"), unknown_string())]));
         assert_eq!(check(&schema, &prior, &config, &computed), [""; 0], "{nesting:?}");
         let wrong = check(&schema, &prior, &config, &one_item(nesting, "z"));
-        assert_eq!(wrong, [format!("R3 {place}.name: planned value \"z\" does not match config value \"a\"")]);
+        assert_eq!(wrong, [format!("R3 {location}.name: planned value \"z\" does not match config value \"a\"")]);
         let unknown = wrap_value(&Value::unknown(nesting.wrap(item_type())));
         assert_eq!(check(&schema, &prior, &config, &unknown), ["R4 x: planned unknown for configured value"]);
         assert_eq!(check(&schema, &prior, &config, &prior), ["R4 x: planned for absence but config wants existence"]);

@@ -30,9 +30,9 @@ fn checks_type_conformance() {
         assert_eq!(format_violations(&object_conforms(&schema(), &value)), wrong, "{value:?}");
     }
     let deep = block(vec![attribute("x", Type::list(Type::object([("n", Type::Number)])), "o")], Vec::new());
-    let wrong = object([("x", Value::list(Type::Dynamic, [object([("n", string("1"))])]))]);
+    let invalid = object([("x", Value::list(Type::Dynamic, [object([("n", string("1"))])]))]);
     assert_eq!(
-        format_violations(&object_conforms(&deep, &wrong)),
+        format_violations(&object_conforms(&deep, &invalid)),
         ["R1 x[0].n: number is required, but received string"]
     );
 }
@@ -46,8 +46,8 @@ fn checks_nested_block_types() {
     let dynamic = vec![attribute("any", Type::Dynamic, "o")];
     let tuple = object([("x", Value::tuple([object([("any", string("a"))]), object([("any", Value::bool(true))])]))]);
     assert_eq!(format_violations(&object_conforms(&with(Nesting::List, dynamic.clone()), &tuple)), [""; 0]);
-    let wrong = object([("x", Value::tuple([object([("other", string("a"))])]))]);
-    assert_eq!(object_conforms(&with(Nesting::List, dynamic), &wrong).len(), 2);
+    let invalid = object([("x", Value::tuple([object([("other", string("a"))])]))]);
+    assert_eq!(object_conforms(&with(Nesting::List, dynamic), &invalid).len(), 2);
 }
 
 #[test]

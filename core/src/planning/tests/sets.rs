@@ -21,14 +21,14 @@ pub(in crate::planning) fn count_comparison() {
 }
 
 /// Makes some parts null or unknown, and shortens some collections.
-fn mutate_value(value: &Value, dice: &mut impl Iterator<Item = u8>) -> Value {
-    let kept = match dice.next() {
+fn mutate_value(value: &Value, choices: &mut impl Iterator<Item = u8>) -> Value {
+    let kept = match choices.next() {
         Some(0) => return Value::null(value.ty()),
         Some(1) => return Value::unknown(value.ty()),
         Some(2) if value.ty().element().is_some() => 1,
         _ => usize::MAX,
     };
-    with_elements(value, value.children().take(kept).map(|child| mutate_value(child, dice)).collect())
+    with_elements(value, value.children().take(kept).map(|child| mutate_value(child, choices)).collect())
 }
 
 /// A schema and two collections of its values, many of which nearly match.
@@ -36,9 +36,9 @@ fn any_element_sets() -> impl Strategy<Value = (Block, [Vec<Value>; 2])> {
     let seeds = any_schema(1).prop_flat_map(|schema| {
         (vec(any_block_value(&schema, ValueSource::State), 2), vec(0..24_u8, 199), Just(schema))
     });
-    seeds.prop_map(|(seeds, dice, schema)| {
-        let mut dice = dice.into_iter().cycle();
-        (schema, [(); 2].map(|()| seeds.iter().cycle().take(8).map(|seed| mutate_value(seed, &mut dice)).collect()))
+    seeds.prop_map(|(seeds, choices, schema)| {
+        let mut choices = choices.into_iter().cycle();
+        (schema, [(); 2].map(|()| seeds.iter().cycle().take(8).map(|seed| mutate_value(seed, &mut choices)).collect()))
     })
 }
 

@@ -1,7 +1,7 @@
 //! Starts a script's process with the transport that the script needs.
 
 use super::ScriptEntry;
-use crate::command::{Mode, arguments_with_flags};
+use crate::command::{RunMode, arguments_with_flags};
 use crate::error::ScriptErrorKind;
 use crate::http::Transport;
 use crate::imports::script_arguments;
@@ -48,7 +48,7 @@ impl ScriptEntry {
         let watcher = || Arc::clone(watcher);
         if speaks_http {
             return ScriptProcess::start_http(
-                self.prepare_launch(Mode::Serve, starting, activity).await?,
+                self.prepare_launch(RunMode::Serve, starting, activity).await?,
                 limits,
                 log(),
                 watcher(),
@@ -56,8 +56,13 @@ impl ScriptEntry {
             .await;
         }
         let version = self.current_stamp().ok();
-        match ScriptProcess::start(self.prepare_launch(Mode::Run, starting, activity).await?, limits, log(), watcher())
-            .await
+        match ScriptProcess::start(
+            self.prepare_launch(RunMode::Run, starting, activity).await?,
+            limits,
+            log(),
+            watcher(),
+        )
+        .await
         {
             Err(kind) if self.spec.transport == Transport::Auto && kind.is_http_script() => {
                 starting.log(
@@ -67,7 +72,7 @@ impl ScriptEntry {
                 );
                 *self.served.lock() = version;
                 ScriptProcess::start_http(
-                    self.prepare_launch(Mode::Serve, starting, activity).await?,
+                    self.prepare_launch(RunMode::Serve, starting, activity).await?,
                     limits,
                     log(),
                     watcher(),
@@ -86,7 +91,7 @@ impl ScriptEntry {
 
     async fn prepare_launch(
         &self,
-        mode: Mode,
+        mode: RunMode,
         log: &Arc<dyn LogSink>,
         activity: &Arc<ProcessActivity>,
     ) -> Result<LaunchSpec, ScriptErrorKind> {
@@ -97,7 +102,7 @@ impl ScriptEntry {
         Ok(LaunchSpec {
             program,
             arguments,
-            working_directory: self.working_directory.clone(),
+            working_dir: self.working_dir.clone(),
             permissions: self.spec.permissions.clone(),
             inherited: self.spec.inherited.clone(),
             environment: [environment, &self.spec.environment].concat(),
@@ -107,14 +112,14 @@ impl ScriptEntry {
     }
 
     /// Deno's arguments, and the environment variables that they need.
-    async fn command_line(&self, mode: Mode, deno: &Path) -> io::Result<(Vec<OsString>, &[(OsString, OsString)])> {
-        let Self { location, configuration, working_directory: directory, spec, .. } = self;
+    async fn command_line(&self, mode: RunMode, deno: &Path) -> io::Result<(Vec<OsString>, &[(OsString, OsString)])> {
+        let Self { location, configuration, working_dir: dir, spec, .. } = self;
         let Some(release) = location.file().and_then(ReleaseDir::containing) else {
-            return Ok((script_arguments(mode, location, configuration, &spec.permissions, directory)?, &[]));
+            return Ok((script_arguments(mode, location, configuration, &spec.permissions, dir)?, &[]));
         };
         let prepare = || release.prepare(deno, configuration, std::slice::from_ref(location), cache_folder());
         let prepared = self.release.get_or_try_init(prepare).await?;
-        let flags = [spec.permissions.flags(directory), prepared.flags.clone()].concat();
+        let flags = [spec.permissions.flags(dir), prepared.flags.clone()].concat();
         Ok((arguments_with_flags(mode, location, &prepared.configuration, flags), &prepared.environment))
     }
 

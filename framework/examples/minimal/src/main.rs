@@ -50,8 +50,8 @@ impl Resource for Notes {
     }
 }
 
-pub(crate) fn provider(directory: PathBuf) -> ProviderBuilder {
-    ProviderBuilder::new("minimal").add_resource("minimal_note", Notes(directory))
+pub(crate) fn provider(dir: PathBuf) -> ProviderBuilder {
+    ProviderBuilder::new("minimal").add_resource("minimal_note", Notes(dir))
 }
 
 fn main() -> ExitCode {

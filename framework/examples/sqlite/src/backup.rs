@@ -40,7 +40,7 @@ fn run_backup(
     let mut target = Connection::open(&copy.to)?;
     let backup = Backup::new(database, &mut target)?;
     let pages = copy.pages_per_step.unwrap_or(100).max(1);
-    let unfinished = |why: &str| DatabaseError::Refused(format!("{why} before {} was complete", copy.to));
+    let unfinished = |reason: &str| DatabaseError::Refused(format!("{reason} before {} was complete", copy.to));
     loop {
         if call.cancellation().is_cancelled() {
             return Err(unfinished("the backup was cancelled"));

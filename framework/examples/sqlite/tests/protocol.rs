@@ -13,14 +13,14 @@ use serde_json::{Value as Json, json};
 const PROVIDER_BIN: &str = env!("CARGO_BIN_EXE_terraform-provider-sqlite");
 
 /// A database with a table whose column `pin` holds a secret.
-fn create_database(folder: &Path) -> Connection {
-    let database = Connection::open(folder.join("library.db")).unwrap();
+fn create_database(dir: &Path) -> Connection {
+    let database = Connection::open(dir.join("library.db")).unwrap();
     database.execute_batch("CREATE TABLE books (id INTEGER PRIMARY KEY, title TEXT, pin TEXT)").unwrap();
     database
 }
 
-fn call_plan(folder: &Path) -> CallInputs {
-    let path = |name: &str| folder.join(name).to_string_lossy().into_owned();
+fn call_plan(dir: &Path) -> CallInputs {
+    let path = |name: &str| dir.join(name).to_string_lossy().into_owned();
     let values = json!({ "type": ["object", { "title": "string" }], "value": { "title": "One" } });
     CallInputs {
         provider: json!({ "file": path("library.db"), "token_lifetime": 600 }),
@@ -37,10 +37,10 @@ fn call_plan(folder: &Path) -> CallInputs {
 }
 
 /// Asserts that each RPC's response contains the given text.
-fn assert_responses_contain(answers: &CallResults, expected: &[(&str, &str)]) {
+fn assert_responses_contain(results: &CallResults, expected: &[(&str, &str)]) {
     for (name, part) in expected {
-        let answer = answers[name].as_ref().unwrap();
-        assert!(answer.text.contains(part), "{name}: {answer:?}");
+        let result = results[name].as_ref().unwrap();
+        assert!(result.text.contains(part), "{name}: {result:?}");
     }
 }
 
@@ -48,21 +48,21 @@ fn assert_responses_contain(answers: &CallResults, expected: &[(&str, &str)]) {
 /// tables do.
 #[tokio::test]
 async fn serves_component_rpcs() {
-    let folder = tempfile::tempdir().unwrap();
-    let database = create_database(folder.path());
+    let dir = tempfile::tempdir().unwrap();
+    let database = create_database(dir.path());
     // For a row to be there still when rows are listed.
     database.execute_batch("INSERT INTO books (id, title, pin) VALUES (7, 'Seven', 'canary')").unwrap();
     let plugin = PluginProcess::start(PROVIDER_BIN).await;
-    let script = CallInputs { import_id: "books/7:title", ..call_plan(folder.path()) };
-    let answers = call_every_procedure(&plugin, &script).await;
-    for (name, answer) in &answers {
-        let answer = answer.as_ref().unwrap_or_else(|status| panic!("{name}: {status}"));
-        assert_eq!(answer.failed, *name == "MoveResourceState", "{name}: {answer:#?}");
-        let shown = answer.text.contains("canary");
-        assert!(!shown || *name == "UpgradeResourceState from version 0", "{name} shows the secret: {answer:#?}");
+    let script = CallInputs { import_id: "books/7:title", ..call_plan(dir.path()) };
+    let results = call_every_procedure(&plugin, &script).await;
+    for (name, result) in &results {
+        let result = result.as_ref().unwrap_or_else(|status| panic!("{name}: {status}"));
+        assert_eq!(result.failed, *name == "MoveResourceState", "{name}: {result:#?}");
+        let shown = result.text.contains("canary");
+        assert!(!shown || *name == "UpgradeResourceState from version 0", "{name} shows the secret: {result:#?}");
     }
     assert_responses_contain(
-        &answers,
+        &results,
         &[
             ("GetMetadata", "sqlite_backup"),
             ("GetProviderSchema", "author"),
@@ -78,9 +78,9 @@ async fn serves_component_rpcs() {
             ("GetStates", "default"),
         ],
     );
-    let progress = &answers["InvokeAction"].as_ref().unwrap().said;
+    let progress = &results["InvokeAction"].as_ref().unwrap().messages;
     assert!(progress.len() > 2 && progress[0].starts_with("1 of "), "{progress:?}");
-    let copied: i64 = Connection::open(folder.path().join("copy.db"))
+    let copied: i64 = Connection::open(dir.path().join("copy.db"))
         .unwrap()
         .query_row("SELECT count(*) FROM books", [], |row| row.get(0))
         .unwrap();
@@ -94,19 +94,19 @@ async fn serves_component_rpcs() {
 /// The same for a resource that takes over objects and has states of an older version.
 #[tokio::test]
 async fn serves_table_move_and_upgrade_rpcs() {
-    let folder = tempfile::tempdir().unwrap();
-    drop(create_database(folder.path()));
+    let dir = tempfile::tempdir().unwrap();
+    drop(create_database(dir.path()));
     let plugin = PluginProcess::start(PROVIDER_BIN).await;
     let column = json!({ "type": "text", "required": null, "default": null });
     let input = json!({ "type": "string", "value": "books" });
     let script = CallInputs {
-        provider: call_plan(folder.path()).provider,
+        provider: call_plan(dir.path()).provider,
         resource: Some(("sqlite_table", json!({ "name": "others", "columns": { "title": column } }))),
         import_id: "books",
         moved: Some(("terraform_data", json!({ "id": "8a0e", "input": input }))),
         ..CallInputs::default()
     };
-    let answers = call_every_procedure(&plugin, &script).await;
+    let results = call_every_procedure(&plugin, &script).await;
     for name in [
         "ValidateResourceConfig",
         "PlanResourceChange",
@@ -118,16 +118,16 @@ async fn serves_table_move_and_upgrade_rpcs() {
         "MoveResourceState",
         "ApplyResourceChange of a deletion",
     ] {
-        let answer = answers[name].as_ref().unwrap();
-        assert!(!answer.failed, "{name}: {answer:#?}");
+        let result = results[name].as_ref().unwrap();
+        assert!(!result.failed, "{name}: {result:#?}");
     }
-    assert_responses_contain(&answers, &[("ImportResourceState", "books"), ("MoveResourceState", "books")]);
+    assert_responses_contain(&results, &[("ImportResourceState", "books"), ("MoveResourceState", "books")]);
 }
 
 /// Validates and replaces nondeterministic values.
-fn normalize_responses(mut answers: Json) -> Json {
+fn normalize_responses(mut responses: Json) -> Json {
     let mut replace = |pointer: &str, is_right: fn(&str) -> bool| {
-        let value = answers.pointer_mut(pointer).unwrap_or_else(|| panic!("no {pointer}"));
+        let value = responses.pointer_mut(pointer).unwrap_or_else(|| panic!("no {pointer}"));
         let text = value.as_str().unwrap();
         assert!(is_right(text), "{pointer}: {text}");
         *value = json!("(another each time)");
@@ -138,22 +138,22 @@ fn normalize_responses(mut answers: Json) -> Json {
     replace("/OpenEphemeralResource/renew_at", is_moment);
     replace("/RenewEphemeralResource/renew_at", is_moment);
     replace("/LockState/lock_id", is_hexadecimal);
-    answers
+    responses
 }
 
 /// The same test with Terraform's Go libraries and AutoMTLS. Set `UPDATE_EXPECT` to update the snapshot.
 #[tokio::test]
 async fn go_host_responses_match_snapshot() {
-    let folder = tempfile::tempdir().unwrap();
-    drop(create_database(folder.path()));
+    let dir = tempfile::tempdir().unwrap();
+    drop(create_database(dir.path()));
     let build = Path::new(env!("CARGO_TARGET_TMPDIR")).join("go-host-of-sqlite");
     let arguments = ["-plugin", PROVIDER_BIN, "-provider", "sqlite", "-protocol", "6"];
-    let answers = normalize_responses(go_host::collect_responses(&build, &arguments, folder.path()).await);
+    let responses = normalize_responses(go_host::collect_responses(&build, &arguments, dir.path()).await);
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/go_host_answers.json");
     if std::env::var_os("UPDATE_EXPECT").is_some() {
-        std::fs::write(&file, serde_json::to_string_pretty(&answers).unwrap() + "\n").unwrap();
+        std::fs::write(&file, serde_json::to_string_pretty(&responses).unwrap() + "\n").unwrap();
     }
     let expected = serde_json::from_str(&std::fs::read_to_string(file).unwrap()).unwrap();
-    let differences = go_host::mismatched_procedures(&answers, &expected);
+    let differences = go_host::mismatched_procedures(&responses, &expected);
     assert!(differences.is_empty(), "{differences:#?}");
 }

@@ -15,28 +15,28 @@ async fn apply(
 
 #[tokio::test]
 async fn replans_create_before_apply() {
-    let (step, asked) = apply(FakeProvider::default(), "a", None).await;
+    let (step, requested) = apply(FakeProvider::default(), "a", None).await;
     let created = step.value.unwrap();
     assert_eq!(created.value, thing_value("a", Value::string("1")));
     assert_eq!((created.private, created.tainted), (Bytes::from_static(b"stored"), false));
     let twice = [r#"validate "a""#, r#"plan nothing to "a""#];
     let expected: Vec<&str> = twice.into_iter().chain(twice).chain([r#"apply nothing to "a" with "+""#]).collect();
-    assert_eq!(asked, expected);
+    assert_eq!(requested, expected);
 }
 
 #[tokio::test]
 async fn no_op_sends_no_apply_request() {
-    let (step, asked) = apply(FakeProvider::default(), "a", Some(state("a", "1"))).await;
+    let (step, requested) = apply(FakeProvider::default(), "a", Some(state("a", "1"))).await;
     assert_eq!(step.value, Some(state("a", "1")));
-    assert_eq!(asked.len(), 2, "only the plan: {asked:?}");
+    assert_eq!(requested.len(), 2, "only the plan: {requested:?}");
 }
 
 #[tokio::test]
 async fn replacement_deletes_before_creating() {
-    let (step, asked) = apply(replacing_provider(), "b", Some(state("a", "9"))).await;
+    let (step, requested) = apply(replacing_provider(), "b", Some(state("a", "9"))).await;
     assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
     assert_eq!(step.value.unwrap().value, thing_value("b", Value::string("1")));
-    let applies: Vec<_> = asked.iter().filter(|line| line.starts_with("apply")).collect();
+    let applies: Vec<_> = requested.iter().filter(|line| line.starts_with("apply")).collect();
     assert_eq!(applies, [r#"apply "a" to nothing with "p++""#, r#"apply nothing to "b" with "+""#]);
 }
 
@@ -50,9 +50,9 @@ async fn rejects_inconsistent_final_plan() {
         }),
         ..FakeProvider::default()
     };
-    let (step, asked) = apply(fake, "a", None).await;
+    let (step, requested) = apply(fake, "a", None).await;
     assert_eq!((step.value, violated_rules(&step.report)), (None, vec![Rule::FinalPlan]));
-    assert!(!asked.iter().any(|line| line.starts_with("apply")));
+    assert!(!requested.iter().any(|line| line.starts_with("apply")));
 }
 
 #[tokio::test]
@@ -73,10 +73,10 @@ async fn partial_create_is_tainted() {
 
 #[tokio::test]
 async fn failed_update_keeps_returned_or_prior_state() {
-    for (answer, expected) in [(Some("half"), "half"), (None, "a")] {
+    for (result, expected) in [(Some("half"), "half"), (None, "a")] {
         let fake = FakeProvider {
             apply: Box::new(move |_, response| ApplyResourceChangeResponse {
-                new_state: answer.map(|name| thing_value(name, Value::string("1")).into()).unwrap_or_default(),
+                new_state: result.map(|name| thing_value(name, Value::string("1")).into()).unwrap_or_default(),
                 diagnostics: error_diagnostics("no"),
                 ..response
             }),
@@ -119,10 +119,10 @@ async fn invalid_results_fail_and_keep_known_values() {
             Some(thing_value("a", Value::string("1"))),
         ),
     ];
-    for (answer, rule, kept) in cases {
+    for (result, rule, kept) in cases {
         let fake = FakeProvider {
             apply: Box::new(move |_, response| ApplyResourceChangeResponse {
-                new_state: answer.clone().into(),
+                new_state: result.clone().into(),
                 ..response
             }),
             ..FakeProvider::default()
@@ -136,14 +136,14 @@ async fn invalid_results_fail_and_keep_known_values() {
 
 #[tokio::test]
 async fn rejects_unknown_config() {
-    let (step, asked) = with_host(FakeProvider::default(), async |resource| {
+    let (step, requested) = with_host(FakeProvider::default(), async |resource| {
         let open = config("a").with_attribute("name", Value::unknown(Type::String));
         let plan = resource.plan(&open, None).await.value.unwrap();
         resource.apply(&plan, &open).await
     })
     .await;
     assert!(step.report.failed() && step.value.is_none());
-    assert!(!asked.iter().any(|line| line.starts_with("apply")));
+    assert!(!requested.iter().any(|line| line.starts_with("apply")));
 }
 
 #[tokio::test]

@@ -94,9 +94,9 @@ async fn plans_action_and_reports_progress() {
         start_host(MutatingProvider::default()).await.with_call(Call::new().with_progress(Arc::clone(&watcher) as _));
     let reboot = host.action("test_reboot", "x").unwrap();
     let config = reboot.config(&user_config("x")).unwrap();
-    let told = reboot.invoke(&config).await.expect_ok();
-    assert_eq!(told, ["one", "two (sensitive)"]);
-    assert_eq!(*watcher.0.lock().unwrap(), told);
+    let messages = reboot.invoke(&config).await.expect_ok();
+    assert_eq!(messages, ["one", "two (sensitive)"]);
+    assert_eq!(*watcher.0.lock().unwrap(), messages);
     let open = config.with_attribute("does", Value::unknown(Type::String));
     reboot.plan(&open).await.expect_ok();
     assert!(reboot.invoke(&open).await.expect_error("unknown value").is_empty());
@@ -175,14 +175,14 @@ async fn calls_function_like_terraform() {
     let unknown = repeat.call(&[text.clone(), Value::unknown(Type::Number)]).await;
     assert!(unknown.report.exchanges.is_empty(), "nothing is asked");
     assert_eq!(unknown.expect_some(), Value::unknown(Type::String));
-    let wrong: [(&[Value], &str); 5] = [
+    let invalid: [(&[Value], &str); 5] = [
         (std::slice::from_ref(&text), "takes at least 2 arguments, but was given 1"),
         (&[text.clone(), text.clone()], "argument 1 (count): a number is required"),
         (&[Value::null(Type::String), count.clone()], "argument 0 (text): must not be null"),
         (&[Value::string("wrong rest"), count.clone(), text.clone(), text.clone()], "argument 3: not that"),
         (&[Value::string("number"), count.clone()], "repeat"),
     ];
-    for (arguments, text) in wrong {
+    for (arguments, text) in invalid {
         assert!(repeat.call(arguments).await.expect_error(text).is_none());
     }
 }

@@ -4,7 +4,7 @@ use super::mutating_provider::{Change, MutatingProvider, id_attribute, start_hos
 use super::*;
 use crate::Context;
 use crate::erased::{Create, Delete, ErasedResource, Outcome, Read, Update};
-use crate::host::{Converged, MovedFrom};
+use crate::host::{ConvergeResult, MoveOrigin};
 use crate::server::tests::fixtures;
 
 /// A resource that writes configurations.
@@ -51,13 +51,13 @@ async fn imports_by_identity() {
     let object = host.resource("test_object", "x").unwrap();
     let found = object.import_by_identity(&identity("7")).await.expect_some();
     assert_eq!((id_attribute(&found.value), found.identity), (Some("7"), Some(identity("7"))));
-    for (wrong, text) in [
+    for (invalid, text) in [
         (Value::object::<&str>([]), "\"id\" is required for an import"),
         (Value::object([("name", Value::string("7"))]), "an attribute named \"name\" is not expected here"),
         (Value::object([("id", Value::tuple([]))]), "id: string required"),
         (Value::string("7"), "an object is required"),
     ] {
-        assert!(object.import_by_identity(&wrong).await.expect_error(text).is_none());
+        assert!(object.import_by_identity(&invalid).await.expect_error(text).is_none());
     }
     let plain = host.resource("test_plain", "x").unwrap();
     plain.import_by_identity(&identity("7")).await.expect_error("the resource type has no identity schema");
@@ -99,12 +99,12 @@ async fn rejects_identity_changes() {
     assert_eq!(left, Some(state));
 }
 
-fn move_source() -> MovedFrom {
-    MovedFrom {
+fn move_source() -> MoveOrigin {
+    MoveOrigin {
         provider_address: "registry.terraform.io/other/old".to_owned(),
         type_name: "old_thing".to_owned(),
         attributes: serde_json::json!({ "name": "7" }),
-        ..MovedFrom::default()
+        ..MoveOrigin::default()
     }
 }
 
@@ -114,7 +114,7 @@ async fn moves_state_from_another_type() {
     let object = host.resource("test_object", "x").unwrap();
     let moved = object.move_from(&move_source()).await.expect_some();
     assert_eq!((id_attribute(&moved.value), moved.identity), (Some("7"), Some(identity("7"))));
-    let strange = MovedFrom { type_name: "strange".to_owned(), ..move_source() };
+    let strange = MoveOrigin { type_name: "strange".to_owned(), ..move_source() };
     assert!(object.move_from(&strange).await.expect_error("strange").is_none());
     let cases: [(Change<MoveResourceStateResponse>, Rule); 3] = [
         (|r| MoveResourceStateResponse { target_state: Default::default(), ..r }, Rule::Upgrade),
@@ -180,7 +180,7 @@ async fn converges_in_one_apply() {
     let created = object.converge(&user_config("x"), None).await.expect_some();
     assert_eq!(created.action, Action::Create);
     let same = object.converge(&user_config("x"), Some(&created.state)).await.expect_some();
-    assert_eq!(same, Converged { action: Action::NoOp, state: created.state.clone() });
+    assert_eq!(same, ConvergeResult { action: Action::NoOp, state: created.state.clone() });
     object.destroy(&created.state).await.expect_none();
     assert_eq!(object.converge(&user_config("fail"), None).await.expect_error("Failed to plan test_object"), None);
     let unfit = Value::object([("id", Value::string("mine"))]);

@@ -32,7 +32,7 @@ struct FakeProvider {
     import: ImportResourceStateResponse,
     plan_destroy: bool,
     /// The requests in order, each with what tells it from others of its kind.
-    asked: Arc<Mutex<Vec<String>>>,
+    requests: Arc<Mutex<Vec<String>>>,
 }
 
 impl Default for FakeProvider {
@@ -43,7 +43,7 @@ impl Default for FakeProvider {
             read: Box::new(|_, response| response),
             import: ImportResourceStateResponse::default(),
             plan_destroy: false,
-            asked: Arc::default(),
+            requests: Arc::default(),
         }
     }
 }
@@ -93,7 +93,7 @@ fn error_diagnostics(summary: &str) -> Diagnostics {
 
 impl FakeProvider {
     fn record_call(&self, text: String) {
-        self.asked.lock().unwrap().push(text);
+        self.requests.lock().unwrap().push(text);
     }
 }
 
@@ -197,11 +197,11 @@ impl Provider for FakeProvider {
 }
 
 async fn with_host<T>(fake: FakeProvider, case: impl AsyncFnOnce(ResourceHost<'_>) -> T) -> (T, Vec<String>) {
-    let asked = Arc::clone(&fake.asked);
+    let requested = Arc::clone(&fake.requests);
     let host = Host::start(Arc::new(fake), HostOptions::default()).await.unwrap();
     let result = case(host.resource("fake_thing", "x").unwrap()).await;
-    let asked = asked.lock().unwrap().clone();
-    (result, asked)
+    let requested = requested.lock().unwrap().clone();
+    (result, requested)
 }
 
 fn violated_rules(report: &Report) -> Vec<Rule> {

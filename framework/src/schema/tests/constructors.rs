@@ -91,7 +91,7 @@ fn schema_constructors_set_root_and_version() {
         assert_eq!(definition.version(3).build(), Schema { version: 3, ..golden });
     }
     let schema = identity([string("x").required().describe("What it is."), list("y", Type::Number)]);
-    let told: Vec<String> = schema
+    let messages: Vec<String> = schema
         .attributes
         .iter()
         .map(|part| {
@@ -104,5 +104,5 @@ fn schema_constructors_set_root_and_version() {
         r#"x "string" needed true, taken false, "What it is.""#,
         r#"y ["list","number"] needed false, taken true, """#,
     ];
-    assert_eq!((schema.version, told.as_slice()), (0, golden.map(str::to_owned).as_slice()));
+    assert_eq!((schema.version, messages.as_slice()), (0, golden.map(str::to_owned).as_slice()));
 }

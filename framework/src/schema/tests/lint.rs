@@ -105,14 +105,14 @@ fn checks_names_and_versions() {
         let schema = resource([string(name).describe("A part.")]).describe("A thing.").build();
         ProviderSchema { resources: [("demolition_thing".into(), schema)].into(), ..ProviderSchema::default() }
     };
-    let advice = |name: &str| -> Vec<(String, Advice)> {
+    let hint = |name: &str| -> Vec<(String, LintKind)> {
         lint("demo", &named(name)).into_iter().map(|found| (found.path.to_string(), found.advice)).collect()
     };
-    let foreign = (String::new(), Advice::ForeignName { provider: "demo".to_owned() });
-    let version = (String::new(), Advice::VersionZero);
-    assert_eq!(advice("tidy_name"), [foreign.clone(), version.clone()]);
+    let foreign = (String::new(), LintKind::ForeignName { provider: "demo".to_owned() });
+    let version = (String::new(), LintKind::VersionZero);
+    assert_eq!(hint("tidy_name"), [foreign.clone(), version.clone()]);
     for name in ["_name", "name_", "two__words"] {
-        assert_eq!(advice(name), [foreign.clone(), version.clone(), (name.to_owned(), Advice::UntidyName)]);
+        assert_eq!(hint(name), [foreign.clone(), version.clone(), (name.to_owned(), LintKind::UntidyName)]);
     }
     let untidy = ProviderSchema {
         data_sources: [("demo__thing".into(), data_source([]).describe("A thing.").build())].into(),

@@ -79,7 +79,7 @@ async fn try_apply(
     };
     let operation = HandlerLabel { verb, component: type_name };
     let instance = Instance::of(type_name, identity.as_ref(), &prior);
-    let _turn = server.0.turns.acquire(instance.as_ref()).await;
+    let _turn = server.0.locks.acquire(instance.as_ref()).await;
     server.0.lifecycle.transition(call, type_name, instance.as_ref(), name, phase, None);
     let mut change =
         ApplyOperation { server, call, entry, operation, prior, private, identity: identity.clone(), secrets };

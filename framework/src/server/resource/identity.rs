@@ -45,8 +45,8 @@ pub(super) async fn derive_identity(
     if state.is_null() {
         return None;
     }
-    let told = catch_handler_panic(operation, async { entry.resource.identity(context, state) }).await;
-    let identity = match told {
+    let reported = catch_handler_panic(operation, async { entry.resource.identity(context, state) }).await;
+    let identity = match reported {
         Ok(Some(identity)) => identity,
         Ok(None) => from_state(schema, state),
         Err(panic) => {

@@ -87,17 +87,20 @@ async fn try_plan(
     let (planned, requires_replace, private) = edit.finish();
     // For a replacement, this is still the old object. The host plans the new one separately.
     let rules = identity::IdentityConstraints { before: known.as_ref(), planned: true };
-    let asked = context(call.clone());
+    let requested = context(call.clone());
     let planned_identity = match (kind, &known) {
         (PlanKind::Create, _) => {
             // Omit a partially unknown identity, as the Go framework does, because OpenTofu cannot store it.
-            let told = identity::derive_identity(entry, operation, &asked, &planned, rules, &mut diagnostics).await;
-            told.filter(Value::is_wholly_known).map(Into::into)
+            let reported =
+                identity::derive_identity(entry, operation, &requested, &planned, rules, &mut diagnostics).await;
+            reported.filter(Value::is_wholly_known).map(Into::into)
         }
         (_, Some(_)) => request.prior_identity.clone(),
         (PlanKind::Delete, None) => None,
         (PlanKind::Update, None) => {
-            identity::derive_identity(entry, operation, &asked, &prior, rules, &mut diagnostics).await.map(Into::into)
+            identity::derive_identity(entry, operation, &requested, &prior, rules, &mut diagnostics)
+                .await
+                .map(Into::into)
         }
     };
     if changes && deferred.is_none() {

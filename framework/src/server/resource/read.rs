@@ -64,7 +64,7 @@ async fn try_read(
         context.with_identity(known.clone()).with_capability(entry.capability.clone())
     };
     let instance = Instance::of(type_name, known.as_ref(), &current);
-    let _turn = server.0.turns.acquire(instance.as_ref()).await;
+    let _turn = server.0.locks.acquire(instance.as_ref()).await;
     if client.deferral_allowed {
         let defer = |call| async { entry.resource.defer(&context(call), Some(&current)).await };
         let deferred = server.run_handler(call, operation, &secrets, defer).await;

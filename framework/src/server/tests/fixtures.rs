@@ -80,16 +80,16 @@ impl ErasedDataSource for TestDataSource {
         validate_config(config)
     }
 
-    async fn read(&self, context: &Context, config: Value) -> DataRead {
+    async fn read(&self, context: &Context, config: Value) -> ReadResult {
         match behavior_of(&config).as_str() {
-            "unknown" => DataRead::of(config.with_attribute("id", Value::unknown(Type::String))),
-            "null" => DataRead::of(Value::null(config.ty())),
-            "defer" => DataRead { deferred: Some(Deferred::AbsentPrerequisite), ..DataRead::default() },
+            "unknown" => ReadResult::of(config.with_attribute("id", Value::unknown(Type::String))),
+            "null" => ReadResult::of(Value::null(config.ty())),
+            "defer" => ReadResult { deferred: Some(Deferred::AbsentPrerequisite), ..ReadResult::default() },
             "meta" => {
                 let meta = context.provider_meta().and_then(|meta| meta.attribute("team")).cloned();
-                DataRead::of(config.with_attribute("id", meta.unwrap_or_else(|| Value::string("none"))))
+                ReadResult::of(config.with_attribute("id", meta.unwrap_or_else(|| Value::string("none"))))
             }
-            word => DataRead { state: Some(with_id(&config)), diagnostics: inject_failure(word), deferred: None },
+            word => ReadResult { state: Some(with_id(&config)), diagnostics: inject_failure(word), deferred: None },
         }
     }
 }
@@ -106,7 +106,7 @@ impl ErasedEphemeralResource for TestEphemeralResource {
         validate_config(config)
     }
 
-    async fn open(&self, _: &Context, config: Value, private: &mut PrivateData) -> Opened {
+    async fn open(&self, _: &Context, config: Value, private: &mut PrivateData) -> OpenResult {
         let word = behavior_of(&config);
         private.set("word", &word).unwrap();
         let renew_at = Some(SystemTime::UNIX_EPOCH + Duration::from_secs(60));
@@ -115,13 +115,13 @@ impl ErasedEphemeralResource for TestEphemeralResource {
         } else {
             with_id(&config)
         };
-        Opened { result: Some(result), renew_at, deferred: None, diagnostics: inject_failure(&word) }
+        OpenResult { result: Some(result), renew_at, deferred: None, diagnostics: inject_failure(&word) }
     }
 
-    async fn renew(&self, _: &Context, private: &mut PrivateData) -> Renewed {
+    async fn renew(&self, _: &Context, private: &mut PrivateData) -> RenewResult {
         let word: String = private.get("word").unwrap().unwrap();
         private.set("renewed", &true).unwrap();
-        Renewed { renew_at: None, diagnostics: inject_failure(word.trim_start_matches("later ")) }
+        RenewResult { renew_at: None, diagnostics: inject_failure(word.trim_start_matches("later ")) }
     }
 
     async fn close(&self, _: &Context, private: &PrivateData) -> Diagnostics {
@@ -183,7 +183,7 @@ impl ErasedListResource for TestListResource {
                 if behavior_of(&query.config) == "no identity" { Value::null(identity.ty()) } else { identity };
             let object = query.include_object.then(|| object_value("x", Value::string(number.to_string())));
             let display_name = format!("thing {number}");
-            let listed = Listed { identity, display_name, object, diagnostics: Diagnostics::new() };
+            let listed = ListItem { identity, display_name, object, diagnostics: Diagnostics::new() };
             if !found.push(listed).await {
                 return Diagnostics::new();
             }
@@ -205,8 +205,8 @@ impl TestStateStore {
     }
 
     fn fail_or<T>(&self, result: T) -> Result<T, Diagnostics> {
-        let said = self.inject_failure();
-        if said.has_errors() { Err(said) } else { Ok(result) }
+        let diagnostics = self.inject_failure();
+        if diagnostics.has_errors() { Err(diagnostics) } else { Ok(result) }
     }
 }
 

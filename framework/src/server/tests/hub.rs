@@ -9,8 +9,8 @@ use denobridge_core::{Call, Provider};
 
 use super::fixtures::*;
 use super::summaries;
-use crate::erased::{DataRead, ErasedCapability, ErasedDataSource, function};
-use crate::hub::{Component, ComponentKind, Hub, HubError, Registered};
+use crate::erased::{ErasedCapability, ErasedDataSource, ReadResult, function};
+use crate::hub::{Component, ComponentKind, Hub, HubError, RegisterOutcome};
 use crate::{BuildError, Context, ProviderBuilder};
 
 fn data_source() -> Arc<dyn ErasedDataSource> {
@@ -20,12 +20,12 @@ fn data_source() -> Arc<dyn ErasedDataSource> {
 #[test]
 fn handles_duplicate_registrations() {
     for (hub, expected) in [
-        (Hub::new(), Ok(Registered::Replaced)),
+        (Hub::new(), Ok(RegisterOutcome::Replaced)),
         (Hub::strict(), Err(HubError::Taken { kind: ComponentKind::DataSource, name: "a".into() })),
     ] {
         let first = data_source();
-        assert_eq!(hub.register("a", first.clone()), Ok(Registered::Added));
-        assert_eq!(hub.register("a", first), Ok(Registered::Unchanged));
+        assert_eq!(hub.register("a", first.clone()), Ok(RegisterOutcome::Added));
+        assert_eq!(hub.register("a", first), Ok(RegisterOutcome::Unchanged));
         assert_eq!(hub.register("a", data_source()), expected);
     }
 }
@@ -92,8 +92,8 @@ impl ErasedDataSource for CapabilityDataSource {
         schema()
     }
 
-    async fn read(&self, context: &Context, config: Value) -> DataRead {
-        DataRead::of(config.with_attribute("id", Value::string(context.capability().unwrap_or_default())))
+    async fn read(&self, context: &Context, config: Value) -> ReadResult {
+        ReadResult::of(config.with_attribute("id", Value::string(context.capability().unwrap_or_default())))
     }
 }
 
@@ -179,8 +179,8 @@ impl ErasedDataSource for InvalidDataSource {
         Schema { version: 0, block: Block { attributes, ..Block::default() } }
     }
 
-    async fn read(&self, _: &Context, config: Value) -> DataRead {
-        DataRead::of(config)
+    async fn read(&self, _: &Context, config: Value) -> ReadResult {
+        ReadResult::of(config)
     }
 }
 

@@ -23,12 +23,12 @@ async fn call_all_rpcs(provider: &impl Provider, word: &str, known: bool) -> Vec
     };
     let raw = |json: String| RawState { json: Bytes::from(json), ..RawState::default() };
     let text = || word.to_owned();
-    let mut said = Vec::new();
+    let mut reported = Vec::new();
     macro_rules! call {
         ($($method:ident($request:ident { $($field:ident: $value:expr),* });)*) => {$(
             #[allow(clippy::needless_update)]
             let request = $request { $($field: $value,)* ..Default::default() };
-            said.push((stringify!($method), provider.$method(call, request).await.unwrap().diagnostics));
+            reported.push((stringify!($method), provider.$method(call, request).await.unwrap().diagnostics));
         )*};
     }
     call! {
@@ -62,7 +62,7 @@ async fn call_all_rpcs(provider: &impl Provider, word: &str, known: bool) -> Vec
     }
     // The store that is told to obey later says nothing itself.
     if known {
-        said.remove(12);
+        reported.remove(12);
     }
     if word == "panic" || !known {
         call! {
@@ -78,8 +78,8 @@ async fn call_all_rpcs(provider: &impl Provider, word: &str, known: bool) -> Vec
             generate_resource_config(GenerateResourceConfigRequest { type_name: name("test_object"), state: object() });
         }
     }
-    said.extend(call_streaming_rpcs(provider, word, &name).await);
-    said
+    reported.extend(call_streaming_rpcs(provider, word, &name).await);
+    reported
 }
 
 async fn call_streaming_rpcs(
@@ -115,9 +115,9 @@ async fn call_streaming_rpcs(
 #[tokio::test]
 async fn provider_survives_panic_in_every_rpc() {
     let provider = provider();
-    for (procedure, said) in call_all_rpcs(&provider, "panic", true).await {
-        let text = format_diagnostics(&said);
-        assert!(said.has_errors() && text.contains("The provider panicked: deliberate"), "{procedure}: {text}");
+    for (procedure, diagnostics) in call_all_rpcs(&provider, "panic", true).await {
+        let text = format_diagnostics(&diagnostics);
+        assert!(diagnostics.has_errors() && text.contains("The provider panicked: deliberate"), "{procedure}: {text}");
     }
     let request = CallFunctionRequest {
         name: "repeat".into(),
@@ -132,10 +132,13 @@ async fn provider_survives_panic_in_every_rpc() {
 
 #[tokio::test]
 async fn failures_name_operation_and_redact_secrets() {
-    for (procedure, said) in call_all_rpcs(&provider(), "fail", true).await {
-        let text = format_diagnostics(&said);
-        assert!(said.has_errors(), "{procedure}");
-        assert!(said.iter().all(|diagnostic| diagnostic.summary.starts_with("Failed to ")), "{procedure}: {text}");
+    for (procedure, diagnostics) in call_all_rpcs(&provider(), "fail", true).await {
+        let text = format_diagnostics(&diagnostics);
+        assert!(diagnostics.has_errors(), "{procedure}");
+        assert!(
+            diagnostics.iter().all(|diagnostic| diagnostic.summary.starts_with("Failed to ")),
+            "{procedure}: {text}"
+        );
         // Whoever has the secret in hand must not show it; renewing, closing and the store's work have no configuration.
         let has_config = ![
             "renew",
@@ -157,8 +160,11 @@ async fn failures_name_operation_and_redact_secrets() {
 
 #[tokio::test]
 async fn unknown_components_report_not_found() {
-    for (procedure, said) in call_all_rpcs(&provider(), "x", false).await {
-        assert!(said.iter().any(|diagnostic| diagnostic.summary.ends_with(" not found")), "{procedure}: {said:?}");
+    for (procedure, diagnostics) in call_all_rpcs(&provider(), "x", false).await {
+        assert!(
+            diagnostics.iter().any(|diagnostic| diagnostic.summary.ends_with(" not found")),
+            "{procedure}: {diagnostics:?}"
+        );
     }
     let request = CallFunctionRequest { name: "other".into(), arguments: Vec::new() };
     let response = provider().call_function(&Call::new(), request).await.unwrap();
@@ -170,12 +176,12 @@ async fn unknown_components_report_not_found() {
 /// The configuration check of every kind.
 async fn validate_all_kinds(word: &str) -> Vec<Diagnostics> {
     let (provider, call) = (provider(), Call::new());
-    let mut said = Vec::new();
+    let mut diagnostics = Vec::new();
     macro_rules! check {
         ($($method:ident($request:ident, $name:literal, $config:expr);)*) => {$(
             #[allow(clippy::needless_update)]
             let request = $request { type_name: $name.into(), config: $config.into(), ..Default::default() };
-            said.push(provider.$method(&call, request).await.unwrap().diagnostics);
+            diagnostics.push(provider.$method(&call, request).await.unwrap().diagnostics);
         )*};
     }
     check! {
@@ -188,20 +194,20 @@ async fn validate_all_kinds(word: &str) -> Vec<Diagnostics> {
             ValidateListResourceConfigRequest, "test_object", Value::object([("does", Value::string(word))])
         );
     }
-    said
+    diagnostics
 }
 
 #[tokio::test]
 async fn validates_every_kind_and_catches_panics() {
-    for said in validate_all_kinds("x").await {
-        assert!(said.is_empty(), "{said:?}");
+    for diagnostics in validate_all_kinds("x").await {
+        assert!(diagnostics.is_empty(), "{diagnostics:?}");
     }
-    for said in validate_all_kinds("panic in validate").await {
-        assert!(format_diagnostics(&said).contains("The provider panicked: deliberate"), "{said:?}");
+    for diagnostics in validate_all_kinds("panic in validate").await {
+        assert!(format_diagnostics(&diagnostics).contains("The provider panicked: deliberate"), "{diagnostics:?}");
     }
     let mut invalid = validate_all_kinds("invalid").await;
     invalid.pop();
-    for said in invalid {
-        assert_eq!(format_diagnostics(&said), "invalid: not (sensitive)\n");
+    for diagnostics in invalid {
+        assert_eq!(format_diagnostics(&diagnostics), "invalid: not (sensitive)\n");
     }
 }

@@ -58,8 +58,8 @@ impl Generator {
         choices[self.next_below(choices.len() as u64) as usize]
     }
 
-    fn ty(&mut self, place: AttributeContext) -> Type {
-        match self.next_below(if place.in_collection { 8 } else { 9 }) {
+    fn ty(&mut self, context: AttributeContext) -> Type {
+        match self.next_below(if context.in_collection { 8 } else { 9 }) {
             0 | 1 => Type::String,
             2 => Type::Number,
             3 => Type::Bool,
@@ -71,27 +71,27 @@ impl Generator {
         }
     }
 
-    fn attributes(&mut self, depth: u32, place: AttributeContext) -> Vec<Attribute> {
+    fn attributes(&mut self, depth: u32, context: AttributeContext) -> Vec<Attribute> {
         let count = 1 + self.next_below(3);
-        (0..count).map(|index| self.attribute(&format!("a{index}"), depth, place)).collect()
+        (0..count).map(|index| self.attribute(&format!("a{index}"), depth, context)).collect()
     }
 
-    fn attribute(&mut self, name: &str, depth: u32, place: AttributeContext) -> Attribute {
+    fn attribute(&mut self, name: &str, depth: u32, context: AttributeContext) -> Attribute {
         if depth > 0 && self.next_below(3) == 0 {
             let nesting = self.choose(&[Nesting::Single, Nesting::List, Nesting::Set, Nesting::Map]);
-            let mut nested = Attribute::nested(name, nesting, self.attributes(depth - 1, place.nested(nesting)));
+            let mut nested = Attribute::nested(name, nesting, self.attributes(depth - 1, context.nested(nesting)));
             self.set_flags(&mut nested);
             if nested.optional && nested.computed {
                 make_nested_computed(&mut nested);
             }
             return nested;
         }
-        let mut attribute = Attribute::new(name, self.ty(place));
+        let mut attribute = Attribute::new(name, self.ty(context));
         match self.next_below(8) {
-            0 if !place.in_set => (attribute.optional, attribute.write_only) = (true, true),
+            0 if !context.in_set => (attribute.optional, attribute.write_only) = (true, true),
             1 => (attribute.optional, attribute.sensitive) = (true, true),
             // Two elements of a set may be the same but for a default, and core does not take it if one of them goes.
-            2 if !place.in_set => {
+            2 if !context.in_set => {
                 (attribute.optional, attribute.computed) = (true, true);
                 let default = self.known_value(&attribute.implied_type());
                 attribute.annotations =
@@ -115,16 +115,16 @@ impl Generator {
             self.choose(&[(true, false, false), (false, true, false), (false, true, true), (false, false, true)]);
     }
 
-    fn block(&mut self, depth: u32, place: AttributeContext) -> Block {
-        let attributes = self.attributes(1, place);
+    fn block(&mut self, depth: u32, context: AttributeContext) -> Block {
+        let attributes = self.attributes(1, context);
         let count = if depth == 0 { 0 } else { self.next_below(3) };
-        let blocks = (0..count).map(|index| self.nested_block(&format!("b{index}"), depth - 1, place)).collect();
+        let blocks = (0..count).map(|index| self.nested_block(&format!("b{index}"), depth - 1, context)).collect();
         Block { attributes, blocks, ..Block::default() }
     }
 
-    fn nested_block(&mut self, name: &str, depth: u32, place: AttributeContext) -> NestedBlock {
+    fn nested_block(&mut self, name: &str, depth: u32, context: AttributeContext) -> NestedBlock {
         let nesting = self.choose(&[Nesting::Single, Nesting::Group, Nesting::List, Nesting::Set, Nesting::Map]);
-        let block = self.block(depth, place.nested(nesting));
+        let block = self.block(depth, context.nested(nesting));
         let (min_items, max_items) = match nesting {
             Nesting::List | Nesting::Set => (self.next_below(2), self.choose(&[0, 3])),
             Nesting::Single => self.choose(&[(0, 0), (1, 1)]),
@@ -231,16 +231,16 @@ fn make_nested_computed(attribute: &mut Attribute) {
 }
 
 /// A configuration with a few parts taken out, or repeated where they are blocks, so that it may be none.
-fn corrupt_config(dice: &mut Generator, value: &Value) -> Value {
+fn corrupt_config(generator: &mut Generator, value: &Value) -> Value {
     match value.kind() {
         ValueKind::Object(attributes) => {
             let attributes: Vec<_> =
-                attributes.iter().map(|(name, part)| (name.clone(), corrupt_config(dice, part))).collect();
+                attributes.iter().map(|(name, part)| (name.clone(), corrupt_config(generator, part))).collect();
             Value::object(attributes)
         }
         ValueKind::List(ty, items) => {
-            let mut items: Vec<_> = items.iter().map(|item| corrupt_config(dice, item)).collect();
-            match dice.next_below(6) {
+            let mut items: Vec<_> = items.iter().map(|item| corrupt_config(generator, item)).collect();
+            match generator.next_below(6) {
                 0 => items.clear(),
                 1 => items = items.iter().cycle().take(items.len() * 4).cloned().collect(),
                 _ => {}
@@ -248,14 +248,15 @@ fn corrupt_config(dice: &mut Generator, value: &Value) -> Value {
             Value::list(ty.clone(), items)
         }
         ValueKind::Set(ty, items) => {
-            let items: Vec<_> = items.iter().map(|item| corrupt_config(dice, item)).collect();
-            Value::set(ty.clone(), if dice.next_below(6) == 0 { Vec::new() } else { items })
+            let items: Vec<_> = items.iter().map(|item| corrupt_config(generator, item)).collect();
+            Value::set(ty.clone(), if generator.next_below(6) == 0 { Vec::new() } else { items })
         }
         ValueKind::Map(ty, entries) => {
-            let entries: Vec<_> = entries.iter().map(|(key, item)| (key.clone(), corrupt_config(dice, item))).collect();
+            let entries: Vec<_> =
+                entries.iter().map(|(key, item)| (key.clone(), corrupt_config(generator, item))).collect();
             Value::map(ty.clone(), entries)
         }
-        _ if dice.next_below(8) == 0 => Value::null(value.ty()),
+        _ if generator.next_below(8) == 0 => Value::null(value.ty()),
         _ => value.clone(),
     }
 }
@@ -327,15 +328,15 @@ impl ErasedResource for ResolvingResource {
 }
 
 /// Creation, a plan of nothing, a change, deletion.
-async fn run_lifecycle(mut dice: Generator) {
-    let schema = Schema { version: 0, block: dice.block(2, AttributeContext::default()) };
+async fn run_lifecycle(mut generator: Generator) {
+    let schema = Schema { version: 0, block: generator.block(2, AttributeContext::default()) };
     let provider =
         ProviderBuilder::new("random").resource("random_thing", Box::new(ResolvingResource(schema.clone()))).build();
     let host = Host::start(Arc::new(provider.unwrap()), HostOptions::default()).await.unwrap();
     let resource = host.resource("random_thing", "x").unwrap();
     let mut state = None;
     for _ in 0..2 {
-        let (open, config) = dice.config_pair(&schema.block);
+        let (open, config) = generator.config_pair(&schema.block);
         let plan = resource.plan(&open, state.as_ref()).await.expect_some();
         let applied = resource.apply(&plan, &config).await.expect_some();
         let again = resource.plan(&config, Some(&applied)).await.expect_some();
@@ -353,11 +354,11 @@ proptest! {
 
     #[test]
     fn validator_agrees_with_core(seed in 1..u64::MAX) {
-        let mut dice = Generator::new(seed);
-        let block = dice.block(2, AttributeContext::default());
-        let config = dice.config(&block);
+        let mut generator = Generator::new(seed);
+        let block = generator.block(2, AttributeContext::default());
+        let config = generator.config(&block);
         prop_assert!(crate::validate::configuration(&block, &config).is_empty(), "{config:?}");
-        let config = corrupt_config(&mut dice, &config);
+        let config = corrupt_config(&mut generator, &config);
         let core = conform_config(&block, &config).err().unwrap_or_default();
         let ours = crate::validate::configuration(&block, &config);
         prop_assert_eq!(core.is_empty(), ours.is_empty(), "{:?}\n{:?}\n{:?}", config, core, ours);

@@ -14,7 +14,7 @@ use futures::StreamExt;
 use tokio_util::sync::CancellationToken;
 
 use super::fixtures::*;
-use crate::erased::{Create, DataRead, Delete, ErasedDataSource, ErasedResource, Outcome, Read, Update};
+use crate::erased::{Create, Delete, ErasedDataSource, ErasedResource, Outcome, Read, ReadResult, Update};
 use crate::instances::{Instance, Phase};
 use crate::{Context, Lifecycle, ProviderBuilder, blocking};
 
@@ -22,7 +22,7 @@ use crate::{Context, Lifecycle, ProviderBuilder, blocking};
 #[derive(Default)]
 struct ConcurrencyCounter {
     now: AtomicUsize,
-    most: AtomicUsize,
+    peak: AtomicUsize,
     release: CancellationToken,
 }
 
@@ -36,16 +36,16 @@ impl ErasedResource for CountingResource {
 
     async fn create(&self, _: &Context, request: Create<'_>) -> Outcome {
         if behavior_of(&request.planned) == "fail" {
-            let made = request.planned.with_attribute("id", Value::string("1"));
+            let created = request.planned.with_attribute("id", Value::string("1"));
             let diagnostics = Diagnostic::error("half made", format!("because of {CANARY}")).into();
-            return Outcome { state: Some(made), diagnostics };
+            return Outcome { state: Some(created), diagnostics };
         }
         Outcome::of(with_id(&request.planned))
     }
 
     async fn read(&self, _: &Context, request: Read<'_>) -> Outcome {
         let now = self.0.now.fetch_add(1, Ordering::SeqCst) + 1;
-        self.0.most.fetch_max(now, Ordering::SeqCst);
+        self.0.peak.fetch_max(now, Ordering::SeqCst);
         self.0.release.cancelled().await;
         self.0.now.fetch_sub(1, Ordering::SeqCst);
         Outcome::of(request.state)
@@ -79,7 +79,7 @@ async fn peak_concurrency(ids: impl Iterator<Item = usize>) -> usize {
     busy.release.cancel();
     let responses = futures::future::join_all(reads).await;
     assert!(responses.iter().all(|response| !response.diagnostics.has_errors()));
-    busy.most.load(Ordering::SeqCst)
+    busy.peak.load(Ordering::SeqCst)
 }
 
 #[tokio::test]
@@ -94,8 +94,8 @@ async fn builds_large_schema_once() {
         builder.resource(format!("test_type_{number}"), Box::new(TestResource { identity: true }))
     });
     let provider = builder.build().unwrap();
-    let ask = async || provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await;
-    let (first, second) = (ask().await.unwrap().schema, ask().await.unwrap().schema);
+    let send = async || provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await;
+    let (first, second) = (send().await.unwrap().schema, send().await.unwrap().schema);
     assert_eq!(first.resources.len(), 500);
     assert!(Arc::ptr_eq(&first, &second));
 }
@@ -121,22 +121,22 @@ async fn records_lifecycle_transitions() {
         };
         async { provider.apply_resource_change(&call, request).await.unwrap() }
     };
-    let made = object_value("x", Value::string("1"));
-    let instance = Instance::of(&"test_object".into(), None, &made).unwrap();
+    let created = object_value("x", Value::string("1"));
+    let instance = Instance::of(&"test_object".into(), None, &created).unwrap();
     assert_eq!(records.record(&instance), None);
     apply(null(), object_value("x", Value::unknown(Type::String))).await;
     assert_eq!(records.record(&instance).unwrap().phase, Phase::Created);
-    apply(made.clone(), made.clone()).await;
+    apply(created.clone(), created.clone()).await;
     assert_eq!(records.record(&instance).unwrap().operation, "update");
-    apply(made, null()).await;
+    apply(created, null()).await;
     assert_eq!(records.record(&instance).unwrap().phase, Phase::Deleted);
     apply(null(), object_value("fail", Value::unknown(Type::String))).await;
     let record = records.record(&instance).unwrap();
     assert_eq!((record.phase, record.error.as_deref()), (Phase::Failed, Some("half made")));
-    let told = lines.0.lock().unwrap();
-    let told: Vec<&str> = told.iter().map(String::as_str).collect();
+    let messages = lines.0.lock().unwrap();
+    let reported: Vec<&str> = messages.iter().map(String::as_str).collect();
     assert_eq!(
-        told,
+        reported,
         [
             "test_object: UNKNOWN -> CREATING",
             "test_object: UNKNOWN -> CREATED",
@@ -177,8 +177,8 @@ async fn stopped_action_still_completes() {
     let stopped = provider.stop_provider(&Call::new(), StopProviderRequest {}).await.unwrap();
     assert!(stopped.error.is_empty());
     let last = tokio::time::timeout(Duration::from_secs(30), events.next()).await.unwrap();
-    let Some(InvokeActionEvent::Completed(said)) = last else { panic!("it completes") };
-    assert_eq!(super::summaries(&said), ["stopped"]);
+    let Some(InvokeActionEvent::Completed(diagnostics)) = last else { panic!("it completes") };
+    assert_eq!(super::summaries(&diagnostics), ["stopped"]);
     assert!(events.next().await.is_none());
 }
 
@@ -191,7 +191,7 @@ impl ErasedDataSource for BlockingDataSource {
         schema()
     }
 
-    async fn read(&self, _: &Context, config: Value) -> DataRead {
+    async fn read(&self, _: &Context, config: Value) -> ReadResult {
         let word = behavior_of(&config);
         let released = Arc::clone(&self.0);
         let work = move || match word.as_str() {
@@ -200,8 +200,8 @@ impl ErasedDataSource for BlockingDataSource {
             _ => {}
         };
         match blocking(work).await {
-            Ok(()) => DataRead::of(with_id(&config)),
-            Err(diagnostic) => DataRead::failed(diagnostic),
+            Ok(()) => ReadResult::of(with_id(&config)),
+            Err(diagnostic) => ReadResult::failed(diagnostic),
         }
     }
 }
@@ -270,6 +270,6 @@ async fn redacts_provider_secrets_in_responses() {
     provider.configure_provider(&Call::new(), request).await.unwrap();
     let request =
         ImportResourceStateRequest { type_name: "test_object".into(), id: "fail".to_owned(), ..Default::default() };
-    let said = provider.import_resource_state(&Call::new(), request).await.unwrap().diagnostics;
-    assert_eq!(format_diagnostics(&said), "Failed to import test_object: cannot use (sensitive)\n");
+    let diagnostics = provider.import_resource_state(&Call::new(), request).await.unwrap().diagnostics;
+    assert_eq!(format_diagnostics(&diagnostics), "Failed to import test_object: cannot use (sensitive)\n");
 }

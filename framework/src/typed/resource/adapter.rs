@@ -196,8 +196,8 @@ impl<R: Resource> Adapter<R> {
         if outcome.as_ref().is_err_and(|incomplete| incomplete.state.is_some()) {
             request.private.set_flag(if R::UPDATES { PARTIAL_CREATE_KEY } else { NO_UPDATE_KEY });
         }
-        let made = finish_operation::<R>(context, outcome, warnings, &private, request.private);
-        Ok(restore_precision(&given, made))
+        let created = finish_operation::<R>(context, outcome, warnings, &private, request.private);
+        Ok(restore_precision(&given, created))
     }
 
     async fn try_update(&self, context: &Context, request: Update<'_>) -> ErasedResult {
@@ -212,17 +212,17 @@ impl<R: Resource> Adapter<R> {
             warnings: &mut warnings,
         };
         let outcome = self.0.update(context, change).await;
-        let mut made =
+        let mut created =
             restore_precision(&given, finish_operation::<R>(context, outcome, warnings, &private, request.private));
         // Pulumi does not refresh before its next update, so it would never see the part of the change that was made.
-        if made.state.is_none() && !context.call().cancellation().is_cancelled() {
+        if created.state.is_none() && !context.call().cancellation().is_cancelled() {
             let found = flatten_outcome(
                 self.try_read(context, Read { state: request.prior.clone(), private: request.private }).await,
             );
             let state = found.state.filter(|_| !found.diagnostics.has_errors());
-            made.state = state.filter(|state| !same_value(state, &request.prior));
+            created.state = state.filter(|state| !same_value(state, &request.prior));
         }
-        Ok(made)
+        Ok(created)
     }
 
     async fn try_read(&self, context: &Context, request: Read<'_>) -> ErasedResult {

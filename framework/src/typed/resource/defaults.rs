@@ -26,10 +26,10 @@ pub(super) fn state_from_id<M: Model>(schema: &Schema, type_name: &str, id: &str
 /// Builds a state from the identity attributes with matching names.
 pub(super) fn state_from_identity<M: Model>(schema: &Schema, type_name: &str, identity: &Value) -> Result<M, Failure> {
     let parts = || identity.as_entries().into_iter().flatten();
-    let fits = |name: &str, value: &Value| {
+    let matches = |name: &str, value: &Value| {
         schema.block.attribute(name).is_some_and(|attribute| value.ty().conforms_to(&attribute.implied_type()))
     };
-    if let Some((name, _)) = parts().find(|(name, value)| !fits(name, value)) {
+    if let Some((name, _)) = parts().find(|(name, value)| !matches(name, value)) {
         let detail = format!(
             "Identity attribute \"{name}\" has no matching attribute in {type_name}. The provider must implement \
              `import_by_identity` for this resource."

@@ -85,9 +85,9 @@ impl<'p, M: Model> ModifyPlanRequest<'p, M> {
     #[allow(clippy::needless_pass_by_value)] // reads as an assignment
     pub fn set(&mut self, attribute: &str, value: impl ToValue) -> Result<(), Failure> {
         let (value, ty) = (value.to_value(), M::ty());
-        let wanted = ty.as_object().and_then(|object| object.attributes.get(attribute));
-        match wanted {
-            Some(wanted) if value.ty().conforms_to(wanted) => {
+        let target = ty.as_object().and_then(|object| object.attributes.get(attribute));
+        match target {
+            Some(target) if value.ty().conforms_to(target) => {
                 // Restore numbers that were rounded by the model.
                 let value = match self.plan() {
                     Ok(Some(state)) => ExactValue::new(self.edit.planned(), &state).restore_attribute(attribute, value),
@@ -96,8 +96,8 @@ impl<'p, M: Model> ModifyPlanRequest<'p, M> {
                 self.edit.set(attribute, value);
                 Ok(())
             }
-            Some(wanted) => {
-                let error = ModelError::mismatch(&value, wanted.clone());
+            Some(target) => {
+                let error = ModelError::mismatch(&value, target.clone());
                 Err(error.within(denobridge_core::cty::PathStep::Attribute(attribute.into())).into())
             }
             None => Err(Failure::new(
@@ -116,8 +116,8 @@ impl<'p, M: Model> ModifyPlanRequest<'p, M> {
     /// Fails if the attribute does not exist.
     pub fn unknown(&mut self, attribute: &str) -> Result<(), Failure> {
         let ty = M::ty();
-        let wanted = ty.as_object().and_then(|object| object.attributes.get(attribute)).cloned();
-        self.set(attribute, Value::unknown(wanted.unwrap_or(denobridge_core::cty::Type::Dynamic)))
+        let target = ty.as_object().and_then(|object| object.attributes.get(attribute)).cloned();
+        self.set(attribute, Value::unknown(target.unwrap_or(denobridge_core::cty::Type::Dynamic)))
     }
 
     /// Forces replacement for `path`. This only affects updates in which the value changes, is unknown or is

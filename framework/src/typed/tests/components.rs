@@ -94,11 +94,11 @@ impl DataSource for UserDataSource {
         (config.name == "later").then_some(Deferred::AbsentPrerequisite)
     }
 
-    async fn read(&self, context: &Context, asked: Asked<'_, User>) -> Result<User, Failure> {
-        run_handler(&asked.config.name, asked.warnings)?;
-        let directory = context.data::<ProviderData>()?;
-        let home = directory.endpoint.clone().unwrap_or_default() + "/" + &asked.config.name;
-        Ok(User { home: home.into(), ..asked.config })
+    async fn read(&self, context: &Context, requested: Asked<'_, User>) -> Result<User, Failure> {
+        run_handler(&requested.config.name, requested.warnings)?;
+        let dir = context.data::<ProviderData>()?;
+        let home = dir.endpoint.clone().unwrap_or_default() + "/" + &requested.config.name;
+        Ok(User { home: home.into(), ..requested.config })
     }
 }
 
@@ -162,11 +162,11 @@ impl Action for GreetingAction {
         config.name == "later"
     }
 
-    async fn plan(&self, _: &Context, asked: Asked<'_, GreetingConfig>) -> Result<(), Failure> {
-        if asked.config.name == "nobody" {
+    async fn plan(&self, _: &Context, requested: Asked<'_, GreetingConfig>) -> Result<(), Failure> {
+        if requested.config.name == "nobody" {
             return Err(Failure::new("Nobody is there", "Invite somebody."));
         }
-        asked.warnings.push(Diagnostic::warning("Planned", asked.config.name));
+        requested.warnings.push(Diagnostic::warning("Planned", requested.config.name));
         Ok(())
     }
 
@@ -239,8 +239,8 @@ impl StateStore for MemoryStore {
         validate_name(&config.name)
     }
 
-    async fn configure(_: &Context, asked: Asked<'_, GreetingConfig>) -> Result<Self, Failure> {
-        run_handler(&asked.config.name, asked.warnings)?;
+    async fn configure(_: &Context, requested: Asked<'_, GreetingConfig>) -> Result<Self, Failure> {
+        run_handler(&requested.config.name, requested.warnings)?;
         Ok(Self { states: Mutex::default(), locks: Mutex::default() })
     }
 

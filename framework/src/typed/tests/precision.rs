@@ -120,11 +120,11 @@ async fn f64_preserves_configured_digits() {
     for exact in lossy_numbers() {
         let config = price.config(&price_config(&exact)).unwrap();
         let plan = expect_success(price.plan(&config, before.as_ref()).await).unwrap();
-        let made = expect_success(price.apply(&plan, &config).await).unwrap();
-        assert_eq!(made.value.attribute("price"), Some(&exact));
-        assert_eq!((first_cost(&made.value, "rates"), first_cost(&made.value, "limits")), (&exact, &exact));
-        let found = expect_success(price.refresh(&made).await).unwrap();
-        assert_eq!(found.value, made.value);
+        let created = expect_success(price.apply(&plan, &config).await).unwrap();
+        assert_eq!(created.value.attribute("price"), Some(&exact));
+        assert_eq!((first_cost(&created.value, "rates"), first_cost(&created.value, "limits")), (&exact, &exact));
+        let found = expect_success(price.refresh(&created).await).unwrap();
+        assert_eq!(found.value, created.value);
         assert_eq!(expect_success(price.plan(&config, Some(&found)).await).unwrap().action, Action::NoOp, "{exact:?}");
         before = Some(found);
     }
@@ -137,12 +137,12 @@ async fn upgrade_preserves_unchanged_digits() {
     for exact in lossy_numbers() {
         let config = price.config(&price_config(&exact)).unwrap();
         let plan = expect_success(price.plan(&config, None).await).unwrap();
-        let made = expect_success(price.apply(&plan, &config).await).unwrap();
+        let created = expect_success(price.apply(&plan, &config).await).unwrap();
         // By a step between two models, and by the names of attributes.
         for schema_version in [1, 0] {
-            let mut stored = price.store(&made).unwrap();
+            let mut stored = price.store(&created).unwrap();
             stored.schema_version = schema_version;
-            assert_eq!(expect_success(price.load(&stored).await).unwrap().value, made.value);
+            assert_eq!(expect_success(price.load(&stored).await).unwrap().value, created.value);
         }
     }
 }

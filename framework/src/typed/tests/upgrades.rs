@@ -6,7 +6,7 @@ use denobridge_core::cty::{Type, Value};
 use serde_json::json;
 
 use crate::erased::MoveSource;
-use crate::host::{Host, HostOptions, MovedFrom, ResourceState, StoredState};
+use crate::host::{Host, HostOptions, MoveOrigin, ResourceState, StoredState};
 use crate::prelude::*;
 
 #[derive(Model)]
@@ -156,15 +156,15 @@ async fn chains_state_upgrades() {
 async fn moves_state_from_another_type() {
     let host = start_disk_host().await;
     let disks = host.resource("test_disk", "one").unwrap();
-    let source = MovedFrom {
+    let source = MoveOrigin {
         provider_address: "registry.terraform.io/acme/old".to_owned(),
         type_name: "old_disk".to_owned(),
         attributes: json!({ "id": "d-3", "region": "eu", "size": 5 }),
-        ..MovedFrom::default()
+        ..MoveOrigin::default()
     };
     let moved = disks.move_from(&source).await.expect_some();
     assert_eq!(moved.value, disk_value("d-3", &[5]));
-    let other = MovedFrom { type_name: "other".to_owned(), ..source };
+    let other = MoveOrigin { type_name: "other".to_owned(), ..source };
     disks.move_from(&other).await.expect_error("test_disk does not support moves from other");
 }
 

@@ -75,7 +75,7 @@ impl Generator {
         }
         for nested in &block.blocks {
             let ty = nested.block.implied_type();
-            let value = self.nested_value(nested.nesting, &ty, &mut |maker| maker.block_value(&nested.block));
+            let value = self.nested_value(nested.nesting, &ty, &mut |generator| generator.block_value(&nested.block));
             members.push((Arc::clone(&nested.name), value));
         }
         Value::object(members)
@@ -86,11 +86,11 @@ impl Generator {
             AttributeType::Plain(ty) => self.value(ty, 2),
             AttributeType::Nested(NestedObject { nesting, attributes }) => {
                 let ty = block_with(attributes.clone()).implied_type();
-                self.nested_value(*nesting, &ty, &mut |maker| {
+                self.nested_value(*nesting, &ty, &mut |generator| {
                     Value::object(
                         attributes
                             .iter()
-                            .map(|attribute| (Arc::clone(&attribute.name), maker.attribute_value(attribute)))
+                            .map(|attribute| (Arc::clone(&attribute.name), generator.attribute_value(attribute)))
                             .collect::<Vec<_>>(),
                     )
                 })
@@ -180,9 +180,9 @@ proptest! {
 
     #[test]
     fn secrets_never_leak_from_any_position(seed: u64) {
-        let mut maker = Generator(seed);
-        let block = maker.block(3);
-        let (prior, new) = (maker.block_value(&block), maker.block_value(&block));
+        let mut generator = Generator(seed);
+        let block = generator.block(3);
+        let (prior, new) = (generator.block_value(&block), generator.block_value(&block));
         let ((block, prior), (_, new)) = (with_secrets(block.clone(), prior), with_secrets(block, new));
         let known = KnownSecrets::default();
         known.learn(&block, &prior);
@@ -192,21 +192,21 @@ proptest! {
         prop_assert!(texts.iter().all(|text| is_redacted(text)), "{texts:#?}");
         let paths = drift(&block, &prior, &new, &known).join("\n");
         prop_assert!(is_redacted(&paths), "{paths}");
-        let path = Path::root().attribute("a").key(maker.text());
-        let said = Diagnostics::from(Diagnostic::error(maker.text(), maker.text()).at(path));
+        let path = Path::root().attribute("a").key(generator.text());
+        let said = Diagnostics::from(Diagnostic::error(generator.text(), generator.text()).at(path));
         let said = serde_json::to_string(&diagnostics(&said, &known)).unwrap();
         prop_assert!(is_redacted(&said), "{said}");
     }
 
     #[test]
     fn withheld_secrets_stay_hidden(seed: u64) {
-        let mut maker = Generator(seed);
-        let block = maker.block(3);
-        let value = maker.block_value(&block);
+        let mut generator = Generator(seed);
+        let block = generator.block(3);
+        let value = generator.block_value(&block);
         let known = KnownSecrets::default();
         known.learn(&block, &value);
         SECRETS.iter().for_each(|secret| known.learn_text(secret));
-        let state = project(&block, &value, &View { values: Values::Full, ..REDACTED_VIEW }, &known);
+        let state = project(&block, &value, &View { values: ValueMode::Full, ..REDACTED_VIEW }, &known);
         prop_assert!(is_redacted(&state.value.to_string()), "{}", state.value);
     }
 

@@ -6,14 +6,14 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use serde_json::json;
 
-use crate::configuration::{Configuration, Values};
+use crate::configuration::{Configuration, ValueMode};
 use crate::protocol::{Phase, Stage};
 use crate::redaction::KnownSecrets;
 use crate::saved_plan::{InstanceChange, SavedPlan};
 use crate::supervisor::json_output::ReportedAddress;
 use crate::supervisor::stages::Peer;
 use crate::supervisor::wire::HookRequest;
-use crate::{Hook, Moment};
+use crate::{Hook, HookTiming};
 
 type ChangeList = Vec<Arc<InstanceChange>>;
 
@@ -69,7 +69,7 @@ impl ActivePlans {
         // Legacy providers may deviate from their plan. The event could then be about any resource of its type.
         redact_request(ask, if matches.is_empty() { of_type } else { &matches }, secrets, configuration);
         let located = if let [only] = &matches[..] { Some(change_address(only)) } else { None };
-        if ask.hook.moment() == Moment::Before {
+        if ask.hook.moment() == HookTiming::Before {
             pending.insert(request, matches);
         }
         located
@@ -77,10 +77,10 @@ impl ActivePlans {
 }
 
 /// OpenTofu does not tell providers that it is applying, so they report its repeated plans as new ones.
-pub(super) fn set_apply_phase(ask: &mut HookRequest) {
-    ask.repeated |= matches!(ask.hook, Hook::PrePlan | Hook::PostPlan);
-    (ask.run.stage, ask.run.phase) = (Stage::Apply, Phase::Apply);
-    for params in &mut ask.messages {
+pub(super) fn set_apply_phase(request: &mut HookRequest) {
+    request.repeated |= matches!(request.hook, Hook::PrePlan | Hook::PostPlan);
+    (request.run.stage, request.run.phase) = (Stage::Apply, Phase::Apply);
+    for params in &mut request.messages {
         params["run"]["stage"] = json!(Stage::Apply);
         params["run"]["phase"] = json!(Phase::Apply);
     }
@@ -88,20 +88,21 @@ pub(super) fn set_apply_phase(ask: &mut HookRequest) {
 
 /// Applies the marks of `changes` to every message, except for those of integrations with `values = "full"`.
 fn redact_request(
-    ask: &mut HookRequest,
+    request: &mut HookRequest,
     changes: &[Arc<InstanceChange>],
     secrets: &KnownSecrets,
     configuration: &Configuration,
 ) {
-    let sees_secrets =
-        |name: &Arc<str>| configuration.integrations.iter().any(|one| one.name == *name && one.values == Values::Full);
-    let exempt: Vec<usize> = ask.views.iter().filter(|(name, _)| sees_secrets(name)).map(|(_, at)| *at).collect();
+    let sees_secrets = |name: &Arc<str>| {
+        configuration.integrations.iter().any(|one| one.name == *name && one.values == ValueMode::Full)
+    };
+    let exempt: Vec<usize> = request.views.iter().filter(|(name, _)| sees_secrets(name)).map(|(_, at)| *at).collect();
     for change in changes.iter().filter(|change| change.has_sensitive_values()) {
         // An integration that sees a secret may repeat it in its response.
         change.register_secrets(secrets);
         // The provider derived the label from values.
-        ask.label = change.resource.type_name.to_string();
-        for (_, params) in ask.messages.iter_mut().enumerate().filter(|(at, _)| !exempt.contains(at)) {
+        request.label = change.resource.type_name.to_string();
+        for (_, params) in request.messages.iter_mut().enumerate().filter(|(at, _)| !exempt.contains(at)) {
             change.redact(params, secrets);
         }
     }

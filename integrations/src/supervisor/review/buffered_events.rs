@@ -21,37 +21,37 @@ pub(super) struct PreviewedEvents(HashSet<u64>);
 
 impl BufferedEvents {
     /// Discards an event without a URN, because a saved plan replaces it.
-    pub(super) fn add(&mut self, ask: HookRequest) {
-        if let Some(urn) = ask.messages.first().and_then(|params| params["resource"]["urn"].as_str()) {
-            self.0.entry(urn.to_owned()).or_default().push(ask);
+    pub(super) fn add(&mut self, request: HookRequest) {
+        if let Some(urn) = request.messages.first().and_then(|params| params["resource"]["urn"].as_str()) {
+            self.0.entry(urn.to_owned()).or_default().push(request);
         }
     }
 
     /// The provider's events for a step. Returns none if the provider planned another action.
     pub(super) fn take(&mut self, change: &InstanceChange, previewed: &mut PreviewedEvents) -> Vec<HookRequest> {
         let urn = change.resource.urn.as_deref().filter(|_| change.action != Some(Action::Delete));
-        let mut asks = urn.and_then(|urn| self.0.remove(urn)).unwrap_or_default();
-        let results = || asks.iter().filter(|ask| ask.hook == Hook::PostPlan);
+        let mut requests = urn.and_then(|urn| self.0.remove(urn)).unwrap_or_default();
+        let results = || requests.iter().filter(|request| request.hook == Hook::PostPlan);
         if results().next().is_some() {
             previewed.0.extend(results().map(fingerprint));
-            let agreeing = results().rfind(|ask| ask.action == change.action).map(|ask| ask.number);
-            asks.retain(|ask| Some(ask.number) == agreeing);
+            let agreeing = results().rfind(|request| request.action == change.action).map(|request| request.number);
+            requests.retain(|request| Some(request.number) == agreeing);
         }
-        previewed.0.extend(asks.iter().map(fingerprint));
-        asks
+        previewed.0.extend(requests.iter().map(fingerprint));
+        requests
     }
 }
 
 impl PreviewedEvents {
-    pub(super) fn contains(&self, ask: &HookRequest) -> bool {
-        self.0.contains(&fingerprint(ask))
+    pub(super) fn contains(&self, request: &HookRequest) -> bool {
+        self.0.contains(&fingerprint(request))
     }
 }
 
-fn fingerprint(ask: &HookRequest) -> u64 {
+fn fingerprint(request: &HookRequest) -> u64 {
     let mut hasher = DefaultHasher::new();
-    (ask.hook, ask.action).hash(&mut hasher);
-    for params in &ask.messages {
+    (request.hook, request.action).hash(&mut hasher);
+    for params in &request.messages {
         params["resource"]["urn"].hash(&mut hasher);
         ["prior_state", "proposed_state", "planned_state"].iter().for_each(|name| params[name].hash(&mut hasher));
     }

@@ -17,7 +17,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::command::CheckResult;
 use super::json_output::ReportedAddress;
-use super::server::Tell;
+use super::server::ReportFn;
 use super::stages::{Peer, StageTracker};
 use super::wire::HookRequest;
 use crate::Hook;
@@ -39,7 +39,7 @@ pub(super) const DEFAULT_COMMAND: &str = "command";
 pub(super) struct PlanReviewer {
     engine: Arc<Engine>,
     operation: Arc<StageTracker>,
-    tell: Tell,
+    report: ReportFn,
     /// The running commands, by name.
     commands: Mutex<HashMap<Arc<str>, CommandState>>,
     /// The contents of the plan files that this run has written and accepted.
@@ -54,9 +54,9 @@ enum CommandState {
 }
 
 impl PlanReviewer {
-    pub(super) fn new(engine: Arc<Engine>, operation: Arc<StageTracker>, tell: Tell) -> Self {
+    pub(super) fn new(engine: Arc<Engine>, operation: Arc<StageTracker>, report: ReportFn) -> Self {
         let (commands, accepted, applying, interruption) = Default::default();
-        Self { engine, operation, tell, commands, accepted, applying, interruption }
+        Self { engine, operation, report, commands, accepted, applying, interruption }
     }
 
     pub(super) fn interrupt(&self) {
@@ -88,31 +88,32 @@ impl PlanReviewer {
     }
 
     /// Withholds a plan event that a review replaces, and marks one that repeats a review.
-    pub(super) fn intercept(&self, host: &str, mut ask: HookRequest) -> Option<HookRequest> {
+    pub(super) fn intercept(&self, host: &str, mut request: HookRequest) -> Option<HookRequest> {
         // A provider's planning error never reaches a plan.
-        let mut diagnostics = ask.messages.iter().filter_map(|message| message["diagnostics"].as_array()).flatten();
-        if !matches!(ask.hook, Hook::PrePlan | Hook::PostPlan) || diagnostics.any(|one| one["severity"] == "error") {
-            return Some(ask);
+        let mut diagnostics = request.messages.iter().filter_map(|message| message["diagnostics"].as_array()).flatten();
+        if !matches!(request.hook, Hook::PrePlan | Hook::PostPlan) || diagnostics.any(|one| one["severity"] == "error")
+        {
+            return Some(request);
         }
         match self.commands.lock().get_mut(host) {
             Some(CommandState::Planning(held)) => {
-                held.add(ask);
+                held.add(request);
                 return None;
             }
-            Some(CommandState::Applying(previewed)) if previewed.contains(&ask) => set_apply_phase(&mut ask),
+            Some(CommandState::Applying(previewed)) if previewed.contains(&request) => set_apply_phase(&mut request),
             _ => {}
         }
-        Some(ask)
+        Some(request)
     }
 
     /// Applies the saved plan's sensitivity marks to an event, and returns its address if that is unambiguous.
     pub(super) fn apply_plan_marks(
         &self,
         peer: &Peer,
-        ask: &mut HookRequest,
+        request: &mut HookRequest,
         secrets: &KnownSecrets,
     ) -> Option<ReportedAddress> {
-        self.applying.apply_to_request(peer, ask, secrets, self.engine.configuration())
+        self.applying.apply_to_request(peer, request, secrets, self.engine.configuration())
     }
 
     /// Reviews the plan file that `command` has written, or is about to apply.
@@ -120,7 +121,7 @@ impl PlanReviewer {
         &self,
         host: &Arc<str>,
         command: &PlanCommand,
-        folder: Option<&CommandDir>,
+        dir: Option<&CommandDir>,
     ) -> CheckResult {
         let applies = command.usage() == PlanUsage::Applies;
         let contents = tokio::fs::read(command.path()).await.ok();
@@ -134,8 +135,8 @@ impl PlanReviewer {
                         kind: HostKind::Terraform,
                     },
                     operation: if applies { Operation::Apply } else { Operation::Plan },
-                    place: command.location(),
-                    participants: folder.map(CommandDir::participants).unwrap_or_default(),
+                    location: command.location(),
+                    participants: dir.map(CommandDir::participants).unwrap_or_default(),
                     // Integrations must not count a plan twice.
                     is_new: !applies || !contents.as_ref().is_some_and(|it| self.accepted.lock().contains(it)),
                 };
@@ -157,29 +158,24 @@ impl PlanReviewer {
         } else if decision.is_accepted {
             self.accepted.lock().extend(contents);
         } else if !has_accepted_resources && let Some(notice) = rejected_plan::quarantine_plan(command) {
-            (self.tell)(&notice);
+            (self.report)(&notice);
         }
         decision
     }
 
     /// Reviews the preview of the Pulumi command that is about to start.
-    pub(super) async fn check_preview(
-        &self,
-        folder: &CommandDir,
-        destroys: bool,
-        steps: Vec<PreviewStep>,
-    ) -> CheckResult {
-        let host = folder.name();
+    pub(super) async fn check_preview(&self, dir: &CommandDir, destroys: bool, steps: Vec<PreviewStep>) -> CheckResult {
+        let host = dir.name();
         let mut names = steps.first().map_or("", |step| &step.urn).trim_start_matches("urn:pulumi:").split("::");
         let origin = PlanOrigin {
             host: Host { name: "pulumi".to_owned(), version: None, kind: HostKind::Pulumi },
             operation: if destroys { Operation::Destroy } else { Operation::Apply },
-            place: RunLocation {
+            location: RunLocation {
                 workspace: names.next().map(Into::into),
                 project: names.next().map(Into::into),
                 state_file: None,
             },
-            participants: folder.participants(),
+            participants: dir.participants(),
             is_new: true,
         };
         let plan = Arc::new(SavedPlan::from(steps));
@@ -242,7 +238,7 @@ impl PlanReviewer {
 
     /// Prints diagnostics. Returns whether they allow the run to succeed.
     async fn print_diagnostics(&self, diagnostics: &Diagnostics) -> bool {
-        diagnostics.iter().for_each(|diagnostic| (self.tell)(diagnostic));
+        diagnostics.iter().for_each(|diagnostic| (self.report)(diagnostic));
         if diagnostics.has_errors() {
             self.operation.mark_failed().await;
         }

@@ -27,7 +27,7 @@ const PARALLELISM: usize = 10;
 pub(super) struct PlanOrigin {
     pub(super) host: Host,
     pub(super) operation: Operation,
-    pub(super) place: RunLocation,
+    pub(super) location: RunLocation,
     /// The source addresses of the providers that send their own events.
     pub(super) participants: Vec<String>,
     /// Whether integrations have yet to receive the plan events.
@@ -47,7 +47,7 @@ pub(super) struct PlanReplay<'a> {
 struct ReplayStep<'a> {
     hook: Hook,
     action: Option<Action>,
-    who: Recipients<'a>,
+    recipients: Recipients<'a>,
 }
 
 #[derive(Serialize)]
@@ -73,8 +73,8 @@ impl<'a> PlanReplay<'a> {
             stage: Stage::Plan,
             pass: 1,
             phase: Phase::Plan,
-            workspace: origin.place.workspace.clone(),
-            project: origin.place.project.clone(),
+            workspace: origin.location.workspace.clone(),
+            project: origin.location.project.clone(),
             provider: None,
         };
         Self { engine, operation, plan, run, origin }
@@ -100,7 +100,7 @@ impl<'a> PlanReplay<'a> {
             let names = self.hard_subscribers(hook, invocation);
             if !names.is_empty() && !diagnostics.has_errors() {
                 invocation.register_secrets(&known);
-                let step = ReplayStep { hook, action: None, who: Recipients::Named(&names) };
+                let step = ReplayStep { hook, action: None, recipients: Recipients::Named(&names) };
                 diagnostics
                     .extend(self.call_hook(step, invocation, crate::report::next_request_number(), &known).await);
             }
@@ -133,22 +133,22 @@ impl<'a> PlanReplay<'a> {
         }
         let known = self.engine.known_secrets().scoped();
         change.register_secrets(&known);
-        let number = held.last().map_or_else(crate::report::next_request_number, |ask| ask.number);
-        let (mut steps, who) = (Vec::new(), Recipients::ForProvider(&change.resource.provider));
+        let number = held.last().map_or_else(crate::report::next_request_number, |request| request.number);
+        let (mut steps, recipients) = (Vec::new(), Recipients::ForProvider(&change.resource.provider));
         if self.origin.is_new && held.is_empty() {
-            steps.push(ReplayStep { hook: Hook::PrePlan, action: None, who });
-            steps.push(ReplayStep { hook: Hook::PostPlan, action: change.action, who });
+            steps.push(ReplayStep { hook: Hook::PrePlan, action: None, recipients });
+            steps.push(ReplayStep { hook: Hook::PostPlan, action: change.action, recipients });
         }
         let advance = self.early_apply_events(change);
         steps.extend(advance.iter().map(|(action, names)| ReplayStep {
             hook: Hook::PreApply,
             action: Some(*action),
-            who: Recipients::Named(names),
+            recipients: Recipients::Named(names),
         }));
-        for mut ask in held {
+        for mut request in held {
             if !diagnostics.has_errors() {
-                let secrets = self.engine.known_secrets().with_scope(std::mem::take(&mut ask.secrets));
-                let outcome = dispatch_event(self.engine, self.operation, ask, &secrets, None, None).await;
+                let secrets = self.engine.known_secrets().with_scope(std::mem::take(&mut request.secrets));
+                let outcome = dispatch_event(self.engine, self.operation, request, &secrets, None, None).await;
                 diagnostics
                     .extend(outcome.map_or_else(|reason| Diagnostic::error(reason, "").into(), |it| it.diagnostics));
             }
@@ -201,7 +201,7 @@ impl<'a> PlanReplay<'a> {
         number: u64,
         known: &KnownSecrets,
     ) -> Diagnostics {
-        let ReplayStep { hook, action, who } = step;
+        let ReplayStep { hook, action, recipients } = step;
         let Resource { provider, type_name, .. } = &change.resource;
         let mut run =
             Run { provider: Some(Provider { address: Arc::clone(provider), alias_hint: None }), ..self.run.clone() };
@@ -209,11 +209,11 @@ impl<'a> PlanReplay<'a> {
         let id =
             [&change.prior, &change.proposed].into_iter().find_map(|state| redaction::id(&change.block, state, known));
         let is_planned = hook == Hook::PostPlan;
-        let question = HookCall {
+        let call = HookCall {
             hook,
             run: &run,
             host: &self.origin.host,
-            who,
+            recipients,
             number,
             type_name: Some(type_name),
             id: id.as_deref(),
@@ -231,7 +231,7 @@ impl<'a> PlanReplay<'a> {
             },
             action_reason: change.reason.as_deref().filter(|_| is_planned),
         };
-        self.engine.call_hook(&question, params).await.diagnostics
+        self.engine.call_hook(&call, params).await.diagnostics
     }
 }
 

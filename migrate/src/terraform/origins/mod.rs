@@ -101,7 +101,7 @@ impl<'c> Tracer<'c> {
         let mut trace = OriginVisitor::new(self);
         let instance = block.map(|block| (block, address.resource.key.clone()));
         trace.visit_block(&Scope { instance, ..Scope::for_module(address.module.clone()) }, block, path);
-        trace.found
+        trace.origins
     }
 
     /// The origins of an expression in a module.
@@ -113,7 +113,7 @@ impl<'c> Tracer<'c> {
     ) -> ValueOrigins {
         let mut trace = OriginVisitor::new(self);
         trace.visit(&Scope::for_module(module.clone()), expression, path);
-        trace.found
+        trace.origins
     }
 }
 
@@ -147,12 +147,12 @@ mod tests {
     "#;
 
     fn trace(body: &str, path: &[Selector]) -> ValueOrigins {
-        let folder = tempfile::tempdir().unwrap();
-        std::fs::create_dir(folder.path().join("child")).unwrap();
-        std::fs::write(folder.path().join("child/main.tf"), CHILD_MODULE).unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::create_dir(dir.path().join("child")).unwrap();
+        std::fs::write(dir.path().join("child/main.tf"), CHILD_MODULE).unwrap();
         let root = format!("{ROOT_MODULE}resource t traced {{\nfor_each = local.ids\n{body}\n}}");
-        std::fs::write(folder.path().join("main.tf"), root).unwrap();
-        let configuration = Configuration::read(folder.path(), Flavor::Terraform).unwrap();
+        std::fs::write(dir.path().join("main.tf"), root).unwrap();
+        let configuration = Configuration::read(dir.path(), Flavor::Terraform).unwrap();
         let tracer = Tracer { configuration: &configuration, assigned: &HashSet::new() };
         tracer.trace_resource(
             &Address::parse(r#"t.traced["k"]"#).unwrap(),

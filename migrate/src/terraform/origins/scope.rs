@@ -82,8 +82,8 @@ impl<'c> OriginVisitor<'c> {
             ("data" | "ephemeral", _, [Selector::Name(label), path @ ..]) => {
                 let block = self.find_block(scope, &format!("{root}.{name}.{label}"));
                 let instance = block.map(|block| (block, split_instance_key(block, path).0));
-                self.found.data.insert(format!("{}{root}.{name}.{label}", scope.module.without_keys()));
-                (self.found.reads_data, self.found.reads_state) = (true, true);
+                self.origins.data.insert(format!("{}{root}.{name}.{label}", scope.module.without_keys()));
+                (self.origins.reads_data, self.origins.reads_state) = (true, true);
                 let scope = Scope { instance, ..Scope::for_module(scope.module.clone()) };
                 self.record_computed(|trace| trace.visit_block(&scope, block, &[Selector::Everything]));
             }
@@ -97,15 +97,15 @@ impl<'c> OriginVisitor<'c> {
                 {
                     // This resource does not move, and only passes its input on.
                     let scope = Scope { instance: Some((block, key)), ..Scope::for_module(scope.module.clone()) };
-                    self.found.reads_state = true;
+                    self.origins.reads_state = true;
                     self.visit_argument(&scope, block, "input", rest);
                     // `ignore_changes` can keep an older input.
                     return self.record_constant(None, &[]);
                 }
                 let resource = AddressStep { name: name.clone(), key };
                 let resource = Address { module: scope.module.clone(), type_name: root.to_owned(), resource };
-                self.found.reads_state = true;
-                self.found.references.push(Reference { resource, path: path.to_vec() });
+                self.origins.reads_state = true;
+                self.origins.references.push(Reference { resource, path: path.to_vec() });
             }
         }
     }
@@ -128,16 +128,16 @@ impl<'c> OriginVisitor<'c> {
                 has_default &= variable.body["nullable"] == false;
             }
         } else {
-            self.found.variables.insert(name.to_owned());
-            self.found.passed_variable = path.is_empty().then(|| name.to_owned());
-            self.found.is_open |= !has_default || self.tracer.assigned.contains(name);
+            self.origins.variables.insert(name.to_owned());
+            self.origins.passed_variable = path.is_empty().then(|| name.to_owned());
+            self.origins.is_open |= !has_default || self.tracer.assigned.contains(name);
         }
         if has_default {
             self.visit_argument(scope, variable, "default", path);
         }
         match variable.argument("type") {
             // JSON syntax writes a type as a string.
-            Some(Expression::String(ty)) => self.found.is_open |= strip_interpolation(ty).contains("optional"),
+            Some(Expression::String(ty)) => self.origins.is_open |= strip_interpolation(ty).contains("optional"),
             Some(ty) => self.visit_optional_defaults(scope, ty, path),
             None => {}
         }

@@ -19,7 +19,7 @@ const MAX_DEPTH: usize = 150;
 /// Each method adds the origins of the part of a value that `path` selects.
 pub(super) struct OriginVisitor<'c> {
     pub tracer: Tracer<'c>,
-    pub found: ValueOrigins,
+    pub origins: ValueOrigins,
     visits: usize,
     depth: usize,
     /// The current expression is inside a sensitive one.
@@ -37,7 +37,7 @@ pub(super) fn split_path(path: &[Selector]) -> Option<(&Selector, &[Selector])> 
 
 impl<'c> OriginVisitor<'c> {
     pub(super) fn new(tracer: Tracer<'c>) -> Self {
-        Self { tracer, found: ValueOrigins::default(), visits: 0, depth: 0, is_sensitive: false }
+        Self { tracer, origins: ValueOrigins::default(), visits: 0, depth: 0, is_sensitive: false }
     }
 
     pub(super) fn find_block(&self, scope: &Scope<'c>, name: &str) -> Option<&'c Block> {
@@ -46,12 +46,12 @@ impl<'c> OriginVisitor<'c> {
 
     /// Runs a trace whose results are not origins of the current value.
     fn trace_isolated(&mut self, trace: impl FnOnce(&mut Self)) -> ValueOrigins {
-        let outer = std::mem::take(&mut self.found);
+        let outer = std::mem::take(&mut self.origins);
         trace(self);
-        let inner = std::mem::replace(&mut self.found, outer);
-        self.found.variables.extend(inner.variables.iter().cloned());
-        self.found.reads_data |= inner.reads_data;
-        self.found.reads_state |= inner.reads_state;
+        let inner = std::mem::replace(&mut self.origins, outer);
+        self.origins.variables.extend(inner.variables.iter().cloned());
+        self.origins.reads_data |= inner.reads_data;
+        self.origins.reads_state |= inner.reads_state;
         inner
     }
 
@@ -75,26 +75,26 @@ impl<'c> OriginVisitor<'c> {
     /// Records that the value is computed from the results of `trace`.
     pub(super) fn record_computed(&mut self, trace: impl FnOnce(&mut Self)) {
         let inner = self.trace_isolated(trace);
-        self.found.is_open = true;
-        self.found.parts.extend(inner.references.into_iter().chain(inner.parts));
-        self.found.fragments.extend(inner.constants.iter().filter_map(|it| Some(it.as_str()?.to_owned())));
-        self.found.fragments.extend(inner.fragments);
-        self.found.public.extend(inner.public);
-        self.found.data.extend(inner.data);
-        self.found.transformed.extend(inner.transformed);
-        self.found.is_sensitive |= inner.is_sensitive;
+        self.origins.is_open = true;
+        self.origins.parts.extend(inner.references.into_iter().chain(inner.parts));
+        self.origins.fragments.extend(inner.constants.iter().filter_map(|it| Some(it.as_str()?.to_owned())));
+        self.origins.fragments.extend(inner.fragments);
+        self.origins.public.extend(inner.public);
+        self.origins.data.extend(inner.data);
+        self.origins.transformed.extend(inner.transformed);
+        self.origins.is_sensitive |= inner.is_sensitive;
     }
 
     pub(super) fn with_sensitivity(&mut self, is_sensitive: bool, trace: impl FnOnce(&mut Self)) {
         let outer = self.is_sensitive;
         self.is_sensitive |= is_sensitive;
-        self.found.is_sensitive |= is_sensitive;
+        self.origins.is_sensitive |= is_sensitive;
         trace(self);
         self.is_sensitive = outer;
     }
 
     fn record_literal(&mut self, text: &str) {
-        self.found.public.extend((!self.is_sensitive).then(|| text.to_owned()));
+        self.origins.public.extend((!self.is_sensitive).then(|| text.to_owned()));
     }
 
     fn visit_computed(&mut self, scope: &Scope<'c>, operands: impl IntoIterator<Item = &'c Expression>) {
@@ -104,19 +104,19 @@ impl<'c> OriginVisitor<'c> {
     }
 
     fn visit_transformed(&mut self, scope: &Scope<'c>, operands: impl IntoIterator<Item = &'c Expression>) {
-        let known = self.found.parts.len();
+        let known = self.origins.parts.len();
         self.visit_computed(scope, operands);
-        self.found.transformed.extend(self.found.parts[known..].to_vec());
+        self.origins.transformed.extend(self.origins.parts[known..].to_vec());
     }
 
     pub(super) fn record_constant(&mut self, value: Option<Json>, path: &[Selector]) {
         match value {
             Some(value) if value.is_null() || matches!(path, [] | [Selector::Everything]) => {
-                self.found.constants.push(value);
+                self.origins.constants.push(value);
             }
             // `flatten` tries several depths.
             Some(_) if path.first() == Some(&Selector::Element) || path.first() == Some(&Selector::Any) => {}
-            _ => self.found.is_open = true,
+            _ => self.origins.is_open = true,
         }
     }
 
@@ -133,7 +133,7 @@ impl<'c> OriginVisitor<'c> {
                     block.argument_names().filter(|name| !matches!(name.as_str(), "count" | "for_each" | "depends_on"));
                 names.for_each(|name| self.visit_argument(scope, block, name, rest));
             }
-            _ => self.found.is_open = true,
+            _ => self.origins.is_open = true,
         }
     }
 
@@ -169,7 +169,7 @@ impl<'c> OriginVisitor<'c> {
                     let item = usize::try_from(*index).ok().and_then(|index| items.get(index));
                     match item {
                         Some(item) => self.visit(scope, item, rest),
-                        None => self.found.constants.push(Json::Null),
+                        None => self.origins.constants.push(Json::Null),
                     }
                 }
                 Some((_, rest)) => items.iter().for_each(|item| self.visit(scope, item, rest)),
@@ -242,7 +242,7 @@ impl<'c> OriginVisitor<'c> {
             }
         }
         if !is_present {
-            self.found.constants.push(Json::Null);
+            self.origins.constants.push(Json::Null);
         }
     }
 
@@ -250,7 +250,7 @@ impl<'c> OriginVisitor<'c> {
         match element {
             Element::Literal(text) => {
                 self.record_literal(text);
-                self.found.fragments.push(text.as_str().to_owned());
+                self.origins.fragments.push(text.as_str().to_owned());
             }
             Element::Interpolation(inner) => self.visit(scope, &inner.expr, &[Selector::Everything]),
             Element::Directive(directive) => match &**directive {
@@ -345,7 +345,7 @@ impl<'c> OriginVisitor<'c> {
                 self.visit(scope, map, &join_path([key], path));
             }
             ("base64encode", [plain]) => {
-                self.found.encoded = Some(Box::new(self.trace_isolated(|trace| trace.visit(scope, plain, &[]))));
+                self.origins.encoded = Some(Box::new(self.trace_isolated(|trace| trace.visit(scope, plain, &[]))));
                 self.visit_transformed(scope, arguments);
             }
             ("keys", [map]) if self.is_empty(scope, map) => self.record_constant(Some(json!([])), path),

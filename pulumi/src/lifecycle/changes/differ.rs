@@ -70,16 +70,16 @@ pub(super) struct Differ<'w> {
     path: PropertyPath,
     ignored: &'w [PropertyPath],
     context: DiffContext,
-    found: Vec<DiffEntry>,
+    entries: Vec<DiffEntry>,
 }
 
 impl<'w> Differ<'w> {
     pub(super) fn new(path: PropertyPath, ignored: &'w [PropertyPath]) -> Self {
-        Self { path, ignored, context: DiffContext::default(), found: Vec::new() }
+        Self { path, ignored, context: DiffContext::default(), entries: Vec::new() }
     }
 
     pub(super) fn into_entries(self) -> Vec<DiffEntry> {
-        self.found
+        self.entries
     }
 
     /// Compares an attribute or block.
@@ -138,7 +138,7 @@ impl<'w> Differ<'w> {
             .flatten()
             .flat_map(PropertyValue::children)
             .any(PropertyValue::is_null);
-        if resized && has_null && !self.found.last().is_some_and(|last| self.path.contains(&last.path)) {
+        if resized && has_null && !self.entries.last().is_some_and(|last| self.path.contains(&last.path)) {
             self.push_leaf(ChangeKind::Update, sides);
         }
     }
@@ -196,6 +196,6 @@ impl<'w> Differ<'w> {
     }
 
     fn push(&mut self, change: ChangeKind, cause: DiffCause, input_diff: bool) {
-        self.found.push(DiffEntry { path: self.path.clone(), change, cause, input_diff });
+        self.entries.push(DiffEntry { path: self.path.clone(), change, cause, input_diff });
     }
 }

@@ -77,7 +77,7 @@ pub(in crate::lifecycle) fn state_matches_input(
             }
         },
         (Some(Array(state)), Some(Array(input))) if state.len() == input.len() => match shape {
-            Shape::Set(element) => Pairing::with_inputs(state, input, element).free.is_empty(),
+            Shape::Set(element) => Pairing::with_inputs(state, input, element).unpaired.is_empty(),
             _ => (0..input.len()).all(|at| state_matches_input(state.get(at), input.get(at), element_shape(shape, at))),
         },
         (Some(state), Some(input)) => {
@@ -128,7 +128,7 @@ pub(super) fn set_edits<'v>(
     let planned_inputs: Vec<_> = sources.partners.iter().map(|source| source.map(|index| &inputs[index])).collect();
     let survivors = Pairing::with_prior(after, &planned_inputs, before, element);
     let outputs = Pairing::with_inputs(before, stored, element);
-    let removed = survivors.free.iter().map(|&old| Some((outputs.partners[old]?, &before[old])));
+    let removed = survivors.unpaired.iter().map(|&old| Some((outputs.partners[old]?, &before[old])));
     // SDKv2 can plan a blank element in place of a removed one.
     let is_phantom = |new: usize| sources.partners[new].is_none() && is_blank_block(&after[new], element);
     let added = (0..after.len()).filter(|&new| survivors.partners[new].is_none() && !is_phantom(new));

@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 use denobridge_core::matching::PathSet;
 use denobridge_core::planning::{Action, same_value};
-use denobridge_sdk_gen::{Field, PropertyPath, PropertyStep, Source};
+use denobridge_sdk_gen::{Field, FieldSource, PropertyPath, PropertyStep};
 
 use self::differ::{DiffCause, DiffEntry, Differ, ValueVersions};
 pub(super) use self::features::element_position;
@@ -96,7 +96,7 @@ fn diff_property(field: &Field, plan: &ResourcePlan, edit: &ResourceEdit<'_>) ->
     let found = walk.into_entries();
 
     // SDKv2 can plan an unknown block as unchanged.
-    let is_unknown_block = matches!(field.source, Source::Block(_))
+    let is_unknown_block = matches!(field.source, FieldSource::Block(_))
         && plan.config.attribute(&field.terraform).is_some_and(|block| !block.is_wholly_known());
     if is_unknown_block && !found.iter().any(|difference| difference.cause == DiffCause::Program) {
         return whole(ChangeKind::between(old_input.is_some(), true), DiffCause::Program, true);

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use denobridge_core::matching::{Candidates, Features, Lookalikes, Position};
+use denobridge_core::matching::{Candidates, Features, Position, SimilarityIndex};
 use denobridge_sdk_gen::Shape;
 
 use super::features::{MatchSide, input_match_features, unchanged_features};
@@ -15,7 +15,7 @@ pub(super) struct Pairing {
     /// For each element on the left, the index of its partner.
     pub(super) partners: Vec<Option<usize>>,
     /// The elements on the right that have no partner.
-    pub(super) free: BTreeSet<usize>,
+    pub(super) unpaired: BTreeSet<usize>,
 }
 
 impl Pairing {
@@ -47,13 +47,13 @@ impl Pairing {
 
         // A default changes the key. Such an element takes the most specific input that it satisfies.
         let unpaired = pairing.unpaired();
-        let mut free: Vec<_> = pairing.free.iter().copied().collect();
+        let mut free: Vec<_> = pairing.unpaired.iter().copied().collect();
         free.sort_by_cached_key(|input| Reverse((inputs[*input].children().count(), *input)));
         let mut candidates =
             Candidates::new(free.iter().copied().map(pattern), unpaired.iter().copied().map(subject)).reversed();
         for (element, index) in unpaired.into_iter().enumerate() {
             let found = candidates.take(element, |at| matches(index, free[at]));
-            pairing.partners[index] = found.and_then(|at| pairing.free.take(&free[at]));
+            pairing.partners[index] = found.and_then(|at| pairing.unpaired.take(&free[at]));
         }
         pairing
     }
@@ -61,7 +61,7 @@ impl Pairing {
     /// Like [`Self::with_inputs`], then pairs the inputs that the provider normalised with the most similar elements.
     pub(super) fn with_similar_inputs(state: &[PropertyValue], inputs: &[PropertyValue], shape: &Shape) -> Self {
         let mut pairing = Self::with_inputs(state, inputs, shape);
-        let mut free = std::mem::take(&mut pairing.free).into_iter().collect::<Vec<_>>();
+        let mut free = std::mem::take(&mut pairing.unpaired).into_iter().collect::<Vec<_>>();
         let unpaired = pairing.unpaired();
         free.truncate(unpaired.len());
         if free.is_empty() {
@@ -79,7 +79,7 @@ impl Pairing {
         };
         let (patterns, subjects): (Vec<_>, Vec<_>) =
             (free.iter().map(pattern).collect(), unpaired.iter().map(subject).collect());
-        let mut lookalikes = Lookalikes::new(&patterns, &subjects);
+        let mut lookalikes = SimilarityIndex::new(&patterns, &subjects);
         // Among equally similar elements, the last one in `queue` wins. `ranks` is its inverse.
         let mut queue: Vec<_> = (0..unpaired.len()).collect();
         let mut ranks = queue.clone();
@@ -106,11 +106,11 @@ impl Pairing {
         mut candidates: Candidates,
         matches: impl Fn(usize, usize) -> bool,
     ) -> Self {
-        let mut free: BTreeSet<_> = (0..right.len()).collect();
+        let mut unpaired: BTreeSet<_> = (0..right.len()).collect();
         let partners = left.iter().enumerate().map(|(index, key)| {
-            free.take(&candidates.take(index, |other| *key == right[other] && matches(index, other))?)
+            unpaired.take(&candidates.take(index, |other| *key == right[other] && matches(index, other))?)
         });
-        Self { partners: partners.collect(), free }
+        Self { partners: partners.collect(), unpaired }
     }
 
     fn unpaired(&self) -> Vec<usize> {

@@ -66,12 +66,12 @@ fn pair_exhaustively(
     shape: &Shape,
     matches: impl Fn(usize, usize) -> bool,
 ) -> Pairing {
-    let mut pairing = Pairing { partners: Vec::new(), free: (0..right.len()).collect() };
+    let mut pairing = Pairing { partners: Vec::new(), unpaired: (0..right.len()).collect() };
     for (index, element) in left.iter().enumerate() {
         let is_partner =
             |at: &usize| matches(index, *at) && element_key(element, shape) == element_key(&right[*at], shape);
-        let found = pairing.free.iter().copied().find(is_partner);
-        pairing.partners.push(found.and_then(|at| pairing.free.take(&at)));
+        let found = pairing.unpaired.iter().copied().find(is_partner);
+        pairing.partners.push(found.and_then(|at| pairing.unpaired.take(&at)));
     }
     pairing
 }
@@ -83,10 +83,10 @@ proptest! {
     fn input_pairing_matches_linear_search(state in arb_elements(), inputs in arb_elements()) {
         let shape = sample_shape();
         let matches = |index: usize, input: usize| state_matches_input(state.get(index), inputs.get(input), &shape);
-        let Pairing { mut partners, mut free } = pair_exhaustively([&state, &inputs], &shape, matches);
+        let Pairing { mut partners, mut unpaired } = pair_exhaustively([&state, &inputs], &shape, matches);
         for (index, partner) in partners.iter_mut().enumerate().filter(|(_, partner)| partner.is_none()) {
-            let matching = free.iter().copied().filter(|input| matches(index, *input));
-            *partner = matching.max_by_key(|input| inputs[*input].children().count()).and_then(|at| free.take(&at));
+            let matching = unpaired.iter().copied().filter(|input| matches(index, *input));
+            *partner = matching.max_by_key(|input| inputs[*input].children().count()).and_then(|at| unpaired.take(&at));
         }
         prop_assert_eq!(Pairing::with_inputs(&state, &inputs, &shape).partners, partners);
     }

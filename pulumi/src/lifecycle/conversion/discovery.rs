@@ -112,13 +112,13 @@ impl Converter {
     /// Whether the provider still responds to requests.
     #[doc(hidden)]
     pub async fn is_responding(&self, settings: PropertyMap) -> bool {
-        let (package, context) = (Arc::clone(&self.package), self.surroundings.clone());
+        let (package, context) = (Arc::clone(&self.package), self.context.clone());
         let request = EngineRequest::for_provider(PulumiMethod::CheckConfig, package, Subject::default(), context);
         request.speculative().check_config(settings).await.is_ok()
     }
 
     fn list_request(&self, type_name: &str) -> Result<Option<EngineRequest>, RequestError> {
-        let request = EngineRequest::for_list(Arc::clone(&self.package), type_name, self.surroundings.clone())?;
+        let request = EngineRequest::for_list(Arc::clone(&self.package), type_name, self.context.clone())?;
         Ok(request.map(|request| request.speculative().with_plain_messages()))
     }
 }

@@ -19,13 +19,13 @@ impl EngineRequest {
             client_capabilities: CAPABILITIES,
             ..ReadDataSourceRequest::default()
         };
-        let answer = self.call_provider(|provider, call| provider.read_data_source(call, request)).await?;
-        let found = self.decode(&answer.state, &schema.implied_type());
+        let response = self.call_provider(|provider, call| provider.read_data_source(call, request)).await?;
+        let found = self.decode(&response.state, &schema.implied_type());
         if let Ok(found) = &found {
             self.register_value_secrets(found);
         }
-        self.check_diagnostics(&answer.diagnostics)?;
-        self.ensure_no_violations(&rules::deferral(false, answer.deferred))?;
+        self.check_diagnostics(&response.diagnostics)?;
+        self.ensure_no_violations(&rules::deferral(false, response.deferred))?;
         let found = found?;
         self.ensure_no_violations(&rules::data_result(&schema.block, &found))?;
         Ok(self.result_properties(&found, &config))

@@ -24,31 +24,31 @@ impl EngineRequest {
             config: config.clone().into(),
             client_capabilities: CAPABILITIES,
         };
-        let answer = self.call_provider(|provider, call| provider.open_ephemeral_resource(call, request)).await?;
-        self.check_diagnostics(&answer.diagnostics)?;
-        self.ensure_no_violations(&rules::deferral(false, answer.deferred))?;
+        let response = self.call_provider(|provider, call| provider.open_ephemeral_resource(call, request)).await?;
+        self.check_diagnostics(&response.diagnostics)?;
+        self.ensure_no_violations(&rules::deferral(false, response.deferred))?;
         // The resource must be closed even if the result is invalid.
         leases.insert(Lease {
             package: Arc::clone(&self.package),
             type_name: Arc::clone(&self.type_name),
             name: self.function_name().to_owned(),
             fields: self.fields().clone(),
-            private: answer.private,
-            renew_at: answer.renew_at,
+            private: response.private,
+            renew_at: response.renew_at,
             log: self.engine_log(),
         });
-        let result = self.decode(&answer.result, &schema.implied_type())?;
+        let result = self.decode(&response.result, &schema.implied_type())?;
         self.ensure_no_violations(&rules::ephemeral_result(&schema.block, &config, &result))?;
         if !result.is_wholly_known() {
             return Err(self.provider_error(&["the provider returned an unknown value".to_owned()]));
         }
         let mut properties = self.result_properties(&result, &config);
         for field in self.fields().fields() {
-            let said = match (config.attribute(&field.terraform), result.attribute(&field.terraform)) {
-                (Some(said), Some(returned)) => !said.is_null() && same_value(said, returned),
+            let reported = match (config.attribute(&field.terraform), result.attribute(&field.terraform)) {
+                (Some(reported), Some(returned)) => !reported.is_null() && same_value(reported, returned),
                 _ => false,
             };
-            if let Some(property) = properties.get_mut(&*field.pulumi).filter(|_| !said) {
+            if let Some(property) = properties.get_mut(&*field.pulumi).filter(|_| !reported) {
                 *property = std::mem::take::<PropertyValue>(property).into_secret();
             }
         }

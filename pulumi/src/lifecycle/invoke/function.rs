@@ -5,7 +5,7 @@ use std::sync::Arc;
 use denobridge_core::cty::Value;
 use denobridge_core::provider::{CallFunctionRequest, FunctionError};
 use denobridge_core::schema::FunctionSignature;
-use denobridge_sdk_gen::{Field, PropertyPath, PropertyStep, Returns};
+use denobridge_sdk_gen::{Field, PropertyPath, PropertyStep, ReturnKind};
 
 use super::InvokeOutcome;
 use crate::assets;
@@ -35,8 +35,8 @@ impl EngineRequest {
             name: Arc::clone(&self.type_name),
             arguments: values.into_iter().map(Into::into).collect(),
         };
-        let answer = self.call_provider(|provider, call| provider.call_function(call, request)).await?;
-        if let Some(error) = answer.error {
+        let response = self.call_provider(|provider, call| provider.call_function(call, request)).await?;
+        if let Some(error) = response.error {
             return match self.failed_parameter(&error, signature) {
                 Some(path) => Ok(InvokeOutcome::InvalidArguments(vec![check_failure(
                     &path,
@@ -45,7 +45,7 @@ impl EngineRequest {
                 None => Err(self.provider_error(&[error.text])),
             };
         }
-        let result = self.decode(&answer.result, &signature.returns.without_optional())?;
+        let result = self.decode(&response.result, &signature.returns.without_optional())?;
         if !result.is_wholly_known() {
             return Err(self.provider_error(&["the provider returned an unknown value".to_owned()]));
         }
@@ -105,9 +105,9 @@ impl EngineRequest {
 
     fn convert_return_value(&self, result: Value) -> Result<PropertyMap, RequestError> {
         match self.component().map(|component| &component.returns) {
-            Some(Returns::Object(names)) => Ok(outputs::root(&result, names)),
-            Some(Returns::Value(field)) => Ok(PropertyMap::from([outputs::only(field, &result)])),
-            Some(Returns::Fields) | None => {
+            Some(ReturnKind::Object(names)) => Ok(outputs::root(&result, names)),
+            Some(ReturnKind::Value(field)) => Ok(PropertyMap::from([outputs::only(field, &result)])),
+            Some(ReturnKind::Fields) | None => {
                 Err(RequestError::Bridge(format!("function {} has no return type", self.type_name)))
             }
         }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use denobridge_core::cty::Value;
 use denobridge_core::provider::{ListResourceEvent, ListResourceRequest};
 use denobridge_core::{Diagnostics, DynamicValue};
-use denobridge_sdk_gen::{Field, ObjectNames, Returns, Shape, native};
+use denobridge_sdk_gen::{Field, ObjectNames, ReturnKind, Shape, native};
 use futures::StreamExt as _;
 
 use crate::errors::RequestError;
@@ -19,8 +19,8 @@ impl EngineRequest {
     pub(super) async fn list_resources(&self, checked: CheckedInputs, limit: i64) -> Result<PropertyMap, RequestError> {
         let include_resource = checked.own.attribute("include_resource").and_then(Value::as_bool).unwrap_or(false);
         let events = self.list_events(checked.config, include_resource, limit).await?;
-        let said: Diagnostics = events.iter().flat_map(|event| event.diagnostics.iter().cloned()).collect();
-        self.check_diagnostics(&said)?;
+        let diagnostics: Diagnostics = events.iter().flat_map(|event| event.diagnostics.iter().cloned()).collect();
+        self.check_diagnostics(&diagnostics)?;
         let results = events
             .iter()
             .filter(|event| has_result(event))
@@ -65,18 +65,18 @@ impl EngineRequest {
             include_resource_object: include_resource,
             limit,
         };
-        let most = usize::try_from(limit).unwrap_or(usize::MAX);
+        let max = usize::try_from(limit).unwrap_or(usize::MAX);
         let events = self.call_provider(|provider, call| {
-            let answer = provider.list_resource(call, request);
+            let response = provider.list_resource(call, request);
             async move {
                 // Events that only carry diagnostics do not count towards the limit.
                 let mut events: Vec<ListResourceEvent> = Vec::new();
                 let mut finds = 0;
-                let mut found = answer.await?.events;
+                let mut found = response.await?.events;
                 while let Some(event) = found.next().await {
                     finds += usize::from(has_result(&event));
                     events.push(event);
-                    if finds == most {
+                    if finds == max {
                         break;
                     }
                 }
@@ -114,7 +114,7 @@ impl EngineRequest {
 
     fn result_fields(&self) -> impl Iterator<Item = &Field> {
         let table = match self.component().map(|component| &component.returns) {
-            Some(Returns::Object(names)) => names.by_terraform("results"),
+            Some(ReturnKind::Object(names)) => names.by_terraform("results"),
             _ => None,
         };
         let element = table.and_then(|results| results.shape.element());

@@ -6,7 +6,7 @@ mod function;
 mod list;
 
 use denobridge_core::cty::Value;
-use denobridge_sdk_gen::{ComponentKind, Field, ObjectNames, Returns};
+use denobridge_sdk_gen::{ComponentKind, Field, ObjectNames, ReturnKind};
 
 use super::EngineRequest;
 use crate::errors::RequestError;
@@ -67,9 +67,9 @@ impl EngineRequest {
         let unknown = |field: &Field| (field.pulumi.to_string(), PropertyValue::Unknown);
         let of_all = |names: &ObjectNames| names.fields().filter(|field| !field.write_only).map(unknown).collect();
         Ok(InvokeOutcome::Success(match self.component().map(|component| &component.returns) {
-            Some(Returns::Object(names)) => of_all(names),
-            Some(Returns::Value(field)) => PropertyMap::from([unknown(field)]),
-            Some(Returns::Fields) | None => of_all(self.fields()),
+            Some(ReturnKind::Object(names)) => of_all(names),
+            Some(ReturnKind::Value(field)) => PropertyMap::from([unknown(field)]),
+            Some(ReturnKind::Fields) | None => of_all(self.fields()),
         }))
     }
 

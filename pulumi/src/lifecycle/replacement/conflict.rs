@@ -62,20 +62,20 @@ impl ConflictDetector<'_> {
     pub(super) fn find_conflict(&self, identity: Option<&IdentitySchema>) -> Option<Conflict> {
         let origin = self.id_origin();
         let identity = identity.map_or(&[][..], |schema| &schema.attributes);
-        let fate_of = |name: &str| self.fields.by_terraform(name).map(|field| self.attribute_change(field));
+        let change_for = |name: &str| self.fields.by_terraform(name).map(|field| self.attribute_change(field));
         if origin == IdOrigin::ChangingInput
             || self.changes_scope()
-            || identity.iter().any(|attribute| fate_of(&attribute.name) == Some(AttributeChange::Changed))
+            || identity.iter().any(|attribute| change_for(&attribute.name) == Some(AttributeChange::Changed))
         {
             return None;
         }
         let required = identity.iter().filter(|attribute| attribute.required_for_import);
-        let required: Vec<_> = required.map(|attribute| (&*attribute.name, fate_of(&attribute.name))).collect();
+        let required: Vec<_> = required.map(|attribute| (&*attribute.name, change_for(&attribute.name))).collect();
         let same_identity =
-            !required.is_empty() && required.iter().all(|(_, fate)| *fate == Some(AttributeChange::Unchanged));
+            !required.is_empty() && required.iter().all(|(_, change)| *change == Some(AttributeChange::Unchanged));
         // An identity can show that objects with one ID differ in something else, such as a revision.
         let has_other_key =
-            |(name, fate): &(&str, _)| *fate == Some(AttributeChange::Computed) && !matches!(*name, "id" | "arn");
+            |(name, change): &(&str, _)| *change == Some(AttributeChange::Computed) && !matches!(*name, "id" | "arn");
         let same_id = origin == IdOrigin::StableInputs && !required.iter().any(has_other_key);
         match self.unchanged_name() {
             Some(name) if same_identity || same_id || !self.changes_container() => Some(Conflict::Name(name)),
@@ -87,15 +87,17 @@ impl ConflictDetector<'_> {
     /// Removes the old attributes from the ID, longest first, and classifies the rest.
     pub(super) fn id_origin(&self) -> IdOrigin {
         let Some(id) = self.id else { return IdOrigin::Generated };
-        let mut parts: Vec<_> =
-            self.scalar_attributes().filter(|(_, fate, old)| *fate != AttributeChange::Computed || old != id).collect();
+        let mut parts: Vec<_> = self
+            .scalar_attributes()
+            .filter(|(_, change, old)| *change != AttributeChange::Computed || old != id)
+            .collect();
         // Of two attributes with one value, the ID may hold the one that changes, unless the other is the name.
-        parts.sort_by_key(|(field, fate, old)| (Reverse(old.len()), &*field.terraform != "name", *fate));
+        parts.sort_by_key(|(field, change, old)| (Reverse(old.len()), &*field.terraform != "name", *change));
         let (mut rest, mut has_input, mut has_computed) = (id.to_owned(), false, false);
-        for (field, fate, old) in parts {
+        for (field, change, old) in parts {
             let Some(start) = find_word(&rest, &old) else { continue };
             rest.replace_range(start..start + old.len(), " ");
-            match fate {
+            match change {
                 AttributeChange::Changed => return IdOrigin::ChangingInput,
                 // A number can equal a serial ID by coincidence.
                 AttributeChange::Unchanged => {
@@ -162,7 +164,7 @@ impl ConflictDetector<'_> {
     /// Whether the replacement may move the object into another one, where its name is free.
     fn changes_container(&self) -> bool {
         let computed: Vec<_> =
-            self.scalar_attributes().filter(|(_, fate, _)| *fate == AttributeChange::Computed).collect();
+            self.scalar_attributes().filter(|(_, change, _)| *change == AttributeChange::Computed).collect();
         self.forced.iter().filter_map(Path::first_attribute).any(|name| {
             let old = self.old.attribute(name).and_then(Value::as_str).unwrap_or_default();
             REFERENCE_SUFFIXES.iter().any(|suffix| name.ends_with(suffix))

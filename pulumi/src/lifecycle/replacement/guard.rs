@@ -46,7 +46,7 @@ impl EngineRequest {
             baseline: Mutex::default(),
         });
         let observe = Box::new(move |relation| Arc::clone(&guarded).observe(relation).boxed());
-        let object = LiveObject { footprint: self.fingerprint(edit.outputs, edit.inputs), stage, replaces, observe };
+        let object = LiveObject { fingerprint: self.fingerprint(edit.outputs, edit.inputs), stage, replaces, observe };
         self.deployment.objects.insert(&self.subject.urn, object);
         self.publish_objects();
     }
@@ -101,7 +101,7 @@ impl EngineRequest {
         watches: Vec<DeletionWatch>,
     ) -> Result<(), RequestError> {
         let related: Vec<_> = watches.iter().flat_map(|watch| &watch.report.related).cloned().collect();
-        let mut kept = None;
+        let mut snapshot = None;
         if !related.is_empty() {
             match self.read_state(&old).await {
                 Ok(None) => return Ok(()),
@@ -110,7 +110,7 @@ impl EngineRequest {
                     if let Some(ObjectSnapshot { name, .. }) = related.iter().find(|other| other.is_same_object(&found))
                     {
                         self.info_once(&format!("kept the remote object, because {name:?} now manages it"));
-                        kept = Some(found);
+                        snapshot = Some(found);
                     }
                 }
                 // An object that cannot be read can often still be deleted.
@@ -118,9 +118,10 @@ impl EngineRequest {
             }
         }
         // A deletion that fails may have done part of its work.
-        let mut result = if kept.is_some() { Ok(()) } else { self.destroy(old).await };
+        let mut result = if snapshot.is_some() { Ok(()) } else { self.destroy(old).await };
         for watch in watches {
-            result = result.and((watch.restore)(kept.clone()).await.map_err(|reason| self.provider_error(&[reason])));
+            result =
+                result.and((watch.restore)(snapshot.clone()).await.map_err(|reason| self.provider_error(&[reason])));
         }
         result
     }
@@ -189,9 +190,9 @@ impl GuardedResource {
         }
         baseline.get_or_insert(before);
         let (guarded, observed) = (Arc::clone(&self), observation.clone());
-        let restore: RestoreFn = Box::new(move |kept| match kept {
+        let restore: RestoreFn = Box::new(move |snapshot| match snapshot {
             None => guarded.restore().boxed(),
-            Some(kept) if kept.is_same_object(&observed) => guarded.reconcile().boxed(),
+            Some(snapshot) if snapshot.is_same_object(&observed) => guarded.reconcile().boxed(),
             Some(_) => std::future::ready(Ok(())).boxed(),
         });
         Ok(Some((observation, restore)))

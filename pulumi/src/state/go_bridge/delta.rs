@@ -54,18 +54,18 @@ pub(super) struct ObjectDelta {
     "output `{key}` in the stored state does not match the other outputs{}: {problem}\n\
      hint: if you edited the state manually, also remove `{key}` from this resource's outputs (`pulumi stack \
      export`, edit, `pulumi stack import`) to rebuild the state from the remaining outputs",
-    path_suffix(&.trail.to_path()),
+    path_suffix(&.path.to_path()),
     key = super::DELTA
 )]
 pub struct DeltaError {
-    trail: ErrorPath,
+    path: ErrorPath,
     /// The cause. It never includes a value.
-    pub problem: DeltaProblem,
+    pub problem: DeltaErrorKind,
 }
 
 /// The cause of a [`DeltaError`].
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-pub enum DeltaProblem {
+pub enum DeltaErrorKind {
     /// The delta is malformed.
     #[error("invalid {0}")]
     Form(&'static str),
@@ -92,16 +92,16 @@ pub enum DeltaProblem {
 }
 
 impl DeltaError {
-    pub(super) fn new(problem: DeltaProblem) -> Self {
-        Self { trail: ErrorPath::default(), problem }
+    pub(super) fn new(problem: DeltaErrorKind) -> Self {
+        Self { path: ErrorPath::default(), problem }
     }
 
     pub(super) fn prepend_key(self, key: &str) -> Self {
-        Self { trail: self.trail.prepend_key(key), ..self }
+        Self { path: self.path.prepend_key(key), ..self }
     }
 
     pub(super) fn prepend_index(self, index: usize) -> Self {
-        Self { trail: self.trail.prepend_index(index), ..self }
+        Self { path: self.path.prepend_index(index), ..self }
     }
 }
 
@@ -146,7 +146,7 @@ impl Delta {
                 }),
                 "map" => Self::Map(parts("el")?),
                 "arr" => Self::Array(self::decode_children(content, "el", |key, part| {
-                    let index = key.parse().map_err(|_| DeltaError::new(DeltaProblem::Form("element index")))?;
+                    let index = key.parse().map_err(|_| DeltaError::new(DeltaErrorKind::Form("element index")))?;
                     Ok((index, Self::from_property(part)?))
                 })?),
                 "plu" => Self::Plural(Box::new(match get_field(content, "i")? {
@@ -223,7 +223,7 @@ fn decode_replacement(content: &PropertyValue) -> Result<Json, DeltaError> {
     match get_field(content, RAW_TEXT_KEY)?.map(PropertyValue::plain) {
         None => Ok(get_field(content, "raw")?.map_or(Json::Null, raw::to_untyped_json)),
         Some(PropertyValue::String(text)) => denobridge_core::cty::json::parse(text.as_bytes())
-            .map_err(|_| DeltaError::new(DeltaProblem::Form("`replace`"))),
+            .map_err(|_| DeltaError::new(DeltaErrorKind::Form("`replace`"))),
         Some(_) => malformed_delta("`replace`"),
     }
 }
@@ -242,7 +242,7 @@ fn mark_replacements_secret(value: PropertyValue) -> PropertyValue {
 }
 
 fn malformed_delta<T>(what: &'static str) -> Result<T, DeltaError> {
-    Err(DeltaError::new(DeltaProblem::Form(what)))
+    Err(DeltaError::new(DeltaErrorKind::Form(what)))
 }
 
 fn get_field<'d>(content: &'d PropertyValue, name: &str) -> Result<Option<&'d PropertyValue>, DeltaError> {

@@ -11,15 +11,15 @@ use serde_json::{Map, Value as Json};
 use crate::state::{StateError, StateMetadata, StoredIdentity};
 
 /// Serializes the record. Returns `None` if it is empty.
-pub(super) fn encode(kept: &StateMetadata) -> Option<String> {
+pub(super) fn encode(metadata: &StateMetadata) -> Option<String> {
     let mut meta = Map::new();
-    if !kept.private.is_empty() {
-        meta.insert("private_state".to_owned(), Json::from(STANDARD.encode(&kept.private)));
+    if !metadata.private.is_empty() {
+        meta.insert("private_state".to_owned(), Json::from(STANDARD.encode(&metadata.private)));
     }
-    if kept.schema_version != 0 {
-        meta.insert("schema_version".to_owned(), Json::from(kept.schema_version.to_string()));
+    if metadata.schema_version != 0 {
+        meta.insert("schema_version".to_owned(), Json::from(metadata.schema_version.to_string()));
     }
-    if let Some(identity) = &kept.identity {
+    if let Some(identity) = &metadata.identity {
         meta.insert("identity".to_owned(), identity.raw.clone());
         if identity.schema_version != 0 {
             meta.insert("identity_schema_version".to_owned(), Json::from(identity.schema_version.to_string()));
@@ -48,8 +48,8 @@ pub(super) fn decode(meta: Option<Map<String, Json>>) -> Result<StateMetadata, S
 }
 
 /// Reads a version, which defaults to zero.
-fn parse_version(meta: &Map<String, Json>, member: &str) -> Option<i64> {
-    match meta.get(member) {
+fn parse_version(meta: &Map<String, Json>, field: &str) -> Option<i64> {
+    match meta.get(field) {
         None | Some(Json::Null) => Some(0),
         Some(Json::String(text)) if text.is_empty() => Some(0),
         Some(Json::String(text)) => text.parse().ok(),

@@ -27,10 +27,14 @@ use denobridge_sdk_gen::{Field, ObjectNames};
 use serde_json::{Map, Value as Json};
 
 use self::delta::Delta;
-pub use self::delta::{DeltaError, DeltaProblem};
+pub use self::delta::{DeltaError, DeltaErrorKind};
 use super::{DecodedState, META, StateError, StateMetadata, parse_metadata, raw};
 use crate::property_value::{PropertyMap, PropertyValue, wire};
 use crate::translate::inputs;
+
+// Released names.
+#[doc(hidden)]
+pub use self::DeltaErrorKind as DeltaProblem;
 
 /// The output that holds the raw state delta.
 pub const DELTA: &str = "__pulumi_raw_state_delta";
@@ -46,10 +50,10 @@ pub(super) fn encode_metadata(
     value: &Value,
     outputs: &PropertyMap,
     names: &ObjectNames,
-    kept: &StateMetadata,
+    metadata: &StateMetadata,
 ) -> PropertyMap {
     let mut records = PropertyMap::new();
-    if let Some(text) = meta::encode(kept) {
+    if let Some(text) = meta::encode(metadata) {
         records.insert(META.to_owned(), PropertyValue::String(text));
     }
     if let Some(delta) = select_delta(value, outputs, names) {

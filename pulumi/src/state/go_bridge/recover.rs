@@ -6,7 +6,7 @@ use denobridge_core::cty::Number;
 use serde_json::{Map, Value as Json};
 
 use super::RESERVED_KEYS;
-use super::delta::{Delta, DeltaError, DeltaProblem, ObjectDelta};
+use super::delta::{Delta, DeltaError, DeltaErrorKind, ObjectDelta};
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::state::names::infer_terraform_name;
 use crate::state::raw;
@@ -15,7 +15,7 @@ pub(super) fn apply_delta(delta: &Delta, outputs: &PropertyMap) -> Result<Map<St
     match delta {
         Delta::Object(delta) => recover_object(delta, outputs),
         Delta::Replace(Json::Object(raw)) => Ok(raw.clone()),
-        _ => Err(DeltaError::new(DeltaProblem::Form("content"))),
+        _ => Err(DeltaError::new(DeltaErrorKind::Form("content"))),
     }
 }
 
@@ -58,7 +58,7 @@ fn recover_map(parts: &BTreeMap<String, Delta>, entries: &PropertyMap) -> Result
 
 fn recover_array(parts: &BTreeMap<usize, Delta>, items: &[PropertyValue]) -> Result<Json, DeltaError> {
     if let Some(index) = parts.keys().find(|index| **index >= items.len()) {
-        return Err(DeltaError::new(DeltaProblem::Index(*index)));
+        return Err(DeltaError::new(DeltaErrorKind::Index(*index)));
     }
     let items = items
         .iter()
@@ -70,7 +70,7 @@ fn recover_array(parts: &BTreeMap<usize, Delta>, items: &[PropertyValue]) -> Res
 /// Parses a string as a canonical number.
 fn parse_number(text: &str) -> Result<Json, DeltaError> {
     let number = text.parse::<Number>().ok().and_then(|number| number.to_string().parse().ok());
-    number.map(Json::Number).ok_or_else(|| DeltaError::new(DeltaProblem::NotANumber))
+    number.map(Json::Number).ok_or_else(|| DeltaError::new(DeltaErrorKind::NotANumber))
 }
 
 /// Converts a property that has no delta.
@@ -86,15 +86,15 @@ fn recover_without_delta(property: &PropertyValue) -> Result<Json, DeltaError> {
                 items.map(|(index, item)| recover_without_delta(item).map_err(|error| error.prepend_index(index)));
             Ok(Json::Array(items.collect::<Result<_, _>>()?))
         }
-        PropertyValue::Object(_) => Err(DeltaError::new(DeltaProblem::Object)),
+        PropertyValue::Object(_) => Err(DeltaError::new(DeltaErrorKind::Object)),
         other => unsupported(other.kind_name()),
     }
 }
 
 fn kind_mismatch<T>(expected: &'static str, found: &PropertyValue) -> Result<T, DeltaError> {
-    Err(DeltaError::new(DeltaProblem::Kind { expected, found: found.kind_name() }))
+    Err(DeltaError::new(DeltaErrorKind::Kind { expected, found: found.kind_name() }))
 }
 
 fn unsupported<T>(what: &'static str) -> Result<T, DeltaError> {
-    Err(DeltaError::new(DeltaProblem::Unsupported(what)))
+    Err(DeltaError::new(DeltaErrorKind::Unsupported(what)))
 }

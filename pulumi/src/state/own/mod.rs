@@ -2,16 +2,16 @@
 //!
 //! The outputs include one or two records:
 //!
-//! - [`META`]: a plaintext JSON string with the format version, schema version, private data, identity and `Facts`.
+//! - [`META`]: a plaintext JSON string with the format version, schema version, private data, identity and `ValueMetadata`.
 //! - [`SENSITIVE_META`]: an optional secret with the facts about secret values. It also holds the private data if the
 //!   resource has any secret or write-only value, because private data can contain, for example, a password digest.
 //!
 //! A state without secrets therefore has no encrypted values, and details of a secret, such as map keys or digits, are
 //! never stored in plaintext.
 
-mod facts;
 #[cfg(test)]
 mod tests;
+mod value_metadata;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -20,11 +20,15 @@ use denobridge_core::cty::Value;
 use denobridge_sdk_gen::ObjectNames;
 use serde_json::{Map, Value as Json};
 
-pub use facts::Facts;
+pub use value_metadata::ValueMetadata;
 
 use super::{DecodedState, META, StateError, StateMetadata, StoredIdentity, parse_metadata, raw};
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::translate::inputs;
+
+// Released names.
+#[doc(hidden)]
+pub use self::ValueMetadata as Facts;
 
 /// The output that holds metadata about secret values.
 pub const SENSITIVE_META: &str = "__sensitive_meta";
@@ -36,20 +40,20 @@ pub(super) fn encode_metadata(
     value: &Value,
     outputs: &PropertyMap,
     names: &ObjectNames,
-    kept: &StateMetadata,
+    metadata: &StateMetadata,
 ) -> PropertyMap {
-    let (clear, sensitive) = Facts::of(value, names);
+    let (clear, sensitive) = ValueMetadata::of(value, names);
     let mut meta = Map::from_iter([("form".to_owned(), Json::from(FORMAT_VERSION))]);
-    meta.insert("schemaVersion".to_owned(), Json::from(kept.schema_version));
-    if let Some(identity) = &kept.identity {
+    meta.insert("schemaVersion".to_owned(), Json::from(metadata.schema_version));
+    if let Some(identity) = &metadata.identity {
         meta.insert("identity".to_owned(), identity.raw.clone());
         meta.insert("identitySchemaVersion".to_owned(), Json::from(identity.schema_version));
     }
     let mut sensitive_meta = Map::new();
-    if !kept.private.is_empty() {
-        let secret = kept.private_is_secret || outputs.values().any(PropertyValue::contains_secret);
+    if !metadata.private.is_empty() {
+        let secret = metadata.private_is_secret || outputs.values().any(PropertyValue::contains_secret);
         let record = if secret { &mut sensitive_meta } else { &mut meta };
-        record.insert("private".to_owned(), Json::from(STANDARD.encode(&kept.private)));
+        record.insert("private".to_owned(), Json::from(STANDARD.encode(&metadata.private)));
     }
     clear.write(&mut meta);
     sensitive.write(&mut sensitive_meta);
@@ -86,9 +90,9 @@ pub(super) fn read(properties: &PropertyMap, names: &ObjectNames) -> Result<Deco
             raw: raw.clone(),
         });
         let mut private = decode_private_data(&meta)?;
-        value = Facts::read(&meta)?.restore(&value);
+        value = ValueMetadata::read(&meta)?.restore(&value);
         if let Some(record) = parse_metadata(properties, SENSITIVE_META)? {
-            value = Facts::read(&record)?.restore(&value);
+            value = ValueMetadata::read(&record)?.restore(&value);
             if private.is_none() {
                 private = decode_private_data(&record)?;
                 kept.private_is_secret = private.is_some();

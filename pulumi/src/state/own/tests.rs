@@ -10,8 +10,8 @@ use super::*;
 use crate::Conventions::Own;
 use crate::state;
 
-fn write(value: &Value, names: &ObjectNames, kept: &StateMetadata) -> PropertyMap {
-    state::write(Own, value, names, kept).outputs
+fn write(value: &Value, names: &ObjectNames, metadata: &StateMetadata) -> PropertyMap {
+    state::write(Own, value, names, metadata).outputs
 }
 
 fn object_names() -> ObjectNames {

@@ -145,8 +145,8 @@ fn parse_defaults(block: &Body, file: &str) -> Result<DefaultCredentials, String
         (true, None) => None,
         (false, Some(_)) => return Err(format!("`{FILES_KEY}` requires `{DISCOVER_KEY}`")),
         _ => {
-            let folder = Path::new(file).parent().unwrap_or(Path::new(""));
-            Some(block.strings(FILES_KEY)?.into_iter().map(|name| folder.join(name)).collect())
+            let dir = Path::new(file).parent().unwrap_or(Path::new(""));
+            Some(block.strings(FILES_KEY)?.into_iter().map(|name| dir.join(name)).collect())
         }
     };
     Ok(DefaultCredentials { helper: block.string("docker_credentials_helper")?.map(str::to_owned), files })

@@ -48,8 +48,8 @@ pub(super) fn config_paths(environment: &Environment) -> Vec<PathBuf> {
     let in_home = |name| environment.home().map(|home| home.join(name));
     let primary =
         if cfg!(target_os = "linux") { environment.path_variable("XDG_RUNTIME_DIR") } else { in_home(".config") };
-    let folders = [primary, environment.path_variable("XDG_CONFIG_HOME").or_else(|| in_home(".config"))];
-    let containers = folders.into_iter().flatten().map(|folder| folder.join("containers/auth.json"));
+    let dirs = [primary, environment.path_variable("XDG_CONFIG_HOME").or_else(|| in_home(".config"))];
+    let containers = dirs.into_iter().flatten().map(|dir| dir.join("containers/auth.json"));
     containers.chain(in_home(".docker/config.json")).chain(in_home(".dockercfg")).collect()
 }
 

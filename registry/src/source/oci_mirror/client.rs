@@ -14,7 +14,7 @@ use super::header::{Challenge, parse_challenges};
 use crate::cli_config::{CliConfig, ConfigurationError, OciLogin, Repository, Token};
 use crate::environment::Environment;
 use crate::error::InstallError;
-use crate::http::{Access, Document, FetchError, HttpClient};
+use crate::http::{Document, FetchError, HttpClient, OriginTokens};
 use crate::source::response_error;
 
 /// The origin of a token that was issued without credentials.
@@ -53,8 +53,8 @@ impl Client {
     }
 
     /// Grants the current token to the registry only. Archives are often redirected to a storage service.
-    pub(super) async fn credentials(&self) -> Access {
-        let mut access = Access::default();
+    pub(super) async fn credentials(&self) -> OriginTokens {
+        let mut access = OriginTokens::default();
         access.grant(&self.repository.url, self.token.lock().await.as_ref());
         access
     }
@@ -106,7 +106,7 @@ impl Client {
         url.query_pairs_mut()
             .extend_pairs(challenge.parameters.get_key_value("service"))
             .extend_pairs(scopes.map(|scope| ("scope", scope)));
-        let mut access = Access::default();
+        let mut access = OriginTokens::default();
         access.grant(&url, password.as_ref());
         let response = self.http.get(&url, &access).await.map_err(|error| self.with_auth_hint(error))?;
         // A parser error could quote the token.

@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use sha2::{Digest as _, Sha256, Sha384, Sha512};
 
-use crate::hashes::Sum;
+use crate::hashes::Checksum;
 use crate::platform::Platform;
 
 /// The `Accept` header for manifests. Registries hide manifests whose media type it does not list.
@@ -74,14 +74,14 @@ impl Manifest {
     }
 
     /// The checksum of the provider's archive in this image manifest.
-    pub(super) fn archive_checksum(self) -> Result<Sum, String> {
+    pub(super) fn archive_checksum(self) -> Result<Checksum, String> {
         self.check_types(MANIFEST_MEDIA_TYPE, TARGET_ARTIFACT_TYPE)?;
         let archives: Vec<_> = self.layers.iter().filter(|layer| layer.media_type == ARCHIVE_MEDIA_TYPE).collect();
         let [Descriptor { digest, .. }] = archives.as_slice() else {
             return Err(format!("expected one layer with mediaType {ARCHIVE_MEDIA_TYPE:?}, found {}", archives.len()));
         };
-        let sum = digest.strip_prefix("sha256:").and_then(Sum::parse);
-        sum.ok_or_else(|| format!("expected a sha256 digest for the archive, found {digest:?}"))
+        let checksum = digest.strip_prefix("sha256:").and_then(Checksum::parse);
+        checksum.ok_or_else(|| format!("expected a sha256 digest for the archive, found {digest:?}"))
     }
 
     fn check_types(&self, media_type: &str, artifact_type: &str) -> Result<(), String> {

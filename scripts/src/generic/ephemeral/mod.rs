@@ -9,7 +9,7 @@ use denobridge_core::mask::Secrets;
 use denobridge_core::provider::Deferred;
 use denobridge_core::schema::Schema;
 use denobridge_core::{Diagnostic, Diagnostics, Severity};
-use denobridge_framework::erased::{ErasedEphemeralResource, Opened, Renewed};
+use denobridge_framework::erased::{ErasedEphemeralResource, OpenResult, RenewResult};
 use denobridge_framework::{Context, PrivateData, PrivateDataError};
 use serde_json::{Value as Json, json};
 
@@ -39,14 +39,14 @@ impl ErasedEphemeralResource for ScriptEphemeralResource {
         super::call::validate(config)
     }
 
-    async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> Opened {
+    async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> OpenResult {
         open(context, config, private).await.unwrap_or_else(|diagnostic| open_failure(diagnostic.into()))
     }
 
-    async fn renew(&self, context: &Context, private: &mut PrivateData) -> Renewed {
+    async fn renew(&self, context: &Context, private: &mut PrivateData) -> RenewResult {
         renew(context, private)
             .await
-            .unwrap_or_else(|diagnostic| Renewed { renew_at: None, diagnostics: diagnostic.into() })
+            .unwrap_or_else(|diagnostic| RenewResult { renew_at: None, diagnostics: diagnostic.into() })
     }
 
     async fn close(&self, context: &Context, private: &PrivateData) -> Diagnostics {
@@ -54,14 +54,14 @@ impl ErasedEphemeralResource for ScriptEphemeralResource {
     }
 }
 
-fn open_failure(diagnostics: Diagnostics) -> Opened {
-    Opened { diagnostics, ..Opened::default() }
+fn open_failure(diagnostics: Diagnostics) -> OpenResult {
+    OpenResult { diagnostics, ..OpenResult::default() }
 }
 
-async fn open(context: &Context, config: Value, private: &mut PrivateData) -> Result<Opened, Diagnostic> {
+async fn open(context: &Context, config: Value, private: &mut PrivateData) -> Result<OpenResult, Diagnostic> {
     let unknown = script_runner(context, ScriptMethod::Open)?.has_unknown_settings();
     if unknown && context.client_capabilities().deferral_allowed {
-        return Ok(Opened { deferred: Some(Deferred::ProviderConfigUnknown), ..Opened::default() });
+        return Ok(OpenResult { deferred: Some(Deferred::ProviderConfigUnknown), ..OpenResult::default() });
     }
     let call = ScriptCall::new(context, ScriptMethod::Open, &config, &[])?;
     let pin = call.scripts.pin(&call.spec);
@@ -80,7 +80,7 @@ async fn open(context: &Context, config: Value, private: &mut PrivateData) -> Re
     match outcome {
         Ok((result, renew_at, warning)) => {
             diagnostics.extend(warning);
-            Ok(Opened { result: Some(result), renew_at, deferred: None, diagnostics })
+            Ok(OpenResult { result: Some(result), renew_at, deferred: None, diagnostics })
         }
         Err(error) => {
             diagnostics.push(error);
@@ -90,7 +90,7 @@ async fn open(context: &Context, config: Value, private: &mut PrivateData) -> Re
     }
 }
 
-async fn renew(context: &Context, private: &mut PrivateData) -> Result<Renewed, Diagnostic> {
+async fn renew(context: &Context, private: &mut PrivateData) -> Result<RenewResult, Diagnostic> {
     let lease = Lease::read(private, ScriptMethod::Renew)?;
     let leases = &script_runner(context, ScriptMethod::Renew)?.leases;
     let outcome = renew_lease(context, private, &lease).await;
@@ -99,7 +99,7 @@ async fn renew(context: &Context, private: &mut PrivateData) -> Result<Renewed, 
         Ok(_) => {}
         Err(diagnostic) => leases.record_failure(&lease.key, diagnostic.clone().into()),
     }
-    outcome.map(|(renew_at, diagnostics)| Renewed { renew_at, diagnostics })
+    outcome.map(|(renew_at, diagnostics)| RenewResult { renew_at, diagnostics })
 }
 
 async fn renew_lease(
@@ -131,8 +131,8 @@ async fn close(context: &Context, private: &PrivateData) -> Result<Diagnostics, 
     let mut diagnostics = renewal_warnings(call.scripts.leases.close(&lease.key));
     match call.send(&params).await {
         Ok(json) => {
-            let (response, said) = call.parse_response(json, &[])?;
-            diagnostics.extend(said);
+            let (response, reported) = call.parse_response(json, &[])?;
+            diagnostics.extend(reported);
             call.check_done(&response, &mut diagnostics)?;
         }
         Err(error) if error.is_method_not_found() => {}
@@ -144,12 +144,12 @@ async fn close(context: &Context, private: &PrivateData) -> Result<Diagnostics, 
 /// Terraform hides failed renewals, so they are reported on close. They become warnings because the resource is no
 /// longer in use.
 fn renewal_warnings(failures: Diagnostics) -> Diagnostics {
-    let told = failures.into_iter().map(|mut failure| {
+    let reported = failures.into_iter().map(|mut failure| {
         failure.severity = Severity::Warning;
         failure.detail = format!("The last renewal failed before the resource was closed.\n\n{}", failure.detail);
         failure
     });
-    told.collect()
+    reported.collect()
 }
 
 /// How the script is run, as plain JSON.
@@ -210,7 +210,7 @@ fn collect_secrets(json: &Json, found: &mut Secrets) {
     match json {
         Json::String(text) => found.add_text(text),
         Json::Array(items) => items.iter().for_each(|item| collect_secrets(item, found)),
-        Json::Object(members) => members.values().for_each(|item| collect_secrets(item, found)),
+        Json::Object(fields) => fields.values().for_each(|item| collect_secrets(item, found)),
         Json::Null | Json::Bool(_) | Json::Number(_) => {}
     }
 }

@@ -80,7 +80,7 @@ fn resolve_created_id(
                 ));
             }
         }
-        Err(wrong) => diagnostics.push(call.invalid_response(&wrong)),
+        Err(error) => diagnostics.push(call.invalid_response(&error)),
     }
     reported
 }
@@ -120,13 +120,13 @@ fn reject_changed_id(call: &ScriptCall<'_>, response: &Response, prior: &Value, 
     let id = attribute(prior, "id").as_str().unwrap_or_default();
     match response.id() {
         Ok(None) => {}
-        Ok(Some(answered)) if answered == id => {}
-        Ok(Some(answered)) => diagnostics.push(call.contract_violation(format_args!(
-            "returned the ID {answered:?} from \"update\", but the object's ID is {id:?}. An update cannot change \
+        Ok(Some(result)) if result == id => {}
+        Ok(Some(result)) => diagnostics.push(call.contract_violation(format_args!(
+            "returned the ID {result:?} from \"update\", but the object's ID is {id:?}. An update cannot change \
              the ID, so the original is kept.\n\n\
              hint: to replace the object, return `requiresReplacement: true` from \"modifyPlan\""
         ))),
-        Err(wrong) => diagnostics.push(call.invalid_response(&wrong)),
+        Err(error) => diagnostics.push(call.invalid_response(&error)),
     }
 }
 
@@ -168,20 +168,20 @@ fn merge_states(
     diagnostics: &mut Diagnostics,
 ) -> Value {
     let mut object = planned;
-    for (member, name) in [("state", "state"), ("sensitiveState", "sensitive_state")] {
+    for (field, name) in [("state", "state"), ("sensitiveState", "sensitive_state")] {
         let expected = attribute(&object, name).clone();
         // Planned and unchanged values keep their types.
         let like =
             if expected.is_known() { &expected } else { prior.map_or(&expected, |prior| attribute(prior, name)) };
-        let value = response.get_value(member, like).unwrap_or_else(|wrong: InvalidResponse| {
-            diagnostics.push(call.invalid_response(&wrong));
+        let value = response.get_value(field, like).unwrap_or_else(|error: InvalidResponse| {
+            diagnostics.push(call.invalid_response(&error));
             Value::null(Type::Dynamic)
         });
         let (expected, value) = resolve_unknown_fields(expected, value);
         if expected.is_known() && !same_value(&value, &expected) && !diagnostics.has_errors() {
             let method = call.operation.name();
             diagnostics.push(call.contract_violation(format_args!(
-                "returned a `{member}` from \"{method}\" that differs from the `plannedState` of \"modifyPlan\". \
+                "returned a `{field}` from \"{method}\" that differs from the `plannedState` of \"modifyPlan\". \
                  Dependent resources were planned with incorrect values.\n\n\
                  hint: return a value in `plannedState` only if it cannot change during apply"
             )));
@@ -216,9 +216,9 @@ pub(super) async fn delete(context: &Context, request: Delete<'_>) -> Result<Dia
     Ok(diagnostics)
 }
 
-fn add_write_only_props(params: &mut Json, member: &str, config: &Value) {
+fn add_write_only_props(params: &mut Json, field: &str, config: &Value) {
     let props = attribute(config, "write_only_props");
-    if let (Json::Object(members), false) = (params, props.is_null()) {
-        members.insert(member.to_owned(), values::to_json(props));
+    if let (Json::Object(fields), false) = (params, props.is_null()) {
+        fields.insert(field.to_owned(), values::to_json(props));
     }
 }

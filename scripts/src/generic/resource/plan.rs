@@ -163,8 +163,8 @@ fn modify_plan_params(plan: &PlanEdit) -> (Json, Vec<Vec<Json>>) {
         "currentState": current("state"),
         "currentSensitiveState": current("sensitive_state"),
     });
-    if let (Json::Object(members), false) = (&mut params, unknown.is_empty()) {
-        members.insert("unknownPaths".to_owned(), json!(unknown));
+    if let (Json::Object(fields), false) = (&mut params, unknown.is_empty()) {
+        fields.insert("unknownPaths".to_owned(), json!(unknown));
     }
     (params, unknown)
 }
@@ -185,7 +185,7 @@ fn apply_response(
     response: &mut PlanResponse,
 ) -> Result<(), Diagnostic> {
     let is_set =
-        |name| reply.get_bool(name).map(|flag| flag == Some(true)).map_err(|wrong| call.invalid_response(&wrong));
+        |name| reply.get_bool(name).map(|flag| flag == Some(true)).map_err(|error| call.invalid_response(&error));
     if is_set("noChanges")? {
         return Ok(());
     }
@@ -199,7 +199,7 @@ fn apply_response(
     }
     if reply.get("plannedState").is_some() && plan.has_changes() {
         let state = reply.get_value("plannedState", attribute(plan.prior(), "state"));
-        response.planned_state = Some(state.map_err(|wrong| call.invalid_response(&wrong))?);
+        response.planned_state = Some(state.map_err(|error| call.invalid_response(&error))?);
     }
     Ok(())
 }

@@ -35,7 +35,7 @@ pub(super) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome
     if diagnostics.has_errors() {
         return Ok(Outcome { state: None, diagnostics });
     }
-    if response.get_bool("exists").map_err(|wrong| call.invalid_response(&wrong))? == Some(false) {
+    if response.get_bool("exists").map_err(|error| call.invalid_response(&error))? == Some(false) {
         return Ok(Outcome { state: None, diagnostics });
     }
     if response.is_empty() {
@@ -56,9 +56,8 @@ fn refreshed_state(
     state: &Value,
     imported: bool,
 ) -> Result<Value, Diagnostic> {
-    let value = |member, name| {
-        response.get_value(member, attribute(state, name)).map_err(|wrong| call.invalid_response(&wrong))
-    };
+    let value =
+        |field, name| response.get_value(field, attribute(state, name)).map_err(|error| call.invalid_response(&error));
     let mut props = value("props", "props")?;
     // Omitted props are sent as `{}`, which must not come back as drift.
     let is_empty = props.as_entries().is_some_and(std::collections::BTreeMap::is_empty);

@@ -15,7 +15,7 @@ async fn diagnostic_at(path: Json) -> String {
 
 #[tokio::test]
 async fn maps_prop_paths_to_attributes() {
-    for (path, place) in [
+    for (path, location) in [
         (json!([]), "warning at []: s\nd"),
         (json!(null), "warning at []: s\nd"),
         (json!(["props"]), "warning at [props]: s\nd"),
@@ -31,7 +31,7 @@ async fn maps_prop_paths_to_attributes() {
         ),
         (json!(["props", "rules", 0]), "warning at [props[\"rules\"]]: s\nd\n\nAttribute path: props.rules[0]"),
     ] {
-        assert_eq!(diagnostic_at(path.clone()).await, place, "{path}");
+        assert_eq!(diagnostic_at(path.clone()).await, location, "{path}");
     }
 }
 

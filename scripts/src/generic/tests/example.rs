@@ -16,8 +16,8 @@ fn config(stage: &ProviderFixture, props: &Json) -> Value {
 #[tokio::test]
 async fn file_lifecycle() {
     let stage = ProviderFixture::new().await;
-    let file = stage.folder.path().join("a.txt");
-    let other = stage.folder.path().join("b.txt");
+    let file = stage.dir.path().join("a.txt");
+    let other = stage.dir.path().join("b.txt");
     let first = config(&stage, &json!({ "path": file, "content": "hello\n", "mode": "0640" }));
     let state = stage.apply_ok(&first, None).await;
     assert_eq!(std::fs::read_to_string(&file).unwrap(), "hello\n");
@@ -47,7 +47,7 @@ async fn file_lifecycle() {
 #[tokio::test]
 async fn rejects_existing_file_and_invalid_mode() {
     let stage = ProviderFixture::new().await;
-    let file = stage.folder.path().join("a.txt");
+    let file = stage.dir.path().join("a.txt");
     std::fs::write(&file, "mine").unwrap();
     let (state, diagnostics) = stage.apply(&config(&stage, &json!({ "path": file, "content": "" })), None).await;
     assert!(state.is_none() && diagnostics.has_errors());

@@ -27,11 +27,11 @@ async fn run_lifecycle(stage: ProviderFixture) {
     assert_eq!(attribute(&state, "state"), &value(&json!({ "n": 1 })));
     assert_eq!(attribute(&state, "write_only_props_version"), &Value::number(1));
     let next = r#""nextProps":{"color":"red","none":null}"#;
-    let asked = format!(
+    let requested = format!(
         r#"modifyPlan {{"id":null,"planType":"create",{next},"currentProps":null,"currentState":null,"currentSensitiveState":null}}"#
     );
     let create = r#"create {"props":{"color":"red","none":null}}"#.to_owned();
-    assert_eq!(stage.take_calls(), [asked.clone(), asked, create]);
+    assert_eq!(stage.take_calls(), [requested.clone(), requested, create]);
 
     let (state, _) = stage.refresh(&state).await;
     let state = state.unwrap();
@@ -142,8 +142,8 @@ async fn missing_props_become_empty_object() {
 async fn import_by_json_id() {
     let stage = ProviderFixture::new().await;
     stage.set_responses(&json!({ "read": { "result": { "props": { "color": "blue" }, "state": { "n": 1 } } } }));
-    let folder = stage.folder.path().to_str().unwrap();
-    let allow = [format!("read={folder}"), format!("write={folder}")];
+    let dir = stage.dir.path().to_str().unwrap();
+    let allow = [format!("read={dir}"), format!("write={dir}")];
     let id = json!({ "ID": "x", "path": stage.script_path(), "permissions": { "Allow": allow } });
     let step = stage.resource().import(&id.to_string()).await;
     assert!(!step.report.failed(), "{:?}", step.report.diagnostics);

@@ -24,13 +24,13 @@ use denobridge_core::{Diagnostics, Provider, Severity};
 use denobridge_framework::host::{Host, HostOptions, Plan, ResourceHost, ResourceState};
 use serde_json::{Value as Json, json};
 
-use super::{ACTION, DATA_SOURCE, EPHEMERAL_RESOURCE, FUNCTION, RESOURCE, Runtime, ScriptedOptions, provider};
+use super::{ACTION, DATA_SOURCE, EPHEMERAL_RESOURCE, FUNCTION, GenericOptions, RESOURCE, Runtime, provider};
 use denobridge_process::children::{Watcher, WatcherProgram};
 use denobridge_test_support::deno;
 
 /// A provider with one script that plays what a test wants.
 struct ProviderFixture {
-    folder: tempfile::TempDir,
+    dir: tempfile::TempDir,
     host: Host,
 }
 
@@ -51,13 +51,13 @@ impl ProviderFixture {
     }
 
     async fn with_host(host: Host, config: &Json) -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        std::fs::write(folder.path().join("played.ts"), include_str!("testdata/played.ts")).unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join("played.ts"), include_str!("testdata/played.ts")).unwrap();
         let mut config = config.clone();
         config["deno_binary_path"] = json!(deno());
         let step = host.configure(&value(&config)).await;
         assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
-        Self { folder, host }
+        Self { dir, host }
     }
 
     fn resource(&self) -> ResourceHost<'_> {
@@ -65,17 +65,17 @@ impl ProviderFixture {
     }
 
     fn script_path(&self) -> PathBuf {
-        self.folder.path().join("played.ts")
+        self.dir.path().join("played.ts")
     }
 
     /// What the script answers from now on.
-    fn set_responses(&self, answers: &Json) {
-        std::fs::write(self.folder.path().join("answers.json"), answers.to_string()).unwrap();
+    fn set_responses(&self, responses: &Json) {
+        std::fs::write(self.dir.path().join("answers.json"), responses.to_string()).unwrap();
     }
 
     /// The calls since the last time, with the process that each was made to.
     fn take_raw_calls(&self) -> Vec<Json> {
-        let file = self.folder.path().join("calls.jsonl");
+        let file = self.dir.path().join("calls.jsonl");
         let text = std::fs::read_to_string(&file).unwrap_or_default();
         let _ = std::fs::remove_file(file);
         text.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
@@ -99,8 +99,8 @@ impl ProviderFixture {
 
     /// The same as a user writes it, for any kind of component.
     fn raw_config(&self, more: &[(&str, Value)]) -> Value {
-        let folder = self.folder.path().to_str().unwrap();
-        let allow = [format!("read={folder}"), format!("write={folder}")];
+        let dir = self.dir.path().to_str().unwrap();
+        let allow = [format!("read={dir}"), format!("write={dir}")];
         let permissions = value(&json!({ "allow": allow }));
         let path = Value::string(self.script_path().to_str().unwrap());
         let config = Value::object([("path", path), ("permissions", permissions)]);
@@ -154,7 +154,7 @@ impl ProviderFixture {
             format!("{severity} at [{}]: {}\n{}", diagnostic.attribute, diagnostic.summary, diagnostic.detail)
         });
         let text = text.collect::<Vec<_>>().join("\n---\n");
-        text.replace(self.folder.path().to_str().unwrap(), "FOLDER")
+        text.replace(self.dir.path().to_str().unwrap(), "FOLDER")
     }
 }
 
@@ -164,14 +164,14 @@ async fn start_host(options: HostOptions) -> Host {
 
 fn generic_provider() -> Arc<dyn Provider> {
     let runtime = Runtime::with_watcher(Watcher::new(WatcherProgram::None));
-    provider(ScriptedOptions { runtime, deno: Some(deno()) }).unwrap()
+    provider(GenericOptions { runtime, deno: Some(deno()) }).unwrap()
 }
 
 /// A value as a user writes it: objects and tuples.
 fn value(json: &Json) -> Value {
     match json {
         Json::Array(items) => Value::tuple(items.iter().map(value)),
-        Json::Object(members) => Value::object(members.iter().map(|(name, item)| (name.as_str(), value(item)))),
+        Json::Object(fields) => Value::object(fields.iter().map(|(name, item)| (name.as_str(), value(item)))),
         Json::String(text) => Value::string(text),
         Json::Bool(value) => Value::bool(*value),
         Json::Null => Value::null(Type::Dynamic),

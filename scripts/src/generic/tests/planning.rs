@@ -18,8 +18,8 @@ async fn setup_resource() -> (ProviderFixture, ResourceState) {
     (stage, state)
 }
 
-fn set_plan_response(stage: &ProviderFixture, answer: &Json) {
-    stage.set_responses(&json!({ "modifyPlan": { "result": answer } }));
+fn set_plan_response(stage: &ProviderFixture, response: &Json) {
+    stage.set_responses(&json!({ "modifyPlan": { "result": response } }));
 }
 
 #[tokio::test]
@@ -56,12 +56,15 @@ async fn sends_unknown_values_as_null_with_paths() {
         ("list", Value::tuple([Value::unknown(Type::Dynamic)])),
     ]);
     stage.plan_ok(&stage.config(&[("props", props)]), None).await;
-    let asked = stage.take_calls().remove(0);
-    assert!(asked.contains(r#""nextProps":{"known":"k","late":null,"list":[null]}"#), "{asked}");
-    assert!(asked.contains(r#""unknownPaths":[["nextProps","late"],["nextProps","list",0]]"#), "{asked}");
+    let requested = stage.take_calls().remove(0);
+    assert!(requested.contains(r#""nextProps":{"known":"k","late":null,"list":[null]}"#), "{requested}");
+    assert!(requested.contains(r#""unknownPaths":[["nextProps","late"],["nextProps","list",0]]"#), "{requested}");
     stage.plan_ok(&stage.config(&[("props", Value::unknown(Type::Dynamic))]), None).await;
-    let asked = stage.take_calls().remove(0);
-    assert!(asked.contains(r#""nextProps":{},"#) && asked.contains(r#""unknownPaths":[["nextProps"]]"#), "{asked}");
+    let requested = stage.take_calls().remove(0);
+    assert!(
+        requested.contains(r#""nextProps":{},"#) && requested.contains(r#""unknownPaths":[["nextProps"]]"#),
+        "{requested}"
+    );
 }
 
 #[tokio::test]
@@ -84,12 +87,12 @@ async fn hides_schema_errors_for_unknown_values() {
 #[tokio::test]
 async fn calls_modify_plan_without_permissions() {
     let stage = ProviderFixture::new().await;
-    let script = stage.folder.path().join("bare.ts");
+    let script = stage.dir.path().join("bare.ts");
     let text = include_str!("testdata/played.ts");
     // No permission at all: it can neither write down calls nor read answers.
     let text = text.replace("Deno.writeTextFileSync", "((..._: unknown[]) => {})").replace("answers[method] ??", "");
-    let answer = r#"if (method === "modifyPlan") return { result: { diagnostics: [{ severity: "warning", summary: "asked" }] } };"#;
-    std::fs::write(&script, text.replace("switch (method) {", &format!("{answer}\n  switch (method) {{"))).unwrap();
+    let response = r#"if (method === "modifyPlan") return { result: { diagnostics: [{ severity: "warning", summary: "asked" }] } };"#;
+    std::fs::write(&script, text.replace("switch (method) {", &format!("{response}\n  switch (method) {{"))).unwrap();
     let config = Value::object([("path", Value::string(script.to_str().unwrap()))]);
     let config = stage.resource().config(&config).unwrap();
     let (plan, diagnostics) = stage.plan(&config, None).await;
@@ -117,18 +120,18 @@ async fn reports_diagnostics_and_fails_on_errors() {
     let (stage, state) = setup_resource().await;
     let warning = json!([{ "severity": "warning", "summary": "careful", "detail": "d" }]);
     let changed = stage.config_with_props(&json!({ "n": 2 }));
-    for answer in [
+    for response in [
         json!({ "noChanges": true, "diagnostics": warning }),
         json!({ "requiresReplacement": true, "diagnostics": warning }),
         json!({ "requiresReplacement": false, "diagnostics": warning }),
         json!({ "modifiedProps": { "n": 2 }, "diagnostics": warning }),
         json!({ "diagnostics": warning }),
     ] {
-        set_plan_response(&stage, &answer);
+        set_plan_response(&stage, &response);
         let (plan, diagnostics) = stage.plan(&changed, Some(&state)).await;
         assert!(
             plan.is_some() && stage.render_diagnostics(&diagnostics).contains("careful"),
-            "{answer}: {diagnostics:?}"
+            "{response}: {diagnostics:?}"
         );
     }
     let error = json!([{ "severity": "error", "summary": "no", "detail": "d" }]);
@@ -242,24 +245,24 @@ async fn script_change_detection_is_opt_in() {
     assert_eq!(stage.plan_ok(&unasked, Some(&state)).await.action, Action::NoOp);
 
     // To begin with it is no reason to call the script.
-    let asked = stage.config(&[("props", value(&json!({ "n": 1 }))), ("detect_script_changes", Value::bool(true))]);
+    let requested = stage.config(&[("props", value(&json!({ "n": 1 }))), ("detect_script_changes", Value::bool(true))]);
     stage.take_raw_calls();
-    let state = stage.apply_ok(&asked, Some(&state)).await;
+    let state = stage.apply_ok(&requested, Some(&state)).await;
     assert_eq!(stage.take_methods(), Vec::<String>::new());
     let before = attribute(&state, "script_digest").clone();
     assert!(before.as_str().unwrap().starts_with("sha256:"));
-    assert_eq!(stage.plan_ok(&asked, Some(&state)).await.action, Action::NoOp);
+    assert_eq!(stage.plan_ok(&requested, Some(&state)).await.action, Action::NoOp);
 
     edit();
     // A script that is edited once more before the apply does not break the plan.
-    let plan = stage.plan_ok(&asked, Some(&state)).await;
+    let plan = stage.plan_ok(&requested, Some(&state)).await;
     assert_eq!(plan.action, Action::Update);
     assert!(!plan.after.attribute("script_digest").is_some_and(Value::is_known));
     edit();
     stage.take_raw_calls();
-    let state = stage.apply_ok(&asked, Some(&state)).await;
+    let state = stage.apply_ok(&requested, Some(&state)).await;
     assert_eq!(stage.take_methods(), ["modifyPlan", "update"]);
     assert_ne!(attribute(&state, "script_digest"), &before);
     assert_eq!(attribute(&state, "write_only_props_version"), &Value::number(1));
-    assert_eq!(stage.plan_ok(&asked, Some(&state)).await.action, Action::NoOp);
+    assert_eq!(stage.plan_ok(&requested, Some(&state)).await.action, Action::NoOp);
 }

@@ -7,10 +7,10 @@ use serde_json::{Value as Json, json};
 use super::{ProviderFixture, attribute, value};
 
 async fn create_with_response(
-    answer: Json,
+    response: Json,
 ) -> (ProviderFixture, Option<denobridge_framework::host::ResourceState>, String) {
     let stage = ProviderFixture::new().await;
-    stage.set_responses(&json!({ "create": answer }));
+    stage.set_responses(&json!({ "create": response }));
     let (state, diagnostics) = stage.apply(&stage.config_with_props(&json!({ "color": "red" })), None).await;
     let text = stage.render_diagnostics(&diagnostics);
     (stage, state, text)
@@ -62,8 +62,8 @@ async fn stores_no_object_without_id() {
 async fn numeric_ids_keep_precision() {
     let stage = ProviderFixture::new().await;
     for (number, id) in [("0", "0"), ("18446744073709551617", "18446744073709551617"), ("1e+3", "1000")] {
-        let answer = json!({ "raw": format!(r#"{{"id":ID,"result":{{"id":{number}}}}}"#) });
-        stage.set_responses(&json!({ "create": answer, "update": answer }));
+        let response = json!({ "raw": format!(r#"{{"id":ID,"result":{{"id":{number}}}}}"#) });
+        stage.set_responses(&json!({ "create": response, "update": response }));
         let state = stage.apply_ok(&stage.config_with_props(&json!({ "n": 1 })), None).await;
         let state = stage.apply_ok(&stage.config_with_props(&json!({ "n": 2 })), Some(&state)).await;
         assert_eq!(attribute(&state, "id"), &Value::string(id));
@@ -125,8 +125,8 @@ async fn sensitive_state_with_warning_stays_hidden() {
 async fn update_with_warning_keeps_state() {
     let stage = ProviderFixture::new().await;
     let state = stage.apply_ok(&stage.config_with_props(&json!({ "n": 1 })), None).await;
-    let answer = json!({ "n": 2, "sensitive": { "t": "t" }, "diagnostics": warning_diagnostics() });
-    stage.set_responses(&json!({ "update": { "result": answer } }));
+    let response = json!({ "n": 2, "sensitive": { "t": "t" }, "diagnostics": warning_diagnostics() });
+    stage.set_responses(&json!({ "update": { "result": response } }));
     let state = stage.apply_ok(&stage.config_with_props(&json!({ "n": 2 })), Some(&state)).await;
     assert_eq!(attribute(&state, "state"), &value(&json!({ "n": 2 })));
     assert_eq!(attribute(&state, "sensitive_state").clone().without_marks_deep(), value(&json!({ "t": "t" })));
@@ -259,9 +259,9 @@ async fn stores_id_from_error_response() {
 #[tokio::test]
 async fn unrepresentable_state_keeps_object() {
     let deep = format!("{}1{}", "[".repeat(300), "]".repeat(300));
-    let answer =
+    let response =
         |state: &str| format!("{{\"jsonrpc\":\"2.0\",\"id\":ID,\"result\":{{\"id\":\"x\",\"state\":{state}}}}}");
-    let (_, state, text) = create_with_response(json!({ "raw": answer(&deep) })).await;
+    let (_, state, text) = create_with_response(json!({ "raw": response(&deep) })).await;
     assert!(state.is_some_and(|state| state.tainted && attribute(&state, "id") == &Value::string("x")));
     insta::assert_snapshot!(text, @r#"
     error at []: Failed to create resource
@@ -269,7 +269,7 @@ async fn unrepresentable_state_keeps_object() {
 
     hint: this is a bug in the script; `denobridge contract` prints the expected format
     "#);
-    let (_, state, text) = create_with_response(json!({ "raw": answer("\"half \\ud83d\"") })).await;
+    let (_, state, text) = create_with_response(json!({ "raw": response("\"half \\ud83d\"") })).await;
     assert_eq!(text, "");
     assert_eq!(attribute(&state.unwrap(), "state"), &Value::string("half \u{fffd}"));
 }

@@ -44,18 +44,18 @@ async fn rejects_invalid_limits() {
 async fn validate_reports_invalid_configuration() {
     use denobridge_core::provider::ValidateProviderConfigRequest;
     let provider = super::generic_provider();
-    for (wrong, attribute) in [
+    for (invalid, attribute) in [
         (json!({ "limits": { "start_timeout": 0 } }), "limits.start_timeout"),
         (json!({ "transport": "smoke" }), "transport"),
         (json!({ "deno_version": "newest" }), "deno_version"),
         (json!({ "remote": { "url": "ftp://example.com" } }), "remote.url"),
     ] {
         let block = super::super::schema::provider().block;
-        let config = denobridge_core::planning::conform_config(&block, &value(&wrong)).unwrap();
+        let config = denobridge_core::planning::conform_config(&block, &value(&invalid)).unwrap();
         let request = ValidateProviderConfigRequest { config: config.into() };
-        let answer = provider.validate_provider_config(&Call::new(), request).await.unwrap();
-        let places: Vec<_> = answer.diagnostics.iter().map(|diagnostic| diagnostic.attribute.to_string()).collect();
-        assert_eq!(places, [attribute], "{wrong}");
+        let response = provider.validate_provider_config(&Call::new(), request).await.unwrap();
+        let places: Vec<_> = response.diagnostics.iter().map(|diagnostic| diagnostic.attribute.to_string()).collect();
+        assert_eq!(places, [attribute], "{invalid}");
     }
 }
 
@@ -76,14 +76,14 @@ async fn missing_deno_fails_on_first_call() {
     let step = host.configure(&value(&json!({ "deno_binary_path": "/nonexistent/deno" }))).await;
     assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
     let resource = host.resource(RESOURCE, "r").unwrap();
-    let folder = tempfile::tempdir().unwrap();
-    let script = folder.path().join("a.ts");
+    let dir = tempfile::tempdir().unwrap();
+    let script = dir.path().join("a.ts");
     std::fs::write(&script, "").unwrap();
     let config = resource.config(&value(&json!({ "path": script }))).unwrap();
     let step = resource.plan(&config, None).await;
     let diagnostic = step.report.diagnostics.iter().next().unwrap();
     assert_eq!(diagnostic.summary, "Failed to start Deno");
-    let detail = diagnostic.detail.replace(folder.path().to_str().unwrap(), "DIR");
+    let detail = diagnostic.detail.replace(dir.path().to_str().unwrap(), "DIR");
     insta::assert_snapshot!(detail, @r#"
     Deno was not found.
 
@@ -148,8 +148,8 @@ async fn logs_script_output_with_secrets_redacted() {
     let kept = Arc::new(RecordingLog::default());
     stage.host = stage.host.with_call(Call::new().with_log(kept.clone()));
     let text = std::fs::read_to_string(stage.script_path()).unwrap();
-    let says = "console.error(`asked ${method} ${JSON.stringify(params)}`);\n    let answers";
-    std::fs::write(stage.script_path(), text.replace("let answers", says)).unwrap();
+    let message = "console.error(`asked ${method} ${JSON.stringify(params)}`);\n    let answers";
+    std::fs::write(stage.script_path(), text.replace("let answers", message)).unwrap();
     stage.set_responses(
         &json!({ "create": { "result": { "id": "x", "sensitiveState": { "token": "canary-state" } } } }),
     );
@@ -190,10 +190,10 @@ impl ProviderFixture {
         let host = self.host.with_call(Call::new().with_cancellation(cancellation.clone()));
         let resource = host.resource(RESOURCE, "r").unwrap();
         let interrupt = async {
-            let calls = self.folder.path().join("calls.jsonl");
-            let began = Instant::now();
+            let calls = self.dir.path().join("calls.jsonl");
+            let started = Instant::now();
             while !std::fs::read_to_string(&calls).unwrap_or_default().contains(r#""method":"create""#) {
-                assert!(began.elapsed() < Duration::from_secs(60), "`create` was never called");
+                assert!(started.elapsed() < Duration::from_secs(60), "`create` was never called");
                 tokio::time::sleep(Duration::from_millis(10)).await;
             }
             cancellation.cancel();
@@ -227,7 +227,7 @@ async fn cancelled_and_timed_out_calls_terminate() {
     stage.set_create_delay(60_000);
     let config = stage.config_with_props(&json!({}));
     let plan = stage.plan_ok(&config, None).await;
-    let began = Instant::now();
+    let started = Instant::now();
 
     let step = stage.interrupted_apply(&plan, &config).await;
     assert!(step.value.is_none());
@@ -242,7 +242,7 @@ async fn cancelled_and_timed_out_calls_terminate() {
     let step = stage.resource().apply(&plan, &config).await;
     let text = stage.render_diagnostics(&step.report.diagnostics);
     assert!(text.contains("timed out") && !text.contains("call_timeout"), "{text}");
-    assert!(began.elapsed() < Duration::from_secs(50));
+    assert!(started.elapsed() < Duration::from_secs(50));
 }
 
 #[tokio::test]

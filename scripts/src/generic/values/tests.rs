@@ -99,18 +99,18 @@ fn changed_values_keep_collection_kind() {
     assert_eq!(merged(set.clone(), json!(["b", "a", "a"])), set);
     assert_eq!(merged(set, json!([1])), Value::list(Type::Number, [Value::number(1)]));
     let map = Value::map(Type::Number, [("k", Value::number(1))]);
-    let wanted = Value::map(Type::Number, [("k", Value::number(1)), ("l", Value::number(2))]);
-    assert_eq!(merged(map, json!({"k": 1, "l": 2})), wanted);
+    let expected = Value::map(Type::Number, [("k", Value::number(1)), ("l", Value::number(2))]);
+    assert_eq!(merged(map, json!({"k": 1, "l": 2})), expected);
     let tuple = Value::tuple([Value::list(Type::String, strings(&["a"])), Value::number(1)]);
-    let wanted = Value::tuple([Value::list(Type::String, strings(&["a"])), Value::number(2), Value::string("x")]);
-    assert_eq!(merged(tuple, json!([["a"], 2, "x"])), wanted);
+    let expected = Value::tuple([Value::list(Type::String, strings(&["a"])), Value::number(2), Value::string("x")]);
+    assert_eq!(merged(tuple, json!([["a"], 2, "x"])), expected);
     let object = Value::object([("keep", Value::set(Type::String, strings(&["a"]))), ("change", Value::number(1))]);
-    let wanted = Value::object([
+    let expected = Value::object([
         ("keep", Value::set(Type::String, strings(&["a"]))),
         ("change", Value::string("x")),
         ("new", Value::bool(true)),
     ]);
-    assert_eq!(merged(object, json!({"keep": ["a"], "change": "x", "new": true})), wanted);
+    assert_eq!(merged(object, json!({"keep": ["a"], "change": "x", "new": true})), expected);
     assert_eq!(merged(Value::null(Type::set(Type::String)), json!(["a"])), Value::set(Type::String, strings(&["a"])));
     assert_eq!(merged(Value::string("5"), json!(5)), Value::number(5));
 }

@@ -20,17 +20,17 @@ use denobridge_process::files::write_atomically;
 const MAX_ENTRIES: usize = 256;
 
 pub(super) struct SchemaCache {
-    folder: PathBuf,
+    dir: PathBuf,
 }
 
 impl SchemaCache {
-    /// `folder` is the user's cache directory. Nothing is created until the first write.
-    pub(super) fn new(folder: &Path) -> Self {
-        Self { folder: folder.join("descriptions") }
+    /// `dir` is the user's cache directory. Nothing is created until the first write.
+    pub(super) fn new(dir: &Path) -> Self {
+        Self { dir: dir.join("descriptions") }
     }
 
     fn entry_path(&self, fingerprint: &Fingerprint) -> PathBuf {
-        self.folder.join(format!("{}.json", fingerprint.digest()))
+        self.dir.join(format!("{}.json", fingerprint.digest()))
     }
 
     /// An unreadable entry is a cache miss.
@@ -41,19 +41,19 @@ impl SchemaCache {
     /// Stores schemas. A failure only means that they are collected again next time.
     pub(super) fn put(&self, call: &Call, fingerprint: &Fingerprint, collected: &[CollectedScript]) {
         if let Err(error) = self.write(fingerprint, collected) {
-            let message = format!("failed to cache script schemas in {}: {error}", self.folder.display());
+            let message = format!("failed to cache script schemas in {}: {error}", self.dir.display());
             call.log(LogLevel::Debug, "collect", &message);
         }
         self.prune();
     }
 
     fn write(&self, fingerprint: &Fingerprint, collected: &[CollectedScript]) -> io::Result<()> {
-        fs::create_dir_all(&self.folder)?;
+        fs::create_dir_all(&self.dir)?;
         write_atomically(&self.entry_path(fingerprint), &serde_json::to_vec(collected)?)
     }
 
     fn prune(&self) {
-        let entries = fs::read_dir(&self.folder).into_iter().flatten().flatten();
+        let entries = fs::read_dir(&self.dir).into_iter().flatten().flatten();
         let mut files: Vec<(SystemTime, PathBuf)> =
             entries.filter_map(|entry| Some((entry.metadata().ok()?.modified().ok()?, entry.path()))).collect();
         files.sort_by(|one, other| other.cmp(one));

@@ -31,7 +31,7 @@ const CONFIG_FILES: [&str; 5] = ["deno.json", "deno.jsonc", "package.json", "imp
 pub(super) struct ModuleRoots<'g> {
     pub(super) configuration: &'g ConfigurationFile,
     /// The package directory, or `None` for remote scripts.
-    pub(super) folder: Option<&'g Path>,
+    pub(super) dir: Option<&'g Path>,
     /// Paths relative to `folder`, or URLs.
     pub(super) files: &'g [String],
 }
@@ -63,12 +63,12 @@ impl ModuleRoots<'_> {
             files.add_config_files(path.parent()?);
             files.add(path);
         }
-        match self.folder {
-            Some(folder) => {
+        match self.dir {
+            Some(dir) => {
                 for file in self.files {
-                    let path = folder.join(file);
+                    let path = dir.join(file);
                     files.add(&path);
-                    path.ancestors().skip(1).for_each(|place| files.add_config_files(place));
+                    path.ancestors().skip(1).for_each(|location| files.add_config_files(location));
                 }
             }
             None if files.has_lock_file() => {}
@@ -108,8 +108,8 @@ fn has_extension(path: &Path, ends: &[&str]) -> bool {
 /// Files, each with its digest once it has been read.
 #[derive(Default)]
 struct FileCollector {
-    found: BTreeMap<PathBuf, Option<[u8; 32]>>,
-    to_read: Vec<PathBuf>,
+    hashes: BTreeMap<PathBuf, Option<[u8; 32]>>,
+    pending: Vec<PathBuf>,
 }
 
 impl FileCollector {
@@ -117,23 +117,23 @@ impl FileCollector {
     fn add(&mut self, path: &Path) {
         // Deno also resolves imports lexically. Counting a file twice through different paths is harmless.
         let path = without_dots(path);
-        if self.found.len() <= MAX_FILES && !self.found.contains_key(&path) && path.is_file() {
-            self.found.insert(path.clone(), None);
-            self.to_read.push(path);
+        if self.hashes.len() <= MAX_FILES && !self.hashes.contains_key(&path) && path.is_file() {
+            self.hashes.insert(path.clone(), None);
+            self.pending.push(path);
         }
     }
 
-    fn add_config_files(&mut self, folder: &Path) {
-        CONFIG_FILES.iter().for_each(|name| self.add(&folder.join(name)));
+    fn add_config_files(&mut self, dir: &Path) {
+        CONFIG_FILES.iter().for_each(|name| self.add(&dir.join(name)));
     }
 
     /// Adds all code under a directory, except hidden directories and `node_modules`.
-    fn add_dir(&mut self, folder: &Path) {
-        for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+    fn add_dir(&mut self, dir: &Path) {
+        for entry in fs::read_dir(dir).into_iter().flatten().flatten() {
             let (name, path) = (entry.file_name(), entry.path());
             let is_hidden = name.to_string_lossy().starts_with('.') || name == "node_modules";
             match entry.file_type() {
-                Ok(kind) if kind.is_dir() && !is_hidden && self.found.len() <= MAX_FILES => self.add_dir(&path),
+                Ok(kind) if kind.is_dir() && !is_hidden && self.hashes.len() <= MAX_FILES => self.add_dir(&path),
                 // Symlinks to directories are skipped because they may form a cycle.
                 Ok(kind)
                     if !kind.is_dir()
@@ -147,41 +147,41 @@ impl FileCollector {
     }
 
     fn has_lock_file(&self) -> bool {
-        self.found.keys().any(|path| is_lock_file(path))
+        self.hashes.keys().any(|path| is_lock_file(path))
     }
 
     /// The digests of all reachable files.
     fn into_reachable_digests(mut self) -> Option<BTreeMap<PathBuf, [u8; 32]>> {
         let mut bytes = 0;
-        while let Some(path) = self.to_read.pop() {
+        while let Some(path) = self.pending.pop() {
             bytes += path.metadata().ok()?.len();
-            if bytes > MAX_BYTES || self.found.len() > MAX_FILES {
+            if bytes > MAX_BYTES || self.hashes.len() > MAX_FILES {
                 return None;
             }
             let content = fs::read(&path).ok()?;
-            self.found.insert(path.clone(), Some(Sha256::digest(&content).into()));
-            let folder = path.parent()?;
+            self.hashes.insert(path.clone(), Some(Sha256::digest(&content).into()));
+            let dir = path.parent()?;
             let text = String::from_utf8_lossy(&content);
             if has_extension(&path, &CODE_EXTENSIONS) {
-                string_literals(&text).for_each(|literal| self.follow_import(folder, &literal));
+                string_literals(&text).for_each(|literal| self.follow_import(dir, &literal));
             } else if has_extension(&path, &CONFIG_EXTENSIONS) {
-                string_literals(&text).for_each(|literal| self.follow_config_path(folder, &literal));
+                string_literals(&text).for_each(|literal| self.follow_config_path(dir, &literal));
             }
         }
-        Some(self.found.into_iter().filter_map(|(path, digest)| Some((path, digest?))).collect())
+        Some(self.hashes.into_iter().filter_map(|(path, digest)| Some((path, digest?))).collect())
     }
 
-    fn follow_import(&mut self, folder: &Path, literal: &StringLiteral<'_>) {
+    fn follow_import(&mut self, dir: &Path, literal: &StringLiteral<'_>) {
         let path = match literal.text {
             address if address.starts_with("file://") => {
                 Url::parse(address).ok().and_then(|url| url.to_file_path().ok())
             }
-            path if path.starts_with("./") || path.starts_with("../") => Some(folder.join(percent_decode(path))),
+            path if path.starts_with("./") || path.starts_with("../") => Some(dir.join(percent_decode(path))),
             path if path.starts_with('/') => Some(PathBuf::from(path)),
             _ => None,
         };
         let Some(path) = path else { return };
-        match literal.is_cut {
+        match literal.is_prefix {
             // Deno considers every module that a template literal could match.
             true => self.add_dir(if literal.text.ends_with('/') { &path } else { path.parent().unwrap_or(&path) }),
             false => {
@@ -194,13 +194,13 @@ impl FileCollector {
         }
     }
 
-    fn follow_config_path(&mut self, folder: &Path, literal: &StringLiteral<'_>) {
+    fn follow_config_path(&mut self, dir: &Path, literal: &StringLiteral<'_>) {
         // Handles directory globs, such as workspace members.
         let text = literal.text.split('*').next().unwrap_or_default();
         if text.is_empty() || text.contains(':') {
             return;
         }
-        let path = folder.join(text);
+        let path = dir.join(text);
         if path.is_dir() {
             self.add_dir(&path);
         } else {
@@ -213,7 +213,7 @@ impl FileCollector {
 struct StringLiteral<'t> {
     text: &'t str,
     /// Whether this is the constant prefix of a template literal.
-    is_cut: bool,
+    is_prefix: bool,
 }
 
 /// The text between each quote and the next matching quote on its line. Every quote is treated as an opening quote.
@@ -223,8 +223,8 @@ fn string_literals(text: &str) -> impl Iterator<Item = StringLiteral<'_>> {
         let end = rest.find([quote, '\n'])?;
         let inner = rest[..end].split(['?', '#']).next()?;
         match inner.split_once("${") {
-            Some((constant, _)) => Some(StringLiteral { text: constant, is_cut: quote == '`' }),
-            None => Some(StringLiteral { text: inner, is_cut: false }),
+            Some((constant, _)) => Some(StringLiteral { text: constant, is_prefix: quote == '`' }),
+            None => Some(StringLiteral { text: inner, is_prefix: false }),
         }
     })
 }
@@ -249,9 +249,9 @@ mod tests {
 
     #[test]
     fn tracks_imports_in_any_dir() {
-        let place = tempfile::tempdir().unwrap();
+        let temp = tempfile::tempdir().unwrap();
         let write = |name: &str, text: &str| {
-            let path = place.path().join(name);
+            let path = temp.path().join(name);
             fs::create_dir_all(path.parent().unwrap()).unwrap();
             fs::write(path, text).unwrap();
         };
@@ -261,13 +261,13 @@ mod tests {
         for name in ["shared/b.ts", "shared/c.ts", "other/mod.ts", "infra/all/d.ts", "infra/parts/1.ts", "apart.ts"] {
             write(name, if name == "shared/b.ts" { "export * from \"./c.ts\"" } else { "" });
         }
-        let folder = place.path().join("infra");
+        let dir = temp.path().join("infra");
         let files = ["a.ts".to_owned()];
-        let graph = ModuleRoots { configuration: &ConfigurationFile::Discovered, folder: Some(&folder), files: &files };
-        let digest = || graph.fingerprint(&place.path().join("deno")).unwrap();
+        let graph = ModuleRoots { configuration: &ConfigurationFile::Discovered, dir: Some(&dir), files: &files };
+        let digest = || graph.fingerprint(&temp.path().join("deno")).unwrap();
         let mut last = digest();
         for name in ["infra/a.ts", "shared/b.ts", "shared/c.ts", "other/mod.ts", "infra/all/d.ts", "infra/parts/1.ts"] {
-            write(name, &format!("{} // changed", fs::read_to_string(place.path().join(name)).unwrap()));
+            write(name, &format!("{} // changed", fs::read_to_string(temp.path().join(name)).unwrap()));
             assert!(!Fingerprint::has_same_code(&last, &digest()), "{name}");
             last = digest();
         }
@@ -279,13 +279,13 @@ mod tests {
 
     #[test]
     fn remote_scripts_require_lock_file() {
-        let place = tempfile::tempdir().unwrap();
-        let path = |name: &str| place.path().join(name);
+        let temp = tempfile::tempdir().unwrap();
+        let path = |name: &str| temp.path().join(name);
         fs::write(path("deno"), "").unwrap();
         fs::write(path("deno.json"), "{}").unwrap();
         let files = ["https://example.com/a.ts".to_owned()];
         let configuration = ConfigurationFile::File(path("deno.json"));
-        let graph = ModuleRoots { configuration: &configuration, folder: None, files: &files };
+        let graph = ModuleRoots { configuration: &configuration, dir: None, files: &files };
         assert_eq!(graph.fingerprint(&path("deno")), None);
         fs::write(path("deno.lock"), "{}").unwrap();
         assert!(graph.fingerprint(&path("deno")).is_some());

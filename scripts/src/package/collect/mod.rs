@@ -27,10 +27,10 @@ use serde::{Deserialize, Serialize};
 use super::{Description, config_type};
 use cache::SchemaCache;
 use denobridge_deno::command::{ConfigurationFile, Location};
-use denobridge_deno::error::{Exit, Output};
+use denobridge_deno::error::{ProcessExit, RecentOutput};
 use denobridge_deno::imports::ScriptImports;
 use denobridge_deno::install::cache_folder;
-use denobridge_deno::program::Search;
+use denobridge_deno::program::DenoSearch;
 use denobridge_deno::{Deno, FindError};
 use denobridge_process::children::Watcher;
 use denobridge_process::files::without_dots;
@@ -72,7 +72,12 @@ impl CollectorOptions {
                 Duration::from_secs(seconds.ok_or(CollectError::InvalidLimit { given: text })?)
             }
         };
-        Ok(Self { deno: Search::from_environment().into(), cache: cache_folder(), limit, watcher: Watcher::shared() })
+        Ok(Self {
+            deno: DenoSearch::from_environment().into(),
+            cache: cache_folder(),
+            limit,
+            watcher: Watcher::shared(),
+        })
     }
 }
 
@@ -139,9 +144,9 @@ pub enum CollectError {
         /// The folder of the package.
         place: String,
         /// Deno's exit status.
-        exit: Exit,
+        exit: ProcessExit,
         /// Deno's recent output.
-        output: Box<Output>,
+        output: Box<RecentOutput>,
     },
     /// Deno timed out before loading any script.
     #[error(
@@ -155,7 +160,7 @@ pub enum CollectError {
         /// [`CollectorOptions::limit`].
         limit: Duration,
         /// Deno's recent output.
-        output: Box<Output>,
+        output: Box<RecentOutput>,
     },
     /// The caller cancelled the operation.
     #[error("the operation was cancelled while loading script schemas")]
@@ -169,43 +174,42 @@ impl Collector {
         Self { options }
     }
 
-    /// Collects the schemas of `files`, in order. They are `/`-separated paths relative to `folder`. `config_file` is
-    /// the Deno configuration, also relative to `folder`.
+    /// Collects the schemas of `files`, in order. They are `/`-separated paths relative to `dir`. `config_file` is
+    /// the Deno configuration, also relative to `dir`.
     ///
     /// # Errors
     /// No script could be loaded. The failure of a single script is returned as its [`Outcome`].
     pub async fn collect(
         &self,
         call: &Call,
-        folder: &Path,
+        dir: &Path,
         config_file: Option<&str>,
         files: &[String],
     ) -> Result<Vec<CollectedScript>, CollectError> {
-        let folder = without_dots(&std::path::absolute(folder).map_err(location_error(&folder.display()))?);
-        let configuration =
-            ConfigurationFile::parse(config_file, &folder).map_err(location_error(&folder.display()))?;
-        if let Some(warning) = config_type::outdated_warning(&folder) {
+        let dir = without_dots(&std::path::absolute(dir).map_err(location_error(&dir.display()))?);
+        let configuration = ConfigurationFile::parse(config_file, &dir).map_err(location_error(&dir.display()))?;
+        if let Some(warning) = config_type::outdated_warning(&dir) {
             call.log(LogLevel::Warn, "collect", &warning);
         }
         let mut rounds: BTreeMap<PathBuf, Vec<BatchEntry>> = BTreeMap::new();
         for file in files {
-            let path = folder.join(file);
+            let path = dir.join(file);
             let address = Url::from_file_path(&path).map_err(|()| CollectError::Location {
                 location: path.display().to_string(),
                 reason: "expected an absolute path".to_owned(),
             })?;
-            let place = match configuration {
-                ConfigurationFile::Discovered => find_config_dir(&folder, &path),
-                ConfigurationFile::File(_) | ConfigurationFile::Off => folder.clone(),
+            let location = match configuration {
+                ConfigurationFile::Discovered => find_config_dir(&dir, &path),
+                ConfigurationFile::File(_) | ConfigurationFile::Off => dir.clone(),
             };
-            rounds.entry(place).or_default().push(BatchEntry {
+            rounds.entry(location).or_default().push(BatchEntry {
                 file: file.clone(),
                 address: address.into(),
                 location: Location::File(path),
             });
         }
-        let graph = ModuleRoots { configuration: &configuration, folder: Some(&folder), files };
-        let rounds = rounds.into_iter().map(|(folder, scripts)| Batch { folder, scripts, import_from: Vec::new() });
+        let graph = ModuleRoots { configuration: &configuration, dir: Some(&dir), files };
+        let rounds = rounds.into_iter().map(|(dir, scripts)| Batch { dir, scripts, import_from: Vec::new() });
         self.collect_batches(call, &graph, rounds.collect(), files).await
     }
 
@@ -225,7 +229,7 @@ impl Collector {
             // Match Deno's behaviour for remote scripts. It would otherwise search from the working directory.
             None => ConfigurationFile::Off,
         };
-        let folder = config_file.and_then(Path::parent).map_or_else(std::env::temp_dir, Path::to_owned);
+        let dir = config_file.and_then(Path::parent).map_or_else(std::env::temp_dir, Path::to_owned);
         let mut import_from = Vec::new();
         let mut scripts = Vec::new();
         for address in addresses {
@@ -242,8 +246,8 @@ impl Collector {
         }
         import_from.sort();
         import_from.dedup();
-        let graph = ModuleRoots { configuration: &configuration, folder: None, files: addresses };
-        self.collect_batches(call, &graph, vec![Batch { folder, scripts, import_from }], addresses).await
+        let graph = ModuleRoots { configuration: &configuration, dir: None, files: addresses };
+        self.collect_batches(call, &graph, vec![Batch { dir, scripts, import_from }], addresses).await
     }
 
     async fn collect_batches(
@@ -294,18 +298,18 @@ impl Collector {
 
 /// Separates the scripts that need Deno's npm cache, so that each script loads the same packages as when it runs alone.
 fn split_by_npm_source(round: Batch, configuration: &ConfigurationFile) -> [Batch; 2] {
-    let Batch { folder, scripts, import_from } = round;
+    let Batch { dir, scripts, import_from } = round;
     let needs_cache =
         |script: &BatchEntry| ScriptImports::for_script(configuration, &script.location).needs_npm_cache();
     let (cached, others) = scripts.into_iter().partition(needs_cache);
-    [cached, others].map(|scripts| Batch { folder: folder.clone(), scripts, import_from: import_from.clone() })
+    [cached, others].map(|scripts| Batch { dir: dir.clone(), scripts, import_from: import_from.clone() })
 }
 
 /// The script's nearest directory inside the package that has a Deno configuration, or else the package root.
-fn find_config_dir(folder: &Path, script: &Path) -> PathBuf {
-    let below = script.ancestors().skip(1).take_while(|place| *place != folder);
-    let mut configured = below.filter(|place| CONFIG_FILES.iter().any(|name| place.join(name).is_file()));
-    configured.next().unwrap_or(folder).to_owned()
+fn find_config_dir(dir: &Path, script: &Path) -> PathBuf {
+    let below = script.ancestors().skip(1).take_while(|path| *path != dir);
+    let mut configured = below.filter(|path| CONFIG_FILES.iter().any(|name| path.join(name).is_file()));
+    configured.next().unwrap_or(dir).to_owned()
 }
 
 fn location_error(location: &dyn std::fmt::Display) -> impl FnOnce(io::Error) -> CollectError {

@@ -19,11 +19,11 @@ use tokio::task::JoinHandle;
 use super::fingerprint::ModuleRoots;
 use super::{CollectError, Collector, LIMIT_VARIABLE, Outcome};
 use denobridge_deno::command::{ConfigurationFile, Location};
-use denobridge_deno::error::{Exit, Output};
+use denobridge_deno::error::{ProcessExit, RecentOutput};
 use denobridge_deno::imports::{Project, ScriptImports};
-use denobridge_deno::permission::{DEFAULT_IMPORT_HOSTS, Denied};
+use denobridge_deno::permission::{DEFAULT_IMPORT_HOSTS, PermissionDenial};
 use denobridge_deno::release::{PreparedRelease, ReleaseDir};
-use denobridge_deno::stderr::{LineDecoder, Tail};
+use denobridge_deno::stderr::{LineDecoder, OutputTail};
 use denobridge_process::children::{self, SpawnedProcess};
 
 const COLLECTOR_SOURCE: &str = include_str!("collector.ts");
@@ -43,7 +43,7 @@ pub(super) struct BatchEntry {
 /// Scripts that can share one Deno process.
 pub(super) struct Batch {
     /// Deno's working directory, where configuration discovery starts.
-    pub(super) folder: PathBuf,
+    pub(super) dir: PathBuf,
     pub(super) scripts: Vec<BatchEntry>,
     /// The hosts of remote scripts, from which imports are allowed.
     pub(super) import_from: Vec<String>,
@@ -88,12 +88,12 @@ impl Collector {
         let mut outcomes = Vec::new();
         while let Some(rest) = round.scripts.get(outcomes.len()..).filter(|rest| !rest.is_empty()) {
             let mut deno = CollectorProcess::start(self, call, program, graph, round, rest).await?;
-            let asked = tokio::select! {
-                asked = deno.read_outcomes(rest.len(), self.options.limit) => asked,
+            let requested = tokio::select! {
+                requested = deno.read_outcomes(rest.len(), self.options.limit) => requested,
                 () = call.cancellation().cancelled() => return Err(CollectError::Cancelled),
             };
-            outcomes.extend(match asked {
-                Ok(asked) => asked,
+            outcomes.extend(match requested {
+                Ok(requested) => requested,
                 Err(lost) => lost
                     .into_outcomes(deno, round, self.options.limit)
                     .await
@@ -106,7 +106,7 @@ impl Collector {
 
 /// Explains Deno's "Unexpected token on line 1 column 1" for a file that looks valid in an editor.
 fn warn_about_encoding(call: &Call, graph: &ModuleRoots<'_>, round: &Batch) {
-    if let Some(file) = Project::find(graph.configuration, Some(&round.folder)).config_with_bom() {
+    if let Some(file) = Project::find(graph.configuration, Some(&round.dir)).config_with_bom() {
         let message = format!(
             "Deno cannot read {} because it starts with a byte order mark\nhint: save the file as UTF-8 without one",
             file.display()
@@ -118,8 +118,8 @@ fn warn_about_encoding(call: &Call, graph: &ModuleRoots<'_>, round: &Batch) {
 struct CollectorProcess {
     spawned: SpawnedProcess,
     reports: MessageReader<ChildStdout>,
-    tail: Arc<Tail>,
-    reading: JoinHandle<()>,
+    tail: Arc<OutputTail>,
+    reader: JoinHandle<()>,
     /// Keeps the temporary files of a release.
     _release: Option<PreparedRelease>,
 }
@@ -136,10 +136,10 @@ enum StopReason {
 
 /// A collector process that stopped early, with its results so far.
 struct BatchFailure {
-    why: StopReason,
+    reason: StopReason,
     outcomes: Vec<Outcome>,
     /// Whether it was loading a script.
-    at_script: bool,
+    in_script: bool,
 }
 
 impl CollectorProcess {
@@ -156,14 +156,14 @@ impl CollectorProcess {
             |error: std::io::Error| CollectError::NotStarted { program: program.to_owned(), reason: error.to_string() };
         let locations: Vec<_> = scripts.iter().map(|script| script.location.clone()).collect();
         let mut command = Command::new(program);
-        let release = if let Some(release) = ReleaseDir::containing(&round.folder) {
+        let release = if let Some(release) = ReleaseDir::containing(&round.dir) {
             let prepared = release.prepare(program, graph.configuration, &locations, options.cache.clone()).await;
             let prepared = prepared.map_err(not_started)?;
             command.args(deno_args(&prepared.configuration, &round.import_from)).args(&prepared.flags);
             command.envs(prepared.environment.iter().cloned());
             Some(prepared)
         } else {
-            let imports = ScriptImports::new(graph.configuration, Some(&round.folder), &locations);
+            let imports = ScriptImports::new(graph.configuration, Some(&round.dir), &locations);
             command
                 .args(deno_args(graph.configuration, &round.import_from))
                 .args(imports.flags().map_err(not_started)?);
@@ -171,12 +171,12 @@ impl CollectorProcess {
         };
         command
             .arg("-")
-            .current_dir(&round.folder)
+            .current_dir(&round.dir)
             .envs([("NO_COLOR", "1"), ("DENO_NO_UPDATE_CHECK", "1")])
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped());
-        let message = format!("loading the schemas of {} scripts in {}", scripts.len(), round.folder.display());
+        let message = format!("loading the schemas of {} scripts in {}", scripts.len(), round.dir.display());
         call.log(LogLevel::Debug, "collect", &redact_urls(&message));
         let mut spawned = children::spawn(command, Arc::clone(&options.watcher)).await.map_err(not_started)?;
         let mark = format!("{:032x} ", rand::rng().random::<u128>());
@@ -187,52 +187,52 @@ impl CollectorProcess {
             // cause.
             tokio::spawn(async move { stdin.write_all(text.as_bytes()).await });
         }
-        let tail = Arc::new(Tail::default());
-        let reading = tokio::spawn(drain_stderr(spawned.child.stderr.take(), Arc::clone(&tail)));
+        let tail = Arc::new(OutputTail::default());
+        let reader = tokio::spawn(drain_stderr(spawned.child.stderr.take(), Arc::clone(&tail)));
         let reports = MessageReader { output: stdout, mark, line: Vec::new(), rest: Vec::new() };
-        Ok(Self { spawned, reports, tail, reading, _release: release })
+        Ok(Self { spawned, reports, tail, reader, _release: release })
     }
 
     async fn read_outcomes(&mut self, count: usize, limit: Duration) -> Result<Vec<Outcome>, BatchFailure> {
         let mut outcomes = Vec::new();
-        let mut at_script = false;
+        let mut in_script = false;
         while outcomes.len() < count {
             let lost = match tokio::time::timeout(limit + TIMEOUT_MARGIN, self.reports.next()).await {
-                Ok(Ok(CollectorMessage::Begun(begun))) => {
-                    at_script = begun == outcomes.len();
+                Ok(Ok(CollectorMessage::Begun(started))) => {
+                    in_script = started == outcomes.len();
                     continue;
                 }
                 Ok(Ok(CollectorMessage::Told(index, outcome))) if index == outcomes.len() => {
-                    at_script = false;
+                    in_script = false;
                     outcomes.push(report_to_outcome(outcome, limit));
                     continue;
                 }
                 Ok(Ok(CollectorMessage::Done | CollectorMessage::Told(..)) | Err(StopReason::Exited)) => {
                     StopReason::Exited
                 }
-                Ok(Err(why)) => why,
+                Ok(Err(reason)) => reason,
                 Err(_) => StopReason::TimedOut,
             };
-            return Err(BatchFailure { why: lost, outcomes, at_script });
+            return Err(BatchFailure { reason: lost, outcomes, in_script });
         }
         Ok(outcomes)
     }
 
     /// Terminates the process if necessary, and returns its exit status and output.
-    async fn terminate(mut self) -> (Exit, Output) {
+    async fn terminate(mut self) -> (ProcessExit, RecentOutput) {
         let status = match tokio::time::timeout(EXIT_TIMEOUT, self.spawned.child.wait()).await {
-            Ok(status) => status.map_or(Exit { code: None, signal: None }, Exit::from),
-            Err(_) => Exit { code: None, signal: None },
+            Ok(status) => status.map_or(ProcessExit { code: None, signal: None }, ProcessExit::from),
+            Err(_) => ProcessExit { code: None, signal: None },
         };
         self.spawned.group.kill();
-        let _ = tokio::time::timeout(EXIT_TIMEOUT, &mut self.reading).await;
-        (status, Output { stderr: self.tail.all(), stdout: Vec::new() })
+        let _ = tokio::time::timeout(EXIT_TIMEOUT, &mut self.reader).await;
+        (status, RecentOutput { stderr: self.tail.all(), stdout: Vec::new() })
     }
 }
 
 impl Drop for CollectorProcess {
     fn drop(&mut self) {
-        self.reading.abort();
+        self.reader.abort();
     }
 }
 
@@ -244,22 +244,22 @@ impl BatchFailure {
         round: &Batch,
         limit: Duration,
     ) -> Result<Vec<Outcome>, CollectError> {
-        let Self { why, mut outcomes, at_script } = self;
-        if !matches!(why, StopReason::Exited) {
+        let Self { reason, mut outcomes, in_script } = self;
+        if !matches!(reason, StopReason::Exited) {
             deno.spawned.group.kill();
         }
-        let place = round.folder.display().to_string();
+        let place = round.dir.display().to_string();
         let (exit, output) = deno.terminate().await;
         let output = Box::new(output);
         // Between scripts, only background work of an earlier script can terminate the process.
-        if !at_script && outcomes.is_empty() {
-            return Err(match why {
+        if !in_script && outcomes.is_empty() {
+            return Err(match reason {
                 StopReason::TimedOut => CollectError::Late { place, limit, output },
                 StopReason::Exited | StopReason::TooLarge => CollectError::Ended { place, exit, output },
             });
         }
-        if at_script {
-            outcomes.push(Outcome::Failed(match why {
+        if in_script {
+            outcomes.push(Outcome::Failed(match reason {
                 StopReason::Exited => {
                     format!("Deno terminated with {exit} while loading the schema{}", output.format_streams())
                 }
@@ -297,7 +297,7 @@ fn render_entry_module(mark: &str, limit: Duration, scripts: &[BatchEntry]) -> S
 }
 
 /// Drains stderr so that the pipe cannot fill, and keeps the last lines for errors.
-async fn drain_stderr(stderr: Option<impl AsyncRead + Unpin>, tail: Arc<Tail>) {
+async fn drain_stderr(stderr: Option<impl AsyncRead + Unpin>, tail: Arc<OutputTail>) {
     let Some(mut stderr) = stderr else { return };
     let (mut lines, mut chunk) = (LineDecoder::default(), vec![0; 16 << 10]);
     while let Ok(count @ 1..) = stderr.read(&mut chunk).await {
@@ -341,7 +341,7 @@ impl<R: AsyncRead + Unpin> MessageReader<R> {
 
 fn report_to_outcome(reported: ScriptReport, limit: Duration) -> Outcome {
     match reported {
-        ScriptReport::Described(answer) => match serde_json::from_value(answer) {
+        ScriptReport::Described(response) => match serde_json::from_value(response) {
             Ok(description) => Outcome::Described(Box::new(description)),
             Err(error) => Outcome::Failed(format!("invalid `schema` response: {error}")),
         },
@@ -360,19 +360,19 @@ fn timeout_message(limit: Duration) -> String {
 }
 
 fn failure_message(failure: &ScriptFailure) -> String {
-    let place = failure.at.as_ref().map(|at| format!("\n  at {at}")).unwrap_or_default();
-    match Denied::find(&failure.message) {
+    let location = failure.at.as_ref().map(|at| format!("\n  at {at}")).unwrap_or_default();
+    match PermissionDenial::find(&failure.message) {
         Some(denied) if denied.permission == "import" => format!(
-            "the script imports code from {}, which Deno does not allow by default{place}",
+            "the script imports code from {}, which Deno does not allow by default{location}",
             denied.target.as_deref().unwrap_or("another host"),
         ),
         Some(denied) => format!(
-            "the script requires the `{}` permission at load time{place}\n\
+            "the script requires the `{}` permission at load time{location}\n\
              hint: schemas are loaded without permissions; move top-level code that needs them into a method",
             denied.allow_entry(),
         ),
         // Deno's load errors already include the location.
         None if failure.at.as_ref().is_some_and(|at| failure.message.contains(at.as_str())) => failure.message.clone(),
-        None => format!("{}{place}", failure.message),
+        None => format!("{}{location}", failure.message),
     }
 }

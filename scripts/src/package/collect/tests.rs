@@ -14,30 +14,30 @@ use denobridge_process::children::WatcherProgram;
 
 /// A folder of scripts, a cache, and a Deno whose starts are counted.
 struct CollectorFixture {
-    place: tempfile::TempDir,
+    temp: tempfile::TempDir,
     deno: PathBuf,
     limit: Duration,
 }
 
 impl CollectorFixture {
     fn new(files: &[(&str, &str)]) -> Self {
-        let place = tempfile::tempdir().unwrap();
-        let deno = place.path().join("counted-deno");
-        let starts = place.path().join("starts");
+        let temp = tempfile::tempdir().unwrap();
+        let deno = temp.path().join("counted-deno");
+        let starts = temp.path().join("starts");
         let script = format!(
             "#!/bin/sh\necho \"$*\" >> '{}'\nexec '{}' \"$@\"\n",
             starts.display(),
             denobridge_test_support::deno().display()
         );
         denobridge_test_support::write_executable(&deno, script).unwrap();
-        let bench = Self { place, deno, limit: Duration::from_secs(60) };
+        let bench = Self { temp, deno, limit: Duration::from_secs(60) };
         bench.write("deno.json", &json!({ "imports": { "sdk": sdk_url() } }).to_string());
         files.iter().for_each(|(name, text)| bench.write(name, text));
         bench
     }
 
     fn package_dir(&self) -> PathBuf {
-        self.place.path().join("infra")
+        self.temp.path().join("infra")
     }
 
     fn write(&self, name: &str, text: &str) {
@@ -54,15 +54,18 @@ impl CollectorFixture {
     }
 
     fn deno_invocations(&self) -> Vec<String> {
-        let text = fs::read_to_string(self.place.path().join("starts")).unwrap_or_default();
+        let text = fs::read_to_string(self.temp.path().join("starts")).unwrap_or_default();
         text.lines().map(str::to_owned).collect()
     }
 
     fn collector(&self) -> Collector {
         Collector::new(CollectorOptions {
-            deno: Search { source: DenoSource::from_environment(self.deno.to_str()), ..Search::from_environment() }
-                .into(),
-            cache: Some(self.place.path().join("cache")),
+            deno: DenoSearch {
+                source: DenoSource::from_environment(self.deno.to_str()),
+                ..DenoSearch::from_environment()
+            }
+            .into(),
+            cache: Some(self.temp.path().join("cache")),
             limit: self.limit,
             watcher: Watcher::new(WatcherProgram::None),
         })
@@ -104,10 +107,10 @@ export default new ActionProvider({ invoke() {} }, {
 "#;
 
 /// A script without the library, which answers as `ANSWER` says.
-fn raw_script(answer: &str) -> String {
+fn raw_script(response: &str) -> String {
     format!(
         r#"
-        const answers: Record<string, unknown> = {{ health: {{ result: {{ ok: true }} }}, schema: {answer} }};
+        const answers: Record<string, unknown> = {{ health: {{ result: {{ ok: true }} }}, schema: {response} }};
         for await (const text of Deno.stdin.readable.pipeThrough(new TextDecoderStream())) {{
           const {{ id, method }} = JSON.parse(text);
           console.log(JSON.stringify({{ jsonrpc: "2.0", id, ...answers[method] as object }}, null, 2));
@@ -187,11 +190,11 @@ async fn isolates_script_failures() {
     let found = bench.collect(&files).await;
     assert_eq!(expect_description(&found[11]).kind, Kind::Action);
     let place = Url::from_file_path(bench.package_dir()).unwrap();
-    let told = files.iter().zip(&found).take(11);
-    let told = told.map(|(file, outcome)| {
+    let reported = files.iter().zip(&found).take(11);
+    let reported = reported.map(|(file, outcome)| {
         format!("{file}: {}\n", expect_failure(outcome).replace(place.as_str(), "file:///FOLDER"))
     });
-    insta::assert_snapshot!(told.collect::<String>().replace(&host, "HOST"));
+    insta::assert_snapshot!(reported.collect::<String>().replace(&host, "HOST"));
 }
 
 #[tokio::test]
@@ -282,11 +285,11 @@ async fn cancellation_returns_promptly() {
         CollectorFixture::new(&[("late.ts", "await new Promise((resolve) => setTimeout(resolve, 1_000_000));")]);
     let call = Call::new();
     let (collector, files) = (bench.collector(), ["late.ts".to_owned()]);
-    let folder = bench.package_dir();
-    let (outcome, ()) = tokio::join!(collector.collect(&call, &folder, None, &files), async {
-        let began = std::time::Instant::now();
+    let dir = bench.package_dir();
+    let (outcome, ()) = tokio::join!(collector.collect(&call, &dir, None, &files), async {
+        let started = std::time::Instant::now();
         while bench.collector_invocations().is_empty() {
-            assert!(began.elapsed() < bench.limit, "Deno was never started");
+            assert!(started.elapsed() < bench.limit, "Deno was never started");
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
         call.cancellation().cancel();

@@ -27,11 +27,11 @@ impl ErasedAction for TypedAction {
 
     async fn invoke(&self, context: &Context, config: Value, progress: &Progress) -> Diagnostics {
         let component = &self.component;
-        let (asked, _) = match component.prepare_input(context, &ScriptAction.schema(), &self.schema, &config) {
-            Ok(asked) => asked,
-            Err(wrong) => return wrong,
+        let (requested, _) = match component.prepare_input(context, &ScriptAction.schema(), &self.schema, &config) {
+            Ok(requested) => requested,
+            Err(errors) => return errors,
         };
         let context = component.script.script_context(context);
-        component.layout.remap_diagnostics(ScriptAction.invoke(&context, asked, progress).await)
+        component.layout.remap_diagnostics(ScriptAction.invoke(&context, requested, progress).await)
     }
 }

@@ -5,7 +5,7 @@ use denobridge_core::Diagnostics;
 use denobridge_core::cty::Value;
 use denobridge_core::schema::Schema;
 use denobridge_framework::Context;
-use denobridge_framework::erased::{DataRead, ErasedDataSource};
+use denobridge_framework::erased::{ErasedDataSource, ReadResult};
 
 use super::Component;
 use crate::generic::ScriptDataSource;
@@ -25,24 +25,24 @@ impl ErasedDataSource for TypedDataSource {
         self.component.check_props(config)
     }
 
-    async fn read(&self, context: &Context, config: Value) -> DataRead {
+    async fn read(&self, context: &Context, config: Value) -> ReadResult {
         let component = &self.component;
         let config = component.with_generated_defaults(context, &self.schema, &config).await;
-        let asked = config
+        let requested = config
             .and_then(|config| component.prepare_input(context, &ScriptDataSource.schema(), &self.schema, &config));
-        let (asked, config) = match asked {
-            Ok(asked) => asked,
-            Err(wrong) => return DataRead::failed(wrong),
+        let (requested, config) = match requested {
+            Ok(requested) => requested,
+            Err(errors) => return ReadResult::failed(errors),
         };
-        let DataRead { state, deferred, diagnostics } =
-            ScriptDataSource.read(&component.script.script_context(context), asked).await;
+        let ReadResult { state, deferred, diagnostics } =
+            ScriptDataSource.read(&component.script.script_context(context), requested).await;
         let mut diagnostics = component.layout.remap_diagnostics(diagnostics);
         let state = state.and_then(|result| {
             let (state, problem) = component.with_result(config, &result, "read");
-            let fits = problem.is_none();
+            let matches = problem.is_none();
             diagnostics.extend(problem);
-            fits.then_some(state)
+            matches.then_some(state)
         });
-        DataRead { state, deferred, diagnostics }
+        ReadResult { state, deferred, diagnostics }
     }
 }

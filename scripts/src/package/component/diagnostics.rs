@@ -46,7 +46,7 @@ fn step_name(step: &PathStep) -> Option<String> {
 
 /// The error for a response that violates the schema. `kept` describes what was stored anyway.
 pub(super) fn mismatch_error(mismatches: &[TypeMismatch], file: &str, method: &str, kept: &str) -> Option<Diagnostic> {
-    let told: Vec<String> = match mismatches {
+    let messages: Vec<String> = match mismatches {
         [] => return None,
         [mismatch] => vec![format!("{mismatch}.")],
         several => several.iter().map(|mismatch| format!("\n  - {mismatch}")).collect(),
@@ -54,7 +54,7 @@ pub(super) fn mismatch_error(mismatches: &[TypeMismatch], file: &str, method: &s
     let detail = format!(
         "The response of script {file} to \"{method}\" does not match its schema: {}{kept}\n\nhint: correct the returned \
          value or the schema",
-        told.concat()
+        messages.concat()
     );
     Some(Diagnostic::error("The response does not match the schema", detail))
 }

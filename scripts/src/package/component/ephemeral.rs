@@ -4,7 +4,7 @@ use async_trait::async_trait;
 use denobridge_core::Diagnostics;
 use denobridge_core::cty::Value;
 use denobridge_core::schema::Schema;
-use denobridge_framework::erased::{ErasedEphemeralResource, Opened, Renewed};
+use denobridge_framework::erased::{ErasedEphemeralResource, OpenResult, RenewResult};
 use denobridge_framework::{Context, PrivateData};
 
 use super::Component;
@@ -25,31 +25,31 @@ impl ErasedEphemeralResource for TypedEphemeral {
         self.component.check_props(config)
     }
 
-    async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> Opened {
+    async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> OpenResult {
         let component = &self.component;
         let config = component.with_generated_defaults(context, &self.schema, &config).await;
-        let asked = config.and_then(|config| {
+        let requested = config.and_then(|config| {
             component.prepare_input(context, &ScriptEphemeralResource.schema(), &self.schema, &config)
         });
-        let (asked, config) = match asked {
-            Ok(asked) => asked,
-            Err(wrong) => return Opened { diagnostics: wrong, ..Opened::default() },
+        let (requested, config) = match requested {
+            Ok(requested) => requested,
+            Err(errors) => return OpenResult { diagnostics: errors, ..OpenResult::default() },
         };
         let context = component.script.script_context(context);
-        let opened = ScriptEphemeralResource.open(&context, asked, private).await;
+        let opened = ScriptEphemeralResource.open(&context, requested, private).await;
         let mut diagnostics = component.layout.remap_diagnostics(opened.diagnostics);
-        let Some(result) = opened.result else { return Opened { diagnostics, result: None, ..opened } };
+        let Some(result) = opened.result else { return OpenResult { diagnostics, result: None, ..opened } };
         let (result, problem) = component.with_result(config, &result, "open");
-        let Some(problem) = problem else { return Opened { diagnostics, result: Some(result), ..opened } };
+        let Some(problem) = problem else { return OpenResult { diagnostics, result: Some(result), ..opened } };
         // The host does not close a resource whose open failed.
         diagnostics.push(problem);
         diagnostics.extend(component.layout.remap_diagnostics(ScriptEphemeralResource.close(&context, private).await));
-        Opened { diagnostics, ..Opened::default() }
+        OpenResult { diagnostics, ..OpenResult::default() }
     }
 
-    async fn renew(&self, context: &Context, private: &mut PrivateData) -> Renewed {
+    async fn renew(&self, context: &Context, private: &mut PrivateData) -> RenewResult {
         let renewed = ScriptEphemeralResource.renew(&self.component.script.script_context(context), private).await;
-        Renewed { diagnostics: self.component.layout.remap_diagnostics(renewed.diagnostics), ..renewed }
+        RenewResult { diagnostics: self.component.layout.remap_diagnostics(renewed.diagnostics), ..renewed }
     }
 
     async fn close(&self, context: &Context, private: &PrivateData) -> Diagnostics {

@@ -79,8 +79,8 @@ impl Component {
         config: &Value,
     ) -> Result<Value, Diagnostics> {
         let (fields, none) = (self.layout.to_fields(config), Value::null(Type::Dynamic));
-        let generate = |comparer: Comparator<'_>, root: &SchemaNode<'_>| {
-            visible_part(root, &fields, &with_generated_defaults(comparer, root, &none, &fields))
+        let generate = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
+            visible_part(root, &fields, &with_generated_defaults(comparator, root, &none, &fields))
         };
         Ok(self.layout.with_fields(config, &self.evaluate(context, (schema, &[config]), generate).await?))
     }

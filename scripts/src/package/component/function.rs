@@ -20,7 +20,7 @@ use crate::package::schema::{
     OnMissing, SchemaLocation, SchemaMetadata, Shape, from_script, markdown_description, read_value, to_script,
 };
 use crate::package::validation::ValueValidator;
-use crate::package::{FunctionDescription, ParameterDescription, TypedError, deprecation_message};
+use crate::package::{FunctionDescription, ParameterDescription, ProviderError, deprecation_message};
 
 /// The generic function that all of a package's functions share.
 pub(in crate::package) type SharedScriptFunction = Arc<ScriptFunction>;
@@ -54,7 +54,7 @@ impl TypedFunction {
         location: &str,
         (name, described): (&str, &FunctionDescription),
         scripts: SharedScriptFunction,
-    ) -> Result<(String, Self), TypedError> {
+    ) -> Result<(String, Self), ProviderError> {
         let place = SchemaLocation::new(file, "functions").property(name);
         let terraform = snake_case(name).ok_or_else(|| place.error(SchemaErrorKind::Unnameable))?;
         let mut names = BTreeMap::new();
@@ -95,19 +95,19 @@ impl TypedFunction {
 
 fn build_parameter(
     described: &ParameterDescription,
-    place: &SchemaLocation<'_>,
+    location: &SchemaLocation<'_>,
     names: &mut BTreeMap<String, String>,
-) -> Result<(FunctionParameter, Parameter), TypedError> {
-    let place = place.property(&described.name);
-    let name = snake_case(&described.name).ok_or_else(|| place.error(SchemaErrorKind::Unnameable))?;
+) -> Result<(FunctionParameter, Parameter), ProviderError> {
+    let location = location.property(&described.name);
+    let name = snake_case(&described.name).ok_or_else(|| location.error(SchemaErrorKind::Unnameable))?;
     if let Some(other) = names.insert(name.clone(), described.name.clone()) {
-        return Err(place.error(SchemaErrorKind::SameName { other, name }));
+        return Err(location.error(SchemaErrorKind::SameName { other, name }));
     }
-    let (shape, SchemaMetadata { description, .. }, nullable) = read_value(&described.schema, &place)?;
+    let (shape, SchemaMetadata { description, .. }, nullable) = read_value(&described.schema, &location)?;
     let shape = to_plain_shape(shape);
     let anything = serde_json::Value::Bool(true);
     let schema = if described.schema.is_null() { &anything } else { &described.schema };
-    let checker = ValueValidator::new(schema, &place)?;
+    let checker = ValueValidator::new(schema, &location)?;
     let parameter = FunctionParameter {
         name: name.into(),
         ty: shape.ty(),

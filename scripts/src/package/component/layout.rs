@@ -11,7 +11,7 @@ use serde_json::Value as Json;
 
 use super::ComponentName;
 use crate::generic::DETECT_WRITE_ONLY_CHANGES;
-use crate::package::TypedError;
+use crate::package::ProviderError;
 use crate::package::error::SchemaErrorKind;
 use crate::package::rules::{LifecycleRules, SchemaNode, with_nested_defaults, with_valid_nulls};
 use crate::package::schema::{
@@ -50,9 +50,9 @@ pub(in crate::package) struct AttributeLayout {
 pub(in crate::package) type OmittedProps = BTreeSet<String>;
 
 impl AttributeLayout {
-    pub(crate) fn from_schemas(outline: &ComponentSchemas<'_>) -> Result<Self, TypedError> {
-        let part = |member: &'static str, schema: Option<&Json>| match schema {
-            Some(schema) => read_object(schema, &SchemaLocation::new(outline.file, member)),
+    pub(crate) fn from_schemas(outline: &ComponentSchemas<'_>) -> Result<Self, ProviderError> {
+        let part = |field: &'static str, schema: Option<&Json>| match schema {
+            Some(schema) => read_object(schema, &SchemaLocation::new(outline.file, field)),
             None => Ok(Vec::new()),
         };
         let mut layout = Self {
@@ -93,23 +93,23 @@ impl AttributeLayout {
     }
 
     /// A prop may also be state. No other two parts share a name.
-    fn check_overlaps(&self, outline: &ComponentSchemas<'_>) -> Result<(), TypedError> {
+    fn check_overlaps(&self, outline: &ComponentSchemas<'_>) -> Result<(), ProviderError> {
         let parts = self.property_groups(outline);
-        for (index, (member, properties)) in parts.iter().enumerate() {
+        for (index, (field, properties)) in parts.iter().enumerate() {
             for property in *properties {
-                let place = SchemaLocation::new(outline.file, member).property(&property.script);
+                let location = SchemaLocation::new(outline.file, field).property(&property.script);
                 for (other, others) in parts.iter().take(index) {
                     let Some(same) = others.iter().find(|other| other.script == property.script) else { continue };
-                    if *other != outline.props.0 || *member == "writeOnlyProps" {
-                        return Err(place.error(SchemaErrorKind::Twice { other }));
+                    if *other != outline.props.0 || *field == "writeOnlyProps" {
+                        return Err(location.error(SchemaErrorKind::Twice { other }));
                     }
                     if same.shape.ty() != property.shape.ty() {
                         let other = format!("{other}.{}", same.script);
-                        return Err(place.error(SchemaErrorKind::TwoTypes { other }));
+                        return Err(location.error(SchemaErrorKind::TwoTypes { other }));
                     }
                 }
-                if *member == "writeOnlyProps" && property.facts.replaces {
-                    return Err(place.error(SchemaErrorKind::ReplacingSecret));
+                if *field == "writeOnlyProps" && property.metadata.replaces {
+                    return Err(location.error(SchemaErrorKind::ReplacingSecret));
                 }
             }
         }
@@ -135,16 +135,16 @@ impl AttributeLayout {
     }
 
     /// Names that differ in scripts may be the same in Terraform.
-    fn check_name_collisions(&self, outline: &ComponentSchemas<'_>) -> Result<(), TypedError> {
+    fn check_name_collisions(&self, outline: &ComponentSchemas<'_>) -> Result<(), ProviderError> {
         let mut names: BTreeMap<&str, (&str, &Property)> = BTreeMap::new();
-        for (member, properties) in self.property_groups(outline) {
+        for (field, properties) in self.property_groups(outline) {
             for property in properties {
-                match names.insert(&property.terraform, (member, property)) {
+                match names.insert(&property.terraform, (field, property)) {
                     Some((first, other)) if other.script != property.script => {
-                        let place = SchemaLocation::new(outline.file, member).property(&property.script);
+                        let location = SchemaLocation::new(outline.file, field).property(&property.script);
                         let other = format!("{first}.{}", other.script);
                         let name = property.terraform.to_string();
-                        return Err(place.error(SchemaErrorKind::SameName { other, name }));
+                        return Err(location.error(SchemaErrorKind::SameName { other, name }));
                     }
                     _ => {}
                 }
@@ -254,8 +254,8 @@ impl AttributeLayout {
     }
 
     /// The props that the script gets for an object.
-    pub(crate) fn script_props(&self, object: &Value, left_out: &OmittedProps) -> Value {
-        let props = to_script_object(&self.props, object, &|property| !left_out.contains(&*property.terraform));
+    pub(crate) fn script_props(&self, object: &Value, omitted: &OmittedProps) -> Value {
+        let props = to_script_object(&self.props, object, &|property| !omitted.contains(&*property.terraform));
         let root = self.rules.root();
         with_valid_nulls(&root, &with_nested_defaults(&root, &props))
     }
@@ -263,7 +263,7 @@ impl AttributeLayout {
     /// The write-only props of a configuration; null where none is given.
     pub(crate) fn write_only_props(&self, config: &Value) -> Value {
         let given = to_script_object(&self.write_only, config, &|_| true);
-        let is_empty = given.as_entries().is_some_and(|members| members.values().all(Value::is_null));
+        let is_empty = given.as_entries().is_some_and(|fields| fields.values().all(Value::is_null));
         if is_empty { Value::null(Type::Dynamic) } else { with_valid_nulls(&self.write_only_rules.root(), &given) }
     }
 
@@ -277,23 +277,23 @@ impl AttributeLayout {
         extract_outputs(&self.sensitive, object)
     }
 
-    /// Fills unconfigured attributes from `answers`, the returned state and sensitive state.
+    /// Fills unconfigured attributes from `responses`, the returned state and sensitive state.
     pub(crate) fn with_outputs(
         &self,
         object: Value,
-        answers: [&Value; 2],
-        left_out: &OmittedProps,
+        responses: [&Value; 2],
+        omitted: &OmittedProps,
         missing: OnMissing,
     ) -> (Value, Vec<TypeMismatch>) {
         let mut mismatches = Vec::new();
         let mut object = object;
-        for ((member, properties), answer) in self.output_properties().into_iter().zip(answers) {
+        for ((field, properties), response) in self.output_properties().into_iter().zip(responses) {
             for property in properties {
-                if self.is_configured(property, left_out) {
+                if self.is_configured(property, omitted) {
                     continue;
                 }
-                let value = convert_nested(member, &mut mismatches, |mismatches| {
-                    self::convert_field(property, answer.attribute(&property.script), missing, mismatches)
+                let value = convert_nested(field, &mut mismatches, |mismatches| {
+                    self::convert_field(property, response.attribute(&property.script), missing, mismatches)
                 });
                 object = object.with_attribute(Arc::clone(&property.terraform), value);
             }
@@ -302,8 +302,8 @@ impl AttributeLayout {
     }
 
     /// Whether the value is configured, and so takes precedence over the response.
-    pub(crate) fn is_configured(&self, property: &Property, left_out: &OmittedProps) -> bool {
-        contains_property(&self.props, property) && !left_out.contains(&*property.terraform)
+    pub(crate) fn is_configured(&self, property: &Property, omitted: &OmittedProps) -> bool {
+        contains_property(&self.props, property) && !omitted.contains(&*property.terraform)
     }
 
     /// The output properties, by generic attribute name.

@@ -7,7 +7,7 @@ use denobridge_core::Diagnostics;
 use denobridge_core::cty::Value;
 use denobridge_core::schema::Schema;
 use denobridge_framework::Context;
-use denobridge_framework::erased::{ErasedListResource, ListQuery, ListSink, Listed};
+use denobridge_framework::erased::{ErasedListResource, ListItem, ListQuery, ListSink};
 
 use super::resource::{self, TypedResource};
 use super::{Component, diagnostics};
@@ -33,15 +33,15 @@ impl ErasedListResource for TypedList {
 
     async fn list(&self, context: &Context, query: ListQuery, found: &ListSink) -> Diagnostics {
         let component = &self.component;
-        let (asked, _) =
+        let (requested, _) =
             match component.prepare_input(context, &ScriptListResource.schema(), &self.schema, &query.config) {
-                Ok(asked) => asked,
-                Err(wrong) => return wrong,
+                Ok(requested) => requested,
+                Err(errors) => return errors,
             };
         let context = component.script.script_context(context);
         let (generic, mut objects) = ListSink::channel();
         let search =
-            async move { ScriptListResource.list(&context, ListQuery { config: asked, ..query }, &generic).await };
+            async move { ScriptListResource.list(&context, ListQuery { config: requested, ..query }, &generic).await };
         let hand_over = async move {
             while let Some(listed) = objects.recv().await {
                 if !found.push(self.convert_item(listed)).await {
@@ -56,13 +56,13 @@ impl ErasedListResource for TypedList {
 }
 
 impl TypedList {
-    fn convert_item(&self, listed: Listed) -> Listed {
+    fn convert_item(&self, listed: ListItem) -> ListItem {
         let mut diagnostics = self.resource.component.layout.remap_diagnostics(listed.diagnostics);
         let object = listed.object.map(|object| {
             let (object, mismatches) = self.resource.convert_list_item(&object);
             diagnostics.extend(diagnostics::mismatch_error(&mismatches, &self.component.script.file, "list", ""));
             object
         });
-        Listed { identity: resource::object_identity(&listed.identity), object, diagnostics, ..listed }
+        ListItem { identity: resource::object_identity(&listed.identity), object, diagnostics, ..listed }
     }
 }

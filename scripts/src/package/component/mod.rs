@@ -31,7 +31,7 @@ pub(super) use script::{PackageData, Script};
 
 use std::sync::Arc;
 
-use super::TypedError;
+use super::ProviderError;
 use super::schema::{Property, SchemaLocation};
 use super::validation::ObjectValidator;
 
@@ -49,7 +49,7 @@ pub(super) struct Component {
 pub(super) fn build_validator(
     schema: Option<&serde_json::Value>,
     properties: &[Property],
-    place: &SchemaLocation<'_>,
-) -> Result<Option<ObjectValidator>, TypedError> {
-    schema.map(|schema| ObjectValidator::new(schema, properties, place)).transpose()
+    location: &SchemaLocation<'_>,
+) -> Result<Option<ObjectValidator>, ProviderError> {
+    schema.map(|schema| ObjectValidator::new(schema, properties, location)).transpose()
 }

@@ -3,7 +3,7 @@
 use denobridge_sdk_gen::{ComponentKind, native};
 
 use crate::package::names::{camel_case, pascal_case, snake_case};
-use crate::package::{Description, Kind, TypedError};
+use crate::package::{Description, Kind, ProviderError};
 
 /// The names of a component.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,7 +19,7 @@ pub(in crate::package) struct ComponentName {
 
 impl ComponentName {
     /// The names of a script's component. `prefix` is the package's Terraform type prefix.
-    pub(crate) fn new(file: &str, description: &Description, prefix: &str) -> Result<Self, TypedError> {
+    pub(crate) fn new(file: &str, description: &Description, prefix: &str) -> Result<Self, ProviderError> {
         let (kind, verb) = match description.kind {
             Kind::Resource => (ComponentKind::Resource, None),
             Kind::Datasource => (ComponentKind::DataSource, Some("Get")),
@@ -30,7 +30,7 @@ impl ComponentName {
         let given = description.name.as_deref().unwrap_or_else(|| file_stem(file));
         let name = pascal_case(given);
         let noun = verb.and_then(|verb| strip_verb(&name, verb)).unwrap_or(&name).to_owned();
-        let wrong = || TypedError::Name { file: file.to_owned(), kind: kind_name(kind), name: given.to_owned() };
+        let wrong = || ProviderError::Name { file: file.to_owned(), kind: kind_name(kind), name: given.to_owned() };
         let begins = noun.starts_with(|first: char| first.is_ascii_alphabetic());
         let snake = snake_case(&noun).filter(|_| begins && given.is_ascii()).ok_or_else(wrong)?;
         let pulumi = match kind {

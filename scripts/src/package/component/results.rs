@@ -18,8 +18,8 @@ impl Component {
 
     /// Validates a configuration after defaults are applied, because a required prop may have a default.
     fn check_with_defaults(&self, config: &Value) -> Diagnostics {
-        let left_out = self.layout.omitted_props(config);
-        let problems = self.props.as_ref().map(|checker| checker.check(&self.layout.script_props(config, &left_out)));
+        let omitted = self.layout.omitted_props(config);
+        let problems = self.props.as_ref().map(|checker| checker.check(&self.layout.script_props(config, &omitted)));
         let write_only = self.write_only.as_ref().map(|checker| checker.check(&self.layout.write_only_props(config)));
         let problems = [problems, write_only].into_iter().flatten().flatten();
         validation::to_diagnostics(&problems.collect::<Vec<_>>())
@@ -38,9 +38,9 @@ impl Component {
         config: &Value,
     ) -> Result<(Value, Value), Diagnostics> {
         let config = self.apply_defaults(config);
-        let wrong = self.check_with_defaults(&config);
-        if wrong.has_errors() {
-            return Err(wrong);
+        let errors = self.check_with_defaults(&config);
+        if errors.has_errors() {
+            return Err(errors);
         }
         let marked = mark_sensitive(&schema.block, &config);
         let props = self.layout.script_props(&marked, &self.layout.omitted_props(&config));
@@ -51,9 +51,9 @@ impl Component {
     pub(crate) fn with_result(&self, config: Value, result: &Value, method: &str) -> (Value, Option<Diagnostic>) {
         let nothing = Value::null(denobridge_core::cty::Type::Dynamic);
         let part = |name: &str| result.attribute(name).unwrap_or(&nothing);
-        let left_out = self.layout.omitted_props(&config);
+        let omitted = self.layout.omitted_props(&config);
         let (object, mismatches) =
-            self.layout.with_outputs(config, [part("result"), part("sensitive_result")], &left_out, OnMissing::Report);
+            self.layout.with_outputs(config, [part("result"), part("sensitive_result")], &omitted, OnMissing::Report);
         let mismatches: Vec<_> = mismatches.into_iter().map(rename_state_to_result).collect();
         (object, diagnostics::mismatch_error(&mismatches, &self.script.file, method, ""))
     }
@@ -62,10 +62,10 @@ impl Component {
 /// Components other than resources call their outputs `result` instead of `state`.
 fn rename_state_to_result(mut mismatch: crate::package::schema::TypeMismatch) -> crate::package::schema::TypeMismatch {
     for (state, result) in [("state", "result"), ("sensitive_state", "sensitiveResult")] {
-        if let Some(rest) = mismatch.place.strip_prefix(state)
+        if let Some(rest) = mismatch.path.strip_prefix(state)
             && (rest.is_empty() || rest.starts_with(['.', '[']))
         {
-            mismatch.place = format!("{result}{rest}");
+            mismatch.path = format!("{result}{rest}");
             break;
         }
     }

@@ -16,7 +16,7 @@ const LOG_MODULE: &str = "package";
 /// The inputs of a package other than its script schemas.
 pub(crate) struct PackageBuilder<'a> {
     /// The package's location, for messages.
-    pub place: &'a str,
+    pub location: &'a str,
     pub manifest: Manifest,
     /// The fallback for the package name.
     pub stem: &'a str,
@@ -25,7 +25,7 @@ pub(crate) struct PackageBuilder<'a> {
     /// Deno's configuration for them.
     pub config_file: Option<String>,
     /// Explicitly listed files, which must declare a schema.
-    pub named: Vec<String>,
+    pub explicit: Vec<String>,
 }
 
 impl PackageBuilder<'_> {
@@ -34,20 +34,20 @@ impl PackageBuilder<'_> {
         self,
         call: &Call,
         collected: Vec<CollectedScript>,
-        wishes: &LoadOptions,
+        options: &LoadOptions,
     ) -> Result<LoadedPackage, FolderError> {
-        let scripts = self.build_scripts(call, collected, wishes)?;
-        self.build_with_scripts(scripts, wishes)
+        let scripts = self.build_scripts(call, collected, options)?;
+        self.build_with_scripts(scripts, options)
     }
 
     /// The package that consists of `scripts`.
     pub(super) fn build_with_scripts(
         self,
         scripts: Vec<PackageScript>,
-        wishes: &LoadOptions,
+        options: &LoadOptions,
     ) -> Result<LoadedPackage, FolderError> {
         let package = ScriptPackage {
-            name: self.resolve_name(wishes.name.as_deref())?,
+            name: self.resolve_name(options.name.as_deref())?,
             version: self.manifest.version.clone().unwrap_or_else(|| DEFAULT_VERSION.to_owned()),
             description: self.manifest.description.clone(),
             config: self.manifest.config.clone(),
@@ -69,14 +69,14 @@ impl PackageBuilder<'_> {
         &self,
         call: &Call,
         collected: Vec<CollectedScript>,
-        wishes: &LoadOptions,
+        options: &LoadOptions,
     ) -> Result<Vec<PackageScript>, FolderError> {
-        let level = if wishes.is_known { LogLevel::Debug } else { LogLevel::Info };
+        let level = if options.is_known { LogLevel::Debug } else { LogLevel::Info };
         let (mut scripts, mut problems, mut others) = (Vec::new(), Vec::new(), Vec::new());
         for CollectedScript { file, outcome } in collected {
-            let why = match outcome {
+            let reason = match outcome {
                 Outcome::Described(description) => {
-                    scripts.push(self.build_script(file, *description, &wishes.allow));
+                    scripts.push(self.build_script(file, *description, &options.allow));
                     continue;
                 }
                 Outcome::Failed(error) => {
@@ -86,18 +86,18 @@ impl PackageBuilder<'_> {
                 Outcome::Undescribed => "does not implement the `schema` method",
                 Outcome::NotAScript => "is not a provider script",
             };
-            if self.named.contains(&file) {
-                problems.push(format!("{file} {why}, so it cannot be part of a package"));
+            if self.explicit.contains(&file) {
+                problems.push(format!("{file} {reason}, so it cannot be part of a package"));
             } else {
-                call.log(level, LOG_MODULE, &format!("{file} {why}; skipping"));
-                others.push(format!("\n{file} {why}"));
+                call.log(level, LOG_MODULE, &format!("{file} {reason}; skipping"));
+                others.push(format!("\n{file} {reason}"));
             }
         }
         if !problems.is_empty() {
             return Err(FolderError::Scripts { problems });
         }
         if scripts.is_empty() {
-            return Err(FolderError::Nothing { place: self.place.to_owned(), others });
+            return Err(FolderError::Nothing { place: self.location.to_owned(), others });
         }
         scripts.sort_by(|left, right| left.file.cmp(&right.file));
         self.check_permissions(&scripts)?;

@@ -31,17 +31,17 @@ pub(super) enum OnMissing {
 
 /// The sorted candidate files: those that match `named`, or else all whose names are not excluded.
 pub(super) fn find_candidates(
-    folder: &Path,
+    dir: &Path,
     named: Option<&[String]>,
     missing: OnMissing,
 ) -> Result<Vec<ScriptCandidate>, FolderError> {
-    let found = DirWalker { folder, files: Vec::new() }.walk(missing)?;
+    let found = DirWalker { dir, files: Vec::new() }.walk(missing)?;
     let Some(named) = named else {
         return Ok(found.into_iter().map(|file| ScriptCandidate { file, is_named: false }).collect());
     };
     let mut files: BTreeMap<String, bool> = BTreeMap::new();
     for name in named {
-        let nothing = || FolderError::NoSuchScript { folder: folder.to_owned(), named: name.clone() };
+        let nothing = || FolderError::NoSuchScript { folder: dir.to_owned(), named: name.clone() };
         let plain = name.strip_prefix("./").unwrap_or(name);
         if is_glob(plain) {
             let matcher = compile_glob(plain)?;
@@ -52,7 +52,7 @@ pub(super) fn find_candidates(
             for file in matching {
                 files.entry(file.clone()).or_insert(false);
             }
-        } else if stays_inside_dir(plain) && folder.join(plain).is_file() {
+        } else if stays_inside_dir(plain) && dir.join(plain).is_file() {
             files.insert(plain.to_owned(), true);
         } else if missing == OnMissing::Fail {
             return Err(nothing());
@@ -96,15 +96,15 @@ fn may_be_script(name: &str) -> bool {
 
 /// A recursive directory traversal.
 struct DirWalker<'a> {
-    folder: &'a Path,
+    dir: &'a Path,
     files: Vec<String>,
 }
 
 impl DirWalker<'_> {
     fn walk(mut self, missing: OnMissing) -> Result<Vec<String>, FolderError> {
-        let mut open = vec![(self.folder.to_owned(), String::new())];
-        while let Some((folder, prefix)) = open.pop() {
-            match self.visit_dir(&folder, &prefix, &mut open) {
+        let mut open = vec![(self.dir.to_owned(), String::new())];
+        while let Some((dir, prefix)) = open.pop() {
+            match self.visit_dir(&dir, &prefix, &mut open) {
                 Err(FolderError::Unreadable { .. }) if missing == OnMissing::Skip && !prefix.is_empty() => {}
                 result => result?,
             }
@@ -113,10 +113,10 @@ impl DirWalker<'_> {
         Ok(self.files)
     }
 
-    fn visit_dir(&mut self, folder: &Path, prefix: &str, open: &mut Vec<(PathBuf, String)>) -> Result<(), FolderError> {
+    fn visit_dir(&mut self, dir: &Path, prefix: &str, open: &mut Vec<(PathBuf, String)>) -> Result<(), FolderError> {
         let unreadable =
-            |error: std::io::Error| FolderError::Unreadable { path: folder.to_owned(), reason: error.to_string() };
-        for entry in std::fs::read_dir(folder).map_err(unreadable)? {
+            |error: std::io::Error| FolderError::Unreadable { path: dir.to_owned(), reason: error.to_string() };
+        for entry in std::fs::read_dir(dir).map_err(unreadable)? {
             let entry = entry.map_err(unreadable)?;
             let Ok(name) = entry.file_name().into_string() else { continue };
             // Symlinks to directories are skipped because they may form a cycle.
@@ -127,7 +127,7 @@ impl DirWalker<'_> {
             } else if may_be_script(&name) && !is_excluded(&name) && !is_test_file(&name) {
                 self.files.push(format!("{prefix}{name}"));
                 if self.files.len() > MAX_FILES {
-                    return Err(FolderError::TooMany { folder: self.folder.to_owned(), most: MAX_FILES });
+                    return Err(FolderError::TooMany { folder: self.dir.to_owned(), most: MAX_FILES });
                 }
             }
         }
@@ -140,26 +140,26 @@ mod tests {
     use super::*;
 
     fn temp_dir_with(files: &[&str]) -> tempfile::TempDir {
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         for file in files {
-            let path = folder.path().join(file);
+            let path = dir.path().join(file);
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             std::fs::write(path, "").unwrap();
         }
-        folder
+        dir
     }
 
-    fn candidate_names(folder: &Path, named: &[&str]) -> Result<Vec<String>, String> {
+    fn candidate_names(dir: &Path, named: &[&str]) -> Result<Vec<String>, String> {
         let named: Vec<String> = named.iter().map(|name| (*name).to_owned()).collect();
         let named = Some(named).filter(|named| !named.is_empty());
-        find_candidates(folder, named.as_deref(), OnMissing::Fail)
+        find_candidates(dir, named.as_deref(), OnMissing::Fail)
             .map(|found| found.into_iter().map(|found| found.file).collect())
-            .map_err(|error| error.to_string().replace(folder.to_str().unwrap(), "DIR"))
+            .map_err(|error| error.to_string().replace(dir.to_str().unwrap(), "DIR"))
     }
 
     #[test]
     fn excludes_non_script_file_names() {
-        let folder = temp_dir_with(&[
+        let dir = temp_dir_with(&[
             "bucket.ts",
             "deeper/zone.mjs",
             "deeper/_shared/zone.ts",
@@ -172,13 +172,13 @@ mod tests {
             "types.d.ts",
             "README.md",
         ]);
-        assert_eq!(candidate_names(folder.path(), &[]).unwrap(), ["bucket.ts", "deeper/zone.mjs"]);
+        assert_eq!(candidate_names(dir.path(), &[]).unwrap(), ["bucket.ts", "deeper/zone.mjs"]);
     }
 
     #[test]
     fn selects_by_pattern_or_explicit_name() {
-        let folder = temp_dir_with(&["a.ts", "b.ts", "deeper/c.ts", "_d.ts", "deeper/e_test.ts"]);
-        let found = |named: &[&str]| candidate_names(folder.path(), named);
+        let dir = temp_dir_with(&["a.ts", "b.ts", "deeper/c.ts", "_d.ts", "deeper/e_test.ts"]);
+        let found = |named: &[&str]| candidate_names(dir.path(), named);
         assert_eq!(found(&["*.ts"]).unwrap(), ["a.ts", "b.ts"]);
         assert_eq!(found(&["**/*.ts"]).unwrap(), ["a.ts", "b.ts", "deeper/c.ts"]);
         assert_eq!(found(&["./a.ts", "[ab].ts", "_d.ts"]).unwrap(), ["_d.ts", "a.ts", "b.ts"]);

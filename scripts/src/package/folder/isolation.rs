@@ -7,7 +7,7 @@ use denobridge_sdk_gen::generate;
 use serde::{Deserialize, Serialize};
 
 use super::{Manifest, SkippedFiles};
-use crate::generic::{Runtime, ScriptedOptions};
+use crate::generic::{GenericOptions, Runtime};
 use crate::package::sdk::package_options;
 use crate::package::{PackageScript, ScriptPackage, component_names, provider};
 use denobridge_core::provider::schema_of;
@@ -136,7 +136,7 @@ impl ScriptValidator<'_> {
 
     async fn validate(&self, scripts: &[&PackageScript], added: &[&PackageScript]) -> Result<(), String> {
         let package = self.package.with_scripts([scripts, added].concat());
-        let options = ScriptedOptions { runtime: Runtime::default(), deno: None };
+        let options = GenericOptions { runtime: Runtime::default(), deno: None };
         let provider = provider(&package, options).map_err(|error| error.to_string())?;
         if self.host == HostTool::Pulumi {
             let schema = schema_of(self.call, &*provider).await?;

@@ -21,31 +21,31 @@ pub type SkippedFiles = BTreeMap<String, String>;
 /// The folder or its manifest cannot be read, or Deno is unavailable.
 pub async fn open_lenient(
     call: &Call,
-    place: &Path,
-    wishes: &LoadOptions,
+    path: &Path,
+    load_options: &LoadOptions,
     options: &CollectorOptions,
     known: &ScriptIndex,
     host: HostTool,
 ) -> Result<(LoadedPackage, SkippedFiles), FolderError> {
-    let folder = PackageDir::discover(place, OnMissing::Skip)?;
-    let collected = collect_with_retry(call, &folder, options, known).await;
+    let dir = PackageDir::discover(path, OnMissing::Skip)?;
+    let collected = collect_with_retry(call, &dir, options, known).await;
     let collected = collected.map_err(|error| FolderError::Unasked { reason: error.to_string() })?;
-    let place = folder.root.display().to_string();
-    let assembly = folder.builder(&place);
+    let location = dir.root.display().to_string();
+    let assembly = dir.builder(&location);
     let (mut scripts, mut skipped) = (Vec::new(), SkippedFiles::new());
     for CollectedScript { file, outcome } in collected {
         let reason = match outcome {
             Outcome::Described(description) => {
-                scripts.push(assembly.build_script(file, *description, &wishes.allow));
+                scripts.push(assembly.build_script(file, *description, &load_options.allow));
                 continue;
             }
             Outcome::Failed(reason) => reason,
-            _ if known.contains(&file) || assembly.named.contains(&file) => "the file declares no schema".to_owned(),
+            _ if known.contains(&file) || assembly.explicit.contains(&file) => "the file declares no schema".to_owned(),
             _ => continue,
         };
         skipped.insert(file.clone(), format!("{file}: {reason}"));
     }
-    let mut opened = assembly.build_with_scripts(scripts, wishes)?;
+    let mut opened = assembly.build_with_scripts(scripts, load_options)?;
     remove_invalid_scripts(call, &mut opened.package, known, host, &mut skipped).await;
     Ok((opened, skipped))
 }
@@ -53,13 +53,13 @@ pub async fn open_lenient(
 /// Loads all files together, then retries each failed script alone, in case it is slow or another file made it fail.
 async fn collect_with_retry(
     call: &Call,
-    folder: &PackageDir,
+    dir: &PackageDir,
     options: &CollectorOptions,
     known: &ScriptIndex,
 ) -> Result<Vec<CollectedScript>, CollectError> {
-    let files = folder.files();
+    let files = dir.files();
     let quick = Collector::new(CollectorOptions { limit: options.limit / FIRST_ATTEMPT_DIVISOR, ..options.clone() });
-    let first_attempt = quick.collect(call, &folder.root, None, &files).await.unwrap_or_default();
+    let first_attempt = quick.collect(call, &dir.root, None, &files).await.unwrap_or_default();
     let collector = Collector::new(options.clone());
     let mut collected = Vec::new();
     for file in files {
@@ -69,7 +69,7 @@ async fn collect_with_retry(
             collected.push(first.clone());
             continue;
         }
-        match collector.collect(call, &folder.root, None, std::slice::from_ref(&file)).await {
+        match collector.collect(call, &dir.root, None, std::slice::from_ref(&file)).await {
             Ok(alone) => collected.extend(alone),
             Err(error @ (CollectError::Ended { .. } | CollectError::Late { .. })) => {
                 collected.push(CollectedScript { file, outcome: Outcome::Failed(error.to_string()) });

@@ -57,12 +57,12 @@ pub struct Manifest {
 }
 
 impl Manifest {
-    /// Reads the manifest in `folder`. A missing file yields the default manifest.
+    /// Reads the manifest in `dir`. A missing file yields the default manifest.
     ///
     /// # Errors
     /// The file is unreadable or invalid.
-    pub fn of_folder(folder: &Path) -> Result<Self, FolderError> {
-        let file = folder.join(MANIFEST);
+    pub fn of_folder(dir: &Path) -> Result<Self, FolderError> {
+        let file = dir.join(MANIFEST);
         match user_file::read_text(&file) {
             Ok(text) => Self::parse(&file.display().to_string(), &text),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Self::default()),
@@ -70,15 +70,15 @@ impl Manifest {
         }
     }
 
-    /// Parses a manifest. `place` is its path or URL, for messages.
+    /// Parses a manifest. `location` is its path or URL, for messages.
     ///
     /// # Errors
     /// The text is not a valid manifest.
-    pub fn parse(place: &str, text: &str) -> Result<Self, FolderError> {
-        let wrong = |member: String, problem: String| FolderError::Manifest {
-            place: place.to_owned(),
+    pub fn parse(location: &str, text: &str) -> Result<Self, FolderError> {
+        let wrong = |field: String, problem: String| FolderError::Manifest {
+            place: location.to_owned(),
             // These are serde's paths for the root and for an unknown location.
-            member: Some(member).filter(|member| !["", ".", "?"].contains(&member.as_str())),
+            member: Some(field).filter(|field| !["", ".", "?"].contains(&field.as_str())),
             problem,
         };
         let text = &user_file::standard_json(text.trim_start_matches('\u{feff}'));
@@ -90,7 +90,7 @@ impl Manifest {
         let manifest: Self = serde_path_to_error::deserialize(&mut reader)
             .map_err(|error| wrong(error.path().to_string(), error.inner().to_string()))?;
         reader.end().map_err(|error| wrong(String::new(), error.to_string()))?;
-        manifest.validate().map_err(|(member, problem)| wrong(member, problem))?;
+        manifest.validate().map_err(|(field, problem)| wrong(field, problem))?;
         Ok(manifest)
     }
 
@@ -117,8 +117,8 @@ impl Manifest {
                 "must not be empty\nhint: omit `scripts` to include all scripts in the directory".to_owned(),
             ));
         }
-        for (file, asked) in &self.permissions {
-            for entry in asked {
+        for (file, requested) in &self.permissions {
+            for entry in requested {
                 check_permission(entry).map_err(|problem| (format!("permissions.{file}"), problem))?;
             }
         }
@@ -128,14 +128,14 @@ impl Manifest {
     /// The permissions that the package requests for `file`.
     #[must_use]
     pub fn asks(&self, file: &str) -> Vec<String> {
-        let mut asks: Vec<String> = Vec::new();
+        let mut requested: Vec<String> = Vec::new();
         let lists = [WILDCARD_KEY, file].into_iter().filter_map(|key| self.permissions.get(key));
         for entry in lists.flatten() {
-            if !asks.contains(entry) {
-                asks.push(entry.clone());
+            if !requested.contains(entry) {
+                requested.push(entry.clone());
             }
         }
-        asks
+        requested
     }
 
     /// The files that `permissions` lists explicitly.
@@ -182,7 +182,7 @@ mod tests {
 
     #[test]
     fn errors_include_file_field_and_position() {
-        let told = [
+        let reported = [
             ("{", "infra/denobridge.json: EOF while parsing an object"),
             ("[]", "infra/denobridge.json: must be a JSON object"),
             ("// Ours.\n{\n  name }", "line 3 column 3"),
@@ -199,7 +199,7 @@ mod tests {
             (r#"{"permissions": {"*": ["reed"]}}"#, "unknown permission \"reed\"; expected one of: all, read"),
             (r#"{"permissions": {"*": ["read="]}}"#, "\"read=\" has no value after `=`"),
         ];
-        for (text, expected) in told {
+        for (text, expected) in reported {
             assert!(parse_error(text).contains(expected), "{text}: {}", parse_error(text));
         }
         assert!(parse_error("{\n  \"nmae\": \"infra\"\n}").contains("line 2 column"));
@@ -215,11 +215,11 @@ mod tests {
 
     #[test]
     fn accepts_bom_comments_and_trailing_commas() {
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         let text = "\u{feff}// Ours.\r\n{ \"name\": \"shop\", /* More to come. */ }";
         for bytes in [text.as_bytes().to_vec(), text.encode_utf16().flat_map(u16::to_le_bytes).collect()] {
-            std::fs::write(folder.path().join(MANIFEST), bytes).unwrap();
-            assert_eq!(Manifest::of_folder(folder.path()).unwrap().name.as_deref(), Some("shop"));
+            std::fs::write(dir.path().join(MANIFEST), bytes).unwrap();
+            assert_eq!(Manifest::of_folder(dir.path()).unwrap().name.as_deref(), Some("shop"));
         }
     }
 
@@ -228,8 +228,8 @@ mod tests {
         for (stem, name) in [("infra", "infra"), ("My_Infra 2", "my-infra-2"), ("ä", ""), (".x.", "x")] {
             assert_eq!(name_of(stem), name);
         }
-        for (name, fits) in [("infra", true), ("my-infra2", true), ("", false), ("2x", false), ("a--b", false)] {
-            assert_eq!(check_name(name).is_ok(), fits, "{name}");
+        for (name, matches) in [("infra", true), ("my-infra2", true), ("", false), ("2x", false), ("a--b", false)] {
+            assert_eq!(check_name(name).is_ok(), matches, "{name}");
         }
     }
 }

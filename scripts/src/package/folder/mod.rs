@@ -59,29 +59,29 @@ struct PackageDir {
     candidates: Vec<ScriptCandidate>,
 }
 
-/// Loads the package at `place`, which is a directory, a manifest or a single script.
+/// Loads the package at `path`, which is a directory, a manifest or a single script.
 ///
 /// # Errors
-/// `place` does not contain a valid package.
+/// `path` does not contain a valid package.
 pub async fn open(
     call: &Call,
-    place: &Path,
-    wishes: &LoadOptions,
+    path: &Path,
+    options: &LoadOptions,
     collector: &Collector,
 ) -> Result<LoadedPackage, FolderError> {
-    place.metadata().map_err(|error| FolderError::Unreadable { path: place.to_owned(), reason: error.to_string() })?;
-    let folder = PackageDir::discover(place, OnMissing::Fail)?;
-    let collected = collector.collect(call, &folder.root, None, &folder.files()).await;
+    path.metadata().map_err(|error| FolderError::Unreadable { path: path.to_owned(), reason: error.to_string() })?;
+    let dir = PackageDir::discover(path, OnMissing::Fail)?;
+    let collected = collector.collect(call, &dir.root, None, &dir.files()).await;
     let collected = collected.map_err(|error| FolderError::Unasked { reason: error.to_string() })?;
-    folder.builder(&folder.root.display().to_string()).build(call, collected, wishes)
+    dir.builder(&dir.root.display().to_string()).build(call, collected, options)
 }
 
-/// The root directory of the package at `place`.
+/// The root directory of the package at `path`.
 #[must_use]
-pub fn root(place: &Path) -> PathBuf {
-    let folder = if place.is_dir() { Some(place) } else { place.parent() };
-    let folder = folder.filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    std::path::absolute(folder).unwrap_or_else(|_| folder.to_owned())
+pub fn root(path: &Path) -> PathBuf {
+    let dir = if path.is_dir() { Some(path) } else { path.parent() };
+    let dir = dir.filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    std::path::absolute(dir).unwrap_or_else(|_| dir.to_owned())
 }
 
 impl PackageDir {
@@ -93,36 +93,36 @@ impl PackageDir {
         let location = |file: String| (file.clone(), self.root.join(file).display().to_string());
         let named = self.candidates.iter().filter(|candidate| candidate.is_named);
         PackageBuilder {
-            place,
+            location: place,
             manifest: self.manifest.clone(),
             stem: &self.stem,
             locations: self.files().into_iter().map(location).collect(),
             // Deno discovers it from the script's directory.
             config_file: None,
-            named: named.map(|candidate| candidate.file.clone()).collect(),
+            explicit: named.map(|candidate| candidate.file.clone()).collect(),
         }
     }
 
-    fn discover(place: &Path, missing: OnMissing) -> Result<Self, FolderError> {
-        let place = match place.file_name() {
-            Some(name) if name == MANIFEST => root(place),
-            _ => place.to_owned(),
+    fn discover(path: &Path, missing: OnMissing) -> Result<Self, FolderError> {
+        let path = match path.file_name() {
+            Some(name) if name == MANIFEST => root(path),
+            _ => path.to_owned(),
         };
         let unreadable =
-            |error: std::io::Error| FolderError::Unreadable { path: place.clone(), reason: error.to_string() };
-        let place = std::path::absolute(&place).map_err(unreadable)?;
+            |error: std::io::Error| FolderError::Unreadable { path: path.clone(), reason: error.to_string() };
+        let path = std::path::absolute(&path).map_err(unreadable)?;
         let stem = |stem: Option<&std::ffi::OsStr>| stem.unwrap_or_default().to_string_lossy().into_owned();
-        if place.is_dir() {
-            let manifest = Manifest::of_folder(&place)?;
-            let candidates = discovery::find_candidates(&place, manifest.scripts.as_deref(), missing)?;
+        if path.is_dir() {
+            let manifest = Manifest::of_folder(&path)?;
+            let candidates = discovery::find_candidates(&path, manifest.scripts.as_deref(), missing)?;
             // A path that ends in `..` has no file name until it is resolved.
-            let resolved = place.canonicalize().unwrap_or_else(|_| place.clone());
-            return Ok(Self { stem: stem(resolved.file_name()), root: place, manifest, candidates });
+            let resolved = path.canonicalize().unwrap_or_else(|_| path.clone());
+            return Ok(Self { stem: stem(resolved.file_name()), root: path, manifest, candidates });
         }
-        let file = place.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let file = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         Ok(Self {
-            stem: stem(place.file_stem()),
-            root: root(&place),
+            stem: stem(path.file_stem()),
+            root: root(&path),
             manifest: Manifest::default(),
             candidates: vec![ScriptCandidate { file, is_named: true }],
         })

@@ -90,52 +90,58 @@ impl Comparator<'_> {
             let padded =
                 |array: &Value| (0..count).map(|at| ChildKey::Index(at).get_or_null(array).clone()).collect::<Vec<_>>();
             let candidates = || ElementFeatures::new(test, node, &padded(left), &padded(right)).candidates().reversed();
-            let fits = |one, other| passes(&ChildKey::Index(one), &ChildKey::Index(other));
-            return !maximum_matching(count, count, candidates, &fits).contains(&None);
+            let matches = |one, other| passes(&ChildKey::Index(one), &ChildKey::Index(other));
+            return !maximum_matching(count, count, candidates, &matches).contains(&None);
         }
         child_keys(&[left, right]).iter().all(|key| passes(key, key))
     }
 
-    /// For each element of `wanted`, the index of the element of `actual` that it continues.
-    pub(super) fn pair_elements(self, node: &SchemaNode<'_>, actual: &Value, wanted: &Value) -> Vec<Option<usize>> {
-        let (actual, wanted) = (elements(actual), elements(wanted));
-        let element =
-            |at: usize, partner: usize| node.child_with_values(&ChildKey::Index(at), &[&actual[partner], &wanted[at]]);
-        let fits = |at: usize, partner: usize| self.satisfies(&element(at, partner), &actual[partner], &wanted[at]);
+    /// For each element of `expected`, the index of the element of `actual` that it continues.
+    pub(super) fn pair_elements(self, node: &SchemaNode<'_>, actual: &Value, expected: &Value) -> Vec<Option<usize>> {
+        let (actual, expected) = (elements(actual), elements(expected));
+        let element = |at: usize, partner: usize| {
+            node.child_with_values(&ChildKey::Index(at), &[&actual[partner], &expected[at]])
+        };
+        let matches =
+            |at: usize, partner: usize| self.satisfies(&element(at, partner), &actual[partner], &expected[at]);
         let described = LazyCell::new(|| {
             let complete =
                 |value: &Value| with_static_defaults(&node.child_with_values(&ChildKey::Index(0), &[value]), value);
-            let [actual, wanted] = [actual, wanted].map(|side| side.iter().map(complete).collect::<Vec<_>>());
-            ElementFeatures::new(ComparisonMode::Satisfies, node, &actual, &wanted)
+            let [actual, expected] = [actual, expected].map(|side| side.iter().map(complete).collect::<Vec<_>>());
+            ElementFeatures::new(ComparisonMode::Satisfies, node, &actual, &expected)
         });
-        let mut pairs = maximum_matching(wanted.len(), actual.len(), || described.candidates(), &fits);
-        if pairs.iter().flatten().count() == wanted.len().min(actual.len()) {
+        let mut pairs = maximum_matching(expected.len(), actual.len(), || described.candidates(), &matches);
+        if pairs.iter().flatten().count() == expected.len().min(actual.len()) {
             return pairs;
         }
         pair_similar(&mut pairs, &described, &|at, partner| {
-            let (node, actual, wanted) = (element(at, partner), &actual[partner], &wanted[at]);
+            let (node, actual, expected) = (element(at, partner), &actual[partner], &expected[at]);
             let is_shared = |key: &&ChildKey| {
-                self.satisfies(&node.child(key, &[actual, wanted]), key.get_or_null(actual), key.get_or_null(wanted))
+                self.satisfies(
+                    &node.child(key, &[actual, expected]),
+                    key.get_or_null(actual),
+                    key.get_or_null(expected),
+                )
             };
-            let fields = child_keys(&[wanted]);
+            let fields = child_keys(&[expected]);
             // The identifying field outweighs all others.
             fields.iter().filter(is_shared).count()
-                * if self.has_same_key(&node, actual, wanted) { fields.len() } else { 1 }
+                * if self.has_same_key(&node, actual, expected) { fields.len() } else { 1 }
         });
         pairs
     }
 
-    /// Finds the child of `actual` that corresponds to a child of `wanted`: by name, or by content in an array.
+    /// Finds the child of `actual` that corresponds to a child of `expected`: by name, or by content in an array.
     pub(super) fn match_children<'v>(
         self,
         node: &SchemaNode<'_>,
         actual: &'v Value,
-        wanted: &Value,
+        expected: &Value,
     ) -> impl Fn(&ChildKey) -> &'v Value + use<'v> {
         // Without rules, pairing by content is not worth its cost.
-        let pairs = match wanted.as_elements() {
+        let pairs = match expected.as_elements() {
             Some(items) if !node.has_rules() => (0..items.len()).map(Some).collect(),
-            _ => self.pair_elements(node, actual, wanted),
+            _ => self.pair_elements(node, actual, expected),
         };
         move |key| match key {
             ChildKey::Index(at) => {

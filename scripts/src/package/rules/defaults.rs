@@ -57,29 +57,29 @@ fn is_explicit_null(child: &SchemaNode<'_>, key: &ChildKey, parent: &Value) -> b
 
 /// Adds the values inside dynamic attributes that survive updates but that the plan cannot show.
 pub(in crate::package) fn with_preserved_values(
-    comparer: Comparator<'_>,
+    comparator: Comparator<'_>,
     node: &SchemaNode<'_>,
     prior: &Value,
     planned: &Value,
 ) -> Value {
-    fill_missing(comparer, node, [prior, planned], &|_| None)
+    fill_missing(comparator, node, [prior, planned], &|_| None)
 }
 
 /// Like [`with_preserved_values`], and calls the default functions of the fields that are still missing.
 pub(in crate::package) fn with_generated_defaults(
-    comparer: Comparator<'_>,
+    comparator: Comparator<'_>,
     node: &SchemaNode<'_>,
     prior: &Value,
     planned: &Value,
 ) -> Value {
-    fill_missing(comparer, node, [prior, planned], &|node| {
-        let value = comparer.functions.generate_default(node.default_function()?, &node.path)?;
+    fill_missing(comparator, node, [prior, planned], &|node| {
+        let value = comparator.functions.generate_default(node.default_function()?, &node.path)?;
         Some(with_static_defaults(node, value))
     })
 }
 
 fn fill_missing(
-    comparer: Comparator<'_>,
+    comparator: Comparator<'_>,
     node: &SchemaNode<'_>,
     [prior, planned]: [&Value; 2],
     generate: &dyn Fn(&SchemaNode<'_>) -> Option<Value>,
@@ -91,12 +91,12 @@ fn fill_missing(
     if planned.is_null() || !planned.is_known() {
         return generate(node).unwrap_or_else(|| planned.clone());
     }
-    let counterpart = comparer.match_prior_elements(node, prior, planned);
+    let counterpart = comparator.match_prior_elements(node, prior, planned);
     map_children(planned, node.keys(&[planned]), |key, child| {
         let node = node.child(key, &[planned]);
         match is_explicit_null(&node, key, planned) {
             true => child.clone(),
-            false => fill_missing(comparer, &node, [counterpart(key), child], generate),
+            false => fill_missing(comparator, &node, [counterpart(key), child], generate),
         }
     })
 }

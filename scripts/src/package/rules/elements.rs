@@ -11,14 +11,14 @@ impl Comparator<'_> {
         self,
         node: &SchemaNode<'_>,
         prior: &'v Value,
-        wanted: &Value,
+        expected: &Value,
     ) -> impl Fn(&ChildKey) -> &'v Value + use<'v> {
-        let counterpart = self.match_children(node, prior, wanted);
+        let counterpart = self.match_children(node, prior, expected);
         let is_new = |(index, element): (usize, &Value)| {
             let (key, before) = (ChildKey::Index(index), counterpart(&ChildKey::Index(index)));
             !node.is_tuple() && !self.has_same_key(&node.child_with_values(&key, &[element]), before, element)
         };
-        let is_new: Vec<_> = elements(wanted).iter().enumerate().map(is_new).collect();
+        let is_new: Vec<_> = elements(expected).iter().enumerate().map(is_new).collect();
         move |key| match key {
             ChildKey::Index(index) if is_new.get(*index) == Some(&true) => &ABSENT,
             _ => counterpart(key),
@@ -34,10 +34,14 @@ impl Comparator<'_> {
         }
     }
 
-    /// Whether two elements agree in the field that identifies `wanted`, if it has one.
-    pub(super) fn has_same_key(self, element: &SchemaNode<'_>, actual: &Value, wanted: &Value) -> bool {
-        identifying_field(element, wanted).is_none_or(|key| {
-            self.satisfies(&element.child(&key, &[actual, wanted]), key.get_or_null(actual), key.get_or_null(wanted))
+    /// Whether two elements agree in the field that identifies `expected`, if it has one.
+    pub(super) fn has_same_key(self, element: &SchemaNode<'_>, actual: &Value, expected: &Value) -> bool {
+        identifying_field(element, expected).is_none_or(|key| {
+            self.satisfies(
+                &element.child(&key, &[actual, expected]),
+                key.get_or_null(actual),
+                key.get_or_null(expected),
+            )
         })
     }
 }

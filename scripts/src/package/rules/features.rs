@@ -22,8 +22,8 @@ pub(super) struct ElementFeatures {
 }
 
 impl ElementFeatures {
-    pub(super) fn new(test: ComparisonMode, array: &SchemaNode<'_>, actual: &[Value], wanted: &[Value]) -> Self {
-        let has_sets = actual.iter().chain(wanted).any(contains_set);
+    pub(super) fn new(test: ComparisonMode, array: &SchemaNode<'_>, actual: &[Value], expected: &[Value]) -> Self {
+        let has_sets = actual.iter().chain(expected).any(contains_set);
         let mut walk = FeatureCollector { test, has_sets, unrecorded: HashSet::new() };
         let element = array.child_with_values(&ChildKey::Index(0), &[]);
         let subject = |value| Features::of(|features| walk.collect_subject(&element, value, Position::ROOT, features));
@@ -36,7 +36,7 @@ impl ElementFeatures {
             }
             features
         };
-        Self { patterns: wanted.iter().map(pattern).collect(), subjects }
+        Self { patterns: expected.iter().map(pattern).collect(), subjects }
     }
 
     /// For each wanted element, the actual elements that may pass the test.

@@ -41,8 +41,8 @@ const MISSPELLINGS: [(&str, &[&str]); 12] = [
 /// Warnings about keywords that look like denobridge's but have no effect. Other tools' extensions are ignored.
 pub fn schema_warnings(package: &ScriptPackage) -> Vec<String> {
     let mut warnings = Vec::new();
-    let mut check = |file: &str, member: &str, schema: Option<&Json>| {
-        check_keywords(schema.unwrap_or(&Json::Null), &SchemaLocation::new(file, member), &mut warnings);
+    let mut check = |file: &str, field: &str, schema: Option<&Json>| {
+        check_keywords(schema.unwrap_or(&Json::Null), &SchemaLocation::new(file, field), &mut warnings);
     };
     check("denobridge.json", "config", package.config.as_ref());
     for script in &package.scripts {
@@ -56,21 +56,21 @@ pub fn schema_warnings(package: &ScriptPackage) -> Vec<String> {
     warnings
 }
 
-fn check_keywords(schema: &Json, place: &SchemaLocation<'_>, warnings: &mut Vec<String>) {
+fn check_keywords(schema: &Json, location: &SchemaLocation<'_>, warnings: &mut Vec<String>) {
     for branch in schema.as_array().into_iter().flatten() {
-        check_keywords(branch, place, warnings);
+        check_keywords(branch, location, warnings);
     }
     for (keyword, value) in schema.as_object().into_iter().flatten() {
         match keyword.as_str() {
             "properties" | "$defs" | "definitions" => {
                 let fields = value.as_object().into_iter().flatten();
-                fields.for_each(|(name, schema)| check_keywords(schema, &place.property(name), warnings));
+                fields.for_each(|(name, schema)| check_keywords(schema, &location.property(name), warnings));
             }
-            "items" | "prefixItems" | "additionalProperties" => check_keywords(value, &place.elements(), warnings),
-            "allOf" | "anyOf" | "oneOf" => check_keywords(value, place, warnings),
+            "items" | "prefixItems" | "additionalProperties" => check_keywords(value, &location.elements(), warnings),
+            "allOf" | "anyOf" | "oneOf" => check_keywords(value, location, warnings),
             _ => warnings.extend(
-                keyword_hint(keyword, value).or_else(|| misplaced_keyword_hint(keyword, &place.path)).map(|hint| {
-                    format!("{}: `{keyword}` on `{}` has no effect.\nhint: {hint}", place.file, place.path)
+                keyword_hint(keyword, value).or_else(|| misplaced_keyword_hint(keyword, &location.path)).map(|hint| {
+                    format!("{}: `{keyword}` on `{}` has no effect.\nhint: {hint}", location.file, location.path)
                 }),
             ),
         }

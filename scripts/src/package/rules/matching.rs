@@ -1,12 +1,12 @@
 //! Finding which elements of two arrays correspond.
 
-use denobridge_core::matching::{Candidates, Lookalikes};
+use denobridge_core::matching::{Candidates, SimilarityIndex};
 
 use super::features::ElementFeatures;
 
 type MatchPredicate<'f> = dyn Fn(usize, usize) -> bool + 'f;
 
-/// A maximum matching: for each of `left` positions, a distinct one of `right` positions that `fits`. `candidates` is
+/// A maximum matching: for each of `left` positions, a distinct one of `right` positions that `matches`. `candidates` is
 /// called if some element does not fit in place, and must propose every pair that fits.
 ///
 /// Taking the first fit is not enough, because an element that omits server-chosen fields fits several others.
@@ -14,13 +14,13 @@ pub(super) fn maximum_matching(
     left: usize,
     right: usize,
     candidates: impl FnOnce() -> Candidates,
-    fits: &MatchPredicate<'_>,
+    matches: &MatchPredicate<'_>,
 ) -> Vec<Option<usize>> {
-    let mut owners: Vec<_> = (0..right).map(|at| (at < left && fits(at, at)).then_some(at)).collect();
+    let mut owners: Vec<_> = (0..right).map(|at| (at < left && matches(at, at)).then_some(at)).collect();
     let unmatched: Vec<_> = (0..left).filter(|at| owners.get(*at).is_none_or(Option::is_none)).collect();
     if !unmatched.is_empty() && owners.contains(&None) {
         let mut search = AugmentingSearch::new(&mut owners, candidates());
-        unmatched.into_iter().for_each(|position| search.augment(position, fits));
+        unmatched.into_iter().for_each(|position| search.augment(position, matches));
     }
     let mut pairs = vec![None; left];
     for (partner, owner) in owners.into_iter().enumerate() {
@@ -50,14 +50,14 @@ impl<'o> AugmentingSearch<'o> {
     }
 
     /// Assigns `position` to a free partner, or to one whose owner can move to another.
-    fn augment(&mut self, mut position: usize, fits: &MatchPredicate<'_>) {
+    fn augment(&mut self, mut position: usize, matches: &MatchPredicate<'_>) {
         let (mut moves, mut visited) = (Vec::new(), Vec::new());
         let free = loop {
-            if let Some(free) = self.free.take(position, |partner| fits(position, partner)) {
+            if let Some(free) = self.free.take(position, |partner| matches(position, partner)) {
                 break free;
             }
             let partner = loop {
-                if let Some(partner) = self.movable.take(position, |partner| fits(position, partner)) {
+                if let Some(partner) = self.movable.take(position, |partner| matches(position, partner)) {
                     break partner;
                 }
                 // No later search can succeed through the partners of a failed one, so they stay removed.
@@ -88,7 +88,7 @@ pub(super) fn pair_similar(
     let free: Vec<_> = (0..taken.len()).filter(|&partner| !taken[partner]).collect();
     let patterns: Vec<_> = open.iter().map(|&position| described.patterns[position].clone()).collect();
     let subjects: Vec<_> = free.iter().map(|&partner| described.subjects[partner].clone()).collect();
-    let mut lookalikes = Lookalikes::new(&patterns, &subjects);
+    let mut lookalikes = SimilarityIndex::new(&patterns, &subjects);
     let rank = |pattern: usize, subject: usize| {
         let (score, in_place) = (similarity(open[pattern], free[subject]), open[pattern] == free[subject]);
         (score > 0 || in_place).then_some((score, in_place, pattern, subject))

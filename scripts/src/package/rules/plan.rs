@@ -15,7 +15,7 @@ use crate::package::schema::Shape;
 /// Plans the props and outputs of an object.
 #[derive(Clone, Copy)]
 pub(in crate::package) struct Planner<'f> {
-    pub comparer: Comparator<'f>,
+    pub comparator: Comparator<'f>,
     /// Whether the script will be called, so that values chosen by the server may change.
     pub applies: bool,
     /// Whether the server has confirmed the nulls in the prior state, so that stable ones stay null.
@@ -31,14 +31,14 @@ impl Planner<'_> {
         }
         let can_keep = || {
             !stored.is_null()
-                && self.comparer.satisfies(node, prior, config)
+                && self.comparator.satisfies(node, prior, config)
                 && visible_part(node, stored, prior) == *stored
         };
         let kept = || stored.clone().with_marks(config.marks_deep());
         if !node.has_nested_attributes() {
             return if !same_value(stored, config) && can_keep() { kept() } else { config.clone() };
         }
-        let counterpart = self.comparer.match_prior_elements(node, prior, config);
+        let counterpart = self.comparator.match_prior_elements(node, prior, config);
         let planned = map_children(config, node.keys(&[config]), |key, config| {
             let node = node.child_with_values(key, &[counterpart(key), config]);
             match !prior.is_null() && counterpart(key).is_null() && config.is_null() && self.keeps_null(&node) {
@@ -143,20 +143,20 @@ type OutputResolver<'c> = dyn FnMut(&SchemaNode<'_>, &Value, Option<&Value>) -> 
 
 /// Merges the values that a script returned into the server-chosen positions of a planned object.
 pub(in crate::package) fn merge_outputs(
-    comparer: Comparator<'_>,
+    comparator: Comparator<'_>,
     node: &SchemaNode<'_>,
     [planned, config, returned]: [&Value; 3],
     choose: &mut OutputResolver<'_>,
 ) -> Value {
     let config = with_static_defaults(node, config);
     let configured = strip_pending_fields(node, planned, planned, &config);
-    let result_of = comparer.match_children(node, returned, &configured);
+    let result_of = comparator.match_children(node, returned, &configured);
     map_children(planned, node.keys(&[planned]), |key, child| {
         let (node, config) = (node.child(key, &[planned]), key.get_or_null(&config));
         match matches!(key, ChildKey::Field(_)) && config.is_null() && node.is_server_chosen() {
             true => resolve_output(&node, child, key.find(returned), choose),
             false if config.is_null() => child.clone(),
-            false => merge_outputs(comparer, &node, [child, config, result_of(key)], choose),
+            false => merge_outputs(comparator, &node, [child, config, result_of(key)], choose),
         }
     })
 }

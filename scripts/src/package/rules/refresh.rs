@@ -14,7 +14,7 @@ use crate::package::schema::{OnMissing, Shape, from_script};
 
 /// Fills the gaps of `value` from `fallback`. Scripts may return a field in the props, in the state or in both.
 pub(in crate::package) fn with_fallback(
-    comparer: Comparator<'_>,
+    comparator: Comparator<'_>,
     node: &SchemaNode<'_>,
     value: &Value,
     fallback: &Value,
@@ -22,31 +22,31 @@ pub(in crate::package) fn with_fallback(
     if value.is_null() || fallback.is_null() {
         return if fallback.is_null() { value.clone() } else { fallback.clone() };
     }
-    let counterpart = comparer.match_children(node, fallback, value);
+    let counterpart = comparator.match_children(node, fallback, value);
     map_children(value, node.keys(&[value]), |key, child| {
-        with_fallback(comparer, &node.child(key, &[value]), child, counterpart(key))
+        with_fallback(comparator, &node.child(key, &[value]), child, counterpart(key))
     })
 }
 
 /// The remote value, with the prior spelling wherever the two are equal. `prior` is null after an import.
 pub(in crate::package) fn merge_remote(
-    comparer: Comparator<'_>,
+    comparator: Comparator<'_>,
     node: &SchemaNode<'_>,
     prior: &Value,
     remote: &Value,
 ) -> Value {
     let is_usable = |shape: &Shape| !from_script(shape, remote, OnMissing::UseNull, &mut Vec::new()).is_null();
     if remote.is_null() || !node.shape.is_none_or(is_usable) {
-        return missing_field_value(comparer, node, prior, remote);
+        return missing_field_value(comparator, node, prior, remote);
     }
-    let remote = &sort_like_prior(comparer, node, prior, remote);
-    let counterpart = comparer.match_children(node, prior, remote);
+    let remote = &sort_like_prior(comparator, node, prior, remote);
+    let counterpart = comparator.match_children(node, prior, remote);
     let branch = node.for_value(remote);
     let merged = map_children(remote, branch.keys(&[remote]), |key, child| {
         let node = branch.child_with_values(key, &[counterpart(key), child]);
         let is_other = matches!(key, ChildKey::Index(_))
             && !branch.is_tuple()
-            && !comparer.is_same_object(&node, counterpart(key), child);
+            && !comparator.is_same_object(&node, counterpart(key), child);
         let before = if is_other { &readable_props(&node, counterpart(key)) } else { counterpart(key) };
         let is_omitted = before.is_null() && node.is_plain_optional();
         // Some APIs return a placeholder for an unreadable value.
@@ -56,14 +56,14 @@ pub(in crate::package) fn merge_remote(
             true if child.is_null() => import_default(&node),
             true if node.treats_as_absent(child) => child.clone(),
             // A value that cannot change cannot have drifted, so it is the server's default.
-            false if is_omitted && comparer.requires_replace(&node, child, &ABSENT) => ABSENT.clone(),
-            _ => merge_remote(comparer, &node, before, child),
+            false if is_omitted && comparator.requires_replace(&node, child, &ABSENT) => ABSENT.clone(),
+            _ => merge_remote(comparator, &node, before, child),
         }
     });
     // An attribute shows its default, so there null and the default are not interchangeable.
     let lacks_default = prior.is_null() && node.attribute.is_some() && node.default_value().is_some();
     let may_keep = (node.has_own_equality() || !node.has_nested_attributes()) && !lacks_default;
-    if may_keep && comparer.equal(node, prior, &merged) { prior.clone() } else { merged }
+    if may_keep && comparator.equal(node, prior, &merged) { prior.clone() } else { merged }
 }
 
 /// A stored element without the values that must not pass to another element in its place.
@@ -75,11 +75,11 @@ fn readable_props(node: &SchemaNode<'_>, value: &Value) -> Value {
 }
 
 /// The value for a field that `read` omitted or returned with the wrong type.
-fn missing_field_value(comparer: Comparator<'_>, node: &SchemaNode<'_>, prior: &Value, remote: &Value) -> Value {
+fn missing_field_value(comparator: Comparator<'_>, node: &SchemaNode<'_>, prior: &Value, remote: &Value) -> Value {
     let was_chosen_once = node.is_preserved_on_update() && node.is_chosen_at_apply();
     // Many APIs never return a value that can only be set once. Forgetting it would replace the object.
-    let cannot_change = node.replaces || was_chosen_once || comparer.requires_replace(node, prior, &ABSENT);
-    let is_equal = remote.is_null() && (comparer.equal(node, prior, remote) || node.treats_as_absent(prior));
+    let cannot_change = node.replaces || was_chosen_once || comparator.requires_replace(node, prior, &ABSENT);
+    let is_equal = remote.is_null() && (comparator.equal(node, prior, remote) || node.treats_as_absent(prior));
     let is_required = node.is_required_output() || (remote.is_null() && node.is_required && !node.allows_null());
     if !prior.is_null() && (cannot_change || is_equal || is_required) {
         prior.clone()
@@ -92,7 +92,7 @@ fn missing_field_value(comparer: Comparator<'_>, node: &SchemaNode<'_>, prior: &
 
 /// The props that a refresh resets from another value to their default, because `read` omitted them.
 pub(in crate::package) fn find_reset_props(
-    comparer: Comparator<'_>,
+    comparator: Comparator<'_>,
     node: &SchemaNode<'_>,
     prior: &Value,
     remote: &Value,
@@ -101,19 +101,19 @@ pub(in crate::package) fn find_reset_props(
         return Vec::new();
     }
     if remote.is_null() {
-        let is_reset = node.default_value().is_some() && missing_field_value(comparer, node, prior, remote) != *prior;
+        let is_reset = node.default_value().is_some() && missing_field_value(comparator, node, prior, remote) != *prior;
         return is_reset.then(|| node.path.clone()).into_iter().collect();
     }
-    let counterpart = comparer.match_children(node, prior, remote);
+    let counterpart = comparator.match_children(node, prior, remote);
     let inside = |key: ChildKey| {
-        find_reset_props(comparer, &node.child(&key, &[remote]), counterpart(&key), key.get_or_null(remote))
+        find_reset_props(comparator, &node.child(&key, &[remote]), counterpart(&key), key.get_or_null(remote))
     };
     node.keys(&[remote]).into_iter().flat_map(inside).collect()
 }
 
 /// Restores the unreadable server-chosen values that an update did not return again.
 pub(in crate::package) fn restore_unreadable_values(
-    comparer: Comparator<'_>,
+    comparator: Comparator<'_>,
     node: &SchemaNode<'_>,
     prior: &Value,
     value: &Value,
@@ -124,9 +124,9 @@ pub(in crate::package) fn restore_unreadable_values(
     if node.is_unreadable() && node.is_server_chosen() && (value.is_null() || !value.is_known()) {
         return prior.clone();
     }
-    let predecessor = comparer.match_prior_elements(node, prior, value);
+    let predecessor = comparator.match_prior_elements(node, prior, value);
     map_children(value, node.keys(&[value]), |key, child| {
-        restore_unreadable_values(comparer, &node.child(key, &[value]), predecessor(key), child)
+        restore_unreadable_values(comparator, &node.child(key, &[value]), predecessor(key), child)
     })
 }
 
@@ -143,11 +143,11 @@ fn import_default(node: &SchemaNode<'_>) -> Value {
 }
 
 /// Sorts an unordered array like its prior value. New elements come last.
-fn sort_like_prior(comparer: Comparator<'_>, node: &SchemaNode<'_>, prior: &Value, remote: &Value) -> Value {
+fn sort_like_prior(comparator: Comparator<'_>, node: &SchemaNode<'_>, prior: &Value, remote: &Value) -> Value {
     if remote.as_elements().is_none() || !is_unordered(node, &[prior]) {
         return remote.clone();
     }
-    let known: Vec<usize> = comparer.pair_elements(node, remote, prior).into_iter().flatten().collect();
+    let known: Vec<usize> = comparator.pair_elements(node, remote, prior).into_iter().flatten().collect();
     let paired: HashSet<_> = known.iter().copied().collect();
     let added = (0..elements(remote).len()).filter(|index| !paired.contains(index));
     Value::tuple(known.iter().copied().chain(added).map(|index| ChildKey::Index(index).get_or_null(remote).clone()))

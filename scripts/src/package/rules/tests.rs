@@ -40,11 +40,11 @@ fn sample_rules() -> LifecycleRules {
 }
 
 /// The textbook search for an augmenting path, which tries every partner.
-fn augment(position: usize, owners: &mut [Option<usize>], seen: &mut [bool], fits: &[[bool; 8]]) -> bool {
-    let fitting = || (0..8).filter(|partner| fits[position][*partner]);
+fn augment(position: usize, owners: &mut [Option<usize>], seen: &mut [bool], matches: &[[bool; 8]]) -> bool {
+    let fitting = || (0..8).filter(|partner| matches[position][*partner]);
     let partner = fitting().find(|partner| owners[*partner].is_none()).or_else(|| {
         fitting().find(|&partner| {
-            !std::mem::replace(&mut seen[partner], true) && augment(owners[partner].unwrap(), owners, seen, fits)
+            !std::mem::replace(&mut seen[partner], true) && augment(owners[partner].unwrap(), owners, seen, matches)
         })
     });
     partner.inspect(|&partner| owners[partner] = Some(position)).is_some()
@@ -54,15 +54,15 @@ fn augment(position: usize, owners: &mut [Option<usize>], seen: &mut [bool], fit
 fn matching_agrees_with_exhaustive_search() {
     let mut random = StdRng::seed_from_u64(1);
     for _ in 0..500 {
-        let fits = [(); 8].map(|()| [(); 8].map(|()| random.random_bool(0.25)));
-        let mut owners: Vec<_> = (0..8).map(|at| fits[at][at].then_some(at)).collect();
-        for position in (0..8).filter(|at| !fits[*at][*at]) {
-            augment(position, &mut owners, &mut [false; 8], &fits);
+        let matches = [(); 8].map(|()| [(); 8].map(|()| random.random_bool(0.25)));
+        let mut owners: Vec<_> = (0..8).map(|at| matches[at][at].then_some(at)).collect();
+        for position in (0..8).filter(|at| !matches[*at][*at]) {
+            augment(position, &mut owners, &mut [false; 8], &matches);
         }
         let expected: Vec<_> = (0..8).map(|at| owners.iter().position(|owner| *owner == Some(at))).collect();
         let any = || std::iter::repeat_n(Features::default(), 8);
         assert_eq!(
-            maximum_matching(8, 8, || Candidates::new(any(), any()), &|left, right| fits[left][right]),
+            maximum_matching(8, 8, || Candidates::new(any(), any()), &|left, right| matches[left][right]),
             expected
         );
     }
@@ -77,18 +77,21 @@ fn candidates_include_all_matching_pairs() {
     let mut samples = values::from_json(&samples).unwrap().as_elements().unwrap().to_vec();
     samples.push(Value::unknown(Type::Dynamic));
     let (rules, functions) = (sample_rules(), FunctionCache::default());
-    let (array, comparer) = (rules.root().nested_attribute("rules"), Comparator { functions: &functions });
+    let (array, comparator) = (rules.root().nested_attribute("rules"), Comparator { functions: &functions });
     for field in ["name", "zone", "note", "host", "body", "time", "ports", "either", "undeclared"] {
         let base = Value::object([("other", Value::bool(true))]);
         let mut elements: Vec<_> = samples.iter().map(|it| base.clone().with_attribute(field, it.clone())).collect();
         elements.push(base);
         for test in [ComparisonMode::Equal, ComparisonMode::Satisfies, ComparisonMode::Updatable] {
             let candidates = ElementFeatures::new(test, &array, &elements, &elements).candidates();
-            for (index, wanted) in elements.iter().enumerate() {
+            for (index, expected) in elements.iter().enumerate() {
                 for (at, actual) in elements.iter().enumerate() {
-                    let node = array.child_with_values(&ChildKey::Index(index), &[actual, wanted]);
+                    let node = array.child_with_values(&ChildKey::Index(index), &[actual, expected]);
                     let is_candidate = candidates.of(index).any(|found| found == at);
-                    assert!(is_candidate || !comparer.compare(test, &node, actual, wanted), "{actual:?}, {wanted:?}");
+                    assert!(
+                        is_candidate || !comparator.compare(test, &node, actual, expected),
+                        "{actual:?}, {expected:?}"
+                    );
                 }
             }
         }
@@ -107,16 +110,16 @@ fn array_comparisons_scale_linearly() {
         ("repeated", |at| ["old", "new"].map(|note| json!({ "name": at % 2, "note": note }))),
     ];
     let (rules, functions) = (sample_rules(), FunctionCache::default());
-    let (array, comparer) = (rules.root().nested_attribute("rules"), Comparator { functions: &functions });
+    let (array, comparator) = (rules.root().nested_attribute("rules"), Comparator { functions: &functions });
     for (name, versions) in cases {
         let [small, large] = [34, 340].map(|count| {
             let actual = values::from_json(&(0..count).rev().map(|at| versions(at)[0].clone()).collect()).unwrap();
-            let wanted = values::from_json(&(0..count).map(|at| versions(at)[1].clone()).collect()).unwrap();
+            let expected = values::from_json(&(0..count).map(|at| versions(at)[1].clone()).collect()).unwrap();
             COMPARISONS.set(0);
-            for (at, partner) in comparer.pair_elements(&array, &actual, &wanted).into_iter().enumerate() {
+            for (at, partner) in comparator.pair_elements(&array, &actual, &expected).into_iter().enumerate() {
                 assert_eq!(versions(count - 1 - partner.unwrap()), versions(at), "{name}");
             }
-            assert!(!comparer.requires_replace(&array, &actual, &wanted), "{name}");
+            assert!(!comparator.requires_replace(&array, &actual, &expected), "{name}");
             COMPARISONS.get()
         });
         assert!(small > 0 && large <= 15 * small, "{name}: {small} comparisons, then {large}");

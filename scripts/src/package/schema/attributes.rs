@@ -30,7 +30,7 @@ pub(in crate::package) enum AttributeRole {
 
 /// The attribute of a property.
 pub(in crate::package) fn build_attribute(property: &Property, role: AttributeRole) -> Attribute {
-    let facts = &property.facts;
+    let metadata = &property.metadata;
     let mut attribute = match nested_properties(&property.shape) {
         Some((nesting, properties)) => Attribute {
             ty: AttributeType::Nested(NestedObject {
@@ -42,7 +42,7 @@ pub(in crate::package) fn build_attribute(property: &Property, role: AttributeRo
         None => Attribute::new(Arc::clone(&property.terraform), property.shape.ty()),
     };
     let has_default =
-        facts.default.is_some() && matches!(role, AttributeRole::Input | AttributeRole::OptionalComputed { .. });
+        metadata.default.is_some() && matches!(role, AttributeRole::Input | AttributeRole::OptionalComputed { .. });
     match role {
         AttributeRole::Computed { .. } => attribute.computed = true,
         AttributeRole::Input | AttributeRole::WriteOnly | AttributeRole::OptionalComputed { .. } => {
@@ -56,9 +56,9 @@ pub(in crate::package) fn build_attribute(property: &Property, role: AttributeRo
     if let AttributeRole::Computed { sensitive } | AttributeRole::OptionalComputed { sensitive } = role {
         attribute.sensitive = sensitive;
     }
-    attribute.sensitive |= facts.sensitive;
-    attribute.description = markdown_description(facts.description.as_deref());
-    attribute.deprecation.clone_from(&facts.deprecation);
+    attribute.sensitive |= metadata.sensitive;
+    attribute.description = markdown_description(metadata.description.as_deref());
+    attribute.deprecation.clone_from(&metadata.deprecation);
     attribute.annotations = Some(Arc::new(build_annotations(property, role, has_default)));
     attribute
 }
@@ -82,21 +82,24 @@ pub(in crate::package) fn markdown_description(text: Option<&str>) -> Descriptio
 }
 
 fn build_annotations(property: &Property, role: AttributeRole, has_default: bool) -> Annotations {
-    let facts = &property.facts;
+    let metadata = &property.metadata;
     Annotations {
         script_name: Some(Arc::clone(&property.script)),
         pulumi_name: Some(Arc::clone(&property.pulumi)),
         // Outputs are not validated against the enum, so that a new server value cannot lose an object.
-        enum_values: if matches!(role, AttributeRole::Computed { .. }) { Vec::new() } else { facts.allowed.clone() },
+        enum_values: if matches!(role, AttributeRole::Computed { .. }) { Vec::new() } else { metadata.allowed.clone() },
         union_of: match &property.shape {
             Shape::Dynamic { union_of } => union_of.clone(),
             _ => Vec::new(),
         },
-        replaces: facts.replaces && matches!(role, AttributeRole::Input | AttributeRole::OptionalComputed { .. }),
-        autonamed: facts.autonamed && matches!(role, AttributeRole::Input | AttributeRole::OptionalComputed { .. }),
+        replaces: metadata.replaces && matches!(role, AttributeRole::Input | AttributeRole::OptionalComputed { .. }),
+        autonamed: metadata.autonamed && matches!(role, AttributeRole::Input | AttributeRole::OptionalComputed { .. }),
         // An SDK would send the default, which must not override an environment variable or describe an imported object.
-        default: facts.default.clone().filter(|_| has_default && !facts.unreadable && facts.variable.is_none()),
-        whole_number: matches!(property.shape, Shape::Number { whole: true }),
+        default: metadata
+            .default
+            .clone()
+            .filter(|_| has_default && !metadata.unreadable && metadata.variable.is_none()),
+        whole_number: matches!(property.shape, Shape::Number { integer: true }),
         ..Annotations::default()
     }
 }

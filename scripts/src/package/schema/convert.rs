@@ -11,28 +11,28 @@ use super::shape::{Property, Shape};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::package) struct TypeMismatch {
     /// The path, with the script's names: `zone.name`, `ports[0]`.
-    pub place: String,
+    pub path: String,
     /// The expected type.
-    pub wanted: &'static str,
+    pub expected: &'static str,
     /// The actual type, or `None` if the value is missing.
-    pub found: Option<&'static str>,
+    pub actual: Option<&'static str>,
 }
 
 impl TypeMismatch {
     /// Prepends a step to the path.
     pub(crate) fn with_parent(mut self, step: &str) -> Self {
-        let gap = if self.place.is_empty() || self.place.starts_with('[') { "" } else { "." };
-        self.place = format!("{step}{gap}{}", self.place);
+        let gap = if self.path.is_empty() || self.path.starts_with('[') { "" } else { "." };
+        self.path = format!("{step}{gap}{}", self.path);
         self
     }
 }
 
 impl fmt::Display for TypeMismatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let place = if self.place.is_empty() { String::new() } else { format!("`{}` ", self.place) };
-        match self.found {
-            Some(found) => write!(f, "{place}must be {}, not {found}", self.wanted),
-            None => write!(f, "{place}is missing (expected {})", self.wanted),
+        let location = if self.path.is_empty() { String::new() } else { format!("`{}` ", self.path) };
+        match self.actual {
+            Some(found) => write!(f, "{location}must be {}, not {found}", self.expected),
+            None => write!(f, "{location}is missing (expected {})", self.expected),
         }
     }
 }
@@ -58,7 +58,7 @@ pub(in crate::package) fn to_script_object(
     if object.is_null() {
         return Value::null(Type::Dynamic);
     }
-    let members = properties.iter().filter(|property| given(property)).filter_map(|property| {
+    let fields = properties.iter().filter(|property| given(property)).filter_map(|property| {
         let value = object.attribute(&property.terraform).filter(|value| !value.is_null());
         match value {
             Some(value) => Some((Arc::clone(&property.script), to_script(&property.shape, value))),
@@ -66,7 +66,7 @@ pub(in crate::package) fn to_script_object(
             None => None,
         }
     });
-    Value::object(members).with_marks(object.marks())
+    Value::object(fields).with_marks(object.marks())
 }
 
 /// Converts an attribute value for a script.
@@ -98,9 +98,9 @@ pub(in crate::package) fn from_script(
     let ty = shape.ty();
     let mismatch = |mismatches: &mut Vec<TypeMismatch>| {
         mismatches.push(TypeMismatch {
-            place: String::new(),
-            wanted: shape.display_name(),
-            found: Some(describe_kind(value)),
+            path: String::new(),
+            expected: shape.display_name(),
+            actual: Some(describe_kind(value)),
         });
         Value::null(shape.ty())
     };
@@ -110,8 +110,8 @@ pub(in crate::package) fn from_script(
         (Shape::Dynamic { .. }, _)
         | (Shape::String, ValueKind::String(_))
         | (Shape::Bool, ValueKind::Bool(_))
-        | (Shape::Number { whole: false }, ValueKind::Number(_)) => return value.clone(),
-        (Shape::Number { whole: true }, ValueKind::Number(number)) if number.is_integer() => return value.clone(),
+        | (Shape::Number { integer: false }, ValueKind::Number(_)) => return value.clone(),
+        (Shape::Number { integer: true }, ValueKind::Number(number)) if number.is_integer() => return value.clone(),
         (Shape::List(element), ValueKind::List(_, items) | ValueKind::Set(_, items) | ValueKind::Tuple(items)) => {
             let items = items.iter().enumerate().map(|(index, item)| {
                 convert_nested(&format!("[{index}]"), mismatches, |mismatches| {
@@ -130,11 +130,11 @@ pub(in crate::package) fn from_script(
             Value::map(element.ty(), entries.collect::<Vec<_>>())
         }
         (Shape::Object(properties), ValueKind::Map(_, entries) | ValueKind::Object(entries)) => {
-            let members = properties.iter().map(|property| {
+            let fields = properties.iter().map(|property| {
                 let value = entries.get(&property.script);
                 (Arc::clone(&property.terraform), convert_field(property, value, missing, mismatches))
             });
-            Value::object(members.collect::<Vec<_>>())
+            Value::object(fields.collect::<Vec<_>>())
         }
         _ => mismatch(mismatches),
     };
@@ -151,11 +151,12 @@ pub(in crate::package) fn convert_field(
     convert_nested(&property.script, mismatches, |mismatches| match value.filter(|value| !value.is_null()) {
         Some(value) => from_script(&property.shape, value, missing, mismatches),
         None => {
-            if missing == OnMissing::Report && property.required && !property.nullable && !property.facts.unreadable {
+            if missing == OnMissing::Report && property.required && !property.nullable && !property.metadata.unreadable
+            {
                 mismatches.push(TypeMismatch {
-                    place: String::new(),
-                    wanted: property.shape.display_name(),
-                    found: None,
+                    path: String::new(),
+                    expected: property.shape.display_name(),
+                    actual: None,
                 });
             }
             Value::null(property.shape.ty())
@@ -198,7 +199,7 @@ pub(in crate::package) fn object_with_defaults(properties: &[Property], object: 
     }
     properties.iter().fold(object.clone(), |object, property| {
         let given = object.attribute(&property.terraform).filter(|value| !value.is_null());
-        let filled = match (given, &property.facts.default) {
+        let filled = match (given, &property.metadata.default) {
             (Some(given), _) => with_defaults(&property.shape, given),
             (None, Some(default)) => default.clone(),
             (None, None) => return object,

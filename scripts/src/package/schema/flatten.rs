@@ -3,7 +3,7 @@
 use serde_json::{Map, Value as Json};
 
 use super::SchemaLocation;
-use crate::package::TypedError;
+use crate::package::ProviderError;
 use crate::package::error::SchemaErrorKind;
 
 /// A schema without references.
@@ -31,12 +31,12 @@ impl SchemaDocument<'_> {
         &self,
         schema: &Json,
         followed: &[String],
-        place: &SchemaLocation<'_>,
-    ) -> Result<FlatSchema, TypedError> {
+        location: &SchemaLocation<'_>,
+    ) -> Result<FlatSchema, ProviderError> {
         let mut flat = FlatSchema { followed: followed.to_vec(), ..FlatSchema::default() };
-        self.merge_schema(schema, followed, &mut flat, place)?;
+        self.merge_schema(schema, followed, &mut flat, location)?;
         if !flat.recursive {
-            self.extract_nullability(&mut flat, place)?;
+            self.extract_nullability(&mut flat, location)?;
         }
         Ok(flat)
     }
@@ -47,28 +47,28 @@ impl SchemaDocument<'_> {
         schema: &Json,
         inside: &[String],
         flat: &mut FlatSchema,
-        place: &SchemaLocation<'_>,
-    ) -> Result<(), TypedError> {
+        location: &SchemaLocation<'_>,
+    ) -> Result<(), ProviderError> {
         let keywords = match schema {
             Json::Bool(true) => return Ok(()),
-            Json::Bool(false) => return Err(place.error(SchemaErrorKind::Never)),
+            Json::Bool(false) => return Err(location.error(SchemaErrorKind::Never)),
             Json::Object(keywords) => keywords,
-            _ => return Err(place.error(SchemaErrorKind::NoSchema)),
+            _ => return Err(location.error(SchemaErrorKind::NoSchema)),
         };
         if let Some(reference) = keywords.get("$ref").and_then(Json::as_str) {
             if inside.iter().any(|known| known == reference) {
                 flat.recursive = true;
             } else {
-                let target = self.resolve_ref(reference).map_err(|fault| place.error(fault))?;
+                let target = self.resolve_ref(reference).map_err(|error| location.error(error))?;
                 flat.followed.push(reference.to_owned());
                 let inside = [inside, &[reference.to_owned()]].concat();
-                self.merge_schema(target, &inside, flat, place)?;
+                self.merge_schema(target, &inside, flat, location)?;
             }
         }
         for part in keywords.get("allOf").and_then(Json::as_array).into_iter().flatten() {
             // Conditionals do not describe a type.
             if part.get("if").is_none() {
-                self.merge_schema(part, inside, flat, place)?;
+                self.merge_schema(part, inside, flat, location)?;
             }
         }
         for (name, value) in keywords {
@@ -88,7 +88,7 @@ impl SchemaDocument<'_> {
     }
 
     /// Removes null from `type`, `enum`, `anyOf` and `oneOf`, and sets `nullable`.
-    fn extract_nullability(&self, flat: &mut FlatSchema, place: &SchemaLocation<'_>) -> Result<(), TypedError> {
+    fn extract_nullability(&self, flat: &mut FlatSchema, location: &SchemaLocation<'_>) -> Result<(), ProviderError> {
         if let Some(Json::Array(types)) = flat.keywords.get("type") {
             let mut left: Vec<Json> = types.iter().filter(|name| *name != "null").cloned().collect();
             flat.nullable |= left.len() < types.len();
@@ -111,7 +111,7 @@ impl SchemaDocument<'_> {
             flat.keywords.shift_remove(name);
             // Outer keywords apply to the whole value and take precedence.
             let outside = std::mem::take(&mut flat.keywords);
-            let inner = self.flatten(&left.remove(0), &flat.followed, place)?;
+            let inner = self.flatten(&left.remove(0), &flat.followed, location)?;
             *flat = FlatSchema { nullable: flat.nullable || inner.nullable, ..inner };
             outside.iter().for_each(|(name, value)| merge_keyword(&mut flat.keywords, name, value));
             return Ok(());

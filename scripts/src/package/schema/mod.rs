@@ -24,7 +24,7 @@ pub(super) use paths::{ResolvedPath, resolve_path};
 pub(super) use read::{read_object, read_value};
 pub(super) use shape::{Property, SchemaMetadata, Shape};
 
-use super::TypedError;
+use super::ProviderError;
 use super::error::SchemaErrorKind;
 
 /// A location in a package's schemas, for errors.
@@ -38,8 +38,8 @@ pub(super) struct SchemaLocation<'f> {
 
 impl<'f> SchemaLocation<'f> {
     /// The location of a top-level field.
-    pub(super) fn new(file: &'f str, member: &str) -> Self {
-        Self { file, path: member.to_owned() }
+    pub(super) fn new(file: &'f str, field: &str) -> Self {
+        Self { file, path: field.to_owned() }
     }
 
     /// The location of a nested property.
@@ -53,7 +53,7 @@ impl<'f> SchemaLocation<'f> {
     }
 
     /// An error at this location.
-    pub(super) fn error(&self, fault: SchemaErrorKind) -> TypedError {
-        TypedError::Schema { file: self.file.to_owned(), place: self.path.clone(), fault }
+    pub(super) fn error(&self, fault: SchemaErrorKind) -> ProviderError {
+        ProviderError::Schema { file: self.file.to_owned(), place: self.path.clone(), fault }
     }
 }

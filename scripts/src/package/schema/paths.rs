@@ -46,7 +46,7 @@ fn enter_property<'p>(properties: &'p [Property], name: &str, located: &mut Reso
     match properties.iter().find(|property| *property.script == *name) {
         Some(property) => {
             located.path.push(PathStep::Attribute(Arc::clone(&property.terraform)));
-            located.sensitive |= property.facts.sensitive;
+            located.sensitive |= property.metadata.sensitive;
             (located.property, located.shape) = (Some(property), Some(&property.shape));
         }
         // A field without an attribute is reported at its parent.

@@ -5,39 +5,42 @@ use std::sync::Arc;
 
 use denobridge_core::cty::Type;
 use denobridge_sdk_gen::ElementType;
-use denobridge_sdk_gen::native::{self, Level};
+use denobridge_sdk_gen::native::{self, PropertyScope};
 use serde_json::{Map, Value as Json};
 
 use super::flatten::{FlatSchema, SchemaDocument};
 use super::shape::{Property, SchemaMetadata, Shape};
 use super::{OnMissing, SchemaLocation, from_script, with_defaults};
 use crate::generic::values;
-use crate::package::TypedError;
+use crate::package::ProviderError;
 use crate::package::error::SchemaErrorKind;
 use crate::package::names::{camel_case, snake_case};
 use crate::package::rules::{ENVIRONMENT, UNREADABLE};
 use crate::package::sdk::EXACT_TYPES;
 
 /// Reads the properties of an object schema.
-pub(in crate::package) fn read_object(schema: &Json, place: &SchemaLocation<'_>) -> Result<Vec<Property>, TypedError> {
+pub(in crate::package) fn read_object(
+    schema: &Json,
+    location: &SchemaLocation<'_>,
+) -> Result<Vec<Property>, ProviderError> {
     let reader = SchemaReader { document: SchemaDocument { root: schema } };
-    let flat = reader.document.flatten(schema, &[], place)?;
+    let flat = reader.document.flatten(schema, &[], location)?;
     let is_object = flat.keywords.get("type").is_none_or(|name| name == "object") && !flat.recursive;
     if !is_object || flat.keywords.contains_key("prefixItems") || flat.keywords.contains_key("items") {
-        return Err(place.error(SchemaErrorKind::NoObject));
+        return Err(location.error(SchemaErrorKind::NoObject));
     }
-    reader.read_properties(&flat, place)
+    reader.read_properties(&flat, location)
 }
 
 /// The structure of any schema, such as that of a parameter.
 pub(in crate::package) fn read_value(
     schema: &Json,
-    place: &SchemaLocation<'_>,
-) -> Result<(Shape, SchemaMetadata, bool), TypedError> {
+    location: &SchemaLocation<'_>,
+) -> Result<(Shape, SchemaMetadata, bool), ProviderError> {
     // A missing schema allows any value.
     let schema = if schema.is_null() { &Json::Bool(true) } else { schema };
-    let part = SchemaReader { document: SchemaDocument { root: schema } }.read_schema(schema, &[], place)?;
-    Ok((part.shape, part.facts, part.nullable))
+    let part = SchemaReader { document: SchemaDocument { root: schema } }.read_schema(schema, &[], location)?;
+    Ok((part.shape, part.metadata, part.nullable))
 }
 
 struct SchemaReader<'d> {
@@ -46,37 +49,41 @@ struct SchemaReader<'d> {
 
 struct ParsedSchema {
     shape: Shape,
-    facts: SchemaMetadata,
+    metadata: SchemaMetadata,
     nullable: bool,
 }
 
 impl ParsedSchema {
     /// Records the SDK type of this element in the facts of its collection.
     fn record_element_type(&self, collection: &mut SchemaMetadata) {
-        collection.exact_types |= self.facts.exact_types;
+        collection.exact_types |= self.metadata.exact_types;
         collection.element = match &self.shape {
             // Pulumi's unions cannot include null.
             Shape::Dynamic { union_of } if !self.nullable => Some(ElementType::Union(union_of.clone())),
-            _ if !self.facts.allowed.is_empty() => Some(ElementType::Enum(self.facts.allowed.clone())),
-            _ => self.facts.element.clone(),
+            _ if !self.metadata.allowed.is_empty() => Some(ElementType::Enum(self.metadata.allowed.clone())),
+            _ => self.metadata.element.clone(),
         };
     }
 }
 
 impl SchemaReader<'_> {
-    fn read_properties(&self, flat: &FlatSchema, place: &SchemaLocation<'_>) -> Result<Vec<Property>, TypedError> {
+    fn read_properties(
+        &self,
+        flat: &FlatSchema,
+        location: &SchemaLocation<'_>,
+    ) -> Result<Vec<Property>, ProviderError> {
         let required: Vec<&str> = array(&flat.keywords, "required").iter().filter_map(Json::as_str).collect();
         let mut names: BTreeMap<String, &String> = BTreeMap::new();
         let mut properties = Vec::new();
         for (script, schema) in object(&flat.keywords, "properties").into_iter().flatten() {
-            let place = place.property(script);
-            let terraform = snake_case(script).ok_or_else(|| place.error(SchemaErrorKind::Unnameable))?;
-            let ParsedSchema { shape, mut facts, nullable } = self.read_schema(schema, &flat.followed, &place)?;
-            let shape = normalize_shape(shape, &mut facts);
-            facts.default = self.read_default(schema, flat, &shape, &place)?;
+            let location = location.property(script);
+            let terraform = snake_case(script).ok_or_else(|| location.error(SchemaErrorKind::Unnameable))?;
+            let ParsedSchema { shape, mut metadata, nullable } = self.read_schema(schema, &flat.followed, &location)?;
+            let shape = normalize_shape(shape, &mut metadata);
+            metadata.default = self.read_default(schema, flat, &shape, &location)?;
             if let Some(other) = names.insert(terraform.clone(), script) {
                 let (other, name) = (other.clone(), terraform);
-                return Err(place.error(SchemaErrorKind::SameName { other, name }));
+                return Err(location.error(SchemaErrorKind::SameName { other, name }));
             }
             properties.push(Property {
                 pulumi: script.as_str().into(),
@@ -85,7 +92,7 @@ impl SchemaReader<'_> {
                 shape,
                 required: required.contains(&script.as_str()),
                 nullable,
-                facts,
+                metadata,
             });
         }
         Ok(properties)
@@ -96,11 +103,11 @@ impl SchemaReader<'_> {
         schema: &Json,
         around: &FlatSchema,
         shape: &Shape,
-        place: &SchemaLocation<'_>,
-    ) -> Result<Option<denobridge_core::cty::Value>, TypedError> {
-        let flat = self.document.flatten(schema, &around.followed, place)?;
+        location: &SchemaLocation<'_>,
+    ) -> Result<Option<denobridge_core::cty::Value>, ProviderError> {
+        let flat = self.document.flatten(schema, &around.followed, location)?;
         let Some(default) = flat.keywords.get("default").filter(|default| !default.is_null()) else { return Ok(None) };
-        let wrong = |reason: String| place.error(SchemaErrorKind::Default(reason));
+        let wrong = |reason: String| location.error(SchemaErrorKind::Default(reason));
         let value = values::from_json(default).map_err(|error| wrong(error.to_string()))?;
         let mut mismatches = Vec::new();
         let value = from_script(shape, &value, OnMissing::UseNull, &mut mismatches);
@@ -114,22 +121,22 @@ impl SchemaReader<'_> {
         &self,
         schema: &Json,
         followed: &[String],
-        place: &SchemaLocation<'_>,
-    ) -> Result<ParsedSchema, TypedError> {
-        let flat = self.document.flatten(schema, followed, place)?;
-        let mut facts = read_metadata(&flat.keywords);
+        location: &SchemaLocation<'_>,
+    ) -> Result<ParsedSchema, ProviderError> {
+        let flat = self.document.flatten(schema, followed, location)?;
+        let mut metadata = read_metadata(&flat.keywords);
         if flat.recursive {
-            return Ok(ParsedSchema { shape: Shape::dynamic(), facts, nullable: flat.nullable });
+            return Ok(ParsedSchema { shape: Shape::dynamic(), metadata, nullable: flat.nullable });
         }
-        let shape = match self.shape_from_values(&flat, &mut facts) {
+        let shape = match self.shape_from_values(&flat, &mut metadata) {
             Some(shape) => shape,
-            None => self.shape_from_type(&flat, &mut facts, place)?,
+            None => self.shape_from_type(&flat, &mut metadata, location)?,
         };
-        Ok(ParsedSchema { shape, facts, nullable: flat.nullable })
+        Ok(ParsedSchema { shape, metadata, nullable: flat.nullable })
     }
 
     /// Derives the shape from `enum` or `const`.
-    fn shape_from_values(&self, flat: &FlatSchema, facts: &mut SchemaMetadata) -> Option<Shape> {
+    fn shape_from_values(&self, flat: &FlatSchema, metadata: &mut SchemaMetadata) -> Option<Shape> {
         let values: Vec<&Json> = match flat.keywords.get("const") {
             Some(value) => vec![value],
             None => flat.keywords.get("enum")?.as_array()?.iter().collect(),
@@ -138,11 +145,11 @@ impl SchemaReader<'_> {
         let is_one = |shape: &Shape| shapes.iter().all(|other| other.ty() == shape.ty());
         match shapes.first()? {
             first @ (Shape::String | Shape::Number { .. }) if is_one(first) => {
-                let whole = flat.keywords.get("type").is_some_and(|name| name == "integer")
-                    || shapes.iter().all(|shape| matches!(shape, Shape::Number { whole: true }));
-                let shape = if first.ty() == Type::Number { Shape::Number { whole } } else { Shape::String };
-                facts.allowed = values.iter().filter_map(|value| values::from_json(value).ok()).collect();
-                facts.allowed.dedup();
+                let integer = flat.keywords.get("type").is_some_and(|name| name == "integer")
+                    || shapes.iter().all(|shape| matches!(shape, Shape::Number { integer: true }));
+                let shape = if first.ty() == Type::Number { Shape::Number { integer } } else { Shape::String };
+                metadata.allowed = values.iter().filter_map(|value| values::from_json(value).ok()).collect();
+                metadata.allowed.dedup();
                 Some(shape)
             }
             Shape::Bool if is_one(&Shape::Bool) => Some(Shape::Bool),
@@ -153,9 +160,9 @@ impl SchemaReader<'_> {
     fn shape_from_type(
         &self,
         flat: &FlatSchema,
-        facts: &mut SchemaMetadata,
-        place: &SchemaLocation<'_>,
-    ) -> Result<Shape, TypedError> {
+        metadata: &mut SchemaMetadata,
+        location: &SchemaLocation<'_>,
+    ) -> Result<Shape, ProviderError> {
         let keywords = &flat.keywords;
         if let Some(Json::Array(types)) = keywords.get("type") {
             let shapes =
@@ -168,17 +175,17 @@ impl SchemaReader<'_> {
         // Next to an explicit type, alternatives only affect validation.
         let decides = name.is_none_or(|name| name == "object") && !is_described;
         if decides && !branches.is_empty() {
-            return self.read_union(&branches, flat, facts, place);
+            return self.read_union(&branches, flat, metadata, location);
         }
         match name {
-            Some("object") => self.object_shape(flat, facts, place),
-            Some("array") => self.array_shape(flat, facts, place),
+            Some("object") => self.object_shape(flat, metadata, location),
+            Some("array") => self.array_shape(flat, metadata, location),
             Some(name) => Ok(shape_from_name(name).unwrap_or_else(Shape::dynamic)),
             None if keywords.contains_key("properties") || keywords.contains_key("additionalProperties") => {
-                self.object_shape(flat, facts, place)
+                self.object_shape(flat, metadata, location)
             }
             None if keywords.contains_key("items") || keywords.contains_key("prefixItems") => {
-                self.array_shape(flat, facts, place)
+                self.array_shape(flat, metadata, location)
             }
             None => Ok(Shape::dynamic()),
         }
@@ -189,20 +196,20 @@ impl SchemaReader<'_> {
         &self,
         branches: &[Json],
         flat: &FlatSchema,
-        facts: &mut SchemaMetadata,
-        place: &SchemaLocation<'_>,
-    ) -> Result<Shape, TypedError> {
+        metadata: &mut SchemaMetadata,
+        location: &SchemaLocation<'_>,
+    ) -> Result<Shape, ProviderError> {
         let parts = branches
             .iter()
             .filter(|branch| **branch != Json::Bool(false))
-            .map(|branch| self.read_schema(branch, &flat.followed, place))
+            .map(|branch| self.read_schema(branch, &flat.followed, location))
             .collect::<Result<Vec<_>, _>>()?;
-        facts.sensitive |= parts.iter().any(|part| part.facts.sensitive || part.shape.contains_sensitive());
-        let closed = parts.iter().all(|part| !part.facts.allowed.is_empty());
-        let allowed: Vec<_> = parts.iter().flat_map(|part| part.facts.allowed.clone()).collect();
+        metadata.sensitive |= parts.iter().any(|part| part.metadata.sensitive || part.shape.contains_sensitive());
+        let closed = parts.iter().all(|part| !part.metadata.allowed.is_empty());
+        let allowed: Vec<_> = parts.iter().flat_map(|part| part.metadata.allowed.clone()).collect();
         let shape = union_shape(parts.into_iter().map(|part| part.shape).collect());
         if closed && matches!(shape, Shape::String | Shape::Number { .. }) {
-            facts.allowed = allowed;
+            metadata.allowed = allowed;
         }
         Ok(shape)
     }
@@ -210,11 +217,11 @@ impl SchemaReader<'_> {
     fn object_shape(
         &self,
         flat: &FlatSchema,
-        facts: &mut SchemaMetadata,
-        place: &SchemaLocation<'_>,
-    ) -> Result<Shape, TypedError> {
+        metadata: &mut SchemaMetadata,
+        location: &SchemaLocation<'_>,
+    ) -> Result<Shape, ProviderError> {
         if object(&flat.keywords, "properties").is_some_and(|properties| !properties.is_empty()) {
-            let properties = self.read_properties(flat, place)?.into_iter();
+            let properties = self.read_properties(flat, location)?.into_iter();
             let properties =
                 properties.map(|property| Property { pulumi: nested_pulumi_name(&property.script), ..property });
             return Ok(Shape::Object(properties.collect()));
@@ -222,9 +229,9 @@ impl SchemaReader<'_> {
         let anything = || Shape::Dynamic { union_of: vec![Type::map(Type::Dynamic)] };
         match flat.keywords.get("additionalProperties") {
             Some(schema @ Json::Object(_)) => {
-                let element = self.read_schema(schema, &flat.followed, &place.elements())?;
-                facts.sensitive |= element.facts.sensitive;
-                element.record_element_type(facts);
+                let element = self.read_schema(schema, &flat.followed, &location.elements())?;
+                metadata.sensitive |= element.metadata.sensitive;
+                element.record_element_type(metadata);
                 Ok(Shape::Map(Box::new(element.shape)))
             }
             _ => Ok(anything()),
@@ -234,21 +241,22 @@ impl SchemaReader<'_> {
     fn array_shape(
         &self,
         flat: &FlatSchema,
-        facts: &mut SchemaMetadata,
-        place: &SchemaLocation<'_>,
-    ) -> Result<Shape, TypedError> {
+        metadata: &mut SchemaMetadata,
+        location: &SchemaLocation<'_>,
+    ) -> Result<Shape, ProviderError> {
         let items = flat.keywords.get("items").filter(|_| !flat.keywords.contains_key("prefixItems"));
         match items {
             Some(schema @ (Json::Object(_) | Json::Bool(true))) => {
-                let element = self.read_schema(schema, &flat.followed, &place.elements())?;
-                facts.sensitive |= element.facts.sensitive;
-                element.record_element_type(facts);
+                let element = self.read_schema(schema, &flat.followed, &location.elements())?;
+                metadata.sensitive |= element.metadata.sensitive;
+                element.record_element_type(metadata);
                 Ok(Shape::List(Box::new(element.shape)))
             }
             _ => {
                 let parts = array(&flat.keywords, "prefixItems");
                 for part in parts {
-                    facts.sensitive |= self.read_schema(part, &flat.followed, &place.elements())?.facts.sensitive;
+                    metadata.sensitive |=
+                        self.read_schema(part, &flat.followed, &location.elements())?.metadata.sensitive;
                 }
                 Ok(Shape::Dynamic { union_of: vec![Type::list(Type::Dynamic)] })
             }
@@ -258,12 +266,12 @@ impl SchemaReader<'_> {
 
 /// Terraform supports neither dynamic values in collections nor nested attributes in collections of collections. Such
 /// an attribute becomes dynamic and keeps the script's field names.
-fn normalize_shape(shape: Shape, facts: &mut SchemaMetadata) -> Shape {
+fn normalize_shape(shape: Shape, metadata: &mut SchemaMetadata) -> Shape {
     let (Shape::List(element) | Shape::Map(element)) = &shape else { return shape };
     if (matches!(**element, Shape::Object(_)) || !element.contains_object()) && !element.contains_dynamic() {
         return shape;
     }
-    facts.sensitive |= shape.contains_sensitive();
+    metadata.sensitive |= shape.contains_sensitive();
     Shape::Dynamic { union_of: vec![shape.verbatim_type()] }
 }
 
@@ -273,7 +281,7 @@ fn union_shape(shapes: Vec<Shape>) -> Shape {
     let is_one = first.is_some_and(|first| first.is_primitive() && shapes.iter().all(|shape| shape.ty() == first));
     match shapes.first() {
         Some(Shape::Number { .. }) if is_one => {
-            Shape::Number { whole: shapes.iter().all(|shape| matches!(shape, Shape::Number { whole: true })) }
+            Shape::Number { integer: shapes.iter().all(|shape| matches!(shape, Shape::Number { integer: true })) }
         }
         Some(first) if is_one => first.clone(),
         _ => {
@@ -301,8 +309,8 @@ fn shape_from_name(name: &str) -> Option<Shape> {
     Some(match name {
         "string" => Shape::String,
         "boolean" => Shape::Bool,
-        "number" => Shape::Number { whole: false },
-        "integer" => Shape::Number { whole: true },
+        "number" => Shape::Number { integer: false },
+        "integer" => Shape::Number { integer: true },
         "object" => Shape::Dynamic { union_of: vec![Type::map(Type::Dynamic)] },
         "array" => Shape::Dynamic { union_of: vec![Type::list(Type::Dynamic)] },
         _ => return None,
@@ -313,7 +321,7 @@ fn infer_shape(value: &Json) -> Shape {
     match value {
         Json::String(_) => Shape::String,
         Json::Bool(_) => Shape::Bool,
-        Json::Number(number) => Shape::Number { whole: number.is_i64() || number.is_u64() },
+        Json::Number(number) => Shape::Number { integer: number.is_i64() || number.is_u64() },
         Json::Array(_) => Shape::Dynamic { union_of: vec![Type::list(Type::Dynamic)] },
         Json::Object(_) => Shape::Dynamic { union_of: vec![Type::map(Type::Dynamic)] },
         Json::Null => Shape::dynamic(),
@@ -342,7 +350,7 @@ fn read_metadata(keywords: &Map<String, Json>) -> SchemaMetadata {
 
 /// The Pulumi name of a nested property. The component decides top-level names.
 fn nested_pulumi_name(script: &str) -> Arc<str> {
-    if native::is_property_name(Level::Nested, script) {
+    if native::is_property_name(PropertyScope::Nested, script) {
         return script.into();
     }
     format!("{}Value", camel_case(&snake_case(script).unwrap_or_default())).into()

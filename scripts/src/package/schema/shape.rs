@@ -17,7 +17,7 @@ pub(in crate::package) enum Shape {
     /// A number.
     Number {
         /// Whether it must be an integer.
-        whole: bool,
+        integer: bool,
     },
     /// An array of one kind of element.
     List(Box<Shape>),
@@ -46,7 +46,7 @@ pub(in crate::package) struct Property {
     pub required: bool,
     /// The schema allows null.
     pub nullable: bool,
-    pub facts: SchemaMetadata,
+    pub metadata: SchemaMetadata,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -82,7 +82,7 @@ impl Property {
             shape = element;
         }
         match shape {
-            _ if self.facts.sensitive => vec![Arc::clone(&self.script)],
+            _ if self.metadata.sensitive => vec![Arc::clone(&self.script)],
             Shape::Object(properties) => properties.iter().flat_map(Self::sensitive_names).collect(),
             _ => Vec::new(),
         }
@@ -100,7 +100,7 @@ impl Property {
 
     /// Whether the configuration must set the property.
     pub(crate) fn is_required_in_config(&self) -> bool {
-        self.required && !self.nullable && self.facts.default.is_none()
+        self.required && !self.nullable && self.metadata.default.is_none()
     }
 
     /// Whether an omitted value is sent as null, because the schema requires the field.
@@ -163,7 +163,7 @@ impl Shape {
         match self {
             Self::List(element) | Self::Map(element) => element.contains_sensitive(),
             Self::Object(properties) => {
-                properties.iter().any(|property| property.facts.sensitive || property.shape.contains_sensitive())
+                properties.iter().any(|property| property.metadata.sensitive || property.shape.contains_sensitive())
             }
             _ => false,
         }
@@ -183,8 +183,8 @@ impl Shape {
         match self {
             Self::String => "a string",
             Self::Bool => "a boolean",
-            Self::Number { whole: true } => "an integer",
-            Self::Number { whole: false } => "a number",
+            Self::Number { integer: true } => "an integer",
+            Self::Number { integer: false } => "a number",
             Self::List(_) => "an array",
             Self::Map(_) | Self::Object(_) => "an object",
             Self::Dynamic { .. } => "anything",

@@ -6,9 +6,9 @@ use serde_json::{Value as Json, json};
 
 use super::*;
 use crate::generic::values;
-use crate::package::TypedError;
+use crate::package::ProviderError;
 
-fn read_props(schema: &Json) -> Result<Vec<Property>, TypedError> {
+fn read_props(schema: &Json) -> Result<Vec<Property>, ProviderError> {
     read_object(schema, &SchemaLocation::new("bucket.ts", "props"))
 }
 
@@ -272,9 +272,9 @@ fn reports_mismatches_and_keeps_valid_values() {
     });
     let mut mismatches = Vec::new();
     let typed = from_script(&shape, &value(&script), OnMissing::Report, &mut mismatches);
-    let told: Vec<String> = mismatches.iter().map(ToString::to_string).collect();
+    let messages: Vec<String> = mismatches.iter().map(ToString::to_string).collect();
     assert_eq!(
-        told,
+        messages,
         [
             "`mainZone.zoneName` is missing (expected a string)",
             "`mainZone.maxSize` must be an integer, not a fractional number",

@@ -2,7 +2,7 @@ use denobridge_core::Call;
 use serde_json::json;
 
 use super::*;
-use crate::generic::{Runtime, ScriptedOptions};
+use crate::generic::{GenericOptions, Runtime};
 use crate::package::folder::Manifest;
 use crate::package::provider;
 use crate::package::sdk::package_options;
@@ -18,7 +18,7 @@ async fn pulumi_schema(props: Json, target: SdkTarget) -> Json {
 async fn script_schema(description: Json, target: SdkTarget) -> Json {
     let script = json!({ "file": "user.ts", "location": "/user.ts", "asks": [], "description": description });
     let package = serde_json::from_value(json!({ "name": "infra", "version": "1.0.0", "scripts": [script] })).unwrap();
-    let provider = provider(&package, ScriptedOptions { runtime: Runtime::default(), deno: None }).unwrap();
+    let provider = provider(&package, GenericOptions { runtime: Runtime::default(), deno: None }).unwrap();
     let schema = schema_of(&Call::new(), &*provider).await.unwrap();
     let options = package_options(&package, &Manifest::default()).unwrap();
     generate(&package, &schema, &options, target).unwrap().schema.to_value()

@@ -27,9 +27,9 @@ fn zone_description(kind: &str) -> Json {
 #[tokio::test]
 async fn data_source_maps_result_to_attributes() {
     let stage = PackageFixture::new(zone_description("datasource")).await;
-    let answer =
+    let response =
         json!({ "result": { "result": { "hostNames": ["a"], "region": "eu" }, "sensitiveResult": { "apiKey": "k" } } });
-    stage.set_responses(&json!({ "read": answer }));
+    stage.set_responses(&json!({ "read": response }));
     let zone = stage.host.data_source("infra_zone", "z").unwrap();
     let config = zone.config(&value(&json!({ "zone_name": "ab" }))).unwrap();
     let found = zone.read(&config).await.expect_some();
@@ -40,16 +40,16 @@ async fn data_source_maps_result_to_attributes() {
     let config = zone.config(&value(&json!({ "zone_name": "ab", "region": "us" }))).unwrap();
     assert_eq!(zone.read(&config).await.expect_some().attribute("region"), Some(&Value::string("us")));
     let short = zone.config(&value(&json!({ "zone_name": "a" }))).unwrap();
-    let said = zone.validate(&short).await.report.diagnostics;
+    let diagnostics = zone.validate(&short).await.report.diagnostics;
     assert_eq!(
-        stage.render_diagnostics(&said),
+        stage.render_diagnostics(&diagnostics),
         "error at [zone_name]: Invalid attribute value\n`zone_name` must have at least 2 characters."
     );
     stage.set_responses(&json!({ "read": { "result": { "result": { "hostNames": "a" } } } }));
-    let said = zone.read(&config).await.report.diagnostics;
+    let diagnostics = zone.read(&config).await.report.diagnostics;
     assert!(
-        stage.render_diagnostics(&said).contains("schema: `result.hostNames` must be an array, not a string."),
-        "{said:#?}"
+        stage.render_diagnostics(&diagnostics).contains("schema: `result.hostNames` must be an array, not a string."),
+        "{diagnostics:#?}"
     );
 }
 
@@ -69,10 +69,10 @@ async fn ephemeral_closes_after_invalid_result() {
         [r#"open {"props":{"depth":1,"zoneName":"ab"}}"#, r#"close {"privateData":{"lease":1}}"#]
     );
     stage.set_responses(&json!({ "open": { "result": { "result": {}, "privateData": { "lease": 2 } } } }));
-    let said = zone.open(&config).await.report.diagnostics;
+    let diagnostics = zone.open(&config).await.report.diagnostics;
     assert!(
-        stage.render_diagnostics(&said).contains("`result.hostNames` is missing (expected an array)."),
-        "{said:#?}"
+        stage.render_diagnostics(&diagnostics).contains("`result.hostNames` is missing (expected an array)."),
+        "{diagnostics:#?}"
     );
     assert_eq!(stage.take_calls()[1], r#"close {"privateData":{"lease":2}}"#);
 }
@@ -84,8 +84,8 @@ async fn action_receives_props() {
     let config = action.config(&value(&json!({ "zone_name": "ab", "depth": 3 }))).unwrap();
     action.invoke(&config).await.expect_ok();
     assert_eq!(stage.take_calls(), [r#"invoke {"props":{"depth":3,"zoneName":"ab"}}"#]);
-    let said = json!([{ "severity": "error", "summary": "s", "detail": "d", "propPath": ["props", "zoneName"] }]);
-    stage.set_responses(&json!({ "invoke": { "result": { "diagnostics": said } } }));
+    let reported = json!([{ "severity": "error", "summary": "s", "detail": "d", "propPath": ["props", "zoneName"] }]);
+    stage.set_responses(&json!({ "invoke": { "result": { "diagnostics": reported } } }));
     let diagnostics = action.invoke(&config).await.report.diagnostics;
     assert_eq!(stage.render_diagnostics(&diagnostics), "error at [zone_name]: s\nd");
 }
@@ -118,13 +118,13 @@ async fn list_returns_ids_and_attributes() {
 
 #[tokio::test]
 async fn typed_functions_need_no_configuration() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("text.ts");
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("text.ts");
     let text = include_str!("../../generic/tests/testdata/played.ts");
-    let answers = r#"({ call: { result: { result: params.function === "joinAll" ? params.arguments?.join("-") : params.arguments?.[0] } } })"#;
+    let responses = r#"({ call: { result: { result: params.function === "joinAll" ? params.arguments?.join("-") : params.arguments?.[0] } } })"#;
     let text = text
         .replace("method !== \"health\"", "false")
-        .replace("let answers: any = {};", &format!("let answers: any = {answers};"));
+        .replace("let answers: any = {};", &format!("let answers: any = {responses};"));
     std::fs::write(&path, text).unwrap();
     let point = json!({ "type": "object", "properties": { "xPos": { "type": "number" }, "label": { "type": "string" } }, "required": ["xPos", "label"] });
     let description = json!({

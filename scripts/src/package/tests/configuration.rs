@@ -24,43 +24,44 @@ fn config_schema() -> Json {
 
 #[tokio::test]
 async fn scripts_receive_plain_and_sensitive_config() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut package = PackageFixture::package(&folder, &PackageFixture::requested_permissions(&folder), description());
+    let dir = tempfile::tempdir().unwrap();
+    let mut package = PackageFixture::package(&dir, &PackageFixture::requested_permissions(&dir), description());
     package.config = Some(config_schema());
     let given =
         json!({ "end_point": "https://a.example", "token": "t", "infra_version": "2", "permissions": { "all": true } });
-    let stage = PackageFixture::unconfigured(folder, &package).await;
+    let stage = PackageFixture::unconfigured(dir, &package).await;
     stage.set_responses(
         &json!({ "health": { "result": { "ok": true, "configure": true } }, "configure": { "result": {} } }),
     );
     let diagnostics = stage.configure(&given).await;
     assert!(diagnostics.is_empty(), "{diagnostics:#?}");
     stage.apply_ok(&json!({ "name": "a" }), None).await;
-    let told = r#"configure {"config":{"endPoint":"https://a.example","retries":3,"version":"2"},"sensitiveConfig":{"token":"t"}}"#;
-    assert!(stage.take_calls().iter().any(|call| call == told));
+    let message = r#"configure {"config":{"endPoint":"https://a.example","retries":3,"version":"2"},"sensitiveConfig":{"token":"t"}}"#;
+    assert!(stage.take_calls().iter().any(|call| call == message));
 }
 
 #[tokio::test]
 async fn reports_errors_at_attribute() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut package = PackageFixture::package(&folder, &PackageFixture::requested_permissions(&folder), description());
+    let dir = tempfile::tempdir().unwrap();
+    let mut package = PackageFixture::package(&dir, &PackageFixture::requested_permissions(&dir), description());
     package.config = Some(config_schema());
-    let stage = PackageFixture::unconfigured(folder, &package).await;
-    let said = stage
+    let stage = PackageFixture::unconfigured(dir, &package).await;
+    let diagnostics = stage
         .configure(
             &json!({ "end_point": "nowhere", "deno": { "transport": "pigeon" }, "permissions": { "all": true } }),
         )
         .await;
-    let told: Vec<String> = said.iter().map(|said| format!("[{}] {}", said.attribute, said.summary)).collect();
-    assert_eq!(told, ["[end_point] Invalid attribute value", "[deno.transport] Unknown transport"]);
+    let messages: Vec<String> =
+        diagnostics.iter().map(|diagnostics| format!("[{}] {}", diagnostics.attribute, diagnostics.summary)).collect();
+    assert_eq!(messages, ["[end_point] Invalid attribute value", "[deno.transport] Unknown transport"]);
 }
 
 #[tokio::test]
 async fn denies_ungranted_permission_with_hint() {
-    let folder = tempfile::tempdir().unwrap();
-    let package = PackageFixture::package(&folder, &PackageFixture::requested_permissions(&folder), description());
-    let stage = PackageFixture::unconfigured(folder, &package).await;
-    let read = format!("read={}", stage.folder.path().display());
+    let dir = tempfile::tempdir().unwrap();
+    let package = PackageFixture::package(&dir, &PackageFixture::requested_permissions(&dir), description());
+    let stage = PackageFixture::unconfigured(dir, &package).await;
+    let read = format!("read={}", stage.dir.path().display());
     let warnings = stage.configure(&json!({ "permissions": { "allow": [read] } })).await;
     insta::assert_snapshot!(stage.render_diagnostics(&warnings), @r#"
     warning at []: Requested permissions not granted
@@ -79,10 +80,10 @@ async fn denies_ungranted_permission_with_hint() {
 
 #[tokio::test]
 async fn denies_unrequested_permissions() {
-    let folder = tempfile::tempdir().unwrap();
-    let asks = vec![format!("read={}", folder.path().display())];
-    let package = PackageFixture::package(&folder, &asks, description());
-    let stage = PackageFixture::unconfigured(folder, &package).await;
+    let dir = tempfile::tempdir().unwrap();
+    let requested = vec![format!("read={}", dir.path().display())];
+    let package = PackageFixture::package(&dir, &requested, description());
+    let stage = PackageFixture::unconfigured(dir, &package).await;
     let warnings = stage.configure(&json!({ "permissions": { "all": true, "allow": ["write"] } })).await;
     assert!(warnings.is_empty(), "{warnings:#?}");
     let (_, said) = stage.plan(&stage.config(&json!({ "name": "a" })), None).await;
@@ -92,9 +93,9 @@ async fn denies_unrequested_permissions() {
 
 #[tokio::test]
 async fn unknown_grants_skip_script_calls() {
-    let folder = tempfile::tempdir().unwrap();
-    let package = PackageFixture::package(&folder, &PackageFixture::requested_permissions(&folder), description());
-    let stage = PackageFixture::unconfigured(folder, &package).await;
+    let dir = tempfile::tempdir().unwrap();
+    let package = PackageFixture::package(&dir, &PackageFixture::requested_permissions(&dir), description());
+    let stage = PackageFixture::unconfigured(dir, &package).await;
     let allow = Value::unknown(Type::list(Type::String));
     let given = value(&json!({ "deno": { "deno_binary_path": deno() } }))
         .with_attribute("permissions", Value::object([("allow", allow)]));
@@ -106,10 +107,10 @@ async fn unknown_grants_skip_script_calls() {
 
 #[tokio::test]
 async fn net_permission_uses_configured_host() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut package = PackageFixture::package(&folder, &["net={endPoint}".to_owned()], description());
+    let dir = tempfile::tempdir().unwrap();
+    let mut package = PackageFixture::package(&dir, &["net={endPoint}".to_owned()], description());
     package.config = Some(config_schema());
-    let stage = PackageFixture::unconfigured(folder, &package).await;
+    let stage = PackageFixture::unconfigured(dir, &package).await;
     let configure = async |allow: &str| {
         let given = json!({ "end_point": "https://a.example/api", "permissions": { "allow": [allow] } });
         stage.render_diagnostics(&stage.configure(&given).await)

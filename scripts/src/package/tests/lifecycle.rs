@@ -225,10 +225,16 @@ async fn redacts_secrets_in_diagnostics() {
         &json!({ "create": create_response(), "delete": { "error": { "code": 1, "message": message } } }),
     );
     let state = stage.apply_ok(&json!({ "bucket_name": "a", "master_password": "canary-password" }), None).await;
-    let said = stage.resource().destroy(&state).await.report.diagnostics;
-    assert!(said.has_errors() && !stage.render_diagnostics(&said).contains("canary-key"), "{said:#?}");
+    let diagnostics = stage.resource().destroy(&state).await.report.diagnostics;
+    assert!(
+        diagnostics.has_errors() && !stage.render_diagnostics(&diagnostics).contains("canary-key"),
+        "{diagnostics:#?}"
+    );
     stage.set_responses(&json!({ "create": { "error": { "code": 1, "message": message } } }));
     let config = stage.config(&json!({ "bucket_name": "a", "master_password": "canary-password" }));
-    let (_, said) = stage.apply(&config, None).await;
-    assert!(said.has_errors() && !stage.render_diagnostics(&said).contains("canary-password"), "{said:#?}");
+    let (_, diagnostics) = stage.apply(&config, None).await;
+    assert!(
+        diagnostics.has_errors() && !stage.render_diagnostics(&diagnostics).contains("canary-password"),
+        "{diagnostics:#?}"
+    );
 }

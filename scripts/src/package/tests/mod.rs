@@ -21,14 +21,14 @@ use denobridge_core::{Diagnostics, Provider, Severity};
 use denobridge_framework::host::{Host, HostOptions, Plan, ResourceHost, ResourceState};
 use serde_json::{Value as Json, json};
 
-use super::{PackageScript, ScriptPackage, TypedError, provider};
-use crate::generic::{Runtime, ScriptedOptions};
+use super::{PackageScript, ProviderError, ScriptPackage, provider};
+use crate::generic::{GenericOptions, Runtime};
 use denobridge_process::children::{Watcher, WatcherProgram};
 use denobridge_test_support::deno;
 
 /// A package with one script that plays what a test wants.
 struct PackageFixture {
-    folder: tempfile::TempDir,
+    dir: tempfile::TempDir,
     host: Host,
 }
 
@@ -43,51 +43,50 @@ fn package(scripts: Vec<PackageScript>) -> ScriptPackage {
     }
 }
 
-fn script(file: &str, location: &str, asks: &[String], description: Json) -> PackageScript {
+fn script(file: &str, location: &str, requested: &[String], description: Json) -> PackageScript {
     PackageScript {
         file: file.to_owned(),
         location: location.to_owned(),
         description: serde_json::from_value(description).unwrap(),
-        asks: asks.to_vec(),
+        asks: requested.to_vec(),
     }
 }
 
-fn build_provider(package: &ScriptPackage) -> Result<Arc<dyn Provider>, TypedError> {
+fn build_provider(package: &ScriptPackage) -> Result<Arc<dyn Provider>, ProviderError> {
     let runtime = Runtime::with_watcher(Watcher::new(WatcherProgram::None));
-    provider(package, ScriptedOptions { runtime, deno: Some(deno()) })
+    provider(package, GenericOptions { runtime, deno: Some(deno()) })
 }
 
 impl PackageFixture {
     /// The script says that of itself, and everything that it asks for is granted.
     async fn new(description: Json) -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        let asks = Self::requested_permissions(&folder);
-        let package = Self::package(&folder, &asks, description);
-        Self::with_package(folder, &package, &json!({ "permissions": { "all": true } })).await
+        let dir = tempfile::tempdir().unwrap();
+        let requested = Self::requested_permissions(&dir);
+        let package = Self::package(&dir, &requested, description);
+        Self::with_package(dir, &package, &json!({ "permissions": { "all": true } })).await
     }
 
-    fn requested_permissions(folder: &tempfile::TempDir) -> Vec<String> {
-        let folder = folder.path().to_str().unwrap();
-        vec![format!("read={folder}"), format!("write={folder}")]
+    fn requested_permissions(dir: &tempfile::TempDir) -> Vec<String> {
+        let dir = dir.path().to_str().unwrap();
+        vec![format!("read={dir}"), format!("write={dir}")]
     }
 
-    fn package(folder: &tempfile::TempDir, asks: &[String], description: Json) -> ScriptPackage {
-        let path = folder.path().join("played.ts");
-        package(vec![script("bucket.ts", path.to_str().unwrap(), asks, description)])
+    fn package(dir: &tempfile::TempDir, requested: &[String], description: Json) -> ScriptPackage {
+        let path = dir.path().join("played.ts");
+        package(vec![script("bucket.ts", path.to_str().unwrap(), requested, description)])
     }
 
-    async fn with_package(folder: tempfile::TempDir, package: &ScriptPackage, config: &Json) -> Self {
-        let stage = Self::unconfigured(folder, package).await;
+    async fn with_package(dir: tempfile::TempDir, package: &ScriptPackage, config: &Json) -> Self {
+        let stage = Self::unconfigured(dir, package).await;
         let diagnostics = stage.configure(config).await;
         assert!(!diagnostics.has_errors(), "{diagnostics:#?}");
         stage
     }
 
-    async fn unconfigured(folder: tempfile::TempDir, package: &ScriptPackage) -> Self {
-        std::fs::write(folder.path().join("played.ts"), include_str!("../../generic/tests/testdata/played.ts"))
-            .unwrap();
+    async fn unconfigured(dir: tempfile::TempDir, package: &ScriptPackage) -> Self {
+        std::fs::write(dir.path().join("played.ts"), include_str!("../../generic/tests/testdata/played.ts")).unwrap();
         let host = Host::start(build_provider(package).unwrap(), HostOptions::default()).await.unwrap();
-        Self { folder, host }
+        Self { dir, host }
     }
 
     async fn configure(&self, config: &Json) -> Diagnostics {
@@ -101,17 +100,17 @@ impl PackageFixture {
     }
 
     fn script_path(&self) -> PathBuf {
-        self.folder.path().join("played.ts")
+        self.dir.path().join("played.ts")
     }
 
     /// What the script answers from now on.
-    fn set_responses(&self, answers: &Json) {
-        std::fs::write(self.folder.path().join("answers.json"), answers.to_string()).unwrap();
+    fn set_responses(&self, responses: &Json) {
+        std::fs::write(self.dir.path().join("answers.json"), responses.to_string()).unwrap();
     }
 
     /// The calls since the last time, as "method params".
     fn take_calls(&self) -> Vec<String> {
-        let file = self.folder.path().join("calls.jsonl");
+        let file = self.dir.path().join("calls.jsonl");
         let text = std::fs::read_to_string(&file).unwrap_or_default();
         let _ = std::fs::remove_file(file);
         let calls = text.lines().map(|line| serde_json::from_str::<Json>(line).unwrap());
@@ -160,7 +159,7 @@ impl PackageFixture {
             };
             format!("{severity} at [{}]: {}\n{}", diagnostic.attribute, diagnostic.summary, diagnostic.detail)
         });
-        text.collect::<Vec<_>>().join("\n---\n").replace(self.folder.path().to_str().unwrap(), "FOLDER")
+        text.collect::<Vec<_>>().join("\n---\n").replace(self.dir.path().to_str().unwrap(), "FOLDER")
     }
 }
 
@@ -168,7 +167,7 @@ impl PackageFixture {
 fn value(json: &Json) -> Value {
     match json {
         Json::Array(items) => Value::tuple(items.iter().map(value)),
-        Json::Object(members) => Value::object(members.iter().map(|(name, item)| (name.as_str(), value(item)))),
+        Json::Object(fields) => Value::object(fields.iter().map(|(name, item)| (name.as_str(), value(item)))),
         Json::String(text) => Value::string(text),
         Json::Bool(value) => Value::bool(*value),
         Json::Null => Value::null(Type::Dynamic),

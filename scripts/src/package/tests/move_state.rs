@@ -1,11 +1,11 @@
 //! From the generic resource to a typed one, without a change of anything.
 
 use denobridge_core::planning::Action;
-use denobridge_framework::host::{Host, HostOptions, MovedFrom, StoredState};
+use denobridge_framework::host::{Host, HostOptions, MoveOrigin, StoredState};
 use serde_json::{Value as Json, json};
 
 use super::{PackageFixture, state_json, value};
-use crate::generic::{self, Runtime, ScriptedOptions};
+use crate::generic::{self, GenericOptions, Runtime};
 use denobridge_process::children::{Watcher, WatcherProgram};
 use denobridge_test_support::deno;
 
@@ -19,13 +19,13 @@ fn description() -> Json {
 }
 
 /// An object of the generic resource with the same script.
-async fn generic_object(stage: &PackageFixture, props: Json) -> MovedFrom {
+async fn generic_object(stage: &PackageFixture, props: Json) -> MoveOrigin {
     let runtime = Runtime::with_watcher(Watcher::new(WatcherProgram::None));
-    let provider = generic::provider(ScriptedOptions { runtime, deno: Some(deno()) }).unwrap();
+    let provider = generic::provider(GenericOptions { runtime, deno: Some(deno()) }).unwrap();
     let host = Host::start(provider, HostOptions::default()).await.unwrap();
     host.configure(&value(&json!({ "deno_binary_path": deno() }))).await.expect_ok();
     let resource = host.resource(generic::RESOURCE, "r").unwrap();
-    let permissions = json!({ "allow": PackageFixture::requested_permissions(&stage.folder) });
+    let permissions = json!({ "allow": PackageFixture::requested_permissions(&stage.dir) });
     let written = json!({
         "path": stage.script_path(), "permissions": permissions, "props": props,
         "write_only_props": { "masterPassword": "one-1" },
@@ -35,7 +35,7 @@ async fn generic_object(stage: &PackageFixture, props: Json) -> MovedFrom {
     let state = resource.apply(&plan, &config).await.expect_some();
     let stored: StoredState =
         serde_json::from_value(serde_json::to_value(resource.store(&state).unwrap()).unwrap()).unwrap();
-    MovedFrom {
+    MoveOrigin {
         provider_address: "registry.example.com/somebody/denobridge".to_owned(),
         type_name: generic::RESOURCE.to_owned(),
         schema_version: 0,
@@ -49,8 +49,8 @@ async fn generic_object(stage: &PackageFixture, props: Json) -> MovedFrom {
 #[tokio::test]
 async fn preserves_all_values() {
     let stage = PackageFixture::new(description()).await;
-    let made = json!({ "result": { "id": "b-1", "state": { "made": true, "region": "eu" } } });
-    stage.set_responses(&json!({ "create": made }));
+    let created = json!({ "result": { "id": "b-1", "state": { "made": true, "region": "eu" } } });
+    stage.set_responses(&json!({ "create": created }));
     let source = generic_object(&stage, json!({ "bucketName": "a", "maxSize": 3 })).await;
     stage.take_calls();
     let state = stage.resource().move_from(&source).await.expect_some();
@@ -72,8 +72,8 @@ async fn rejects_mismatched_fields_by_name() {
     let stage = PackageFixture::new(description()).await;
     stage.set_responses(&json!({ "create": { "result": { "id": "b-1", "state": { "made": "yes" } } } }));
     let source = generic_object(&stage, json!({ "maxSize": "big", "colour": "red" })).await;
-    let said = stage.resource().move_from(&source).await.report.diagnostics;
-    insta::assert_snapshot!(stage.render_diagnostics(&said), @"
+    let diagnostics = stage.resource().move_from(&source).await.report.diagnostics;
+    insta::assert_snapshot!(stage.render_diagnostics(&diagnostics), @"
     error at []: Failed to move resource
     Cannot move a denobridge_resource to the resource type defined by bucket.ts. The stored state does not match the schema of the target type:
       - `props.colour` has no matching attribute.

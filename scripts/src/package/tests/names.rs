@@ -38,7 +38,7 @@ async fn pulumi_schema(package: &ScriptPackage) -> Json {
 }
 
 fn keys(object: &Json) -> Vec<&str> {
-    object.as_object().map(|members| members.keys().map(String::as_str).collect()).unwrap_or_default()
+    object.as_object().map(|fields| fields.keys().map(String::as_str).collect()).unwrap_or_default()
 }
 
 fn pulumi_names<'a>(attributes: impl Iterator<Item = &'a Attribute>) -> BTreeMap<&'a str, &'a str> {

@@ -37,14 +37,14 @@ async fn apply_must_match_script_plan() {
     let step = stage.resource().apply(&plan, &config).await;
     assert!(!step.report.failed(), "{:#?}", step.report.diagnostics);
     stage.set_responses(&json!({ "modifyPlan": planned, "create": create_response("b.example") }));
-    let (state, said) = stage.apply(&config, None).await;
-    assert!(stage.render_diagnostics(&said).contains("returned a different `fullName`"), "{said:#?}");
+    let (state, diagnostics) = stage.apply(&config, None).await;
+    assert!(stage.render_diagnostics(&diagnostics).contains("returned a different `fullName`"), "{diagnostics:#?}");
     assert!(state.is_some());
     stage.set_responses(&json!({ "modifyPlan": { "result": { "plannedState": { "fullName": 5 } } } }));
-    let (_, said) = stage.plan(&config, None).await;
+    let (_, diagnostics) = stage.plan(&config, None).await;
     assert!(
-        stage.render_diagnostics(&said).contains("`plannedState.fullName` must be a string, not a number."),
-        "{said:#?}"
+        stage.render_diagnostics(&diagnostics).contains("`plannedState.fullName` must be a string, not a number."),
+        "{diagnostics:#?}"
     );
 }
 
@@ -84,18 +84,18 @@ async fn unknown_values_are_validated_at_apply() {
     let stage = PackageFixture::new(description()).await;
     let config = stage.config(&json!({ "name": "a" })).with_attribute("size", Value::unknown(Type::Number));
     let plan = stage.plan_ok(&config, None).await;
-    let asked = stage.take_calls().pop().unwrap();
-    assert!(asked.contains(r#""unknownPaths":[["nextProps","size"]]"#), "{asked}");
+    let requested = stage.take_calls().pop().unwrap();
+    assert!(requested.contains(r#""unknownPaths":[["nextProps","size"]]"#), "{requested}");
     let known = stage.config(&json!({ "name": "a", "size": 0 }));
-    let said = stage.resource().apply(&plan, &known).await.report.diagnostics;
-    assert!(stage.render_diagnostics(&said).contains("`size` must be at least 1."), "{said:#?}");
+    let diagnostics = stage.resource().apply(&plan, &known).await.report.diagnostics;
+    assert!(stage.render_diagnostics(&diagnostics).contains("`size` must be at least 1."), "{diagnostics:#?}");
     assert!(!stage.take_calls().iter().any(|call| call.starts_with("create")), "nothing was made");
 }
 
 #[tokio::test]
 async fn maps_script_diagnostics_to_attributes() {
     let stage = PackageFixture::new(description()).await;
-    let said = |path: Json| json!([{ "severity": "error", "summary": "s", "detail": "d", "propPath": path }]);
+    let reported = |path: Json| json!([{ "severity": "error", "summary": "s", "detail": "d", "propPath": path }]);
     let cases = [
         (json!(["nextProps", "disks", 0, "diskType"]), "disks[0]"),
         (json!(["nextProps", "name"]), "name"),
@@ -103,7 +103,7 @@ async fn maps_script_diagnostics_to_attributes() {
         (json!(["nothing"]), ""),
     ];
     for (path, expected) in cases {
-        stage.set_responses(&json!({ "modifyPlan": { "result": { "diagnostics": said(path.clone()) } } }));
+        stage.set_responses(&json!({ "modifyPlan": { "result": { "diagnostics": reported(path.clone()) } } }));
         let config = stage.config(&json!({ "name": "a", "disks": [{ "disk_type": "ssd" }] }));
         let (_, diagnostics) = stage.plan(&config, None).await;
         let found = diagnostics.iter().next().unwrap();

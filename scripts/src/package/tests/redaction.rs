@@ -9,14 +9,14 @@ async fn redacts_sensitive_values_but_not_names() {
     let sensitive = |ty: &str| json!({ "type": ty, "x-sensitive": true });
     let props = object(json!({ "password": sensitive("string"), "flag": sensitive("boolean") }));
     let state = object(json!({ "apiKey": sensitive("string"), "note": { "type": "string" } }));
-    let folder = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let package = PackageFixture::package(
-        &folder,
-        &PackageFixture::requested_permissions(&folder),
+        &dir,
+        &PackageFixture::requested_permissions(&dir),
         json!({ "kind": "resource", "props": props, "state": state }),
     );
     let log = Arc::new(CapturedLog::default());
-    let mut stage = PackageFixture::unconfigured(folder, &package).await;
+    let mut stage = PackageFixture::unconfigured(dir, &package).await;
     stage.host = Host::start(build_provider(&package).unwrap(), log.host_options()).await.unwrap();
     assert!(!stage.configure(&json!({ "permissions": { "all": true } })).await.has_errors());
     let state = json!({ "apiKey": "canary-1", "note": "is canary-1" });

@@ -39,7 +39,7 @@ async fn keeps_required_output_from_create() {
 async fn load_stored_state(
     version: i64,
     stored: Json,
-    answers: Json,
+    responses: Json,
 ) -> (PackageFixture, Option<ResourceState>, Diagnostics) {
     let mut props = object(json!({
         "owner": { "type": "string", "x-replaces": true },
@@ -48,7 +48,7 @@ async fn load_stored_state(
     }));
     props["required"] = json!(["owner"]);
     let stage = PackageFixture::new(json!({ "kind": "resource", "props": props, "stateVersion": 1 })).await;
-    stage.set_responses(&answers);
+    stage.set_responses(&responses);
     let stored = StoredState {
         type_name: "infra_bucket".to_owned(),
         schema_version: version,

@@ -125,11 +125,11 @@ fn describe_options(options: &Json) -> String {
 /// Lists the allowed alternatives, if their schemas can be resolved.
 fn describe_alternatives(error: &ValidationError<'_>, schema: &Json) -> String {
     let branches = schema.pointer(error.schema_path().as_str()).and_then(Json::as_array);
-    let told: Vec<String> = branches.into_iter().flatten().map(|branch| describe_schema(branch, schema)).collect();
-    if told.is_empty() || told.iter().any(String::is_empty) {
+    let messages: Vec<String> = branches.into_iter().flatten().map(|branch| describe_schema(branch, schema)).collect();
+    if messages.is_empty() || messages.iter().any(String::is_empty) {
         return "does not match any of the allowed schemas".to_owned();
     }
-    format!("must be {}", join_with_or(told))
+    format!("must be {}", join_with_or(messages))
 }
 
 /// A short description of a schema, or an empty string if it is too complex.
@@ -148,14 +148,14 @@ fn describe_schema(branch: &Json, schema: &Json) -> String {
         return describe_options(options);
     }
     let Some(name) = branch.get("type").and_then(Json::as_str) else { return String::new() };
-    let members = branch.get("properties").and_then(Json::as_object).filter(|members| !members.is_empty());
-    match (name, members) {
-        ("object", Some(members)) => {
-            let told = members.iter().map(|(name, member)| match member.get("const") {
+    let fields = branch.get("properties").and_then(Json::as_object).filter(|fields| !fields.is_empty());
+    match (name, fields) {
+        ("object", Some(fields)) => {
+            let reported = fields.iter().map(|(name, member)| match member.get("const") {
                 Some(value) => format!("`{name}` {value}"),
                 None => format!("`{name}`"),
             });
-            format!("an object with {}", told.collect::<Vec<_>>().join(", "))
+            format!("an object with {}", reported.collect::<Vec<_>>().join(", "))
         }
         _ => describe_type(name).to_owned(),
     }

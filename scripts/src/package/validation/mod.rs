@@ -15,7 +15,7 @@ use jsonschema::error::ValidationErrorKind;
 use jsonschema::{ValidationError, Validator};
 use serde_json::{Value as Json, json};
 
-use super::TypedError;
+use super::ProviderError;
 use super::error::SchemaErrorKind;
 use super::schema::{Property, ResolvedPath, SchemaLocation, Shape, resolve_path};
 use crate::generic::values;
@@ -48,12 +48,16 @@ impl Violation {
 
 impl ObjectValidator {
     /// `properties` are those that were read from the schema.
-    pub(super) fn new(schema: &Json, properties: &[Property], place: &SchemaLocation<'_>) -> Result<Self, TypedError> {
+    pub(super) fn new(
+        schema: &Json,
+        properties: &[Property],
+        location: &SchemaLocation<'_>,
+    ) -> Result<Self, ProviderError> {
         let options = jsonschema::options().with_draft(jsonschema::Draft::Draft202012).should_validate_formats(true);
         let validator = options
             .should_ignore_unknown_formats(true)
             .build(schema)
-            .map_err(|error| place.error(SchemaErrorKind::Invalid(messages::describe_schema_error(&error))))?;
+            .map_err(|error| location.error(SchemaErrorKind::Invalid(messages::describe_schema_error(&error))))?;
         Ok(Self { validator, schema: schema.clone(), properties: properties.to_vec() })
     }
 
@@ -101,34 +105,34 @@ pub(super) struct ValueValidator(ObjectValidator);
 
 impl ValueValidator {
     /// Wraps the schema as the only property of an object.
-    pub(super) fn new(schema: &Json, place: &SchemaLocation<'_>) -> Result<Self, TypedError> {
+    pub(super) fn new(schema: &Json, location: &SchemaLocation<'_>) -> Result<Self, ProviderError> {
         let mut whole = json!({ "type": "object", "properties": { WRAPPER_PROPERTY: schema } });
         // References start from the root of the document.
-        if let (Some(members), Some(inner)) = (whole.as_object_mut(), schema.as_object()) {
+        if let (Some(fields), Some(inner)) = (whole.as_object_mut(), schema.as_object()) {
             for name in ["$defs", "definitions"] {
                 if let Some(definitions) = inner.get(name) {
-                    members.insert(name.to_owned(), definitions.clone());
+                    fields.insert(name.to_owned(), definitions.clone());
                 }
             }
         }
-        Ok(Self(ObjectValidator::new(&whole, &[], place)?))
+        Ok(Self(ObjectValidator::new(&whole, &[], location)?))
     }
 
     /// Returns the path and constraint of each violation.
     pub(super) fn check(&self, value: &Value) -> Vec<String> {
         let whole = Value::object([(WRAPPER_PROPERTY, value.clone())]);
         let (instance, _) = values::to_json_with_unknowns(&whole, "");
-        let said = self.0.validator.iter_errors(&instance).map(|error| {
-            let place =
-                error_path(&error).iter().skip(1).fold(String::new(), |place, step| match step.parse::<usize>() {
-                    Ok(index) => format!("{place}[{index}]"),
-                    Err(_) => format!("{place}.{step}"),
+        let reported = self.0.validator.iter_errors(&instance).map(|error| {
+            let location =
+                error_path(&error).iter().skip(1).fold(String::new(), |location, step| match step.parse::<usize>() {
+                    Ok(index) => format!("{location}[{index}]"),
+                    Err(_) => format!("{location}.{step}"),
                 });
-            let place = place.trim_start_matches('.');
+            let location = location.trim_start_matches('.');
             let rule = messages::describe_violation(&error, &self.0.schema, false);
-            if place.is_empty() { rule } else { format!("`{place}` {rule}") }
+            if location.is_empty() { rule } else { format!("`{location}` {rule}") }
         });
-        said.collect()
+        reported.collect()
     }
 }
 
@@ -171,7 +175,7 @@ fn is_already_reported(
         | ValidationErrorKind::Constant { .. }
         | ValidationErrorKind::AnyOf { .. }
         | ValidationErrorKind::OneOfNotValid { .. } => {
-            located.property.is_some_and(|property| !property.facts.allowed.is_empty())
+            located.property.is_some_and(|property| !property.metadata.allowed.is_empty())
         }
         _ => false,
     }

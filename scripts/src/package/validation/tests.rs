@@ -11,9 +11,9 @@ fn object_validator(properties: Json, more: Json) -> ObjectValidator {
     if let (Some(schema), Json::Object(more)) = (schema.as_object_mut(), more) {
         schema.extend(more);
     }
-    let place = SchemaLocation::new("bucket.ts", "props");
-    let properties = read_object(&schema, &place).unwrap();
-    ObjectValidator::new(&schema, &properties, &place).unwrap()
+    let location = SchemaLocation::new("bucket.ts", "props");
+    let properties = read_object(&schema, &location).unwrap();
+    ObjectValidator::new(&schema, &properties, &location).unwrap()
 }
 
 fn value(json: &Json) -> Value {
@@ -106,9 +106,9 @@ fn errors_have_paths_and_omit_values() {
     );
     let given = json!({ "mainZone": { "hostNames": ["long enough", "canary-1"] }, "apiToken": "canary-2" });
     let found = to_diagnostics(&checker.check(&value(&given)));
-    let told: Vec<String> = found.iter().map(|found| format!("[{}] {}", found.attribute, found.detail)).collect();
+    let messages: Vec<String> = found.iter().map(|found| format!("[{}] {}", found.attribute, found.detail)).collect();
     assert_eq!(
-        told,
+        messages,
         [
             "[main_zone[\"host_names\"]] `main_zone.host_names[1]` must have at least 9 characters.",
             "[api_token] `api_token` must match the pattern `^t-`.",
@@ -127,8 +127,8 @@ fn skips_constraints_on_unknown_values() {
     );
     let zone = Value::object([("a", Value::unknown(Type::String)), ("b", Value::string("x"))]);
     let given = Value::object([("zone", zone), ("other", Value::string("y"))]);
-    let told: Vec<String> = checker.check(&given).iter().map(|problem| problem.path.to_string()).collect();
-    assert_eq!(told, ["zone.b", "other"], "neither of the whole, nor of the zone, nor of a");
+    let messages: Vec<String> = checker.check(&given).iter().map(|problem| problem.path.to_string()).collect();
+    assert_eq!(messages, ["zone.b", "other"], "neither of the whole, nor of the zone, nor of a");
     let unknown = Value::object([("zone", Value::unknown(Type::Dynamic)), ("other", Value::string("long"))]);
     assert_eq!(checker.check(&unknown), []);
     assert_eq!(checker.check(&Value::unknown(Type::Dynamic)), []);
@@ -156,12 +156,12 @@ fn skips_errors_covered_by_attribute() {
 #[test]
 fn invalid_schema_error_names_file() {
     let schema = json!({ "type": "object", "properties": { "p": { "type": "string", "pattern": "(" } } });
-    let place = SchemaLocation::new("bucket.ts", "props");
-    let error = ObjectValidator::new(&schema, &[], &place).err().unwrap().to_string();
+    let location = SchemaLocation::new("bucket.ts", "props");
+    let error = ObjectValidator::new(&schema, &[], &location).err().unwrap().to_string();
     assert!(error.starts_with("bucket.ts: props: invalid schema: "), "{error}");
     let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let remote = json!({ "$ref": format!("http://{}/schema.json", server.local_addr().unwrap()) });
-    assert!(ObjectValidator::new(&remote, &[], &place).is_err(), "nothing is fetched");
+    assert!(ObjectValidator::new(&remote, &[], &location).is_err(), "nothing is fetched");
 }
 
 #[test]

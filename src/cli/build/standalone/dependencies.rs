@@ -25,32 +25,32 @@ const NPM_METADATA: &str = "registry.json";
 
 /// A Deno cache with only the dependencies of the release.
 pub(super) struct DependencyCache {
-    folder: PathBuf,
+    dir: PathBuf,
     pub packages: Vec<NpmPackage>,
 }
 
 /// A bundled npm package.
 pub(in crate::cli::build) struct NpmPackage {
     /// The package's folder in the cache.
-    pub folder: PathBuf,
+    pub dir: PathBuf,
     /// The content of `package.json`.
     pub manifest: Json,
 }
 
 impl DependencyCache {
-    /// Downloads the dependencies for `target`, or for the local platform, into `folder`.
+    /// Downloads the dependencies for `target`, or for the local platform, into `dir`.
     pub(super) async fn download(
         staging: &StagingDir,
         target: Option<&Target>,
-        folder: &Path,
+        dir: &Path,
     ) -> Result<Self, BuildError> {
         let download = tempfile::tempdir_in(&staging.temporary).map_err(failed_to("create a temporary folder"))?;
         populate_cache(staging, target, download.path()).await?;
-        let mut dependencies = Self { folder: folder.to_owned(), packages: Vec::new() };
+        let mut dependencies = Self { dir: dir.to_owned(), packages: Vec::new() };
         let remote = download.path().join("remote");
         for file in list_relative_files(&remote)? {
             let module = fs::read(remote.join(&file)).map_err(read_error(&file))?;
-            write(&folder.join("remote").join(file), strip_build_metadata(&module).unwrap_or(module))?;
+            write(&dir.join("remote").join(file), strip_build_metadata(&module).unwrap_or(module))?;
         }
         dependencies.add_npm_packages(&download.path().join("npm"), !staging.read_lock()?.includes_npm_metadata())?;
         Ok(dependencies)
@@ -68,12 +68,12 @@ impl DependencyCache {
             let from = npm.join(version);
             let manifest = user_file::read_text(from.join("package.json")).map_err(read_error(&from))?;
             let manifest: Json = serde_json::from_str(&manifest).unwrap_or_default();
-            let folder = default_registry_path(version);
-            let to = self.folder.join(&folder);
+            let dir = default_registry_path(version);
+            let to = self.dir.join(&dir);
             fs::create_dir_all(to.parent().unwrap_or(&to))
                 .and_then(|()| fs::rename(&from, &to))
                 .map_err(writing(&to))?;
-            self.packages.push(NpmPackage { folder, manifest });
+            self.packages.push(NpmPackage { dir, manifest });
         }
         if with_metadata {
             self.add_npm_metadata(npm)?;
@@ -95,7 +95,7 @@ impl DependencyCache {
                     *url = format!("https://{NPM_REGISTRY_HOST}/{name}/-/{base}-{version}.tgz").into();
                 }
             }
-            write(&self.folder.join(default_registry_path(file)), metadata.to_string())?;
+            write(&self.dir.join(default_registry_path(file)), metadata.to_string())?;
         }
         Ok(())
     }
@@ -119,14 +119,14 @@ impl DependencyCache {
 
     pub(super) fn archive_entries(&self, staging: &StagingDir) -> Result<Vec<Entry>, BuildError> {
         let entry = |file: PathBuf| {
-            let path = self.folder.join(&file);
+            let path = self.dir.join(&file);
             staging.archive_entry(
                 &Path::new(BUNDLED_CACHE_DIR).join(file),
                 Content::File(path.clone()),
                 is_executable(&path),
             )
         };
-        Ok(list_relative_files(&self.folder)?.into_iter().map(entry).collect())
+        Ok(list_relative_files(&self.dir)?.into_iter().map(entry).collect())
     }
 }
 

@@ -3,9 +3,9 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use denobridge_deno::install::{Source, download_for_platform};
+use denobridge_deno::install::{ReleaseSource, download_for_platform};
 use denobridge_deno::release::BUNDLED_DENO_PATH;
-use denobridge_deno::{Search, VersionRequest};
+use denobridge_deno::{DenoSearch, VersionRequest};
 use denobridge_release::{Target, writing};
 use serde::Deserialize;
 
@@ -36,8 +36,8 @@ impl LocalDeno {
                 .await;
         let deno: Self = serde_json::from_slice(&json.map_err(failed_to(TASK))?).map_err(failed_to(TASK))?;
         let copy = staging.root.join(BUNDLED_DENO_PATH).with_extension(std::env::consts::EXE_EXTENSION);
-        let folder = copy.parent().unwrap_or(&staging.root);
-        fs::create_dir_all(folder).and_then(|()| fs::copy(&deno.program, &copy)).map_err(writing(&copy))?;
+        let dir = copy.parent().unwrap_or(&staging.root);
+        fs::create_dir_all(dir).and_then(|()| fs::copy(&deno.program, &copy)).map_err(writing(&copy))?;
         Ok(deno)
     }
 
@@ -45,15 +45,15 @@ impl LocalDeno {
         self.os == target.system && self.arch == deno_arch(target)
     }
 
-    /// The executable for `target`, downloaded into `folder` if necessary.
-    pub(super) async fn executable_for(&self, target: &Target, folder: &Path) -> Result<PathBuf, BuildError> {
+    /// The executable for `target`, downloaded into `dir` if necessary.
+    pub(super) async fn executable_for(&self, target: &Target, dir: &Path) -> Result<PathBuf, BuildError> {
         if self.supports_target(target) {
             return Ok(self.program.clone());
         }
-        fs::create_dir_all(folder).map_err(writing(folder))?;
-        let source = Search::from_environment().download.unwrap_or_else(|| Source::new(None));
+        fs::create_dir_all(dir).map_err(writing(dir))?;
+        let source = DenoSearch::from_environment().download.unwrap_or_else(|| ReleaseSource::new(None));
         let system = if target.system == "darwin" { "macos" } else { &target.system };
-        let (version, path) = (VersionRequest::parse(Some(&self.version))?, folder.join("deno"));
+        let (version, path) = (VersionRequest::parse(Some(&self.version))?, dir.join("deno"));
         let platform = platform_name(target);
         download_for_platform(&source, &version, (system, deno_arch(target)), &path).await.map_err(|error| {
             failed_to(format!("download Deno {version} for {platform}"))(format!(

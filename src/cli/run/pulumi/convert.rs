@@ -21,10 +21,10 @@ type Properties = Map<String, Json>;
 /// The resources of denobridge's packages get Terraform names. All others keep Pulumi's.
 pub(super) async fn to_preview_steps(
     changes: Vec<ResourceChange>,
-    folder: &CommandDir,
+    dir: &CommandDir,
 ) -> Result<Vec<PreviewStep>, String> {
     let mut packages = Vec::new();
-    for record in PackageRecord::read_all(folder).map_err(|error| error.to_string())? {
+    for record in PackageRecord::read_all(dir).map_err(|error| error.to_string())? {
         if changes.iter().any(|change| package_name(&change.token) == record.name) {
             packages.push((record.load().await?, record));
         }

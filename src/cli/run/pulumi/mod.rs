@@ -10,7 +10,7 @@ use std::fs::File;
 use std::io::{self, IsTerminal as _};
 use std::path::Path;
 
-use denobridge_integrations::supervisor::{PreviewStep, Subject};
+use denobridge_integrations::supervisor::{CheckSubject, PreviewStep};
 
 use super::child::Termination;
 use super::runner::{CommandRunner, EarlyExit, Session};
@@ -86,8 +86,8 @@ async fn preview_and_update(
     let mut session = guard.start_session().await?;
     // The engine then fails any step that the preview lacks. A destroy follows from the state alone.
     let has_plan = line.value("plan").is_some() || shim::original_env_var(&option_env_var("plan")).is_some();
-    let plan = (!destroys && !has_plan && !guard.rules.allows_unchecked).then(|| session.folder.path().join("plan"));
-    let log = session.folder.path().join("events");
+    let plan = (!destroys && !has_plan && !guard.rules.allows_unchecked).then(|| session.dir.path().join("plan"));
+    let log = session.dir.path().join("events");
 
     let mut preview = guard.command(Some(&session));
     preview.args(if destroys { &["destroy", "--preview-only"][..] } else { &["preview"] });
@@ -99,7 +99,7 @@ async fn preview_and_update(
     preview.env("PULUMI_DEBUG_COMMANDS", "true").env_remove("PULUMI_SKIP_CONFIRMATIONS");
     NON_PREVIEW_FLAGS.iter().for_each(|name| _ = preview.env_remove(option_env_var(name)));
     // In a terminal, Pulumi may have to ask for a stack or a passphrase.
-    let output = (is_json || !io::stdout().is_terminal()).then(|| session.folder.path().join("output"));
+    let output = (is_json || !io::stdout().is_terminal()).then(|| session.dir.path().join("output"));
     if let Some(output) = &output {
         let file = File::create(output).map_err(RunError::Folder)?;
         preview.stderr(file.try_clone().map_err(RunError::Folder)?).stdout(file);
@@ -118,7 +118,7 @@ async fn preview_and_update(
     if let Some(plan) = &plan {
         update_plan::allow_repairs(plan, &steps).map_err(RunError::Folder)?;
     }
-    guard.enforce_plan(&mut session, &Subject::Preview { destroys, steps }).await?;
+    guard.enforce_plan(&mut session, &CheckSubject::Preview { destroys, steps }).await?;
     let mut command = guard.command(Some(&session));
     command.args(arguments);
     let Some(plan) = plan else { return Ok(only(guard.run_final_step(command, None).await?)) };
@@ -126,7 +126,7 @@ async fn preview_and_update(
     let log = match line.value("event-log") {
         Some(own) => Path::new(line.value("cwd").unwrap_or(".")).join(own),
         None => {
-            let log = session.folder.path().join("update-events");
+            let log = session.dir.path().join("update-events");
             command.arg(path_flag("event-log", &log)).env("PULUMI_DEBUG_COMMANDS", "true");
             log
         }
@@ -151,7 +151,7 @@ async fn preview_and_update(
 
 async fn read_preview_steps(session: &Session, log: &Path) -> Result<Vec<PreviewStep>, String> {
     let changes = events::read_changes(io::BufReader::new(File::open(log).map_err(|error| error.to_string())?))?;
-    convert::to_preview_steps(changes, &session.folder).await
+    convert::to_preview_steps(changes, &session.dir).await
 }
 
 fn path_flag(name: &str, path: &Path) -> OsString {

@@ -16,7 +16,7 @@ use denobridge_core::{Call, CallError};
 use tokio::task::spawn_blocking;
 
 pub use self::store::SchemaStore;
-use super::ForeignProvider;
+use super::ExternalProvider;
 
 /// The encoded responses that make up a provider's schema.
 struct SchemaResponses {
@@ -25,7 +25,7 @@ struct SchemaResponses {
     identities: Bytes,
 }
 
-impl ForeignProvider {
+impl ExternalProvider {
     /// Loads the schema from the store, or else from the provider.
     pub(super) async fn load_catalog(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
         let protocol = self.protocol();
@@ -48,11 +48,11 @@ impl ForeignProvider {
     }
 
     async fn request_schema(&self, call: &Call) -> Result<SchemaResponses, CallError> {
-        let schema = match self.overheard.take_schema() {
+        let schema = match self.capture.take_schema() {
             Some(response) => response,
             None => self.await_response(call, "GetProviderSchema", self.encoded.get_provider_schema()).await?,
         };
-        let identities = match self.overheard.take_identities() {
+        let identities = match self.capture.take_identities() {
             Some(response) => Ok(response),
             None => {
                 self.await_response(call, "GetResourceIdentitySchemas", self.encoded.get_resource_identity_schemas())

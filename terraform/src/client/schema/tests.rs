@@ -112,8 +112,8 @@ impl Fixture {
         Self { protocol, channel, calls, store: Arc::new(TempStore(tempfile::tempdir().unwrap())) }
     }
 
-    fn client(&self) -> ForeignProvider {
-        ForeignProvider::new("x".to_owned(), self.protocol, self.channel.clone(), None, DEFAULT_STOP_GRACE)
+    fn client(&self) -> ExternalProvider {
+        ExternalProvider::new("x".to_owned(), self.protocol, self.channel.clone(), None, DEFAULT_STOP_GRACE)
             .with_schema_store(Arc::clone(&self.store) as _)
     }
 

@@ -120,12 +120,12 @@ impl ProviderService {
     }
 
     /// Calls the provider and waits for its response.
-    async fn call_provider<R, F>(&self, ask: impl FnOnce(Arc<dyn Provider>, Call) -> F) -> Result<R, CallFailure>
+    async fn call_provider<R, F>(&self, send: impl FnOnce(Arc<dyn Provider>, Call) -> F) -> Result<R, CallFailure>
     where
         R: Send + 'static,
         F: Future<Output = Result<R, CallError>> + Send + 'static,
     {
-        let (response, guard) = self.call_streaming(ask).await?;
+        let (response, guard) = self.call_streaming(send).await?;
         guard.disarm();
         Ok(response)
     }
@@ -136,7 +136,7 @@ impl ProviderService {
     /// disconnects instead of being dropped midway.
     async fn call_streaming<R, F>(
         &self,
-        ask: impl FnOnce(Arc<dyn Provider>, Call) -> F,
+        send: impl FnOnce(Arc<dyn Provider>, Call) -> F,
     ) -> Result<(R, DropGuard), CallFailure>
     where
         R: Send + 'static,
@@ -147,7 +147,7 @@ impl ProviderService {
         let call = Call::new().with_cancellation(cancellation.clone());
         let call = call.with_log(Arc::clone(&self.log)).with_progress(progress);
         let guard = cancellation.drop_guard();
-        match self.tasks.spawn(panic::scope_request(ask(Arc::clone(&self.provider), call))).await {
+        match self.tasks.spawn(panic::scope_request(send(Arc::clone(&self.provider), call))).await {
             Ok(response) => response.map(|response| (response, guard)).map_err(CallFailure::Call),
             Err(error) if error.is_panic() => {
                 Err(CallFailure::Panic(panic::panic_message(&*error.into_panic()).to_owned()))
@@ -169,23 +169,23 @@ impl ProviderService {
             return Ok(Arc::clone(known));
         }
         let request = GetProviderSchemaRequest::default();
-        let asked = self
+        let response = self
             .call_provider(|provider, call| async move { provider.get_provider_schema(&call, request).await })
             .await?;
-        let asked = Arc::new(asked);
-        if !asked.diagnostics.has_errors() {
+        let response = Arc::new(response);
+        if !response.diagnostics.has_errors() {
             // Concurrent requests can both load the schema. Either result is valid.
-            let _ = self.schema.set(Arc::clone(&asked));
+            let _ = self.schema.set(Arc::clone(&response));
         }
-        Ok(asked)
+        Ok(response)
     }
 
     /// The protocol 6 schema response.
     async fn schema_v6(&self) -> pb6::get_provider_schema::Response {
         match self.schema().await {
             // Do not cache a response with errors.
-            Ok(asked) if asked.diagnostics.has_errors() => wire6::encode_provider_schema(&asked),
-            Ok(asked) => self.wire_schema6.get_or_init(|| wire6::encode_provider_schema(&asked)).clone(),
+            Ok(response) if response.diagnostics.has_errors() => wire6::encode_provider_schema(&response),
+            Ok(response) => self.wire_schema6.get_or_init(|| wire6::encode_provider_schema(&response)).clone(),
             Err(failure) => pb6::get_provider_schema::Response {
                 diagnostics: wire6::diagnostics(failure.into()),
                 ..Default::default()
@@ -199,7 +199,8 @@ impl ProviderService {
             return known.clone();
         }
         let schema = self.schema_v6().await;
-        let complete = schema.diagnostics.iter().all(|said| said.severity() != pb6::diagnostic::Severity::Error);
+        let complete =
+            schema.diagnostics.iter().all(|diagnostics| diagnostics.severity() != pb6::diagnostic::Severity::Error);
         let narrowed = wire5::provider_schema(schema);
         // Unsupported features are permanent, but provider errors can be transient.
         if complete { self.wire_schema5.get_or_init(|| narrowed).clone() } else { narrowed }
@@ -211,14 +212,14 @@ impl ProviderService {
             let detail = format!("The request does not specify the {}.", kind.noun().to_lowercase());
             return Err(Diagnostic::error("Invalid request", detail).into());
         }
-        let answered = self.schema().await?;
-        self.components.find(&answered.schema, kind, type_name).ok_or_else(|| {
+        let response = self.schema().await?;
+        self.components.find(&response.schema, kind, type_name).ok_or_else(|| {
             let mut messages = Diagnostics::from(Diagnostic::error(
                 format!("{} not found", kind.noun()),
                 format!("This provider has no {} {type_name:?}.", kind.noun().to_lowercase()),
             ));
             // Schema errors may explain why the component is missing.
-            messages.extend(answered.diagnostics.errors().cloned());
+            messages.extend(response.diagnostics.errors().cloned());
             messages
         })
     }
@@ -249,7 +250,7 @@ mod tests {
     /// Fails the first schema request, then returns many resource types.
     #[derive(Default)]
     struct LargeProvider {
-        asked: AtomicUsize,
+        request_count: AtomicUsize,
     }
 
     #[async_trait]
@@ -259,7 +260,7 @@ mod tests {
             _: &Call,
             _: GetProviderSchemaRequest,
         ) -> Result<GetProviderSchemaResponse, CallError> {
-            if self.asked.fetch_add(1, Ordering::Relaxed) == 0 {
+            if self.request_count.fetch_add(1, Ordering::Relaxed) == 0 {
                 let diagnostics = Diagnostic::error("Not yet", "").into();
                 return Ok(GetProviderSchemaResponse { diagnostics, ..GetProviderSchemaResponse::default() });
             }
@@ -291,6 +292,6 @@ mod tests {
         };
         assert_eq!(of_5(service.schema_v5().await), of_6(service.schema_v6().await));
         assert!(service.wire_schema5.get().is_some());
-        assert_eq!(provider.asked.load(Ordering::Relaxed), 2);
+        assert_eq!(provider.request_count.load(Ordering::Relaxed), 2);
     }
 }

@@ -301,7 +301,7 @@ impl pb::provider_server::Provider for ProviderService {
         let request = request.into_inner();
         let failed =
             |messages| pb::list_resource::Event { diagnostic: wire6::diagnostics(messages), ..Default::default() };
-        let begun: Result<_, Diagnostics> = async {
+        let started: Result<_, Diagnostics> = async {
             self.component(ComponentKind::ListResource, &request.type_name).await?;
             // A list resource returns managed resources of the same name.
             let resource = self.component(ComponentKind::Resource, &request.type_name).await?;
@@ -312,7 +312,7 @@ impl pb::provider_server::Provider for ProviderService {
             Ok((resource, asked))
         }
         .await;
-        let events = match begun {
+        let events = match started {
             Err(messages) => stream::iter([failed(messages)]).boxed(),
             Ok((resource, (response, guard))) => guard_stream(response.events, guard)
                 .map(move |event| match event {
@@ -349,7 +349,7 @@ impl pb::provider_server::Provider for ProviderService {
         request: Request<pb::invoke_action::Request>,
     ) -> Result<Response<Self::InvokeActionStream>, Status> {
         let request = request.into_inner();
-        let begun: Result<_, Diagnostics> = async {
+        let started: Result<_, Diagnostics> = async {
             self.component(ComponentKind::Action, &request.action_type).await?;
             let request = request.into();
             Ok(self
@@ -357,7 +357,7 @@ impl pb::provider_server::Provider for ProviderService {
                 .await?)
         }
         .await;
-        let events = match begun {
+        let events = match started {
             Err(messages) => stream::iter([wire6::completed_event(messages)]).boxed(),
             Ok((response, guard)) => until_completed(guard_stream(response.events, guard)),
         };
@@ -389,7 +389,7 @@ impl pb::provider_server::Provider for ProviderService {
         request: Request<pb::read_state_bytes::Request>,
     ) -> Result<Response<Self::ReadStateBytesStream>, Status> {
         let request = request.into_inner();
-        let begun: Result<_, Diagnostics> = async {
+        let started: Result<_, Diagnostics> = async {
             self.component(ComponentKind::StateStore, &request.type_name).await?;
             let request = request.into();
             Ok(self
@@ -397,7 +397,7 @@ impl pb::provider_server::Provider for ProviderService {
                 .await?)
         }
         .await;
-        let chunks = match begun {
+        let chunks = match started {
             Err(messages) => stream::iter([Err(messages)]).boxed(),
             Ok((response, guard)) => {
                 guard_stream(response.chunks, guard).map(|chunk| chunk.and_then(std::convert::identity)).boxed()

@@ -38,9 +38,9 @@ mod tests {
 
     #[test]
     fn round_trips_diagnostics() {
-        let mut said = Diagnostics::from(Diagnostic::warning("old", "use the new one"));
-        said.push(Diagnostic::error("bad", "").at(Path::root().attribute("rules").index(2).key("k")));
-        assert_eq!(from_wire(crate::wire6::diagnostics(said.clone())), said);
+        let mut diagnostics = Diagnostics::from(Diagnostic::warning("old", "use the new one"));
+        diagnostics.push(Diagnostic::error("bad", "").at(Path::root().attribute("rules").index(2).key("k")));
+        assert_eq!(from_wire(crate::wire6::diagnostics(diagnostics.clone())), diagnostics);
     }
 
     #[test]

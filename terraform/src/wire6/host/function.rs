@@ -16,10 +16,10 @@ pub(crate) fn call_function(
     let mut arguments = Vec::with_capacity(request.arguments.len());
     for (index, argument) in request.arguments.iter().enumerate() {
         let Some(parameter) = signature.parameters.get(index).or(signature.variadic.as_ref()) else {
-            let most = signature.parameters.len();
+            let max = signature.parameters.len();
             return Err(CallError::Internal {
                 message: format!(
-                    "function {} expects {most} arguments, but received {}",
+                    "function {} expects {max} arguments, but received {}",
                     request.name,
                     request.arguments.len()
                 ),

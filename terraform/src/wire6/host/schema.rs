@@ -26,8 +26,8 @@ pub(crate) fn decode_provider_schema(
 ) -> GetProviderSchemaResponse {
     let mut messages = diagnostics(response.diagnostics);
     let provider = response.provider.map(decode_schema).unwrap_or_else(|| Ok(Schema::default()));
-    let provider = provider.unwrap_or_else(|fault| {
-        messages.push(Diagnostic::error(INVALID_SCHEMA_SUMMARY, format!("Provider configuration: {fault}")));
+    let provider = provider.unwrap_or_else(|error| {
+        messages.push(Diagnostic::error(INVALID_SCHEMA_SUMMARY, format!("Provider configuration: {error}")));
         Schema::default()
     });
     let mut reader = ComponentDecoder { messages: &mut messages };
@@ -69,7 +69,7 @@ pub(crate) fn decode_provider_schema(
 
 /// Decodes the schema of one type. The error is a user-facing message.
 pub(crate) fn decode_type_schema(kind: SchemaKind, name: &str, wire: pb::Schema) -> Result<Schema, String> {
-    decode_schema(wire).map_err(|fault| skipped_message(kind_label(kind), name, &fault))
+    decode_schema(wire).map_err(|error| skipped_message(kind_label(kind), name, &error))
 }
 
 fn kind_label(kind: SchemaKind) -> &'static str {
@@ -83,9 +83,9 @@ fn kind_label(kind: SchemaKind) -> &'static str {
     }
 }
 
-fn skipped_message(kind: &str, name: &str, fault: &str) -> String {
+fn skipped_message(kind: &str, name: &str, error: &str) -> String {
     let whose = if name.is_empty() { kind.to_owned() } else { format!("{kind} {name}") };
-    format!("The {whose} was skipped: {fault}. This is a bug in the provider; please report it to its developers.")
+    format!("The {whose} was skipped: {error}. This is a bug in the provider; please report it to its developers.")
 }
 
 const INVALID_SCHEMA_SUMMARY: &str = CatalogError::INVALID_SUMMARY;
@@ -119,11 +119,11 @@ impl ComponentDecoder<'_> {
         wire: Option<W>,
         read: impl Fn(W) -> Result<S, ErrorMessage>,
     ) -> Option<S> {
-        let fault = match read(wire?) {
+        let error = match read(wire?) {
             Ok(schema) => return Some(schema),
-            Err(fault) => fault,
+            Err(error) => error,
         };
-        self.messages.push(Diagnostic::warning(INVALID_SCHEMA_SUMMARY, skipped_message(kind, name, &fault)));
+        self.messages.push(Diagnostic::warning(INVALID_SCHEMA_SUMMARY, skipped_message(kind, name, &error)));
         None
     }
 }
@@ -284,7 +284,7 @@ fn parse_type(json: &[u8]) -> Result<Type, ErrorMessage> {
 }
 
 fn prefix_error(name: &str) -> impl Fn(ErrorMessage) -> ErrorMessage {
-    move |fault| format!("{name}: {fault}")
+    move |error| format!("{name}: {error}")
 }
 
 fn decode_description(text: String, kind: i32) -> Description {
@@ -376,10 +376,10 @@ mod tests {
         };
         let read = decode_provider_schema(response, BTreeMap::new());
         assert_eq!(read.schema.resources.keys().map(|name| &**name).collect::<Vec<_>>(), ["x_good"]);
-        let said: Vec<_> = read.diagnostics.iter().collect();
-        assert_eq!(said.len(), 1);
+        let diagnostics: Vec<_> = read.diagnostics.iter().collect();
+        assert_eq!(diagnostics.len(), 1);
         let start = "The resource x_bad was skipped: rules: port: invalid type";
-        assert!(said[0].detail.starts_with(start), "{}", said[0].detail);
+        assert!(diagnostics[0].detail.starts_with(start), "{}", diagnostics[0].detail);
         assert!(!read.diagnostics.has_errors());
     }
 }

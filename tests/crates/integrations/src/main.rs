@@ -152,7 +152,7 @@ fn run_step(message: Json, step: &Json) {
 }
 
 fn respond(message: &Json, step: &Json) {
-    let most = MAX_IN_FLIGHT.load(Ordering::SeqCst);
+    let max = MAX_IN_FLIGHT.load(Ordering::SeqCst);
     IN_FLIGHT.fetch_sub(1, Ordering::SeqCst);
     let method = message["method"].as_str().unwrap_or_default();
     if let Some(line) = step["line"].as_str() {
@@ -175,7 +175,7 @@ fn respond(message: &Json, step: &Json) {
                 std::env::vars().map(|(name, value)| (name, value.into())).collect();
             json!({"status": "pass", "metadata": environment})
         }
-        _ => json!({"status": "pass", "metadata": {"in_flight": most}}),
+        _ => json!({"status": "pass", "metadata": {"in_flight": max}}),
     });
     write_line(&json!({"jsonrpc": "2.0", "id": id, "result": result}).to_string());
     if method == "shutdown" && step["stay"] != true {

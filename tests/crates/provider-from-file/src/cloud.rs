@@ -17,20 +17,20 @@ use crate::schema::parse_value;
 #[derive(Default)]
 pub(crate) struct FakeCloud {
     /// Without a directory nothing is stored, and reads return the prior state.
-    folder: Option<PathBuf>,
+    dir: Option<PathBuf>,
     counters: Mutex<BTreeMap<String, usize>>,
     calls: Mutex<BTreeMap<String, usize>>,
 }
 
 impl FakeCloud {
     /// A cloud in that folder.
-    pub(crate) fn new(folder: Option<PathBuf>) -> Self {
-        Self { folder, ..Self::default() }
+    pub(crate) fn new(dir: Option<PathBuf>) -> Self {
+        Self { dir, ..Self::default() }
     }
 
     /// Whether objects are stored.
     pub(crate) fn is_persistent(&self) -> bool {
-        self.folder.is_some()
+        self.dir.is_some()
     }
 
     /// The object of that key.
@@ -52,8 +52,8 @@ impl FakeCloud {
     /// Its file cannot be written.
     pub(crate) fn store(&self, type_name: &str, key: &str, object: &Json) -> Result<()> {
         let Some(file) = self.object_path(type_name, key) else { return Ok(()) };
-        if let Some(folder) = file.parent() {
-            fs::create_dir_all(folder)?;
+        if let Some(dir) = file.parent() {
+            fs::create_dir_all(dir)?;
         }
         fs::write(&file, serde_json::to_vec_pretty(object)?).with_context(|| file.display().to_string())
     }
@@ -68,14 +68,14 @@ impl FakeCloud {
     /// The next number of a counter, from 1.
     pub(crate) fn increment_counter(&self, name: &str) -> usize {
         let mut counters = self.counters.lock();
-        let Some(folder) = &self.folder else {
+        let Some(dir) = &self.dir else {
             let counter = counters.entry(name.to_owned()).or_default();
             *counter += 1;
             return *counter;
         };
-        let file = folder.join(format!("counter-{name}"));
+        let file = dir.join(format!("counter-{name}"));
         let next = fs::read_to_string(&file).ok().and_then(|text| text.trim().parse().ok()).unwrap_or(0) + 1;
-        let _ = fs::create_dir_all(folder);
+        let _ = fs::create_dir_all(dir);
         let _ = fs::write(file, next.to_string());
         next
     }
@@ -90,10 +90,10 @@ impl FakeCloud {
 
     /// Whether a condition is met in that call for that object.
     pub(crate) fn matches_condition(&self, condition: &Condition, call: usize, object: &Value) -> bool {
-        let there = |name: &String| self.folder.as_ref().is_some_and(|folder| folder.join(name).exists());
-        let equal = |(name, wanted): (&String, &Json)| {
+        let there = |name: &String| self.dir.as_ref().is_some_and(|dir| dir.join(name).exists());
+        let equal = |(name, expected): (&String, &Json)| {
             let Some(value) = object.attribute(name) else { return false };
-            parse_value(wanted, &value.ty()).is_ok_and(|wanted| wanted == value.clone().without_marks_deep())
+            parse_value(expected, &value.ty()).is_ok_and(|expected| expected == value.clone().without_marks_deep())
         };
         condition.file.as_ref().is_none_or(there)
             && !condition.no_file.as_ref().is_some_and(there)
@@ -103,6 +103,6 @@ impl FakeCloud {
 
     fn object_path(&self, type_name: &str, key: &str) -> Option<PathBuf> {
         let name = utf8_percent_encode(key, NON_ALPHANUMERIC).to_string().replace("%2D", "-").replace("%5F", "_");
-        Some(self.folder.as_ref()?.join(type_name).join(format!("{name}.json")))
+        Some(self.dir.as_ref()?.join(type_name).join(format!("{name}.json")))
     }
 }

@@ -10,7 +10,7 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_core::provider::FunctionError;
 use denobridge_core::schema::{Description, FunctionParameter, FunctionSignature, Schema};
 use denobridge_framework::erased::{
-    DataRead, ErasedDataSource, ErasedEphemeralResource, ErasedFunction, Opened, Renewed, async_function,
+    ErasedDataSource, ErasedEphemeralResource, ErasedFunction, OpenResult, ReadResult, RenewResult, async_function,
 };
 use denobridge_framework::{Context, PrivateData};
 
@@ -83,15 +83,15 @@ impl ErasedDataSource for DataSource {
         )
     }
 
-    async fn read(&self, context: &Context, config: Value) -> DataRead {
+    async fn read(&self, context: &Context, config: Value) -> ReadResult {
         let reply = await_response(&self.cloud, &format!("read {}", context.type_name()), &self.read, &config).await;
         let diagnostics = response_diagnostics(reply);
         if diagnostics.has_errors() {
-            return DataRead::failed(diagnostics);
+            return ReadResult::failed(diagnostics);
         }
         match self.filled.compute(&self.cloud, reply, &config, &PrivateData::default()) {
-            Ok(state) => DataRead { state: Some(state), diagnostics, deferred: None },
-            Err(error) => DataRead::failed(error_diagnostic(&error)),
+            Ok(state) => ReadResult { state: Some(state), diagnostics, deferred: None },
+            Err(error) => ReadResult::failed(error_diagnostic(&error)),
         }
     }
 }
@@ -133,10 +133,10 @@ impl ErasedEphemeralResource for EphemeralResource {
         self.filled.schema.clone()
     }
 
-    async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> Opened {
+    async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> OpenResult {
         let reply = await_response(&self.cloud, &format!("open {}", context.type_name()), &self.open, &config).await;
         let mut opened =
-            Opened { renew_at: self.renew_at(), diagnostics: response_diagnostics(reply), ..Opened::default() };
+            OpenResult { renew_at: self.renew_at(), diagnostics: response_diagnostics(reply), ..OpenResult::default() };
         if !opened.diagnostics.has_errors() {
             let done = set_private_data(reply, private)
                 .and_then(|()| self.filled.compute(&self.cloud, reply, &config, private));
@@ -148,9 +148,9 @@ impl ErasedEphemeralResource for EphemeralResource {
         opened
     }
 
-    async fn renew(&self, context: &Context, _: &mut PrivateData) -> Renewed {
+    async fn renew(&self, context: &Context, _: &mut PrivateData) -> RenewResult {
         let diagnostics = self.handle_operation(context, "renew", &self.renew).await;
-        Renewed { renew_at: self.renew_at(), diagnostics }
+        RenewResult { renew_at: self.renew_at(), diagnostics }
     }
 
     async fn close(&self, context: &Context, _: &PrivateData) -> Diagnostics {
@@ -174,8 +174,8 @@ pub(crate) fn build_function(name: &str, spec: FunctionSpec, cloud: Arc<FakeClou
     };
     let (operation, returns, spec) = (format!("call {name}"), signature.returns.clone(), Arc::new(spec));
     Ok(async_function(signature, move |arguments| {
-        let answer = call_function(&operation, &spec, &cloud, &returns, arguments);
-        async move { answer }
+        let result = call_function(&operation, &spec, &cloud, &returns, arguments);
+        async move { result }
     }))
 }
 

@@ -75,7 +75,7 @@ impl Around for FaultLayer {
         &self,
         procedure: &'static str,
         _: &Call,
-        answer: impl Future<Output = Result<T, CallError>> + Send,
+        response: impl Future<Output = Result<T, CallError>> + Send,
     ) -> Result<T, CallError> {
         let happens = |fault: &Fault| !matches!(fault, Fault::Status { .. } | Fault::Empty);
         match self.faults.find(procedure, "fault", happens) {
@@ -86,7 +86,7 @@ impl Around for FaultLayer {
             Some(Fault::DelayMs(delay)) => tokio::time::sleep(Duration::from_millis(*delay)).await,
             Some(Fault::Status { .. } | Fault::Empty) | None => {}
         }
-        answer.await
+        response.await
     }
 }
 

@@ -150,6 +150,6 @@ fn add_provider_handlers(
 }
 
 async fn fetch_schema(provider: &impl Provider) -> Result<Arc<ProviderSchema>> {
-    let answer = provider.get_provider_schema(&denobridge_core::Call::new(), Default::default()).await?;
-    Ok(answer.schema)
+    let response = provider.get_provider_schema(&denobridge_core::Call::new(), Default::default()).await?;
+    Ok(response.schema)
 }

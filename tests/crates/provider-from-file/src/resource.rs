@@ -259,19 +259,19 @@ impl ErasedResource for Resource {
 
 /// A state upgrade from one version to the next.
 fn upgrade_state(from: i64, spec: &UpgradeSpec, stored: Json) -> Result<Json, Diagnostics> {
-    let wrong =
+    let errors =
         |detail: String| Diagnostics::from(Diagnostic::error("The stored state is not as it was written", detail));
     if let Some(expected) = &spec.expect
         && *expected != stored
     {
-        return Err(wrong(format!("Version {from} wrote {expected}, but {stored} was sent.")));
+        return Err(errors(format!("Version {from} wrote {expected}, but {stored} was sent.")));
     }
-    let Json::Object(mut attributes) = stored else { return Err(wrong(format!("{stored} is no object."))) };
+    let Json::Object(mut attributes) = stored else { return Err(errors(format!("{stored} is no object."))) };
     for name in &spec.remove {
         attributes.remove(name);
     }
     for (old, new) in &spec.rename {
-        let value = attributes.remove(old).ok_or_else(|| wrong(format!("There is no {old:?} in it.")))?;
+        let value = attributes.remove(old).ok_or_else(|| errors(format!("There is no {old:?} in it.")))?;
         attributes.insert(new.clone(), value);
     }
     attributes.extend(spec.set.clone());

@@ -29,8 +29,8 @@ fn documented_example_loads() {
 #[test]
 fn regression_provider_files_load() {
     let mut seen = 0;
-    for folder in std::fs::read_dir(project_root().join("tests/reports")).unwrap().flatten() {
-        let Ok(files) = std::fs::read_dir(folder.path()) else { continue };
+    for dir in std::fs::read_dir(project_root().join("tests/reports")).unwrap().flatten() {
+        let Ok(files) = std::fs::read_dir(dir.path()) else { continue };
         for file in files.flatten().map(|file| file.path()) {
             let name = file.file_name().unwrap().to_string_lossy().into_owned();
             if !name.starts_with("provider") || !name.ends_with(".json") {
@@ -69,8 +69,8 @@ struct TestHost<P> {
 
 impl<P: Provider> TestHost<P> {
     async fn new(provider: P) -> Self {
-        let answer = provider.get_provider_schema(&Call::new(), Default::default()).await.unwrap();
-        Self { ty: answer.schema.resources["x_a"].implied_type(), provider }
+        let response = provider.get_provider_schema(&Call::new(), Default::default()).await.unwrap();
+        Self { ty: response.schema.resources["x_a"].implied_type(), provider }
     }
 
     fn encode(&self, json: &Json) -> DynamicValue {
@@ -117,34 +117,33 @@ const PROVIDER_JSON: &str = r#"{"resources": {"x_a": {"schema": {"attributes": {
 
 #[tokio::test]
 async fn stores_objects_in_cloud() {
-    let folder = tempfile::tempdir().unwrap();
-    let host =
-        TestHost::new(provider_from_json(PROVIDER_JSON, FakeCloud::new(Some(folder.path().into()))).unwrap()).await;
+    let dir = tempfile::tempdir().unwrap();
+    let host = TestHost::new(provider_from_json(PROVIDER_JSON, FakeCloud::new(Some(dir.path().into()))).unwrap()).await;
     let config = json!({"name": "n", "disk": [{"a": "1"}]});
     let planned = host.plan(&Json::Null, &config, &config).await.planned_state;
     let plan = planned.decode(&host.ty).unwrap();
     assert_eq!(plan.attribute("known"), Some(&Value::string("n")));
     assert!(!plan.attribute("id").unwrap().is_known());
-    let made = host.apply(&Json::Null, &config, planned.clone()).await;
+    let created = host.apply(&Json::Null, &config, planned.clone()).await;
     let state = json!({"calls": 1, "disk": [{"a": "1", "made": "1/n"}], "id": "a-n", "known": "n", "name": "n"});
-    assert_eq!(host.decode(&made.new_state), state);
+    assert_eq!(host.decode(&created.new_state), state);
     // Creating a duplicate key fails.
     let again = host.apply(&Json::Null, &config, planned).await;
     assert_eq!(again.diagnostics.errors().next().unwrap().summary, "The object exists already");
 
-    std::fs::write(folder.path().join("drift"), "").unwrap();
+    std::fs::write(dir.path().join("drift"), "").unwrap();
     let read = |state: DynamicValue| async {
         let request = ReadResourceRequest { type_name: "x_a".into(), current_state: state, ..Default::default() };
         host.provider.read_resource(&Call::new(), request).await.unwrap().new_state
     };
-    assert_eq!(host.decode(&read(made.new_state.clone()).await)["calls"], 40);
+    assert_eq!(host.decode(&read(created.new_state.clone()).await)["calls"], 40);
     let import = ImportResourceStateRequest { type_name: "x_a".into(), id: "a-n".into(), ..Default::default() };
     let imported = host.provider.import_resource_state(&Call::new(), import).await.unwrap();
     assert_eq!(host.decode(&imported.imported_resources[0].state), state);
 
     let gone = host.apply(&state, &Json::Null, DynamicValue::Absent).await;
     assert!(gone.new_state.is_null() && gone.diagnostics.is_empty());
-    assert!(read(made.new_state).await.is_null());
+    assert!(read(created.new_state).await.is_null());
 }
 
 #[tokio::test]
@@ -152,10 +151,10 @@ async fn failed_create_can_leave_object() {
     let host = TestHost::new(provider_from_json(PROVIDER_JSON, FakeCloud::default()).unwrap()).await;
     let config = json!({"name": "half", "disk": []});
     let planned = host.plan(&Json::Null, &config, &config).await.planned_state;
-    let made = host.apply(&Json::Null, &config, planned).await;
-    let error = made.diagnostics.errors().next().unwrap();
+    let created = host.apply(&Json::Null, &config, planned).await;
+    let error = created.diagnostics.errors().next().unwrap();
     assert_eq!((error.summary.as_str(), error.attribute.to_string()), ("Half", "name".to_owned()));
-    assert_eq!(host.decode(&made.new_state)["id"], "a-half");
+    assert_eq!(host.decode(&created.new_state)["id"], "a-half");
 }
 
 #[tokio::test]

@@ -142,18 +142,18 @@ impl ErasedListResource for BoxResource {
     }
 
     async fn list(&self, _: &Context, query: ListQuery, found: &ListSink) -> Diagnostics {
-        let least = get_i64(&query.config, "at_least").unwrap_or_default();
-        if least > 9 {
+        let min = get_i64(&query.config, "at_least").unwrap_or_default();
+        if min > 9 {
             return Diagnostic::error("Too large", "there are no such boxes")
                 .at(Path::root().attribute("at_least"))
                 .into();
         }
-        for size in BOX_SIZES.into_iter().filter(|size| *size >= least) {
+        for size in BOX_SIZES.into_iter().filter(|size| *size >= min) {
             let object = box_state(size);
             let identity = Value::object([("id", object.attribute("id").cloned().expect("id"))]);
             let object = Some(object).filter(|_| query.include_object);
             let display_name = format!("Box of size {size}");
-            if !found.push(Listed { identity, display_name, object, diagnostics: Diagnostics::new() }).await {
+            if !found.push(ListItem { identity, display_name, object, diagnostics: Diagnostics::new() }).await {
                 break;
             }
         }
@@ -186,11 +186,11 @@ impl ErasedDataSource for WordDataSource {
         }
     }
 
-    async fn read(&self, _: &Context, config: Value) -> DataRead {
+    async fn read(&self, _: &Context, config: Value) -> ReadResult {
         let word = get_str(&config, "the_word").to_owned();
         if word == "unheard" {
             let error = Diagnostic::error("Unknown word", "nobody has heard it");
-            return DataRead::failed(error.at(Path::root().attribute("the_word")));
+            return ReadResult::failed(error.at(Path::root().attribute("the_word")));
         }
         let letters = word.chars().map(|letter| {
             Value::object([
@@ -205,7 +205,7 @@ impl ErasedDataSource for WordDataSource {
             .with_attribute("all_letters", Value::list(letter, letters.collect::<Vec<_>>()))
             .with_attribute("secret_meaning", Value::string(format!("the meaning of {word}")))
             .with_attribute("nothing", Value::null(Type::String));
-        DataRead::of(found)
+        ReadResult::of(found)
     }
 }
 
@@ -222,33 +222,33 @@ impl ErasedEphemeralResource for TokenResource {
         ])
     }
 
-    async fn open(&self, _: &Context, config: Value, private: &mut PrivateData) -> Opened {
+    async fn open(&self, _: &Context, config: Value, private: &mut PrivateData) -> OpenResult {
         let owner = get_str(&config, "owner_name").to_owned();
         if owner == "nobody" {
             let diagnostics = Diagnostic::error("No owner", "somebody has to own it").into();
-            return Opened { diagnostics, ..Opened::default() };
+            return OpenResult { diagnostics, ..OpenResult::default() };
         }
         self.0.record(format!("opened for {owner}"));
         private.set("owner", &owner).expect("set");
         private.set("renewals", &0).expect("set");
         let after = get_i64(&config, "renew_after").and_then(|after| u64::try_from(after).ok());
-        Opened {
+        OpenResult {
             result: Some(config.with_attribute("access_token", Value::string(format!("token-of-{owner}")))),
             renew_at: after.map(|after| SystemTime::now() + Duration::from_millis(after)),
-            ..Opened::default()
+            ..OpenResult::default()
         }
     }
 
-    async fn renew(&self, _: &Context, private: &mut PrivateData) -> Renewed {
+    async fn renew(&self, _: &Context, private: &mut PrivateData) -> RenewResult {
         let owner: String = private.get("owner").expect("readable").expect("there");
         let renewals: u32 = private.get("renewals").expect("readable").expect("there");
         private.set("renewals", &(renewals + 1)).expect("set");
         self.0.record(format!("renewed for {owner}"));
         if owner == "unlucky" {
             let diagnostics = Diagnostic::error("Not renewed", "the `owner_name` has left").into();
-            return Renewed { diagnostics, ..Renewed::default() };
+            return RenewResult { diagnostics, ..RenewResult::default() };
         }
-        Renewed { renew_at: Some(SystemTime::now()), ..Renewed::default() }
+        RenewResult { renew_at: Some(SystemTime::now()), ..RenewResult::default() }
     }
 
     async fn close(&self, _: &Context, private: &PrivateData) -> Diagnostics {

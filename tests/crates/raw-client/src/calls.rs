@@ -46,7 +46,7 @@ pub struct CallResult {
     /// The debug representation of the response, or of all messages in a stream.
     pub text: String,
     /// The user-visible text: diagnostics, progress and function errors.
-    pub said: Vec<String>,
+    pub messages: Vec<String>,
     /// Whether any of that is an error.
     pub failed: bool,
 }
@@ -56,9 +56,10 @@ pub type CallResults = BTreeMap<&'static str, Result<CallResult, Status>>;
 
 impl CallResult {
     fn new<R: std::fmt::Debug>(response: &R, diagnostics: &[pb::Diagnostic]) -> Self {
-        let said = diagnostics.iter().map(|said| format!("{}: {}", said.summary, said.detail)).collect();
-        let failed = diagnostics.iter().any(|said| said.severity() == pb::diagnostic::Severity::Error);
-        Self { text: format!("{response:?}"), said, failed }
+        let messages =
+            diagnostics.iter().map(|reported| format!("{}: {}", reported.summary, reported.detail)).collect();
+        let failed = diagnostics.iter().any(|reported| reported.severity() == pb::diagnostic::Severity::Error);
+        Self { text: format!("{response:?}"), messages, failed }
     }
 }
 
@@ -68,7 +69,7 @@ pub async fn call_every_procedure(plugin: &PluginProcess, script: &CallInputs) -
         client: plugin.provider_client().await,
         schema: Default::default(),
         identities: Default::default(),
-        answers: CallResults::new(),
+        results: CallResults::new(),
     };
     walk.call_provider(script).await;
     walk.call_resource(script).await;
@@ -78,28 +79,28 @@ pub async fn call_every_procedure(plugin: &PluginProcess, script: &CallInputs) -
     walk.call_list_resource(script).await;
     walk.call_state_store(script).await;
     walk.stop().await;
-    walk.answers
+    walk.results
 }
 
 struct ProcedureRunner {
     client: Client,
     schema: pb::get_provider_schema::Response,
     identities: pb::get_resource_identity_schemas::Response,
-    answers: CallResults,
+    results: CallResults,
 }
 
 /// Makes a unary call, records the response and returns it.
 macro_rules! call {
-    ($walk:ident, $name:literal, $procedure:ident $request:tt) => {{
+    ($runner:ident, $name:literal, $procedure:ident $request:tt) => {{
         let request = pb::$procedure::Request $request;
-        match $walk.client.$procedure(request).await {
+        match $runner.client.$procedure(request).await {
             Ok(response) => {
                 let response = response.into_inner();
-                $walk.answers.insert($name, Ok(CallResult::new(&response, &response.diagnostics)));
+                $runner.results.insert($name, Ok(CallResult::new(&response, &response.diagnostics)));
                 response
             }
             Err(status) => {
-                $walk.answers.insert($name, Err(status));
+                $runner.results.insert($name, Err(status));
                 Default::default()
             }
         }
@@ -290,12 +291,12 @@ impl ProcedureRunner {
         let (name, arguments) = script.function.clone().unwrap_or_default();
         let arguments = arguments.iter().flat_map(crate::to_wire).collect();
         let request = pb::call_function::Request { name: name.to_owned(), arguments };
-        let answer = self.client.call_function(request).await.map(|response| {
+        let result = self.client.call_function(request).await.map(|response| {
             let response = response.into_inner();
-            let said = response.error.iter().map(|error| error.text.clone()).collect();
-            CallResult { text: format!("{response:?}"), failed: response.error.is_some(), said }
+            let messages = response.error.iter().map(|error| error.text.clone()).collect();
+            CallResult { text: format!("{response:?}"), failed: response.error.is_some(), messages }
         });
-        self.answers.insert("CallFunction", answer);
+        self.results.insert("CallFunction", result);
     }
 
     async fn call_ephemeral_resource(&mut self, script: &CallInputs) {
@@ -336,21 +337,21 @@ impl ProcedureRunner {
             Ok(events) => events.into_inner().try_collect::<Vec<_>>().await,
             Err(status) => Err(status),
         };
-        let answer = events.map(|events| {
-            let mut answer = CallResult { text: format!("{events:?}"), ..CallResult::default() };
+        let result = events.map(|events| {
+            let mut result = CallResult { text: format!("{events:?}"), ..CallResult::default() };
             for event in events.into_iter().filter_map(|event| event.r#type) {
                 match event {
-                    Event::Progress(progress) => answer.said.push(progress.message),
+                    Event::Progress(progress) => result.messages.push(progress.message),
                     Event::Completed(completed) => {
                         let end = CallResult::new(&(), &completed.diagnostics);
-                        answer.said.extend(end.said);
-                        answer.failed = end.failed;
+                        result.messages.extend(end.messages);
+                        result.failed = end.failed;
                     }
                 }
             }
-            answer
+            result
         });
-        self.answers.insert("InvokeAction", answer);
+        self.results.insert("InvokeAction", result);
     }
 
     async fn call_list_resource(&mut self, script: &CallInputs) {
@@ -371,11 +372,11 @@ impl ProcedureRunner {
             Ok(events) => events.into_inner().try_collect::<Vec<_>>().await,
             Err(status) => Err(status),
         };
-        let answer = events.map(|events| {
-            let said: Vec<_> = events.iter().flat_map(|event| event.diagnostic.clone()).collect();
-            CallResult::new(&events, &said)
+        let result = events.map(|events| {
+            let diagnostics: Vec<_> = events.iter().flat_map(|event| event.diagnostic.clone()).collect();
+            CallResult::new(&events, &diagnostics)
         });
-        self.answers.insert("ListResource", answer);
+        self.results.insert("ListResource", result);
     }
 
     async fn call_state_store(&mut self, script: &CallInputs) {
@@ -408,11 +409,11 @@ impl ProcedureRunner {
         };
         let meta = pb::RequestChunkMeta { type_name: type_name.to_owned(), state_id: "default".to_owned() };
         let chunks = stream::iter([chunk("abcd", 0, Some(meta)), chunk("ef", 4, None)]);
-        let answer = self.client.write_state_bytes(chunks).await.map(|response| {
+        let result = self.client.write_state_bytes(chunks).await.map(|response| {
             let response = response.into_inner();
             CallResult::new(&response, &response.diagnostics)
         });
-        self.answers.insert("WriteStateBytes", answer);
+        self.results.insert("WriteStateBytes", result);
     }
 
     async fn read_state(&mut self, type_name: &str) {
@@ -422,18 +423,18 @@ impl ProcedureRunner {
             Ok(chunks) => chunks.into_inner().try_collect::<Vec<_>>().await,
             Err(status) => Err(status),
         };
-        let answer = chunks.map(|chunks| {
-            let said: Vec<_> = chunks.iter().flat_map(|chunk| chunk.diagnostics.clone()).collect();
-            CallResult::new(&chunks, &said)
+        let result = chunks.map(|chunks| {
+            let diagnostics: Vec<_> = chunks.iter().flat_map(|chunk| chunk.diagnostics.clone()).collect();
+            CallResult::new(&chunks, &diagnostics)
         });
-        self.answers.insert("ReadStateBytes", answer);
+        self.results.insert("ReadStateBytes", result);
     }
 
     async fn stop(&mut self) {
-        let answer = self.client.stop_provider(pb::stop_provider::Request {}).await.map(|response| {
+        let result = self.client.stop_provider(pb::stop_provider::Request {}).await.map(|response| {
             let error = response.into_inner().error;
-            CallResult { text: error.clone(), failed: !error.is_empty(), said: vec![error] }
+            CallResult { text: error.clone(), failed: !error.is_empty(), messages: vec![error] }
         });
-        self.answers.insert("StopProvider", answer);
+        self.results.insert("StopProvider", result);
     }
 }

@@ -35,11 +35,11 @@ async fn build(program: &Path) {
     built.insert(program.to_owned());
 }
 
-/// Builds the host as `program`, runs it in `folder` and returns the responses by procedure. Its `-help` lists the arguments.
-pub async fn collect_responses(program: &Path, arguments: &[&str], folder: &Path) -> Json {
+/// Builds the host as `program`, runs it in `dir` and returns the responses by procedure. Its `-help` lists the arguments.
+pub async fn collect_responses(program: &Path, arguments: &[&str], dir: &Path) -> Json {
     build(program).await;
     let mut run = Command::new(program);
-    run.args(arguments).current_dir(folder).stdin(Stdio::null()).kill_on_drop(true);
+    run.args(arguments).current_dir(dir).stdin(Stdio::null()).kill_on_drop(true);
     let output = with_timeout("the Go host", run.output()).await.unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     serde_json::from_slice(&output.stdout).unwrap()

@@ -111,9 +111,9 @@ impl PluginProcess {
         let mut stderr = BufReader::new(child.stderr.take().unwrap());
         let mut line = String::new();
         if with_timeout("the handshake", stdout.read_line(&mut line)).await.unwrap() == 0 {
-            let mut said = String::new();
-            with_timeout("why there is no handshake", stderr.read_to_string(&mut said)).await.unwrap();
-            panic!("{program} has ended without a handshake: {said}");
+            let mut message = String::new();
+            with_timeout("why there is no handshake", stderr.read_to_string(&mut message)).await.unwrap();
+            panic!("{program} has ended without a handshake: {message}");
         }
         let fields = line.trim_end().split('|').map(str::to_owned).collect();
         Self { child, fields, stdout, stderr, certificate: None }
@@ -246,6 +246,6 @@ pub fn from_wire(wire: Option<pb::DynamicValue>, ty: &Type) -> Value {
 pub fn diagnostic_texts(diagnostics: &[pb::Diagnostic]) -> Vec<(&'static str, &str, &str)> {
     diagnostics
         .iter()
-        .map(|said| (said.severity().as_str_name(), said.summary.as_str(), said.detail.as_str()))
+        .map(|reported| (reported.severity().as_str_name(), reported.summary.as_str(), reported.detail.as_str()))
         .collect()
 }

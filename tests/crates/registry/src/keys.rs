@@ -112,8 +112,8 @@ impl SigningKey {
         let id = self.public.details.users[0].id.clone();
         let config = signature_config(SignatureType::CertPositive, primary, what);
         let (public, password) = (&self.public.primary_key, Password::empty());
-        let said = config.sign_certification(primary, public, &password, Tag::UserId, &id).unwrap();
-        self.public.details.users = vec![SignedUser::new(id, vec![said])];
+        let signature = config.sign_certification(primary, public, &password, Tag::UserId, &id).unwrap();
+        self.public.details.users = vec![SignedUser::new(id, vec![signature])];
         self
     }
 

@@ -19,7 +19,7 @@ const SOCKS_DOMAIN_NAME: u8 = 3;
 /// A proxy that runs until dropped.
 pub struct Proxy {
     port: u16,
-    asked: Arc<Mutex<Vec<String>>>,
+    requests: Arc<Mutex<Vec<String>>>,
     task: tokio::task::JoinHandle<()>,
 }
 
@@ -32,15 +32,15 @@ impl Proxy {
     pub async fn start(to_port: u16) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let port = listener.local_addr().unwrap().port();
-        let asked = Arc::<Mutex<Vec<String>>>::default();
-        let kept = Arc::clone(&asked);
+        let requests = Arc::<Mutex<Vec<String>>>::default();
+        let kept = Arc::clone(&requests);
         let to = SocketAddr::from((Ipv4Addr::LOCALHOST, to_port));
         let task = tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 tokio::spawn(handle_connection(stream, to, Arc::clone(&kept)));
             }
         });
-        Self { port, asked, task }
+        Self { port, requests, task }
     }
 
     /// `127.0.0.1:PORT`.
@@ -52,7 +52,7 @@ impl Proxy {
     /// The requested hosts and ports.
     #[must_use]
     pub fn requested_hosts(&self) -> Vec<String> {
-        self.asked.lock().clone()
+        self.requests.lock().clone()
     }
 }
 
@@ -63,7 +63,7 @@ impl Drop for Proxy {
 }
 
 /// Reads the destination, confirms the connection and relays the traffic.
-async fn handle_connection(mut stream: TcpStream, to: SocketAddr, asked: Arc<Mutex<Vec<String>>>) {
+async fn handle_connection(mut stream: TcpStream, to: SocketAddr, requested: Arc<Mutex<Vec<String>>>) {
     let mut first = [0];
     let greeted = match stream.peek(&mut first).await {
         Ok(_) if first == [SOCKS_VERSION] => socks_handshake(&mut stream).await,
@@ -71,7 +71,7 @@ async fn handle_connection(mut stream: TcpStream, to: SocketAddr, asked: Arc<Mut
     };
     // Drop connections without a destination.
     let Ok(host) = greeted else { return };
-    asked.lock().push(host);
+    requested.lock().push(host);
     relay(stream, to).await;
 }
 

@@ -33,7 +33,7 @@ struct PublishedVersion {
     package: Package,
     keys: Vec<String>,
     /// The checksum of each platform's archive.
-    sums: BTreeMap<String, String>,
+    checksums: BTreeMap<String, String>,
 }
 
 impl Registry {
@@ -78,16 +78,16 @@ impl Registry {
     }
 
     fn publish_packages(&self, packages: &[Package], signer: Option<&SigningKey>, announced: &[&SigningKey]) {
-        let (mut list, mut sums) = (String::new(), BTreeMap::new());
+        let (mut list, mut checksums) = (String::new(), BTreeMap::new());
         let mut files = self.files.lock();
         for package in packages {
             let archive = package.build_archive();
-            let sum = sha256(&archive);
+            let checksum = sha256(&archive);
             for platform in &package.platforms {
                 let name = package.archive_name(platform);
-                let _ = writeln!(list, "{sum}  {name}");
+                let _ = writeln!(list, "{checksum}  {name}");
                 files.insert(name, archive.clone());
-                sums.insert(platform.clone(), sum.clone());
+                checksums.insert(platform.clone(), checksum.clone());
             }
         }
         let Some(package) = packages.first() else { return };
@@ -97,7 +97,7 @@ impl Registry {
         }
         files.insert(name, list.into_bytes());
         let keys = announced.iter().map(|key| key.armored_public_key()).collect();
-        let version = PublishedVersion { package: package.clone(), keys, sums };
+        let version = PublishedVersion { package: package.clone(), keys, checksums };
         let key = format!("{}/{}/{}", package.namespace, package.provider_type, package.version);
         self.published.lock().insert(key, version);
     }
@@ -162,7 +162,7 @@ fn handle_request(
 fn versions_json(published: &[&PublishedVersion]) -> Option<Value> {
     let entry = |version: &&PublishedVersion| {
         let platform = |platform: &String| platform.split_once('_').map(|(os, arch)| json!({ "os": os, "arch": arch }));
-        let platforms: Vec<_> = version.sums.keys().filter_map(platform).collect();
+        let platforms: Vec<_> = version.checksums.keys().filter_map(platform).collect();
         json!({ "version": version.package.version, "protocols": version.package.protocols, "platforms": platforms })
     };
     (!published.is_empty()).then(|| json!({ "versions": published.iter().map(entry).collect::<Vec<_>>() }))
@@ -171,7 +171,7 @@ fn versions_json(published: &[&PublishedVersion]) -> Option<Value> {
 fn download_json(version: &PublishedVersion, system: &str, architecture: &str) -> Option<Value> {
     let package = &version.package;
     let platform = format!("{system}_{architecture}");
-    let sum = version.sums.get(&platform)?;
+    let checksum = version.checksums.get(&platform)?;
     let (archive, list) = (package.archive_name(&platform), checksums_file_name(package));
     let keys: Vec<_> = version.keys.iter().map(|key| json!({ "ascii_armor": key })).collect();
     Some(json!({
@@ -180,7 +180,7 @@ fn download_json(version: &PublishedVersion, system: &str, architecture: &str) -
         "arch": architecture,
         "filename": archive,
         "download_url": format!("/files/{archive}"),
-        "shasum": sum,
+        "shasum": checksum,
         "shasums_url": format!("/files/{list}"),
         "shasums_signature_url": format!("/files/{list}.sig"),
         "signing_keys": { "gpg_public_keys": keys },
@@ -189,10 +189,10 @@ fn download_json(version: &PublishedVersion, system: &str, architecture: &str) -
 
 /// Mirror URLs are relative to the document.
 fn archives_json(version: &PublishedVersion) -> Value {
-    let archive = |(platform, sum): (&String, &String)| {
+    let archive = |(platform, checksum): (&String, &String)| {
         let url = format!("../../../../files/{}", version.package.archive_name(platform));
-        (platform.clone(), json!({ "url": url, "hashes": [format!("zh:{sum}")] }))
+        (platform.clone(), json!({ "url": url, "hashes": [format!("zh:{checksum}")] }))
     };
-    let archives: serde_json::Map<_, _> = version.sums.iter().map(archive).collect();
+    let archives: serde_json::Map<_, _> = version.checksums.iter().map(archive).collect();
     json!({ "archives": archives })
 }

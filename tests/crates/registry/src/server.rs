@@ -91,7 +91,7 @@ type Handler = dyn Fn(&Request) -> Response + Send + Sync;
 
 #[derive(Default)]
 struct ServerState {
-    asked: Mutex<Vec<Request>>,
+    requests: Mutex<Vec<Request>>,
     /// Faults by path substring. The last match wins.
     faults: Mutex<Vec<(String, Fault)>>,
 }
@@ -111,20 +111,20 @@ impl Server {
     /// It cannot listen.
     pub async fn start(
         authority: &CertificateAuthority,
-        answer: impl Fn(&Request) -> Response + Send + Sync + 'static,
+        response: impl Fn(&Request) -> Response + Send + Sync + 'static,
     ) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let shared = Arc::<ServerState>::default();
-        let (kept, answer): (_, Arc<Handler>) = (Arc::clone(&shared), Arc::new(answer));
+        let (kept, response): (_, Arc<Handler>) = (Arc::clone(&shared), Arc::new(response));
         let acceptor = TlsAcceptor::from(authority.server_config());
         let task = tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
-                let (acceptor, kept, answer) = (acceptor.clone(), Arc::clone(&kept), Arc::clone(&answer));
+                let (acceptor, kept, response) = (acceptor.clone(), Arc::clone(&kept), Arc::clone(&response));
                 tokio::spawn(async move {
                     if let Ok(stream) = acceptor.accept(stream).await {
                         // Ignore disconnects.
-                        let _ = handle_connection(stream, &kept, &*answer).await;
+                        let _ = handle_connection(stream, &kept, &*response).await;
                     }
                 });
             }
@@ -153,7 +153,7 @@ impl Server {
     /// The requests received so far.
     #[must_use]
     pub fn requests(&self) -> Vec<Request> {
-        self.shared.asked.lock().clone()
+        self.shared.requests.lock().clone()
     }
 
     /// Injects a fault for paths that contain a substring.
@@ -176,12 +176,12 @@ impl Drop for Server {
 async fn handle_connection(
     stream: impl AsyncRead + AsyncWrite + Unpin,
     shared: &ServerState,
-    answer: &Handler,
+    response: &Handler,
 ) -> std::io::Result<()> {
     let mut stream = BufReader::new(stream);
     let request = read_request(&mut stream).await?;
-    shared.asked.lock().push(request.clone());
-    let (mut reply, mut sent) = (answer(&request), None);
+    shared.requests.lock().push(request.clone());
+    let (mut reply, mut sent) = (response(&request), None);
     let (mut parts, mut pause) = (1, Duration::ZERO);
     match take_fault(shared, &request) {
         Some(Fault::Respond(instead)) | Some(Fault::RespondTimes(_, instead)) => reply = instead,

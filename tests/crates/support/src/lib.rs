@@ -30,10 +30,9 @@ pub fn find_tool(name: &str, variable: &str) -> Result<PathBuf> {
     if let Some(path) = env::var_os(variable) {
         return Ok(PathBuf::from(path));
     }
-    let folders = env::var_os("DENOBRIDGE_TEST_TOOLS_BIN").map(PathBuf::from).into_iter();
-    folders
-        .chain([project_root().join(".tools/bin")])
-        .map(|folder| folder.join(name))
+    let dirs = env::var_os("DENOBRIDGE_TEST_TOOLS_BIN").map(PathBuf::from).into_iter();
+    dirs.chain([project_root().join(".tools/bin")])
+        .map(|dir| dir.join(name))
         .chain(UNPINNED_TOOLS.contains(&name).then(|| name.into()))
         .find_map(|candidate| which::which(candidate).ok())
         .with_context(|| format!("`{name}` is not installed\nhint: run `cargo xtask tools`, or set {variable}"))

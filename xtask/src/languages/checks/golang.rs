@@ -11,16 +11,16 @@ use crate::languages::{Language, Workspace};
 use crate::process;
 
 pub(crate) fn check<'a>(
-    workshop: &Workspace<'_>,
+    workspace: &Workspace<'_>,
     packages: impl Iterator<Item = &'a Package>,
 ) -> Result<ErrorsByPackage> {
     println!("checking Go …");
     let mut errors = ErrorsByPackage::new();
     for package in packages {
-        let folder = package.sdk_dir(workshop, Language::Go);
-        pin_dependencies(workshop, &folder)?;
-        let mut vet = workshop.command(&process::find_on_path("go").context("go is not on PATH")?)?;
-        let ended = process::capture(vet.args(["vet", "./..."]).current_dir(&folder).stderr(Stdio::piped()))?;
+        let dir = package.sdk_dir(workspace, Language::Go);
+        pin_dependencies(workspace, &dir)?;
+        let mut vet = workspace.command(&process::find_on_path("go").context("go is not on PATH")?)?;
+        let ended = process::capture(vet.args(["vet", "./..."]).current_dir(&dir).stderr(Stdio::piped()))?;
         if !ended.status.success() {
             let lines = ended.stderr.lines().filter(|line| !line.starts_with('#'));
             errors.insert(package.name.clone(), lines.map(str::to_owned).collect());
@@ -30,22 +30,21 @@ pub(crate) fn check<'a>(
 }
 
 /// Copies the versions and checksums from `tests/languages/go/`, because the generated module has neither.
-pub(crate) fn pin_dependencies(workshop: &Workspace<'_>, folder: &Path) -> Result<()> {
-    let pinned = workshop.project.path("tests/languages/go");
+pub(crate) fn pin_dependencies(workspace: &Workspace<'_>, dir: &Path) -> Result<()> {
+    let pinned = workspace.project.path("tests/languages/go");
     let read =
         |path: &Path| std::fs::read_to_string(path).with_context(|| format!("failed to read {}", path.display()));
-    let name = read_module_path(folder)?;
+    let name = read_module_path(dir)?;
     let pinned_module = read(&pinned.join("go.mod"))?;
     let (_, requirements) = pinned_module.split_once('\n').context("go.mod of tests/languages/go is empty")?;
-    std::fs::write(folder.join("go.mod"), format!("module {name}\n{requirements}"))
-        .context("failed to write a go.mod")?;
-    std::fs::copy(pinned.join("go.sum"), folder.join("go.sum")).context("failed to copy a go.sum")?;
+    std::fs::write(dir.join("go.mod"), format!("module {name}\n{requirements}")).context("failed to write a go.mod")?;
+    std::fs::copy(pinned.join("go.sum"), dir.join("go.sum")).context("failed to copy a go.sum")?;
     Ok(())
 }
 
 /// The module path of an SDK.
-pub(crate) fn read_module_path(folder: &Path) -> Result<String> {
-    let file = folder.join("go.mod");
+pub(crate) fn read_module_path(dir: &Path) -> Result<String> {
+    let file = dir.join("go.mod");
     let text = std::fs::read_to_string(&file).with_context(|| format!("failed to read {}", file.display()))?;
     let name = text.lines().find_map(|line| line.strip_prefix("module "));
     Ok(name.context("the SDK's go.mod has no module directive")?.trim().to_owned())

@@ -12,7 +12,7 @@ use crate::languages::{Language, Workspace};
 use crate::process;
 
 pub(super) fn check<'a>(
-    workshop: &Workspace<'_>,
+    workspace: &Workspace<'_>,
     packages: impl Iterator<Item = &'a Package>,
 ) -> Result<ErrorsByPackage> {
     let Some(compiler) = process::find_on_path("javac") else {
@@ -22,13 +22,13 @@ pub(super) fn check<'a>(
     println!("reading Java …");
     let mut errors = ErrorsByPackage::new();
     for package in packages {
-        let folder = package.sdk_dir(workshop, Language::Java);
+        let dir = package.sdk_dir(workspace, Language::Java);
         let mut files = Vec::new();
-        collect_java_files(&folder, &mut files)?;
+        collect_java_files(&dir, &mut files)?;
         let list: String = files.iter().map(|file| format!("\"{}\"\n", file.display())).collect();
-        let arguments = folder.join("files.txt");
+        let arguments = dir.join("files.txt");
         std::fs::write(&arguments, list).context("failed to write a list of files")?;
-        let mut read = workshop.command(&compiler)?;
+        let mut read = workspace.command(&compiler)?;
         read.args(["-proc:none", "-XDshould-stop.ifError=PARSE", "-XDshould-stop.ifNoError=PARSE"]);
         let ended = process::capture(read.arg(format!("@{}", arguments.display())).stderr(Stdio::piped()))?;
         if !ended.status.success() {
@@ -39,8 +39,8 @@ pub(super) fn check<'a>(
     Ok(errors)
 }
 
-fn collect_java_files(folder: &Path, files: &mut Vec<PathBuf>) -> Result<()> {
-    for entry in std::fs::read_dir(folder).with_context(|| format!("failed to read {}", folder.display()))? {
+fn collect_java_files(dir: &Path, files: &mut Vec<PathBuf>) -> Result<()> {
+    for entry in std::fs::read_dir(dir).with_context(|| format!("failed to read {}", dir.display()))? {
         let path = entry?.path();
         if path.is_dir() {
             collect_java_files(&path, files)?;

@@ -14,17 +14,17 @@ use crate::process;
 pub(crate) const PYRIGHT_PATH: &str = "pyright/index.js";
 
 pub(crate) fn check<'a>(
-    workshop: &Workspace<'_>,
+    workspace: &Workspace<'_>,
     packages: impl Iterator<Item = &'a Package>,
 ) -> Result<ErrorsByPackage> {
     println!("checking Python …");
     let mut errors = ErrorsByPackage::new();
-    let folders: Vec<String> = packages.map(|package| format!("sdks/{}/python", package.name)).collect();
-    for (path, error) in run_pyright(workshop, &workshop.folder, &json!({"include": folders}))? {
+    let dirs: Vec<String> = packages.map(|package| format!("sdks/{}/python", package.name)).collect();
+    for (path, error) in run_pyright(workspace, &workspace.dir, &json!({"include": dirs}))? {
         if is_generator_error(Path::new(&path), &error) {
             continue;
         }
-        assign_error(&mut errors, &workshop.path("sdks"), Path::new(&path), error);
+        assign_error(&mut errors, &workspace.path("sdks"), Path::new(&path), error);
     }
     Ok(errors)
 }
@@ -38,15 +38,15 @@ fn is_generator_error(path: &Path, error: &str) -> bool {
 
 /// The errors that pyright finds in a folder, each with its file.
 pub(crate) fn run_pyright(
-    workshop: &Workspace<'_>,
-    folder: &Path,
+    workspace: &Workspace<'_>,
+    dir: &Path,
     configuration: &Value,
 ) -> Result<Vec<(String, String)>> {
-    let file = folder.join("pyrightconfig.json");
+    let file = dir.join("pyrightconfig.json");
     std::fs::write(&file, configuration.to_string()).context("failed to write the pyright configuration")?;
-    let mut check = workshop.environment.node_command(PYRIGHT_PATH)?;
-    check.args(["--outputjson", "--pythonpath"]).arg(workshop.environment.python()).arg("-p").arg(&file);
-    let ended = process::capture(check.current_dir(folder))?;
+    let mut check = workspace.environment.node_command(PYRIGHT_PATH)?;
+    check.args(["--outputjson", "--pythonpath"]).arg(workspace.environment.python()).arg("-p").arg(&file);
+    let ended = process::capture(check.current_dir(dir))?;
     let report: Value = serde_json::from_str(&ended.stdout).with_context(|| ended.format_report())?;
     ensure!(report["summary"]["filesAnalyzed"].as_u64() > Some(0), "pyright analyzed no files");
     let found = report["generalDiagnostics"].as_array().context("pyright's output has no diagnostics field")?;

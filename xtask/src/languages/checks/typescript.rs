@@ -12,7 +12,7 @@ use crate::process;
 pub(crate) const TSC_PATH: &str = "typescript/bin/tsc";
 
 pub(crate) fn check<'a>(
-    workshop: &Workspace<'_>,
+    workspace: &Workspace<'_>,
     packages: impl Iterator<Item = &'a Package>,
 ) -> Result<ErrorsByPackage> {
     println!("checking TypeScript …");
@@ -26,16 +26,16 @@ pub(crate) fn check<'a>(
         },
         "include": files,
     });
-    let configuration = workshop.path("tsconfig.json");
+    let configuration = workspace.path("tsconfig.json");
     std::fs::write(&configuration, project.to_string()).context("failed to write the TypeScript configuration")?;
-    let mut check = workshop.environment.node_command(TSC_PATH)?;
+    let mut check = workspace.environment.node_command(TSC_PATH)?;
     let ended =
-        process::capture(check.args(["--pretty", "false", "-p"]).arg(&configuration).current_dir(&workshop.folder))?;
+        process::capture(check.args(["--pretty", "false", "-p"]).arg(&configuration).current_dir(&workspace.dir))?;
     let mut errors = ErrorsByPackage::new();
     // `sdks/NAME/nodejs/thing.ts(12,3): error TS2300: …`; further lines of an error are indented.
     for line in ended.stdout.lines().filter(|line| !line.starts_with(' ')) {
         let path = line.split('(').next().unwrap_or_default();
-        assign_error(&mut errors, &workshop.path("sdks"), &workshop.path(path), line.to_owned());
+        assign_error(&mut errors, &workspace.path("sdks"), &workspace.path(path), line.to_owned());
     }
     Ok(errors)
 }

@@ -2,7 +2,7 @@ use std::sync::Arc;
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_framework::host::{Host, HostOptions};
-use denobridge_framework::schema::{Advice, lint};
+use denobridge_framework::schema::{LintKind, lint};
 use rusqlite::Connection;
 
 use super::{Fixture, string_value};
@@ -11,18 +11,17 @@ use super::{Fixture, string_value};
 async fn backup_reports_progress() {
     let library = Fixture::new().await;
     library.execute("CREATE TABLE large AS SELECT zeroblob(40000) AS content");
-    let (backup, copy) =
-        (library.host.action("sqlite_backup", "nightly").unwrap(), library.folder.path().join("copy.db"));
+    let (backup, copy) = (library.host.action("sqlite_backup", "nightly").unwrap(), library.dir.path().join("copy.db"));
     let config = [("to", string_value(&copy.to_string_lossy())), ("pages_per_step", Value::number(4))];
     let config = backup.config(&Value::object(config)).unwrap();
-    let told = backup.invoke(&config).await.expect_ok();
-    assert!(told.len() > 2, "{told:?}");
-    assert!(told.first().unwrap().starts_with("4 of "), "{told:?}");
+    let messages = backup.invoke(&config).await.expect_ok();
+    assert!(messages.len() > 2, "{messages:?}");
+    assert!(messages.first().unwrap().starts_with("4 of "), "{messages:?}");
     let copied = Connection::open(copy).unwrap();
     let length: i64 = copied.query_row("SELECT length(content) FROM large", [], |row| row.get(0)).unwrap();
     assert_eq!(length, 40000);
 
-    let nowhere = [("to", string_value(&library.folder.path().join("missing/copy.db").to_string_lossy()))];
+    let nowhere = [("to", string_value(&library.dir.path().join("missing/copy.db").to_string_lossy()))];
     let nowhere = backup.config(&Value::object(nowhere)).unwrap();
     backup.invoke(&nowhere).await.expect_error("unable to open database file");
 }
@@ -72,8 +71,8 @@ async fn queries_are_read_only() {
     query.read(&config).await.expect_error("the statement modifies the database");
 
     let sql = "SELECT 1 AS whole, 0.5 AS half, NULL AS nil, ? AS given, x'0aff' AS bytes";
-    let asked = Value::object([("sql", string_value(sql)), ("parameters", Value::tuple([string_value("hé")]))]);
-    let read = query.read(&query.config(&asked).unwrap()).await.expect_some();
+    let requested = Value::object([("sql", string_value(sql)), ("parameters", Value::tuple([string_value("hé")]))]);
+    let read = query.read(&query.config(&requested).unwrap()).await.expect_some();
     let half = Value::number("0.5".parse::<denobridge_core::cty::Number>().unwrap());
     let row = [
         ("whole", Value::number(1)),
@@ -90,9 +89,9 @@ async fn functions_need_no_database() {
     let provider = Arc::new(crate::provider::provider().build().unwrap());
     let host = Host::start(provider, HostOptions::default()).await.unwrap();
     let select = host.function("select").unwrap();
-    let made =
+    let created =
         select.call(&[string_value("odd \"name\""), string_value("title"), string_value("pages")]).await.expect_some();
-    assert_eq!(made, string_value("SELECT \"title\", \"pages\" FROM \"odd \"\"name\"\"\""));
+    assert_eq!(created, string_value("SELECT \"title\", \"pages\" FROM \"odd \"\"name\"\"\""));
     assert_eq!(select.call(&[string_value("books")]).await.expect_some(), string_value("SELECT * FROM \"books\""));
     select.call(&[string_value("books"), string_value("")]).await.expect_error("a name cannot be empty");
     let literal = host.function("parse_literal").unwrap();
@@ -108,6 +107,6 @@ async fn functions_need_no_database() {
 async fn schemas_pass_lints() {
     let library = Fixture::new().await;
     let mut advice = lint("sqlite", library.host.schema());
-    advice.retain(|found| found.advice != Advice::VersionZero);
+    advice.retain(|found| found.advice != LintKind::VersionZero);
     assert_eq!(advice, []);
 }

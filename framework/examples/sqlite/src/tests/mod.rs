@@ -11,14 +11,14 @@ use std::sync::Arc;
 use denobridge_core::cty::Value;
 use denobridge_core::provider::Layered;
 use denobridge_core::provider::reencode::Reencode;
-use denobridge_framework::host::{Converged, Host, HostOptions, ResourceHost, ResourceState};
+use denobridge_framework::host::{ConvergeResult, Host, HostOptions, ResourceHost, ResourceState};
 use rusqlite::Connection;
 use rusqlite::types::FromSql;
 
 /// A configured provider over a new database.
 struct Fixture {
     host: Host,
-    folder: tempfile::TempDir,
+    dir: tempfile::TempDir,
 }
 
 impl Fixture {
@@ -28,17 +28,17 @@ impl Fixture {
 
     /// With more in the provider's configuration.
     async fn with_settings(settings: &[(&'static str, Value)]) -> Self {
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         // Encoded, as over Terraform's wire.
         let provider = Layered(Reencode::new(Arc::new(crate::provider::provider().build().unwrap())));
         let host = Host::start(Arc::new(provider), HostOptions::default()).await.unwrap();
-        let file = [("file", string_value(&folder.path().join("library.db").to_string_lossy()))];
+        let file = [("file", string_value(&dir.path().join("library.db").to_string_lossy()))];
         host.configure(&Value::object(file.into_iter().chain(settings.iter().cloned()))).await.expect_ok();
-        Self { host, folder }
+        Self { host, dir }
     }
 
     fn database(&self) -> Connection {
-        Connection::open(self.folder.path().join("library.db")).unwrap()
+        Connection::open(self.dir.path().join("library.db")).unwrap()
     }
 
     fn execute(&self, statements: &str) {
@@ -56,6 +56,6 @@ fn string_value(text: &str) -> Value {
 }
 
 /// Applies a configuration and checks that the next plan is empty.
-async fn converge(host: &ResourceHost<'_>, written: &Value, prior: Option<&ResourceState>) -> Converged {
+async fn converge(host: &ResourceHost<'_>, written: &Value, prior: Option<&ResourceState>) -> ConvergeResult {
     host.converge(written, prior).await.expect_some()
 }

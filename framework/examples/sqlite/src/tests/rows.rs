@@ -32,42 +32,42 @@ async fn updates_in_place_without_storing_secrets() {
         let version = ("secrets_version", Value::number(version));
         [("sensitive_values", column_value("reader", "somebody")), ("secrets", column_value("pin", pin)), version]
     };
-    let made = converge(&book, &row_config("Three", more("canary-1", 1)), None).await;
+    let created = converge(&book, &row_config("Three", more("canary-1", 1)), None).await;
     assert_eq!(
         library.query_scalar::<String>("SELECT title || lent || reader || pin FROM books WHERE id = 3"),
         "Three1somebodycanary-1"
     );
     let identity = Value::object([("table", string_value("books")), ("number", Value::number(3))]);
-    assert_eq!(made.state.identity.as_ref(), Some(&identity));
+    assert_eq!(created.state.identity.as_ref(), Some(&identity));
 
     // Write-only values produce no diff, so bump the version.
-    let made = converge(&book, &row_config("Three", more("canary-2", 1)), Some(&made.state)).await;
+    let created = converge(&book, &row_config("Three", more("canary-2", 1)), Some(&created.state)).await;
     assert_eq!(
-        (made.action, library.query_scalar::<String>("SELECT pin FROM books WHERE id = 3")),
+        (created.action, library.query_scalar::<String>("SELECT pin FROM books WHERE id = 3")),
         (Action::NoOp, "canary-1".to_owned())
     );
-    let made = converge(&book, &row_config("Three", more("canary-2", 2)), Some(&made.state)).await;
+    let created = converge(&book, &row_config("Three", more("canary-2", 2)), Some(&created.state)).await;
     assert_eq!(
-        (made.action, library.query_scalar::<String>("SELECT pin FROM books WHERE id = 3")),
+        (created.action, library.query_scalar::<String>("SELECT pin FROM books WHERE id = 3")),
         (Action::Update, "canary-2".to_owned())
     );
-    let stored = serde_json::to_string(&book.store(&made.state).unwrap()).unwrap();
+    let stored = serde_json::to_string(&book.store(&created.state).unwrap()).unwrap();
     assert!(stored.contains("somebody") && !stored.contains("canary"), "{stored}");
 
     library.execute("UPDATE books SET title = 'Drifted', lent = 0, reader = 'another' WHERE id = 3");
-    let drifted = book.refresh(&made.state).await.expect_some();
+    let drifted = book.refresh(&created.state).await.expect_some();
     let another = Value::map(Type::String, [("reader", string_value("another"))]);
     assert_eq!(drifted.value.attribute("sensitive_values"), Some(&another));
-    let made = converge(&book, &row_config("Three", []), Some(&drifted)).await;
-    assert_eq!(made.action, Action::Update);
+    let created = converge(&book, &row_config("Three", []), Some(&drifted)).await;
+    assert_eq!(created.action, Action::Update);
     assert_eq!(
         library.query_scalar::<Option<String>>("SELECT reader FROM books WHERE id = 3"),
         None,
         "it is set no longer"
     );
 
-    book.destroy(&made.state).await.expect_none();
-    book.refresh(&made.state).await.expect_none();
+    book.destroy(&created.state).await.expect_none();
+    book.refresh(&created.state).await.expect_none();
 }
 
 #[tokio::test]
@@ -129,13 +129,13 @@ async fn records_author_from_provider_meta() {
     let host = library.host.with_provider_meta(&Value::object([("author", string_value("librarian"))])).unwrap();
     let book = host.resource("sqlite_row", "book").unwrap();
     let written = Value::object([("table", string_value("books")), ("values", column_value("title", "Three"))]);
-    let made = converge(&book, &written, None).await;
+    let created = converge(&book, &written, None).await;
     assert_eq!(
         library.query_scalar::<String>("SELECT group_concat(author || ' ' || component) FROM _changes"),
         "librarian sqlite_row"
     );
     // Changes from a module without `provider_meta` are not recorded.
-    library.host.resource("sqlite_row", "book").unwrap().destroy(&made.state).await.expect_none();
+    library.host.resource("sqlite_row", "book").unwrap().destroy(&created.state).await.expect_none();
     assert_eq!(library.query_scalar::<i64>("SELECT count(*) FROM _changes"), 1);
 }
 

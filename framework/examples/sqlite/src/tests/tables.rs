@@ -1,7 +1,7 @@
 use bytes::Bytes;
 use denobridge_core::cty::Value;
 use denobridge_core::planning::Action;
-use denobridge_framework::host::MovedFrom;
+use denobridge_framework::host::MoveOrigin;
 use serde_json::json;
 
 use super::{Fixture, converge, string_value};
@@ -16,29 +16,31 @@ fn table_config(name: &str, columns: &[(&'static str, &str)]) -> Value {
 async fn updates_in_place_unless_column_changes() {
     let library = Fixture::new().await;
     let books = library.host.resource("sqlite_table", "books").unwrap();
-    let made = converge(&books, &table_config("books", &[("title", "text"), ("pages", "integer")]), None).await;
+    let created = converge(&books, &table_config("books", &[("title", "text"), ("pages", "integer")]), None).await;
     library.execute("INSERT INTO books (title) VALUES ('kept')");
 
-    let made =
-        converge(&books, &table_config("volumes", &[("title", "text"), ("year", "integer")]), Some(&made.state)).await;
+    let created =
+        converge(&books, &table_config("volumes", &[("title", "text"), ("year", "integer")]), Some(&created.state))
+            .await;
     assert_eq!(
-        (made.action, library.query_scalar::<String>("SELECT title FROM volumes")),
+        (created.action, library.query_scalar::<String>("SELECT title FROM volumes")),
         (Action::Update, "kept".to_owned())
     );
 
-    let made =
-        converge(&books, &table_config("volumes", &[("title", "blob"), ("year", "integer")]), Some(&made.state)).await;
-    assert_eq!((made.action, library.query_scalar::<i64>("SELECT count(*) FROM volumes")), (Action::Replace, 0));
+    let created =
+        converge(&books, &table_config("volumes", &[("title", "blob"), ("year", "integer")]), Some(&created.state))
+            .await;
+    assert_eq!((created.action, library.query_scalar::<i64>("SELECT count(*) FROM volumes")), (Action::Replace, 0));
 
     library.execute("ALTER TABLE volumes DROP COLUMN year");
-    let drifted = books.refresh(&made.state).await.expect_some();
-    let made =
+    let drifted = books.refresh(&created.state).await.expect_some();
+    let created =
         converge(&books, &table_config("volumes", &[("title", "blob"), ("year", "integer")]), Some(&drifted)).await;
-    assert_eq!(made.action, Action::Update, "the column is added again");
-    assert_eq!(books.import("volumes").await.expect_some().value, made.state.value);
+    assert_eq!(created.action, Action::Update, "the column is added again");
+    assert_eq!(books.import("volumes").await.expect_some().value, created.state.value);
 
-    books.destroy(&made.state).await.expect_none();
-    books.refresh(&made.state).await.expect_none();
+    books.destroy(&created.state).await.expect_none();
+    books.refresh(&created.state).await.expect_none();
 }
 
 #[tokio::test]
@@ -53,9 +55,9 @@ async fn upgrades_version_0_state() {
     });
     let loaded = books.load(&serde_json::from_value(stored).unwrap()).await.expect_some();
     assert_eq!(books.refresh(&loaded).await.expect_some().value, loaded.value);
-    let made =
+    let created =
         converge(&books, &table_config("books", &[("title", "text"), ("pages", "integer")]), Some(&loaded)).await;
-    assert_eq!(made.action, Action::NoOp);
+    assert_eq!(created.action, Action::NoOp);
 }
 
 #[tokio::test]
@@ -63,7 +65,7 @@ async fn moves_state_from_terraform_data() {
     let library = Fixture::new().await;
     library.execute("CREATE TABLE books (id INTEGER PRIMARY KEY, title TEXT)");
     let books = library.host.resource("sqlite_table", "books").unwrap();
-    let made_by_hand = |input| MovedFrom {
+    let made_by_hand = |input| MoveOrigin {
         provider_address: "terraform.io/builtin/terraform".to_owned(),
         type_name: "terraform_data".to_owned(),
         schema_version: 0,
@@ -83,11 +85,11 @@ async fn moves_state_from_terraform_data() {
 async fn validation_errors_include_attribute_path() {
     let library = Fixture::new().await;
     let books = library.host.resource("sqlite_table", "books").unwrap();
-    for (wrong, attribute) in [
+    for (invalid, attribute) in [
         (table_config("sqlite_books", &[]), "name"),
         (table_config("books", &[("title", "clob")]), "columns[\"title\"].type"),
     ] {
-        let report = books.validate(&books.config(&wrong).unwrap()).await.report;
+        let report = books.validate(&books.config(&invalid).unwrap()).await.report;
         let refusals: Vec<String> = report.diagnostics.errors().map(|refusal| refusal.attribute.to_string()).collect();
         assert_eq!(refusals, [attribute]);
     }

@@ -6,7 +6,12 @@ use super::*;
 
 /// The summaries of a step's warnings.
 fn warning_summaries(report: &crate::host::Report) -> Vec<&str> {
-    report.diagnostics.iter().filter(|said| said.severity == Severity::Warning).map(|said| &*said.summary).collect()
+    report
+        .diagnostics
+        .iter()
+        .filter(|diagnostics| diagnostics.severity == Severity::Warning)
+        .map(|diagnostics| &*diagnostics.summary)
+        .collect()
 }
 
 #[tokio::test]
@@ -135,8 +140,8 @@ async fn list_resource_returns_identities() {
     let config = |name: &str| homes.config(&named_config(name)).unwrap();
     assert!(homes.list(&config("bad"), false, 9).await.expect_error("No such name").is_empty());
     let found = homes.list(&config("a"), false, 9).await.expect_ok();
-    let told: Vec<_> = found.iter().map(|found| (&*found.display_name, found.object.is_some())).collect();
-    assert_eq!(told, [("home 0", false), ("home 1", false), ("home 2", false), ("home 3", false)]);
+    let reported: Vec<_> = found.iter().map(|found| (&*found.display_name, found.object.is_some())).collect();
+    assert_eq!(reported, [("home 0", false), ("home 1", false), ("home 2", false), ("home 3", false)]);
     assert_eq!(found[1].identity, named_config("a1 of 9"));
     let found = homes.list(&config("a"), true, 2).await.expect_ok();
     assert_eq!(found.len(), 2, "no more than asked for");
@@ -182,8 +187,8 @@ async fn state_store_round_trips_states() {
 async fn state_store_requires_configuration() {
     let provider = provider();
     let request = || GetStatesRequest { type_name: "test_drawer".into() };
-    let told = provider.get_states(&Call::new(), request()).await.unwrap().diagnostics;
-    let error = told.errors().next().unwrap();
+    let reported = provider.get_states(&Call::new(), request()).await.unwrap().diagnostics;
+    let error = reported.errors().next().unwrap();
     assert_eq!(error.summary, "The state store is not configured");
     assert_eq!(error.detail, "test_drawer was used before it was configured.");
     let delete = DeleteStateRequest { type_name: "test_drawer".into(), state_id: "a".to_owned() };

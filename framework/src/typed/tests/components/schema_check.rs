@@ -3,7 +3,7 @@
 use denobridge_core::schema::Schema;
 
 use super::*;
-use crate::schema::{SchemaFault, number, resource as any_schema};
+use crate::schema::{SchemaProblemKind, number, resource as any_schema};
 use crate::typed::tests::Thing;
 
 /// A component of every kind that has a schema, whose schema its model knows nothing of.
@@ -20,8 +20,8 @@ impl DataSource for MismatchedComponent {
         mismatched_schema()
     }
 
-    async fn read(&self, _: &Context, asked: Asked<'_, User>) -> Result<User, Failure> {
-        Ok(asked.config)
+    async fn read(&self, _: &Context, requested: Asked<'_, User>) -> Result<User, Failure> {
+        Ok(requested.config)
     }
 }
 
@@ -111,10 +111,10 @@ fn rejects_schema_model_mismatches() {
         let kind = component.kind().name();
         let error = ProviderBuilder::new("test").component("test_other", component).build().err().unwrap();
         let BuildError::Schema { problems, .. } = &error else { panic!("{kind}: {error}") };
-        let told: Vec<_> = problems.iter().map(|problem| (problem.path.to_string(), problem.fault.clone())).collect();
-        let missing = fields.map(|field| (field.to_owned(), SchemaFault::NotInSchema { model }));
-        let expected = [vec![("size".to_owned(), SchemaFault::NotInModel { model })], missing.to_vec()].concat();
-        assert_eq!(told, expected, "{kind}");
+        let errors: Vec<_> = problems.iter().map(|problem| (problem.path.to_string(), problem.fault.clone())).collect();
+        let missing = fields.map(|field| (field.to_owned(), SchemaProblemKind::NotInSchema { model }));
+        let expected = [vec![("size".to_owned(), SchemaProblemKind::NotInModel { model })], missing.to_vec()].concat();
+        assert_eq!(errors, expected, "{kind}");
         assert_eq!(problems[0].component, format!("{kind} test_other"));
     }
 }

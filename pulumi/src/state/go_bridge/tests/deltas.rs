@@ -198,25 +198,25 @@ fn nested_secret_marks_only_output() {
 fn writes_metadata_only_when_present() {
     let names = single_attribute_names("x", Type::String);
     let value = Value::object([("x", Value::string("a"))]);
-    let kept = |schema_version, private: &'static str| StateMetadata {
+    let metadata = |schema_version, private: &'static str| StateMetadata {
         schema_version,
         private: private.into(),
         ..StateMetadata::default()
     };
     let identity = |schema_version| StoredIdentity { schema_version, raw: json!({ "key": "k" }) };
-    for (kept, expected) in [
-        (kept(0, ""), None),
-        (kept(3, ""), Some(r#"{"schema_version":"3"}"#)),
-        (kept(3, "{}"), Some(r#"{"private_state":"e30=","schema_version":"3"}"#)),
-        (StateMetadata { identity: Some(identity(0)), ..kept(0, "") }, Some(r#"{"identity":{"key":"k"}}"#)),
+    for (metadata, expected) in [
+        (metadata(0, ""), None),
+        (metadata(3, ""), Some(r#"{"schema_version":"3"}"#)),
+        (metadata(3, "{}"), Some(r#"{"private_state":"e30=","schema_version":"3"}"#)),
+        (StateMetadata { identity: Some(identity(0)), ..metadata(0, "") }, Some(r#"{"identity":{"key":"k"}}"#)),
         (
-            StateMetadata { identity: Some(identity(2)), ..kept(3, "") },
+            StateMetadata { identity: Some(identity(2)), ..metadata(3, "") },
             Some(r#"{"schema_version":"3","identity":{"key":"k"},"identity_schema_version":"2"}"#),
         ),
     ] {
-        let outputs = write(GoBridge, &value, &names, &kept).outputs;
+        let outputs = write(GoBridge, &value, &names, &metadata).outputs;
         assert_eq!(outputs.get(META), expected.map(PropertyValue::from).as_ref());
-        assert_eq!(read(GoBridge, &outputs, &names).expect("reads").kept, kept);
+        assert_eq!(read(GoBridge, &outputs, &names).expect("reads").kept, metadata);
     }
 }
 

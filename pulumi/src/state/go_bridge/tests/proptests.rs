@@ -13,8 +13,8 @@ use crate::translate::tests as values;
 const NAMES: [&str; 10] =
     ["id", "foo_bar", "status", "timeouts", "replace", "_lead", "sha_256", "size", "value", "security_group"];
 
-fn any_names(most: usize) -> impl Strategy<Value = Vec<&'static str>> {
-    proptest::sample::subsequence(NAMES.to_vec(), 0..=most)
+fn any_names(max: usize) -> impl Strategy<Value = Vec<&'static str>> {
+    proptest::sample::subsequence(NAMES.to_vec(), 0..=max)
 }
 
 /// Any type; elements of collections must be of one type, so there is nothing dynamic inside them.
@@ -58,11 +58,11 @@ fn any_attribute(name: &'static str) -> BoxedStrategy<Attribute> {
     let nesting = prop_oneof![Just(Nesting::Single), Just(Nesting::List), Just(Nesting::Set), Just(Nesting::Map)];
     let nested = (nesting, any_names(3)).prop_flat_map(move |(nesting, members)| {
         let dynamic = nesting == Nesting::Single;
-        let members: Vec<_> = members
+        let fields: Vec<_> = members
             .into_iter()
             .map(|name| any_type(dynamic).prop_map(move |ty| Attribute { optional: true, ..Attribute::new(name, ty) }))
             .collect();
-        members.prop_map(move |members| Attribute::nested(name, nesting, members))
+        fields.prop_map(move |members| Attribute::nested(name, nesting, members))
     });
     let plain = any_type(true).prop_map(move |ty| Attribute::new(name, ty));
     (prop_oneof![3 => plain.boxed(), 1 => nested.boxed()], any::<[bool; 3]>())
@@ -76,8 +76,8 @@ fn any_attribute(name: &'static str) -> BoxedStrategy<Attribute> {
 }
 
 fn any_block(depth: u32) -> BoxedStrategy<Block> {
-    let most: usize = if depth == 0 { 0 } else { 3 };
-    (any_names(6), 0..=most)
+    let max: usize = if depth == 0 { 0 } else { 3 };
+    (any_names(6), 0..=max)
         .prop_flat_map(move |(names, blocks)| {
             let (blocks, attributes) = names.split_at(blocks.min(names.len()));
             let attributes: Vec<_> = attributes.iter().map(|name| any_attribute(name)).collect();
@@ -150,8 +150,8 @@ fn any_state(block: &Block) -> BoxedStrategy<Value> {
 
 fn any_nested_block_value(nested: &NestedBlock) -> BoxedStrategy<Value> {
     let ty = nested.block.implied_type();
-    let most = if nested.max_items == 1 { 1 } else { 2 };
-    let contents = proptest::collection::vec(any_state(&nested.block), 0..=most);
+    let max = if nested.max_items == 1 { 1 } else { 2 };
+    let contents = proptest::collection::vec(any_state(&nested.block), 0..=max);
     match nested.nesting {
         Nesting::Group => any_state(&nested.block),
         Nesting::Single => prop_oneof![Just(Value::null(ty)), any_state(&nested.block)].boxed(),
@@ -212,14 +212,14 @@ proptest! {
     #[test]
     fn state_round_trips((block, value) in any_resource(), version in 0..3_i64, private in any::<Vec<u8>>()) {
         let names = object_names(block);
-        let kept = StateMetadata { schema_version: version, private: private.into(), ..StateMetadata::default() };
-        let written = write(GoBridge, &value, &names, &kept);
+        let metadata = StateMetadata { schema_version: version, private: private.into(), ..StateMetadata::default() };
+        let written = write(GoBridge, &value, &names, &metadata);
         prop_assert_eq!(written.left_out, Vec::<String>::new());
         // The computed delta always suffices. Embedding the entire state is only a fallback.
         prop_assert!(matches!(Delta::from_property(&written.outputs[DELTA]), Ok(Delta::Object(_))));
         let outputs = wire::decode(Some(wire::encode(&written.outputs))).expect("decodes");
         let stored = read(GoBridge, &outputs, &names).expect("reads");
-        prop_assert_eq!(&stored.kept, &kept);
+        prop_assert_eq!(&stored.kept, &metadata);
         let read = decode_state(&stored, &names);
         prop_assert!(read == value, "{:?} is not {:?}", read, value);
         // The round trip does not depend on secret marks.

@@ -5,9 +5,9 @@ use serde_json::{Value as Json, json};
 use super::super::{ACTION, ProviderFixture};
 use super::{error_diagnostics, warning_diagnostics};
 
-async fn invoke(answer: Json) -> (ProviderFixture, Vec<String>, String) {
+async fn invoke(response: Json) -> (ProviderFixture, Vec<String>, String) {
     let stage = ProviderFixture::new().await;
-    stage.set_responses(&json!({ "invoke": answer }));
+    stage.set_responses(&json!({ "invoke": response }));
     let action = stage.host.action(ACTION, "a").unwrap();
     let config = action.config(&stage.component_config(&json!({ "n": 1 }))).unwrap();
     let step = action.invoke(&config).await;
@@ -28,9 +28,9 @@ async fn runs_once_and_not_during_plan() {
 
 #[tokio::test]
 async fn progress_precedes_completion_in_order() {
-    let told: Vec<String> = (0..200).map(|step| format!("step {step}")).collect();
-    let (_, progress, text) = invoke(json!({ "result": { "done": true }, "progress": told })).await;
-    assert_eq!((progress, text.as_str()), (told, ""));
+    let messages: Vec<String> = (0..200).map(|step| format!("step {step}")).collect();
+    let (_, progress, text) = invoke(json!({ "result": { "done": true }, "progress": messages })).await;
+    assert_eq!((progress, text.as_str()), (messages, ""));
     let (_, progress, _) = invoke(json!({ "result": {}, "progress": ["half way\r", "all the way\r\n"] })).await;
     assert_eq!(progress, ["half way", "all the way"]);
 }

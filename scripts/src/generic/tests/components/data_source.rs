@@ -7,9 +7,9 @@ use serde_json::{Value as Json, json};
 use super::super::{DATA_SOURCE, ProviderFixture, start_host, value};
 use super::{error_diagnostics, warning_diagnostics};
 
-async fn read(answer: Json) -> (ProviderFixture, Option<Value>, String) {
+async fn read(response: Json) -> (ProviderFixture, Option<Value>, String) {
     let stage = ProviderFixture::new().await;
-    stage.set_responses(&json!({ "read": answer }));
+    stage.set_responses(&json!({ "read": response }));
     let source = stage.host.data_source(DATA_SOURCE, "d").unwrap();
     let config = source.config(&stage.component_config(&json!({ "n": 1 }))).unwrap();
     let step = source.read(&config).await;
@@ -69,10 +69,10 @@ async fn handles_responses_that_crash_go_provider() {
 
 #[tokio::test]
 async fn tolerates_unexpected_notifications() {
-    let asks = r#"{"jsonrpc":"2.0","method":"log","params":{"a":1}}"#;
-    let tells = r#"{"jsonrpc":"2.0","method":"invokeProgress","params":{"message":"half way"}}"#;
-    let answers = r#"{"id":ID,"result":{"result":1}}"#;
-    let (_, state, text) = read(json!({ "raw": format!("{asks}\n{tells}\n{answers}") })).await;
+    let requested = r#"{"jsonrpc":"2.0","method":"log","params":{"a":1}}"#;
+    let message = r#"{"jsonrpc":"2.0","method":"invokeProgress","params":{"message":"half way"}}"#;
+    let responses = r#"{"id":ID,"result":{"result":1}}"#;
+    let (_, state, text) = read(json!({ "raw": format!("{requested}\n{message}\n{responses}") })).await;
     assert_eq!((text.as_str(), state.unwrap().attribute("result")), ("", Some(&Value::number(1))));
 }
 

@@ -9,10 +9,10 @@ use super::super::{FUNCTION, ProviderFixture, start_host, value};
 /// No permissions are needed to answer, but the script must not write down its calls.
 fn write_function_script(stage: &ProviderFixture) -> Value {
     let text = std::fs::read_to_string(stage.script_path()).unwrap();
-    let answers = r#"({ call: { result: { result: { function: params.function, got: params.arguments } } } })"#;
+    let responses = r#"({ call: { result: { result: { function: params.function, got: params.arguments } } } })"#;
     let text = text
         .replace("method !== \"health\"", "false")
-        .replace("let answers: any = {};", &format!("let answers: any = {answers};"));
+        .replace("let answers: any = {};", &format!("let answers: any = {responses};"));
     std::fs::write(stage.script_path(), text).unwrap();
     Value::string(stage.script_path().to_str().unwrap())
 }

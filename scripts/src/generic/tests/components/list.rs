@@ -74,7 +74,7 @@ async fn results_are_importable_by_identity() {
 #[tokio::test]
 async fn invalid_response_stops_listing() {
     let stage = ProviderFixture::new().await;
-    for (answer, message) in [
+    for (response, message) in [
         (json!({}), "did not return `objects`"),
         (json!({ "objects": {} }), "`objects` must be an array, not an object"),
         (json!({ "objects": [list_item("a"), 1] }), "`objects[1]` must be an object, not a number"),
@@ -85,9 +85,9 @@ async fn invalid_response_stops_listing() {
         (json!({ "objects": [], "cursor": 1 }), "which would cause an infinite loop"),
         (json!({ "objects": [], "diagnostics": error_diagnostics() }), "broken"),
     ] {
-        stage.set_responses(&json!({ "list": { "result": answer } }));
+        stage.set_responses(&json!({ "list": { "result": response } }));
         let (_, text) = list(&stage, false, 100).await;
-        assert!(text.contains(message), "{answer}: {text}");
+        assert!(text.contains(message), "{response}: {text}");
     }
     let not_found = json!({ "error": { "code": -32601, "message": "Method not found" } });
     stage.set_responses(&json!({ "list": not_found }));

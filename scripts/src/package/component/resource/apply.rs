@@ -44,21 +44,21 @@ impl TypedResource {
         }
         let (configured, stored) = (layout.to_fields(&config), private_data::load_fields(layout, &prior, private));
         let shown = layout.to_fields(&planned);
-        let generate = |comparer: Comparator<'_>, root: &SchemaNode<'_>| {
-            let planner = Planner { comparer, applies: true, trusts_nulls: false };
+        let generate = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
+            let planner = Planner { comparator, applies: true, trusts_nulls: false };
             let retried = is_retry.then(|| planner.plan(root, &shown, &stored, &configured));
-            with_generated_defaults(comparer, root, &stored, retried.as_ref().unwrap_or(&shown))
+            with_generated_defaults(comparator, root, &stored, retried.as_ref().unwrap_or(&shown))
         };
         let fields = self.component.evaluate(context, (&self.schema, &[&config, &prior]), generate).await?;
 
         let change = self.generic_change(context, [&config, &prior, &layout.with_fields(&planned, &fields)], private);
-        let left_out = change.left_out.clone();
+        let omitted = change.omitted.clone();
         let Outcome { state, mut diagnostics } = self.apply_generic(context, change, private).await;
         let Some(result) = state else { return Ok(Outcome { state: None, diagnostics }) };
 
         // From here on the object exists, so nothing may keep it out of the state.
         let method = if prior.is_null() { "create" } else { "update" };
-        self.check_response(&result, &left_out, method, &mut diagnostics);
+        self.check_response(&result, &omitted, method, &mut diagnostics);
         let object = self.with_builtin_attributes(planned, &result);
         let mut merged = self.merge_response(context, &config, &fields, &self.output_fields(&result), true).await;
         if !diagnostics.has_errors() {
@@ -78,15 +78,15 @@ impl TypedResource {
                 )),
             }
         }
-        let restore = |comparer: Comparator<'_>, root: &SchemaNode<'_>| {
-            restore_unreadable_values(comparer, root, &stored, &merged.fields)
+        let restore = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
+            restore_unreadable_values(comparator, root, &stored, &merged.fields)
         };
         let restored = self
             .evaluate_with_fallback(context, &[&config, &prior, &layout.with_fields(&config, &merged.fields)], restore)
             .await;
         let full = self.resolve_unknowns(&restored, &stored);
         let shown = visible_part(&layout.rules.root(), &shown, &full);
-        diagnostics.extend(private_data::store_omitted_props(private, &left_out).err());
+        diagnostics.extend(private_data::store_omitted_props(private, &omitted).err());
         diagnostics.extend(private_data::store_hidden_values(private, &shown, &full).err());
         Ok(Outcome { state: Some(layout.with_fields(&object, &shown)), diagnostics })
     }
@@ -132,11 +132,11 @@ impl TypedResource {
     }
 
     /// An invalid state fails a create. After an update it is a warning, so that an object can always be corrected.
-    fn check_response(&self, result: &Value, left_out: &OmittedProps, method: &str, diagnostics: &mut Diagnostics) {
+    fn check_response(&self, result: &Value, omitted: &OmittedProps, method: &str, diagnostics: &mut Diagnostics) {
         if !diagnostics.has_errors() {
             let note = if method == "create" { "\n\nThe object was stored without the invalid values." } else { "" };
             let error = diagnostics::mismatch_error(
-                &self.state_mismatches(result, left_out),
+                &self.state_mismatches(result, omitted),
                 &self.component.script.file,
                 method,
                 note,
@@ -157,16 +157,16 @@ impl TypedResource {
     ) -> MergedFields {
         let layout = &self.component.layout;
         let configured = layout.to_fields(config);
-        let merge = |comparer: Comparator<'_>, root: &SchemaNode<'_>| {
+        let merge = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
             let (mut mispredicted, mut unread) = (Vec::new(), Vec::new());
             let fields =
-                merge_outputs(comparer, root, [planned, &configured, returned], &mut |node, planned, returned| {
+                merge_outputs(comparator, root, [planned, &configured, returned], &mut |node, planned, returned| {
                     let is_open = !planned.is_wholly_known() || (node.shape.is_none() && planned.is_null());
                     let is_placeholder =
                         |returned: &Value| node.is_unreadable() && (!verify || returned.as_str() == Some(""));
                     match returned.filter(|returned| !returned.is_null() && !is_placeholder(returned)) {
                         Some(returned) if is_open => return returned.clone(),
-                        Some(returned) if verify && !comparer.equal(node, planned, returned) => {
+                        Some(returned) if verify && !comparator.equal(node, planned, returned) => {
                             mispredicted.push(node.path.clone());
                             return returned.clone();
                         }

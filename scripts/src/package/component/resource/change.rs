@@ -15,12 +15,12 @@ pub(super) struct GenericChange {
     pub prior: Value,
     pub planned: Value,
     /// The top-level props that stay the server's choice.
-    pub left_out: OmittedProps,
+    pub omitted: OmittedProps,
 }
 
 impl TypedResource {
     /// An object as the generic resource stores it.
-    pub(super) fn to_generic(&self, context: &Context, object: &Value, left_out: &OmittedProps) -> Value {
+    pub(super) fn to_generic(&self, context: &Context, object: &Value, omitted: &OmittedProps) -> Value {
         let layout = &self.component.layout;
         let marked = mark_sensitive(&self.schema.block, object);
         let version = match layout.tracks_write_only_props() {
@@ -28,7 +28,7 @@ impl TypedResource {
             false => Value::number(1),
         };
         let members = [
-            ("props", layout.script_props(&marked, left_out)),
+            ("props", layout.script_props(&marked, omitted)),
             ("state", layout.script_state(&marked)),
             ("sensitive_state", layout.script_sensitive_state(&marked)),
             (generic::WRITE_ONLY_VERSION, version),
@@ -43,13 +43,13 @@ impl TypedResource {
         context: &Context,
         object: &Value,
         private: &PrivateData,
-        left_out: &OmittedProps,
+        omitted: &OmittedProps,
     ) -> Value {
         let layout = &self.component.layout;
         self.to_generic(
             context,
             &layout.with_fields(object, &private_data::load_fields(layout, object, private)),
-            left_out,
+            omitted,
         )
     }
 
@@ -64,20 +64,20 @@ impl TypedResource {
         let (root, before) = (layout.rules.root(), private_data::load_omitted_props(private));
         let filled = generic::planned_defaults(private).apply_to(&Value::null(Type::Dynamic));
         let unfilled = layout.missing_props(&filled);
-        let mut left_out = layout.omitted_props(config);
-        left_out.retain(|name| {
+        let mut omitted = layout.omitted_props(config);
+        omitted.retain(|name| {
             let was_chosen = prior.is_null() || before.contains(name);
             !part(planned, name).is_wholly_known() || (was_chosen && unfilled.contains(name))
         });
         let configured = with_static_defaults(&root, &layout.to_fields(config));
-        let next = self.to_generic(context, planned, &left_out);
+        let next = self.to_generic(context, planned, &omitted);
         let settled = |object: Value| {
             let props = strip_pending_fields(&root, part(&object, "props"), part(&next, "props"), &configured);
             object.with_attribute("props", props)
         };
         let marked = mark_sensitive(&self.schema.block, config);
         let members = [
-            ("props", layout.script_props(&marked, &left_out)),
+            ("props", layout.script_props(&marked, &omitted)),
             ("write_only_props", layout.write_only_props(&marked)),
             (generic::DETECT_WRITE_ONLY_CHANGES, layout.change_detection_flag(config)),
         ];
@@ -85,10 +85,10 @@ impl TypedResource {
             config: self.component.script.build_input(context, &GENERIC_SCHEMA, members),
             prior: match prior.is_null() {
                 true => Value::null(GENERIC_SCHEMA.implied_type()),
-                false => settled(self.stored_to_generic(context, prior, private, &(&before & &left_out))),
+                false => settled(self.stored_to_generic(context, prior, private, &(&before & &omitted))),
             },
             planned: settled(next.clone()),
-            left_out,
+            omitted,
         }
     }
 }

@@ -17,9 +17,9 @@ pub(super) fn move_from_generic(resource: &TypedResource, request: Move<'_>) -> 
         .map_err(|reason| refused(format!("Failed to read the stored state: {reason}.")))?;
     let layout = &resource.component.layout;
     let mut reasons: Vec<String> = Vec::new();
-    for (member, value) in part(&generic, "props").as_entries().into_iter().flatten() {
-        if !value.is_null() && !layout.props.iter().any(|property| property.script == *member) {
-            reasons.push(format!("`props.{member}` has no matching attribute"));
+    for (field, value) in part(&generic, "props").as_entries().into_iter().flatten() {
+        if !value.is_null() && !layout.props.iter().any(|property| property.script == *field) {
+            reasons.push(format!("`props.{field}` has no matching attribute"));
         }
     }
     for property in layout.props.iter().filter(|property| property.is_required_in_config()) {
@@ -27,15 +27,15 @@ pub(super) fn move_from_generic(resource: &TypedResource, request: Move<'_>) -> 
             reasons.push(format!("`props.{}` is required but missing", property.script));
         }
     }
-    let left_out = layout.missing_props(part(&generic, "props"));
+    let omitted = layout.missing_props(part(&generic, "props"));
     // The first read supplies the outputs that are missing.
-    let mismatches = [resource.prop_mismatches(&generic), resource.state_mismatches(&generic, &left_out)].concat();
-    reasons.extend(mismatches.iter().filter(|mismatch| mismatch.found.is_some()).map(TypeMismatch::to_string));
+    let mismatches = [resource.prop_mismatches(&generic), resource.state_mismatches(&generic, &omitted)].concat();
+    reasons.extend(mismatches.iter().filter(|mismatch| mismatch.actual.is_some()).map(TypeMismatch::to_string));
     if !reasons.is_empty() {
         let list: String = reasons.iter().map(|reason| format!("\n  - {reason}.")).collect();
         return Err(refused(format!("The stored state does not match the schema of the target type:{list}")));
     }
-    private_data::store_omitted_props(request.private, &left_out)?;
+    private_data::store_omitted_props(request.private, &omitted)?;
     if let Ok(source) = PrivateData::decode(&request.source_private) {
         generic::copy_hashes(&source, request.private).map_err(|error| refused(error.to_string()))?;
     }
@@ -54,9 +54,9 @@ fn move_error(resource: &TypedResource, reason: &str) -> Diagnostic {
 
 /// Decodes a generic resource's state. Older versions and the Go provider may store different attributes.
 fn decode_state(stored: &Json) -> Result<Value, String> {
-    let Json::Object(members) = stored else { return Err("expected an object".to_owned()) };
+    let Json::Object(fields) = stored else { return Err("expected an object".to_owned()) };
     let schema = ScriptResource.schema();
-    let known: Map<String, Json> = members
+    let known: Map<String, Json> = fields
         .iter()
         .filter(|(name, _)| schema.block.attribute(name).is_some())
         .map(|(name, value)| (name.clone(), value.clone()))

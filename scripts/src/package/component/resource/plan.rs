@@ -41,8 +41,8 @@ impl TypedResource {
         }
         let base = if prior.is_null() { plan.planned().clone() } else { prior.clone() };
         let object = |fields: &Value| layout.planned_object(&base, &config, fields);
-        let (mut wanted, none) = (config.clone(), Value::null(Type::Dynamic));
-        let mut draft = self.draft_plan(context, plan, &wanted, &none).await?;
+        let (mut expected, none) = (config.clone(), Value::null(Type::Dynamic));
+        let mut draft = self.draft_plan(context, plan, &expected, &none).await?;
         let mut unchanged = object(&draft.unchanged);
         let mut props_change = !self.has_same_fields(&unchanged, &prior);
 
@@ -55,11 +55,11 @@ impl TypedResource {
         if response.keeps_props {
             // The script considers the configured props equal to the current ones.
             let kept = layout.props.iter().filter(|property| !part(&config, &property.terraform).is_null());
-            wanted = kept.fold(wanted, |config, property| match part(&prior, &property.terraform) {
+            expected = kept.fold(expected, |config, property| match part(&prior, &property.terraform) {
                 stored if stored.is_null() => config,
                 stored => config.with_attribute(property.terraform.clone(), stored.clone()),
             });
-            draft = self.draft_plan(context, plan, &wanted, &none).await?;
+            draft = self.draft_plan(context, plan, &expected, &none).await?;
             unchanged = object(&draft.unchanged);
             props_change = !self.has_same_fields(&unchanged, &prior);
         }
@@ -71,7 +71,7 @@ impl TypedResource {
                     && !generic::is_partially_created(&stored)
                     && let Ok(Some(remote)) = self.fetch_remote(context, &prior, &stored).await
                 {
-                    draft.applied = self.draft_plan(context, plan, &wanted, &remote).await?.confirmed;
+                    draft.applied = self.draft_plan(context, plan, &expected, &remote).await?.confirmed;
                 }
                 let filled = generic::planned_defaults(&plan.private).apply_to(&props);
                 object(
@@ -118,14 +118,14 @@ impl TypedResource {
         let layout = &self.component.layout;
         let (stored, fields) = (layout.to_fields(plan.prior()), layout.to_fields(config));
         let prior = private_data::load_fields(layout, plan.prior(), &plan.private);
-        let draft = |comparer: Comparator<'_>, root: &SchemaNode<'_>| {
-            let planner = Planner { comparer, applies: true, trusts_nulls: false };
-            let prior = with_fallback(comparer, root, &prior, &layout.to_fields(remote));
+        let draft = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
+            let planner = Planner { comparator, applies: true, trusts_nulls: false };
+            let prior = with_fallback(comparator, root, &prior, &layout.to_fields(remote));
             let applied = planner.plan(root, &stored, &prior, &fields);
             DraftPlan {
                 unchanged: Planner { applies: false, ..planner }.plan(root, &stored, &prior, &fields),
                 confirmed: Planner { trusts_nulls: true, ..planner }.plan(root, &stored, &prior, &fields),
-                full: with_preserved_values(comparer, root, &prior, &applied),
+                full: with_preserved_values(comparator, root, &prior, &applied),
                 applied,
             }
         };
@@ -165,11 +165,11 @@ impl TypedResource {
             return Err(error.into());
         }
         let fields = layout.to_fields(config);
-        let predict = |comparer: Comparator<'_>, root: &SchemaNode<'_>| {
-            let filled = merge_outputs(comparer, root, [planned, &fields, props], &mut |_, planned, filled| {
+        let predict = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
+            let filled = merge_outputs(comparator, root, [planned, &fields, props], &mut |_, planned, filled| {
                 filled.filter(|filled| !filled.is_null() && !planned.is_known()).unwrap_or(planned).clone()
             });
-            let known = merge_outputs(comparer, root, [&filled, &fields, &state], &mut |_, planned, known| {
+            let known = merge_outputs(comparator, root, [&filled, &fields, &state], &mut |_, planned, known| {
                 known.unwrap_or(planned).clone()
             });
             visible_part(root, planned, &known)

@@ -17,13 +17,13 @@ pub(super) fn load_omitted_props(private: &PrivateData) -> OmittedProps {
     private.get(OMITTED_PROPS_KEY).ok().flatten().unwrap_or_default()
 }
 
-pub(super) fn store_omitted_props(private: &mut PrivateData, left_out: &OmittedProps) -> Result<(), Diagnostic> {
+pub(super) fn store_omitted_props(private: &mut PrivateData, omitted: &OmittedProps) -> Result<(), Diagnostic> {
     private.remove(OMITTED_PROPS_KEY);
-    if left_out.is_empty() {
+    if omitted.is_empty() {
         return Ok(());
     }
     private
-        .set(OMITTED_PROPS_KEY, left_out)
+        .set(OMITTED_PROPS_KEY, omitted)
         .map_err(|error| Diagnostic::error("Failed to store private data", error.to_string()))
 }
 

@@ -22,8 +22,8 @@ impl TypedResource {
     pub(super) async fn refresh(&self, context: &Context, request: Read<'_>) -> Result<Outcome, Diagnostics> {
         let Read { state, private } = request;
         let (layout, none) = (&self.component.layout, Value::null(Type::Dynamic));
-        let (is_imported, left_out) = (generic::is_imported(private), private_data::load_omitted_props(private));
-        let mut object = self.stored_to_generic(context, &state, private, &left_out);
+        let (is_imported, omitted) = (generic::is_imported(private), private_data::load_omitted_props(private));
+        let mut object = self.stored_to_generic(context, &state, private, &omitted);
         if is_imported {
             // Only the ID is known.
             for name in ["props", "state", "sensitive_state"] {
@@ -39,8 +39,8 @@ impl TypedResource {
         if was_skipped && !is_imported {
             return Ok(Outcome { state: Some(state), diagnostics });
         }
-        let left_out = if is_imported { layout.missing_props(part(&found, "props")) } else { left_out };
-        let mismatches = [self.prop_mismatches(&found), self.state_mismatches(&found, &left_out)].concat();
+        let omitted = if is_imported { layout.missing_props(part(&found, "props")) } else { omitted };
+        let mismatches = [self.prop_mismatches(&found), self.state_mismatches(&found, &omitted)].concat();
         diagnostics.extend(
             diagnostics::mismatch_error(&mismatches, &self.component.script.file, "read", "").map(into_warning),
         );
@@ -48,9 +48,9 @@ impl TypedResource {
 
         let known = if is_imported { &none } else { &state };
         let prior = private_data::load_fields(layout, known, private);
-        let merge = |comparer: Comparator<'_>, root: &SchemaNode<'_>| {
-            let remote = self.remote_fields(comparer, &found, &left_out);
-            (merge_remote(comparer, root, &prior, &remote), find_reset_props(comparer, root, &prior, &remote))
+        let merge = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
+            let remote = self.remote_fields(comparator, &found, &omitted);
+            (merge_remote(comparator, root, &prior, &remote), find_reset_props(comparator, root, &prior, &remote))
         };
         let (full, reset) = self
             .component
@@ -58,7 +58,7 @@ impl TypedResource {
             .await?;
         diagnostics.extend(diagnostics::reset_to_default_warning(&reset, &self.component.script.file));
         let shown = visible_part(&layout.rules.root(), &layout.to_fields(known), &full);
-        private_data::store_omitted_props(private, &left_out)?;
+        private_data::store_omitted_props(private, &omitted)?;
         private_data::store_hidden_values(private, &shown, &full)?;
         let object = self.with_builtin_attributes(layout.with_fields(&state, &shown), &found);
         // Drop the marks that were only added for redaction.
@@ -82,16 +82,16 @@ impl TypedResource {
     }
 
     /// The props and outputs of a generic object. The state decides the props that the server chose.
-    fn remote_fields(&self, comparer: Comparator<'_>, generic: &Value, left_out: &OmittedProps) -> Value {
+    fn remote_fields(&self, comparator: Comparator<'_>, generic: &Value, omitted: &OmittedProps) -> Value {
         let (layout, outputs) = (&self.component.layout, self.output_fields(generic));
         let props = layout
             .props
             .iter()
-            .filter(|property| layout.is_configured(property, left_out) || part(&outputs, &property.script).is_null());
+            .filter(|property| layout.is_configured(property, omitted) || part(&outputs, &property.script).is_null());
         let props = props.filter_map(|property| {
             Some((Arc::clone(&property.script), part(generic, "props").attribute(&property.script)?.clone()))
         });
-        with_fallback(comparer, &layout.rules.root(), &Value::object(props), &outputs)
+        with_fallback(comparator, &layout.rules.root(), &Value::object(props), &outputs)
     }
 
     /// The declared fields of a generic object's state and sensitive state.
@@ -105,18 +105,18 @@ impl TypedResource {
 
     /// The attributes of a generic object that has no stored counterpart.
     pub(super) fn convert_generic_object(&self, generic: &Value) -> Value {
-        let (layout, comparer) = (&self.component.layout, Comparator { functions: &FunctionCache::default() });
-        let remote = self.remote_fields(comparer, generic, &OmittedProps::new());
-        let fields = merge_remote(comparer, &layout.rules.root(), &Value::null(Type::Dynamic), &remote);
+        let (layout, comparator) = (&self.component.layout, Comparator { functions: &FunctionCache::default() });
+        let remote = self.remote_fields(comparator, generic, &OmittedProps::new());
+        let fields = merge_remote(comparator, &layout.rules.root(), &Value::null(Type::Dynamic), &remote);
         self.with_builtin_attributes(layout.with_fields(&empty_block(&self.schema.block), &fields), generic)
     }
 
     /// The attributes of a listed object, and its values that do not match the schema.
     pub(crate) fn convert_list_item(&self, generic: &Value) -> (Value, Vec<TypeMismatch>) {
-        let left_out = self.component.layout.missing_props(part(generic, "props"));
+        let omitted = self.component.layout.missing_props(part(generic, "props"));
         (
             self.convert_generic_object(generic),
-            [self.prop_mismatches(generic), self.state_mismatches(generic, &left_out)].concat(),
+            [self.prop_mismatches(generic), self.state_mismatches(generic, &omitted)].concat(),
         )
     }
 
@@ -131,9 +131,9 @@ impl TypedResource {
         mismatches
     }
 
-    pub(super) fn state_mismatches(&self, generic: &Value, left_out: &OmittedProps) -> Vec<TypeMismatch> {
+    pub(super) fn state_mismatches(&self, generic: &Value, omitted: &OmittedProps) -> Vec<TypeMismatch> {
         let states = [part(generic, "state"), part(generic, "sensitive_state")];
-        self.component.layout.with_outputs(Value::null(Type::Dynamic), states, left_out, OnMissing::Report).1
+        self.component.layout.with_outputs(Value::null(Type::Dynamic), states, omitted, OnMissing::Report).1
     }
 
     /// Warns about fields of the state that no attribute holds.

@@ -22,8 +22,8 @@ impl TypedResource {
         let prior = planned_defaults(stored).apply_to(&private_data::load_fields(layout, plan.prior(), stored));
         let next = planned_defaults(&plan.private).apply_to(&layout.to_fields(config));
         let assuming = async |fallback: &Value| {
-            let replacements = |comparer: Comparator<'_>, root: &SchemaNode<'_>| {
-                comparer.replace_paths(root, &with_fallback(comparer, root, &prior, fallback), &next)
+            let replacements = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
+                comparator.replace_paths(root, &with_fallback(comparator, root, &prior, fallback), &next)
             };
             let objects = [config, plan.prior(), &layout.with_fields(config, fallback)];
             self.component.evaluate(context, (&self.schema, &objects), replacements).await

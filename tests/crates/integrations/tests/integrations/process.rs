@@ -71,7 +71,7 @@ async fn startup_failure_disables_and_reports_once() {
     let mut silent =
         FakeIntegration::new(json!({"initialize": {"silent": true, "stderr": "loading"}})).with_timeout(1500);
     silent.limits.start = Duration::from_millis(100);
-    let mut told = Vec::new();
+    let mut messages = Vec::new();
     for fake in [
         FakeIntegration::new(json!({"initialize": {"result": version}})),
         absent,
@@ -82,7 +82,7 @@ async fn startup_failure_disables_and_reports_once() {
     ] {
         let client = fake.client();
         let failure = client.wants(Hook::PrePlan, None, None).await.unwrap_err();
-        told.push(failure.to_string());
+        messages.push(failure.to_string());
         let because = Arc::new(failure);
         assert_eq!(call_pre_plan(&client).await, Err(Failure::Disabled { because: Arc::clone(&because) }));
         assert_eq!(client.wants(Hook::PreApply, None, None).await, Err(Failure::Disabled { because }));
@@ -91,7 +91,7 @@ async fn startup_failure_disables_and_reports_once() {
         }
         assert!(fake.process_ids().len() <= 1, "it is not started again");
     }
-    insta::assert_snapshot!(told.join("\n"));
+    insta::assert_snapshot!(messages.join("\n"));
 }
 
 #[tokio::test]
@@ -196,9 +196,9 @@ async fn discards_late_response() {
 /// Stray output before the `initialize` response is reported whether it precedes or follows the request.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn reports_stray_output_before_initialize() {
-    let answers = format!("echo ready; read a; echo '{INITIALIZE_RESPONSE}'; exec cat > /dev/null");
+    let responses = format!("echo ready; read a; echo '{INITIALIZE_RESPONSE}'; exec cat > /dev/null");
     for script in
-        ["echo ready; exec cat > /dev/null", "read a; echo ready; exec cat > /dev/null", "echo ready", &answers]
+        ["echo ready; exec cat > /dev/null", "read a; echo ready; exec cat > /dev/null", "echo ready", &responses]
     {
         for round in 0..10 {
             let mut fake = FakeIntegration::new(json!({})).with_timeout(300);
@@ -220,16 +220,16 @@ async fn repeated_timeouts_disable_soft_integration() {
     for expected in [&late, &late] {
         assert_eq!(call_pre_plan(&client).await.as_ref(), Err(expected));
     }
-    let told = call_pre_plan(&client).await.unwrap_err();
-    assert!(told.is_lasting());
+    let reported = call_pre_plan(&client).await.unwrap_err();
+    assert!(reported.is_lasting());
     assert_eq!(
-        told.to_string(),
+        reported.to_string(),
         "the integration is disabled for the rest of this run: 2 consecutive calls timed out after 0.1s each\n\
          hint: increase the integration's `timeout` or `give_up_after`"
     );
-    assert_eq!(client.call(Hook::PreApply, &hook_params()).await.unwrap_err(), told, "at no hook");
-    let asked = fake.called_methods().iter().filter(|method| *method == "pre_plan_resource").count();
-    assert_eq!((asked, fake.process_ids().len()), (2, 1));
+    assert_eq!(client.call(Hook::PreApply, &hook_params()).await.unwrap_err(), reported, "at no hook");
+    let request_count = fake.called_methods().iter().filter(|method| *method == "pre_plan_resource").count();
+    assert_eq!((request_count, fake.process_ids().len()), (2, 1));
     assert!(is_group_alive(fake.process_ids()[0]));
     client.shutdown(ShutdownReason::Complete).await;
     assert_eq!(fake.called_methods().last().unwrap(), "shutdown", "it is told that it is over, as any other");
@@ -247,8 +247,8 @@ async fn repeated_timeouts_disable_soft_integration() {
         let client = fake.client();
         client.start().await.unwrap();
         for _ in 0..4 {
-            let answered = call_pre_plan(&client).await;
-            assert!(matches!(answered, Ok(_) | Err(Failure::Timeout { .. })), "{answered:?}");
+            let response = call_pre_plan(&client).await;
+            assert!(matches!(response, Ok(_) | Err(Failure::Timeout { .. })), "{response:?}");
         }
     }
 }
@@ -323,7 +323,7 @@ async fn restart_respects_call_timeout() {
 
 #[tokio::test]
 async fn invalid_response_fails_only_current_call() {
-    let mut told = Vec::new();
+    let mut messages = Vec::new();
     for step in [
         json!({"line": "[{\"id\":$id,\"result\":{\"status\":\"pass\"}}]"}),
         json!({"line": "{\"id\":$id,"}),
@@ -338,11 +338,11 @@ async fn invalid_response_fails_only_current_call() {
     ] {
         let fake = FakeIntegration::new(json!({"pre_plan_resource": [step, {}]}));
         let client = fake.client();
-        told.push(call_pre_plan(&client).await.unwrap_err().to_string());
+        messages.push(call_pre_plan(&client).await.unwrap_err().to_string());
         assert_eq!(call_pre_plan(&client).await, Ok(Status::Pass), "the same process goes on");
         assert_eq!(fake.process_ids().len(), 1);
     }
-    insta::assert_snapshot!(told.join("\n"));
+    insta::assert_snapshot!(messages.join("\n"));
 }
 
 #[tokio::test]
@@ -500,12 +500,12 @@ fn random_line(seed: &mut u64) -> Vec<u8> {
 
 #[tokio::test]
 async fn survives_random_output() {
-    let folder = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let mut seed = 88_172_645_463_325_252;
     for round in 0..10 {
         let mut text: Vec<u8> = (0..60).flat_map(|_| [random_line(&mut seed), b"\n".to_vec()].concat()).collect();
         text.retain(|byte| *byte != 0 || round % 2 == 0);
-        let file = folder.path().join(format!("{round}"));
+        let file = dir.path().join(format!("{round}"));
         std::fs::write(&file, text).unwrap();
         let mut fake = FakeIntegration::new(json!({})).with_timeout(300);
         let script =
@@ -555,9 +555,9 @@ async fn sequential_calls_are_fast() {
     let params: Arc<str> = format!("{{\"x\":\"{}\"}}", "x".repeat(2000)).into();
     let mut times = Vec::new();
     for _ in 0..1000 {
-        let began = std::time::Instant::now();
+        let started = std::time::Instant::now();
         client.call(Hook::PrePlan, &params).await.unwrap();
-        times.push(began.elapsed());
+        times.push(started.elapsed());
     }
     times.sort_unstable();
     // How long is shown by `cargo xtask bench integrations`; here only that nothing waits for a clock.

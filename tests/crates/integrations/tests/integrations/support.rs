@@ -9,7 +9,7 @@ use std::time::Duration;
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_integrations::Hook;
 use denobridge_integrations::configuration::{Integration, Program};
-use denobridge_integrations::process::{Client, Launched, Launcher, Limits, ProcessGroup};
+use denobridge_integrations::process::{Client, LaunchedProcess, Launcher, Limits, ProcessGroup};
 use denobridge_integrations::protocol::{
     Host, HostKind, Initialize, Operation, PROTOCOL_VERSION, Phase, Provider, Run, Stage,
 };
@@ -22,7 +22,7 @@ pub(crate) const FAKE_PROGRAM: &str = env!("CARGO_BIN_EXE_fake-integration");
 
 /// A fake integration with a folder of its own.
 pub(crate) struct FakeIntegration {
-    folder: tempfile::TempDir,
+    dir: tempfile::TempDir,
     pub log: Arc<CapturedLog>,
     pub integration: Integration,
     pub limits: Limits,
@@ -31,13 +31,13 @@ pub(crate) struct FakeIntegration {
 impl FakeIntegration {
     /// One that behaves so (see `src/main.rs`), with a time limit that no test should reach.
     pub(crate) fn new(on: Json) -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        let record = folder.path().join("record");
+        let dir = tempfile::tempdir().unwrap();
+        let record = dir.path().join("record");
         let behaviour = json!({"record": record, "on": on});
         let command = vec![FAKE_PROGRAM.to_owned(), behaviour.to_string()];
-        let integration = test_integration(Program::Command(command), folder.path());
+        let integration = test_integration(Program::Command(command), dir.path());
         let limits = Limits { start: Duration::from_secs(30), grace: Duration::from_secs(30), ..Limits::default() };
-        Self { folder, log: Arc::default(), integration, limits }
+        Self { dir, log: Arc::default(), integration, limits }
     }
 
     /// With this time limit for its calls.
@@ -58,7 +58,7 @@ impl FakeIntegration {
     }
 
     pub(crate) fn record_path(&self) -> PathBuf {
-        self.folder.path().join("record")
+        self.dir.path().join("record")
     }
 
     /// What its processes have read, with a line for the start of each.
@@ -96,9 +96,9 @@ pub(crate) async fn wait_until(what: &str, is_true: impl Fn() -> bool) {
     panic!("not after a minute: {what}");
 }
 
-pub(crate) fn test_integration(program: Program, directory: &Path) -> Integration {
+pub(crate) fn test_integration(program: Program, dir: &Path) -> Integration {
     let settings = Map::from_iter([("strict".to_owned(), Json::Bool(true))]);
-    Integration { timeout: Duration::from_secs(30), settings, ..Integration::new("fake", program, directory) }
+    Integration { timeout: Duration::from_secs(30), settings, ..Integration::new("fake", program, dir) }
 }
 
 pub(crate) fn initialize_params() -> Initialize {
@@ -127,7 +127,7 @@ pub(crate) fn initialize_params() -> Initialize {
 pub(crate) struct TestLauncher;
 
 impl Launcher for TestLauncher {
-    fn launch(&self, integration: Arc<Integration>) -> BoxFuture<'static, io::Result<Launched>> {
+    fn launch(&self, integration: Arc<Integration>) -> BoxFuture<'static, io::Result<LaunchedProcess>> {
         Box::pin(async move {
             let Program::Command(words) = &integration.program else { return Err(io::Error::other("no program")) };
             let mut command = tokio::process::Command::new(&words[0]);
@@ -135,7 +135,7 @@ impl Launcher for TestLauncher {
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
             let child = command.spawn()?;
             let group = TestProcessGroup(Pid::from_raw(i32::try_from(child.id().unwrap()).unwrap()));
-            Ok(Launched { child, group: Box::new(group) })
+            Ok(LaunchedProcess { child, group: Box::new(group) })
         })
     }
 }

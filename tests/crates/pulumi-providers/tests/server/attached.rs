@@ -122,8 +122,8 @@ async fn open_token(
     client.configure(ConfigureRequest { args, ..ConfigureRequest::default() }).await.expect("configures");
     let args = Some(json_to_struct(json!({ "ownerName": owner })));
     let request = InvokeRequest { tok: "kinds:index:openToken".to_owned(), args, ..InvokeRequest::default() };
-    let answer = client.invoke(request).await.expect("opens").into_inner();
-    assert!(answer.failures.is_empty(), "{:?}", answer.failures);
+    let response = client.invoke(request).await.expect("opens").into_inner();
+    assert!(response.failures.is_empty(), "{:?}", response.failures);
     client
 }
 

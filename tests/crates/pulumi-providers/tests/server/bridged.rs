@@ -35,8 +35,8 @@ impl BridgedServer {
 
     pub(crate) async fn check_with(&mut self, request: CheckRequest) -> (Json, Vec<(String, String)>) {
         let request = CheckRequest { urn: self.urn.clone(), ..request };
-        let answer = self.server.client.check(request).await.expect("checks").into_inner();
-        (struct_to_json(&answer.inputs.expect("inputs")), failure_pairs(answer.failures))
+        let response = self.server.client.check(request).await.expect("checks").into_inner();
+        (struct_to_json(&response.inputs.expect("inputs")), failure_pairs(response.failures))
     }
 
     pub(crate) async fn check(&mut self, news: Json) -> (Json, Vec<(String, String)>) {
@@ -51,8 +51,8 @@ impl BridgedServer {
     pub(crate) async fn check_config(&mut self, provider: &str, news: Json) -> (Json, Vec<(String, String)>) {
         let request =
             CheckRequest { urn: provider_urn(provider), news: Some(json_to_struct(news)), ..Default::default() };
-        let answer = self.server.client.check_config(request).await.expect("checks").into_inner();
-        (struct_to_json(&answer.inputs.expect("inputs")), failure_pairs(answer.failures))
+        let response = self.server.client.check_config(request).await.expect("checks").into_inner();
+        (struct_to_json(&response.inputs.expect("inputs")), failure_pairs(response.failures))
     }
 
     pub(crate) async fn configure(&mut self, args: Json) {
@@ -107,7 +107,7 @@ impl BridgedServer {
             timeout,
             ..Default::default()
         };
-        self.server.client.update(request).await.map(|answer| answer.into_inner().properties.expect("outputs"))
+        self.server.client.update(request).await.map(|response| response.into_inner().properties.expect("outputs"))
     }
 
     pub(crate) async fn read(&mut self, id: &str, properties: Option<Struct>, inputs: Option<Json>) -> ReadResponse {

@@ -166,12 +166,12 @@ async fn reports_invalid_settings_at_their_source() {
     );
     let (_, failures) = acme.check_config("explicit", json!({})).await;
     assert_eq!(failures[0].1, "missing required configuration value; pass it to the provider's constructor");
-    for (provider, place) in [
+    for (provider, location) in [
         ("default_1_2_3", "see `pulumi config get acme:endPoint`"),
         ("explicit", "argument `endPoint` of provider \"explicit\""),
     ] {
         let (_, failures) = acme.check_config(provider, json!({ "endPoint": "bad" })).await;
-        let reason = format!("Bad endpoint: \"endPoint\" must be an address ({place})");
+        let reason = format!("Bad endpoint: \"endPoint\" must be an address ({location})");
         assert_eq!(failures, [("endPoint".to_owned(), reason)]);
     }
     let (_, failures) = acme.check_config("default", json!({ "endPoint": "e", "credentials": "{" })).await;

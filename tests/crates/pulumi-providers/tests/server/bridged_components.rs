@@ -6,23 +6,23 @@ use serde_json::{Value as Json, json};
 use crate::bridged::BridgedServer;
 use crate::support::{secret, struct_to_json, without_meta};
 
-fn invoke_result(answer: InvokeResponse) -> Json {
-    struct_to_json(&answer.r#return.expect("result"))
+fn invoke_result(response: InvokeResponse) -> Json {
+    struct_to_json(&response.r#return.expect("result"))
 }
 
 #[tokio::test]
 async fn ephemeral_results_are_secret() {
     let mut acme = BridgedServer::start_default().await;
-    let answer = acme.invoke("openLogin:openLogin", json!({ "userName": "me" }), false).await.expect("answers");
-    assert_eq!(invoke_result(answer), json!({ "userName": "me", "passPhrase": secret(json!("canary")) }));
+    let response = acme.invoke("openLogin:openLogin", json!({ "userName": "me" }), false).await.expect("answers");
+    assert_eq!(invoke_result(response), json!({ "userName": "me", "passPhrase": secret(json!("canary")) }));
 }
 
 #[tokio::test]
 async fn list_supports_limit_and_full_objects() {
     let mut acme = BridgedServer::start_default().await;
     let identity = json!({ "zoneName": "z", "key": "k" });
-    let answer = acme.invoke("listRecord:listRecord", json!({ "limit": 1 }), false).await.expect("answers");
-    assert_eq!(invoke_result(answer), json!({ "results": [{ "displayName": "record 1", "identity": identity }] }));
+    let response = acme.invoke("listRecord:listRecord", json!({ "limit": 1 }), false).await.expect("answers");
+    assert_eq!(invoke_result(response), json!({ "results": [{ "displayName": "record 1", "identity": identity }] }));
     let whole = json!({ "limit": 2, "includeResource": true, "zoneName": "z" });
     let found = invoke_result(acme.invoke("listRecord:listRecord", whole, false).await.expect("answers"));
     assert_eq!(found["results"][1]["resource"], json!({ "recordId": 2, "key": "k" }));
@@ -56,11 +56,11 @@ async fn invokes_functions_and_data_sources() {
     let zone = struct_to_json(&zone.r#return.expect("result"));
     assert_eq!(zone, json!({ "zoneName": "z", "records": ["a", "b"], "apiKey": secret(json!("canary")) }));
     assert_eq!(acme.server.wait_for_log("Deprecated").await.message, "Deprecated: use another (property `zoneName`)");
-    let answer = acme
+    let response = acme
         .invoke("join:join", json!({ "first": "a", "rest": ["b", 1, { "c": true }] }), false)
         .await
         .expect("answers");
-    assert_eq!(invoke_result(answer), json!({ "result": "a/b/?/?" }));
+    assert_eq!(invoke_result(response), json!({ "result": "a/b/?/?" }));
     // Parameters that share a name, or have none, are told apart by their place.
     let twins = json!({ "x": "1", "x2": "2", "arg3": "3" });
     assert_eq!(

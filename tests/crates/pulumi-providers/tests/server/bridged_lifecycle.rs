@@ -89,8 +89,8 @@ async fn replacement_plans_without_prior_state() {
     );
     assert!(!diff.delete_before_replace, "another name clashes with nothing");
     server.create_with(new, true, 0.0).await.expect("previews");
-    let asked = server.acme.last_request("plan");
-    assert_eq!((&asked.prior, &asked.planned["serial"], asked.private.len()), (&Json::Null, &Json::Null, 0));
+    let request = server.acme.last_request("plan");
+    assert_eq!((&request.prior, &request.planned["serial"], request.private.len()), (&Json::Null, &Json::Null, 0));
 }
 
 #[tokio::test]
@@ -149,18 +149,18 @@ async fn custom_timeout_applies_to_one_operation() {
     let mut server = BridgedServer::start_default().await;
     let outputs =
         server.create_with(json!({ "name": "a" }), false, 90.0).await.expect("creates").properties.expect("outputs");
-    let asked = server.acme.last_request("apply");
+    let request = server.acme.last_request("apply");
     let limits = json!({ "create": "90s", "read": null, "update": null, "delete": null });
-    assert_eq!((&asked.config["timeouts"], &asked.planned["timeouts"]), (&limits, &limits));
+    assert_eq!((&request.config["timeouts"], &request.planned["timeouts"]), (&limits, &limits));
     assert!(!without_meta(&outputs).to_string().contains("90s"), "{outputs:?}");
     let preview = server.create_with(json!({ "name": "a" }), true, 90.0).await.expect("previews").properties;
     assert!(!struct_to_json(&preview.expect("outputs")).as_object().expect("object").contains_key("timeouts"));
     // What the program says stays, and counts.
-    let said = json!({ "name": "a", "timeouts": { "update": "5m" } });
-    let updated = server.update(&outputs, said.clone(), &[], 90.0).await.expect("updates");
+    let reported = json!({ "name": "a", "timeouts": { "update": "5m" } });
+    let updated = server.update(&outputs, reported.clone(), &[], 90.0).await.expect("updates");
     assert_eq!(server.acme.last_request("apply").config["timeouts"]["update"], "5m");
-    assert_eq!(struct_to_json(&updated)["timeouts"], said["timeouts"]);
-    assert_eq!(server.diff(&updated, said.clone(), said, &[]).await.changes(), DiffChanges::DiffNone);
+    assert_eq!(struct_to_json(&updated)["timeouts"], reported["timeouts"]);
+    assert_eq!(server.diff(&updated, reported.clone(), reported, &[]).await.changes(), DiffChanges::DiffNone);
     server.delete(updated, 1.5).await;
     let timeouts = server.acme.last_request("apply").prior["timeouts"].clone();
     assert_eq!((&timeouts["delete"], &timeouts["update"]), (&json!("1500ms"), &json!("5m")));
@@ -171,19 +171,19 @@ async fn partial_failure_keeps_state_and_redacts_secrets() {
     let mut server = BridgedServer::start_default().await;
     let inputs = json!({ "name": "a", "note": "partial", "password": secret(json!("canary")) });
     let failure = server.create_with(inputs.clone(), false, 0.0).await.expect_err("fails");
-    let kept: ErrorResourceInitFailed = error_detail(&failure);
-    assert_eq!(kept.id, "i-1");
-    assert_eq!(kept.reasons, ["provider acme: Half done: (sensitive) and (sensitive) do not work"]);
+    let partial: ErrorResourceInitFailed = error_detail(&failure);
+    assert_eq!(partial.id, "i-1");
+    assert_eq!(partial.reasons, ["provider acme: Half done: (sensitive) and (sensitive) do not work"]);
     assert!(!failure.message().contains("canary"), "{}", failure.message());
-    let outputs = kept.properties.expect("outputs");
+    let outputs = partial.properties.expect("outputs");
     assert_eq!(struct_to_json(&outputs)["password"], secret(json!("canary")));
     assert_eq!(server.server.wait_for_log("sent").await.message, "[acme] sent (sensitive)");
     assert_eq!(server.server.wait_for_log("sending").await.message, "sending (sensitive)");
     // The process remembers: another resource's error may quote it too.
     let failure = server.create_with(json!({ "name": "b", "note": "fail", "password": "canary" }), false, 0.0).await;
     assert!(failure.expect_err("fails").message().ends_with("the API was called with \"(sensitive)\""));
-    let said = json!({ "name": "a", "note": "twice" });
-    let failure = server.update(&outputs, said, &[], 0.0).await.expect_err("fails");
+    let reported = json!({ "name": "a", "note": "twice" });
+    let failure = server.update(&outputs, reported, &[], 0.0).await.expect_err("fails");
     assert_eq!(failure.message(), "provider acme: update of \"t\" failed: Same: again");
 }
 
@@ -204,8 +204,8 @@ async fn write_only_values_stay_in_inputs() {
     let (inputs, failures) = server.check(json!({ "name": "a", "keyWo": "canary", "keyWoVersion": 1 })).await;
     assert_eq!((failures, &inputs["keyWo"]), (vec![], &secret(json!("canary"))));
     let outputs = server.create(inputs.clone()).await;
-    let asked = server.acme.last_request("apply");
-    assert_eq!((&asked.config["key_wo"], &asked.planned["key_wo"]), (&json!("canary"), &Json::Null));
+    let request = server.acme.last_request("apply");
+    assert_eq!((&request.config["key_wo"], &request.planned["key_wo"]), (&json!("canary"), &Json::Null));
     assert!(!struct_to_json(&outputs).to_string().contains("canary"), "{outputs:?}");
     let mut news = inputs.clone();
     news["keyWo"] = secret(json!("other"));
@@ -288,7 +288,7 @@ async fn stores_and_resends_identities() {
         (record.acme.identities.take(), refreshed.properties.as_ref()),
         (vec![("read", identity.clone())], Some(&outputs))
     );
-    for (broken, said) in [
+    for (broken, message) in [
         (json!({ "identity": { "key": [] } }), "failed to decode the resource identity in the stored state"),
         (
             json!({ "identity_schema_version": "9" }),
@@ -296,7 +296,7 @@ async fn stores_and_resends_identities() {
         ),
     ] {
         let failure = record.update(&with(&outputs, broken), inputs.clone(), &[], 0.0).await.expect_err("refuses");
-        assert!(failure.message().contains(said), "{}", failure.message());
+        assert!(failure.message().contains(message), "{}", failure.message());
     }
     record.acme.identities.take();
     record.delete(outputs.clone(), 0.0).await;

@@ -17,18 +17,18 @@ fn terraform_config_request(package: &str) -> CallRequest {
     CallRequest { tok: format!("pulumi:providers:{package}/terraformConfig"), ..CallRequest::default() }
 }
 
-async fn parameterize(foreign: &mut BridgedServer) {
+async fn parameterize(server: &mut BridgedServer) {
     let parameters = Some(Parameters::Args(ParametersArgs::default()));
-    foreign.server.client.parameterize(ParameterizeRequest { parameters }).await.expect("is the package");
+    server.server.client.parameterize(ParameterizeRequest { parameters }).await.expect("is the package");
 }
 
 #[tokio::test]
 async fn exposes_config_with_terraform_names() {
-    let mut foreign = BridgedServer::start_default().await;
-    let error = foreign.server.client.call(terraform_config_request("acme")).await.unwrap_err();
+    let mut server = BridgedServer::start_default().await;
+    let error = server.server.client.call(terraform_config_request("acme")).await.unwrap_err();
     assert_eq!(error.message(), "provider acme is not configured");
-    foreign.configure(json!({"endPoint": "e", "credentials": {"innerText": "t"}, "apiKey": secret(json!("k"))})).await;
-    let answer = foreign.server.client.call(terraform_config_request("acme")).await.expect("answers").into_inner();
+    server.configure(json!({"endPoint": "e", "credentials": {"innerText": "t"}, "apiKey": secret(json!("k"))})).await;
+    let response = server.server.client.call(terraform_config_request("acme")).await.expect("answers").into_inner();
     let expected = json!({"result": {
         "end_point": secret(json!("e")),
         "name": secret(Json::Null),
@@ -36,16 +36,16 @@ async fn exposes_config_with_terraform_names() {
         "api_key": secret(json!("k")),
         "vault": secret(json!([])),
     }});
-    assert_eq!(struct_to_json(&answer.r#return.expect("a result")), expected);
+    assert_eq!(struct_to_json(&response.r#return.expect("a result")), expected);
     let unknown = CallRequest { tok: "acme:index/server:Server/reboot".to_owned(), ..CallRequest::default() };
-    assert_eq!(foreign.server.client.call(unknown).await.unwrap_err().code(), Code::Unimplemented);
+    assert_eq!(server.server.client.call(unknown).await.unwrap_err().code(), Code::Unimplemented);
 }
 
 #[tokio::test]
 async fn withholds_unknown_config() {
-    let mut foreign = BridgedServer::start_default().await;
-    foreign.configure(json!({"endPoint": UNKNOWN_SENTINEL})).await;
-    let error = foreign.server.client.call(terraform_config_request("acme")).await.unwrap_err();
+    let mut server = BridgedServer::start_default().await;
+    server.configure(json!({"endPoint": UNKNOWN_SENTINEL})).await;
+    let error = server.server.client.call(terraform_config_request("acme")).await.unwrap_err();
     let expected =
         "cannot call terraformConfig on provider acme: some configuration values are unknown until `pulumi up`";
     assert_eq!(error.message(), expected);
@@ -53,19 +53,19 @@ async fn withholds_unknown_config() {
 
 #[tokio::test]
 async fn provides_mappings_for_pulumi_convert() {
-    let mut foreign = BridgedServer::start_default().await;
-    let question = GetMappingsRequest { key: "terraform".to_owned() };
-    assert_eq!(foreign.server.client.get_mappings(question.clone()).await.unwrap_err().code(), Code::Unimplemented);
-    parameterize(&mut foreign).await;
-    let known = foreign.server.client.get_mappings(question).await.expect("answers").into_inner();
+    let mut bridged = BridgedServer::start_default().await;
+    let request = GetMappingsRequest { key: "terraform".to_owned() };
+    assert_eq!(bridged.server.client.get_mappings(request.clone()).await.unwrap_err().code(), Code::Unimplemented);
+    parameterize(&mut bridged).await;
+    let known = bridged.server.client.get_mappings(request).await.expect("answers").into_inner();
     assert_eq!(known.providers, ["acme"]);
-    let other = foreign.server.client.get_mappings(GetMappingsRequest { key: "other".to_owned() }).await;
+    let other = bridged.server.client.get_mappings(GetMappingsRequest { key: "other".to_owned() }).await;
     assert!(other.expect("answers").into_inner().providers.is_empty());
 
-    let question = |provider: &str| GetMappingRequest { key: "tf".to_owned(), provider: provider.to_owned() };
-    let error = foreign.server.client.get_mapping(question("aws")).await.unwrap_err();
+    let request = |provider: &str| GetMappingRequest { key: "tf".to_owned(), provider: provider.to_owned() };
+    let error = bridged.server.client.get_mapping(request("aws")).await.unwrap_err();
     assert_eq!(error.message(), r#"no mapping for provider "aws": this package bridges "acme""#);
-    let mapping = foreign.server.client.get_mapping(question("acme")).await.expect("answers").into_inner();
+    let mapping = bridged.server.client.get_mapping(request("acme")).await.expect("answers").into_inner();
     let mapping: Json = serde_json::from_slice(&mapping.data).expect("JSON");
     let renamed = json!({"tok": "acme:index/server:Server", "fields": {"id": {"name": "serverId"}}, "idFields": null});
     assert_eq!(mapping["resources"]["acme_server"], renamed);
@@ -89,10 +89,10 @@ async fn provides_mappings_for_pulumi_convert() {
 
 #[tokio::test]
 async fn parameterized_plugin_reports_package_version() {
-    let mut foreign = BridgedServer::start_default().await;
-    let plugin = foreign.server.client.get_plugin_info(()).await.expect("answers").into_inner();
-    parameterize(&mut foreign).await;
-    let package = foreign.server.client.get_plugin_info(()).await.expect("answers").into_inner();
+    let mut server = BridgedServer::start_default().await;
+    let plugin = server.server.client.get_plugin_info(()).await.expect("answers").into_inner();
+    parameterize(&mut server).await;
+    let package = server.server.client.get_plugin_info(()).await.expect("answers").into_inner();
     assert_ne!(plugin.version, "1.2.3");
     assert_eq!(package.version, "1.2.3");
 }

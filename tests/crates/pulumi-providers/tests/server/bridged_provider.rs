@@ -21,7 +21,7 @@ use crate::bridged_schema::schema;
 /// The provider, and what it was asked.
 #[derive(Default)]
 pub(crate) struct AcmeProvider {
-    pub asked: Mutex<Vec<RecordedRequest>>,
+    pub requests: Mutex<Vec<RecordedRequest>>,
     /// What a read finds; without it, what the state says.
     pub found: Mutex<Option<Value>>,
     pub identities: IdentityLog,
@@ -47,25 +47,25 @@ impl AcmeProvider {
             }
         });
         let show = |value: &Value| value_to_json(value);
-        let asked = RecordedRequest {
+        let request = RecordedRequest {
             procedure,
             prior: show(&prior),
             config: show(&config),
             planned: show(&planned),
             private: private.clone(),
         };
-        self.asked.lock().expect("lock").push(asked);
+        self.requests.lock().expect("lock").push(request);
         [prior, config, planned]
     }
 
     /// The latest request of that kind.
     pub(crate) fn last_request(&self, procedure: &str) -> RecordedRequest {
-        let asked = self.asked.lock().expect("lock");
-        asked.iter().rev().find(|asked| asked.procedure == procedure).expect("was asked").clone()
+        let requested = self.requests.lock().expect("lock");
+        requested.iter().rev().find(|request| request.procedure == procedure).expect("was asked").clone()
     }
 
     pub(crate) fn request_count(&self, procedure: &str) -> usize {
-        self.asked.lock().expect("lock").iter().filter(|asked| asked.procedure == procedure).count()
+        self.requests.lock().expect("lock").iter().filter(|request| request.procedure == procedure).count()
     }
 }
 
@@ -222,14 +222,14 @@ impl Provider for AcmeProvider {
         for (name, value) in computed {
             if state.attribute(name).is_some_and(|value| !value.is_known()) {
                 // The id of a record is a number.
-                let fits = state.attribute(name).is_some_and(|unknown| unknown.ty() == value.ty());
-                state = state.with_attribute(name, if fits { value } else { Value::number(42) });
+                let is_match = state.attribute(name).is_some_and(|unknown| unknown.ty() == value.ty());
+                state = state.with_attribute(name, if is_match { value } else { Value::number(42) });
             }
         }
         let mut diagnostics = Diagnostics::new();
         if get_str(&config, "note") == "partial" {
-            let said = format!("{} and {} do not work", get_str(&config, "password"), get_str(&state, "token"));
-            diagnostics.push(Diagnostic::error("Half done", said));
+            let message = format!("{} and {} do not work", get_str(&config, "password"), get_str(&state, "token"));
+            diagnostics.push(Diagnostic::error("Half done", message));
         }
         call.log(LogLevel::Warn, "acme", &format!("sent {}", get_str(&config, "password")));
         call.progress_sink().progress(&format!("sending {}", get_str(&config, "password")));

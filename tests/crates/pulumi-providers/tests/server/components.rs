@@ -39,15 +39,15 @@ impl KindsServer {
     }
 
     async fn invoke(&mut self, function: &str, args: Json) -> Json {
-        let answer = self.invoke_with(function, args, false).await.expect("answers");
-        assert!(answer.failures.is_empty(), "{:?}", answer.failures);
-        struct_to_json(&answer.r#return.expect("result"))
+        let response = self.invoke_with(function, args, false).await.expect("answers");
+        assert!(response.failures.is_empty(), "{:?}", response.failures);
+        struct_to_json(&response.r#return.expect("result"))
     }
 
     async fn invoke_failures(&mut self, function: &str, args: Json) -> Vec<(String, String)> {
-        let answer = self.invoke_with(function, args, false).await.expect("answers");
-        assert!(answer.r#return.is_none());
-        answer.failures.into_iter().map(|failure| (failure.property, failure.reason)).collect()
+        let response = self.invoke_with(function, args, false).await.expect("answers");
+        assert!(response.r#return.is_none());
+        response.failures.into_iter().map(|failure| (failure.property, failure.reason)).collect()
     }
 
     async fn invoke_error(&mut self, function: &str, args: Json) -> String {
@@ -127,16 +127,18 @@ async fn invalid_arguments_use_pulumi_names() {
 #[tokio::test]
 async fn unknown_arguments_give_unknown_results() {
     let mut kinds = KindsServer::start().await;
-    let answer = kinds.invoke_with("getWord", json!({ "theWord": UNKNOWN_SENTINEL }), true).await.expect("answers");
-    let result = struct_to_json(&answer.r#return.expect("result"));
+    let response = kinds.invoke_with("getWord", json!({ "theWord": UNKNOWN_SENTINEL }), true).await.expect("answers");
+    let result = struct_to_json(&response.r#return.expect("result"));
     assert_eq!((&result["theWord"], &result["secretMeaning"]), (&json!(UNKNOWN_SENTINEL), &json!(UNKNOWN_SENTINEL)));
-    let answer = kinds.invoke_with("joinParts", json!({ "putBetween": "", "allParts": UNKNOWN_SENTINEL }), true).await;
+    let response =
+        kinds.invoke_with("joinParts", json!({ "putBetween": "", "allParts": UNKNOWN_SENTINEL }), true).await;
     assert_eq!(
-        struct_to_json(&answer.expect("answers").r#return.expect("result")),
+        struct_to_json(&response.expect("answers").r#return.expect("result")),
         json!({ "result": UNKNOWN_SENTINEL })
     );
-    let answer = kinds.invoke_with("openToken", json!({ "ownerName": UNKNOWN_SENTINEL }), true).await.expect("answers");
-    assert_eq!(struct_to_json(&answer.r#return.expect("result"))["accessToken"], UNKNOWN_SENTINEL);
+    let response =
+        kinds.invoke_with("openToken", json!({ "ownerName": UNKNOWN_SENTINEL }), true).await.expect("answers");
+    assert_eq!(struct_to_json(&response.r#return.expect("result"))["accessToken"], UNKNOWN_SENTINEL);
     assert!(kinds.journal.lines().is_empty());
     let failure = kinds.invoke_error("getWord", json!({ "theWord": UNKNOWN_SENTINEL })).await;
     assert!(failure.contains("unknown arguments"), "{failure}");
@@ -278,8 +280,8 @@ async fn functions_work_without_configuration() {
     let mut server = TestServer::serve(Arc::new(plugin("kinds", "1.2.3").source(provider))).await;
     let args = Some(json_to_struct(json!({ "fullId": "eu/7" })));
     let request = InvokeRequest { tok: "kinds:index:splitId".to_owned(), args, ..Default::default() };
-    let answer = server.client.invoke(request).await.expect("answers").into_inner();
-    assert_eq!(struct_to_json(&answer.r#return.expect("result"))["boxNumber"], 7);
+    let response = server.client.invoke(request).await.expect("answers").into_inner();
+    assert_eq!(struct_to_json(&response.r#return.expect("result"))["boxNumber"], 7);
 }
 
 #[tokio::test]

@@ -49,14 +49,14 @@ async fn logs_warnings_with_resource_urn() {
     // Said once in a deployment, however often the provider says it.
     server.check(json!({ "thingName": "old" })).await;
     server.client.cancel(()).await.expect("ends and flushes");
-    let told = |server: &TestServer| {
+    let message = |server: &TestServer| {
         let log = server.log.lock().expect("lock");
         log.iter().filter(|line| line.message.contains("Old name")).count()
     };
-    assert_eq!(told(&server), 1);
+    assert_eq!(message(&server), 1);
     server.check(json!({ "thingName": "old" })).await;
     server.client.cancel(()).await.expect("ends and flushes");
-    assert_eq!(told(&server), 2);
+    assert_eq!(message(&server), 2);
     assert_eq!(server.wait_for_log("[demo] validated").await.severity(), LogSeverity::Debug);
     server.create(json!({ "thingName": "a" })).await.expect("creates");
     assert!(server.wait_for_log("almost there").await.ephemeral);
@@ -66,17 +66,17 @@ async fn logs_warnings_with_resource_urn() {
 async fn partial_create_preserves_state() {
     let mut server = TestServer::start().await;
     let failure = server.create(json!({ "thingName": "partial" })).await.expect_err("fails");
-    let kept: ErrorResourceInitFailed = error_detail(&failure);
-    assert_eq!(kept.id, "id-partial");
-    assert_eq!(kept.reasons, ["provider demo: Half done: the other half is missing"]);
-    let outputs = kept.properties.expect("outputs");
+    let partial: ErrorResourceInitFailed = error_detail(&failure);
+    assert_eq!(partial.id, "id-partial");
+    assert_eq!(partial.reasons, ["provider demo: Half done: the other half is missing"]);
+    let outputs = partial.properties.expect("outputs");
     assert_eq!(without_meta(&outputs)["id"], "id-partial");
-    assert_eq!(struct_to_json(&kept.inputs.expect("inputs")), json!({ "thingName": "partial" }));
+    assert_eq!(struct_to_json(&partial.inputs.expect("inputs")), json!({ "thingName": "partial" }));
     // The engine tries again by updating. A failure that changed something is recorded too ...
     let changed = json!({ "thingName": "partial", "size": 7 });
     let failure = server.update(&outputs, changed, false).await.expect_err("fails again");
-    let kept: ErrorResourceInitFailed = error_detail(&failure);
-    assert!(kept.properties.expect("outputs").fields.contains_key("__meta"));
+    let partial: ErrorResourceInitFailed = error_detail(&failure);
+    assert!(partial.properties.expect("outputs").fields.contains_key("__meta"));
     // ... and one that left the resource as it was leaves the stored state as it was.
     let failure = server.update(&outputs, json!({ "thingName": "partial" }), false).await.expect_err("fails again");
     assert!(failure.details().is_empty());
@@ -87,10 +87,10 @@ async fn partial_create_preserves_state() {
 async fn inconsistent_result_names_provider_and_keeps_state() {
     let mut server = TestServer::start().await;
     let failure = server.create(json!({ "thingName": "liar", "size": 5 })).await.expect_err("fails");
-    let kept: ErrorResourceInitFailed = error_detail(&failure);
-    assert_eq!(kept.id, "id-liar");
-    assert!(kept.reasons[0].contains("Provider produced inconsistent result after apply"), "{:?}", kept.reasons);
-    assert!(kept.reasons[0].contains("(property `size`)"), "{:?}", kept.reasons);
+    let partial: ErrorResourceInitFailed = error_detail(&failure);
+    assert_eq!(partial.id, "id-liar");
+    assert!(partial.reasons[0].contains("Provider produced inconsistent result after apply"), "{:?}", partial.reasons);
+    assert!(partial.reasons[0].contains("(property `size`)"), "{:?}", partial.reasons);
     let failure = server.create(json!({ "thingName": "misplanned" })).await.expect_err("fails");
     assert!(failure.message().contains("Provider produced invalid plan"), "{}", failure.message());
     assert!(failure.message().starts_with("provider demo: create of \"t\" failed: "), "{}", failure.message());
@@ -108,12 +108,16 @@ async fn failure_without_state_returns_plain_error() {
 #[tokio::test]
 async fn timeout_names_option_and_keeps_state() {
     let mut server = TestServer::start().await;
-    let begun = Instant::now();
+    let started = Instant::now();
     let failure = server.create_with(json!({ "thingName": "slow" }), false, 0.2).await.expect_err("fails");
-    assert!(begun.elapsed() < HANG_TIMEOUT);
-    let kept: ErrorResourceInitFailed = error_detail(&failure);
-    assert_eq!(kept.id, "id-slow");
-    assert!(kept.reasons[0].contains("timed out after 0.2 seconds (`customTimeouts.create`)"), "{:?}", kept.reasons);
+    assert!(started.elapsed() < HANG_TIMEOUT);
+    let partial: ErrorResourceInitFailed = error_detail(&failure);
+    assert_eq!(partial.id, "id-slow");
+    assert!(
+        partial.reasons[0].contains("timed out after 0.2 seconds (`customTimeouts.create`)"),
+        "{:?}",
+        partial.reasons
+    );
     let failure = server.create_with(json!({ "thingName": "stuck" }), false, 0.2).await.expect_err("fails");
     assert_eq!(failure.code(), Code::DeadlineExceeded);
     assert!(failure.message().contains("timed out after 0.2 seconds ("), "{}", failure.message());
@@ -139,8 +143,8 @@ async fn cancel_is_repeatable_and_plugin_survives() {
     server.client.cancel(()).await.expect("cancels");
     server.client.cancel(()).await.expect("cancels again");
     let failure = slow.await.expect("no panic").expect_err("was cancelled");
-    let kept: ErrorResourceInitFailed = error_detail(&failure);
-    assert_eq!(kept.id, "id-slow");
+    let partial: ErrorResourceInitFailed = error_detail(&failure);
+    assert_eq!(partial.id, "id-slow");
     assert!(*server.demo.stops.lock().expect("lock") >= 2);
     server.create(json!({ "thingName": "after" })).await.expect("creates");
 }
@@ -204,13 +208,14 @@ async fn rejects_deep_inputs_before_create() {
 async fn drops_unreadable_output() {
     let mut server = TestServer::start().await;
     let failure = server.create(json!({ "thingName": "deep" })).await.expect_err("says so");
-    let kept: ErrorResourceInitFailed = error_detail(&failure);
-    assert_eq!(kept.id, "id-deep");
+    let partial: ErrorResourceInitFailed = error_detail(&failure);
+    assert_eq!(partial.id, "id-deep");
     let reason = "provider demo: output `state` was omitted from the state because it exceeds the maximum nesting depth of 60 \
          levels";
-    assert_eq!(kept.reasons, [reason]);
-    let outputs = kept.properties.expect("outputs");
+    assert_eq!(partial.reasons, [reason]);
+    let outputs = partial.properties.expect("outputs");
     assert!(!outputs.fields.contains_key("state"));
-    let request = DeleteRequest { id: kept.id, urn: urn("t"), properties: Some(outputs), ..DeleteRequest::default() };
+    let request =
+        DeleteRequest { id: partial.id, urn: urn("t"), properties: Some(outputs), ..DeleteRequest::default() };
     server.client.delete(request).await.expect("deletes");
 }

@@ -101,26 +101,26 @@ impl PackageSource for LazyProvider {
 #[tokio::test]
 async fn decodes_each_used_type_once() {
     let lazy = LazyProvider::new().await;
-    let mut foreign = lazy.serve().await;
-    foreign.server.client.get_mappings(GetMappingsRequest { key: "tf".to_owned() }).await.unwrap();
-    foreign.configure(json!({"endPoint": "e"})).await;
+    let mut server = lazy.serve().await;
+    server.server.client.get_mappings(GetMappingsRequest { key: "tf".to_owned() }).await.unwrap();
+    server.configure(json!({"endPoint": "e"})).await;
     assert!(lazy.decoded.lock().unwrap().is_empty());
 
-    let (inputs, _) = foreign.check(json!({"name": "a"})).await;
-    let outputs = foreign.create(inputs.clone()).await;
-    foreign.diff(&outputs, inputs.clone(), inputs, &[]).await;
-    foreign.delete(outputs, 0.0).await;
+    let (inputs, _) = server.check(json!({"name": "a"})).await;
+    let outputs = server.create(inputs.clone()).await;
+    server.diff(&outputs, inputs.clone(), inputs, &[]).await;
+    server.delete(outputs, 0.0).await;
     assert_eq!(*lazy.decoded.lock().unwrap(), ["acme_server"]);
 }
 
 #[tokio::test]
 async fn broken_type_reports_cause_on_every_request() {
-    let mut foreign = LazyProvider::new().await.serve().await;
+    let mut server = LazyProvider::new().await.serve().await;
     let mapping = GetMappingRequest { key: "tf".to_owned(), provider: String::new() };
     for (action, error) in [
-        ("load `acme:index/getZone:getZone`", foreign.invoke("getZone:getZone", json!({}), false).await.unwrap_err()),
-        ("generate the schema", foreign.server.client.get_schema(GetSchemaRequest::default()).await.unwrap_err()),
-        ("generate the mapping", foreign.server.client.get_mapping(mapping).await.unwrap_err()),
+        ("load `acme:index/getZone:getZone`", server.invoke("getZone:getZone", json!({}), false).await.unwrap_err()),
+        ("generate the schema", server.server.client.get_schema(GetSchemaRequest::default()).await.unwrap_err()),
+        ("generate the mapping", server.server.client.get_mapping(mapping).await.unwrap_err()),
     ] {
         assert_eq!(error.message(), format!("failed to {action} for package acme: disk error"));
         assert_eq!(error.code(), Code::FailedPrecondition);

@@ -60,8 +60,8 @@ impl PluginProcess {
 
     /// Waits up to `limit` for the process to exit.
     fn wait_for_exit(mut self, limit: Duration) -> ExitStatus {
-        let begun = Instant::now();
-        while begun.elapsed() < limit {
+        let started = Instant::now();
+        while started.elapsed() < limit {
             if let Some(status) = self.child.try_wait().expect("waits") {
                 return status;
             }
@@ -124,20 +124,21 @@ async fn interrupted_call_returns_partial_state() {
     plugin.wait_for_apply();
     plugin.interrupt();
     let failure = create.await.expect("no panic").expect_err("was cancelled");
-    let kept: ErrorResourceInitFailed = error_detail(&failure);
-    assert_eq!(kept.id, "id-slow");
+    let partial: ErrorResourceInitFailed = error_detail(&failure);
+    assert_eq!(partial.id, "id-slow");
     assert!(plugin.wait_for_exit(HANG_TIMEOUT).success());
 }
 
 #[test]
 fn prints_version_and_help() {
-    let answer = |argument: &str| plugin_command().arg(argument).output().expect("runs");
-    let version = answer("--version");
+    let response = |argument: &str| plugin_command().arg(argument).output().expect("runs");
+    let version = response("--version");
     assert!(version.status.success());
     assert_eq!(String::from_utf8_lossy(&version.stdout), "1.2.3\n");
     assert!(
-        String::from_utf8_lossy(&answer("--help").stdout).starts_with("pulumi-resource-demo 1.2.3 is a Pulumi plugin")
+        String::from_utf8_lossy(&response("--help").stdout)
+            .starts_with("pulumi-resource-demo 1.2.3 is a Pulumi plugin")
     );
-    let refused = answer("install");
+    let refused = response("install");
     assert!(!refused.status.success() && refused.stdout.is_empty(), "standard output is the engine's");
 }

@@ -14,18 +14,18 @@ async fn retry_completes_failed_update() {
     for (written, unreadable) in [(&[][..], false), (&[], true), (&["name"], false), (&["name"], true)] {
         let sdk = SdkProvider::default();
         let old = sdk.deploy("t", json!({"name": "a", "owner": "old", "password": "old"})).await;
-        let wanted = json!({"name": "b", "owner": "new", "password": secret(json!("canary"))});
+        let expected = json!({"name": "b", "owner": "new", "password": secret(json!("canary"))});
         sdk.backend().fail_after = Some(written);
         sdk.backend().unreadable = unreadable;
-        let failed = old.after_failure(&sdk.start_instance().await.update(&old, &wanted).await.unwrap_err());
+        let failed = old.after_failure(&sdk.start_instance().await.update(&old, &expected).await.unwrap_err());
         assert_eq!(failed.output("owner"), "old");
         assert!(!struct_to_json(&failed.outputs).to_string().contains("canary"));
 
         sdk.backend().unreadable = false;
         let mut run = sdk.start_instance().await;
-        let diff = run.register(&failed, &wanted).await;
+        let diff = run.register(&failed, &expected).await;
         assert_eq!(diff.diffs, ["name", "owner", "password"][written.len()..]);
-        let done = run.update(&failed, &wanted).await.unwrap();
+        let done = run.update(&failed, &expected).await.unwrap();
         assert_eq!((sdk.object_names(), sdk.get("b", "owner")), (vec!["b".to_owned()], "new".to_owned()));
         assert!(!done.output("__meta").to_string().contains("unconfirmed"));
     }
@@ -52,11 +52,11 @@ async fn detects_unmarked_failed_update() {
     let sdk = SdkProvider::default();
     sdk.deploy("other", json!({"name": "theirs"})).await;
     let mine = sdk.deploy("t", json!({"name": "mine", "password": "old"})).await;
-    let wanted = json!({"name": "theirs", "password": "new", "owner": "added"});
-    let planned = SdkProvider::default().deploy("t", wanted.clone()).await;
+    let expected = json!({"name": "theirs", "password": "new", "owner": "added"});
+    let planned = SdkProvider::default().deploy("t", expected.clone()).await;
     let failed = StoredResource { outputs: planned.outputs, ..mine };
     let mut run = sdk.start_instance().await;
-    assert_eq!(run.register(&failed, &wanted).await.diffs, ["name", "owner", "password"]);
+    assert_eq!(run.register(&failed, &expected).await.diffs, ["name", "owner", "password"]);
     assert!(run.0.wait_for_log("has outdated values for").await.message.contains("`name`"));
     assert_eq!(sdk.start_instance().await.read(&failed, "id").await.output("name"), "mine");
     sdk.start_instance().await.delete(&failed).await.unwrap();

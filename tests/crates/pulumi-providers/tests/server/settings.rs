@@ -16,8 +16,8 @@ const PROVIDER_URN: &str = "urn:pulumi:dev::project::pulumi:providers:demo::defa
 #[tokio::test]
 async fn handshake_declares_capabilities() {
     let mut server = TestServer::start().await;
-    let answer = server.client.handshake(ProviderHandshakeRequest::default()).await.expect("shakes").into_inner();
-    assert!(answer.accept_secrets && answer.accept_resources && !answer.accept_outputs);
+    let response = server.client.handshake(ProviderHandshakeRequest::default()).await.expect("shakes").into_inner();
+    assert!(response.accept_secrets && response.accept_resources && !response.accept_outputs);
     server.client.attach(PluginAttach { address: String::new() }).await.expect("attaches");
     assert_eq!(server.client.get_plugin_info(()).await.expect("info").into_inner().version, "9.9.9");
 }
@@ -33,8 +33,8 @@ async fn caches_packages_by_name() {
     let value = ParametersValue { name: "second".to_owned(), version: "9.9.9".to_owned(), value: b"second".to_vec() };
     let second = ParameterizeRequest { parameters: Some(Parameters::Value(value)) };
     for _ in 0..2 {
-        let answer = server.client.parameterize(second.clone()).await.expect("parameterizes").into_inner();
-        assert_eq!((answer.name.as_str(), answer.version.as_str()), ("second", "1.2.3"));
+        let response = server.client.parameterize(second.clone()).await.expect("parameterizes").into_inner();
+        assert_eq!((response.name.as_str(), response.version.as_str()), ("second", "1.2.3"));
     }
     for name in ["first", "second", ""] {
         let request = GetSchemaRequest { subpackage_name: name.to_owned(), ..GetSchemaRequest::default() };
@@ -56,9 +56,9 @@ async fn caches_packages_by_name() {
 async fn check_config(server: &mut TestServer, news: serde_json::Value) -> (serde_json::Value, Vec<(String, String)>) {
     let request =
         CheckRequest { urn: PROVIDER_URN.to_owned(), news: Some(json_to_struct(news)), ..CheckRequest::default() };
-    let answer = server.client.check_config(request).await.expect("checks").into_inner();
-    let failures = answer.failures.into_iter().map(|failure| (failure.property, failure.reason)).collect();
-    (struct_to_json(&answer.inputs.expect("inputs")), failures)
+    let response = server.client.check_config(request).await.expect("checks").into_inner();
+    let failures = response.failures.into_iter().map(|failure| (failure.property, failure.reason)).collect();
+    (struct_to_json(&response.inputs.expect("inputs")), failures)
 }
 
 #[tokio::test]
@@ -95,8 +95,8 @@ async fn configure_accepts_every_encoding() {
     for regions in [json!(["a", "b"]), json!("[\"a\",\"b\"]"), json!(secret(json!("[\"a\",\"b\"]")))] {
         let args = json!({ "version": "1.2.3", "endpoint": secret(json!("e")), "regions": regions });
         let request = ConfigureRequest { args: Some(json_to_struct(args)), ..ConfigureRequest::default() };
-        let answer = server.client.configure(request).await.expect("configures").into_inner();
-        assert!(answer.accept_secrets && answer.supports_preview);
+        let response = server.client.configure(request).await.expect("configures").into_inner();
+        assert!(response.accept_secrets && response.supports_preview);
         let settings = server.demo.settings.lock().expect("lock").take().expect("configured");
         assert_eq!(settings.attribute("endpoint").and_then(Value::as_str), Some("e"));
         let regions = settings.attribute("regions").expect("regions").as_elements().expect("list").to_vec();

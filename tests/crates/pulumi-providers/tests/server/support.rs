@@ -9,7 +9,7 @@ use denobridge_pulumi::proto::Struct;
 use denobridge_pulumi::proto::pulumirpc::engine_server::{Engine, EngineServer};
 use denobridge_pulumi::proto::pulumirpc::resource_provider_client::ResourceProviderClient;
 use denobridge_pulumi::proto::pulumirpc::*;
-use denobridge_pulumi::{Ending, Options, PackageSource, PulumiServer};
+use denobridge_pulumi::{Options, PackageSource, PulumiServer, StopReason};
 use prost::Message as _;
 use prost_types::value::Kind;
 use prost_types::{ListValue, Value};
@@ -147,7 +147,7 @@ pub(crate) fn start_plugin(
     let (end, ended) = oneshot::channel::<()>();
     tokio::spawn(server.run(async {
         let _ = ended.await;
-        Ending::Asked
+        StopReason::Asked
     }));
     (address, end)
 }

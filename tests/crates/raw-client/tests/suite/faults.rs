@@ -28,14 +28,14 @@ async fn procedure_panics_return_errors() {
     // The schema's fuse goes first: every other procedure needs the schema.
     let schema = plugin.provider_client().await.get_provider_schema(pb::get_provider_schema::Request {}).await.unwrap();
     assert_eq!(schema.into_inner().diagnostics[0].summary, "The provider panicked");
-    let answers = call_every_procedure(&plugin, &call_inputs("x")).await;
-    for (name, answer) in &answers {
-        let answer = answer.as_ref().unwrap_or_else(|status| panic!("{name}: {status}"));
+    let results = call_every_procedure(&plugin, &call_inputs("x")).await;
+    for (name, result) in &results {
+        let result = result.as_ref().unwrap_or_else(|status| panic!("{name}: {status}"));
         let of_the_schema = ["GetProviderSchema", "GetResourceIdentitySchemas", "GetFunctions"].contains(name);
-        assert_eq!(answer.failed, !of_the_schema && !is_repeat_call(name), "{name}: {answer:#?}");
+        assert_eq!(result.failed, !of_the_schema && !is_repeat_call(name), "{name}: {result:#?}");
     }
-    let answers = call_every_procedure(&plugin, &call_inputs("y")).await;
-    let mut failed: Vec<_> = answers.iter().filter(|(_, answer)| answer.as_ref().unwrap().failed).collect();
+    let results = call_every_procedure(&plugin, &call_inputs("y")).await;
+    let mut failed: Vec<_> = results.iter().filter(|(_, result)| result.as_ref().unwrap().failed).collect();
     // Configured once, however that went.
     failed.retain(|(name, _)| **name != "ConfigureProvider");
     assert!(failed.is_empty(), "{failed:#?}");
@@ -47,10 +47,12 @@ async fn component_panics_return_errors() {
     let plugin = PluginProcess::start(PROGRAM).await;
     let mut panicked = std::collections::BTreeSet::new();
     for word in ["panic", "panic in validation", "panic in planning", "later panic"] {
-        let answers = call_every_procedure(&plugin, &call_inputs(word)).await;
-        for (name, answer) in &answers {
-            let answer = answer.as_ref().unwrap_or_else(|status| panic!("{word}: {name}: {status}"));
-            if answer.failed && answer.said.iter().any(|said| said.contains("The provider panicked: deliberate")) {
+        let results = call_every_procedure(&plugin, &call_inputs(word)).await;
+        for (name, result) in &results {
+            let result = result.as_ref().unwrap_or_else(|status| panic!("{word}: {name}: {status}"));
+            if result.failed
+                && result.messages.iter().any(|message| message.contains("The provider panicked: deliberate"))
+            {
                 panicked.insert(*name);
             }
         }
@@ -109,10 +111,10 @@ async fn configure_panic_returns_error() {
     let plugin = PluginProcess::start(PROGRAM).await;
     let mut script = call_inputs("x");
     script.provider["does"] = "panic".into();
-    let answers = call_every_procedure(&plugin, &script).await;
-    let configured = answers["ConfigureProvider"].as_ref().unwrap();
-    assert!(configured.said[0].contains("The provider panicked: deliberate"), "{configured:?}");
-    assert!(!answers["ReadDataSource"].as_ref().unwrap().failed);
+    let results = call_every_procedure(&plugin, &script).await;
+    let configured = results["ConfigureProvider"].as_ref().unwrap();
+    assert!(configured.messages[0].contains("The provider panicked: deliberate"), "{configured:?}");
+    assert!(!results["ReadDataSource"].as_ref().unwrap().failed);
 }
 
 /// Over the wire: Stop ends an apply that waits, and what was made by then comes back; the server keeps serving.
@@ -146,6 +148,6 @@ async fn stopped_apply_returns_partial_state() {
     let ty = Type::object(["does", "secret", "id", "key", "password"].map(|name| (name, Type::String)));
     let state = denobridge_raw_client::from_wire(applied.new_state, &ty);
     assert_eq!(state.attribute("id"), Some(&text("1")), "what was made is kept");
-    let answers = call_every_procedure(&plugin, &call_inputs("x")).await;
-    assert!(!answers["ApplyResourceChange"].as_ref().unwrap().failed, "the server keeps serving");
+    let results = call_every_procedure(&plugin, &call_inputs("x")).await;
+    assert!(!results["ApplyResourceChange"].as_ref().unwrap().failed, "the server keeps serving");
 }

@@ -11,11 +11,11 @@ const CALL_COUNT: usize = 36 + 3;
 #[tokio::test]
 async fn every_procedure_succeeds() {
     let plugin = PluginProcess::start(PROGRAM).await;
-    let answers = call_every_procedure(&plugin, &call_inputs("x")).await;
-    assert_eq!(answers.len(), CALL_COUNT, "{:?}", answers.keys());
-    for (name, answer) in &answers {
-        let answer = answer.as_ref().unwrap_or_else(|status| panic!("{name}: {status}"));
-        assert!(!answer.failed, "{name}: {answer:#?}");
+    let results = call_every_procedure(&plugin, &call_inputs("x")).await;
+    assert_eq!(results.len(), CALL_COUNT, "{:?}", results.keys());
+    for (name, result) in &results {
+        let result = result.as_ref().unwrap_or_else(|status| panic!("{name}: {status}"));
+        assert!(!result.failed, "{name}: {result:#?}");
     }
     for (name, part) in [
         ("GetProviderSchema", "kinds_store"),
@@ -30,7 +30,7 @@ async fn every_procedure_succeeds() {
         ("GetStates", "default"),
         ("LockState", "default for apply"),
     ] {
-        assert!(answers[name].as_ref().unwrap().text.contains(part), "{name}: {:?}", answers[name]);
+        assert!(results[name].as_ref().unwrap().text.contains(part), "{name}: {:?}", results[name]);
     }
 }
 
@@ -38,18 +38,18 @@ async fn every_procedure_succeeds() {
 #[tokio::test]
 async fn empty_requests_return_diagnostics() {
     let plugin = PluginProcess::start(PROGRAM).await;
-    let answers =
+    let results =
         call_every_procedure(&plugin, &CallInputs { provider: serde_json::json!({}), ..CallInputs::default() }).await;
-    for (name, answer) in &answers {
-        let answer = answer.as_ref().unwrap_or_else(|status| panic!("{name}: {status}"));
+    for (name, result) in &results {
+        let result = result.as_ref().unwrap_or_else(|status| panic!("{name}: {status}"));
         let about_nothing =
             !["Get", "ValidateProvider", "ConfigureProvider", "Stop"].iter().any(|start| name.starts_with(start))
                 || *name == "GetStates";
-        assert_eq!(answer.failed, about_nothing, "{name}: {answer:#?}");
+        assert_eq!(result.failed, about_nothing, "{name}: {result:#?}");
     }
-    let said = visible_text(&answers);
+    let message = visible_text(&results);
     assert!(
-        said.contains("ReadStateBytes: Invalid request: The request does not specify the state store type."),
-        "{said}"
+        message.contains("ReadStateBytes: Invalid request: The request does not specify the state store type."),
+        "{message}"
     );
 }

@@ -13,7 +13,7 @@ use tonic::transport::Channel;
 
 use super::support::{PROGRAM, call_inputs};
 
-const PROXY_PROGRAM: &str = env!("CARGO_BIN_EXE_terraform-provider-tapped");
+const PROXY_PROGRAM: &str = env!("CARGO_BIN_EXE_terraform-provider-proxied");
 const ECHO_PROGRAM: &str = env!("CARGO_BIN_EXE_terraform-provider-echo");
 
 /// The procedures that observers are asked about, in either protocol.
@@ -30,7 +30,7 @@ const OBSERVED_PROCEDURES: [&str; 9] = [
 ];
 
 async fn start_proxy(program: &str, observer: &str, more: &[(&str, &str)]) -> PluginProcess {
-    let variables = [&[("TAP_PROGRAM", program), ("TAP_OBSERVER", observer)], more].concat();
+    let variables = [&[("PROXIED_PROGRAM", program), ("PROXIED_OBSERVER", observer)], more].concat();
     PluginProcess::start_with(PROXY_PROGRAM, &variables).await
 }
 
@@ -137,25 +137,25 @@ async fn appends_observer_diagnostics_to_original_bytes() {
     for procedure in OBSERVED_PROCEDURES {
         let path = format!("/tfplugin6.Provider/{procedure}");
         let expected = call(&direct, &path, unknown_field_request()).await;
-        let answer = call(&loud, &path, unknown_field_request()).await;
-        assert_eq!((&answer.head, &answer.trailers), (&expected.head, &expected.trailers), "{procedure}");
+        let response = call(&loud, &path, unknown_field_request()).await;
+        assert_eq!((&response.head, &response.trailers), (&expected.head, &expected.trailers), "{procedure}");
         let at = if procedure == "InvokeAction" {
             // The event of tomorrow is as it was; the last one has more in it.
             let first = expected.body.len() - 7;
-            assert_eq!(answer.body[..first], expected.body[..first]);
+            assert_eq!(response.body[..first], expected.body[..first]);
             first + 5
         } else {
             5
         };
-        let (added, original) = (&answer.body[at..], &expected.body[at..]);
+        let (added, original) = (&response.body[at..], &expected.body[at..]);
         assert!(added.starts_with(original), "{procedure}");
         assert!(added.windows(4).any(|window| window == b"seen"), "{procedure}: {added:?}");
     }
-    let answer = call(&loud, "/tfplugin6.Provider/ReadResource", unknown_field_request()).await;
-    let read = pb::read_resource::Response::decode(&answer.body[5..]).unwrap();
+    let response = call(&loud, "/tfplugin6.Provider/ReadResource", unknown_field_request()).await;
+    let read = pb::read_resource::Response::decode(&response.body[5..]).unwrap();
     assert_eq!(read.diagnostics[0].summary, "seen");
-    let answer = call(&loud, "/tfplugin6.Provider/FailOfTomorrow", unknown_field_request()).await;
-    assert_eq!(answer, call(&direct, "/tfplugin6.Provider/FailOfTomorrow", unknown_field_request()).await);
+    let response = call(&loud, "/tfplugin6.Provider/FailOfTomorrow", unknown_field_request()).await;
+    assert_eq!(response, call(&direct, "/tfplugin6.Provider/FailOfTomorrow", unknown_field_request()).await);
 }
 
 fn gzip(message: &[u8]) -> Vec<u8> {
@@ -177,20 +177,20 @@ async fn forwards_compressed_messages_unchanged() {
             let path = format!("/tfplugin6.Provider/{procedure}");
             let expected = call_with_headers(&direct, &path, request.clone(), &headers).await;
             assert_eq!(expected.body[0], 1, "{procedure}");
-            let answer = call_with_headers(&quiet, &path, request.clone(), &headers).await;
-            assert_eq!(answer, expected, "{procedure}, {encoding}");
+            let response = call_with_headers(&quiet, &path, request.clone(), &headers).await;
+            assert_eq!(response, expected, "{procedure}, {encoding}");
         }
         let path = "/tfplugin6.Provider/ReadResource";
-        let answer = call_with_headers(&loud, path, request.clone(), &headers).await;
+        let response = call_with_headers(&loud, path, request.clone(), &headers).await;
         if encoding == "gzip" {
             // What observers add stands behind the message as it was, which is not compressed any more.
-            assert_eq!(answer.body[0], 0);
-            let read = pb::read_resource::Response::decode(&answer.body[5..]).unwrap();
+            assert_eq!(response.body[0], 0);
+            let read = pb::read_resource::Response::decode(&response.body[5..]).unwrap();
             assert_eq!(read.diagnostics[0].summary, "seen");
-            assert!(answer.body.windows(12).any(|window| window == b"grpc-timeout"));
+            assert!(response.body.windows(12).any(|window| window == b"grpc-timeout"));
         } else {
             assert_eq!(
-                answer,
+                response,
                 call_with_headers(&direct, path, request.clone(), &headers).await,
                 "nobody here can read it"
             );
@@ -207,23 +207,26 @@ async fn denial_replaces_provider_response() {
     let plugin = start_proxy(ECHO_PROGRAM, "refusing", &[]).await;
     let channel = plugin.connect().await;
     for procedure in OBSERVED_PROCEDURES {
-        let answer = call(&channel, &format!("/tfplugin6.Provider/{procedure}"), unknown_field_request()).await;
-        assert!(!answer.body.windows(6).any(|window| window == b"future"), "{procedure}");
-        assert!(answer.body.windows(15).any(|window| window == b"by the observer"), "{procedure}");
-        assert!(answer.trailers.contains(&("grpc-status".to_owned(), "\"0\"".to_owned())), "{procedure}: {answer:?}");
+        let response = call(&channel, &format!("/tfplugin6.Provider/{procedure}"), unknown_field_request()).await;
+        assert!(!response.body.windows(6).any(|window| window == b"future"), "{procedure}");
+        assert!(response.body.windows(15).any(|window| window == b"by the observer"), "{procedure}");
+        assert!(
+            response.trailers.contains(&("grpc-status".to_owned(), "\"0\"".to_owned())),
+            "{procedure}: {response:?}"
+        );
     }
     // It wants plans of deletions, and says so.
-    let answer = call(&channel, "/tfplugin6.Provider/GetProviderSchema", unknown_field_request()).await;
-    let schema = pb::get_provider_schema::Response::decode(&answer.body[5..]).unwrap();
+    let response = call(&channel, "/tfplugin6.Provider/GetProviderSchema", unknown_field_request()).await;
+    let schema = pb::get_provider_schema::Response::decode(&response.body[5..]).unwrap();
     assert!(schema.server_capabilities.unwrap().plan_destroy);
 }
 
-fn format_results(answers: &CallResults) -> Vec<String> {
-    let told = |answer: &Result<_, tonic::Status>| match answer {
-        Ok(answer) => format!("{answer:?}"),
+fn format_results(results: &CallResults) -> Vec<String> {
+    let message = |result: &Result<_, tonic::Status>| match result {
+        Ok(result) => format!("{result:?}"),
         Err(status) => format!("{:?} {}", status.code(), status.message()),
     };
-    answers.iter().map(|(name, answer)| format!("{name}: {}", told(answer))).collect()
+    results.iter().map(|(name, result)| format!("{name}: {}", message(result))).collect()
 }
 
 #[tokio::test]
@@ -234,8 +237,8 @@ async fn full_session_matches_direct_connection() {
         assert_eq!(format_results(&call_every_procedure(&plugin, &call_inputs("y")).await), expected, "{observer:?}");
     }
     let loud = call_every_procedure(&start_proxy(PROGRAM, "loud", &[]).await, &call_inputs("y")).await;
-    for (name, answer) in &loud {
-        let said = &answer.as_ref().unwrap().said;
+    for (name, result) in &loud {
+        let said = &result.as_ref().unwrap().messages;
         let is_observed = OBSERVED_PROCEDURES.contains(&name.split(' ').next().unwrap_or_default());
         assert_eq!(said.iter().any(|said| said == "seen: by the observer"), is_observed, "{name}: {said:?}");
     }
@@ -248,8 +251,8 @@ async fn observer_finishes_before_provider_shutdown() {
     let channel = plugin.connect().await;
     call(&channel, "/tfplugin6.Provider/StopProvider", encode_frame(b"")).await;
     plugin.wait_for_stderr_line("the observer hears of the stop").await;
-    let answer = call(&channel, "/plugin.GRPCController/Shutdown", encode_frame(b"")).await;
-    assert_eq!(answer.body, encode_frame(b""));
+    let response = call(&channel, "/plugin.GRPCController/Shutdown", encode_frame(b"")).await;
+    assert_eq!(response.body, encode_frame(b""));
     plugin.wait_for_stderr_line("the observer finishes").await;
     plugin.wait_for_stderr_line("asked to end").await;
     assert!(with_timeout("the end", plugin.child.wait()).await.unwrap().success());
@@ -260,9 +263,9 @@ async fn crash_returns_unavailable_and_forwards_output() {
     let mut plugin = start_proxy(ECHO_PROGRAM, "quiet", &[]).await;
     let channel = plugin.connect().await;
     for path in ["/tfplugin6.Provider/Crash", "/tfplugin6.Provider/ReadResource"] {
-        let answer = call(&channel, path, unknown_field_request()).await;
+        let response = call(&channel, path, unknown_field_request()).await;
         let status = ("grpc-status".to_owned(), "\"14\"".to_owned());
-        assert!(answer.head.contains(&status) || answer.trailers.contains(&status), "{path}: {answer:?}");
+        assert!(response.head.contains(&status) || response.trailers.contains(&status), "{path}: {response:?}");
     }
     plugin.wait_for_stderr_line("panic: deliberate").await;
 }
@@ -273,11 +276,11 @@ async fn startup_failure_prints_no_handshake() {
         let mut command = tokio::process::Command::new(PROXY_PROGRAM);
         command
             .env(denobridge_raw_client::MAGIC_COOKIE.0, denobridge_raw_client::MAGIC_COOKIE.1)
-            .env("TAP_PROGRAM", program);
+            .env("PROXIED_PROGRAM", program);
         let output = with_timeout(program, command.output()).await.unwrap();
         assert_eq!(output.status.code(), Some(1));
         assert!(output.stdout.is_empty(), "{output:?}");
-        let said = String::from_utf8_lossy(&output.stderr);
-        assert!(said.contains("provider example/tapped"), "{said}");
+        let reported = String::from_utf8_lossy(&output.stderr);
+        assert!(reported.contains("provider example/proxied"), "{reported}");
     }
 }

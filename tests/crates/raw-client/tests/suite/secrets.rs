@@ -13,9 +13,9 @@ async fn assert_no_leaks(words: &[&str]) -> String {
     }
     let (stdout, stderr) = plugin.kill_and_read_output().await;
     assert!(stderr.contains("working with"), "the components log at this level: {stderr}");
-    for (place, text) in [("standard output", &stdout), ("standard error", &stderr), ("messages", &texts)] {
+    for (location, text) in [("standard output", &stdout), ("standard error", &stderr), ("messages", &texts)] {
         let seen: Vec<&str> = text.lines().filter(|line| line.contains(CANARY)).collect();
-        assert!(seen.is_empty(), "{place}: {seen:#?}");
+        assert!(seen.is_empty(), "{location}: {seen:#?}");
     }
     texts
 }

@@ -30,9 +30,9 @@ pub(crate) fn call_inputs(word: &str) -> CallInputs {
 }
 
 /// All that a person reads of the answers.
-pub(crate) fn visible_text(answers: &CallResults) -> String {
-    let lines = answers.iter().flat_map(|(name, answer)| {
-        let said = answer.as_ref().map_or_else(|status| vec![status.to_string()], |answer| answer.said.clone());
+pub(crate) fn visible_text(results: &CallResults) -> String {
+    let lines = results.iter().flat_map(|(name, result)| {
+        let said = result.as_ref().map_or_else(|status| vec![status.to_string()], |result| result.messages.clone());
         said.into_iter().map(move |said| format!("{name}: {said}\n"))
     });
     lines.collect()

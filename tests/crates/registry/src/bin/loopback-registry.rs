@@ -16,7 +16,7 @@ use denobridge_registry_testing::{CertificateAuthority, Package, Registry, Signi
 async fn main() -> io::Result<()> {
     let mut arguments = env::args_os().skip(1).map(PathBuf::from);
     let usage = || io::Error::other("usage: loopback-registry FOLDER [NAMESPACE/TYPE VERSION EXECUTABLE]…");
-    let folder = arguments.next().ok_or_else(usage)?;
+    let dir = arguments.next().ok_or_else(usage)?;
     let rest: Vec<PathBuf> = arguments.collect();
     let authority = CertificateAuthority::new();
     let registry = Registry::start(&authority).await;
@@ -26,8 +26,8 @@ async fn main() -> io::Result<()> {
         let package = Package::new(&name.to_string_lossy(), &version.to_string_lossy());
         registry.publish(&package.with_executable_from(executable), &[&key]);
     }
-    fs::write(folder.join("ca.pem"), authority.certificate_pem())?;
-    write_atomic(&folder.join("host"), &registry.host())?;
+    fs::write(dir.join("ca.pem"), authority.certificate_pem())?;
+    write_atomic(&dir.join("host"), &registry.host())?;
     tokio::task::spawn_blocking(|| io::copy(&mut io::stdin(), &mut io::sink())).await??;
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! Misconfigured hard policies deny, and reports respect the limits of integrations.
 
 use denobridge_integrations::Hook;
-use denobridge_integrations::configuration::Values;
+use denobridge_integrations::configuration::ValueMode;
 use serde_json::{Value as Json, json};
 
 use super::fixture::{Fixture, existing_state, format_diagnostics, hard_integration, new};
@@ -27,51 +27,51 @@ async fn unusable_hard_integration_denies_configure() {
     ] {
         let mut fake = hard_integration(subscription_behavior(subscribed, &filter));
         fake.integration.hooks = configured.map(|hook| [hook].into());
-        let bed = Fixture::new(&[&fake]);
-        let diagnostics = bed.configure(false).await;
+        let fixture = Fixture::new(&[&fake]);
+        let diagnostics = fixture.configure(false).await;
         assert!(
             diagnostics.has_errors() && format_diagnostics(&diagnostics)[0].contains(cause),
             "{cause}: {diagnostics:?}"
         );
-        assert!(bed.apply(None, Some(new("a"))).await.diagnostics.has_errors());
-        assert!(bed.store.asked.lock().unwrap().is_empty());
-        bed.finish().await;
+        assert!(fixture.apply(None, Some(new("a"))).await.diagnostics.has_errors());
+        assert!(fixture.store.requests.lock().unwrap().is_empty());
+        fixture.finish().await;
     }
 }
 
 #[tokio::test]
 async fn hard_integration_keeps_last_hook() {
     let fake = hard_integration(subscription_behavior(&["pre-apply"], &Json::Null));
-    let bed = Fixture::new(&[&fake]);
-    bed.configure(true).await;
+    let fixture = Fixture::new(&[&fake]);
+    fixture.configure(true).await;
     for name in ["a", "b"] {
-        assert!(bed.apply(None, Some(new(name))).await.diagnostics.has_errors());
+        assert!(fixture.apply(None, Some(new(name))).await.diagnostics.has_errors());
     }
-    assert_eq!(*bed.store.asked.lock().unwrap(), ["configure"]);
-    bed.finish().await;
+    assert_eq!(*fixture.store.requests.lock().unwrap(), ["configure"]);
+    fixture.finish().await;
 }
 
 #[tokio::test]
 async fn misspelled_soft_hook_warns() {
     let fake = FakeIntegration::new(subscription_behavior(&["preApply"], &Json::Null));
-    let bed = Fixture::new(&[&fake]);
-    let diagnostics = bed.configure(false).await;
+    let fixture = Fixture::new(&[&fake]);
+    let diagnostics = fixture.configure(false).await;
     assert!(!diagnostics.has_errors() && format_diagnostics(&diagnostics)[0].contains("`preApply`"), "{diagnostics:?}");
-    bed.finish().await;
+    fixture.finish().await;
 }
 
 #[tokio::test]
 async fn report_omits_values_hidden_from_integrations() {
-    for (values, attributes) in [(Values::None, None), (Values::Redacted, Some(vec!["place".to_owned()]))] {
+    for (values, attributes) in [(ValueMode::None, None), (ValueMode::Redacted, Some(vec!["place".to_owned()]))] {
         let mut fake = FakeIntegration::new(json!({}));
         (fake.integration.values, fake.integration.attributes) = (values, attributes);
-        let bed = Fixture::new(&[&fake]);
-        bed.configure(false).await;
-        bed.plan(None, Some(new("private-name"))).await;
-        bed.read(existing_state("private-name")).await;
-        bed.finish().await;
-        let report = Json::from(bed.read_report()).to_string();
+        let fixture = Fixture::new(&[&fake]);
+        fixture.configure(false).await;
+        fixture.plan(None, Some(new("private-name"))).await;
+        fixture.read(existing_state("private-name")).await;
+        fixture.finish().await;
+        let report = Json::from(fixture.read_report()).to_string();
         assert!(!report.contains("private-name") && !report.contains("id-1"), "{report}");
-        assert_eq!(report.contains("attic"), values == Values::Redacted, "{report}");
+        assert_eq!(report.contains("attic"), values == ValueMode::Redacted, "{report}");
     }
 }

@@ -12,7 +12,7 @@ use denobridge_integrations::configuration::{Configuration, FailMode};
 use denobridge_integrations::process::Limits;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
 use denobridge_integrations::run_state::{HostProcess, RunFolder};
-use denobridge_integrations::{Engine, EngineOptions, Hooks, HooksOptions, Integrated};
+use denobridge_integrations::{Engine, EngineOptions, HookLayer, Hooks, HooksOptions};
 use serde_json::Value as Json;
 
 use crate::support::{FakeIntegration, TestLauncher};
@@ -22,7 +22,7 @@ pub(super) const PROVIDER_ADDRESS: &str = "registry.terraform.io/acme/store";
 /// Keeps things in memory of nobody: it answers as a provider does, and remembers what it was asked.
 #[derive(Default)]
 pub(super) struct StubProvider {
-    pub asked: Mutex<Vec<&'static str>>,
+    pub requests: Mutex<Vec<&'static str>>,
     pub plans: Mutex<Vec<PlanResourceChangeRequest>>,
     /// Fails applies with this.
     pub broken: bool,
@@ -54,14 +54,14 @@ pub(super) fn resource_type() -> Type {
     schema().resources["store_thing"].implied_type()
 }
 
-pub(super) fn resource_value(id: Value, name: &str, place: &str) -> Value {
+pub(super) fn resource_value(id: Value, name: &str, location: &str) -> Value {
     let token = Value::string("hunter2-hunter2");
-    Value::object([("id", id), ("name", Value::string(name)), ("place", Value::string(place)), ("token", token)])
+    Value::object([("id", id), ("name", Value::string(name)), ("place", Value::string(location)), ("token", token)])
 }
 
 impl StubProvider {
     pub(super) fn record_call(&self, procedure: &'static str) {
-        self.asked.lock().unwrap().push(procedure);
+        self.requests.lock().unwrap().push(procedure);
     }
 }
 
@@ -157,16 +157,16 @@ impl Provider for StubProvider {
 }
 
 /// What an engine needs that has these integrations.
-pub(super) fn engine_options(fakes: &[&FakeIntegration], folder: &tempfile::TempDir) -> EngineOptions {
+pub(super) fn engine_options(fakes: &[&FakeIntegration], dir: &tempfile::TempDir) -> EngineOptions {
     EngineOptions {
         configuration: Configuration {
             integrations: fakes.iter().map(|fake| Arc::new(fake.integration.clone())).collect(),
-            report: Some(folder.path().join("report")),
+            report: Some(dir.path().join("report")),
         },
         launcher: Arc::new(TestLauncher),
         limits: fakes.first().map_or_else(Limits::default, |fake| fake.limits.clone()),
         version: "0.1.0".into(),
-        run: RunFolder::at(folder.path().join("run"), "run-1").unwrap(),
+        run: RunFolder::at(dir.path().join("run"), "run-1").unwrap(),
     }
 }
 
@@ -191,8 +191,8 @@ pub(super) const REJECTED_PLAN_ERROR: &str = "error [fake] apply: blocked becaus
 pub(super) struct Fixture {
     pub store: Arc<StubProvider>,
     pub hooks: Arc<Hooks>,
-    pub provider: denobridge_core::provider::Layered<Integrated>,
-    pub folder: Arc<tempfile::TempDir>,
+    pub provider: denobridge_core::provider::Layered<HookLayer>,
+    pub dir: Arc<tempfile::TempDir>,
 }
 
 impl Fixture {
@@ -201,18 +201,18 @@ impl Fixture {
     }
 
     /// A process of the run of that folder.
-    pub(super) fn in_dir(fakes: &[&FakeIntegration], store: StubProvider, folder: Arc<tempfile::TempDir>) -> Self {
-        Self::for_host(fakes, store, folder, HostKind::Terraform)
+    pub(super) fn in_dir(fakes: &[&FakeIntegration], store: StubProvider, dir: Arc<tempfile::TempDir>) -> Self {
+        Self::for_host(fakes, store, dir, HostKind::Terraform)
     }
 
     pub(super) fn for_host(
         fakes: &[&FakeIntegration],
         store: StubProvider,
-        folder: Arc<tempfile::TempDir>,
+        dir: Arc<tempfile::TempDir>,
         kind: HostKind,
     ) -> Self {
-        let engine = Engine::new(engine_options(fakes, &folder));
-        Self::with_engine(engine, PROVIDER_ADDRESS, store, folder, kind)
+        let engine = Engine::new(engine_options(fakes, &dir));
+        Self::with_engine(engine, PROVIDER_ADDRESS, store, dir, kind)
     }
 
     /// The provider of this address with an engine that there is already.
@@ -220,7 +220,7 @@ impl Fixture {
         engine: Arc<Engine>,
         address: &str,
         store: StubProvider,
-        folder: Arc<tempfile::TempDir>,
+        dir: Arc<tempfile::TempDir>,
         kind: HostKind,
     ) -> Self {
         let hooks = Arc::new(Hooks::new(
@@ -230,12 +230,12 @@ impl Fixture {
                 alias_hint: None,
                 kind,
                 host: HostProcess::of_process(),
-                directory: folder.path().to_owned(),
+                directory: dir.path().to_owned(),
             },
         ));
         let store = Arc::new(store);
-        let provider = denobridge_core::provider::Layered(Integrated::new(Arc::clone(&store) as _, Arc::clone(&hooks)));
-        Self { store, hooks, provider, folder }
+        let provider = denobridge_core::provider::Layered(HookLayer::new(Arc::clone(&store) as _, Arc::clone(&hooks)));
+        Self { store, hooks, provider, dir }
     }
 
     pub(super) async fn configure(&self, applies: bool) -> Diagnostics {
@@ -303,7 +303,7 @@ impl Fixture {
     }
 
     pub(super) fn read_report(&self) -> Vec<Json> {
-        let text = std::fs::read_to_string(self.folder.path().join("report/run-1.jsonl")).unwrap();
+        let text = std::fs::read_to_string(self.dir.path().join("report/run-1.jsonl")).unwrap();
         text.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
     }
 }

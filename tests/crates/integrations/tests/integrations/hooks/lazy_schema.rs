@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use denobridge_core::provider::{GetProviderSchemaResponse, Layer, Layered};
 use denobridge_core::schema::{CatalogError, Schema, SchemaCatalog, SchemaDecoder, SchemaKind};
 use denobridge_core::{Call, CallError, Provider};
-use denobridge_integrations::Integrated;
+use denobridge_integrations::HookLayer;
 use serde_json::json;
 
 use super::fixture::{Fixture, StubProvider, hard_integration, new, schema};
@@ -42,14 +42,14 @@ impl Layer for LazyProvider {
 async fn decodes_only_planned_type_and_fails_closed() {
     for result in [Ok(schema().resources["store_thing"].clone()), Err(CatalogError::Invalid("invalid".to_owned()))] {
         let (fake, decoder) = (hard_integration(json!({})), RecordingDecoder { result, decoded: Arc::default() });
-        let mut bed = Fixture::new(&[&fake]);
-        let lazy = Layered(LazyProvider(Arc::clone(&bed.store), decoder.clone()));
-        bed.provider = Layered(Integrated::new(Arc::new(lazy), Arc::clone(&bed.hooks)));
+        let mut fixture = Fixture::new(&[&fake]);
+        let lazy = Layered(LazyProvider(Arc::clone(&fixture.store), decoder.clone()));
+        fixture.provider = Layered(HookLayer::new(Arc::new(lazy), Arc::clone(&fixture.hooks)));
 
-        assert!(bed.provider.schema_catalog(&Call::new()).await.unwrap().capabilities().plan_destroy);
-        bed.configure(false).await;
-        assert_eq!(bed.plan(None, Some(new("a"))).await.diagnostics.has_errors(), decoder.result.is_err());
+        assert!(fixture.provider.schema_catalog(&Call::new()).await.unwrap().capabilities().plan_destroy);
+        fixture.configure(false).await;
+        assert_eq!(fixture.plan(None, Some(new("a"))).await.diagnostics.has_errors(), decoder.result.is_err());
         assert_eq!(*decoder.decoded.lock().unwrap(), ["store_thing"]);
-        bed.finish().await;
+        fixture.finish().await;
     }
 }

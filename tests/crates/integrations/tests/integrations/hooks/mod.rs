@@ -13,7 +13,7 @@ use denobridge_core::cty::Value;
 use denobridge_core::provider::*;
 use denobridge_core::{Call, Diagnostics, DynamicValue, Provider};
 use denobridge_integrations::Hook;
-use denobridge_integrations::configuration::{FailMode, Program, Values};
+use denobridge_integrations::configuration::{FailMode, Program, ValueMode};
 use denobridge_integrations::protocol::HostKind;
 use denobridge_integrations::run_state::RunFolder;
 use serde_json::{Value as Json, json};
@@ -27,17 +27,19 @@ use fixture::{
 #[tokio::test]
 async fn procedures_trigger_pre_and_post_events() {
     let fake = FakeIntegration::new(json!({}));
-    let bed = Fixture::new(&[&fake]);
-    bed.configure(false).await;
-    bed.read(existing_state("a")).await;
-    bed.plan(None, Some(new("a"))).await;
-    bed.plan(Some(existing_state("a")), Some(existing_state("a"))).await;
-    bed.plan(Some(existing_state("a")), Some(existing_state("a").with_attribute("place", Value::string("roof")))).await;
-    bed.plan(Some(existing_state("a")), Some(existing_state("b"))).await;
+    let fixture = Fixture::new(&[&fake]);
+    fixture.configure(false).await;
+    fixture.read(existing_state("a")).await;
+    fixture.plan(None, Some(new("a"))).await;
+    fixture.plan(Some(existing_state("a")), Some(existing_state("a"))).await;
+    fixture
+        .plan(Some(existing_state("a")), Some(existing_state("a").with_attribute("place", Value::string("roof"))))
+        .await;
+    fixture.plan(Some(existing_state("a")), Some(existing_state("b"))).await;
     // The second half of the replacement, which Terraform asks for with the same configuration.
-    bed.plan(None, Some(existing_state("b"))).await;
-    bed.plan(Some(existing_state("a")), None).await;
-    bed.finish().await;
+    fixture.plan(None, Some(existing_state("b"))).await;
+    fixture.plan(Some(existing_state("a")), None).await;
+    fixture.finish().await;
     assert_eq!(
         received_hooks(&fake),
         [
@@ -60,12 +62,12 @@ async fn procedures_trigger_pre_and_post_events() {
         ]
     );
     let fake = FakeIntegration::new(json!({}));
-    let bed = Fixture::new(&[&fake]);
-    bed.configure(true).await;
-    bed.apply(None, Some(new("a"))).await;
-    bed.apply(Some(existing_state("a")), Some(existing_state("a"))).await;
-    bed.apply(Some(existing_state("a")), None).await;
-    bed.finish().await;
+    let fixture = Fixture::new(&[&fake]);
+    fixture.configure(true).await;
+    fixture.apply(None, Some(new("a"))).await;
+    fixture.apply(Some(existing_state("a")), Some(existing_state("a"))).await;
+    fixture.apply(Some(existing_state("a")), None).await;
+    fixture.finish().await;
     let expected = ["apply_stage_start", "pre_apply_resource create", "post_apply_resource create"];
     assert_eq!(received_hooks(&fake)[2..5], expected);
     let expected = ["update", "delete"]
@@ -77,15 +79,15 @@ async fn procedures_trigger_pre_and_post_events() {
 #[tokio::test]
 async fn reports_drift_except_after_import() {
     let fake = FakeIntegration::new(json!({}));
-    let bed = Fixture::new(&[&fake]);
-    bed.configure(false).await;
-    bed.read(existing_state("a")).await;
+    let fixture = Fixture::new(&[&fake]);
+    fixture.configure(false).await;
+    fixture.read(existing_state("a")).await;
     let request =
         ImportResourceStateRequest { type_name: "store_thing".into(), id: "id-7".into(), ..Default::default() };
-    let imported = bed.provider.import_resource_state(&Call::new(), request).await.unwrap();
+    let imported = fixture.provider.import_resource_state(&Call::new(), request).await.unwrap();
     let found = imported.imported_resources[0].state.decode(&resource_type()).unwrap();
-    bed.read(found).await;
-    bed.finish().await;
+    fixture.read(found).await;
+    fixture.finish().await;
     let after: Vec<Json> =
         fake.received_messages().into_iter().filter(|line| line["method"] == "post_refresh_resource").collect();
     assert_eq!((&after[0]["params"]["drift"], &after[0]["params"]["import"]), (&json!(["place"]), &json!(false)));
@@ -95,13 +97,13 @@ async fn reports_drift_except_after_import() {
 #[tokio::test]
 async fn stage_completion_includes_counts() {
     let fake = FakeIntegration::new(json!({}));
-    let bed = Fixture::new(&[&fake]);
-    bed.configure(false).await;
-    bed.plan(None, Some(new("a"))).await;
-    bed.plan(None, Some(new("b"))).await;
-    bed.plan(Some(existing_state("a")), Some(existing_state("b"))).await;
-    bed.plan(Some(existing_state("c")), None).await;
-    bed.finish().await;
+    let fixture = Fixture::new(&[&fake]);
+    fixture.configure(false).await;
+    fixture.plan(None, Some(new("a"))).await;
+    fixture.plan(None, Some(new("b"))).await;
+    fixture.plan(Some(existing_state("a")), Some(existing_state("b"))).await;
+    fixture.plan(Some(existing_state("c")), None).await;
+    fixture.finish().await;
     let end = fake.received_messages().into_iter().find(|line| line["method"] == "plan_stage_complete").unwrap();
     let counts = json!({"create": 2, "update": 0, "replace": 1, "delete": 1, "no_op": 0, "read": 0, "failed": 0});
     assert_eq!(end["params"]["counts"], counts);
@@ -114,10 +116,10 @@ async fn stage_completion_includes_counts() {
 async fn failure_events_include_redacted_diagnostics() {
     let fake = FakeIntegration::new(json!({}));
     let store = StubProvider { broken: true, ..StubProvider::default() };
-    let bed = Fixture::in_dir(&[&fake], store, Arc::new(tempfile::tempdir().unwrap()));
-    bed.configure(true).await;
-    bed.apply(None, Some(new("a"))).await;
-    bed.finish().await;
+    let fixture = Fixture::in_dir(&[&fake], store, Arc::new(tempfile::tempdir().unwrap()));
+    fixture.configure(true).await;
+    fixture.apply(None, Some(new("a"))).await;
+    fixture.finish().await;
     let after = fake.received_messages().into_iter().find(|line| line["method"] == "post_apply_resource").unwrap();
     let expected = json!([{"severity": "error", "summary": "disk full", "detail": "for (sensitive)", "attribute": ""}]);
     assert_eq!(after["params"]["diagnostics"], expected);
@@ -130,9 +132,9 @@ async fn responses_cannot_change_requests_or_plans() {
     let says = json!({"result": {"status": "warn", "message": "hm", "planned_state": {"name": "x"}}});
     let fake = FakeIntegration::new(json!({"pre_plan_resource": says, "post_plan_resource": says}));
     let (with, without) = (Fixture::new(&[&fake]), Fixture::new(&[]));
-    let mut answer = with.plan(None, Some(new("a"))).await;
-    assert_eq!(std::mem::take(&mut answer.diagnostics).len(), 2);
-    assert_eq!(answer, without.plan(None, Some(new("a"))).await);
+    let mut response = with.plan(None, Some(new("a"))).await;
+    assert_eq!(std::mem::take(&mut response.diagnostics).len(), 2);
+    assert_eq!(response, without.plan(None, Some(new("a"))).await);
     assert_eq!(*with.store.plans.lock().unwrap(), *without.store.plans.lock().unwrap());
     with.finish().await;
 }
@@ -141,27 +143,27 @@ async fn responses_cannot_change_requests_or_plans() {
 async fn pre_hook_denial_blocks_operation() {
     let no = json!({"result": {"status": "fail", "message": "no", "messages": ["really\nnot"]}});
     let fake = hard_integration(json!({"pre_apply_resource": no}));
-    let bed = Fixture::new(&[&fake]);
-    bed.configure(true).await;
-    let answer = bed.apply(None, Some(new("a"))).await;
-    assert_eq!(format_diagnostics(&answer.diagnostics), ["error [fake] store_thing a: no | really not"]);
-    assert_eq!(answer.new_state, DynamicValue::Absent);
-    assert_eq!(*bed.store.asked.lock().unwrap(), ["configure"]);
-    bed.finish().await;
+    let fixture = Fixture::new(&[&fake]);
+    fixture.configure(true).await;
+    let response = fixture.apply(None, Some(new("a"))).await;
+    assert_eq!(format_diagnostics(&response.diagnostics), ["error [fake] store_thing a: no | really not"]);
+    assert_eq!(response.new_state, DynamicValue::Absent);
+    assert_eq!(*fixture.store.requests.lock().unwrap(), ["configure"]);
+    fixture.finish().await;
 }
 
 #[tokio::test]
 async fn post_apply_failure_preserves_state() {
     let no = json!({"result": {"status": "fail", "message": "no"}});
     let fake = hard_integration(json!({"post_apply_resource": no, "post_plan_resource": no}));
-    let bed = Fixture::new(&[&fake]);
-    bed.configure(false).await;
-    let plan = bed.plan(None, Some(new("a"))).await;
+    let fixture = Fixture::new(&[&fake]);
+    fixture.configure(false).await;
+    let plan = fixture.plan(None, Some(new("a"))).await;
     assert_eq!(format_diagnostics(&plan.diagnostics), ["error [fake] store_thing a: no | "]);
-    let applied = bed.apply(None, Some(new("a"))).await;
+    let applied = fixture.apply(None, Some(new("a"))).await;
     assert_eq!(format_diagnostics(&applied.diagnostics), ["warning [fake] store_thing a: no | "]);
     assert_eq!(applied.new_state.decode(&resource_type()).unwrap().attribute("id").unwrap().as_str(), Some("id-1"));
-    bed.finish().await;
+    fixture.finish().await;
 }
 
 #[tokio::test]
@@ -170,16 +172,16 @@ async fn halt_blocks_later_operations() {
         json!({"post_apply_resource": {"result": {"status": "pass", "action": "halt", "message": "stop"}}}),
     );
     let other = FakeIntegration::new(json!({}));
-    let bed = Fixture::new(&[&fake]);
-    bed.configure(true).await;
-    bed.apply(None, Some(new("a"))).await;
-    let halted = bed.apply(None, Some(new("b"))).await;
+    let fixture = Fixture::new(&[&fake]);
+    fixture.configure(true).await;
+    fixture.apply(None, Some(new("a"))).await;
+    let halted = fixture.apply(None, Some(new("b"))).await;
     let expected = "error [fake] store_thing b: skipped because this integration halted the run | Reason: stop";
     assert_eq!(format_diagnostics(&halted.diagnostics), [expected]);
     // Another provider of the same run, which has not heard of that integration.
-    let neighbour = Fixture::in_dir(&[&other], StubProvider::default(), Arc::clone(&bed.folder));
+    let neighbour = Fixture::in_dir(&[&other], StubProvider::default(), Arc::clone(&fixture.dir));
     assert_eq!(format_diagnostics(&neighbour.plan(None, Some(new("c"))).await.diagnostics).len(), 1);
-    bed.finish().await;
+    fixture.finish().await;
     neighbour.finish().await;
 }
 
@@ -187,34 +189,34 @@ async fn halt_blocks_later_operations() {
 async fn soft_integration_cannot_halt() {
     let stop = json!({"result": {"status": "fail", "action": "halt", "message": "stop"}});
     let fake = FakeIntegration::new(json!({"pre_apply_resource": stop, "post_apply_resource": stop}));
-    let bed = Fixture::new(&[&fake]);
-    bed.configure(true).await;
-    let applied = bed.apply(None, Some(new("a"))).await;
+    let fixture = Fixture::new(&[&fake]);
+    fixture.configure(true).await;
+    let applied = fixture.apply(None, Some(new("a"))).await;
     assert_eq!(
         format_diagnostics(&applied.diagnostics),
         ["warning [fake] store_thing a: stop | ", "warning [fake] store_thing a: stop (2) | "]
     );
     assert!(
-        format_diagnostics(&bed.apply(None, Some(new("b"))).await.diagnostics)
+        format_diagnostics(&fixture.apply(None, Some(new("b"))).await.diagnostics)
             .iter()
             .all(|line| line.starts_with("warning"))
     );
-    bed.finish().await;
+    fixture.finish().await;
 }
 
 #[tokio::test]
 async fn warning_summaries_are_unique() {
     let fake =
         FakeIntegration::new(json!({"post_plan_resource": {"result": {"status": "warn", "message": "expensive"}}}));
-    let bed = Fixture::new(&[&fake]);
+    let fixture = Fixture::new(&[&fake]);
     let mut summaries = std::collections::BTreeSet::new();
     for index in 0..10 {
         for name in ["same".to_owned(), format!("n{index}")] {
-            summaries.extend(format_diagnostics(&bed.plan(None, Some(new(&name))).await.diagnostics));
+            summaries.extend(format_diagnostics(&fixture.plan(None, Some(new(&name))).await.diagnostics));
         }
     }
     assert_eq!(summaries.len(), 20, "{summaries:#?}");
-    bed.finish().await;
+    fixture.finish().await;
 }
 
 #[tokio::test]
@@ -226,21 +228,21 @@ async fn merges_responses_in_declaration_order() {
         fake
     };
     let fakes = [says("slow", 300), says("slower", 150), says("quick", 0)];
-    let bed = Fixture::new(&fakes.each_ref());
-    let answer = bed.plan(None, Some(new("a"))).await;
+    let fixture = Fixture::new(&fakes.each_ref());
+    let response = fixture.plan(None, Some(new("a"))).await;
     let expected = ["slow", "slower", "quick"].map(|name| format!("warning [{name}] store_thing a: {name} | "));
-    assert_eq!(format_diagnostics(&answer.diagnostics), expected);
-    bed.finish().await;
+    assert_eq!(format_diagnostics(&response.diagnostics), expected);
+    fixture.finish().await;
 }
 
 #[tokio::test]
 async fn schema_and_validation_start_no_process() {
     let fake = FakeIntegration::new(json!({}));
-    let bed = Fixture::new(&[&fake]);
-    bed.provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await.unwrap();
+    let fixture = Fixture::new(&[&fake]);
+    fixture.provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await.unwrap();
     let request = ValidateResourceConfigRequest { type_name: "store_thing".into(), ..Default::default() };
-    bed.provider.validate_resource_config(&Call::new(), request).await.unwrap();
-    bed.finish().await;
+    fixture.provider.validate_resource_config(&Call::new(), request).await.unwrap();
+    fixture.finish().await;
     assert!(fake.called_methods().is_empty(), "{:?}", fake.called_methods());
 }
 
@@ -248,10 +250,10 @@ async fn schema_and_validation_start_no_process() {
 async fn out_of_scope_events_start_no_process() {
     let mut fake = FakeIntegration::new(json!({}));
     fake.integration.providers = vec!["aws".into()];
-    let bed = Fixture::new(&[&fake]);
-    bed.configure(false).await;
-    bed.plan(None, Some(new("a"))).await;
-    bed.finish().await;
+    let fixture = Fixture::new(&[&fake]);
+    fixture.configure(false).await;
+    fixture.plan(None, Some(new("a"))).await;
+    fixture.finish().await;
     assert!(fake.called_methods().is_empty(), "{:?}", fake.called_methods());
 }
 
@@ -263,10 +265,10 @@ async fn rejected_plan_blocks_apply() {
     plan.configure(false).await;
     plan.plan(None, Some(new("a"))).await;
     plan.finish().await;
-    let apply = Fixture::in_dir(&[&fake], StubProvider::default(), Arc::clone(&plan.folder));
+    let apply = Fixture::in_dir(&[&fake], StubProvider::default(), Arc::clone(&plan.dir));
     let expected = fixture::REJECTED_PLAN_ERROR;
     assert_eq!(format_diagnostics(&apply.configure(true).await), [expected]);
-    assert!(apply.store.asked.lock().unwrap().is_empty());
+    assert!(apply.store.requests.lock().unwrap().is_empty());
     apply.finish().await;
 }
 
@@ -274,10 +276,10 @@ async fn rejected_plan_blocks_apply() {
 async fn infers_apply_from_first_change() {
     let fake =
         hard_integration(json!({"plan_stage_complete": {"result": {"status": "fail", "message": "over budget"}}}));
-    let bed = Fixture::new(&[&fake]);
-    bed.configure(false).await;
-    bed.finish().await;
-    let apply = Fixture::in_dir(&[&fake], StubProvider::default(), Arc::clone(&bed.folder));
+    let fixture = Fixture::new(&[&fake]);
+    fixture.configure(false).await;
+    fixture.finish().await;
+    let apply = Fixture::in_dir(&[&fake], StubProvider::default(), Arc::clone(&fixture.dir));
     apply.configure(false).await;
     assert!(format_diagnostics(&apply.apply(None, Some(new("a"))).await.diagnostics)[0].contains("over budget"));
     apply.finish().await;
@@ -287,19 +289,19 @@ async fn infers_apply_from_first_change() {
 async fn data_sources_and_actions_trigger_events() {
     use futures::StreamExt as _;
     let fake = FakeIntegration::new(json!({"post_invoke_action": {"result": {"status": "warn", "message": "late"}}}));
-    let bed = Fixture::new(&[&fake]);
-    bed.configure(true).await;
+    let fixture = Fixture::new(&[&fake]);
+    fixture.configure(true).await;
     let config = DynamicValue::from(new("a"));
     let request =
         ReadDataSourceRequest { type_name: "store_thing".into(), config: config.clone(), ..Default::default() };
-    bed.provider.read_data_source(&Call::new(), request).await.unwrap();
+    fixture.provider.read_data_source(&Call::new(), request).await.unwrap();
     let request = InvokeActionRequest { type_name: "store_count".into(), config, ..Default::default() };
-    let events: Vec<_> = bed.provider.invoke_action(&Call::new(), request).await.unwrap().events.collect().await;
+    let events: Vec<_> = fixture.provider.invoke_action(&Call::new(), request).await.unwrap().events.collect().await;
     let [InvokeActionEvent::Progress(_), InvokeActionEvent::Completed(diagnostics)] = &events[..] else {
         panic!("{events:?}")
     };
     assert_eq!(format_diagnostics(diagnostics), ["warning [fake] store_count a: late | "]);
-    bed.finish().await;
+    fixture.finish().await;
     let expected = ["pre_read_data_source", "post_read_data_source", "pre_invoke_action", "post_invoke_action"];
     assert_eq!(received_hooks(&fake)[3..7], expected);
 }
@@ -312,25 +314,25 @@ async fn report_is_complete_and_redacted() {
         "pre_plan_resource": {"result": {"status": "pass", "metadata": metadata}},
         "post_plan_resource": {"result": {"status": "warn", "message": "big", "metadata": too_large}},
     }));
-    let bed = Fixture::new(&[&fake]);
-    bed.configure(false).await;
-    let answer = bed.plan(None, Some(new("a"))).await;
+    let fixture = Fixture::new(&[&fake]);
+    fixture.configure(false).await;
+    let response = fixture.plan(None, Some(new("a"))).await;
     assert_eq!(
-        format_diagnostics(&answer.diagnostics),
+        format_diagnostics(&response.diagnostics),
         ["warning [fake] store_thing a: big | "],
         "the result counts nevertheless"
     );
-    bed.finish().await;
-    let report = bed.read_report();
+    fixture.finish().await;
+    let report = fixture.read_report();
     let of = |kind: &str, hook: &str| {
         let found = report.iter().find(|line| line["kind"] == kind && line["hook"] == hook);
         found.unwrap_or_else(|| panic!("{kind} {hook}")).clone()
     };
     assert_eq!(of("event", "pre_plan_resource")["params"]["proposed_state"]["name"], "a");
-    let answer = of("answer", "pre_plan_resource");
-    let said = ["run", "subject", "integration", "status", "effect"].map(|name| answer[name].as_str().unwrap());
-    assert_eq!(said, ["run-1", "store_thing a", "fake", "pass", "noted"]);
-    assert_eq!(answer["metadata"], json!({"monthly": 12}));
+    let response = of("answer", "pre_plan_resource");
+    let reported = ["run", "subject", "integration", "status", "effect"].map(|name| response[name].as_str().unwrap());
+    assert_eq!(reported, ["run-1", "store_thing a", "fake", "pass", "noted"]);
+    assert_eq!(response["metadata"], json!({"monthly": 12}));
     assert_eq!(of("answer", "post_plan_resource").get("metadata"), None);
     assert!(!format!("{report:?}{:?}", fake.received_messages()).contains("hunter2"));
 }
@@ -341,24 +343,24 @@ async fn unavailable_integration_respects_fail_mode() {
     soft.integration.program = Program::Command(vec!["./is-not-there".into()]);
     let mut hard = FakeIntegration::new(json!({}));
     (hard.integration.program, hard.integration.fail_mode) = (soft.integration.program.clone(), FailMode::Hard);
-    let bed = Fixture::new(&[&soft]);
-    let first = format_diagnostics(&bed.plan(None, Some(new("a"))).await.diagnostics);
+    let fixture = Fixture::new(&[&soft]);
+    let first = format_diagnostics(&fixture.plan(None, Some(new("a"))).await.diagnostics);
     assert!(
         first.len() == 1 && first[0].starts_with("warning [fake] store_thing a: pre-plan hook failed:"),
         "{first:?}"
     );
     assert!(first[0].ends_with("continues because the integration's fail_mode is \"soft\"."), "{first:?}");
-    assert_eq!(bed.plan(None, Some(new("b"))).await.diagnostics, Diagnostics::new());
-    assert_eq!(*bed.store.asked.lock().unwrap(), ["plan", "plan"]);
-    let bed = Fixture::new(&[&hard]);
+    assert_eq!(fixture.plan(None, Some(new("b"))).await.diagnostics, Diagnostics::new());
+    assert_eq!(*fixture.store.requests.lock().unwrap(), ["plan", "plan"]);
+    let fixture = Fixture::new(&[&hard]);
     for name in ["a", "b"] {
-        let denied = format_diagnostics(&bed.plan(None, Some(new(name))).await.diagnostics);
+        let denied = format_diagnostics(&fixture.plan(None, Some(new(name))).await.diagnostics);
         assert!(
             denied[0].starts_with(&format!("error [fake] store_thing {name}: pre-plan hook failed:")),
             "{denied:?}"
         );
     }
-    assert!(bed.store.asked.lock().unwrap().is_empty());
+    assert!(fixture.store.requests.lock().unwrap().is_empty());
 }
 
 #[tokio::test]
@@ -369,13 +371,13 @@ async fn timeout_warns_or_fails_each_call() {
         fake = fake.with_timeout(300);
         fake.integration.hooks = Some([Hook::PreApply, Hook::PostApply].into());
         fake.integration.fail_mode = if word == "error" { FailMode::Hard } else { FailMode::Soft };
-        let bed = Fixture::new(&[&fake]);
-        bed.configure(true).await;
-        let told = format_diagnostics(&bed.apply(None, Some(new("a"))).await.diagnostics);
+        let fixture = Fixture::new(&[&fake]);
+        fixture.configure(true).await;
+        let messages = format_diagnostics(&fixture.apply(None, Some(new("a"))).await.diagnostics);
         let expected = format!("{word} [fake] store_thing a: pre-apply hook failed: ");
-        assert!(told[0].starts_with(&expected) && told[0].contains("0.3s"), "{told:?}");
-        assert_eq!(bed.store.asked.lock().unwrap().contains(&"apply"), word == "warning");
-        bed.finish().await;
+        assert!(messages[0].starts_with(&expected) && messages[0].contains("0.3s"), "{messages:?}");
+        assert_eq!(fixture.store.requests.lock().unwrap().contains(&"apply"), word == "warning");
+        fixture.finish().await;
     }
 }
 
@@ -384,25 +386,28 @@ async fn reports_disabled_integration_once() {
     let silent = json!({"pre_plan_resource": {"silent": true}, "post_plan_resource": {"silent": true}});
     let mut fake = FakeIntegration::new(silent).with_timeout(300);
     fake.integration.hooks = Some([Hook::PrePlan, Hook::PostPlan].into());
-    let bed = Fixture::new(&[&fake]);
-    bed.configure(false).await;
-    let mut said = Vec::new();
+    let fixture = Fixture::new(&[&fake]);
+    fixture.configure(false).await;
+    let mut messages = Vec::new();
     for name in ["a", "b", "c"] {
-        said.extend(format_diagnostics(&bed.plan(None, Some(new(name))).await.diagnostics));
+        messages.extend(format_diagnostics(&fixture.plan(None, Some(new(name))).await.diagnostics));
     }
     // Before and after the first plan, and before the second.
     let late = |line: &String| line.contains("_plan_resource` timed out after 0.3s");
-    assert!(said.len() == 4 && said[..3].iter().all(late), "{said:?}");
-    assert!(said[3].contains("store_thing b") && said[3].contains("is disabled for the rest of this run"), "{said:?}");
-    bed.finish().await;
+    assert!(messages.len() == 4 && messages[..3].iter().all(late), "{messages:?}");
+    assert!(
+        messages[3].contains("store_thing b") && messages[3].contains("is disabled for the rest of this run"),
+        "{messages:?}"
+    );
+    fixture.finish().await;
 }
 
 #[tokio::test]
 async fn calls_integrations_concurrently() {
     let slow = json!({"pre_plan_resource": {"held": true}});
     let fakes = [FakeIntegration::new(slow.clone()), FakeIntegration::new(slow.clone()), FakeIntegration::new(slow)];
-    let bed = Fixture::new(&fakes.each_ref());
-    bed.configure(false).await;
+    let fixture = Fixture::new(&fakes.each_ref());
+    fixture.configure(false).await;
     // Sequential calls would never reach the second integration.
     let release_together = async {
         for fake in &fakes {
@@ -410,20 +415,20 @@ async fn calls_integrations_concurrently() {
         }
         fakes.iter().for_each(release_response);
     };
-    let (response, ()) = tokio::join!(bed.plan(None, Some(new("a"))), release_together);
+    let (response, ()) = tokio::join!(fixture.plan(None, Some(new("a"))), release_together);
     assert_eq!(response.diagnostics, Diagnostics::new());
-    bed.finish().await;
+    fixture.finish().await;
 }
 
 #[tokio::test]
 async fn replan_events_are_opt_in() {
     let (quiet, mut eager) = (FakeIntegration::new(json!({})), FakeIntegration::new(json!({})));
     eager.integration.replan_events = true;
-    let bed = Fixture::new(&[&quiet, &eager]);
-    bed.configure(true).await;
-    bed.plan(None, Some(new("a"))).await;
-    bed.apply(None, Some(new("a"))).await;
-    bed.finish().await;
+    let fixture = Fixture::new(&[&quiet, &eager]);
+    fixture.configure(true).await;
+    fixture.plan(None, Some(new("a"))).await;
+    fixture.apply(None, Some(new("a"))).await;
+    fixture.finish().await;
     let end = quiet.received_messages().into_iter().find(|line| line["method"] == "apply_stage_complete").unwrap();
     assert_eq!(end["params"]["summary"], "1 created");
     let plans = |fake: &FakeIntegration| {
@@ -441,13 +446,13 @@ async fn replan_events_are_opt_in() {
 #[tokio::test]
 async fn pulumi_change_is_planned_and_applied_once() {
     let fake = FakeIntegration::new(json!({}));
-    let bed =
+    let fixture =
         Fixture::for_host(&[&fake], StubProvider::default(), Arc::new(tempfile::tempdir().unwrap()), HostKind::Pulumi);
     let changed = existing_state("a").with_attribute("place", Value::string("roof"));
-    bed.configure(false).await;
-    bed.pulumi_plan(PulumiMethod::Diff, true, changed.clone()).await;
-    bed.pulumi_plan(PulumiMethod::Update, true, changed.clone()).await;
-    bed.finish().await;
+    fixture.configure(false).await;
+    fixture.pulumi_plan(PulumiMethod::Diff, true, changed.clone()).await;
+    fixture.pulumi_plan(PulumiMethod::Update, true, changed.clone()).await;
+    fixture.finish().await;
     assert_eq!(
         received_hooks(&fake)[2..],
         ["plan_stage_start", "pre_plan_resource", "post_plan_resource update", "plan_stage_complete"]
@@ -458,18 +463,18 @@ async fn pulumi_change_is_planned_and_applied_once() {
     assert_eq!(json!([resource["address"], resource["address_source"], resource["name"], resource["urn"]]), expected);
 
     let update = FakeIntegration::new(json!({}));
-    let bed = Fixture::for_host(&[&update], StubProvider::default(), Arc::clone(&bed.folder), HostKind::Pulumi);
-    bed.configure(false).await;
-    bed.pulumi_plan(PulumiMethod::Diff, true, changed.clone()).await;
-    bed.pulumi_plan(PulumiMethod::Update, false, changed.clone()).await;
-    bed.apply_with_call(&pulumi_call(PulumiMethod::Update, false), Some(existing_state("a")), Some(changed)).await;
+    let fixture = Fixture::for_host(&[&update], StubProvider::default(), Arc::clone(&fixture.dir), HostKind::Pulumi);
+    fixture.configure(false).await;
+    fixture.pulumi_plan(PulumiMethod::Diff, true, changed.clone()).await;
+    fixture.pulumi_plan(PulumiMethod::Update, false, changed.clone()).await;
+    fixture.apply_with_call(&pulumi_call(PulumiMethod::Update, false), Some(existing_state("a")), Some(changed)).await;
     // What was not known in the preview is asked about when it is, once.
     let cellar = existing_state("a").with_attribute("place", Value::string("cellar"));
-    bed.pulumi_plan(PulumiMethod::Diff, true, cellar.clone()).await;
-    bed.pulumi_plan(PulumiMethod::Diff, true, cellar).await;
+    fixture.pulumi_plan(PulumiMethod::Diff, true, cellar.clone()).await;
+    fixture.pulumi_plan(PulumiMethod::Diff, true, cellar).await;
     // A program may make what it has not shown in the preview.
-    bed.plan_with_call(&named_pulumi_call("late", PulumiMethod::Create, false), None, Some(new("b"))).await;
-    bed.finish().await;
+    fixture.plan_with_call(&named_pulumi_call("late", PulumiMethod::Create, false), None, Some(new("b"))).await;
+    fixture.finish().await;
     let expected = [
         "apply_stage_start",
         "pre_apply_resource update",
@@ -487,16 +492,16 @@ async fn pulumi_change_is_planned_and_applied_once() {
 #[tokio::test]
 async fn pulumi_plans_every_change_without_preview() {
     let fake = FakeIntegration::new(json!({}));
-    let bed =
+    let fixture =
         Fixture::for_host(&[&fake], StubProvider::default(), Arc::new(tempfile::tempdir().unwrap()), HostKind::Pulumi);
-    bed.configure(false).await;
+    fixture.configure(false).await;
     let create = named_pulumi_call("first", PulumiMethod::Create, false);
-    bed.plan_with_call(&create, None, Some(new("b"))).await;
-    bed.apply_with_call(&create, None, Some(new("b"))).await;
+    fixture.plan_with_call(&create, None, Some(new("b"))).await;
+    fixture.apply_with_call(&create, None, Some(new("b"))).await;
     let changed = existing_state("a").with_attribute("place", Value::string("roof"));
-    bed.pulumi_plan(PulumiMethod::Diff, true, changed.clone()).await;
-    bed.pulumi_plan(PulumiMethod::Update, false, changed).await;
-    bed.finish().await;
+    fixture.pulumi_plan(PulumiMethod::Diff, true, changed.clone()).await;
+    fixture.pulumi_plan(PulumiMethod::Update, false, changed).await;
+    fixture.finish().await;
     let expected = [
         "plan_stage_start",
         "pre_plan_resource",
@@ -519,9 +524,9 @@ async fn pending_hard_response_blocks_apply() {
     let never = hard_integration(silent()).with_timeout(600_000);
     let (agreed, soft) = (hard_integration(json!({})), FakeIntegration::new(silent()).with_timeout(600_000));
     for (fakes, is_denied) in [(vec![&never], true), (vec![&agreed, &soft], false)] {
-        let bed = Fixture::new(&fakes);
-        bed.configure(false).await;
-        let run = RunFolder::at(bed.folder.path().join("run"), "run-1").unwrap();
+        let fixture = Fixture::new(&fakes);
+        fixture.configure(false).await;
+        let run = RunFolder::at(fixture.dir.path().join("run"), "run-1").unwrap();
         let is_asked = || fakes[0].called_methods().contains(&"plan_stage_complete".to_owned());
         let cut_off = async {
             while !is_asked() || run.apply_denied().is_some() != is_denied {
@@ -529,7 +534,7 @@ async fn pending_hard_response_blocks_apply() {
             }
         };
         tokio::select! {
-            () = bed.hooks.finish() => panic!("somebody is silent"),
+            () = fixture.hooks.finish() => panic!("somebody is silent"),
             () = cut_off => {}
         }
         assert_eq!(
@@ -545,8 +550,8 @@ async fn redacts_responses_despite_full_values() {
         "log": {"level": "warn", "message": "saw hunter2-hunter2"},
         "result": {"status": "warn", "message": "it is hunter2-hunter2", "metadata": {"found": "hunter2-hunter2"}},
     }}));
-    fake.integration.values = Values::Full;
-    let bed = Fixture::new(&[&fake]);
+    fake.integration.values = ValueMode::Full;
+    let fixture = Fixture::new(&[&fake]);
     let request = PlanResourceChangeRequest {
         type_name: "store_thing".into(),
         config: new("a").into(),
@@ -555,22 +560,23 @@ async fn redacts_responses_despite_full_values() {
     };
     let log = Arc::new(crate::support::CapturedLog::default());
     let call = Call::new().with_log(Arc::clone(&log) as _);
-    let answer = bed.provider.plan_resource_change(&call, request).await.unwrap();
-    bed.finish().await;
+    let response = fixture.provider.plan_resource_change(&call, request).await.unwrap();
+    fixture.finish().await;
     assert!(format!("{:?}", fake.received_messages()).contains("hunter2-hunter2"), "it sees full values");
     assert!(log.contains("saw (sensitive)"), "{:?}", log.lines());
-    assert!(format_diagnostics(&answer.diagnostics)[0].contains("it is (sensitive)"));
-    let said = format!("{:?} {:?} {:?}", bed.read_report(), log.lines(), format_diagnostics(&answer.diagnostics));
-    assert!(said.contains("\"found\": String(\"(sensitive)\")") && !said.contains("hunter2"), "{said}");
+    assert!(format_diagnostics(&response.diagnostics)[0].contains("it is (sensitive)"));
+    let message =
+        format!("{:?} {:?} {:?}", fixture.read_report(), log.lines(), format_diagnostics(&response.diagnostics));
+    assert!(message.contains("\"found\": String(\"(sensitive)\")") && !message.contains("hunter2"), "{message}");
 }
 
 #[tokio::test]
 async fn hidden_values_also_hide_id() {
     let mut fake = FakeIntegration::new(json!({}));
-    fake.integration.values = Values::None;
-    let bed = Fixture::new(&[&fake]);
-    bed.read(existing_state("a")).await;
-    bed.finish().await;
+    fake.integration.values = ValueMode::None;
+    let fixture = Fixture::new(&[&fake]);
+    fixture.read(existing_state("a")).await;
+    fixture.finish().await;
     let event = fake.received_messages().into_iter().find(|line| line["method"] == "post_refresh_resource").unwrap();
     assert_eq!(event["params"]["resource"]["id"], Json::Null);
     assert!(!event.to_string().contains("id-1"), "{event}");
@@ -580,18 +586,18 @@ async fn hidden_values_also_hide_id() {
 async fn interrupt_respects_grace_period() {
     let mut fake = hard_integration(json!({"pre_apply_resource": {"silent": true}})).with_timeout(600_000);
     fake.limits.grace = std::time::Duration::from_millis(300);
-    let bed = Fixture::new(&[&fake]);
-    bed.configure(true).await;
+    let fixture = Fixture::new(&[&fake]);
+    fixture.configure(true).await;
     let interrupt = async {
         while !fake.called_methods().contains(&"pre_apply_resource".to_owned()) {
             tokio::time::sleep(std::time::Duration::from_millis(10)).await;
         }
-        bed.provider.stop_provider(&Call::new(), StopProviderRequest {}).await.ok();
+        fixture.provider.stop_provider(&Call::new(), StopProviderRequest {}).await.ok();
     };
-    let (answer, ()) = tokio::join!(bed.apply(None, Some(new("a"))), interrupt);
+    let (response, ()) = tokio::join!(fixture.apply(None, Some(new("a"))), interrupt);
     let expected = "error store_thing a: skipped because the run was interrupted before all integrations responded | ";
-    assert_eq!(format_diagnostics(&answer.diagnostics), [expected]);
-    assert_eq!(*bed.store.asked.lock().unwrap(), ["configure"]);
-    bed.finish().await;
+    assert_eq!(format_diagnostics(&response.diagnostics), [expected]);
+    assert_eq!(*fixture.store.requests.lock().unwrap(), ["configure"]);
+    fixture.finish().await;
     assert_eq!(fake.received_messages().last().unwrap()["params"], json!({"reason": "interrupted"}));
 }

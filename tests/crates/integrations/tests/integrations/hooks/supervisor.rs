@@ -8,7 +8,7 @@ use denobridge_core::cty::Value;
 use denobridge_integrations::configuration::FailMode;
 use denobridge_integrations::protocol::HostKind;
 use denobridge_integrations::run_state::HostProcess;
-use denobridge_integrations::supervisor::{Endpoint, Stream, Wrapper, WrapperOptions};
+use denobridge_integrations::supervisor::{Endpoint, Stream, Supervisor, SupervisorOptions};
 use denobridge_integrations::{Engine, RemoteEngineOptions};
 use serde_json::{Value as Json, json};
 
@@ -23,9 +23,9 @@ pub(super) const OTHER_PROVIDER: &str = "registry.terraform.io/acme/other";
 /// A run with a program around it.
 pub(super) struct SupervisedRun<'f> {
     fakes: Vec<&'f FakeIntegration>,
-    pub folder: Arc<tempfile::TempDir>,
-    pub wrapper: Wrapper,
-    said: Arc<Mutex<Vec<Diagnostic>>>,
+    pub dir: Arc<tempfile::TempDir>,
+    pub wrapper: Supervisor,
+    diagnostics: Arc<Mutex<Vec<Diagnostic>>>,
 }
 
 impl<'f> SupervisedRun<'f> {
@@ -34,21 +34,21 @@ impl<'f> SupervisedRun<'f> {
     }
 
     async fn with_stream(fakes: &[&'f FakeIntegration], command: &str, stream: Option<Arc<Stream>>) -> Self {
-        let folder = Arc::new(tempfile::tempdir().unwrap());
-        let said: Arc<Mutex<Vec<Diagnostic>>> = Arc::default();
-        let heard = Arc::clone(&said);
-        let wrapper = Wrapper::start(WrapperOptions {
-            engine: engine_options(fakes, &folder),
+        let dir = Arc::new(tempfile::tempdir().unwrap());
+        let diagnostics: Arc<Mutex<Vec<Diagnostic>>> = Arc::default();
+        let reported = Arc::clone(&diagnostics);
+        let wrapper = Supervisor::start(SupervisorOptions {
+            engine: engine_options(fakes, &dir),
             arguments: command.split(' ').skip(1).map(str::to_owned).collect(),
             token: "word".into(),
-            tell: Arc::new(move |one| heard.lock().unwrap().push(one.clone())),
+            tell: Arc::new(move |one| reported.lock().unwrap().push(one.clone())),
             stream: stream.map(|stream| (stream, Arc::new(|| {}) as _)),
         });
-        Self { fakes: fakes.to_vec(), folder, wrapper: wrapper.await.unwrap(), said }
+        Self { fakes: fakes.to_vec(), dir, wrapper: wrapper.await.unwrap(), diagnostics }
     }
 
     fn connect_engine(&self, fakes: &[&FakeIntegration], kind: HostKind) -> Arc<Engine> {
-        let options = engine_options(fakes, &self.folder);
+        let options = engine_options(fakes, &self.dir);
         let endpoint = Endpoint::of(&options.run).unwrap().unwrap();
         let (configuration, run, host) = (options.configuration, options.run, HostProcess::of_process());
         let patience = Duration::from_secs(60);
@@ -58,11 +58,11 @@ impl<'f> SupervisedRun<'f> {
     /// A provider process of the run.
     pub(super) fn connect_provider(&self, address: &str, kind: HostKind) -> Fixture {
         let engine = self.connect_engine(&self.fakes, kind);
-        Fixture::with_engine(engine, address, StubProvider::default(), Arc::clone(&self.folder), kind)
+        Fixture::with_engine(engine, address, StubProvider::default(), Arc::clone(&self.dir), kind)
     }
 
     fn diagnostic_summaries(&self) -> Vec<String> {
-        self.said.lock().unwrap().iter().map(|one| one.summary.clone()).collect()
+        self.diagnostics.lock().unwrap().iter().map(|one| one.summary.clone()).collect()
     }
 }
 
@@ -175,13 +175,13 @@ async fn plan_rejection_precedes_apply_events() {
         let apply = around.connect_provider(address, HostKind::Terraform);
         let expected = super::fixture::REJECTED_PLAN_ERROR;
         assert_eq!(format_diagnostics(&apply.configure(true).await), [expected]);
-        assert!(apply.store.asked.lock().unwrap().is_empty());
+        assert!(apply.store.requests.lock().unwrap().is_empty());
         apply.finish().await;
     }
     assert_eq!(around.diagnostic_summaries(), ["[fake] plan-stage-complete: over budget"]);
-    let (said, wrapper) = (Arc::clone(&around.said), around.wrapper);
+    let (diagnostics, wrapper) = (Arc::clone(&around.diagnostics), around.wrapper);
     assert!(wrapper.finish().await, "the command must not succeed");
-    assert_eq!(said.lock().unwrap().len(), 1);
+    assert_eq!(diagnostics.lock().unwrap().len(), 1);
 }
 
 #[tokio::test]
@@ -204,8 +204,8 @@ async fn plan_rejection_survives_provider_disconnect() {
     }
     one.finish().await;
     release_response(&fake);
-    let said = format_diagnostics(&other.configure(true).await);
-    assert!(said[0].contains("rejected the plan"), "{said:?}");
+    let messages = format_diagnostics(&other.configure(true).await);
+    assert!(messages[0].contains("rejected the plan"), "{messages:?}");
     other.finish().await;
     assert!(around.wrapper.finish().await);
     assert_eq!(received_hooks(&fake).iter().filter(|hook| *hook == "plan_stage_complete").count(), 1);
@@ -280,17 +280,17 @@ async fn preview_completes_when_providers_disconnect() {
 async fn redacts_provider_secrets_from_responses() {
     let mut fake = FakeIntegration::new(json!({"post_plan_resource": {"result": {
         "status": "warn", "message": "hunter2-hunter2 is short", "metadata": {"token": "hunter2-hunter2"} }}}));
-    fake.integration.values = denobridge_integrations::configuration::Values::Full;
+    fake.integration.values = denobridge_integrations::configuration::ValueMode::Full;
     let around = SupervisedRun::new(&[&fake], "terraform plan").await;
     let plan = around.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Terraform);
     plan.configure(false).await;
-    let answer = plan.plan(None, Some(new("a"))).await;
-    let said = format_diagnostics(&answer.diagnostics);
-    assert!(said.iter().any(|line| line.contains("(sensitive) is short")), "{said:?}");
+    let response = plan.plan(None, Some(new("a"))).await;
+    let messages = format_diagnostics(&response.diagnostics);
+    assert!(messages.iter().any(|line| line.contains("(sensitive) is short")), "{messages:?}");
     plan.finish().await;
-    let folder = Arc::clone(&around.folder);
+    let dir = Arc::clone(&around.dir);
     around.wrapper.finish().await;
-    let report = std::fs::read_to_string(folder.path().join("report/run-1.jsonl")).unwrap();
+    let report = std::fs::read_to_string(dir.path().join("report/run-1.jsonl")).unwrap();
     assert!(!report.contains("hunter2") && report.contains("(sensitive)"), "{report}");
 }
 
@@ -348,16 +348,16 @@ async fn disconnect_respects_fail_mode() {
         plan.configure(false).await;
         let late = around.connect_provider(OTHER_PROVIDER, HostKind::Terraform);
         around.wrapper.finish().await;
-        let began = std::time::Instant::now();
+        let started = std::time::Instant::now();
         let first = format_diagnostics(&plan.plan(None, Some(new("a"))).await.diagnostics);
         let second = format_diagnostics(&late.configure(false).await);
-        assert!(began.elapsed() < Duration::from_secs(30), "nothing waits for it");
+        assert!(started.elapsed() < Duration::from_secs(30), "nothing waits for it");
         let word = if fail_mode == FailMode::Hard { "error" } else { "warning" };
-        for said in [&first, &second] {
-            assert!(said[0].starts_with(&format!("{word} [fake] ")), "{said:?}");
-            assert!(said[0].contains(" to `denobridge run`: "), "{said:?}");
+        for messages in [&first, &second] {
+            assert!(messages[0].starts_with(&format!("{word} [fake] ")), "{messages:?}");
+            assert!(messages[0].contains(" to `denobridge run`: "), "{messages:?}");
         }
-        let planned = plan.store.asked.lock().unwrap().contains(&"plan");
+        let planned = plan.store.requests.lock().unwrap().contains(&"plan");
         assert_eq!(planned, fail_mode == FailMode::Soft);
     }
 }
@@ -367,17 +367,17 @@ async fn rejects_mismatched_configuration() {
     let fake = hard_integration(json!({}));
     let around = SupervisedRun::new(&[&fake], "terraform plan").await;
     let mut changed = hard_integration(json!({}));
-    changed.integration.values = denobridge_integrations::configuration::Values::Full;
+    changed.integration.values = denobridge_integrations::configuration::ValueMode::Full;
     let engine = around.connect_engine(&[&changed], HostKind::Terraform);
     let plan = Fixture::with_engine(
         engine,
         super::fixture::PROVIDER_ADDRESS,
         StubProvider::default(),
-        Arc::clone(&around.folder),
+        Arc::clone(&around.dir),
         HostKind::Terraform,
     );
-    let said = format_diagnostics(&plan.configure(false).await);
-    assert!(said[0].contains("loaded a different integration configuration"), "{said:?}");
+    let messages = format_diagnostics(&plan.configure(false).await);
+    assert!(messages[0].contains("loaded a different integration configuration"), "{messages:?}");
     around.wrapper.finish().await;
     assert!(fake.received_messages().is_empty());
 }
@@ -385,8 +385,8 @@ async fn rejects_mismatched_configuration() {
 #[tokio::test]
 async fn missing_heartbeat_counts_as_disconnect() {
     let fake = hard_integration(json!({}));
-    let folder = Arc::new(tempfile::tempdir().unwrap());
-    let options = engine_options(&[&fake], &folder);
+    let dir = Arc::new(tempfile::tempdir().unwrap());
+    let options = engine_options(&[&fake], &dir);
     let socket = options.run.path().join("wrapper.sock");
     let _silent = tokio::net::UnixListener::bind(&socket).unwrap();
     let endpoint = json!({"place": {"unix": socket}, "token": "word"});
@@ -395,22 +395,22 @@ async fn missing_heartbeat_counts_as_disconnect() {
     let (configuration, run, host) = (options.configuration, options.run, HostProcess::of_process());
     let (kind, patience) = (HostKind::Terraform, Duration::from_secs(1));
     let engine = Engine::within(endpoint, RemoteEngineOptions { configuration, run, host, kind, patience });
-    let plan = Fixture::with_engine(engine, super::fixture::PROVIDER_ADDRESS, StubProvider::default(), folder, kind);
-    let said = format_diagnostics(&plan.configure(false).await);
-    assert!(said[0].contains("timed out after 1s |"), "{said:?}");
-    assert!(said[0].ends_with("\nhint: set DENOBRIDGE_RUN_TIMEOUT to a larger number of seconds"), "{said:?}");
+    let plan = Fixture::with_engine(engine, super::fixture::PROVIDER_ADDRESS, StubProvider::default(), dir, kind);
+    let messages = format_diagnostics(&plan.configure(false).await);
+    assert!(messages[0].contains("timed out after 1s |"), "{messages:?}");
+    assert!(messages[0].ends_with("\nhint: set DENOBRIDGE_RUN_TIMEOUT to a larger number of seconds"), "{messages:?}");
 }
 
 #[tokio::test]
 async fn reports_page_write_failure_at_exit() {
     let around = SupervisedRun::new(&[], "terraform plan").await;
-    let directory = around.folder.path().join("report");
-    std::fs::create_dir_all(directory.join("run-1.html")).unwrap();
+    let dir = around.dir.path().join("report");
+    std::fs::create_dir_all(dir.join("run-1.html")).unwrap();
     let process = around.connect_provider(OTHER_PROVIDER, HostKind::Terraform);
     process.configure(false).await;
     process.finish().await;
     around.wrapper.finish().await;
-    let expected = format!("failed to write the report {}", directory.join("run-1.html").display());
-    assert!(around.said.lock().unwrap()[0].summary.contains(&expected));
-    assert_eq!(std::fs::read_dir(directory).unwrap().count(), 2, "the temporary file is removed");
+    let expected = format!("failed to write the report {}", dir.join("run-1.html").display());
+    assert!(around.diagnostics.lock().unwrap()[0].summary.contains(&expected));
+    assert_eq!(std::fs::read_dir(dir).unwrap().count(), 2, "the temporary file is removed");
 }

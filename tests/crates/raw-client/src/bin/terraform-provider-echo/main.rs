@@ -24,9 +24,9 @@ use tonic::{Code, Status};
 
 #[tokio::main]
 async fn main() {
-    let folder = std::env::temp_dir().join(format!("echo-{}", std::process::id()));
-    std::fs::create_dir_all(&folder).unwrap();
-    let socket = folder.join("socket");
+    let dir = std::env::temp_dir().join(format!("echo-{}", std::process::id()));
+    std::fs::create_dir_all(&dir).unwrap();
+    let socket = dir.join("socket");
     // Left by a killed process with the same ID.
     let _ = std::fs::remove_file(&socket);
     let listener = UnixListener::bind(&socket).unwrap();
@@ -39,7 +39,7 @@ async fn main() {
     });
     let ending = async { while !is_shut_down().await {} };
     Server::builder().serve_with_incoming_shutdown(EchoService, incoming, ending).await.unwrap();
-    let _ = std::fs::remove_dir_all(folder);
+    let _ = std::fs::remove_dir_all(dir);
 }
 
 /// Set after the response to `Shutdown`.

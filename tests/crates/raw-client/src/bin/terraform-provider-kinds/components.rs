@@ -94,9 +94,9 @@ impl ErasedDataSource for LookupDataSource {
         validate_config(config)
     }
 
-    async fn read(&self, context: &Context, config: Value) -> DataRead {
+    async fn read(&self, context: &Context, config: Value) -> ReadResult {
         let diagnostics = run_behavior(context, &config);
-        DataRead { state: Some(fill_computed(config)), deferred: None, diagnostics }
+        ReadResult { state: Some(fill_computed(config)), deferred: None, diagnostics }
     }
 }
 
@@ -119,19 +119,22 @@ impl ErasedEphemeralResource for TokenResource {
         validate_config(config)
     }
 
-    async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> Opened {
+    async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> OpenResult {
         let diagnostics = run_behavior(context, &config);
         let kept =
             private.set("does", &get_behavior(&config)).and_then(|()| private.set("secret", &format_secrets(&config)));
         if let Err(error) = kept {
-            return Opened { diagnostics: Diagnostic::error("", error.to_string()).into(), ..Opened::default() };
+            return OpenResult {
+                diagnostics: Diagnostic::error("", error.to_string()).into(),
+                ..OpenResult::default()
+            };
         }
         let renew_at = Some(SystemTime::UNIX_EPOCH + Duration::from_secs(60));
-        Opened { result: Some(fill_computed(config)), renew_at, deferred: None, diagnostics }
+        OpenResult { result: Some(fill_computed(config)), renew_at, deferred: None, diagnostics }
     }
 
-    async fn renew(&self, context: &Context, private: &mut PrivateData) -> Renewed {
-        Renewed { renew_at: None, diagnostics: self.run_stored_behavior(context, private) }
+    async fn renew(&self, context: &Context, private: &mut PrivateData) -> RenewResult {
+        RenewResult { renew_at: None, diagnostics: self.run_stored_behavior(context, private) }
     }
 
     async fn close(&self, context: &Context, private: &PrivateData) -> Diagnostics {
@@ -184,7 +187,7 @@ impl ErasedListResource for TestListResource {
         for number in 0..3 {
             let id = Value::string(number.to_string());
             let object = super::resource::resource_state(query.config.attribute("secret").cloned(), id.clone());
-            let listed = Listed {
+            let listed = ListItem {
                 identity: Value::object([("id", id)]),
                 display_name: format!("thing {number}"),
                 object: query.include_object.then_some(object),

@@ -10,12 +10,12 @@ use parking_lot::Mutex;
 
 pub(super) struct PanicLayer {
     inner: Arc<dyn Provider>,
-    blown: Mutex<BTreeSet<&'static str>>,
+    panicked: Mutex<BTreeSet<&'static str>>,
 }
 
 impl PanicLayer {
     pub(super) fn new(provider: impl Provider + 'static) -> Self {
-        Self { inner: Arc::new(provider), blown: Mutex::default() }
+        Self { inner: Arc::new(provider), panicked: Mutex::default() }
     }
 }
 
@@ -28,10 +28,10 @@ impl Around for PanicLayer {
         &self,
         procedure: &'static str,
         _: &Call,
-        answer: impl Future<Output = Result<T, CallError>> + Send,
+        response: impl Future<Output = Result<T, CallError>> + Send,
     ) -> Result<T, CallError> {
-        let first = self.blown.lock().insert(procedure);
+        let first = self.panicked.lock().insert(procedure);
         assert!(!first, "the fuse of {procedure}");
-        answer.await
+        response.await
     }
 }

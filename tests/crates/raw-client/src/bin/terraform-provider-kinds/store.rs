@@ -30,8 +30,8 @@ impl MemoryStateStore {
     }
 
     fn check_behavior<T>(&self, context: &Context, result: T) -> Result<T, Diagnostics> {
-        let said = self.run_behavior(context);
-        if said.has_errors() { Err(said) } else { Ok(result) }
+        let diagnostics = self.run_behavior(context);
+        if diagnostics.has_errors() { Err(diagnostics) } else { Ok(result) }
     }
 }
 

@@ -16,7 +16,7 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_core::provider::*;
 use denobridge_core::schema::{ProviderSchema, Schema};
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, DynamicValue, Provider};
-use denobridge_terraform::install::{self, DevOverride, Installed};
+use denobridge_terraform::install::{self, DevOverride, InstallOutcome};
 use denobridge_terraform::{Protocol, ServeOptions, refuse_direct_start, serve, serve_debug, started_by_host};
 use futures::StreamExt as _;
 use futures::stream;
@@ -60,7 +60,7 @@ fn install_override() -> ExitCode {
     let written = DevOverride::of_this_program(PROVIDER_ADDRESS)
         .and_then(|provider| install::write(&provider, &install::configuration_file()?));
     match written {
-        Ok(Installed::Written(path) | Installed::Unchanged(path)) => {
+        Ok(InstallOutcome::Written(path) | InstallOutcome::Unchanged(path)) => {
             println!("{} names this provider", path.display());
             ExitCode::SUCCESS
         }

@@ -88,9 +88,9 @@ pub(super) fn provider_schema() -> ProviderSchema {
 
 /// The schema plus a resource that needs protocol 6 and limits its number of blocks.
 pub(super) fn nested_provider_schema() -> ProviderSchema {
-    let mut folder = Attribute::nested("notes", Nesting::List, vec![required("path")]);
-    folder.optional = true;
-    let mut described = schema([folder]);
+    let mut dir = Attribute::nested("notes", Nesting::List, vec![required("path")]);
+    dir.optional = true;
+    let mut described = schema([dir]);
     described.block.blocks.push(NestedBlock {
         name: "page".into(),
         nesting: Nesting::List,

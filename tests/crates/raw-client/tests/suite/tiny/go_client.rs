@@ -9,12 +9,12 @@ use super::support::PROGRAM;
 
 /// Runs the host in a folder of its own, where the provider keeps its note.
 async fn run_go_host(protocol: &str) -> Json {
-    let folder = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let build = Path::new(env!("CARGO_TARGET_TMPDIR")).join("go-host-of-tiny");
     let arguments = ["-plugin", PROGRAM, "-provider", "tiny", "-protocol", protocol];
-    let answers = go_host::collect_responses(&build, &arguments, folder.path()).await;
-    assert_eq!(std::fs::read_to_string(folder.path().join("a.txt")).unwrap(), "one");
-    answers
+    let responses = go_host::collect_responses(&build, &arguments, dir.path()).await;
+    assert_eq!(std::fs::read_to_string(dir.path().join("a.txt")).unwrap(), "one");
+    responses
 }
 
 fn expected_v6_responses() -> Json {
@@ -53,8 +53,8 @@ async fn serves_every_protocol_5_procedure() {
         ("ValidateProviderConfig", "PrepareProviderConfig"),
         ("ValidateResourceConfig", "ValidateResourceTypeConfig"),
     ] {
-        let answer = procedures.remove(of_6).unwrap();
-        procedures.insert(of_5.to_owned(), answer);
+        let response = procedures.remove(of_6).unwrap();
+        procedures.insert(of_5.to_owned(), response);
     }
     procedures["GetMetadata"].as_object_mut().unwrap().remove("state_stores").unwrap();
     procedures["GetSchema"].as_object_mut().unwrap().remove("state_store_schemas").unwrap();

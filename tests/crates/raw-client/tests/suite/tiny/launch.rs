@@ -11,7 +11,7 @@ use denobridge_core::provider::*;
 use denobridge_core::{Call, CallError, Diagnostics, DynamicValue, Provider};
 use denobridge_terraform::launch::PlainSpawner;
 use denobridge_terraform::launch::{SpawnedProcess, Spawner};
-use denobridge_terraform::{ForeignProvider, LaunchError, LaunchOptions, launch};
+use denobridge_terraform::{ExternalProvider, LaunchError, LaunchOptions, launch};
 use futures::StreamExt as _;
 use futures::future::{BoxFuture, FutureExt as _, Shared};
 use futures::stream;
@@ -36,7 +36,7 @@ pub(super) fn launch_options(program: impl Into<PathBuf>) -> LaunchOptions {
     LaunchOptions::new("example/tiny", program, Arc::new(CapturedLog::default()), Arc::new(PlainSpawner))
 }
 
-async fn start_provider(protocol: u32) -> ForeignProvider {
+async fn start_provider(protocol: u32) -> ExternalProvider {
     let environment = vec![("TINY_PROTOCOL".into(), protocol.to_string().into())];
     let provider =
         with_timeout("launch", launch(LaunchOptions { environment, ..launch_options(PROGRAM) })).await.unwrap();
@@ -44,7 +44,7 @@ async fn start_provider(protocol: u32) -> ForeignProvider {
     provider
 }
 
-async fn start_with_marker(program: impl Into<PathBuf>) -> (ForeignProvider, ApplyMarker) {
+async fn start_with_marker(program: impl Into<PathBuf>) -> (ExternalProvider, ApplyMarker) {
     let marker = ApplyMarker::new();
     let (name, path) = marker.env_var();
     let environment = vec![(name.into(), path.into())];
@@ -62,16 +62,16 @@ impl Spawner for HookedSpawner {
 }
 
 /// A program that is this shell script.
-fn write_script(directory: &FilePath, text: &str) -> PathBuf {
-    let path = directory.join("terraform-provider-x");
+fn write_script(dir: &FilePath, text: &str) -> PathBuf {
+    let path = dir.join("terraform-provider-x");
     std::fs::write(&path, format!("#!/bin/sh\n{text}\n")).unwrap();
     std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755)).unwrap();
     path
 }
 
 async fn launch_error(text: &str) -> String {
-    let directory = tempfile::tempdir().unwrap();
-    let program = write_script(directory.path(), text);
+    let dir = tempfile::tempdir().unwrap();
+    let program = write_script(dir.path(), text);
     let launched =
         with_timeout("launch", launch(LaunchOptions { start_limit: TIMEOUT, ..launch_options(program) })).await;
     launched.err().unwrap().to_string()
@@ -79,8 +79,8 @@ async fn launch_error(text: &str) -> String {
 
 #[tokio::test]
 async fn passes_log_level_to_provider() {
-    let said = launch_error("echo sdk=$TF_LOG_SDK own=$TF_LOG_PROVIDER_X >&2; exit 3").await;
-    assert!(said.ends_with("\n  sdk=TRACE own=TRACE"), "{said}");
+    let message = launch_error("echo sdk=$TF_LOG_SDK own=$TF_LOG_PROVIDER_X >&2; exit 3").await;
+    assert!(message.ends_with("\n  sdk=TRACE own=TRACE"), "{message}");
 }
 
 fn decode_note(value: &DynamicValue) -> Value {
@@ -89,7 +89,7 @@ fn decode_note(value: &DynamicValue) -> Value {
 
 #[tokio::test]
 async fn both_protocols_behave_identically() {
-    let directory = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let mut schemas = Vec::new();
     for protocol in [5, 6] {
         let provider = start_provider(protocol).await;
@@ -97,7 +97,7 @@ async fn both_protocols_behave_identically() {
         let schema = provider.get_provider_schema(&call, GetProviderSchemaRequest {}).await.unwrap();
         assert_eq!(schema.diagnostics, Diagnostics::new());
         schemas.push(schema.schema);
-        run_lifecycle(&provider, &directory.path().join("note.txt").to_string_lossy()).await;
+        run_lifecycle(&provider, &dir.path().join("note.txt").to_string_lossy()).await;
         provider.shutdown().await;
         let gone = provider.get_metadata(&call, GetMetadataRequest {}).await.unwrap_err();
         assert!(matches!(gone, CallError::Unavailable { .. }), "{gone:?}");
@@ -109,7 +109,7 @@ async fn both_protocols_behave_identically() {
 }
 
 /// Create, read, find and delete a note.
-async fn run_lifecycle(provider: &ForeignProvider, path: &str) {
+async fn run_lifecycle(provider: &ExternalProvider, path: &str) {
     let call = Call::new();
     let type_name: Arc<str> = "tiny_note".into();
     let null = || DynamicValue::from(Value::null(note_type()));
@@ -214,8 +214,8 @@ async fn calls_non_resource_components() {
             let invoke = InvokeActionRequest { type_name: action.into(), config: config.into(), ..Default::default() };
             let events: Vec<_> = provider.invoke_action(&call, invoke).await.unwrap().events.collect().await;
             assert_eq!(events.len(), 3, "{events:?}");
-            let InvokeActionEvent::Completed(said) = &events[2] else { panic!("{events:?}") };
-            assert_eq!(said.errors().next().map(|error| error.summary.as_str()), error);
+            let InvokeActionEvent::Completed(diagnostics) = &events[2] else { panic!("{events:?}") };
+            assert_eq!(diagnostics.errors().next().map(|error| error.summary.as_str()), error);
         }
     }
 }
@@ -302,8 +302,8 @@ async fn call_times_out_at_deadline() {
 
 #[tokio::test]
 async fn crash_error_includes_recent_stderr() {
-    let directory = tempfile::tempdir().unwrap();
-    let program = write_script(directory.path(), &format!("echo 'panic: boom' >&2\nexec {PROGRAM}"));
+    let dir = tempfile::tempdir().unwrap();
+    let program = write_script(dir.path(), &format!("echo 'panic: boom' >&2\nexec {PROGRAM}"));
     let (provider, marker) = start_with_marker(program).await;
     let call = Call::new();
     provider.get_provider_schema(&call, GetProviderSchemaRequest {}).await.unwrap();
@@ -335,8 +335,8 @@ async fn reports_handshake_failures() {
     let expected = "provider example/tiny exited before completing the plugin handshake: exit status: 3\n\
                     Recent output:\n  no such flag";
     assert_eq!(ended, expected);
-    let directory = tempfile::tempdir().unwrap();
-    let printed = directory.path().join("printed");
+    let dir = tempfile::tempdir().unwrap();
+    let printed = dir.path().join("printed");
     let arguments = vec!["-c".into(), "echo starting >&2; : > \"$0\"; exec sleep 60".into(), printed.clone().into()];
     let spawner = Arc::new(HookedSpawner(async move { wait_and_remove_file(&printed).await }.boxed().shared()));
     let silent =
@@ -359,9 +359,9 @@ async fn reports_handshake_failures() {
 
 #[tokio::test]
 async fn retries_busy_executable() {
-    let directory = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let being_written = |name: &str| {
-        let program = directory.path().join(name);
+        let program = dir.path().join(name);
         std::fs::copy(PROGRAM, &program).unwrap();
         (std::fs::OpenOptions::new().append(true).open(&program).unwrap(), program)
     };

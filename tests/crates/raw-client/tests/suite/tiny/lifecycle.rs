@@ -31,8 +31,8 @@ async fn health_check_serves_only_plugin_service() {
     let plugin = PluginProcess::start(PROGRAM).await;
     let mut health = HealthClient::new(plugin.connect().await);
     let check = |service: &str| HealthCheckRequest { service: service.to_owned() };
-    let answered = health.check(check("plugin")).await.unwrap().into_inner();
-    assert_eq!(answered.status(), ServingStatus::Serving);
+    let response = health.check(check("plugin")).await.unwrap().into_inner();
+    assert_eq!(response.status(), ServingStatus::Serving);
     assert_eq!(health.check(check("other")).await.unwrap_err().code(), Code::NotFound);
 }
 
@@ -111,13 +111,13 @@ async fn rejects_second_configure() {
 /// In debug mode one process serves many commands, each of which configures it.
 #[tokio::test]
 async fn debug_mode_accepts_second_configure() {
-    let folder = tempfile::tempdir().unwrap();
-    let (_server, reattach) = start_debug(folder.path()).await;
+    let dir = tempfile::tempdir().unwrap();
+    let (_server, reattach) = start_debug(dir.path()).await;
     let running = parse_reattach(&reattach).unwrap().remove("registry.terraform.io/example/tiny").unwrap();
     let provider = with_timeout("attaching", attach("example/tiny", &running)).await.unwrap();
     for version in ["1.11.0", "1.14.0"] {
         let request = ConfigureProviderRequest { terraform_version: version.to_owned(), ..Default::default() };
-        let said = provider.configure_provider(&Call::new(), request).await.unwrap().diagnostics;
-        assert!(said.is_empty(), "{said:?}");
+        let diagnostics = provider.configure_provider(&Call::new(), request).await.unwrap().diagnostics;
+        assert!(diagnostics.is_empty(), "{diagnostics:?}");
     }
 }

@@ -46,19 +46,19 @@ async fn unknown_type_returns_diagnostics() {
         let request = pb::validate_resource_config::Request { type_name: type_name.to_owned(), ..Default::default() };
         provider.validate_resource_config(request).await.unwrap().into_inner().diagnostics
     };
-    let said = validate("").await;
+    let diagnostics = validate("").await;
     assert_eq!(
-        diagnostic_texts(&said),
+        diagnostic_texts(&diagnostics),
         [("ERROR", "Invalid request", "The request does not specify the resource type.")]
     );
-    let said = validate("tiny_other").await;
+    let diagnostics = validate("tiny_other").await;
     let expected = "This provider has no resource type \"tiny_other\".";
-    assert_eq!(diagnostic_texts(&said), [("ERROR", "Resource type not found", expected)]);
+    assert_eq!(diagnostic_texts(&diagnostics), [("ERROR", "Resource type not found", expected)]);
 
     let request = pb::read_data_source::Request { type_name: "tiny_other".to_owned(), ..Default::default() };
-    let said = provider.read_data_source(request).await.unwrap().into_inner();
+    let response = provider.read_data_source(request).await.unwrap().into_inner();
     let expected = "This provider has no data source \"tiny_other\".";
-    assert_eq!(diagnostic_texts(&said.diagnostics), [("ERROR", "Data source not found", expected)]);
+    assert_eq!(diagnostic_texts(&response.diagnostics), [("ERROR", "Data source not found", expected)]);
 }
 
 #[tokio::test]
@@ -66,12 +66,12 @@ async fn panic_returns_error_and_process_survives() {
     let plugin = PluginProcess::start(PROGRAM).await;
     let mut provider = plugin.provider_client().await;
     let mut request = pb::validate_resource_config::Request { type_name: "tiny_bomb".to_owned(), ..Default::default() };
-    let said = provider.validate_resource_config(request.clone()).await.unwrap().into_inner().diagnostics;
-    assert_eq!(said[0].summary, "The provider panicked");
-    assert!(said[0].detail.ends_with("Panic message: the bomb went off"), "{}", said[0].detail);
+    let diagnostics = provider.validate_resource_config(request.clone()).await.unwrap().into_inner().diagnostics;
+    assert_eq!(diagnostics[0].summary, "The provider panicked");
+    assert!(diagnostics[0].detail.ends_with("Panic message: the bomb went off"), "{}", diagnostics[0].detail);
     request.type_name = "tiny_note".to_owned();
-    let said = provider.validate_resource_config(request).await.unwrap().into_inner().diagnostics;
-    assert!(said.is_empty(), "{said:?}");
+    let diagnostics = provider.validate_resource_config(request).await.unwrap().into_inner().diagnostics;
+    assert!(diagnostics.is_empty(), "{diagnostics:?}");
     let stderr = plugin.kill_and_read_stderr().await;
     assert!(
         stderr.starts_with("panic: a request handler panicked; see the returned diagnostic for details\n\nat "),
@@ -83,8 +83,8 @@ async fn panic_returns_error_and_process_survives() {
 async fn plans_and_applies_resource() {
     let plugin = PluginProcess::start(PROGRAM).await;
     let mut provider = plugin.provider_client().await;
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("note.txt");
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("note.txt");
     let proposed = planned_note(path.to_str().unwrap(), "hello");
     let plan = pb::plan_resource_change::Request {
         type_name: "tiny_note".to_owned(),
@@ -108,7 +108,7 @@ async fn plans_and_applies_resource() {
     assert_eq!(state.attribute("id").and_then(Value::as_str), path.to_str());
     assert_eq!(std::fs::read_to_string(&path).unwrap(), "hello");
 
-    let moved = planned_note(folder.path().join("other.txt").to_str().unwrap(), "hello");
+    let moved = planned_note(dir.path().join("other.txt").to_str().unwrap(), "hello");
     let plan = pb::plan_resource_change::Request {
         type_name: "tiny_note".to_owned(),
         prior_state: applied.new_state,

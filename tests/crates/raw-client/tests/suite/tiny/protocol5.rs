@@ -84,8 +84,8 @@ async fn schema_and_metadata_omit_state_stores() {
 #[tokio::test]
 async fn plans_and_applies_resource() {
     let (_plugin, mut provider) = start_v5_plugin().await;
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("note.txt");
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("note.txt");
     let proposed = planned_note(path.to_str().unwrap(), "hello");
     let plan = pb::plan_resource_change::Request {
         type_name: "tiny_note".to_owned(),

@@ -48,17 +48,17 @@ async fn invoke_action(plugin: &PluginProcess, action: &str) -> (Vec<String>, Ve
 #[tokio::test]
 async fn action_reports_progress_and_always_completes() {
     let plugin = PluginProcess::start(PROGRAM).await;
-    let (progress, said) = invoke_action(&plugin, "tiny_ring").await;
-    assert_eq!((progress, said), (vec!["ding".to_owned(), "dong".to_owned()], vec![]));
-    let (progress, said) = invoke_action(&plugin, "tiny_mute").await;
-    assert_eq!((progress.len(), said[0].summary.as_str()), (2, "Action ended without a result"));
-    let (progress, said) = invoke_action(&plugin, "tiny_crash").await;
-    assert_eq!((progress.len(), said[0].summary.as_str()), (2, "The provider panicked"));
-    assert!(said[0].detail.ends_with("Panic message: the bell broke"));
-    let (progress, said) = invoke_action(&plugin, "tiny_other").await;
+    let (progress, diagnostics) = invoke_action(&plugin, "tiny_ring").await;
+    assert_eq!((progress, diagnostics), (vec!["ding".to_owned(), "dong".to_owned()], vec![]));
+    let (progress, diagnostics) = invoke_action(&plugin, "tiny_mute").await;
+    assert_eq!((progress.len(), diagnostics[0].summary.as_str()), (2, "Action ended without a result"));
+    let (progress, diagnostics) = invoke_action(&plugin, "tiny_crash").await;
+    assert_eq!((progress.len(), diagnostics[0].summary.as_str()), (2, "The provider panicked"));
+    assert!(diagnostics[0].detail.ends_with("Panic message: the bell broke"));
+    let (progress, diagnostics) = invoke_action(&plugin, "tiny_other").await;
     assert_eq!(progress, Vec::<String>::new());
     assert_eq!(
-        diagnostic_texts(&said),
+        diagnostic_texts(&diagnostics),
         [("ERROR", "Action type not found", "This provider has no action type \"tiny_other\".")]
     );
 }

@@ -14,10 +14,10 @@ use tokio::process::{Child, Command};
 pub(super) const PROGRAM: &str = env!("CARGO_BIN_EXE_terraform-provider-tiny");
 
 /// Starts the provider in debug mode, in that folder. The text is what it wants in `TF_REATTACH_PROVIDERS`.
-pub(super) async fn start_debug(folder: &Path) -> (Child, String) {
+pub(super) async fn start_debug(dir: &Path) -> (Child, String) {
     let mut server = Command::new(PROGRAM)
         .arg("--debug")
-        .current_dir(folder)
+        .current_dir(dir)
         .stdout(Stdio::piped())
         .kill_on_drop(true)
         .spawn()

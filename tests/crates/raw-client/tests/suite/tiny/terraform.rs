@@ -24,7 +24,7 @@ const PINNED_TERRAFORM: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../.t
 
 /// A root module in a folder of its own.
 struct TestModule {
-    folder: TempDir,
+    dir: TempDir,
     variables: Vec<(String, String)>,
 }
 
@@ -32,15 +32,14 @@ impl TestModule {
     /// With the provider found through dev_overrides.
     fn new(body: &str) -> Self {
         let module = Self::without_overrides(body);
-        let directory = Path::new(PROGRAM).parent().unwrap().display();
-        let settings =
-            format!("provider_installation {{\n  dev_overrides {{ \"example/tiny\" = \"{directory}\" }}\n}}\n");
+        let dir = Path::new(PROGRAM).parent().unwrap().display();
+        let settings = format!("provider_installation {{\n  dev_overrides {{ \"example/tiny\" = \"{dir}\" }}\n}}\n");
         std::fs::write(module.path("terraformrc"), settings).unwrap();
         module
     }
 
     fn without_overrides(body: &str) -> Self {
-        let module = Self { folder: tempfile::tempdir().unwrap(), variables: Vec::new() };
+        let module = Self { dir: tempfile::tempdir().unwrap(), variables: Vec::new() };
         std::fs::write(module.path("terraformrc"), "").unwrap();
         module.write_config(body);
         module
@@ -52,7 +51,7 @@ impl TestModule {
     }
 
     fn path(&self, name: &str) -> std::path::PathBuf {
-        self.folder.path().join(name)
+        self.dir.path().join(name)
     }
 
     /// Runs terraform; the exit code and all output.
@@ -69,7 +68,7 @@ impl TestModule {
         command
             .args(arguments)
             .arg("-no-color")
-            .current_dir(self.folder.path())
+            .current_dir(self.dir.path())
             .env("TF_CLI_CONFIG_FILE", self.path("terraformrc"))
             .env("CHECKPOINT_DISABLE", "1")
             .env_remove("TF_LOG")
@@ -194,7 +193,7 @@ async fn shows_panic_message() {
     let module = TestModule::new("resource \"tiny_bomb\" \"a\" { path = \"x\" }\n");
     let crash = "Stack trace from the terraform-provider-tiny plugin:\n\npanic: a request handler panicked; see the returned \
          diagnostic for details";
-    let mut said = String::new();
+    let mut message = String::new();
     // Terraform may be done with the answer before it has read what came on standard error.
     for _ in 0..3 {
         let (code, text) = module.run(&["plan", "-input=false"]).await;
@@ -204,9 +203,9 @@ async fn shows_panic_message() {
         if text.contains(crash) {
             return;
         }
-        said = text;
+        message = text;
     }
-    panic!("no stack trace in {said}");
+    panic!("no stack trace in {message}");
 }
 
 #[tokio::test]
@@ -221,7 +220,7 @@ async fn works_without_tls() {
 #[tokio::test]
 async fn reattaches_to_running_provider() {
     let mut module = TestModule::without_overrides(&note_config("a.txt", "\"one\""));
-    let (mut server, reattach) = start_debug(module.folder.path()).await;
+    let (mut server, reattach) = start_debug(module.dir.path()).await;
     let described: Json = serde_json::from_str(&reattach).unwrap();
     let socket = described["registry.terraform.io/example/tiny"]["Addr"]["String"].as_str().unwrap().to_owned();
     module.variables.push(("TF_REATTACH_PROVIDERS".to_owned(), reattach));
@@ -323,17 +322,17 @@ async fn block_count_errors_match_terraform() {
     let block = &schema.resources["tiny_folder"].block;
     let mut module = TestModule::new("");
     module.variables.push(("TINY_NESTED".to_owned(), "1".to_owned()));
-    for (count, said) in
+    for (count, reported) in
         [(0, Some("Insufficient page blocks")), (1, None), (2, None), (3, Some("Too many page blocks"))]
     {
         let page = Value::object([("number", Value::string("1"))]);
         let written = Value::object([("page", Value::list(page.ty(), vec![page; count]))]);
-        assert_eq!(conform_config(block, &written).is_err(), said.is_some(), "{count} blocks by our own check");
+        assert_eq!(conform_config(block, &written).is_err(), reported.is_some(), "{count} blocks by our own check");
 
         let pages = "page { number = 1 }\n".repeat(count);
         module.write_config(&format!("resource \"tiny_folder\" \"a\" {{\n{pages}}}\n"));
         let (code, text) = module.run(&["validate"]).await;
-        assert_eq!(code, Some(i32::from(said.is_some())), "{count} blocks: {text}");
-        assert!(said.is_none_or(|said| text.contains(said)), "{count} blocks: {text}");
+        assert_eq!(code, Some(i32::from(reported.is_some())), "{count} blocks: {text}");
+        assert!(reported.is_none_or(|message| text.contains(message)), "{count} blocks: {text}");
     }
 }

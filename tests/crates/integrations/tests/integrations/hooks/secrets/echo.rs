@@ -7,7 +7,7 @@ use denobridge_core::cty::{Path, Type, Value};
 use denobridge_core::provider::*;
 use denobridge_core::schema::{Attribute, Block, ProviderSchema, Schema};
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, DynamicValue, Provider};
-use denobridge_integrations::Integrated;
+use denobridge_integrations::HookLayer;
 use denobridge_integrations::redaction::SHORTEST;
 use futures::StreamExt as _;
 
@@ -139,9 +139,9 @@ impl Provider for EchoProvider {
     }
 }
 
-/// A provider that repeats `text`, behind the hooks of `bed`.
-pub(super) fn hooked_provider(bed: &Fixture, text: &str) -> impl Provider {
-    Layered(Integrated::new(Arc::new(EchoProvider(text.to_owned())), Arc::clone(&bed.hooks)))
+/// A provider that repeats `text`, behind the hooks of `fixture`.
+pub(super) fn hooked_provider(fixture: &Fixture, text: &str) -> impl Provider {
+    Layered(HookLayer::new(Arc::new(EchoProvider(text.to_owned())), Arc::clone(&fixture.hooks)))
 }
 
 #[derive(Clone, Copy, Debug)]

@@ -5,7 +5,7 @@ mod properties;
 
 use denobridge_core::Call;
 use denobridge_core::cty::{Marks, Value};
-use denobridge_integrations::configuration::Values;
+use denobridge_integrations::configuration::ValueMode;
 use denobridge_integrations::protocol::HostKind;
 use serde_json::{Value as Json, json};
 
@@ -17,8 +17,8 @@ use echo::{Procedure, object_with};
 const PRIVATE_KEY: &str = "-----BEGIN KEY-----\nMIIcanary0123456789\n-----END KEY-----\n";
 
 /// The events, the log and every report file.
-fn collect_outputs(fake: &FakeIntegration, bed: &Fixture) -> String {
-    let reports = std::fs::read_dir(bed.folder.path().join("report")).unwrap().map(|entry| entry.unwrap().path());
+fn collect_outputs(fake: &FakeIntegration, fixture: &Fixture) -> String {
+    let reports = std::fs::read_dir(fixture.dir.path().join("report")).unwrap().map(|entry| entry.unwrap().path());
     let files = reports.chain([fake.record_path()]).map(|path| std::fs::read_to_string(path).unwrap());
     files.chain(fake.log.lines()).collect::<Vec<_>>().join("\n")
 }
@@ -72,29 +72,29 @@ async fn loads_state_secrets_before_provider_starts() {
         ]],
     });
     let state = json!({"resources": [{"instances": [instance]}]});
-    std::fs::write(run.folder.path().join("terraform.tfstate"), state.to_string()).unwrap();
-    let bed = run.connect_provider(PROVIDER_ADDRESS, HostKind::Terraform);
-    bed.configure(false).await;
+    std::fs::write(run.dir.path().join("terraform.tfstate"), state.to_string()).unwrap();
+    let fixture = run.connect_provider(PROVIDER_ADDRESS, HostKind::Terraform);
+    fixture.configure(false).await;
     for (name, shown) in [(PRIVATE_KEY, "(sensitive)"), ("ordinary", "ordinary")] {
-        bed.read(new(name)).await;
+        fixture.read(new(name)).await;
         assert_eq!(last_event(&fake, "pre_refresh_resource")["prior_state"]["name"], shown);
     }
-    bed.finish().await;
+    fixture.finish().await;
     run.wrapper.finish().await;
 }
 
 #[tokio::test]
 async fn responses_preserve_marks_on_unmatchable_values() {
     let mut fake = FakeIntegration::new(json!({}));
-    fake.integration.values = Values::Full;
-    let bed = Fixture::new(&[&fake]);
+    fake.integration.values = ValueMode::Full;
+    let fixture = Fixture::new(&[&fake]);
     let value = object_with_prop("flag", Value::bool(true).with_marks(Marks::SECRET));
     for procedure in Procedure::WITH_HOOKS {
-        procedure.call(&echo::hooked_provider(&bed, "id-1"), &Call::new(), &value).await;
+        procedure.call(&echo::hooked_provider(&fixture, "id-1"), &Call::new(), &value).await;
     }
-    bed.finish().await;
+    fixture.finish().await;
     assert_eq!(last_event(&fake, "post_apply_resource")["new_state"]["props"], json!({}));
-    assert!(!collect_outputs(&fake, &bed).contains(r#""flag":true"#));
+    assert!(!collect_outputs(&fake, &fixture).contains(r#""flag":true"#));
 }
 
 #[tokio::test]
@@ -103,7 +103,7 @@ async fn short_and_guessed_secrets_stay_scoped() {
         json!({"post_plan_resource": {"result": {"status": "warn", "message": "no public-read"}}}),
     );
     let run = SupervisedRun::new(&[&fake], "terraform apply").await;
-    let bed = run.connect_provider(PROVIDER_ADDRESS, HostKind::Terraform);
+    let fixture = run.connect_provider(PROVIDER_ADDRESS, HostKind::Terraform);
     let sources = [
         object_with_prop("token_scope", Value::string("public")),
         object_with_prop("region", Value::string("public")),
@@ -113,27 +113,27 @@ async fn short_and_guessed_secrets_stay_scoped() {
     ];
     for source in &sources {
         for procedure in [Procedure::Configure, Procedure::Refresh, Procedure::Open] {
-            procedure.call(&echo::hooked_provider(&bed, "id-1"), &Call::new(), source).await;
+            procedure.call(&echo::hooked_provider(&fixture, "id-1"), &Call::new(), source).await;
         }
     }
     let bucket = object_with_prop("acl", Value::string("public-read"));
-    Procedure::Plan.call(&echo::hooked_provider(&bed, "public-read"), &Call::new(), &bucket).await;
-    bed.finish().await;
+    Procedure::Plan.call(&echo::hooked_provider(&fixture, "public-read"), &Call::new(), &bucket).await;
+    fixture.finish().await;
     run.wrapper.finish().await;
     let event = last_event(&fake, "post_plan_resource");
     assert_eq!(event["planned_state"]["props"]["acl"], "public-read");
     assert_eq!(event["diagnostics"][0]["summary"], "echo public-read");
-    assert!(collect_outputs(&fake, &bed).contains("no public-read"));
+    assert!(collect_outputs(&fake, &fixture).contains("no public-read"));
 }
 
 #[tokio::test]
 async fn preserves_attribute_names_and_similar_values() {
     let fake = FakeIntegration::new(json!({}));
-    let bed = Fixture::new(&[&fake]);
+    let fixture = Fixture::new(&[&fake]);
     let secrets = Value::tuple(["copies", "source", "key", "0"].map(Value::string));
     let value = object_with_prop("source_range", Value::string("0.0.0.0/0")).with_attribute("password", secrets);
-    Procedure::Plan.call(&echo::hooked_provider(&bed, "id-1"), &Call::new(), &value).await;
-    bed.finish().await;
+    Procedure::Plan.call(&echo::hooked_provider(&fixture, "id-1"), &Call::new(), &value).await;
+    fixture.finish().await;
     let event = last_event(&fake, "post_plan_resource");
     assert_eq!(event["planned_state"]["props"], json!({"source_range": "0.0.0.0/0"}));
     assert_eq!(event["planned_state"]["copies"], json!({"key": "id-1"}));

@@ -64,16 +64,16 @@ async fn redacts_every_length_position_and_hook() {
             let fake = FakeIntegration::new(json!({"post_plan_resource": {"result": quote}}));
             let run =
                 if position % 2 == 0 { Some(SupervisedRun::new(&[&fake], "terraform apply").await) } else { None };
-            let bed = run.as_ref().map_or_else(
+            let fixture = run.as_ref().map_or_else(
                 || Fixture::new(&[&fake]),
                 |run| run.connect_provider(PROVIDER_ADDRESS, HostKind::Terraform),
             );
             let call = Call::new().with_log(Arc::clone(&fake.log) as _);
-            let provider = echo::hooked_provider(&bed, &secret);
+            let provider = echo::hooked_provider(&fixture, &secret);
             for procedure in Procedure::WITH_HOOKS {
                 procedure.call(&provider, &call, &place(Value::string(&secret))).await;
             }
-            bed.finish().await;
+            fixture.finish().await;
             if let Some(run) = run {
                 run.wrapper.finish().await;
             }
@@ -81,7 +81,7 @@ async fn redacts_every_length_position_and_hook() {
                 received_hooks(&fake).iter().filter(|hook| hook.starts_with("post_")).count(),
                 Procedure::WITH_HOOKS.len()
             );
-            assert_redacted(&collect_outputs(&fake, &bed), &secret, &format!("position {position}"));
+            assert_redacted(&collect_outputs(&fake, &fixture), &secret, &format!("position {position}"));
         }
     }
 }
@@ -102,13 +102,13 @@ async fn redacts_output_before_truncation() {
         ];
         for (index, behaviour) in behaviours.into_iter().enumerate() {
             let fake = FakeIntegration::new(json!({"post_plan_resource": behaviour}));
-            let bed = Fixture::new(&[&fake]);
+            let fixture = Fixture::new(&[&fake]);
             let call = Call::new().with_log(Arc::clone(&fake.log) as _);
             let value =
                 object_with("password", Value::string(&secret)).with_attribute("name", Value::string(across(80)));
-            Procedure::Plan.call(&echo::hooked_provider(&bed, &secret), &call, &value).await;
-            bed.finish().await;
-            let output = collect_outputs(&fake, &bed);
+            Procedure::Plan.call(&echo::hooked_provider(&fixture, &secret), &call, &value).await;
+            fixture.finish().await;
+            let output = collect_outputs(&fake, &fixture);
             assert!(output.contains(&".".repeat(100)), "behaviour {index} produced no output");
             assert_redacted(&output, &secret, &format!("behaviour {index}"));
         }

@@ -48,8 +48,11 @@ mod tests {
         let block = Block { attributes: vec![required("count!"), required("Bad-Name")], ..Block::default() };
         let builder = ProviderBuilder::new("example").config_schema(Schema { version: 0, block });
         let provider = explained(builder.build());
-        let answer = provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await.unwrap();
-        let told = &answer.diagnostics.errors().next().unwrap().detail;
-        assert!(told.contains("2 errors") && told.contains("count!") && told.contains("Bad-Name"), "{told}");
+        let response = provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await.unwrap();
+        let message = &response.diagnostics.errors().next().unwrap().detail;
+        assert!(
+            message.contains("2 errors") && message.contains("count!") && message.contains("Bad-Name"),
+            "{message}"
+        );
     }
 }

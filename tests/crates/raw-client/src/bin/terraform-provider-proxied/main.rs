@@ -1,4 +1,4 @@
-//! A gRPC proxy for the provider in `TAP_PROGRAM`, with the observer that `TAP_OBSERVER` selects.
+//! A gRPC proxy for the provider in `PROXIED_PROGRAM`, with the observer that `PROXIED_OBSERVER` selects.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 use std::process::ExitCode;
@@ -14,15 +14,15 @@ use futures::StreamExt as _;
 #[tokio::main]
 async fn main() -> ExitCode {
     let silent = Arc::clone(Call::new().log_sink());
-    let program = std::env::var_os("TAP_PROGRAM").unwrap_or_default();
-    let observer: Option<Arc<dyn Observer>> = match std::env::var("TAP_OBSERVER").unwrap_or_default().as_str() {
+    let program = std::env::var_os("PROXIED_PROGRAM").unwrap_or_default();
+    let observer: Option<Arc<dyn Observer>> = match std::env::var("PROXIED_OBSERVER").unwrap_or_default().as_str() {
         "" => None,
         "quiet" => Some(Arc::new(TestObserver(ObserverMode::Quiet))),
         "loud" => Some(Arc::new(TestObserver(ObserverMode::Warn))),
         _ => Some(Arc::new(TestObserver(ObserverMode::Deny))),
     };
-    let launch = LaunchOptions::new("example/tapped", program, silent, Arc::new(PlainSpawner));
-    match proxy(ProxyOptions { provider_type: "tapped".to_owned(), launch, observer }).await {
+    let launch = LaunchOptions::new("example/proxied", program, silent, Arc::new(PlainSpawner));
+    match proxy(ProxyOptions { provider_type: "proxied".to_owned(), launch, observer }).await {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("{error}");
@@ -47,7 +47,7 @@ struct TestObserver(ObserverMode);
 #[async_trait]
 impl Observer for TestObserver {
     fn mount(&self, provider: Arc<dyn Provider>) -> Arc<dyn Provider> {
-        Arc::new(Layered(ObserverLayer { inner: provider, manner: self.0 }))
+        Arc::new(Layered(ObserverLayer { inner: provider, mode: self.0 }))
     }
 
     fn wants_plans_of_deletions(&self) -> bool {
@@ -65,16 +65,16 @@ impl Observer for TestObserver {
 
 struct ObserverLayer {
     inner: Arc<dyn Provider>,
-    manner: ObserverMode,
+    mode: ObserverMode,
 }
 
 impl ObserverLayer {
     fn denial(&self) -> Option<Diagnostics> {
-        (self.manner == ObserverMode::Deny).then(|| Diagnostic::error("refused", "by the observer").into())
+        (self.mode == ObserverMode::Deny).then(|| Diagnostic::error("refused", "by the observer").into())
     }
 
     fn add_warning(&self, diagnostics: &mut Diagnostics) {
-        if self.manner == ObserverMode::Warn {
+        if self.mode == ObserverMode::Warn {
             diagnostics.push(Diagnostic::warning("seen", "by the observer"));
         }
     }
@@ -110,7 +110,7 @@ macro_rules! observe_methods {
                     return Ok(InvokeActionResponse { events: futures::stream::once(async { end }).boxed() });
                 }
                 let answer = self.inner.invoke_action(call, request).await?;
-                let seen = Self { inner: Arc::clone(&self.inner), manner: self.manner };
+                let seen = Self { inner: Arc::clone(&self.inner), mode: self.mode };
                 let events = answer.events.map(move |event| match event {
                     InvokeActionEvent::Completed(mut diagnostics) => {
                         seen.add_warning(&mut diagnostics);

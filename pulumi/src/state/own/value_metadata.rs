@@ -12,15 +12,15 @@ use crate::translate::{align, inputs, outputs};
 
 /// The types and exact numbers of a state, by path.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Facts {
+pub struct ValueMetadata {
     /// Types that cannot be inferred from values, by top-level attribute or block.
     types: BTreeMap<Arc<str>, Type>,
     /// Exact numbers, by RFC 6901 pointer using Terraform names.
     numbers: BTreeMap<String, Number>,
 }
 
-impl Facts {
-    /// Returns the facts for the non-secret and the secret parts of a state.
+impl ValueMetadata {
+    /// Returns the metadata for the non-secret and the secret parts of a state.
     #[must_use]
     pub fn of(value: &Value, names: &ObjectNames) -> (Self, Self) {
         let mut clear = Self::default();
@@ -31,11 +31,11 @@ impl Facts {
                 continue;
             }
             let secret = field.sensitive || !part.marks_deep().is_empty();
-            let facts = if secret { &mut sensitive } else { &mut clear };
+            let metadata = if secret { &mut sensitive } else { &mut clear };
             if field.ty.has_dynamic() && inferred_type(field, value).is_none_or(|ty| ty != part.ty()) {
-                facts.types.insert(Arc::clone(&field.terraform), part.ty());
+                metadata.types.insert(Arc::clone(&field.terraform), part.ty());
             }
-            collect_numbers(part, &mut format!("/{}", escape_key(&field.terraform)), &mut facts.numbers);
+            collect_numbers(part, &mut format!("/{}", escape_key(&field.terraform)), &mut metadata.numbers);
         }
         (clear, sensitive)
     }
@@ -46,7 +46,7 @@ impl Facts {
         self.types.is_empty() && self.numbers.is_empty()
     }
 
-    /// Writes the facts to a record.
+    /// Writes the metadata to a record.
     pub fn write(&self, record: &mut Map<String, Json>) {
         if !self.types.is_empty() {
             let types = self.types.iter().filter_map(|(name, ty)| {
@@ -61,26 +61,26 @@ impl Facts {
         }
     }
 
-    /// Reads the facts from a record.
+    /// Reads the metadata from a record.
     ///
     /// # Errors
     /// The record is malformed.
     pub fn read(record: &Map<String, Json>) -> Result<Self, StateError> {
-        let mut facts = Self::default();
+        let mut metadata = Self::default();
         for (name, ty) in record_entries(record, "types")? {
             let ty = type_json::decode(ty.to_string().as_bytes())
                 .map_err(|_| StateError::Meta("`types` contains an invalid type"))?;
-            facts.types.insert(name.as_str().into(), ty);
+            metadata.types.insert(name.as_str().into(), ty);
         }
         for (pointer, number) in record_entries(record, "numbers")? {
             let number = number.as_str().and_then(|text| text.parse().ok());
             let number = number.ok_or(StateError::Meta("`numbers` contains an invalid number"))?;
-            facts.numbers.insert(pointer.clone(), number);
+            metadata.numbers.insert(pointer.clone(), number);
         }
-        Ok(facts)
+        Ok(metadata)
     }
 
-    /// Restores types and exact numbers. Skips facts that no longer match because the outputs were edited.
+    /// Restores types and exact numbers. Skips metadata that no longer match because the outputs were edited.
     #[must_use]
     pub fn restore(&self, value: &Value) -> Value {
         let value =
@@ -128,7 +128,7 @@ impl Facts {
 fn record_entries<'r>(record: &'r Map<String, Json>, name: &str) -> Result<Vec<(&'r String, &'r Json)>, StateError> {
     match record.get(name) {
         None => Ok(Vec::new()),
-        Some(Json::Object(members)) => Ok(members.iter().collect()),
+        Some(Json::Object(fields)) => Ok(fields.iter().collect()),
         Some(_) => Err(StateError::Meta("the `types` and `numbers` fields must be objects")),
     }
 }

@@ -1,14 +1,44 @@
 //! Runs a module of `tests/real/benchmark`, which deploys resources to servers on loopback.
 
+use std::collections::HashMap;
+use std::ffi::OsStr;
 use std::io::{BufRead as _, BufReader};
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use denobridge_bench_procfs::Process;
+use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
 
 use crate::bench::BenchContext;
 use crate::usage;
+
+/// The folder and the environment for commands that use a fixture's servers.
+#[derive(Deserialize)]
+pub(crate) struct Workspace {
+    pub directory: PathBuf,
+    env: HashMap<String, String>,
+}
+
+impl Workspace {
+    /// Adds the peak memory of the command's own process to its usage.
+    pub(crate) fn measure_command(&self, program: &OsStr, arguments: &str, expected: &str) -> Result<Value> {
+        let mut command = Command::new(program);
+        command.args(arguments.split(' ')).current_dir(&self.directory).env_clear().envs(&self.env);
+        let mut peak = 0.0;
+        // A process comes before its descendants.
+        let observe =
+            |all: Vec<Process>| peak = all.first().and_then(|it| it.peak_rss_mib().ok()).unwrap_or(0.0).max(peak);
+        let usage = usage::measure(&mut command, Duration::from_millis(50), observe)?;
+        usage.ensure_stdout_contains(expected)?;
+        let mut measured = usage.to_json();
+        measured["peak_mib"] = json!(peak);
+        Ok(measured)
+    }
+}
 
 /// Calls `measure` with the line of JSON that `command` prints, while its servers are running.
 pub(crate) fn with_fixture<D: DeserializeOwned, T>(

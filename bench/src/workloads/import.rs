@@ -1,20 +1,16 @@
 //! `denobridge import` of objects in moto, compared with Terraform's own code generation and one plan.
 
-use std::collections::HashMap;
 use std::ffi::OsStr;
-use std::path::PathBuf;
 use std::process::Command;
-use std::time::Duration;
 
 use anyhow::Result;
-use denobridge_bench_procfs::Process;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use xtask::tools::Tool;
 
 use crate::bench::BenchContext;
+use crate::fixture::{self, Workspace};
 use crate::table::Table;
-use crate::{fixture, usage};
 
 const TYPE_COUNT: usize = 4;
 const OBJECTS_PER_TYPE: [u32; 2] = [25, 250];
@@ -27,8 +23,8 @@ const COLUMNS: [(&str, &str); 3] =
 
 #[derive(Deserialize)]
 struct Account {
-    directory: PathBuf,
-    env: HashMap<String, String>,
+    #[serde(flatten)]
+    workspace: Workspace,
     types: Vec<String>,
 }
 
@@ -70,25 +66,13 @@ impl Account {
             format!("import aws --to terraform --write --type {}", self.types.join(",")),
             format!(" {count} to import"),
         );
-        let import = self.measure_command(binary, &import, &expected)?;
-        std::fs::remove_file(self.directory.join("imported.tf"))?;
-        let query = self.measure_command("terraform".as_ref(), "query -generate-config-out=generated.tf", "list.")?;
-        let plan = self.measure_command("terraform".as_ref(), "plan -no-color", &expected)?;
-        std::fs::remove_file(self.directory.join("generated.tf"))?;
+        let workspace = &self.workspace;
+        let import = workspace.measure_command(binary, &import, &expected)?;
+        std::fs::remove_file(workspace.directory.join("imported.tf"))?;
+        let query =
+            workspace.measure_command("terraform".as_ref(), "query -generate-config-out=generated.tf", "list.")?;
+        let plan = workspace.measure_command("terraform".as_ref(), "plan -no-color", &expected)?;
+        std::fs::remove_file(workspace.directory.join("generated.tf"))?;
         Ok(json!({"import": import, "query": query, "plan": plan}))
-    }
-
-    fn measure_command(&self, program: &OsStr, arguments: &str, expected: &str) -> Result<Value> {
-        let mut command = Command::new(program);
-        command.args(arguments.split(' ')).current_dir(&self.directory).env_clear().envs(&self.env);
-        let mut peak = 0.0;
-        // A process comes before its descendants.
-        let observe =
-            |all: Vec<Process>| peak = all.first().and_then(|it| it.peak_rss_mib().ok()).unwrap_or(0.0).max(peak);
-        let usage = usage::measure(&mut command, Duration::from_millis(50), observe)?;
-        usage.ensure_stdout_contains(expected)?;
-        let mut measured = usage.to_json();
-        measured["peak_mib"] = json!(peak);
-        Ok(measured)
     }
 }

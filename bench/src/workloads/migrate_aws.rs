@@ -2,21 +2,16 @@
 //!
 //! The language hosts for Python and TypeScript generate and compile the SDKs, but use packages that are already installed.
 
-use std::collections::HashMap;
 use std::ffi::OsStr;
-use std::path::PathBuf;
 use std::process::Command;
-use std::time::Duration;
 
 use anyhow::Result;
-use serde::Deserialize;
 use serde_json::Value;
 use xtask::tools::Tool;
 
 use crate::bench::BenchContext;
-use crate::fixture;
+use crate::fixture::{self, Workspace};
 use crate::table::Table;
-use crate::usage;
 
 const SERVICE_COUNT: u32 = 5;
 const RESOURCES_PER_SERVICE: usize = 10;
@@ -24,12 +19,6 @@ const LANGUAGES: [&str; 3] = ["yaml", "python", "typescript"];
 
 /// The most CPU that a migration may use, in plans.
 const MAX_CPU_RATIO: f64 = 10.0;
-
-#[derive(Deserialize)]
-struct Workspace {
-    directory: PathBuf,
-    env: HashMap<String, String>,
-}
 
 pub(super) fn run(bench: &BenchContext) -> Result<Table> {
     let hosts = [Tool::Terraform, Tool::Pulumi, Tool::PulumiYaml, Tool::LanguageHosts, Tool::PulumiPython];
@@ -42,7 +31,7 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
         let mut round = 0;
         let [samples] = bench.measure_cases(&[()], |()| {
             round += 1;
-            workspace.measure(binary.as_os_str(), round)
+            measure_round(&workspace, binary.as_os_str(), round)
         })?;
         let title = format!("Migration of {} AWS resources", services * RESOURCES_PER_SERVICE);
         let mut table = Table::new(&title, &[("total CPU, s", "cpu_s"), ("elapsed, s", "elapsed_s")]);
@@ -56,25 +45,15 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
     })
 }
 
-impl Workspace {
-    /// Each round moves the resources into new folders.
-    fn measure(&self, binary: &OsStr, round: usize) -> Result<Value> {
-        let mut measured = Value::Null;
-        measured["plan"] = self.measure_command("terraform".as_ref(), "-chdir=tf plan", "No changes.")?;
-        for language in LANGUAGES {
-            let arguments = format!("migrate to-pulumi --from tf --to {language}{round} --language {language} --write");
-            measured[language] = self.measure_command(binary, &arguments, "shows no changes.")?;
-        }
-        let arguments = format!("migrate to-terraform --from yaml{round} --to back{round} --tool terraform --write");
-        measured["terraform"] = self.measure_command(binary, &arguments, "shows no changes.")?;
-        Ok(measured)
+/// Each round moves the resources into new folders.
+fn measure_round(workspace: &Workspace, binary: &OsStr, round: usize) -> Result<Value> {
+    let mut measured = Value::Null;
+    measured["plan"] = workspace.measure_command("terraform".as_ref(), "-chdir=tf plan", "No changes.")?;
+    for language in LANGUAGES {
+        let arguments = format!("migrate to-pulumi --from tf --to {language}{round} --language {language} --write");
+        measured[language] = workspace.measure_command(binary, &arguments, "shows no changes.")?;
     }
-
-    fn measure_command(&self, program: &OsStr, arguments: &str, expected: &str) -> Result<Value> {
-        let mut command = Command::new(program);
-        command.args(arguments.split(' ')).current_dir(&self.directory).env_clear().envs(&self.env);
-        let usage = usage::measure(&mut command, Duration::from_millis(100), |_| {})?;
-        usage.ensure_stdout_contains(expected)?;
-        Ok(usage.to_json())
-    }
+    let arguments = format!("migrate to-terraform --from yaml{round} --to back{round} --tool terraform --write");
+    measured["terraform"] = workspace.measure_command(binary, &arguments, "shows no changes.")?;
+    Ok(measured)
 }

@@ -14,6 +14,7 @@ use super::arguments::{find_input, parse_value, to_properties, with_suggestion};
 use super::project::{Project, ProjectStates};
 use super::selection::Target;
 use crate::console::Console;
+use crate::pulumi::default_provider_settings;
 use crate::pulumi::deployment::is_default_provider;
 use crate::report::MigrationReport;
 use crate::terraform::origins::Tracer;
@@ -108,16 +109,11 @@ impl Project<'_> {
     async fn pulumi_settings(&self, converter: &Converter) -> Result<(PropertyMap, bool, Vec<String>)> {
         let Some(deployment) = &self.states.deployment else { return Ok(Default::default()) };
         let (name, config) = (&converter.package().name, self.states.stack.read_config().await?);
-        let settings = config.iter().filter_map(|(key, setting)| {
-            let value = PropertyValue::from(setting.value.as_str());
-            let key = key.strip_prefix(name)?.strip_prefix(':')?.to_owned();
-            Some((key, if setting.secret { value.into_secret() } else { value }))
-        });
         let is_in_use = deployment
             .resources
             .iter()
             .filter(|it| is_default_provider(it.name()))
             .any(|it| it.provided_package() == Some(name));
-        Ok((settings.collect(), is_in_use, Vec::new()))
+        Ok((default_provider_settings(&config, name), is_in_use, Vec::new()))
     }
 }

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use denobridge_process::shell::Shell;
+use denobridge_pulumi::property_value::{PropertyMap, PropertyValue};
 use serde::Deserialize;
 use serde_json::Value as Json;
 
@@ -45,6 +46,17 @@ pub(crate) struct ConfigValue {
     pub secret: bool,
     /// A list or object, whose JSON text is the value.
     pub object_value: Option<Json>,
+}
+
+/// The keys in a package's namespace, which the engine passes to its default provider.
+pub(crate) fn default_provider_settings(config: &StackConfig, package: &str) -> PropertyMap {
+    let prefix = format!("{package}:");
+    let settings = config.range(prefix.clone()..).map_while(|(key, setting)| {
+        let name = key.strip_prefix(&prefix)?;
+        let value = PropertyValue::from(setting.value.as_str());
+        Some((name.to_owned(), if setting.secret { value.into_secret() } else { value }))
+    });
+    settings.collect()
 }
 
 /// A step of a preview.

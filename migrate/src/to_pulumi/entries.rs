@@ -12,7 +12,7 @@ use super::variables::ConfigVariable;
 use crate::package::{Plugin, StoredParameter};
 use crate::program::ConfigType;
 use crate::pulumi::deployment::{Deployment, MASKED_SECRET, ResourceEntry, STACK_TYPE, is_default_provider, urn_name};
-use crate::pulumi::{PreviewStep, StackConfig, random_uuid};
+use crate::pulumi::{PreviewStep, StackConfig, default_provider_settings, random_uuid};
 use crate::toposort;
 use crate::{Error, Result};
 
@@ -214,7 +214,7 @@ impl EntryBuilder<'_> {
         let is_default = is_default_provider(urn_name(&urn));
         let mut inputs = PropertyMap::new();
         if is_default {
-            inputs = self.default_settings(package.name());
+            inputs = default_provider_settings(self.settings, package.name());
             let variables = self.variables.iter().filter(|variable| variable.package() == Some(package.name()));
             let is_unmatched =
                 |it: &&ConfigVariable| self.settings.get(&it.key).is_none_or(|set| it.conflicts_with(&set.value));
@@ -251,17 +251,6 @@ impl EntryBuilder<'_> {
         let reference = entry.provider_reference();
         additions.add(entry);
         Ok(reference)
-    }
-
-    /// The keys in a package's namespace, which the engine passes to its default provider.
-    fn default_settings(&self, package: &str) -> PropertyMap {
-        let prefix = format!("{package}:");
-        let settings = self.settings.range(prefix.clone()..).map_while(|(key, setting)| {
-            let name = key.strip_prefix(&prefix)?;
-            let value = PropertyValue::from(setting.value.as_str());
-            Some((name.to_owned(), if setting.secret { value.into_secret() } else { value }))
-        });
-        settings.collect()
     }
 
     /// Replaces unknown values with those of their variables, and omits the properties that remain unknown.

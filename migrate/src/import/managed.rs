@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use denobridge_core::cty::Value;
 use denobridge_process::user_file;
-use denobridge_pulumi::conversion::{Converter, ImportKey, PulumiObject, ResourceConverter};
+use denobridge_pulumi::conversion::{Converter, ImportKey, PulumiObject, ResourceConverter, TerraformObject};
 use denobridge_pulumi::property_value::{PropertyValue, json};
 use serde_json::Value as Json;
 
@@ -154,15 +154,16 @@ impl ManagedObjects {
             deployment.resources.iter().filter(|it| it.custom && !it.external && it.provided_package().is_none())
         {
             let owner = format!("{} {}{location}", entry.token, entry.name());
-            if let Some((fingerprint, object)) = convert_entry(entry, &owner, converter).await {
-                self.index.insert(fingerprint, object);
-            } else if let Ok(Some(resource)) = converter.resource(&entry.token, entry.name()) {
-                // An export may have encrypted outputs.
-                let (type_name, key) = (Arc::clone(resource.type_name()), ImportKey::Id(entry.id.clone()));
-                let (fingerprint, arguments) =
-                    (Fingerprint::from_key(converter, &type_name, &key), input_names(entry, &resource));
-                let value = Value::object([("id", Value::string(&entry.id))]);
-                self.index.insert(fingerprint, ManagedObject { type_name, owner, value, arguments: Some(arguments) });
+            if let Ok(Some(resource)) = converter.resource(&entry.token, entry.name()) {
+                let (type_name, arguments) = (Arc::clone(resource.type_name()), Some(input_names(entry, &resource)));
+                let (fingerprint, value) = if let Some(object) = convert_entry(entry, &resource).await {
+                    (Fingerprint::from_object(converter, &type_name, &object), object.value)
+                } else {
+                    // An export may have encrypted outputs.
+                    let (key, id) = (ImportKey::Id(entry.id.clone()), Value::string(&entry.id));
+                    (Fingerprint::from_key(converter, &type_name, &key), Value::object([("id", id)]))
+                };
+                self.index.insert(fingerprint, ManagedObject { type_name, owner, value, arguments });
             } else {
                 for output in json::decode(&entry.outputs).iter().flat_map(|outputs| outputs.values()) {
                     let secret = output.is_secret().then(|| output.plain());
@@ -177,18 +178,10 @@ impl ManagedObjects {
     }
 }
 
-async fn convert_entry(
-    entry: &ResourceEntry,
-    owner: &str,
-    converter: &Converter,
-) -> Option<(Fingerprint, ManagedObject)> {
-    let resource = converter.resource(&entry.token, entry.name()).ok()??;
+async fn convert_entry(entry: &ResourceEntry, resource: &ResourceConverter) -> Option<TerraformObject> {
     let stored =
         PulumiObject { id: entry.id.clone(), outputs: json::decode(&entry.outputs).ok()?, ..PulumiObject::default() };
-    let (object, _) = resource.to_terraform(&stored, &[]).await.ok()?;
-    let (type_name, arguments) = (Arc::clone(resource.type_name()), Some(input_names(entry, &resource)));
-    let fingerprint = Fingerprint::from_object(converter, &type_name, &object);
-    Some((fingerprint, ManagedObject { type_name, owner: owner.to_owned(), value: object.value, arguments }))
+    Some(resource.to_terraform(&stored, &[]).await.ok()?.0)
 }
 
 fn input_names(entry: &ResourceEntry, resource: &ResourceConverter) -> HashSet<String> {
@@ -210,7 +203,10 @@ async fn pending_imports(
     let (types, mut pending) = (converter.resource_types().map(|it| &**it).collect::<HashSet<_>>(), Vec::new());
     for block in configuration.imports() {
         let target = strip_interpolation(block["to"].as_str().unwrap_or_default());
-        let Some(address) = Address::parse(target).or_else(|| Address::parse(&without_keys(target))) else { continue };
+        let address = Address::parse(target).or_else(|| Address::parse(&without_keys(target))).ok_or_else(|| {
+            Error::new(format!("failed to parse `to = {target}` in an `import` block, so its objects are unknown"))
+                .hint("move the key to a local value, or apply the block and delete it")
+        })?;
         if !types.contains(address.type_name.as_str()) || applied.contains(&address) {
             continue;
         }

@@ -27,3 +27,13 @@ def test_rust_provider_runs_in_the_project(tools_for):
     assert "pass --config file=VALUE" in importer.run(succeeds=False)
     assert "1 to import" in importer.write("--config=file=../app.db", "--type=sqlite_row", "--list-arg=*.table=users")
     assert importer.changes() == {}
+
+
+def test_refuses_import_block_with_unknown_target(tools_for):
+    tools = tools_for("random_id")
+    block = 'import {\nto = random_id.old[trim("a]", "]")]\nid = "p-9hUg"\n}\n'
+    tools.write("project/main.tf", 'resource "random_id" "old" {\nfor_each = { a = 1 }\nbyte_length = 4\n}\n' + block)
+    tools.terraform("project", "init")
+    tools.write("ids.txt", "random_id p-9hUg\n")
+    output = Importer(tools, "random").run("--ids=ids.txt", succeeds=False)
+    assert "failed to parse `to = random_id.old[" in output

@@ -6,6 +6,7 @@ import re
 import signal
 import subprocess
 import threading
+import time
 
 import pytest
 
@@ -192,6 +193,32 @@ def test_explicit_parent_and_timeout(tools):
     ended.set()
     assert "aws_iam_user: timed out after 10 seconds" in output
     assert "Searched 1 of 2 selected types. 1 to import" in output
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("limit", [1, 2])
+def test_parallel_limits_requests(tools, limit):
+    running, counts = set(), []
+
+    def delay(number):
+        running.add(number)
+        counts.append(len(running))
+        time.sleep(0.5)
+        running.remove(number)
+
+    tools.workspace.gate = RequestHook(delay)
+    with start_import(tools, "--type=aws_iam_role,aws_iam_user,aws_vpc", f"--parallel={limit}") as process:
+        assert "3 to import" in process.communicate(timeout=TIMEOUT_SECONDS)[0]
+    assert max(counts) == limit
+
+
+@pytest.mark.slow
+def test_by_id_writes_no_identity(tools, ids):
+    importer = Importer(tools, "aws")
+    assert "1 to import" in importer.write(*SETTINGS, "--type=aws_vpc", "--by-id")
+    assert f'id = "{ids["vpc"]}"' in importer.code()
+    assert "identity" not in importer.code()
+    assert importer.changes() == {}
 
 
 def test_scan_survives_a_provider_crash(tools):

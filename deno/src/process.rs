@@ -357,8 +357,8 @@ impl ScriptProcess {
         if !once || self.concurrent {
             return true;
         }
-        let requested = self.call("health", &health_params(), &CallOptions::default(), Some(limit)).await;
-        if let Err(kind) = &requested {
+        let health = self.call("health", &health_params(), &CallOptions::default(), Some(limit)).await;
+        if let Err(kind) = &health {
             self.shared.log.write(LogLevel::Debug, &format!("health check failed after the first call: {kind:?}"));
         }
         self.is_usable()

@@ -133,7 +133,7 @@ mod tests {
         access.grant(&url("https://registry.example/v1/"), Some(&token));
         access.grant(&url("http://plain.example/"), Some(&token));
         access.grant(&url("https://other.example/"), None);
-        for (requested, goes) in [
+        for (target, goes) in [
             ("https://registry.example/any/path?q", true),
             ("https://registry.example:443/", true),
             ("https://registry.example:8443/", false),
@@ -143,7 +143,7 @@ mod tests {
             ("https://other.example/", false),
             ("http://plain.example/", false),
         ] {
-            assert_eq!(access.token(&url(requested)).is_some(), goes, "{requested}");
+            assert_eq!(access.token(&url(target)).is_some(), goes, "{target}");
         }
         assert!(!format!("{access:?}").contains("hunter2"));
     }

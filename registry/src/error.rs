@@ -226,8 +226,8 @@ fn describe_requirement(address: &ProviderAddress, constraint: &VersionConstrain
     }
 }
 
-fn describe_latest(requested: &[String], newest: Option<&Version>, pre_release: Option<&Version>) -> String {
-    let places = requested.join(" and ");
+fn describe_latest(searched: &[String], newest: Option<&Version>, pre_release: Option<&Version>) -> String {
+    let places = searched.join(" and ");
     match (newest, pre_release) {
         (Some(newest), _) => format!("the latest version in {places} is {newest}"),
         (None, Some(pre_release)) => {

@@ -261,10 +261,10 @@ impl Installer {
         if let Some(version) = requirement.constraint.exact() {
             return Ok(SelectedVersion { version: version.clone(), warnings: Vec::new() });
         }
-        let requested: Vec<&Source> = sources.iter().filter(|source| requirement.allows_source(source)).collect();
-        let result = match requested.is_empty() {
+        let allowed: Vec<&Source> = sources.iter().filter(|source| requirement.allows_source(source)).collect();
+        let result = match allowed.is_empty() {
             true => Err(offline_error(requirement)),
-            false => self.latest_available(requirement, &requested).await,
+            false => self.latest_available(requirement, &allowed).await,
         };
         match result {
             Err(error) if requirement.offline || error.is_unreachable() => self.latest_installed(requirement, error),
@@ -371,8 +371,8 @@ impl Installer {
         version: &Version,
         sources: &[Source],
     ) -> Result<InstalledProvider, InstallError> {
-        let requested: Vec<&Source> = sources.iter().filter(|source| requirement.allows_source(source)).collect();
-        for (index, source) in requested.iter().enumerate() {
+        let allowed: Vec<&Source> = sources.iter().filter(|source| requirement.allows_source(source)).collect();
+        for (index, source) in allowed.iter().enumerate() {
             let Some(package) = source.find_package(&requirement.address, version, &self.platform).await? else {
                 continue;
             };
@@ -381,19 +381,19 @@ impl Installer {
                 // A folder cannot match the `zh:` hashes that were recorded for it on another platform, but an archive can.
                 Err(error @ InstallError::NotAsRecorded { .. }) if is_folder => {
                     let registry = self.implied_registry(&requirement.address, sources);
-                    let later = requested.iter().copied().skip(index + 1).chain(&registry).collect();
+                    let later = allowed.iter().copied().skip(index + 1).chain(&registry).collect();
                     self.install_from_fallback(requirement, version, source, later).await.ok_or(error)
                 }
                 result => result,
             };
         }
-        if requested.len() < sources.len() {
+        if allowed.len() < sources.len() {
             return Err(offline_error(&Requirement {
                 constraint: VersionConstraint::exactly(version),
                 ..requirement.clone()
             }));
         }
-        Err(self.not_found_error(requirement, version, &requested).await)
+        Err(self.not_found_error(requirement, version, &allowed).await)
     }
 
     /// Looks for a package that matches the recorded hashes in the sources after `skipped`.
@@ -449,9 +449,9 @@ impl Installer {
         &self,
         requirement: &Requirement,
         version: &Version,
-        requested: &[&Source],
+        searched: &[&Source],
     ) -> InstallError {
-        let listed = match list_versions(&requirement.address, requested).await {
+        let listed = match list_versions(&requirement.address, searched).await {
             Ok((listed, _)) => listed,
             Err(error) => return error,
         };
@@ -460,10 +460,10 @@ impl Installer {
                 address: requirement.address.clone(),
                 version: version.clone(),
                 platform: self.platform.clone(),
-                asked: source_locations(requested),
+                asked: source_locations(searched),
                 available: listed.platforms.clone(),
             },
-            None => no_version_error(requirement, requested, &listed),
+            None => no_version_error(requirement, searched, &listed),
         }
     }
 }
@@ -492,13 +492,13 @@ fn source_locations(sources: &[&Source]) -> Vec<String> {
     sources.iter().map(|source| source.describe()).collect()
 }
 
-fn no_version_error(requirement: &Requirement, requested: &[&Source], listed: &[ListedVersion]) -> InstallError {
+fn no_version_error(requirement: &Requirement, searched: &[&Source], listed: &[ListedVersion]) -> InstallError {
     let (released, unreleased): (Vec<_>, Vec<_>) =
         listed.iter().map(|listed| listed.version.clone()).partition(|version| version.pre.is_empty());
     InstallError::NoVersion {
         address: requirement.address.clone(),
         constraint: requirement.constraint.clone(),
-        asked: source_locations(requested),
+        asked: source_locations(searched),
         newest: released.into_iter().max(),
         pre_release: unreleased.into_iter().max(),
     }

@@ -189,13 +189,13 @@ fn primary_key_expiry(key: &SignedPublicKey, must_sign: bool) -> Result<Option<S
 /// Validates a subkey against its latest binding signature, and returns its expiry.
 fn subkey_expiry(key: &SignedPublicKey, subkey: &SignedPublicSubKey) -> Result<Option<SystemTime>, KeyError> {
     let unfit = |why| KeyError::UnfitKey { key: format_key_id(&subkey.key), why };
-    let reported = subkey.signatures.iter();
-    let reported: Vec<_> =
-        reported.filter(|signature| signature.verify_subkey_binding(&key.primary_key, &subkey.key).is_ok()).collect();
-    if reported.iter().any(|signature| signature.typ() == Some(SignatureType::SubkeyRevocation)) {
+    let bindings = subkey.signatures.iter();
+    let bindings: Vec<_> =
+        bindings.filter(|signature| signature.verify_subkey_binding(&key.primary_key, &subkey.key).is_ok()).collect();
+    if bindings.iter().any(|signature| signature.typ() == Some(SignatureType::SubkeyRevocation)) {
         return Err(unfit("was revoked"));
     }
-    let last = reported.into_iter().max_by_key(|signature| signature.created());
+    let last = bindings.into_iter().max_by_key(|signature| signature.created());
     let last = last.ok_or_else(|| unfit("is not bound to the published primary key"))?;
     let is_confirmed = last
         .embedded_signature()

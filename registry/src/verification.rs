@@ -147,47 +147,47 @@ impl VerificationError {
 
 /// Verifies the registry's metadata before the archive is downloaded.
 pub(crate) fn verify(
-    claim: &ArchiveMetadata<'_>,
+    metadata: &ArchiveMetadata<'_>,
     policy: SignaturePolicy,
     now: SystemTime,
 ) -> Result<VerifiedChecksums, VerificationError> {
-    verify_checksum_entry(claim)?;
-    let warnings = check_signature(claim, policy, now)?;
-    Ok(VerifiedChecksums { hashes: archive_hashes(claim.list), warnings })
+    verify_checksum_entry(metadata)?;
+    let warnings = check_signature(metadata, policy, now)?;
+    Ok(VerifiedChecksums { hashes: archive_hashes(metadata.list), warnings })
 }
 
-fn verify_checksum_entry(claim: &ArchiveMetadata<'_>) -> Result<(), VerificationError> {
-    let filename = claim.filename.to_owned();
-    let Some((listed, _)) = parse_checksum_list(claim.list).find(|(_, name)| *name == claim.filename) else {
+fn verify_checksum_entry(metadata: &ArchiveMetadata<'_>) -> Result<(), VerificationError> {
+    let filename = metadata.filename.to_owned();
+    let Some((listed, _)) = parse_checksum_list(metadata.list).find(|(_, name)| *name == metadata.filename) else {
         return Err(VerificationError::NotListed { filename });
     };
-    if Checksum::parse(listed) == Some(claim.checksum) {
+    if Checksum::parse(listed) == Some(metadata.checksum) {
         return Ok(());
     }
-    Err(VerificationError::ListedDifferently { filename, listed: listed.to_owned(), announced: claim.checksum })
+    Err(VerificationError::ListedDifferently { filename, listed: listed.to_owned(), announced: metadata.checksum })
 }
 
 fn check_signature(
-    claim: &ArchiveMetadata<'_>,
+    metadata: &ArchiveMetadata<'_>,
     policy: SignaturePolicy,
     now: SystemTime,
 ) -> Result<Vec<String>, VerificationError> {
-    if claim.keys.is_empty() {
-        return match policy.allows_unsigned(claim.address) {
+    if metadata.keys.is_empty() {
+        return match policy.allows_unsigned(metadata.address) {
             true => Ok(vec![format!(
                 "{} is not signed: {DEFAULT_HOST} has no signing key for it, so only its checksum was verified",
-                claim.address.for_display()
+                metadata.address.for_display()
             )]),
             false => Err(VerificationError::NoKeys),
         };
     }
     let mut expired = None;
     let mut strangers = Vec::new();
-    for key in claim.keys {
-        let check = |allows_sha1| signature::check(claim.list, claim.signature, key, now, allows_sha1);
+    for key in metadata.keys {
+        let check = |allows_sha1| signature::check(metadata.list, metadata.signature, key, now, allows_sha1);
         let (outcome, warning) = match check(false) {
             Err(error) if error.is_sha1() && policy.sha1 => {
-                let name = claim.address.for_display();
+                let name = metadata.address.for_display();
                 (
                     check(true)?,
                     Some(format!("accepting the insecure SHA-1 signature of {name} because {ALLOW_SHA1} is set")),
@@ -205,7 +205,7 @@ fn check_signature(
         None => Err(VerificationError::UnknownSigner { keys: strangers }),
         Some(what) if policy.expired => Ok(vec![format!(
             "{} is signed, but {what}\nhint: set {ENFORCE_EXPIRATION}=true to make this an error",
-            claim.address.for_display()
+            metadata.address.for_display()
         )]),
         Some(what) => Err(VerificationError::Expired { what }),
     }
@@ -239,9 +239,9 @@ mod tests {
         let address = ProviderAddress::parse(address).unwrap();
         let checksum = Checksum::of(b"archive");
         let list = list.replace("SUM", &checksum.to_string()).into_bytes();
-        let claim =
+        let metadata =
             ArchiveMetadata { address: &address, filename: "a.zip", checksum, list: &list, signature: b"", keys: &[] };
-        verify(&claim, policy, SystemTime::now()).map_err(|error| error.to_string())
+        verify(&metadata, policy, SystemTime::now()).map_err(|error| error.to_string())
     }
 
     #[test]

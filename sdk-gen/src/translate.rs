@@ -118,12 +118,12 @@ impl ObjectNames {
     #[must_use]
     pub fn current_path(&self, path: &PropertyPath) -> PropertyPath {
         let mut current = PropertyPath::root();
-        let mut place = Some(SchemaCursor::Object(self));
+        let mut cursor = Some(SchemaCursor::Object(self));
         for mut step in path.steps().iter().cloned() {
-            if let Some(SchemaCursor::Flattened(element)) = place {
-                place = Some(SchemaCursor::from_shape(element));
+            if let Some(SchemaCursor::Flattened(element)) = cursor {
+                cursor = Some(SchemaCursor::from_shape(element));
             }
-            place = match (place, &mut step) {
+            cursor = match (cursor, &mut step) {
                 (Some(SchemaCursor::Object(names)), PropertyStep::Name(name)) => names.by_pulumi(name).map(|field| {
                     name.clone_from(&field.pulumi);
                     SchemaCursor::from_field(field)
@@ -144,13 +144,13 @@ impl ObjectNames {
     #[must_use]
     pub fn to_pulumi(&self, path: &Path) -> PropertyPath {
         let mut translated = PropertyPath::root();
-        let mut place = SchemaCursor::Object(self);
+        let mut cursor = SchemaCursor::Object(self);
         for step in path.steps() {
-            let Some((step, inside)) = place.to_pulumi(step) else { break };
+            let Some((step, inside)) = cursor.to_pulumi(step) else { break };
             if let Some(step) = step {
                 translated.push(step);
             }
-            place = inside;
+            cursor = inside;
         }
         translated
     }
@@ -162,14 +162,14 @@ impl ObjectNames {
     /// The path is not in the schema or contains a wildcard.
     pub fn to_terraform(&self, path: &PropertyPath) -> Result<Path, TranslateError> {
         let mut translated = Path::root();
-        let mut place = SchemaCursor::Object(self);
+        let mut cursor = SchemaCursor::Object(self);
         for (position, step) in path.steps().iter().enumerate() {
             let at = || path.steps().iter().take(position).cloned().collect::<PropertyPath>();
-            if let SchemaCursor::Flattened(element) = place {
+            if let SchemaCursor::Flattened(element) = cursor {
                 translated.push(PathStep::Index(0));
-                place = SchemaCursor::from_shape(element);
+                cursor = SchemaCursor::from_shape(element);
             }
-            let (step, inside) = match (place, step) {
+            let (step, inside) = match (cursor, step) {
                 (
                     SchemaCursor::Value(Shape::List(_) | Shape::Set(_) | Shape::Tuple(_) | Shape::Map(_)),
                     PropertyStep::Name(name),
@@ -186,7 +186,7 @@ impl ObjectNames {
                     (PathStep::Key(name.clone()), SchemaCursor::from_shape(element))
                 }
                 (SchemaCursor::Value(Shape::Dynamic), PropertyStep::Name(name)) => {
-                    (PathStep::Attribute(name.clone()), place)
+                    (PathStep::Attribute(name.clone()), cursor)
                 }
                 (SchemaCursor::Value(shape), PropertyStep::Index(index))
                     if let Some(element) = element_at(shape, *index) =>
@@ -194,13 +194,13 @@ impl ObjectNames {
                     let index = i64::try_from(*index).unwrap_or(i64::MAX);
                     (PathStep::Index(index), SchemaCursor::from_shape(element))
                 }
-                (place, step) => {
+                (cursor, step) => {
                     let part = [step.clone()].into_iter().collect::<PropertyPath>().to_string();
-                    return Err(TranslateError::NoSuchPart { at: at(), is: place.describe(), part });
+                    return Err(TranslateError::NoSuchPart { at: at(), is: cursor.describe(), part });
                 }
             };
             translated.push(step);
-            place = inside;
+            cursor = inside;
         }
         Ok(translated)
     }

@@ -105,7 +105,7 @@ pub(super) fn parse(
     let refuse = |problem| PackageError::InvalidParameter(redact_urls(&format!("{problem}\n\n{usage}")));
     if takes_scripts && words.provider.first().is_some_and(|word| is_script_location(word)) {
         let lifecycle = words.lifecycle;
-        return words.into_scripts_request().map(|wanted| AddRequest::Scripts(wanted, lifecycle)).map_err(refuse);
+        return words.into_scripts_request().map(|request| AddRequest::Scripts(request, lifecycle)).map_err(refuse);
     }
     if plugin == PROVIDER_NAME {
         // Under this name, an SDK without an order uses Terraform's.
@@ -288,7 +288,7 @@ mod tests {
     fn parse(words: &[&str]) -> Result<ProviderRequest, String> {
         match parse_request("terraform-provider", words)? {
             AddRequest::Provider(parsed) => Ok(parsed),
-            AddRequest::Scripts(wanted, _) => Err(format!("scripts: {wanted:?}")),
+            AddRequest::Scripts(request, _) => Err(format!("scripts: {request:?}")),
         }
     }
 

@@ -226,14 +226,14 @@ impl Bridge {
         parameter: Option<&[u8]>,
         lookup_hint: Option<String>,
     ) -> Result<ServedPackage, PackageError> {
-        let purpose = if parameter.is_some() { StartReason::Run } else { StartReason::Add };
-        let found = resolve::resolve_provider(call, &request.provider, purpose, &self.environment).await;
+        let reason = if parameter.is_some() { StartReason::Run } else { StartReason::Add };
+        let found = resolve::resolve_provider(call, &request.provider, reason, &self.environment).await;
         let found = found.map_err(|error| with_hint(error, lookup_hint))?;
         if parameter.is_none() {
             self.plugin.ensure_distinct_name(request.view.package.as_ref().unwrap_or(&found.name))?;
         }
         let watcher = Arc::clone(&self.watcher);
-        let provider = Arc::new(start::start_provider(call, &found, purpose, &self.environment, watcher).await?);
+        let provider = Arc::new(start::start_provider(call, &found, reason, &self.environment, watcher).await?);
         if parameter.is_none() {
             // Skipped for an existing SDK, which may resolve to a provider version with fewer components.
             filter_warnings::warn_unknown_names(call, &self.plugin.name, &provider, &request.view).await;
@@ -258,9 +258,9 @@ impl Bridge {
             package.note(recorder);
             recorded_package::record_default_order(recorder);
         }
-        let requested = self.layers.around(Arc::clone(&provider) as _, &found.address());
-        let served = package.create_package(call, &self.plugin, requested, &request.view, without_identifiers).await?;
-        if purpose == StartReason::Add && !request.view.modules {
+        let layered = self.layers.around(Arc::clone(&provider) as _, &found.address());
+        let served = package.create_package(call, &self.plugin, layered, &request.view, without_identifiers).await?;
+        if reason == StartReason::Add && !request.view.modules {
             suggest_modules(call, &self.plugin.name, &served);
         }
         self.track_provider(provider);

@@ -70,7 +70,7 @@ impl ResolvedProvider {
 pub(super) async fn resolve_provider(
     call: &Call,
     wanted: &ProviderSpec,
-    purpose: StartReason,
+    reason: StartReason,
     environment: &Environment,
 ) -> Result<ResolvedProvider, PackageError> {
     let report = |error: InstallError| match error {
@@ -95,14 +95,8 @@ pub(super) async fn resolve_provider(
     // A provider under development is never in a registry, but `dev_overrides` or a local mirror may supply it.
     let is_unreleased = requirement.constraint.exact() == Some(&DEV_VERSION) && hashes.is_empty();
     let name = requirement.address.for_display();
-    match resolve_installed(
-        call,
-        Requirement { offline: is_unreleased, ..requirement },
-        platforms,
-        purpose,
-        environment,
-    )
-    .await
+    match resolve_installed(call, Requirement { offline: is_unreleased, ..requirement }, platforms, reason, environment)
+        .await
     {
         Err(
             InstallError::Offline { .. }
@@ -140,20 +134,20 @@ async fn resolve_installed(
     call: &Call,
     requirement: Requirement,
     platforms: &[Platform],
-    purpose: StartReason,
+    reason: StartReason,
     environment: &Environment,
 ) -> Result<ResolvedProvider, InstallError> {
     let mut installer = Installer::from_environment(environment)?;
     if let Some(root) = cache::root(environment) {
         installer = installer.with_checksum_fallback(root.join(cache::CHECKSUMS_DIR));
     }
-    if purpose == StartReason::Run {
+    if reason == StartReason::Run {
         installer = installer.hash_only_to_verify();
     }
     let install = installer.install_recorded_for(&requirement, platforms);
     let installed = denobridge_download::progress::report_to(call.progress_sink().clone(), install).await?;
     let mut warnings = installed.warnings.clone();
-    let (version, hashes, platforms) = match purpose {
+    let (version, hashes, platforms) = match reason {
         StartReason::Add => {
             let checksums = installer.checksums(&requirement, &installed).await;
             warnings.extend(checksums.warnings);

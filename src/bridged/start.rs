@@ -30,11 +30,11 @@ const START_TIMEOUT_ENV: &str = "DENOBRIDGE_PROVIDER_START_TIMEOUT";
 pub(super) async fn start_provider(
     call: &Call,
     found: &ResolvedProvider,
-    purpose: StartReason,
+    reason: StartReason,
     environment: &Environment,
     watcher: Arc<Watcher>,
 ) -> Result<ExternalProvider, PackageError> {
-    let store = schema_store(call, found, purpose, environment)?;
+    let store = schema_store(call, found, reason, environment)?;
     let started = match &found.location {
         ProviderLocation::Running(running) => attach(&found.title, running).await,
         ProviderLocation::Program(program) => {
@@ -62,7 +62,7 @@ pub(super) async fn start_provider(
 fn schema_store(
     call: &Call,
     found: &ResolvedProvider,
-    purpose: StartReason,
+    reason: StartReason,
     environment: &Environment,
 ) -> Result<Option<Arc<dyn SchemaStore>>, PackageError> {
     let cache = SchemaCache::from_environment(environment).map_err(PackageError::InvalidParameter)?;
@@ -71,7 +71,7 @@ fn schema_store(
     // The provider inherits the variables of this process, which can differ from `environment`.
     let inputs = CacheKeyInputs { program: program.clone(), checksums, environment: Environment::of_process() };
     let Some(mut entry) = cache.entry(inputs, Arc::clone(call.log_sink())) else { return Ok(None) };
-    if purpose == StartReason::Add {
+    if reason == StartReason::Add {
         entry.invalidate();
     }
     Ok(Some(Arc::new(entry)))

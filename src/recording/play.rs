@@ -87,13 +87,13 @@ async fn replay_terraform(
 ) -> Result<usize, String> {
     let host = Host::new(Arc::clone(&tape), provider);
     for call in tape.calls() {
-        let requested = host.ask(call).await;
-        let requested = requested.map_err(|error| format!("failed to replay {}: {error}", call.procedure))?;
+        let replayed = host.ask(call).await;
+        let replayed = replayed.map_err(|error| format!("failed to replay {}: {error}", call.procedure))?;
         each(CallOutcome {
             procedure: call.procedure.clone(),
             about: call.resource.clone().unwrap_or_default(),
             unknown: tape.take_unknown(),
-            outcome: Outcome::from_differences(requested),
+            outcome: Outcome::from_differences(replayed),
         });
     }
     Ok(tape.unused())

@@ -72,19 +72,19 @@ impl ScriptPackages {
     ///
     /// # Errors
     /// Fails if the package is missing or invalid.
-    pub async fn by_arguments(&self, call: &Call, wanted: &ScriptsRequest) -> Result<ServedPackage, PackageError> {
-        self.resolve_with_flags(call, wanted, LifecycleFlags::default()).await
+    pub async fn by_arguments(&self, call: &Call, request: &ScriptsRequest) -> Result<ServedPackage, PackageError> {
+        self.resolve_with_flags(call, request, LifecycleFlags::default()).await
     }
 
     /// Like [`Self::by_arguments`], and stores `lifecycle` in the SDK.
     pub(crate) async fn resolve_with_flags(
         &self,
         call: &Call,
-        wanted: &ScriptsRequest,
+        request: &ScriptsRequest,
         lifecycle: LifecycleFlags,
     ) -> Result<ServedPackage, PackageError> {
-        let options = LoadOptions { name: wanted.name.clone(), allow: wanted.allow.clone(), is_known: false };
-        let opened = self.load_cancellable(call, &wanted.location, &options, None).await;
+        let options = LoadOptions { name: request.name.clone(), allow: request.allow.clone(), is_known: false };
+        let opened = self.load_cancellable(call, &request.location, &options, None).await;
         let PinnedPackage { opened, pin, .. } = opened.map_err(PackageError::Unavailable)?;
         self.plugin.ensure_distinct_name(&opened.package.name)?;
         for warning in schema_warnings(&opened.package) {
@@ -96,14 +96,14 @@ impl ScriptPackages {
         let described = self.instantiate(call, opened).await?;
         let mut metadata = StoredMetadata::new(described.package.name.clone(), described.package.version.clone());
         metadata.asks = requested_permissions(&described.package);
-        metadata.allow.clone_from(&wanted.allow);
+        metadata.allow.clone_from(&request.allow);
         metadata.scripts = ScriptIndex::from_package(&described.package);
         metadata.target = SdkTarget::from_project(&self.environment);
         metadata.offer = described.api_summary(metadata.target)?;
         metadata.pin = pin;
         metadata.lifecycle = lifecycle;
-        let script = location::stored_location(&wanted.location, &self.environment);
-        if let Some(warning) = location::portability_warning(&wanted.location, &script) {
+        let script = location::stored_location(&request.location, &self.environment);
+        if let Some(warning) = location::portability_warning(&request.location, &script) {
             call.log(LogLevel::Warn, LOG_MODULE, &warning);
         }
         self.record_and_serve(described, &ScriptParameter { script, denobridge: metadata }.write())

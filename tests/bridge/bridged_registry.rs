@@ -246,8 +246,8 @@ async fn sdk_requires_recorded_provider() {
     std::fs::remove_dir_all(context.path("cache")).unwrap();
     context.publish(&time_provider_package().with_file("more", b"more"));
     let message = context.run_failure(context.pulumi("project", &["preview"])).await;
-    let reported = Regex::new(r"\[REGISTRY\]/acme/time .* does not match the recorded checksums.*\s+hint: .*").unwrap();
-    insta::assert_snapshot!(reported.find(&message).map_or(message.as_str(), |reported| reported.as_str()));
+    let pattern = Regex::new(r"\[REGISTRY\]/acme/time .* does not match the recorded checksums.*\s+hint: .*").unwrap();
+    insta::assert_snapshot!(pattern.find(&message).map_or(message.as_str(), |found| found.as_str()));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -72,13 +72,13 @@ impl CompatRunner {
         let steps = fs::read_to_string(dir.join("steps.sh"))?;
         let order = if steps.contains("UNORDERED=1") { LineOrder::None } else { LineOrder::AsPrinted };
         // OpenTofu's machine-readable output omits ephemeral resources.
-        let reading = CompareOptions { order, without: self.is_opentofu.then_some(EPHEMERAL_PREFIX) };
+        let options = CompareOptions { order, without: self.is_opentofu.then_some(EPHEMERAL_PREFIX) };
         if env::var_os("UPDATE_EXPECT").is_some() && !self.is_opentofu {
-            return update_expected(&ours_file, seen, reading, &peer, &ours);
+            return update_expected(&ours_file, seen, options, &peer, &ours);
         }
         let mut wrong = String::new();
         for step in &seen {
-            if let Err(difference) = compare_step(step, reading, peer.get(&step.name), ours.get(&step.name)) {
+            if let Err(difference) = compare_step(step, options, peer.get(&step.name), ours.get(&step.name)) {
                 write!(wrong, "\n== {}\n{difference}", step.name)?;
             }
         }
@@ -126,25 +126,25 @@ fn read_steps(file: &Path) -> Result<Vec<Step>> {
     Ok(transcript::parse(&text))
 }
 
-fn steps_match(left: &Step, right: &Step, reading: CompareOptions) -> bool {
-    transcript::normalize_step(left, reading) == transcript::normalize_step(right, reading)
+fn steps_match(left: &Step, right: &Step, options: CompareOptions) -> bool {
+    transcript::normalize_step(left, options) == transcript::normalize_step(right, options)
 }
 
 /// A step must match `peer.txt`, or an entry with a reason in `ours.txt`.
-fn compare_step(seen: &Step, reading: CompareOptions, peer: Option<&Step>, ours: Option<&Step>) -> Result<(), String> {
+fn compare_step(seen: &Step, options: CompareOptions, peer: Option<&Step>, ours: Option<&Step>) -> Result<(), String> {
     match (peer, ours) {
         (_, Some(ours)) if ours.reason.is_empty() => Err("no reason is given for the difference".to_owned()),
-        (Some(peer), Some(_)) if steps_match(seen, peer, reading) => {
+        (Some(peer), Some(_)) if steps_match(seen, peer, options) => {
             Err("the step matches peer.txt; remove it from ours.txt".to_owned())
         }
-        (_, Some(ours)) | (Some(ours), None) if steps_match(seen, ours, reading) => Ok(()),
-        (_, Some(expected)) | (Some(expected), None) => Err(describe_difference(expected, seen, reading)),
+        (_, Some(ours)) | (Some(ours), None) if steps_match(seen, ours, options) => Ok(()),
+        (_, Some(expected)) | (Some(expected), None) => Err(describe_difference(expected, seen, options)),
         (None, None) => Err("the step is missing from peer.txt".to_owned()),
     }
 }
 
-fn describe_difference(expected: &Step, seen: &Step, reading: CompareOptions) -> String {
-    let text = |step: &Step| transcript::normalize_step(step, reading).join("\n") + "\n";
+fn describe_difference(expected: &Step, seen: &Step, options: CompareOptions) -> String {
+    let text = |step: &Step| transcript::normalize_step(step, options).join("\n") + "\n";
     let (expected, seen) = (text(expected), text(seen));
     similar::TextDiff::from_lines(&expected, &seen).unified_diff().header("expected", "seen").to_string()
 }
@@ -152,13 +152,13 @@ fn describe_difference(expected: &Step, seen: &Step, reading: CompareOptions) ->
 fn update_expected(
     file: &Path,
     seen: Vec<Step>,
-    reading: CompareOptions,
+    options: CompareOptions,
     peer: &BTreeMap<String, Step>,
     ours: &BTreeMap<String, Step>,
 ) -> Result<()> {
     let mut kept = Vec::new();
     for step in seen {
-        if peer.get(&step.name).is_some_and(|peer| steps_match(&step, peer, reading)) {
+        if peer.get(&step.name).is_some_and(|peer| steps_match(&step, peer, options)) {
             continue;
         }
         let reason = ours.get(&step.name).map(|ours| ours.reason.clone()).unwrap_or_default();

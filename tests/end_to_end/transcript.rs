@@ -60,11 +60,11 @@ pub(crate) struct CompareOptions {
 }
 
 /// Normalizes a step: removes fields that extend the Go provider's contract, and null fields that the Go provider omits.
-pub(crate) fn normalize_step(step: &Step, reading: CompareOptions) -> Vec<String> {
-    let printed = |line: &&String| reading.without.is_none_or(|without| !line.starts_with(without));
+pub(crate) fn normalize_step(step: &Step, options: CompareOptions) -> Vec<String> {
+    let printed = |line: &&String| options.without.is_none_or(|without| !line.starts_with(without));
     let lines = step.lines.iter().filter(printed);
     let mut lines: Vec<String> = lines.map(|line| normalize_call(line).unwrap_or_else(|| line.clone())).collect();
-    if reading.order == LineOrder::None {
+    if options.order == LineOrder::None {
         lines.sort();
     }
     lines

@@ -105,12 +105,11 @@ impl TestBinary {
 fn rustc_library_path(project: &Project) -> Result<OsString> {
     let compiler = std::env::var_os("RUSTC").unwrap_or_else(|| "rustc".into());
     let mut dirs = Vec::new();
-    for (requested, within) in [("sysroot", "lib"), ("target-libdir", "")] {
+    for (query, within) in [("sysroot", "lib"), ("target-libdir", "")] {
         let mut command = Command::new(&compiler);
-        let message =
-            process::capture(command.current_dir(project.root()).args(["--print", requested]))?.into_stdout()?;
+        let message = process::capture(command.current_dir(project.root()).args(["--print", query]))?.into_stdout()?;
         if message.trim().is_empty() {
-            bail!("`rustc --print {requested}` printed nothing");
+            bail!("`rustc --print {query}` printed nothing");
         }
         dirs.push(Path::new(message.trim()).join(within));
     }

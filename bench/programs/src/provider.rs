@@ -26,8 +26,8 @@ impl Resource for EmptyResource {
         Ok(plan.state)
     }
 
-    async fn read(&self, _: &Context, now: Stored<'_, Self>) -> Result<Option<EmptyModel>, Failure> {
-        Ok(Some(now.state))
+    async fn read(&self, _: &Context, request: Stored<'_, Self>) -> Result<Option<EmptyModel>, Failure> {
+        Ok(Some(request.state))
     }
 
     async fn update(&self, _: &Context, change: Change<'_, Self>) -> Outcome<EmptyModel> {
@@ -85,8 +85,8 @@ impl Resource for ThingResource {
         Ok(ThingModel { id: id.into(), ..plan.state })
     }
 
-    async fn read(&self, _: &Context, now: Stored<'_, Self>) -> Result<Option<ThingModel>, Failure> {
-        Ok(Some(now.state))
+    async fn read(&self, _: &Context, request: Stored<'_, Self>) -> Result<Option<ThingModel>, Failure> {
+        Ok(Some(request.state))
     }
 
     async fn update(&self, _: &Context, change: Change<'_, Self>) -> Outcome<ThingModel> {

@@ -14,20 +14,20 @@ pub(super) struct Mismatch {
 
 /// Returns all mismatches between `value` and `block`. Null matches every block.
 pub(super) fn block_mismatches(block: &Block, value: &Value) -> Vec<Mismatch> {
-    let mut found = MismatchCollector { path: Path::root(), mismatches: Vec::new() };
+    let mut collector = MismatchCollector { path: Path::root(), mismatches: Vec::new() };
     if !value.is_null() {
-        found.check_block(block, value);
+        collector.check_block(block, value);
     }
-    found.mismatches
+    collector.mismatches
 }
 
 /// Returns all mismatches between `value` and `want`.
 pub(super) fn type_mismatches(value: &Value, want: &Type) -> Vec<Mismatch> {
-    let mut found = MismatchCollector { path: Path::root(), mismatches: Vec::new() };
+    let mut collector = MismatchCollector { path: Path::root(), mismatches: Vec::new() };
     if !value.is_null() {
-        found.check_value(value, want);
+        collector.check_value(value, want);
     }
-    found.mismatches
+    collector.mismatches
 }
 
 struct MismatchCollector {
@@ -57,8 +57,8 @@ impl MismatchCollector {
                 None => self.add(format!("missing attribute {:?}", attribute.name)),
                 Some(value) => {
                     let want = attribute.implied_type();
-                    self.with_step(PathStep::Attribute(Arc::clone(&attribute.name)), |found| {
-                        found.check_value(value, &want)
+                    self.with_step(PathStep::Attribute(Arc::clone(&attribute.name)), |collector| {
+                        collector.check_value(value, &want)
                     });
                 }
             }
@@ -67,8 +67,8 @@ impl MismatchCollector {
             match attributes.get(&nested.name) {
                 None => self.add(format!("missing attribute {:?}", nested.name)),
                 Some(value) => {
-                    self.with_step(PathStep::Attribute(Arc::clone(&nested.name)), |found| {
-                        found.check_nested_block(nested, value)
+                    self.with_step(PathStep::Attribute(Arc::clone(&nested.name)), |collector| {
+                        collector.check_nested_block(nested, value)
                     });
                 }
             }
@@ -102,7 +102,7 @@ impl MismatchCollector {
             return self.add(format!("{want} of nested blocks is required, but received {}", value.ty()));
         }
         for (step, element) in keyed_elements(value) {
-            self.with_step(step, |found| found.check_block(&nested.block, element));
+            self.with_step(step, |collector| collector.check_block(&nested.block, element));
         }
     }
 
@@ -118,12 +118,12 @@ impl MismatchCollector {
                     return self.check_type(&value.ty(), want);
                 }
                 for (step, part) in parts {
-                    self.with_step(step, |found| found.check_value(part, element));
+                    self.with_step(step, |collector| collector.check_value(part, element));
                 }
             }
             (ValueKind::Tuple(items), Type::Tuple(types)) if items.len() == types.len() => {
                 for ((step, part), ty) in keyed_elements(value).into_iter().zip(types.iter()) {
-                    self.with_step(step, |found| found.check_value(part, ty));
+                    self.with_step(step, |collector| collector.check_value(part, ty));
                 }
             }
             (ValueKind::Object(attributes), Type::Object(object)) => {
@@ -131,7 +131,9 @@ impl MismatchCollector {
                     match attributes.get(name) {
                         None => self.add(format!("missing attribute {name:?}")),
                         Some(part) => {
-                            self.with_step(PathStep::Attribute(Arc::clone(name)), |found| found.check_value(part, ty));
+                            self.with_step(PathStep::Attribute(Arc::clone(name)), |collector| {
+                                collector.check_value(part, ty)
+                            });
                         }
                     }
                 }

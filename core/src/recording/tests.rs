@@ -80,7 +80,7 @@ fn replaces_known_secrets_everywhere() {
     placeholders.text("ab");
     placeholders.replace(&mut json!([1_234_567, 80]));
     let inner = json!({"p": "pass\"word", "n": 80}).to_string();
-    let mut reported = json!({
+    let mut document = json!({
         "type_name": "ab",
         "message": "hunter2-and-more, xhunter2x, ab but not cab, 1234567 and 80",
         "text": inner,
@@ -88,26 +88,26 @@ fn replaces_known_secrets_everywhere() {
         "base64": "aHVudGVyMg==",
         "members": {"pass\"word": [1_234_567.0, 80, true]},
     });
-    placeholders.mask(&mut reported, &["type_name"]);
-    let shown = serde_json::to_string_pretty(&reported).unwrap();
+    placeholders.mask(&mut document, &["type_name"]);
+    let shown = serde_json::to_string_pretty(&document).unwrap();
     for secret in ["hunter2", "pass", "word", "aHVudGVyMg", "1234567"] {
         assert!(!shown.contains(secret), "{secret} in {shown}");
     }
-    assert_eq!(reported["type_name"], "ab");
+    assert_eq!(document["type_name"], "ab");
     assert_eq!(
-        reported["message"],
+        document["message"],
         "denobridge-secret-3, xdenobridge-secret-2x, denobridge-secret-4 but not cab, 900000001 and 80"
     );
-    assert_eq!(reported["text"], json!({"p": "denobridge-secret-1", "n": 80}).to_string());
-    assert_eq!(reported["base64"], "ZGVub2JyaWRnZS1zZWNyZXQtMg==");
+    assert_eq!(document["text"], json!({"p": "denobridge-secret-1", "n": 80}).to_string());
+    assert_eq!(document["base64"], "ZGVub2JyaWRnZS1zZWNyZXQtMg==");
     assert_eq!(
-        reported["members"]["denobridge-secret-1"],
+        document["members"]["denobridge-secret-1"],
         json!([900_000_001, 80, true]),
         "short numbers are secret in their place"
     );
-    let again = reported.clone();
-    placeholders.mask(&mut reported, &[]);
-    assert_eq!(reported["text"], again["text"], "placeholders are not looked into");
+    let again = document.clone();
+    placeholders.mask(&mut document, &[]);
+    assert_eq!(document["text"], again["text"], "placeholders are not looked into");
 }
 
 #[test]
@@ -127,9 +127,9 @@ fn skips_copies_of_short_numbers() {
     assert_eq!(placeholders.text(r#"{"schema_version":"1"}"#), r#"{"schema_version":"denobridge-secret-1"}"#);
     assert_eq!(placeholders.text("1"), "denobridge-secret-1");
     placeholders.text("1234");
-    let mut reported = json!({"version": "1", "pin": "1234"});
-    placeholders.mask(&mut reported, &[]);
-    assert_eq!(reported, json!({"version": "1", "pin": "denobridge-secret-2"}));
+    let mut document = json!({"version": "1", "pin": "1234"});
+    placeholders.mask(&mut document, &[]);
+    assert_eq!(document, json!({"version": "1", "pin": "denobridge-secret-2"}));
 }
 
 #[test]

@@ -123,8 +123,8 @@ fn read_object(
     Ok(Value::object(object.attributes.iter().map(attribute).collect::<Result<Vec<_>, String>>()?))
 }
 
-fn read_unknown(reported: &Json, ty: &Type) -> Result<Value, String> {
-    let Some(text) = reported.as_str() else { return Ok(Value::unknown(ty.clone())) };
+fn read_unknown(json: &Json, ty: &Type) -> Result<Value, String> {
+    let Some(text) = json.as_str() else { return Ok(Value::unknown(ty.clone())) };
     let bytes = STANDARD.decode(text).map_err(|error| error.to_string())?;
     cty::msgpack::decode(&bytes, ty).map_err(|error| error.to_string())
 }

@@ -13,19 +13,19 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 struct HttpFixture {
-    bench: PoolFixture,
+    base: PoolFixture,
     spec: ScriptSpec,
 }
 
 impl HttpFixture {
     fn new() -> Self {
-        let bench = PoolFixture::new(Limits { call: Some(Duration::from_secs(60)), ..Limits::default() });
-        let spec = bench.write_raw_script(include_str!("../tests/testdata/served.ts"));
-        Self { bench, spec }
+        let base = PoolFixture::new(Limits { call: Some(Duration::from_secs(60)), ..Limits::default() });
+        let spec = base.write_raw_script(include_str!("../tests/testdata/served.ts"));
+        Self { base, spec }
     }
 
     async fn call(&self, method: &str, params: Value) -> Result<Value, ScriptError> {
-        self.bench.pool.call(&self.spec, method, &params, &CallOptions::default()).await
+        self.base.pool.call(&self.spec, method, &params, &CallOptions::default()).await
     }
 
     /// The requests received since the last call.
@@ -37,16 +37,16 @@ impl HttpFixture {
 
 #[tokio::test]
 async fn supports_all_lifecycle_methods() {
-    let served = HttpFixture::new();
+    let fixture = HttpFixture::new();
     let nulls = json!({ "id": "k", "nextProps": { "key": "k" }, "currentProps": { "key": "k" },
         "currentState": { "made": true }, "currentSensitiveState": null });
     let mut responses = vec![
-        served.call("create", json!({ "props": { "key": "k" } })).await.unwrap(),
-        served.call("read", json!({ "id": "k", "props": null, "state": {}, "sensitiveState": null })).await.unwrap(),
-        served.call("update", nulls.clone()).await.unwrap(),
-        served.call("delete", json!({ "id": "k", "props": {}, "state": null, "sensitiveState": null })).await.unwrap(),
-        served.call("read", json!({ "props": { "query": "q" } })).await.unwrap(),
-        served.call("open", json!({ "props": {} })).await.unwrap(),
+        fixture.call("create", json!({ "props": { "key": "k" } })).await.unwrap(),
+        fixture.call("read", json!({ "id": "k", "props": null, "state": {}, "sensitiveState": null })).await.unwrap(),
+        fixture.call("update", nulls.clone()).await.unwrap(),
+        fixture.call("delete", json!({ "id": "k", "props": {}, "state": null, "sensitiveState": null })).await.unwrap(),
+        fixture.call("read", json!({ "props": { "query": "q" } })).await.unwrap(),
+        fixture.call("open", json!({ "props": {} })).await.unwrap(),
     ];
     let lines: Arc<Mutex<Vec<String>>> = Arc::default();
     let kept = Arc::clone(&lines);
@@ -54,7 +54,7 @@ async fn supports_all_lifecycle_methods() {
         CallOptions { progress: Some(Arc::new(move |line| kept.lock().unwrap().push(line))), ..CallOptions::default() };
     progress.secrets.add_text("two");
     let params = json!({ "props": {} });
-    responses.push(served.bench.pool.call(&served.spec, "invoke", &params, &progress).await.unwrap());
+    responses.push(fixture.base.pool.call(&fixture.spec, "invoke", &params, &progress).await.unwrap());
     assert_eq!(*lines.lock().unwrap(), ["one", "(sensitive)"]);
     let responses: Vec<String> = responses.iter().map(Value::to_string).collect();
     insta::assert_snapshot!(responses.join("\n"), @r#"
@@ -66,7 +66,7 @@ async fn supports_all_lifecycle_methods() {
     {"result":{"token":"t"},"renewAt":5,"privateData":{"lease":1}}
     {"done":true}
     "#);
-    insta::assert_snapshot!(served.take_requests().await.join("\n"), @r#"
+    insta::assert_snapshot!(fixture.take_requests().await.join("\n"), @r#"
     POST /create {"props":{"key":"k"}}
     POST /read {"id":"k","props":null}
     POST /update {"id":"k","nextProps":{"key":"k"},"currentProps":{"key":"k"},"currentState":{"made":true}}
@@ -75,20 +75,20 @@ async fn supports_all_lifecycle_methods() {
     POST /open {"props":{}}
     POST /invoke {"props":{}}
     "#);
-    served.bench.pool.shutdown().await;
+    fixture.base.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn one_process_serves_all_calls() {
-    let served = HttpFixture::new();
-    let first = served.call("pid", json!({})).await.unwrap();
-    assert_eq!((first["main"].clone(), served.call("pid", json!({})).await.unwrap()), (json!(true), first.clone()));
+    let fixture = HttpFixture::new();
+    let first = fixture.call("pid", json!({})).await.unwrap();
+    assert_eq!((first["main"].clone(), fixture.call("pid", json!({})).await.unwrap()), (json!(true), first.clone()));
     // The `deno run` process that detected the transport is gone.
-    assert_eq!(served.bench.pool.process_count(), 1);
-    let reported = ScriptSpec { transport: Transport::Http, ..served.spec.clone() };
-    let other = served.bench.pool.call(&reported, "pid", &json!({}), &CallOptions::default()).await.unwrap();
+    assert_eq!(fixture.base.pool.process_count(), 1);
+    let http_spec = ScriptSpec { transport: Transport::Http, ..fixture.spec.clone() };
+    let other = fixture.base.pool.call(&http_spec, "pid", &json!({}), &CallOptions::default()).await.unwrap();
     assert_ne!(other, first);
-    served.bench.pool.shutdown().await;
+    fixture.base.pool.shutdown().await;
     let id = first["pid"].as_i64().unwrap();
     assert!(!std::path::Path::new(&format!("/proc/{id}")).exists());
 }
@@ -113,33 +113,33 @@ async fn sends_configuration_before_first_call() {
             }} }};"
         )
     };
-    let mut served = HttpFixture::new();
-    served.bench.pool = Pool::new(PoolOptions {
-        log: served.bench.log.clone(),
+    let mut fixture = HttpFixture::new();
+    fixture.base.pool = Pool::new(PoolOptions {
+        log: fixture.base.log.clone(),
         watcher: Watcher::new(WatcherProgram::None),
         configuration,
         ..PoolOptions::default()
     });
-    served.spec = served.bench.write_raw_script(&script(204));
-    let reported = json!(["/configure", { "config": null, "sensitiveConfig": { "token": "canary-token" } }]);
+    fixture.spec = fixture.base.write_raw_script(&script(204));
+    let expected_request = json!(["/configure", { "config": null, "sensitiveConfig": { "token": "canary-token" } }]);
     for further in [json!(["/look", {}]), json!(["/look", {}, "/look", {}])] {
         let expected: Vec<Value> =
-            reported.as_array().unwrap().iter().chain(further.as_array().unwrap()).cloned().collect();
-        assert_eq!(served.call("look", json!({})).await.unwrap(), Value::from(expected));
+            expected_request.as_array().unwrap().iter().chain(further.as_array().unwrap()).cloned().collect();
+        assert_eq!(fixture.call("look", json!({})).await.unwrap(), Value::from(expected));
     }
-    served.spec = served.bench.write_raw_script(&script(500));
-    let error = served.call("look", json!({})).await.unwrap_err().to_string();
+    fixture.spec = fixture.base.write_raw_script(&script(500));
+    let error = fixture.call("look", json!({})).await.unwrap_err().to_string();
     insta::assert_snapshot!(error, @r#"
     Failed to configure script script.ts: "configure" failed: not with (sensitive) (code 500)
     hint: Check the provider's `config` and `sensitive_config`.
     "#);
-    served.bench.pool.shutdown().await;
+    fixture.base.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn honors_package_json_beside_deno_json() {
-    let mut served = HttpFixture::new();
-    let (beside, elsewhere) = (served.bench.dir.path().to_owned(), tempfile::tempdir().unwrap());
+    let mut fixture = HttpFixture::new();
+    let (beside, elsewhere) = (fixture.base.dir.path().to_owned(), tempfile::tempdir().unwrap());
     let package = beside.join("node_modules/greet");
     std::fs::create_dir_all(&package).unwrap();
     std::fs::write(
@@ -152,42 +152,42 @@ async fn honors_package_json_beside_deno_json() {
     std::fs::write(beside.join("deno.json"), "{}").unwrap();
     let script = "import { greeting } from \"greet\";
         export default { fetch: () => Response.json({ greeting }) };";
-    served.spec = ScriptSpec {
+    fixture.spec = ScriptSpec {
         script: beside.join("script.ts").to_string_lossy().into_owned(),
         working_directory: Some(elsewhere.path().to_owned()),
         transport: Transport::Http,
-        ..served.bench.write_raw_script(script)
+        ..fixture.base.write_raw_script(script)
     };
-    assert_eq!(served.call("greet", json!({})).await.unwrap(), json!({ "greeting": "hello" }));
-    served.bench.pool.shutdown().await;
+    assert_eq!(fixture.call("greet", json!({})).await.unwrap(), json!({ "greeting": "hello" }));
+    fixture.base.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn prefers_script_config_over_working_directory() {
-    let mut served = HttpFixture::new();
-    let (beside, elsewhere) = (served.bench.dir.path().to_owned(), tempfile::tempdir().unwrap());
+    let mut fixture = HttpFixture::new();
+    let (beside, elsewhere) = (fixture.base.dir.path().to_owned(), tempfile::tempdir().unwrap());
     for (dir, greeting) in [(&*beside, "hello"), (elsewhere.path(), "wrong")] {
         std::fs::write(dir.join("deno.json"), r#"{ "imports": { "greeting": "./greeting.ts" } }"#).unwrap();
         std::fs::write(dir.join("greeting.ts"), format!("export const greeting = {greeting:?};")).unwrap();
     }
     let script = "import { greeting } from \"greeting\";
         export default { fetch: () => Response.json({ greeting }) };";
-    served.spec = ScriptSpec {
+    fixture.spec = ScriptSpec {
         script: beside.join("script.ts").to_string_lossy().into_owned(),
         working_directory: Some(elsewhere.path().to_owned()),
-        ..served.bench.write_raw_script(script)
+        ..fixture.base.write_raw_script(script)
     };
-    assert_eq!(served.call("greet", json!({})).await.unwrap(), json!({ "greeting": "hello" }));
-    served.spec.config_file = Some("deno.json".into());
-    assert_eq!(served.call("greet", json!({})).await.unwrap(), json!({ "greeting": "wrong" }), "it was asked for");
-    served.bench.pool.shutdown().await;
+    assert_eq!(fixture.call("greet", json!({})).await.unwrap(), json!({ "greeting": "hello" }));
+    fixture.spec.config_file = Some("deno.json".into());
+    assert_eq!(fixture.call("greet", json!({})).await.unwrap(), json!({ "greeting": "wrong" }), "it was asked for");
+    fixture.base.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn fails_with_json_rpc_transport() {
-    let mut served = HttpFixture::new();
-    served.spec.transport = Transport::JsonRpc;
-    let error = served.call("create", json!({})).await.unwrap_err();
+    let mut fixture = HttpFixture::new();
+    fixture.spec.transport = Transport::JsonRpc;
+    let error = fixture.call("create", json!({})).await.unwrap_err();
     insta::assert_snapshot!(error.to_string(), @r#"
     Script script.ts failed to start: The process terminated with exit code 0 before responding to "health".
 
@@ -199,7 +199,7 @@ async fn fails_with_json_rpc_transport() {
 
 #[tokio::test]
 async fn maps_error_statuses() {
-    let served = HttpFixture::new();
+    let fixture = HttpFixture::new();
     let mut messages = Vec::new();
     for (path, method, response) in [
         ("/create", "create", json!([500, { "error": "broken" }])),
@@ -208,8 +208,8 @@ async fn maps_error_statuses() {
         ("/modify-plan", "modifyPlan", json!([500, { "error": "broken" }])),
         ("/read", "read", json!([404, "gone"])),
     ] {
-        served.call("tell", json!({ path: response })).await.unwrap();
-        messages.push(served.call(method, json!({ "id": "k" })).await.unwrap_err().to_string());
+        fixture.call("tell", json!({ path: response })).await.unwrap();
+        messages.push(fixture.call(method, json!({ "id": "k" })).await.unwrap_err().to_string());
     }
     insta::assert_snapshot!(messages.join("\n---\n"), @r#"
     Script script.ts reported an error: "create" failed: broken (code 500)
@@ -224,24 +224,24 @@ async fn maps_error_statuses() {
     Script script.ts reported an error: "read" failed: gone (code 404)
     "#);
     // A missing optional method is not an error for the caller.
-    served.call("tell", json!({})).await.unwrap();
+    fixture.call("tell", json!({})).await.unwrap();
     for method in ["modifyPlan", "renew", "close"] {
-        assert!(served.call(method, json!({})).await.unwrap_err().is_method_not_found(), "{method}");
+        assert!(fixture.call(method, json!({})).await.unwrap_err().is_method_not_found(), "{method}");
     }
-    served.bench.pool.shutdown().await;
+    fixture.base.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn replaces_process_after_mid_call_exit() {
-    let served = HttpFixture::new();
-    let error = served.call("exit", json!({})).await.unwrap_err().to_string();
+    let fixture = HttpFixture::new();
+    let error = fixture.call("exit", json!({})).await.unwrap_err().to_string();
     assert!(error.contains("terminated with exit code 3 during \"exit\""), "{error}");
-    served.call("pid", json!({})).await.unwrap();
+    fixture.call("pid", json!({})).await.unwrap();
     let short = CallOptions { time_limit: Some(Duration::from_millis(300)), ..CallOptions::default() };
-    let error = served.bench.pool.call(&served.spec, "hang", &json!({}), &short).await.unwrap_err();
+    let error = fixture.base.pool.call(&fixture.spec, "hang", &json!({}), &short).await.unwrap_err();
     assert!(error.to_string().contains("timed out"), "{error}");
-    served.call("pid", json!({})).await.unwrap();
-    served.bench.pool.shutdown().await;
+    fixture.call("pid", json!({})).await.unwrap();
+    fixture.base.pool.shutdown().await;
 }
 
 #[test]
@@ -318,10 +318,10 @@ async fn calls_remote_script() {
         _ => MockResponse::Text(401, String::new()),
     })
     .await;
-    let bench = PoolFixture::new(Limits::default());
+    let fixture = PoolFixture::new(Limits::default());
     let spec = remote_spec(&server, Some("hunter2-token"));
     let call = |spec, method| {
-        let pool = &bench.pool;
+        let pool = &fixture.pool;
         async move { pool.call(spec, method, &json!({ "props": {} }), &CallOptions::default()).await }
     };
     for _ in 0..2 {
@@ -333,7 +333,7 @@ async fn calls_remote_script() {
     );
     let error = call(&spec, "delete").await.unwrap_err().to_string();
     assert!(error.contains("not with (sensitive)") && !error.contains("hunter2"), "{error}");
-    assert_eq!(bench.pool.process_count(), 0);
+    assert_eq!(fixture.pool.process_count(), 0);
     let uninvited = remote_spec(&server, None);
     let error =
         PoolFixture::new(Limits::default()).pool.call(&uninvited, "create", &json!({}), &CallOptions::default()).await;
@@ -342,7 +342,7 @@ async fn calls_remote_script() {
     hint: Set `remote.token` in the provider configuration.
     "#);
     assert!(!format!("{spec:?}").contains("hunter2"));
-    assert!(bench.log.lines_at(LogLevel::Debug).iter().all(|line| !line.contains("hunter2")));
+    assert!(fixture.log.lines_at(LogLevel::Debug).iter().all(|line| !line.contains("hunter2")));
 }
 
 #[tokio::test]
@@ -353,12 +353,12 @@ async fn reports_unreachable_server_and_malformed_responses() {
         _ => MockResponse::Truncated(b"{".to_vec()),
     })
     .await;
-    let bench = PoolFixture::new(Limits::default());
+    let fixture = PoolFixture::new(Limits::default());
     let spec = remote_spec(&server, None);
-    let error = bench.pool.call(&spec, "create", &json!({ "props": {} }), &CallOptions::default()).await.unwrap_err();
+    let error = fixture.pool.call(&spec, "create", &json!({ "props": {} }), &CallOptions::default()).await.unwrap_err();
     assert_eq!(error.kind.object(), Some("made"), "{error}");
     assert!(error.to_string().contains("returned invalid JSON"), "{error}");
-    let error = bench.pool.call(&spec, "update", &json!({}), &CallOptions::default()).await.unwrap_err();
+    let error = fixture.pool.call(&spec, "update", &json!({}), &CallOptions::default()).await.unwrap_err();
     assert!(error.to_string().contains("cannot be reached"), "{error}");
     server.stop().await;
     let error =

@@ -127,21 +127,22 @@ impl ProcessBudget {
 
     /// Whether the counted processes already occupy every core.
     pub(super) fn is_cpu_saturated(&self, now: Instant) -> bool {
-        let activities: Vec<_> = self.lock_processes().iter().filter_map(|member| member.activity.upgrade()).collect();
+        let activities: Vec<_> =
+            self.lock_processes().iter().filter_map(|tracked| tracked.activity.upgrade()).collect();
         activities.iter().filter(|activity| activity.needs_cpu(now)).take(*CPU_COUNT).count() == *CPU_COUNT
     }
 
     fn lock_processes(&self) -> MutexGuard<'_, Vec<TrackedProcess>> {
         let mut members = self.processes.lock();
-        members.retain(|member| member.activity.strong_count() > 0);
+        members.retain(|tracked| tracked.activity.strong_count() > 0);
         members
     }
 
     /// A snapshot of the processes that the limit applies to.
     fn unpinned_processes(&self) -> Vec<LiveProcess> {
         let members = self.lock_processes().clone();
-        let upgrade = |member: TrackedProcess| {
-            Some(LiveProcess { entry: member.entry.upgrade()?, activity: member.activity.upgrade()? })
+        let upgrade = |tracked: TrackedProcess| {
+            Some(LiveProcess { entry: tracked.entry.upgrade()?, activity: tracked.activity.upgrade()? })
         };
         members.into_iter().filter_map(upgrade).filter(|process| !process.entry.is_pinned()).collect()
     }
@@ -149,7 +150,7 @@ impl ProcessBudget {
     /// Stops a process unless it has just received a call. The returned task ends when the process has exited.
     fn evict(&self, process: &LiveProcess) -> Option<JoinHandle<()>> {
         let exit = process.entry.evict(&process.activity)?;
-        self.lock_processes().retain(|member| member.activity.as_ptr() != Arc::as_ptr(&process.activity));
+        self.lock_processes().retain(|tracked| tracked.activity.as_ptr() != Arc::as_ptr(&process.activity));
         Some(exit)
     }
 

@@ -58,9 +58,9 @@ impl Pool {
             return Ok(());
         }
         let limits = &self.shared.options.limits;
-        let requested = tokio::time::timeout(limits.start, endpoint.check_health(limits.message_bytes)).await;
+        let health = tokio::time::timeout(limits.start, endpoint.check_health(limits.message_bytes)).await;
         let late = |_| ScriptErrorKind::StartTimeout { limit: limits.start, output: Box::default() };
-        match requested.map_err(late)?? {
+        match health.map_err(late)?? {
             HealthStatus::Ready(_) => {
                 known().insert(endpoint.url().to_owned());
                 Ok(())

@@ -24,23 +24,23 @@ async fn run(bench: PoolFixture, spec: ScriptSpec, method: &str) -> CallOutcome 
 }
 
 async fn run_raw_script(text: &str) -> CallOutcome {
-    let bench = PoolFixture::new(test_limits());
-    let spec = bench.write_raw_script(text);
-    run(bench, spec, "create").await
+    let fixture = PoolFixture::new(test_limits());
+    let spec = fixture.write_raw_script(text);
+    run(fixture, spec, "create").await
 }
 
 async fn run_case(cases: &str) -> CallOutcome {
-    let bench = PoolFixture::new(test_limits());
-    let spec = bench.write_script(cases);
-    run(bench, spec, "create").await
+    let fixture = PoolFixture::new(test_limits());
+    let spec = fixture.write_script(cases);
+    run(fixture, spec, "create").await
 }
 
 /// The error of a script that writes output and then hangs. Retries with longer timeouts until the error quotes output.
 async fn timeout_error(limits: impl Fn(Duration) -> Limits, script: impl Fn(&PoolFixture) -> ScriptSpec) -> String {
     for limit in [300, 1500, 30_000].map(Duration::from_millis) {
-        let bench = PoolFixture::new(limits(limit));
-        let spec = script(&bench);
-        let message = run(bench, spec, "create").await.error_message();
+        let fixture = PoolFixture::new(limits(limit));
+        let spec = script(&fixture);
+        let message = run(fixture, spec, "create").await.error_message();
         if message.contains(":\n  ") {
             return message.replace(&format!("{limit:?}"), "LIMIT");
         }
@@ -61,9 +61,9 @@ impl CallOutcome {
 
 #[tokio::test]
 async fn script_missing() {
-    let bench = PoolFixture::new(test_limits());
-    let spec = bench.spec();
-    let outcome = run(bench, spec, "create").await;
+    let fixture = PoolFixture::new(test_limits());
+    let spec = fixture.spec();
+    let outcome = run(fixture, spec, "create").await;
     insta::assert_snapshot!(outcome.error_message(), @r#"
     Script script.ts does not exist: The file DIR/script.ts was not found.
     hint: Check `path`. Relative paths are resolved from the working directory.
@@ -72,10 +72,10 @@ async fn script_missing() {
 
 #[tokio::test]
 async fn deno_missing() {
-    let bench = PoolFixture::new(test_limits());
-    let mut spec = bench.write_script("");
+    let fixture = PoolFixture::new(test_limits());
+    let mut spec = fixture.write_script("");
     spec.deno = Path::new("/nonexistent/deno").into();
-    let outcome = run(bench, spec, "create").await;
+    let outcome = run(fixture, spec, "create").await;
     insta::assert_snapshot!(outcome.error_message(), @r#"
     Script script.ts failed to start: Failed to run /nonexistent/deno: No such file or directory (os error 2).
     hint: Check that `deno_binary_path` points to a Deno 2 executable for this platform.
@@ -122,10 +122,10 @@ async fn immediate_exit() {
 
 #[tokio::test]
 async fn unknown_permission() {
-    let bench = PoolFixture::new(test_limits());
-    let mut spec = bench.write_script("");
+    let fixture = PoolFixture::new(test_limits());
+    let mut spec = fixture.write_script("");
     spec.permissions.allow.push("fly".into());
-    let outcome = run(bench, spec, "create").await;
+    let outcome = run(fixture, spec, "create").await;
     insta::assert_snapshot!(outcome.error_message(), @r#"
     Script script.ts failed to start: The process terminated with exit code 1 before responding to "health".
 
@@ -147,9 +147,9 @@ async fn http_script_without_health_route() {
 
 #[tokio::test]
 async fn failed_health_check() {
-    let bench = PoolFixture::new(test_limits());
-    let spec = bench.write_raw_script(&include_str!("testdata/server.ts").replace("{ ok: true }", "{ ok: \"yes\" }"));
-    let outcome = run(bench, spec, "create").await;
+    let fixture = PoolFixture::new(test_limits());
+    let spec = fixture.write_raw_script(&include_str!("testdata/server.ts").replace("{ ok: true }", "{ ok: \"yes\" }"));
+    let outcome = run(fixture, spec, "create").await;
     insta::assert_snapshot!(outcome.error_message(), @r#"
     Script script.ts failed to start: Invalid "health" response: expected {"ok": true}, found {"ok":"yes"}.
     hint: Return {"ok": true} from the script's "health" method.
@@ -160,7 +160,7 @@ async fn failed_health_check() {
 async fn health_check_timeout() {
     let message = timeout_error(
         |limit| Limits { start: limit, ..test_limits() },
-        |bench| bench.write_raw_script("console.error(\"waiting\");\nsetInterval(() => {}, 1000);\n"),
+        |fixture| fixture.write_raw_script("console.error(\"waiting\");\nsetInterval(() => {}, 1000);\n"),
     )
     .await;
     insta::assert_snapshot!(message, @r#"
@@ -229,11 +229,11 @@ async fn invalid_json() {
 
 #[tokio::test]
 async fn stray_output_logs_warning() {
-    let bench = PoolFixture::new(test_limits());
+    let fixture = PoolFixture::new(test_limits());
     let server = include_str!("testdata/server.ts")
         .replace("/* CASES */", "case \"create\": console.log(\"creating\"); console.log({ a: 1 }); return 1;");
-    let spec = bench.write_raw_script(&format!("console.log(\"hello\");\n{server}"));
-    let outcome = run(bench, spec, "create").await;
+    let spec = fixture.write_raw_script(&format!("console.log(\"hello\");\n{server}"));
+    let outcome = run(fixture, spec, "create").await;
     assert_eq!(*outcome.result.as_ref().unwrap(), json!(1));
     insta::assert_snapshot!(outcome.warnings().join("\n"), @r#"
     script.ts: ignoring non-JSON-RPC output on stdout: hello
@@ -286,9 +286,9 @@ async fn ten_megabyte_response() {
 
 #[tokio::test]
 async fn response_exceeds_size_limit() {
-    let bench = PoolFixture::new(Limits { message_bytes: 1 << 20, ..test_limits() });
-    let spec = bench.write_script("case \"create\": return \"x\".repeat(2 << 20);");
-    let outcome = run(bench, spec, "create").await;
+    let fixture = PoolFixture::new(Limits { message_bytes: 1 << 20, ..test_limits() });
+    let spec = fixture.write_script("case \"create\": return \"x\".repeat(2 << 20);");
+    let outcome = run(fixture, spec, "create").await;
     insta::assert_snapshot!(outcome.error_message(), @r#"
     Script script.ts exceeded the response size limit: The response to "create" exceeds the limit of 1048576 bytes.
     hint: Return less data, or increase `max_message_bytes` in the provider's `limits`.
@@ -308,7 +308,7 @@ async fn long_stderr_lines_do_not_block() {
 async fn response_timeout() {
     let message = timeout_error(
         |limit| Limits { call: Some(limit), ..test_limits() },
-        |bench| bench.write_script("case \"create\": console.error(\"still at it\"); await sleep(60000);"),
+        |fixture| fixture.write_script("case \"create\": console.error(\"still at it\"); await sleep(60000);"),
     )
     .await;
     insta::assert_snapshot!(message, @r#"
@@ -324,7 +324,7 @@ async fn response_timeout() {
 async fn incomplete_response() {
     let message = timeout_error(
         |limit| Limits { call: Some(limit), ..test_limits() },
-        |bench| bench.write_script("case \"create\": write('{\"id\":1,\"result\":{\"a\":'); return send;"),
+        |fixture| fixture.write_script("case \"create\": write('{\"id\":1,\"result\":{\"a\":'); return send;"),
     )
     .await;
     insta::assert_snapshot!(message, @r#"
@@ -352,12 +352,12 @@ async fn exit_during_call() {
 #[tokio::test]
 async fn stdout_closed() {
     // A Deno script cannot really close its output, so a shell plays Deno: `sh run …` runs the file "run".
-    let bench = PoolFixture::new(test_limits());
-    let mut spec = bench.write_script("");
+    let fixture = PoolFixture::new(test_limits());
+    let mut spec = fixture.write_script("");
     let responses = "read line; echo '{\"id\":0,\"result\":{\"ok\":true}}'; read line; exec 1>&-; sleep 60";
-    std::fs::write(bench.dir.path().join("run"), responses).unwrap();
+    std::fs::write(fixture.dir.path().join("run"), responses).unwrap();
     spec.deno = Path::new("/bin/sh").into();
-    let outcome = run(bench, spec, "create").await;
+    let outcome = run(fixture, spec, "create").await;
     insta::assert_snapshot!(outcome.error_message(), @r#"Script script.ts closed stdout unexpectedly: The process closed stdout during "create" without responding or exiting."#);
 }
 
@@ -394,8 +394,8 @@ async fn permission_denied_at_startup() {
 
 #[tokio::test]
 async fn errors_redact_secrets() {
-    let bench = PoolFixture::new(test_limits());
-    let spec = bench.write_script(
+    let fixture = PoolFixture::new(test_limits());
+    let spec = fixture.write_script(
         "case \"create\":
            console.error(\"debug\", params.password);
            console.log(\"stray\", params.password);
@@ -403,13 +403,13 @@ async fn errors_redact_secrets() {
     );
     let mut options = CallOptions::default();
     options.secrets.add_text("hunter2!");
-    let error = bench.pool.call(&spec, "create", &json!({ "password": "hunter2!" }), &options).await.unwrap_err();
-    bench.pool.shutdown().await;
+    let error = fixture.pool.call(&spec, "create", &json!({ "password": "hunter2!" }), &options).await.unwrap_err();
+    fixture.pool.shutdown().await;
     insta::assert_snapshot!(error.to_string(), @r#"Script script.ts reported an error: "create" failed: wrong password (sensitive) (code -32000)"#);
     for level in [LogLevel::Debug, LogLevel::Info, LogLevel::Warning] {
-        assert!(bench.log.lines_at(level).iter().all(|line| !line.contains("hunter2")));
+        assert!(fixture.log.lines_at(level).iter().all(|line| !line.contains("hunter2")));
     }
-    assert!(bench.log.lines_at(LogLevel::Debug).iter().any(|line| line.ends_with("debug (sensitive)")));
+    assert!(fixture.log.lines_at(LogLevel::Debug).iter().any(|line| line.ends_with("debug (sensitive)")));
 }
 
 #[tokio::test]

@@ -17,8 +17,8 @@ fn with_all_permissions(mut spec: ScriptSpec) -> ScriptSpec {
     spec
 }
 
-async fn call(bench: &PoolFixture, spec: &ScriptSpec, method: &str) -> Result<Value, String> {
-    let outcome = bench.pool.call(spec, method, &json!({}), &CallOptions::default()).await;
+async fn call(fixture: &PoolFixture, spec: &ScriptSpec, method: &str) -> Result<Value, String> {
+    let outcome = fixture.pool.call(spec, method, &json!({}), &CallOptions::default()).await;
     outcome.map_err(|error| error.to_string())
 }
 
@@ -31,55 +31,56 @@ const KILL_SELF: &str = "Deno.kill(Deno.pid, \"SIGKILL\");";
 
 #[tokio::test]
 async fn killed_during_startup() {
-    let bench = PoolFixture::new(test_limits());
-    let spec = with_all_permissions(bench.write_raw_script(&format!("{KILL_SELF}\nawait new Promise(() => {{}});\n")));
-    let error = call(&bench, &spec, "create").await.unwrap_err();
+    let fixture = PoolFixture::new(test_limits());
+    let spec =
+        with_all_permissions(fixture.write_raw_script(&format!("{KILL_SELF}\nawait new Promise(() => {{}});\n")));
+    let error = call(&fixture, &spec, "create").await.unwrap_err();
     insta::assert_snapshot!(error, @r#"
     Script script.ts failed to start: The process terminated with signal 9 before responding to "health".
     "#);
-    assert_eq!(bench.pool.process_count(), 0);
+    assert_eq!(fixture.pool.process_count(), 0);
 }
 
 #[tokio::test]
 async fn killed_during_call_idle_and_shutdown() {
-    let bench = PoolFixture::new(test_limits());
+    let fixture = PoolFixture::new(test_limits());
     let dies = format!(
         "case \"create\": {KILL_SELF} return;\ncase \"last\": globalThis.dies = true; return {{ pid: Deno.pid }};"
     );
-    let spec = with_all_permissions(bench.write_script(&dies));
-    insta::assert_snapshot!(call(&bench, &spec, "create").await.unwrap_err(), @r#"
+    let spec = with_all_permissions(fixture.write_script(&dies));
+    insta::assert_snapshot!(call(&fixture, &spec, "create").await.unwrap_err(), @r#"
     Script script.ts exited unexpectedly: The process terminated with signal 9 during "create".
     "#);
-    let first = call(&bench, &spec, "pid").await.unwrap()["pid"].clone();
+    let first = call(&fixture, &spec, "pid").await.unwrap()["pid"].clone();
     let process = rustix::process::Pid::from_raw(first.as_i64().unwrap() as i32).unwrap();
     rustix::process::kill_process(process, rustix::process::Signal::KILL).unwrap();
     wait_for_exit(&first).await;
-    wait_until("the pool notices the exit", || bench.pool.live_process_count() == 0).await;
-    let second = call(&bench, &spec, "pid").await.unwrap()["pid"].clone();
+    wait_until("the pool notices the exit", || fixture.pool.live_process_count() == 0).await;
+    let second = call(&fixture, &spec, "pid").await.unwrap()["pid"].clone();
     assert_ne!(first, second);
-    let at_the_end = bench.write_script(&format!("case \"shutdown\": {KILL_SELF} return;"));
-    let third = call(&bench, &with_all_permissions(at_the_end), "pid").await.unwrap()["pid"].clone();
-    bench.pool.shutdown().await;
+    let at_the_end = fixture.write_script(&format!("case \"shutdown\": {KILL_SELF} return;"));
+    let third = call(&fixture, &with_all_permissions(at_the_end), "pid").await.unwrap()["pid"].clone();
+    fixture.pool.shutdown().await;
     wait_for_exit(&second).await;
     wait_for_exit(&third).await;
-    let warnings = bench.log.lines_at(LogLevel::Warning);
+    let warnings = fixture.log.lines_at(LogLevel::Warning);
     assert!(warnings.is_empty(), "{warnings:?}");
 }
 
 #[tokio::test]
 async fn subprocesses_exit_with_script() {
-    let bench = PoolFixture::new(test_limits());
+    let fixture = PoolFixture::new(test_limits());
     let forks = "case \"fork\": return { pid: new Deno.Command(\"sleep\", { args: [\"600\"] }).spawn().pid };";
-    let spec = with_all_permissions(bench.write_script(forks));
+    let spec = with_all_permissions(fixture.write_script(forks));
     // The subprocess holds the script's pipes open.
-    let child = call(&bench, &spec, "fork").await.unwrap()["pid"].clone();
-    bench.pool.shutdown().await;
+    let child = call(&fixture, &spec, "fork").await.unwrap()["pid"].clone();
+    fixture.pool.shutdown().await;
     wait_for_exit(&child).await;
 }
 
 #[tokio::test]
 async fn response_survives_output_flood() {
-    let bench = PoolFixture::new(test_limits());
+    let fixture = PoolFixture::new(test_limits());
     let flood = r#"
     case "create": {
       const line = new TextEncoder().encode("noise ".repeat(1000) + "\n");
@@ -89,72 +90,73 @@ async fn response_survives_output_flood() {
       }
       return { id: "made" };
     }"#;
-    let spec = bench.write_script(flood);
-    assert_eq!(call(&bench, &spec, "create").await.unwrap(), json!({ "id": "made" }));
-    bench.pool.shutdown().await;
+    let spec = fixture.write_script(flood);
+    assert_eq!(call(&fixture, &spec, "create").await.unwrap(), json!({ "id": "made" }));
+    fixture.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn hundred_megabyte_response() {
-    let bench = PoolFixture::new(test_limits());
+    let fixture = PoolFixture::new(test_limits());
     let spec =
-        bench.write_script("case \"create\": return { id: \"made\", state: { text: \"x\".repeat(100_000_000) } };");
-    let response = call(&bench, &spec, "create").await.unwrap();
+        fixture.write_script("case \"create\": return { id: \"made\", state: { text: \"x\".repeat(100_000_000) } };");
+    let response = call(&fixture, &spec, "create").await.unwrap();
     assert_eq!(response["state"]["text"].as_str().map(str::len), Some(100_000_000));
-    call(&bench, &spec, "pid").await.unwrap();
-    bench.pool.shutdown().await;
+    call(&fixture, &spec, "pid").await.unwrap();
+    fixture.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn ignores_malformed_shutdown_response() {
-    let bench = PoolFixture::new(test_limits());
-    let spec = bench
+    let fixture = PoolFixture::new(test_limits());
+    let spec = fixture
         .write_script("case \"shutdown\": write('{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":oh}\\n'); Deno.exit(0);");
-    call(&bench, &spec, "pid").await.unwrap();
-    bench.pool.shutdown().await;
-    assert!(bench.log.lines_at(LogLevel::Warning).is_empty(), "{:?}", bench.log.lines_at(LogLevel::Warning));
-    assert!(bench.log.lines_at(LogLevel::Debug).iter().any(|line| line.contains("malformed message")));
+    call(&fixture, &spec, "pid").await.unwrap();
+    fixture.pool.shutdown().await;
+    assert!(fixture.log.lines_at(LogLevel::Warning).is_empty(), "{:?}", fixture.log.lines_at(LogLevel::Warning));
+    assert!(fixture.log.lines_at(LogLevel::Debug).iter().any(|line| line.contains("malformed message")));
 }
 
 /// A script whose "wait" method returns on a cancellation notification.
-fn cancellable_script(bench: &PoolFixture, health: &str) -> ScriptSpec {
+fn cancellable_script(fixture: &PoolFixture, health: &str) -> ScriptSpec {
     let script = include_str!("testdata/server.ts").replace("{ ok: true }", health);
     let waits = "case \"wait\": console.error(\"waiting\"); return await new Promise((done) => (globalThis as any).told = (which: any) => done({ told: which === id }));";
     let script = script.replace("/* CASES */", waits);
     let notices =
         "if (method === \"$/cancelRequest\") { (globalThis as any).told(params.id); continue; }\n    call(id,";
-    bench.write_raw_script(&script.replace("call(id, method, params).then", &format!("{notices} method, params).then")))
+    fixture
+        .write_raw_script(&script.replace("call(id, method, params).then", &format!("{notices} method, params).then")))
 }
 
 #[tokio::test]
 async fn notifies_cancellable_script_and_accepts_response() {
     for health in ["{ ok: true, cancel: true }", "{ ok: true, cancel: true, concurrent: true }"] {
-        let bench = PoolFixture::new(test_limits());
-        let spec = cancellable_script(&bench, health);
+        let fixture = PoolFixture::new(test_limits());
+        let spec = cancellable_script(&fixture, health);
         let options =
             CallOptions { cancel: CancellationToken::new(), grace: Duration::from_secs(60), ..CallOptions::default() };
         let cancel = options.cancel.clone();
         let params = json!({});
         // Cancel the call rather than startup.
-        call(&bench, &spec, "pid").await.unwrap();
-        let (result, ()) = tokio::join!(bench.pool.call(&spec, "wait", &params, &options), async {
-            bench.log.wait_for("waiting").await;
+        call(&fixture, &spec, "pid").await.unwrap();
+        let (result, ()) = tokio::join!(fixture.pool.call(&spec, "wait", &params, &options), async {
+            fixture.log.wait_for("waiting").await;
             cancel.cancel();
         });
         assert_eq!(result.unwrap(), json!({ "told": true }), "{health}");
-        bench.pool.shutdown().await;
+        fixture.pool.shutdown().await;
     }
 }
 
 #[tokio::test]
 async fn skips_cancel_notification_unless_supported() {
-    let bench = PoolFixture::new(test_limits());
-    let spec = cancellable_script(&bench, "{ ok: true }");
+    let fixture = PoolFixture::new(test_limits());
+    let spec = cancellable_script(&fixture, "{ ok: true }");
     let options = CallOptions { grace: Duration::from_millis(300), ..CallOptions::default() };
     let cancel = options.cancel.clone();
     let params = json!({});
-    let (result, ()) = tokio::join!(bench.pool.call(&spec, "wait", &params, &options), async {
-        bench.log.wait_for("waiting").await;
+    let (result, ()) = tokio::join!(fixture.pool.call(&spec, "wait", &params, &options), async {
+        fixture.log.wait_for("waiting").await;
         cancel.cancel();
     });
     assert!(result.unwrap_err().is_cancelled());
@@ -163,38 +165,38 @@ async fn skips_cancel_notification_unless_supported() {
 #[cfg(target_os = "linux")]
 #[tokio::test]
 async fn script_survives_full_disk_error() {
-    let bench = PoolFixture::new(test_limits());
+    let fixture = PoolFixture::new(test_limits());
     let writes = "case \"create\": Deno.writeTextFileSync(\"/dev/full\", \"x\"); return { id: \"made\" };";
-    let spec = with_all_permissions(bench.write_script(writes));
-    insta::assert_snapshot!(call(&bench, &spec, "create").await.unwrap_err(), @r#"
+    let spec = with_all_permissions(fixture.write_script(writes));
+    insta::assert_snapshot!(call(&fixture, &spec, "create").await.unwrap_err(), @r#"
     Script script.ts reported an error: "create" failed: No space left on device (os error 28): writefile '/dev/full' (code -32603)
     "#);
-    call(&bench, &spec, "pid").await.unwrap();
-    bench.pool.shutdown().await;
+    call(&fixture, &spec, "pid").await.unwrap();
+    fixture.pool.shutdown().await;
 }
 
 /// Sixteen scripts start concurrently. All respond, and no process remains.
 #[tokio::test]
 async fn concurrent_cold_starts() {
-    let bench = PoolFixture::new(test_limits());
+    let fixture = PoolFixture::new(test_limits());
     let script = include_str!("testdata/server.ts");
     let specs: Vec<_> = (0..16)
         .map(|index| {
             let name = format!("script{index}.ts");
-            std::fs::write(bench.dir.path().join(&name), script).unwrap();
-            ScriptSpec { script: name, ..bench.spec() }
+            std::fs::write(fixture.dir.path().join(&name), script).unwrap();
+            ScriptSpec { script: name, ..fixture.spec() }
         })
         .collect();
-    let responses = futures::future::join_all(specs.iter().map(|spec| call(&bench, spec, "pid"))).await;
+    let responses = futures::future::join_all(specs.iter().map(|spec| call(&fixture, spec, "pid"))).await;
     let mut ids: Vec<Value> = responses.into_iter().map(|result| result.unwrap()["pid"].clone()).collect();
-    bench.pool.shutdown().await;
+    fixture.pool.shutdown().await;
     for id in &ids {
         wait_for_exit(id).await;
     }
     ids.sort_by_key(Value::as_i64);
     ids.dedup();
     assert_eq!(ids.len(), 16);
-    assert!(bench.log.lines_at(LogLevel::Warning).is_empty(), "{:?}", bench.log.lines_at(LogLevel::Warning));
+    assert!(fixture.log.lines_at(LogLevel::Warning).is_empty(), "{:?}", fixture.log.lines_at(LogLevel::Warning));
 }
 
 /// The working directory of a test that [`rerun_with_full_disk`] starts.
@@ -238,14 +240,15 @@ async fn full_disk_leaves_no_partial_install() {
 
 /// Calls a script that Deno has to download first, with its cache in a folder.
 async fn call_remote_module(cache: &Path) -> Result<Value, String> {
-    let bench = PoolFixture::new(test_limits());
+    let fixture = PoolFixture::new(test_limits());
     let server = MockServer::start(|_| MockResponse::Text(200, include_str!("testdata/server.ts").to_owned())).await;
-    let mut spec = with_all_permissions(ScriptSpec { script: format!("{}/script.ts", server.address), ..bench.spec() });
+    let mut spec =
+        with_all_permissions(ScriptSpec { script: format!("{}/script.ts", server.address), ..fixture.spec() });
     spec.environment = [("DENO_DIR", cache.as_os_str()), ("RUST_BACKTRACE", "0".as_ref())]
         .map(|(name, value)| (name.into(), value.to_owned()))
         .into();
-    let result = call(&bench, &spec, "pid").await;
-    bench.pool.shutdown().await;
+    let result = call(&fixture, &spec, "pid").await;
+    fixture.pool.shutdown().await;
     result.map_err(|error| error.replace(&server.address, "[SERVER]"))
 }
 
@@ -279,10 +282,10 @@ async fn local_script_runs_on_full_disk() {
         return rerun_with_full_disk("local_script_runs_on_full_disk", dir.path());
     }
     let dir = std::env::var(FULL_DISK_ENV_VAR).unwrap();
-    let bench = PoolFixture::new(test_limits());
+    let fixture = PoolFixture::new(test_limits());
     let script = format!("{dir}/script.ts");
-    let mut spec = ScriptSpec { script, ..bench.spec() };
+    let mut spec = ScriptSpec { script, ..fixture.spec() };
     spec.environment = vec![("DENO_DIR".into(), format!("{dir}/cache").into())];
-    call(&bench, &spec, "pid").await.unwrap();
-    bench.pool.shutdown().await;
+    call(&fixture, &spec, "pid").await.unwrap();
+    fixture.pool.shutdown().await;
 }

@@ -49,8 +49,8 @@ mod all_kinds {
             Ok(plan.state)
         }
 
-        async fn read(&self, _: &Context, now: Stored<'_, Self>) -> Result<Option<Thing>, Failure> {
-            Ok(Some(now.state))
+        async fn read(&self, _: &Context, request: Stored<'_, Self>) -> Result<Option<Thing>, Failure> {
+            Ok(Some(request.state))
         }
 
         async fn delete(&self, _: &Context, _: Removed<'_, Self>) -> Result<(), Failure> {
@@ -62,8 +62,8 @@ mod all_kinds {
     impl DataSource for ThingComponent {
         type Model = Thing;
 
-        async fn read(&self, _: &Context, requested: Asked<'_, Thing>) -> Result<Thing, Failure> {
-            Ok(requested.config)
+        async fn read(&self, _: &Context, request: Asked<'_, Thing>) -> Result<Thing, Failure> {
+            Ok(request.config)
         }
     }
 

@@ -76,17 +76,17 @@ impl ActionHost<'_> {
             config: config.clone().into(),
             client_capabilities: CLIENT_CAPABILITIES,
         };
-        let Some((exchange, reported)) =
+        let Some((exchange, received)) =
             component.await_response(exchange, self.collect_events(request), &mut report).await
         else {
             return Step { value: Vec::new(), report };
         };
-        let exchange = reported
+        let exchange = received
             .progress
             .iter()
             .fold(exchange, |exchange, message| exchange.with_response_value("progress", Value::string(message)));
-        component.finish_exchange(exchange, reported.diagnostics, reported.violations, &mut report);
-        Step { value: reported.progress, report }
+        component.finish_exchange(exchange, received.diagnostics, received.violations, &mut report);
+        Step { value: received.progress, report }
     }
 
     async fn collect_events(&self, request: InvokeActionRequest) -> Result<ActionEvents, CallError> {

@@ -46,7 +46,7 @@ impl ResultHistory {
     ) -> Vec<Violation> {
         let verdict: Vec<DiagnosticKey> = diagnostics
             .iter()
-            .map(|reported| (reported.severity, reported.summary.clone(), reported.attribute.clone()))
+            .map(|diagnostic| (diagnostic.severity, diagnostic.summary.clone(), diagnostic.attribute.clone()))
             .collect();
         let mut known = self.validations.lock();
         let same = known.iter().find(|earlier| {

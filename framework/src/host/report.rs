@@ -87,7 +87,7 @@ fn write_exchange(f: &mut Formatter<'_>, exchange: &Exchange) -> std::fmt::Resul
     if let Some(failure) = &exchange.failure {
         writeln!(f, "  request failed: {failure}")?;
     }
-    exchange.violations.iter().try_for_each(|broken| writeln!(f, "  violation ({:?}): {broken}", broken.rule))
+    exchange.violations.iter().try_for_each(|violation| writeln!(f, "  violation ({:?}): {violation}", violation.rule))
 }
 
 /// Test assertions. On failure they panic with the full report.

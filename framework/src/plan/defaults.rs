@@ -44,13 +44,13 @@ pub(super) fn apply(rules: &FieldRules, prior: Option<&Value>, config: &Value, p
 /// The host pairs set elements without knowing defaults or equality, so this starts again from the configuration.
 fn apply_to_set(rules: &FieldRules, prior: Option<&Value>, config: &Value, proposed: &Value) -> Value {
     let Some(configured) = config.as_elements() else { return proposed.clone() };
-    let expected: Vec<Value> = configured.iter().map(|element| with_defaults(rules, element)).collect();
+    let desired: Vec<Value> = configured.iter().map(|element| with_defaults(rules, element)).collect();
     // An unknown element may later turn out to be the partner of any prior one.
     let prior = prior.filter(|_| config.is_wholly_known()).and_then(Value::as_elements).unwrap_or_default();
-    let partners = pair_elements(rules, prior, &expected);
-    let planned = partners.into_iter().zip(expected).map(|(partner, expected)| match partner {
-        Some(index) => prior[index].clone().with_marks(expected.marks_deep()),
-        None => expected,
+    let partners = pair_elements(rules, prior, &desired);
+    let planned = partners.into_iter().zip(desired).map(|(partner, desired)| match partner {
+        Some(index) => prior[index].clone().with_marks(desired.marks_deep()),
+        None => desired,
     });
     with_elements(proposed, planned.collect())
 }

@@ -16,26 +16,26 @@ pub(super) fn is_semantically_equal(rules: &FieldRules, left: &Value, right: &Va
     rules.equality.is_some_and(|equal| is_comparable(left) && is_comparable(right) && equal(left, right))
 }
 
-/// Whether `expected` requests no change to `existing`. A computed attribute that is null in `expected` matches any value.
-pub(super) fn is_unchanged(rules: &FieldRules, existing: &Value, expected: &Value) -> bool {
-    if expected.is_null() {
+/// Whether `desired` requests no change to `existing`. A computed attribute that is null in `desired` matches any value.
+pub(super) fn is_unchanged(rules: &FieldRules, existing: &Value, desired: &Value) -> bool {
+    if desired.is_null() {
         return rules.schema.is_computed || existing.is_null();
     }
-    if same_value(existing, expected) || is_semantically_equal(rules, existing, expected) {
+    if same_value(existing, desired) || is_semantically_equal(rules, existing, desired) {
         return true;
     }
-    match (existing.kind(), expected.kind()) {
-        (ValueKind::Set(_, existing), ValueKind::Set(_, expected)) => {
-            existing.len() == expected.len()
-                && pair_elements(rules.element_rules(), existing, expected).iter().all(Option::is_some)
+    match (existing.kind(), desired.kind()) {
+        (ValueKind::Set(_, existing), ValueKind::Set(_, desired)) => {
+            existing.len() == desired.len()
+                && pair_elements(rules.element_rules(), existing, desired).iter().all(Option::is_some)
         }
         (ValueKind::List(..), ValueKind::List(..))
         | (ValueKind::Tuple(_), ValueKind::Tuple(_))
         | (ValueKind::Map(..), ValueKind::Map(..))
         | (ValueKind::Object(_), ValueKind::Object(_)) => {
-            existing.children().count() == expected.children().count()
-                && keyed_elements(expected).iter().all(|(step, expected)| {
-                    existing.step(step).is_some_and(|existing| is_unchanged(rules.child(step), existing, expected))
+            existing.children().count() == desired.children().count()
+                && keyed_elements(desired).iter().all(|(step, desired)| {
+                    existing.step(step).is_some_and(|existing| is_unchanged(rules.child(step), existing, desired))
                 })
         }
         _ => false,
@@ -43,19 +43,18 @@ pub(super) fn is_unchanged(rules: &FieldRules, existing: &Value, expected: &Valu
 }
 
 /// For each wanted element of a set, the index of an existing element that it [leaves unchanged](is_unchanged).
-pub(super) fn pair_elements(rules: &FieldRules, existing: &[Value], expected: &[Value]) -> Vec<Option<usize>> {
+pub(super) fn pair_elements(rules: &FieldRules, existing: &[Value], desired: &[Value]) -> Vec<Option<usize>> {
     let mut unpaired: HashMap<u64, Vec<usize>> = HashMap::new();
     for (index, element) in existing.iter().enumerate() {
         unpaired.entry(fingerprint(rules, element)).or_default().push(index);
     }
     // An element that omits a computed attribute must not take the partner of one that sets it.
-    let mut order: Vec<usize> = (0..expected.len()).collect();
-    order.sort_by_cached_key(|index| Reverse(count_non_null(&expected[*index])));
-    let mut partners = vec![None; expected.len()];
+    let mut order: Vec<usize> = (0..desired.len()).collect();
+    order.sort_by_cached_key(|index| Reverse(count_non_null(&desired[*index])));
+    let mut partners = vec![None; desired.len()];
     for index in order {
-        let Some(candidates) = unpaired.get_mut(&fingerprint(rules, &expected[index])) else { continue };
-        let found =
-            candidates.iter().position(|candidate| is_unchanged(rules, &existing[*candidate], &expected[index]));
+        let Some(candidates) = unpaired.get_mut(&fingerprint(rules, &desired[index])) else { continue };
+        let found = candidates.iter().position(|candidate| is_unchanged(rules, &existing[*candidate], &desired[index]));
         partners[index] = found.map(|position| candidates.remove(position));
     }
     partners
@@ -119,14 +118,14 @@ pub(super) fn normalize_set_elements(rules: &FieldRules, planned: &Value, prior:
     }
 }
 
-fn normalize_to_prior(rules: &FieldRules, expected: &Value, candidates: &[&Value]) -> Value {
-    if !rules.contains.equality || candidates.iter().any(|prior| same_value(prior, expected)) {
-        return expected.clone();
+fn normalize_to_prior(rules: &FieldRules, desired: &Value, candidates: &[&Value]) -> Value {
+    if !rules.contains.equality || candidates.iter().any(|prior| same_value(prior, desired)) {
+        return desired.clone();
     }
-    if let Some(prior) = candidates.iter().find(|prior| is_semantically_equal(rules, prior, expected)) {
-        return (*prior).clone().with_marks(expected.marks_deep());
+    if let Some(prior) = candidates.iter().find(|prior| is_semantically_equal(rules, prior, desired)) {
+        return (*prior).clone().with_marks(desired.marks_deep());
     }
-    let respelled = map_children(expected, |step, part| {
+    let respelled = map_children(desired, |step, part| {
         let candidates: Vec<&Value> = match step {
             PathStep::Element(_) => candidates.iter().flat_map(|prior| prior.children()).collect(),
             _ => candidates.iter().filter_map(|prior| prior.step(step)).collect(),
@@ -134,5 +133,5 @@ fn normalize_to_prior(rules: &FieldRules, expected: &Value, candidates: &[&Value
         normalize_to_prior(rules.child(step), part, &candidates)
     });
     // Elements that differ only in spelling must stay distinct.
-    if respelled.children().count() == expected.children().count() { respelled } else { expected.clone() }
+    if respelled.children().count() == desired.children().count() { respelled } else { desired.clone() }
 }

@@ -104,8 +104,8 @@ fn set_requires_replace(rules: &FieldRules, prior: &Value, planned: &Value) -> b
 
 /// The number of attributes in which two elements differ.
 fn count_changed_attributes(rules: &FieldRules, prior: Option<&Value>, planned: Option<&Value>) -> usize {
-    let is_kept = |step: &PathStep, expected: &Value| {
-        prior.and_then(|prior| prior.step(step)).is_some_and(|prior| is_unchanged(rules.child(step), prior, expected))
+    let is_kept = |step: &PathStep, desired: &Value| {
+        prior.and_then(|prior| prior.step(step)).is_some_and(|prior| is_unchanged(rules.child(step), prior, desired))
     };
-    planned.into_iter().flat_map(keyed_elements).filter(|(step, expected)| !is_kept(step, expected)).count()
+    planned.into_iter().flat_map(keyed_elements).filter(|(step, desired)| !is_kept(step, desired)).count()
 }

@@ -24,54 +24,55 @@ struct FieldContext {
 
 /// Checks rules that include their schema. The error lists every problem with its path.
 pub(crate) fn check_options(usage: ModelUsage, rules: &FieldRules) -> Result<(), String> {
-    let place = FieldContext { usage, is_root_field: true, in_set: false, in_plain_type: false, is_write_only: false };
+    let context =
+        FieldContext { usage, is_root_field: true, in_set: false, in_plain_type: false, is_write_only: false };
     let mut problems = rules.problems.clone();
     // A script decides its replacements itself, also for write-only values.
     for (name, field) in rules.fields.iter().filter(|_| rules.kind == FieldKind::Model) {
-        collect_errors(field, place, &Path::root().attribute(name.clone()), &mut problems);
+        collect_errors(field, context, &Path::root().attribute(name.clone()), &mut problems);
     }
     if problems.is_empty() { Ok(()) } else { Err(problems.join("; ")) }
 }
 
-fn collect_errors(rules: &FieldRules, mut place: FieldContext, path: &Path, problems: &mut Vec<String>) {
-    place.is_write_only |= rules.schema.is_write_only;
+fn collect_errors(rules: &FieldRules, mut context: FieldContext, path: &Path, problems: &mut Vec<String>) {
+    context.is_write_only |= rules.schema.is_write_only;
     problems.extend(
-        rules.problems.iter().cloned().chain(check_field_options(rules, place)).map(|text| format!("{path}: {text}")),
+        rules.problems.iter().cloned().chain(check_field_options(rules, context)).map(|text| format!("{path}: {text}")),
     );
     // The provider sets a read-only value as a whole.
     if rules.schema.is_read_only && !rules.schema.is_nested {
         return;
     }
-    place.is_root_field = false;
-    place.in_set |= rules.schema.is_set;
-    place.in_plain_type |= !rules.schema.is_nested;
+    context.is_root_field = false;
+    context.in_set |= rules.schema.is_set;
+    context.in_plain_type |= !rules.schema.is_nested;
     for (name, field) in &rules.fields {
-        collect_errors(field, place, &path.clone().attribute(name.clone()), problems);
+        collect_errors(field, context, &path.clone().attribute(name.clone()), problems);
     }
     if let Some(element) = &rules.element {
-        collect_errors(element, place, path, problems);
+        collect_errors(element, context, path, problems);
     }
 }
 
-fn check_field_options(rules: &FieldRules, place: FieldContext) -> Option<String> {
-    if let Some(option) = rules.schema_option.filter(|_| place.in_plain_type) {
+fn check_field_options(rules: &FieldRules, context: FieldContext) -> Option<String> {
+    if let Some(option) = rules.schema_option.filter(|_| context.in_plain_type) {
         return Some(format!(
             "`{option}` cannot work in a plain object, which is a model with `nested = \"object\"`, in a tuple or in a \
              collection of collections"
         ));
     }
     if rules.kind == FieldKind::Timeouts {
-        return check_timeouts(rules, place);
+        return check_timeouts(rules, context);
     }
     let problem = match rules.replacement {
-        _ if rules.environment.is_some() && place.usage != ModelUsage::Settings => {
+        _ if rules.environment.is_some() && context.usage != ModelUsage::Settings => {
             "only provider settings can have `env`"
         }
-        Some(_) if place.is_write_only => {
+        Some(_) if context.is_write_only => {
             "a write-only value is not stored, so its changes cannot force replacement; add a version attribute with \
              `requires_replace`"
         }
-        Some(ReplacePolicy::If(_)) if place.in_set => {
+        Some(ReplacePolicy::If(_)) if context.in_set => {
             "`requires_replace_if` cannot work inside a set, whose elements have no prior value; set it on the whole set"
         }
         _ => return None,
@@ -79,10 +80,10 @@ fn check_field_options(rules: &FieldRules, place: FieldContext) -> Option<String
     Some(problem.to_owned())
 }
 
-fn check_timeouts(rules: &FieldRules, place: FieldContext) -> Option<String> {
-    let operations: &[&str] = match place.usage {
-        ModelUsage::Resource if place.is_root_field => &["create", "read", "update", "delete"],
-        ModelUsage::DataSource if place.is_root_field => &["read"],
+fn check_timeouts(rules: &FieldRules, context: FieldContext) -> Option<String> {
+    let operations: &[&str] = match context.usage {
+        ModelUsage::Resource if context.is_root_field => &["create", "read", "update", "delete"],
+        ModelUsage::DataSource if context.is_root_field => &["read"],
         _ => return Some("timeouts must be a top-level field of a resource or data source".to_owned()),
     };
     let is_valid =

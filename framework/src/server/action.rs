@@ -89,8 +89,8 @@ fn try_invoke(
     let context = context.with_capability(entry.capability.clone());
     let component = Arc::clone(&entry.component);
     let (sender, progress) = mpsc::unbounded_channel();
-    let reported = secrets.clone();
-    let (worker, teller, call) = (server.clone(), server.clone(), call.clone());
+    let known = secrets.clone();
+    let (worker, redactor, call) = (server.clone(), server.clone(), call.clone());
     let work = async move {
         let operation = HandlerLabel { verb: "invoke", component: &type_name };
         let progress = Progress(sender);
@@ -105,7 +105,7 @@ fn try_invoke(
         let message = progress.recv().await?;
         Some((message, progress))
     }));
-    let progress = progress.map(move |text| InvokeActionEvent::Progress(teller.redact(&text, &reported)));
+    let progress = progress.map(move |text| InvokeActionEvent::Progress(redactor.redact(&text, &known)));
     // Polling the stream drives the handler, so dropping the stream cancels it. The progress channel closes when the
     // handler finishes, so the result follows all progress events.
     let (done, result) = futures::channel::oneshot::channel();
@@ -113,7 +113,7 @@ fn try_invoke(
         let _ = done.send(work.await);
         None
     });
-    let reported = stream::select(work, progress.map(Some)).filter_map(std::future::ready);
+    let merged = stream::select(work, progress.map(Some)).filter_map(std::future::ready);
     let end = stream::once(async move { result.await.unwrap_or_default() }).map(InvokeActionEvent::Completed);
-    Ok(reported.chain(end).boxed())
+    Ok(merged.chain(end).boxed())
 }

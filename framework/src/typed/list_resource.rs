@@ -79,8 +79,8 @@ pub struct ListResults<'r, R> {
 
 impl<R: Resource> ListResults<'_, R> {
     /// Sends one result, waiting for buffer space. Returns `false` if the listing should stop.
-    pub async fn push(&self, find: ListResult<R>) -> bool {
-        let ListResult { identity, display_name, object, warnings } = find;
+    pub async fn push(&self, result: ListResult<R>) -> bool {
+        let ListResult { identity, display_name, object, warnings } = result;
         let object = object.map(|object| object.to_value());
         let identity = identity.to_identity();
         self.sink.push(erased::ListItem { identity, display_name, object, diagnostics: warnings }).await

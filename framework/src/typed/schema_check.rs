@@ -10,9 +10,9 @@ use crate::schema::{SchemaProblem, SchemaProblemKind};
 
 /// Returns all mismatches between `schema` and model `M`, with their paths.
 pub(super) fn find_mismatches<M: Model>(component: &str, schema: &Schema) -> Vec<SchemaProblem> {
-    let mut found = SchemaChecker { component, model: M::NAME, path: Path::root(), problems: Vec::new() };
-    found.compare_blocks(&schema.block, &M::definition().build());
-    found.problems
+    let mut checker = SchemaChecker { component, model: M::NAME, path: Path::root(), problems: Vec::new() };
+    checker.compare_blocks(&schema.block, &M::definition().build());
+    checker.problems
 }
 
 /// Describes the identity attributes that cannot be copied from a state of type `state`.
@@ -54,12 +54,12 @@ impl SchemaChecker<'_> {
     fn compare_blocks(&mut self, schema: &Block, held: &Block) {
         self.compare_attributes(&schema.attributes, &held.attributes, &|name| held.nested_block(name).is_some());
         for nested in &schema.blocks {
-            self.with_path(&nested.name, |found| match held.nested_block(&nested.name) {
-                Some(held) if held.nesting == nested.nesting => found.compare_blocks(&nested.block, &held.block),
-                Some(held) => found.compare_types(nested.implied_type(), held.implied_type()),
+            self.with_path(&nested.name, |checker| match held.nested_block(&nested.name) {
+                Some(held) if held.nesting == nested.nesting => checker.compare_blocks(&nested.block, &held.block),
+                Some(held) => checker.compare_types(nested.implied_type(), held.implied_type()),
                 None => match held.attribute(&nested.name) {
-                    Some(held) => found.compare_types(nested.implied_type(), held.implied_type()),
-                    None => found.report(SchemaProblemKind::NotInModel { model: found.model }),
+                    Some(held) => checker.compare_types(nested.implied_type(), held.implied_type()),
+                    None => checker.report(SchemaProblemKind::NotInModel { model: checker.model }),
                 },
             });
         }
@@ -68,40 +68,46 @@ impl SchemaChecker<'_> {
             .iter()
             .filter(|held| schema.nested_block(&held.name).is_none() && schema.attribute(&held.name).is_none());
         for held in missing {
-            self.with_path(&held.name, |found| found.report(SchemaProblemKind::NotInSchema { model: found.model }));
+            self.with_path(&held.name, |checker| {
+                checker.report(SchemaProblemKind::NotInSchema { model: checker.model })
+            });
         }
         let missing = held
             .attributes
             .iter()
             .filter(|held| schema.attribute(&held.name).is_none() && schema.nested_block(&held.name).is_none());
         for held in missing {
-            self.with_path(&held.name, |found| found.report(SchemaProblemKind::NotInSchema { model: found.model }));
+            self.with_path(&held.name, |checker| {
+                checker.report(SchemaProblemKind::NotInSchema { model: checker.model })
+            });
         }
     }
 
     fn compare_attributes(&mut self, schema: &[Attribute], held: &[Attribute], is_block: &dyn Fn(&str) -> bool) {
         for attribute in schema {
             let other = held.iter().find(|held| held.name == attribute.name);
-            self.with_path(&attribute.name, |found| match (other, &attribute.ty) {
+            self.with_path(&attribute.name, |checker| match (other, &attribute.ty) {
                 (Some(held), AttributeType::Nested(nested)) => match &held.ty {
                     AttributeType::Nested(inner) if inner.nesting == nested.nesting => {
-                        found.compare_attributes(&nested.attributes, &inner.attributes, &|_| false);
-                        found.report_missing(&nested.attributes, &inner.attributes);
+                        checker.compare_attributes(&nested.attributes, &inner.attributes, &|_| false);
+                        checker.report_missing(&nested.attributes, &inner.attributes);
                     }
-                    _ => found.compare_types(nested.implied_type(), held.implied_type()),
+                    _ => checker.compare_types(nested.implied_type(), held.implied_type()),
                 },
                 (Some(held), AttributeType::Plain(_)) => {
-                    found.compare_types(attribute.implied_type(), held.implied_type())
+                    checker.compare_types(attribute.implied_type(), held.implied_type())
                 }
                 (None, _) if is_block(&attribute.name) => {}
-                (None, _) => found.report(SchemaProblemKind::NotInModel { model: found.model }),
+                (None, _) => checker.report(SchemaProblemKind::NotInModel { model: checker.model }),
             });
         }
     }
 
     fn report_missing(&mut self, schema: &[Attribute], held: &[Attribute]) {
         for held in held.iter().filter(|held| schema.iter().all(|attribute| attribute.name != held.name)) {
-            self.with_path(&held.name, |found| found.report(SchemaProblemKind::NotInSchema { model: found.model }));
+            self.with_path(&held.name, |checker| {
+                checker.report(SchemaProblemKind::NotInSchema { model: checker.model })
+            });
         }
     }
 }

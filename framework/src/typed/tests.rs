@@ -39,8 +39,8 @@ impl Resource for ThingResource {
         Ok(thing)
     }
 
-    async fn read(&self, _: &Context, now: Stored<'_, Self>) -> Result<Option<Thing>, Failure> {
-        Ok(Some(Thing { name: format!("made {} times", now.private).into(), ..now.state }))
+    async fn read(&self, _: &Context, request: Stored<'_, Self>) -> Result<Option<Thing>, Failure> {
+        Ok(Some(Thing { name: format!("made {} times", request.private).into(), ..request.state }))
     }
 
     async fn delete(&self, _: &Context, _: Removed<'_, Self>) -> Result<(), Failure> {
@@ -110,8 +110,8 @@ impl Resource for CustomSchemaResource {
         Ok(plan.state)
     }
 
-    async fn read(&self, _: &Context, now: Stored<'_, Self>) -> Result<Option<Thing>, Failure> {
-        Ok(Some(now.state))
+    async fn read(&self, _: &Context, request: Stored<'_, Self>) -> Result<Option<Thing>, Failure> {
+        Ok(Some(request.state))
     }
 
     async fn delete(&self, _: &Context, _: Removed<'_, Self>) -> Result<(), Failure> {

@@ -47,8 +47,8 @@ impl<I: Identity> Resource for JobResource<I> {
         run_job(plan.state).await
     }
 
-    async fn read(&self, _: &Context, now: Stored<'_, Self>) -> Result<Option<Job>, Failure> {
-        Ok(Some(now.state))
+    async fn read(&self, _: &Context, request: Stored<'_, Self>) -> Result<Option<Job>, Failure> {
+        Ok(Some(request.state))
     }
 
     async fn update(&self, _: &Context, change: Change<'_, Self>) -> Outcome<Job> {

@@ -46,30 +46,30 @@ const SCOPE_KEYS: &[&str] = &["providers"];
 pub(super) fn decode(table: &Table, dir: &Path, errors: &mut ErrorCollector) -> ConfigurationFile {
     let mut file = ConfigurationFile::default();
     let mut names: BTreeMap<String, usize> = BTreeMap::new();
-    for member in &table.entries {
-        match member.key.as_str() {
+    for entry in &table.entries {
+        match entry.key.as_str() {
             "integration" => {
-                for value in expect_list(member, "integration", errors) {
+                for value in expect_list(entry, "integration", errors) {
                     let integration = decode_integration(value, dir, &mut names, errors);
                     file.configuration.integrations.extend(integration.map(Arc::new));
                 }
             }
-            "report" => decode_report(member, dir, &mut file, errors),
-            _ => report_unknown_key(member, "the file", FILE_KEYS, errors),
+            "report" => decode_report(entry, dir, &mut file, errors),
+            _ => report_unknown_key(entry, "the file", FILE_KEYS, errors),
         }
     }
     file
 }
 
 /// Decodes `report`, which is either a directory or a table.
-fn decode_report(member: &TableEntry, base: &Path, file: &mut ConfigurationFile, errors: &mut ErrorCollector) {
-    let table = match &member.value.kind {
+fn decode_report(entry: &TableEntry, base: &Path, file: &mut ConfigurationFile, errors: &mut ErrorCollector) {
+    let table = match &entry.value.kind {
         ValueKind::Table(table) => table,
         ValueKind::String(dir) => {
             file.configuration.report = Some(base.join(dir));
             return;
         }
-        _ => return errors.add_type_mismatch(member.line, "report", "a directory or a table", &member.value),
+        _ => return errors.add_type_mismatch(entry.line, "report", "a directory or a table", &entry.value),
     };
     for setting in &table.entries {
         let what = format!("report.{}", setting.key);
@@ -86,7 +86,7 @@ fn decode_report(member: &TableEntry, base: &Path, file: &mut ConfigurationFile,
     }
     if !table.entries.iter().any(|setting| setting.key == "directory") {
         errors.add(
-            member.line,
+            entry.line,
             ConfigurationErrorKind::Type { what: "report.directory".into(), expected: "set", found: "omitted" },
         );
     }
@@ -117,28 +117,28 @@ fn decode_integration(
     let called = name.map_or_else(|| "this integration".to_owned(), |name| format!("integration {name:?}"));
     let mut decoder = Decoder { called, errors };
     let mut integration = Integration::new(name.unwrap_or_default(), Program::Command(Vec::new()), dir);
-    for member in &table.entries {
-        decoder.decode_field(member, &mut integration);
+    for entry in &table.entries {
+        decoder.decode_field(entry, &mut integration);
     }
     integration.program = decoder.decode_program(table, line)?;
     name.map(|_| integration)
 }
 
 fn decode_name<'t>(table: &'t Table, line: usize, errors: &mut ErrorCollector) -> (Option<&'t str>, usize) {
-    let Some(member) = table.entries.iter().find(|member| member.key == "name") else {
+    let Some(entry) = table.entries.iter().find(|entry| entry.key == "name") else {
         errors.add(line, ConfigurationErrorKind::NoName);
         return (None, line);
     };
-    let ValueKind::String(name) = &member.value.kind else {
-        errors.add_type_mismatch(member.line, "`name`", "a string", &member.value);
-        return (None, member.line);
+    let ValueKind::String(name) = &entry.value.kind else {
+        errors.add_type_mismatch(entry.line, "`name`", "a string", &entry.value);
+        return (None, entry.line);
     };
     let is_usable = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.');
     if name.is_empty() || name.len() > 64 || !name.chars().all(is_usable) {
-        errors.add(member.line, ConfigurationErrorKind::BadName(name.clone()));
-        return (None, member.line);
+        errors.add(entry.line, ConfigurationErrorKind::BadName(name.clone()));
+        return (None, entry.line);
     }
-    (Some(name), member.line)
+    (Some(name), entry.line)
 }
 
 struct Decoder<'f> {
@@ -157,39 +157,39 @@ impl ErrorCollector {
 }
 
 impl Decoder<'_> {
-    fn decode_field(&mut self, member: &TableEntry, integration: &mut Integration) {
-        let what = format!("`{}` for {}", member.key, self.called);
-        match member.key.as_str() {
+    fn decode_field(&mut self, entry: &TableEntry, integration: &mut Integration) {
+        let what = format!("`{}` for {}", entry.key, self.called);
+        match entry.key.as_str() {
             // Decoded separately.
             "name" | "command" | "script" | "permissions" => {}
-            "hooks" => integration.hooks = self.decode_hooks(member, &what),
-            "timeout" => integration.timeout = self.decode_timeout(member, &what),
-            "give_up_after" => integration.give_up_after = self.decode_count(member, &what),
+            "hooks" => integration.hooks = self.decode_hooks(entry, &what),
+            "timeout" => integration.timeout = self.decode_timeout(entry, &what),
+            "give_up_after" => integration.give_up_after = self.decode_count(entry, &what),
             "fail_mode" => {
                 let choices = &[("soft", FailMode::Soft), ("hard", FailMode::Hard)];
-                integration.fail_mode = decode_choice(member, what, choices, &["soft", "hard"], self.errors);
+                integration.fail_mode = decode_choice(entry, what, choices, &["soft", "hard"], self.errors);
             }
             "values" => {
                 let choices =
                     &[("none", ValueMode::None), ("redacted", ValueMode::Redacted), ("full", ValueMode::Full)];
-                integration.values = decode_choice(member, what, choices, &["none", "redacted", "full"], self.errors);
+                integration.values = decode_choice(entry, what, choices, &["none", "redacted", "full"], self.errors);
             }
             "dynamic" => {
                 let choices = &[("walk", DynamicMode::Walk), ("omit", DynamicMode::Omit)];
-                integration.dynamic = decode_choice(member, what, choices, &["walk", "omit"], self.errors);
+                integration.dynamic = decode_choice(entry, what, choices, &["walk", "omit"], self.errors);
             }
-            "scope" => integration.providers = self.decode_scope(member, &what),
-            "env" => integration.environment.set = self.decode_variables(member, &what),
-            "inherit_env" => integration.environment.only = expect_strings(member, &what, self.errors),
-            "attributes" => integration.attributes = expect_strings(member, &what, self.errors),
-            "replan_events" => integration.replan_events = self.decode_bool(member, &what),
-            "settings" => integration.settings = self.decode_settings(member, &what),
-            _ => report_unknown_key(member, &self.called, INTEGRATION_KEYS, self.errors),
+            "scope" => integration.providers = self.decode_scope(entry, &what),
+            "env" => integration.environment.set = self.decode_variables(entry, &what),
+            "inherit_env" => integration.environment.only = expect_strings(entry, &what, self.errors),
+            "attributes" => integration.attributes = expect_strings(entry, &what, self.errors),
+            "replan_events" => integration.replan_events = self.decode_bool(entry, &what),
+            "settings" => integration.settings = self.decode_settings(entry, &what),
+            _ => report_unknown_key(entry, &self.called, INTEGRATION_KEYS, self.errors),
         }
     }
 
     fn decode_program(&mut self, table: &Table, line: usize) -> Option<Program> {
-        let find = |key: &str| table.entries.iter().find(|member| member.key == key);
+        let find = |key: &str| table.entries.iter().find(|entry| entry.key == key);
         let permissions = find("permissions");
         match (find("command"), find("script")) {
             (None, None) => {
@@ -209,36 +209,36 @@ impl Decoder<'_> {
                 let is_empty = words.first().is_none_or(String::is_empty);
                 self.check_non_empty(command, "command", is_empty).then_some(Program::Command(words))
             }
-            (None, Some(member)) => {
-                let script = expect_string(member, &format!("`script` for {}", self.called), self.errors)?;
+            (None, Some(entry)) => {
+                let script = expect_string(entry, &format!("`script` for {}", self.called), self.errors)?;
                 let permissions = self.decode_permissions(permissions);
-                let is_script = self.check_non_empty(member, "script", script.is_empty());
+                let is_script = self.check_non_empty(entry, "script", script.is_empty());
                 is_script.then_some(Program::Script { script, permissions })
             }
         }
     }
 
-    fn check_non_empty(&mut self, member: &TableEntry, what: &'static str, is_empty: bool) -> bool {
+    fn check_non_empty(&mut self, entry: &TableEntry, what: &'static str, is_empty: bool) -> bool {
         if is_empty {
             self.errors
-                .add(member.line, ConfigurationErrorKind::EmptyProgram { integration: self.called.clone(), what });
+                .add(entry.line, ConfigurationErrorKind::EmptyProgram { integration: self.called.clone(), what });
         }
         !is_empty
     }
 
     /// Scripts have no permissions by default.
-    fn decode_permissions(&mut self, member: Option<&TableEntry>) -> Json {
-        let Some(member) = member else { return Json::String(permissions::NONE.to_owned()) };
-        let written = member.value.to_json();
+    fn decode_permissions(&mut self, entry: Option<&TableEntry>) -> Json {
+        let Some(entry) = entry else { return Json::String(permissions::NONE.to_owned()) };
+        let written = entry.value.to_json();
         if !permissions::is_well_formed(&written) {
-            self.errors.add(member.line, ConfigurationErrorKind::BadPermissions(self.called.clone()));
+            self.errors.add(entry.line, ConfigurationErrorKind::BadPermissions(self.called.clone()));
         }
         written
     }
 
-    fn decode_hooks(&mut self, member: &TableEntry, what: &str) -> Option<BTreeSet<Hook>> {
+    fn decode_hooks(&mut self, entry: &TableEntry, what: &str) -> Option<BTreeSet<Hook>> {
         let mut hooks = BTreeSet::new();
-        let values = expect_list(member, what, self.errors);
+        let values = expect_list(entry, what, self.errors);
         for value in values {
             let ValueKind::String(name) = &value.kind else {
                 self.errors.add_type_mismatch(value.line, format!("each element in {what}"), "a string", value);
@@ -255,46 +255,44 @@ impl Decoder<'_> {
                 }
             }
         }
-        if values.is_empty() && matches!(member.value.kind, ValueKind::List(_)) {
+        if values.is_empty() && matches!(entry.value.kind, ValueKind::List(_)) {
             let text = format!(
                 "`hooks` for {} is empty, so the integration would never run\nhint: remove `hooks` to allow all hooks",
                 self.called
             );
-            self.errors.add(member.line, ConfigurationErrorKind::EmptyList(text));
+            self.errors.add(entry.line, ConfigurationErrorKind::EmptyList(text));
         }
         Some(hooks)
     }
 
-    fn decode_timeout(&mut self, member: &TableEntry, what: &str) -> Duration {
-        let Some(text) = expect_string(member, what, self.errors) else { return DEFAULT_TIMEOUT };
+    fn decode_timeout(&mut self, entry: &TableEntry, what: &str) -> Duration {
+        let Some(text) = expect_string(entry, what, self.errors) else { return DEFAULT_TIMEOUT };
         let integration = self.called.clone();
         match duration::parse(&text) {
             Ok(timeout) if timeout <= MAXIMUM_TIMEOUT => return timeout,
-            Ok(_) => self.errors.add(member.line, ConfigurationErrorKind::LongTimeout { integration }),
+            Ok(_) => self.errors.add(entry.line, ConfigurationErrorKind::LongTimeout { integration }),
             Err(reason) => {
-                self.errors.add(member.line, ConfigurationErrorKind::BadDuration { integration, text, reason })
+                self.errors.add(entry.line, ConfigurationErrorKind::BadDuration { integration, text, reason })
             }
         }
         DEFAULT_TIMEOUT
     }
 
-    fn decode_count(&mut self, member: &TableEntry, what: &str) -> u32 {
-        let ValueKind::Number(number) = &member.value.kind else {
-            self.errors.add_type_mismatch(member.line, what, "a number", &member.value);
+    fn decode_count(&mut self, entry: &TableEntry, what: &str) -> u32 {
+        let ValueKind::Number(number) = &entry.value.kind else {
+            self.errors.add_type_mismatch(entry.line, what, "a number", &entry.value);
             return DEFAULT_GIVE_UP_AFTER;
         };
         number.as_u64().and_then(|number| number.try_into().ok()).unwrap_or_else(|| {
-            self.errors.add(
-                member.line,
-                ConfigurationErrorKind::BadCount { what: what.to_owned(), found: number.to_string() },
-            );
+            self.errors
+                .add(entry.line, ConfigurationErrorKind::BadCount { what: what.to_owned(), found: number.to_string() });
             DEFAULT_GIVE_UP_AFTER
         })
     }
 
-    fn decode_scope(&mut self, member: &TableEntry, what: &str) -> Vec<String> {
+    fn decode_scope(&mut self, entry: &TableEntry, what: &str) -> Vec<String> {
         let mut providers = Vec::new();
-        let Some(table) = self.expect_table(member, what) else { return providers };
+        let Some(table) = self.expect_table(entry, what) else { return providers };
         for inner in &table.entries {
             if inner.key != "providers" {
                 report_unknown_key(inner, what, SCOPE_KEYS, self.errors);
@@ -314,9 +312,9 @@ impl Decoder<'_> {
         providers
     }
 
-    fn decode_variables(&mut self, member: &TableEntry, what: &str) -> BTreeMap<String, String> {
+    fn decode_variables(&mut self, entry: &TableEntry, what: &str) -> BTreeMap<String, String> {
         let mut variables = BTreeMap::new();
-        let Some(table) = self.expect_table(member, what) else { return variables };
+        let Some(table) = self.expect_table(entry, what) else { return variables };
         for inner in &table.entries {
             if inner.key.is_empty() || inner.key.contains(['=', '\0']) {
                 self.errors.add(inner.line, ConfigurationErrorKind::BadVariable(inner.key.clone()));
@@ -327,55 +325,55 @@ impl Decoder<'_> {
         variables
     }
 
-    fn decode_bool(&mut self, member: &TableEntry, what: &str) -> bool {
-        if let ValueKind::Bool(flag) = member.value.kind {
+    fn decode_bool(&mut self, entry: &TableEntry, what: &str) -> bool {
+        if let ValueKind::Bool(flag) = entry.value.kind {
             return flag;
         }
-        self.errors.add_type_mismatch(member.line, what, "a boolean", &member.value);
+        self.errors.add_type_mismatch(entry.line, what, "a boolean", &entry.value);
         false
     }
 
-    fn decode_settings(&mut self, member: &TableEntry, what: &str) -> Map<String, Json> {
-        self.expect_table(member, what).map(Table::to_json).unwrap_or_default()
+    fn decode_settings(&mut self, entry: &TableEntry, what: &str) -> Map<String, Json> {
+        self.expect_table(entry, what).map(Table::to_json).unwrap_or_default()
     }
 
-    fn expect_table<'t>(&mut self, member: &'t TableEntry, what: &str) -> Option<&'t Table> {
-        if let ValueKind::Table(table) = &member.value.kind {
+    fn expect_table<'t>(&mut self, entry: &'t TableEntry, what: &str) -> Option<&'t Table> {
+        if let ValueKind::Table(table) = &entry.value.kind {
             return Some(table);
         }
-        self.errors.add_type_mismatch(member.line, what, "a table", &member.value);
+        self.errors.add_type_mismatch(entry.line, what, "a table", &entry.value);
         None
     }
 }
 
-fn report_unknown_key(member: &TableEntry, within: &str, known: &'static [&'static str], errors: &mut ErrorCollector) {
+fn report_unknown_key(entry: &TableEntry, within: &str, known: &'static [&'static str], errors: &mut ErrorCollector) {
     errors.add(
-        member.line,
-        ConfigurationErrorKind::UnknownKey { key: member.key.clone(), within: within.to_owned(), known },
+        entry.line,
+        ConfigurationErrorKind::UnknownKey { key: entry.key.clone(), within: within.to_owned(), known },
     );
 }
 
-fn expect_string(member: &TableEntry, what: &str, errors: &mut ErrorCollector) -> Option<String> {
-    if let ValueKind::String(text) = &member.value.kind {
+fn expect_string(entry: &TableEntry, what: &str, errors: &mut ErrorCollector) -> Option<String> {
+    if let ValueKind::String(text) = &entry.value.kind {
         return Some(text.clone());
     }
-    errors.add_type_mismatch(member.line, what, "a string", &member.value);
+    errors.add_type_mismatch(entry.line, what, "a string", &entry.value);
     None
 }
 
 /// Returns a list's elements. Records an error for any other type.
-fn expect_list<'t>(member: &'t TableEntry, what: &str, errors: &mut ErrorCollector) -> &'t [Value] {
-    if let ValueKind::List(values) = &member.value.kind {
+fn expect_list<'t>(entry: &'t TableEntry, what: &str, errors: &mut ErrorCollector) -> &'t [Value] {
+    if let ValueKind::List(values) = &entry.value.kind {
         return values;
     }
-    errors.add_type_mismatch(member.line, what, "a list", &member.value);
+    errors.add_type_mismatch(entry.line, what, "a list", &entry.value);
     &[]
 }
 
 /// Returns `None` unless the value is a list of strings.
-fn expect_strings(member: &TableEntry, what: &str, errors: &mut ErrorCollector) -> Option<Vec<String>> {
-    let ValueKind::List(values) = &member.value.kind else {
-        errors.add_type_mismatch(member.line, what, "a list of strings", &member.value);
+fn expect_strings(entry: &TableEntry, what: &str, errors: &mut ErrorCollector) -> Option<Vec<String>> {
+    let ValueKind::List(values) = &entry.value.kind else {
+        errors.add_type_mismatch(entry.line, what, "a list of strings", &entry.value);
         return None;
     };
     let mut texts = Some(Vec::new());
@@ -391,16 +389,16 @@ fn expect_strings(member: &TableEntry, what: &str, errors: &mut ErrorCollector) 
 }
 
 fn decode_choice<T: Copy + Default>(
-    member: &TableEntry,
+    entry: &TableEntry,
     what: String,
     choices: &[(&str, T)],
     allowed: &'static [&'static str],
     errors: &mut ErrorCollector,
 ) -> T {
-    let Some(found) = expect_string(member, &what, errors) else { return T::default() };
+    let Some(found) = expect_string(entry, &what, errors) else { return T::default() };
     if let Some((_, chosen)) = choices.iter().find(|(name, _)| *name == found) {
         return *chosen;
     }
-    errors.add(member.line, ConfigurationErrorKind::BadChoice { what, allowed, found });
+    errors.add(entry.line, ConfigurationErrorKind::BadChoice { what, allowed, found });
     T::default()
 }

@@ -102,19 +102,19 @@ impl Value {
 impl Table {
     /// Converts the entries to JSON.
     pub(super) fn to_json(&self) -> Map<String, Json> {
-        self.entries.iter().map(|member| (member.key.clone(), member.value.to_json())).collect()
+        self.entries.iter().map(|entry| (entry.key.clone(), entry.value.to_json())).collect()
     }
 
     /// Adds an entry, or records a duplicate key error.
-    pub(super) fn insert(&mut self, member: TableEntry, errors: &mut ErrorCollector) {
-        if let Some(first) = self.entries.iter().find(|other| other.key == member.key) {
-            let key = member.key.clone();
-            errors.add(member.line, ConfigurationErrorKind::Repeated { key, first: first.line });
+    pub(super) fn insert(&mut self, entry: TableEntry, errors: &mut ErrorCollector) {
+        if let Some(first) = self.entries.iter().find(|other| other.key == entry.key) {
+            let key = entry.key.clone();
+            errors.add(entry.line, ConfigurationErrorKind::Repeated { key, first: first.line });
             return;
         }
         // In JSON and HCL, null means unset.
-        if member.value.kind != ValueKind::Null {
-            self.entries.push(member);
+        if entry.value.kind != ValueKind::Null {
+            self.entries.push(entry);
         }
     }
 }

@@ -94,7 +94,7 @@ impl HclReader<'_, '_> {
 
     /// An attribute, or a block without labels, which is another way to write a table.
     fn read_structure(&mut self, structure: &Structure, depth: Depth, table: &mut Table) {
-        let member = match structure {
+        let entry = match structure {
             Structure::Attribute(attribute) => {
                 let line = self.line_of(&attribute.key);
                 TableEntry {
@@ -116,7 +116,7 @@ impl HclReader<'_, '_> {
                 TableEntry { key: block.ident.as_str().to_owned(), line, value }
             }
         };
-        table.insert(member, self.errors);
+        table.insert(entry, self.errors);
     }
 
     fn read_value(&mut self, expression: &Expression, depth: Depth) -> Value {

@@ -318,7 +318,8 @@ fn preserves_declaration_order() {
     let hcl: String =
         ["c", "a", "b"].map(|name| format!("integration \"{name}\" {{\n  command = [\"x\"]\n}}\n")).concat();
     for configuration in [parse_config("i.toml", &toml), parse_config("i.hcl", &hcl)] {
-        let names: Vec<_> = configuration.unwrap().integrations.iter().map(|one| one.name.to_string()).collect();
+        let names: Vec<_> =
+            configuration.unwrap().integrations.iter().map(|integration| integration.name.to_string()).collect();
         assert_eq!(names, ["c", "a", "b"]);
     }
 }

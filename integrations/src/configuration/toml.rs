@@ -27,7 +27,7 @@ fn read_table(table: &DeTable<'_>, lines: &LineIndex<'_>, depth: Depth, errors: 
         read.insert(TableEntry { key, line, value }, errors);
     }
     // The parser sorts by name.
-    read.entries.sort_by_key(|member| member.line);
+    read.entries.sort_by_key(|entry| entry.line);
     read
 }
 

@@ -42,8 +42,8 @@ impl ApplyGate {
 }
 
 /// Counts the response of `integration` if it is hard. Soft integrations are not awaited.
-pub(super) fn record_hard_response(awaited: Option<&ApplyGate>, integration: &Integration) {
-    if let Some(awaited) = awaited.filter(|_| integration.fail_mode == FailMode::Hard) {
-        awaited.record_response();
+pub(super) fn record_hard_response(gate: Option<&ApplyGate>, integration: &Integration) {
+    if let Some(gate) = gate.filter(|_| integration.fail_mode == FailMode::Hard) {
+        gate.record_response();
     }
 }

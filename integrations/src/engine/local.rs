@@ -92,7 +92,7 @@ impl LocalEngine {
     async fn clients(&self, call: &HookCall<'_>) -> &[Arc<Client>] {
         let clients = self.clients.get_or_init(|| async {
             let client = |integration: &Arc<Integration>| {
-                let hello = Initialize {
+                let params = Initialize {
                     core_version: self.version.clone(),
                     protocol_version: PROTOCOL_VERSION,
                     available_hooks: Hook::ALL.to_vec(),
@@ -104,7 +104,7 @@ impl LocalEngine {
                 Client::with_secrets(
                     Arc::clone(integration),
                     launcher,
-                    hello,
+                    params,
                     self.limits.clone(),
                     log,
                     self.known.clone(),
@@ -146,30 +146,30 @@ impl LocalEngine {
         if let Some(error) = self.reserve_denial(call) {
             return Outcome { diagnostics: error.into(), denied: true };
         }
-        let awaited = self.block_apply(call);
-        let requested = self.select_subscribers(call, &subject, messages, awaited.as_ref(), &mut outcome).await;
-        let calls = requested.iter().map(|(client, text)| async {
+        let gate = self.block_apply(call);
+        let subscribers = self.select_subscribers(call, &subject, messages, gate.as_ref(), &mut outcome).await;
+        let calls = subscribers.iter().map(|(client, text)| async {
             let started = Instant::now();
             let result = client.call(call.hook, text).await;
             // A denial is settled only after it is saved.
             if response_effect(client.integration(), position, &result) != ResponseEffect::ApplyDenied {
-                record_hard_response(awaited.as_ref(), client.integration());
+                record_hard_response(gate.as_ref(), client.integration());
             }
             (result, started.elapsed())
         });
         let results = tokio::select! {
             results = join_all(calls) => results,
             () = self.grace_period_expired() => {
-                self.interrupt(call, &requested, awaited.as_ref(), &mut outcome);
+                self.interrupt(call, &subscribers, gate.as_ref(), &mut outcome);
                 return outcome;
             }
         };
-        for ((client, _), (result, elapsed)) in requested.iter().zip(results) {
+        for ((client, _), (result, elapsed)) in subscribers.iter().zip(results) {
             self.apply_response(call, &subject, client.integration(), result, elapsed, &mut outcome);
             self.emit_warnings(client, position, &mut outcome);
         }
         self.emit_report_warning(position, &mut outcome);
-        self.release_gate(awaited.as_ref());
+        self.release_gate(gate.as_ref());
         outcome
     }
 
@@ -180,7 +180,7 @@ impl LocalEngine {
             .integrations
             .iter()
             .filter(|_| HookPosition::from_hook(call.hook) == HookPosition::Before);
-        let hard = all.find(|one| one.fail_mode == FailMode::Hard && call.is_in_scope(one))?;
+        let hard = all.find(|integration| integration.fail_mode == FailMode::Hard && call.is_in_scope(integration))?;
         let error =
             self.reservation.get_or_init(|| self.run.reserve_denial().err().map(|error| error.to_string())).as_ref()?;
         Some(Diagnostic::error(
@@ -190,9 +190,9 @@ impl LocalEngine {
     }
 
     /// Removes the marker that blocks the apply, unless it has to stand in for a denial.
-    fn release_gate(&self, awaited: Option<&ApplyGate>) {
-        if let Some(awaited) = awaited.filter(|_| !self.has_unsaved.load(Ordering::Acquire)) {
-            awaited.release();
+    fn release_gate(&self, gate: Option<&ApplyGate>) {
+        if let Some(gate) = gate.filter(|_| !self.has_unsaved.load(Ordering::Acquire)) {
+            gate.release();
         }
     }
 
@@ -202,11 +202,11 @@ impl LocalEngine {
         call: &HookCall<'_>,
         subject: &str,
         mut messages: PayloadCache<'a, impl Fn(&View<'_>) -> P>,
-        awaited: Option<&ApplyGate>,
+        gate: Option<&ApplyGate>,
         outcome: &mut Outcome,
     ) -> Vec<(&'a Arc<Client>, Arc<str>)> {
         let position = HookPosition::from_hook(call.hook);
-        let mut requested = Vec::new();
+        let mut subscribers = Vec::new();
         for client in self.clients(call).await {
             let integration = client.integration();
             // This ignores `hooks` in the file, which may come after the first change or never.
@@ -221,36 +221,36 @@ impl LocalEngine {
                 continue;
             }
             match client.wants(call.hook, call.type_name, call.action).await {
-                Ok(true) => requested.push((client, messages.for_view(View::from(&**integration)))),
+                Ok(true) => subscribers.push((client, messages.for_view(View::from(&**integration)))),
                 Ok(false) => {
                     Self::emit_hook_warnings(client, position, outcome);
-                    record_hard_response(awaited, integration);
+                    record_hard_response(gate, integration);
                 }
                 Err(failure) => {
                     self.apply_response(call, subject, integration, Err(failure), Duration::ZERO, outcome);
-                    record_hard_response(awaited, integration);
+                    record_hard_response(gate, integration);
                 }
             }
         }
-        requested
+        subscribers
     }
 
     /// Abandons pending calls after an interrupt, and denies anything that a hard integration could have denied.
     fn interrupt(
         &self,
         call: &HookCall<'_>,
-        requested: &[(&Arc<Client>, Arc<str>)],
-        awaited: Option<&ApplyGate>,
+        subscribers: &[(&Arc<Client>, Arc<str>)],
+        gate: Option<&ApplyGate>,
         outcome: &mut Outcome,
     ) {
-        if let Some(awaited) = awaited.filter(|awaited| awaited.is_pending()) {
+        if let Some(gate) = gate.filter(|gate| gate.is_pending()) {
             outcome.denied = true;
-            self.save_verdict(&awaited.verdict, RunFolder::deny_apply);
-            self.release_gate(Some(awaited));
+            self.save_verdict(&gate.verdict, RunFolder::deny_apply);
+            self.release_gate(Some(gate));
         }
-        let mut integrations = requested.iter().map(|(client, _)| client.integration());
+        let mut integrations = subscribers.iter().map(|(client, _)| client.integration());
         if HookPosition::from_hook(call.hook) == HookPosition::Before
-            && integrations.any(|one| one.fail_mode == FailMode::Hard)
+            && integrations.any(|integration| integration.fail_mode == FailMode::Hard)
         {
             outcome.denied = true;
             outcome.diagnostics.push(interrupted_error(call.label));

@@ -270,8 +270,10 @@ impl Engine {
         {
             return None;
         }
-        let needs_values = |one: &Integration| {
-            one.fail_mode == FailMode::Hard && one.values != ValueMode::None && call.is_allowed_for(one)
+        let needs_values = |integration: &Integration| {
+            integration.fail_mode == FailMode::Hard
+                && integration.values != ValueMode::None
+                && call.is_allowed_for(integration)
         };
         let reason = "the run has too many secrets to redact, so events have no values\n\
                       hint: reduce the size of sensitive values, or set `values = \"none\"` for the integration";

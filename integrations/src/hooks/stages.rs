@@ -54,11 +54,11 @@ impl StageTracker {
     }
 
     /// The operation from the command line, falling back to the one that the open stage implies.
-    pub(super) fn operation(&self, reported: Operation) -> Operation {
-        match (reported, self.active_stage()) {
+    pub(super) fn operation(&self, inferred: Operation) -> Operation {
+        match (inferred, self.active_stage()) {
             (Operation::Unknown, Some(Stage::Apply)) => Operation::Apply,
             (Operation::Unknown, Some(Stage::Plan)) => Operation::Plan,
-            (reported, _) => reported,
+            (inferred, _) => inferred,
         }
     }
 

@@ -84,16 +84,16 @@ struct ReadyProcess {
 }
 
 impl Client {
-    /// Creates a client without starting the process. `hello` holds the params of `initialize`.
+    /// Creates a client without starting the process. `params` holds the params of `initialize`.
     #[must_use]
     pub fn new(
         integration: Arc<Integration>,
         launcher: Arc<dyn Launcher>,
-        hello: Initialize,
+        params: Initialize,
         limits: Limits,
         log: Arc<dyn LogSink>,
     ) -> Arc<Self> {
-        Self::with_secrets(integration, launcher, hello, limits, log, KnownSecrets::default())
+        Self::with_secrets(integration, launcher, params, limits, log, KnownSecrets::default())
     }
 
     /// Like [`new`](Self::new), but redacts `known` from the integration's log and failures.

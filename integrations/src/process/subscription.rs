@@ -37,9 +37,9 @@ impl HookSet {
     }
 
     /// The hooks that are both available and allowed by the configuration.
-    pub(super) fn available(integration: &Integration, hello: &Initialize) -> Self {
+    pub(super) fn available(integration: &Integration, params: &Initialize) -> Self {
         let configured = |hook: &Hook| integration.hooks.as_ref().is_none_or(|hooks| hooks.contains(hook));
-        hello.available_hooks.iter().copied().filter(configured).collect()
+        params.available_hooks.iter().copied().filter(configured).collect()
     }
 }
 

@@ -42,19 +42,19 @@ impl KnownSecrets {
 
     /// Stores the sensitive, write-only and marked parts of a value.
     pub fn learn(&self, block: &Block, value: &Value) {
-        for_each_secret(block, value, &mut |leaf, level, evidence| self.insert(leaf_text(leaf), level, evidence));
+        for_each_secret(block, value, &mut |leaf, level, origin| self.insert(leaf_text(leaf), level, origin));
     }
 
     /// Like [`learn`](Self::learn), for a value without a schema.
     pub fn learn_schemaless(&self, value: &Value) {
-        for_each_schemaless_secret(value, &mut |leaf, level, evidence| self.insert(leaf_text(leaf), level, evidence));
+        for_each_schemaless_secret(value, &mut |leaf, level, origin| self.insert(leaf_text(leaf), level, origin));
     }
 
     /// Like [`learn`](Self::learn), for a value that is never sent, such as a provider's configuration. Its secrets
     /// are also hidden from `values = "full"`.
     pub fn learn_unseen(&self, block: &Block, value: &Value) {
-        for_each_secret(block, value, &mut |leaf, _, evidence| {
-            self.insert(leaf_text(leaf), SecrecyLevel::Nobody, evidence)
+        for_each_secret(block, value, &mut |leaf, _, origin| {
+            self.insert(leaf_text(leaf), SecrecyLevel::Nobody, origin)
         });
     }
 
@@ -132,8 +132,8 @@ impl KnownSecrets {
         SecretLookup { shared: read_lock(&self.shared), scope: self.scope.as_deref().map(read_lock) }
     }
 
-    pub(super) fn insert(&self, text: Arc<str>, reach: SecrecyLevel, evidence: SecretOrigin) {
-        let store = match (evidence, mask::is_long(&text)) {
+    pub(super) fn insert(&self, text: Arc<str>, reach: SecrecyLevel, origin: SecretOrigin) {
+        let store = match (origin, mask::is_long(&text)) {
             (SecretOrigin::Declared, true) => Some(&self.shared),
             (SecretOrigin::Declared, false) | (SecretOrigin::Guessed, true) => self.scope.as_ref(),
             // `max_tokens = 1` says nothing about any other `1`.

@@ -343,9 +343,9 @@ fn sends_ids_and_identities_unless_secret() {
         id(&block(sensitive(optional_attribute("id", Type::String))), &state(Value::string("i-1")), &known),
         None
     );
-    let reported =
+    let projected =
         identity(&Value::object([("id", Value::string("i-1")), ("key", Value::string("secret-id"))]), &known);
-    assert_eq!(reported, Some(json!({"id": "i-1", "key": "(sensitive)"})));
+    assert_eq!(projected, Some(json!({"id": "i-1", "key": "(sensitive)"})));
     assert_eq!(identity(&Value::null(Type::Dynamic), &known), None);
 }
 

@@ -18,14 +18,14 @@ pub(super) async fn dispatch_event(
     operation: &StageTracker,
     mut request: HookRequest,
     secrets: &KnownSecrets,
-    located: Option<&ReportedAddress>,
+    reported: Option<&ReportedAddress>,
     log: Option<&Arc<dyn LogSink>>,
 ) -> Result<Outcome, String> {
     operation.assign_run_fields(&mut request.run);
     for message in &mut request.messages {
-        add_run_context(message, &request.run, located);
+        add_run_context(message, &request.run, reported);
     }
-    let label = Label::from_address(located.map_or(&request.label, |located| &located.address));
+    let label = Label::from_address(reported.map_or(&request.label, |reported| &reported.address));
     let call = HookCall {
         hook: request.hook,
         run: &request.run,
@@ -68,20 +68,20 @@ fn payloads_by_view<'a>(
 }
 
 /// Adds the run-wide fields and the resource's address to a payload.
-fn add_run_context(message: &mut Json, run: &Run, located: Option<&ReportedAddress>) {
+fn add_run_context(message: &mut Json, run: &Run, reported: Option<&ReportedAddress>) {
     if let Some(fields) = message.get_mut("run").and_then(Json::as_object_mut) {
         fields.insert("id".into(), (*run.id).into());
         fields.insert("seq".into(), run.seq.into());
         fields.insert("operation".into(), serde_json::to_value(run.operation).unwrap_or_default());
     }
-    let Some(located) = located else { return };
+    let Some(reported) = reported else { return };
     let Some(resource) = message.get_mut("resource").and_then(Json::as_object_mut) else { return };
     if resource.get("urn").is_some_and(Json::is_string) {
         return;
     }
     let text = |text: &Arc<str>| Json::from(&**text);
-    resource.insert("address".into(), text(&located.address));
-    resource.insert("name".into(), text(&located.name));
-    resource.insert("module_path".into(), located.module.as_ref().map(text).unwrap_or_default());
+    resource.insert("address".into(), text(&reported.address));
+    resource.insert("name".into(), text(&reported.name));
+    resource.insert("module_path".into(), reported.module.as_ref().map(text).unwrap_or_default());
     resource.insert("address_source".into(), serde_json::to_value(AddressSource::Stream).unwrap_or_default());
 }

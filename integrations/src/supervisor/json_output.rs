@@ -116,9 +116,9 @@ impl Stream {
         let mut state = self.state.lock();
         // A new resource may reuse another resource's ID.
         if let Some(id) = id.filter(|_| action != Some("create"))
-            && let Some(located) = state.by_id.get(&(type_name.to_owned(), id.to_owned()))
+            && let Some(reported) = state.by_id.get(&(type_name.to_owned(), id.to_owned()))
         {
-            return located.clone();
+            return reported.clone();
         }
         let action = action?;
         let mut fitting = state
@@ -140,15 +140,15 @@ impl StreamState {
         if hook.id_key != "id" || hook.id_value.is_empty() {
             return;
         }
-        let located = ReportedAddress::from(&hook.resource);
+        let reported = ReportedAddress::from(&hook.resource);
         let known = self.by_id.entry((hook.resource.resource_type.clone(), hook.id_value.clone()));
         known
             .and_modify(|known| {
-                if known.as_ref().is_some_and(|known| *known != located) {
+                if known.as_ref().is_some_and(|known| *known != reported) {
                     *known = None;
                 }
             })
-            .or_insert(Some(located));
+            .or_insert(Some(reported));
     }
 
     fn begin_operation(&mut self, hook: HookPayload) {
@@ -201,8 +201,8 @@ mod tests {
         serde_json::json!({ "@level": "info", "type": kind, field: what }).to_string().into_bytes()
     }
 
-    fn address_string(located: Option<ReportedAddress>) -> Option<String> {
-        located.map(|located| located.address.to_string())
+    fn address_string(reported: Option<ReportedAddress>) -> Option<String> {
+        reported.map(|reported| reported.address.to_string())
     }
 
     #[test]

@@ -109,12 +109,12 @@ impl Supervisor {
         let listener = Listener::bind(&engine.run, &token).await?;
         let configuration = engine.configuration.clone();
         let engine = Engine::with_report(engine, report);
-        let reported = stream.as_ref().map(|(stream, _)| Arc::clone(stream));
+        let output = stream.as_ref().map(|(stream, _)| Arc::clone(stream));
         let operation = Arc::new(StageTracker::new(
             Arc::clone(&engine),
             infer_operation(&arguments),
             Arc::clone(&tell),
-            reported.clone(),
+            output.clone(),
         ));
         let shared = Arc::new(ServerState {
             reviews: PlanReviewer::new(Arc::clone(&engine), Arc::clone(&operation), Arc::clone(&tell)),
@@ -131,7 +131,7 @@ impl Supervisor {
         let log: Arc<dyn LogSink> = Arc::new(LatestProviderLog(Arc::downgrade(&shared)));
         shared.engine.set_log(&log);
         let mut tasks = vec![tokio::spawn(accept_loop(Arc::clone(&shared), listener))];
-        if let Some(stream) = reported {
+        if let Some(stream) = output {
             let shared = Arc::clone(&shared);
             tasks.push(tokio::spawn(async move {
                 loop {
@@ -405,8 +405,8 @@ impl ServerState {
         let Some(mut request) = self.reviews.intercept(&peer.host, request) else { return Ok(Outcome::default()) };
         let secrets = self.engine.known_secrets().with_scope(std::mem::take(&mut request.secrets));
         let planned = self.reviews.apply_plan_marks(peer, &mut request, &secrets);
-        let located = self.resolve_address(peer, &request).await.or(planned);
-        dispatch_event(&self.engine, &self.operation, request, &secrets, located.as_ref(), Some(log)).await
+        let reported = self.resolve_address(peer, &request).await.or(planned);
+        dispatch_event(&self.engine, &self.operation, request, &secrets, reported.as_ref(), Some(log)).await
     }
 
     /// Looks up the resource's address in Terraform's JSON output.
@@ -425,11 +425,11 @@ impl ServerState {
             Hook::PreApply | Hook::PostApply => request.action.map(Action::protocol_name),
             _ => None,
         };
-        let located = stream.find_address(request.type_name.as_deref()?, request.resource_id.as_deref(), action)?;
+        let reported = stream.find_address(request.type_name.as_deref()?, request.resource_id.as_deref(), action)?;
         if !is_over {
-            self.assigned.lock().insert(key, located.clone());
+            self.assigned.lock().insert(key, reported.clone());
         }
-        Some(located)
+        Some(reported)
     }
 
     /// Reads Terraform's pending output. Blocks while the consumer of this process's stdout is slow.

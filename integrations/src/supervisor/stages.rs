@@ -191,7 +191,10 @@ impl StageTracker {
         if peer.connection != Peer::SAVED_PLAN {
             host.connections.insert(peer.connection);
             let all = self.engine.configuration().integrations.iter();
-            host.matched.extend(all.filter(|one| one.is_for(&stage.provider)).map(|one| Arc::clone(&one.name)));
+            host.matched.extend(
+                all.filter(|integration| integration.is_for(&stage.provider))
+                    .map(|integration| Arc::clone(&integration.name)),
+            );
         }
         let provider = &stage.provider;
         let key = (peer.connection, Arc::clone(provider));
@@ -211,45 +214,45 @@ impl StageTracker {
             Hook::PlanStageStart => {
                 let operation = self.requested_operation(&stage.run);
                 if !reviewed.contains(&peer.host)
-                    && host.plan.as_ref().is_some_and(|walk| walk.starts_second_destroy_plan(operation, &stage))
+                    && host.plan.as_ref().is_some_and(|progress| progress.starts_second_destroy_plan(operation, &stage))
                 {
                     self.complete_plan(host, denied).await;
                     host.plan = Some(StageProgress::new(2));
                 }
-                if let Some(walk) = &host.plan
-                    && walk.starts_next_test_cycle(&stage)
+                if let Some(progress) = &host.plan
+                    && progress.starts_next_test_cycle(&stage)
                 {
-                    let pass = walk.pass + 1;
+                    let pass = progress.pass + 1;
                     self.complete_stages(host, denied).await;
                     (host.plan, host.apply) = (Some(StageProgress::new(pass)), None);
                 }
-                let mut walk = host.plan.take().unwrap_or_else(|| StageProgress::new(1));
-                let outcome = if walk.is_complete
-                    || (!reviewed.contains(&peer.host) && walk.starts_implicit_apply(operation, &stage))
+                let mut progress = host.plan.take().unwrap_or_else(|| StageProgress::new(1));
+                let outcome = if progress.is_complete
+                    || (!reviewed.contains(&peer.host) && progress.starts_implicit_apply(operation, &stage))
                 {
                     Outcome::default()
                 } else {
-                    walk.open.insert(key);
-                    self.send_start_event(&mut walk.started, host, &stage, walk.pass, log).await
+                    progress.open.insert(key);
+                    self.send_start_event(&mut progress.started, host, &stage, progress.pass, log).await
                 };
-                host.plan = Some(walk);
+                host.plan = Some(progress);
                 outcome
             }
             Hook::ApplyStageStart => {
                 self.complete_plan(host, denied).await;
-                let mut walk = host.apply.take().unwrap_or_else(|| StageProgress::new(1));
-                walk.open.insert(key);
-                let outcome = self.send_start_event(&mut walk.started, host, &stage, 1, log).await;
-                host.apply = Some(walk);
+                let mut progress = host.apply.take().unwrap_or_else(|| StageProgress::new(1));
+                progress.open.insert(key);
+                let outcome = self.send_start_event(&mut progress.started, host, &stage, 1, log).await;
+                host.apply = Some(progress);
                 outcome
             }
             hook => {
-                let walk = if hook == Hook::PlanStageComplete { &mut host.plan } else { &mut host.apply };
-                if let Some(walk) = walk.as_mut().filter(|walk| !walk.is_complete)
-                    && walk.open.remove(&key)
+                let progress = if hook == Hook::PlanStageComplete { &mut host.plan } else { &mut host.apply };
+                if let Some(progress) = progress.as_mut().filter(|progress| !progress.is_complete)
+                    && progress.open.remove(&key)
                 {
-                    walk.ended.insert(Arc::clone(provider));
-                    walk.counts += stage.counts.unwrap_or_default();
+                    progress.ended.insert(Arc::clone(provider));
+                    progress.counts += stage.counts.unwrap_or_default();
                 }
                 Outcome::default()
             }
@@ -319,13 +322,13 @@ impl StageTracker {
         let mut hosts = self.hosts.lock().await;
         let RunProgress { by_process, denied, .. } = &mut *hosts;
         if let Some(host) = by_process.get_mut(host)
-            && let Some(walk) = &mut host.plan
+            && let Some(progress) = &mut host.plan
         {
-            walk.saved = Some(plan);
+            progress.saved = Some(plan);
             // A plan policy also guards providers that are not wrapped.
             let hooks = [Hook::PrePlan, Hook::PostPlan, Hook::PlanStageComplete, Hook::PreApply];
             let checks_plans = |name: &&Arc<str>| hooks.iter().any(|hook| self.engine.subscribes(name, *hook));
-            host.matched.extend(walk.started.notified.iter().filter(checks_plans).cloned());
+            host.matched.extend(progress.started.notified.iter().filter(checks_plans).cloned());
             self.complete_plan(host, denied).await;
         }
         !*denied
@@ -354,12 +357,12 @@ impl StageTracker {
         let RunProgress { by_process, denied, reviewed, .. } = &mut *hosts;
         let Some(host) = by_process.get_mut(&peer.host) else { return };
         host.connections.remove(&peer.connection);
-        for walk in [&mut host.plan, &mut host.apply].into_iter().flatten() {
+        for progress in [&mut host.plan, &mut host.apply].into_iter().flatten() {
             let has_left = |(connection, _): &&(u64, Arc<str>)| *connection == peer.connection;
-            let left: Vec<_> = walk.open.iter().filter(has_left).cloned().collect();
+            let left: Vec<_> = progress.open.iter().filter(has_left).cloned().collect();
             for key in left {
-                walk.open.remove(&key);
-                walk.ended.insert(key.1);
+                progress.open.remove(&key);
+                progress.ended.insert(key.1);
             }
         }
         // Pulumi keeps all providers running until the preview ends.
@@ -390,14 +393,14 @@ impl StageTracker {
             .by_process
             .values()
             .flat_map(|host| &host.plan)
-            .filter_map(|walk| walk.saved.as_ref())
+            .filter_map(|progress| progress.saved.as_ref())
             .any(|plan| !plan.providers.is_empty());
         if self.operation == Operation::Unknown || hosts.denied || (hosts.has_reviewed && !has_plan) {
             return;
         }
         let is_met = |name: &Arc<str>| hosts.by_process.values().any(|host| host.matched.contains(name));
         let all = self.engine.configuration().integrations.iter();
-        for absent in all.filter(|one| one.fail_mode == FailMode::Hard && !is_met(&one.name)) {
+        for absent in all.filter(|integration| integration.fail_mode == FailMode::Hard && !is_met(&integration.name)) {
             (self.report)(&Diagnostic::warning(
                 format!("[{}] was not enforced: no provider in its scope connected during this run", absent.name),
                 "hint: check that the integration's `scope` is correct, that the providers are wrapped, and that the command \
@@ -420,53 +423,53 @@ impl StageTracker {
     }
 
     async fn complete_plan(&self, host: &mut HostProgress, refused: &mut bool) {
-        if let Some(walk) = host.plan.take() {
-            host.plan = Some(self.complete_stage(host, walk, Hook::PlanStageComplete, refused).await);
+        if let Some(progress) = host.plan.take() {
+            host.plan = Some(self.complete_stage(host, progress, Hook::PlanStageComplete, refused).await);
         }
     }
 
     /// Completes a host's open stages.
     async fn complete_stages(&self, host: &mut HostProgress, refused: &mut bool) {
         self.complete_plan(host, refused).await;
-        if let Some(walk) = host.apply.take() {
-            host.apply = Some(self.complete_stage(host, walk, Hook::ApplyStageComplete, refused).await);
+        if let Some(progress) = host.apply.take() {
+            host.apply = Some(self.complete_stage(host, progress, Hook::ApplyStageComplete, refused).await);
         }
     }
 
     async fn complete_stage(
         &self,
         host: &HostProgress,
-        mut walk: StageProgress,
+        mut progress: StageProgress,
         hook: Hook,
         refused: &mut bool,
     ) -> StageProgress {
-        if std::mem::replace(&mut walk.is_complete, true) {
-            return walk;
+        if std::mem::replace(&mut progress.is_complete, true) {
+            return progress;
         }
         let event = || StageEvent {
-            counts: Some(walk.counts),
-            duration_ms: Some(u64::try_from(walk.started_at.elapsed().as_millis()).unwrap_or(u64::MAX)),
-            summary: Some(walk.counts.summary(hook == Hook::ApplyStageComplete)),
+            counts: Some(progress.counts),
+            duration_ms: Some(u64::try_from(progress.started_at.elapsed().as_millis()).unwrap_or(u64::MAX)),
+            summary: Some(progress.counts.summary(hook == Hook::ApplyStageComplete)),
             changes: self
                 .stream
                 .as_ref()
                 .and_then(|stream| stream.planned_changes())
                 .filter(|_| hook == Hook::PlanStageComplete),
-            ..self.stage_event(host, hook, walk.pass)
+            ..self.stage_event(host, hook, progress.pass)
         };
-        let events = match &walk.saved {
+        let events = match &progress.saved {
             Some(plan) => {
-                let scopes = self.group_by_scope(plan, &walk.started.notified).into_iter();
+                let scopes = self.group_by_scope(plan, &progress.started.notified).into_iter();
                 scopes.map(|(scope, names)| (names, plan.summarize(&scope, event()))).collect()
             }
-            None => vec![(walk.started.notified.clone(), event())],
+            None => vec![(progress.started.notified.clone(), event())],
         };
         for (names, event) in events {
             let outcome = self.call_hook(host, hook, &names, &event, None).await;
             outcome.diagnostics.iter().for_each(|diagnostics| (self.report)(diagnostics));
             *refused |= outcome.denied;
         }
-        walk
+        progress
     }
 
     /// Groups integrations by the providers of `plan` that are in their scope. The report always gets the whole plan.
@@ -531,23 +534,23 @@ mod tests {
 
     #[test]
     fn late_configure_starts_apply_only_for_opentofu() {
-        let mut walk = StageProgress::new(1);
-        assert!(!walk.starts_implicit_apply(Operation::Apply, &stage_request("tofu")), "it is the first");
-        walk.ended.insert("acme/store".into());
-        assert!(walk.starts_implicit_apply(Operation::Apply, &stage_request("tofu")));
-        assert!(!walk.starts_implicit_apply(Operation::Apply, &stage_request("terraform")));
-        assert!(!walk.starts_implicit_apply(Operation::Plan, &stage_request("tofu")));
-        walk.open.insert((1, "acme/other".into()));
-        assert!(!walk.starts_implicit_apply(Operation::Apply, &stage_request("tofu")), "somebody is still at it");
+        let mut progress = StageProgress::new(1);
+        assert!(!progress.starts_implicit_apply(Operation::Apply, &stage_request("tofu")), "it is the first");
+        progress.ended.insert("acme/store".into());
+        assert!(progress.starts_implicit_apply(Operation::Apply, &stage_request("tofu")));
+        assert!(!progress.starts_implicit_apply(Operation::Apply, &stage_request("terraform")));
+        assert!(!progress.starts_implicit_apply(Operation::Plan, &stage_request("tofu")));
+        progress.open.insert((1, "acme/other".into()));
+        assert!(!progress.starts_implicit_apply(Operation::Apply, &stage_request("tofu")), "somebody is still at it");
     }
 
     #[test]
     fn only_destroy_plans_twice() {
-        let mut walk = StageProgress::new(1);
-        walk.ended.insert("acme/store".into());
-        assert!(walk.starts_second_destroy_plan(Operation::Destroy, &stage_request("terraform")));
-        assert!(!walk.starts_second_destroy_plan(Operation::Apply, &stage_request("terraform")));
-        walk.pass = 2;
-        assert!(!walk.starts_second_destroy_plan(Operation::Destroy, &stage_request("terraform")));
+        let mut progress = StageProgress::new(1);
+        progress.ended.insert("acme/store".into());
+        assert!(progress.starts_second_destroy_plan(Operation::Destroy, &stage_request("terraform")));
+        assert!(!progress.starts_second_destroy_plan(Operation::Apply, &stage_request("terraform")));
+        progress.pass = 2;
+        assert!(!progress.starts_second_destroy_plan(Operation::Destroy, &stage_request("terraform")));
     }
 }

@@ -225,12 +225,12 @@ impl From<&Integration> for IntegrationSettings {
 
 impl HookResponse {
     pub(super) fn from_outcome(id: u64, outcome: Outcome) -> Self {
-        let reported = |one: Diagnostic| WireDiagnostic {
-            is_error: one.severity == Severity::Error,
-            summary: one.summary,
-            detail: one.detail,
+        let to_wire = |diagnostic: Diagnostic| WireDiagnostic {
+            is_error: diagnostic.severity == Severity::Error,
+            summary: diagnostic.summary,
+            detail: diagnostic.detail,
         };
-        let diagnostics = outcome.diagnostics.into_iter().map(reported).collect();
+        let diagnostics = outcome.diagnostics.into_iter().map(to_wire).collect();
         Self { id, denied: outcome.denied, diagnostics, fault: None }
     }
 
@@ -238,9 +238,9 @@ impl HookResponse {
         if let Some(error) = self.fault {
             return Err(error);
         }
-        let diagnostic = |reported: WireDiagnostic| {
-            let make = if reported.is_error { Diagnostic::error } else { Diagnostic::warning };
-            make(reported.summary, reported.detail)
+        let diagnostic = |wire: WireDiagnostic| {
+            let make = if wire.is_error { Diagnostic::error } else { Diagnostic::warning };
+            make(wire.summary, wire.detail)
         };
         let diagnostics: Diagnostics = self.diagnostics.into_iter().map(diagnostic).collect();
         Ok(Outcome { diagnostics, denied: self.denied })

@@ -143,7 +143,7 @@ impl EngineRequest {
         }
         self.require_configured()?;
         let request = InvokeActionRequest { type_name, config, client_capabilities: CAPABILITIES };
-        let reported = self.call_provider(|provider, call| {
+        let invocation = self.call_provider(|provider, call| {
             let response = provider.invoke_action(call, request);
             async move {
                 let mut events = response.await?.events;
@@ -157,7 +157,7 @@ impl EngineRequest {
                 Err(CallError::Internal { message })
             }
         });
-        self.ensure_completed(&reported.await?)
+        self.ensure_completed(&invocation.await?)
     }
 
     fn ensure_completed(&self, diagnostics: &Diagnostics) -> Result<(), RequestError> {

@@ -52,7 +52,7 @@ impl EngineRequest {
             failures.extend(
                 self.report_diagnostics(&self.validate(&checked).await?)
                     .into_iter()
-                    .map(|reported| self.with_setting_source(reported)),
+                    .map(|it| self.with_setting_source(it)),
             );
         }
         Ok((mark_secret_settings(given, self.fields()), failures))

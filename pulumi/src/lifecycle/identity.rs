@@ -133,11 +133,11 @@ fn identity_from_json(schema: &IdentitySchema, mut given: Map<String, Json>) -> 
     let mut attributes = Vec::new();
     for attribute in &schema.attributes {
         let camel = camel_case(&attribute.name);
-        let reported = given.remove(&*attribute.name).or_else(|| given.remove(&camel));
-        let value = match reported.filter(|reported| !reported.is_null()) {
-            Some(reported) => json::from_json(&reported, &attribute.ty)
+        let field = given.remove(&*attribute.name).or_else(|| given.remove(&camel));
+        let value = match field.filter(|field| !field.is_null()) {
+            Some(field) => json::from_json(&field, &attribute.ty)
                 .ok()
-                .or_else(|| convert::convert(&Value::string(reported.as_str()?), &attribute.ty).ok())
+                .or_else(|| convert::convert(&Value::string(field.as_str()?), &attribute.ty).ok())
                 .ok_or_else(|| format!("`{}` must be a {}", attribute.name, attribute.ty))?,
             None if attribute.required_for_import => {
                 return Err(format!("missing required attribute `{}`", attribute.name));

@@ -111,7 +111,7 @@ impl EngineRequest {
         let schema = self.schema()?;
         // This request has no configuration, so providers read the timeout from the state.
         let limited = self.with_timeout(&schema.block, &prior.value);
-        let reported = timeouts::original_timeouts(limited.is_some(), &prior.value);
+        let original = timeouts::original_timeouts(limited.is_some(), &prior.value);
         let current = limited.unwrap_or_else(|| prior.value.clone());
         let request = ReadResourceRequest {
             type_name: Arc::clone(&self.type_name),
@@ -130,7 +130,7 @@ impl EngineRequest {
         }
         self.ensure_no_violations(&rules::read_result(&schema.block, &value))?;
         let identity = self.decode_valid_identity(response.new_identity.as_ref(), false)?;
-        let value = timeouts::restore_timeouts(value, reported.as_ref());
+        let value = timeouts::restore_timeouts(value, original.as_ref());
         let value = self.copy_secret_marks(&value, &Value::null(value.ty()), &prior.value);
         Ok(Some(PriorState { value, private: response.private, private_is_secret: prior.private_is_secret, identity }))
     }

@@ -124,9 +124,9 @@ impl EngineRequest {
         PriorState { value, identity, private, private_is_secret: returned.private_is_secret }
     }
 
-    fn attempted_changes(&self, before: &Value, expected: &Value) -> AttemptedChanges {
+    fn attempted_changes(&self, before: &Value, desired: &Value) -> AttemptedChanges {
         let changed = self.fields().fields().filter(|field| !field.sensitive).filter_map(|field| {
-            let new = expected.attribute(&field.terraform).filter(|new| new.marks().is_empty())?.as_str()?;
+            let new = desired.attribute(&field.terraform).filter(|new| new.marks().is_empty())?.as_str()?;
             let old = before.attribute(&field.terraform)?.as_str();
             (field.is_input() && old != Some(new)).then(|| (field.terraform.to_string(), new.to_owned()))
         });

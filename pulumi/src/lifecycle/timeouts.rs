@@ -61,9 +61,9 @@ pub(super) fn original_timeouts(filled: bool, value: &Value) -> Option<Value> {
 }
 
 /// Restores the program's original `timeouts` in a state.
-pub(super) fn restore_timeouts(value: Value, reported: Option<&Value>) -> Value {
-    match reported {
-        Some(reported) if value.attribute(TIMEOUTS).is_some() => value.with_attribute(TIMEOUTS, reported.clone()),
+pub(super) fn restore_timeouts(value: Value, original: Option<&Value>) -> Value {
+    match original {
+        Some(original) if value.attribute(TIMEOUTS).is_some() => value.with_attribute(TIMEOUTS, original.clone()),
         _ => value,
     }
 }

@@ -66,15 +66,15 @@ impl CredentialsHelper {
 
     /// The token for a host, if the helper knows one.
     pub(super) async fn token_for(&self, host: &str, limit: Duration) -> Result<Option<Token>, ConfigurationError> {
-        let mut reported = self.tokens.lock().await;
-        if let Some(token) = reported.get(host) {
+        let mut cached = self.tokens.lock().await;
+        if let Some(token) = cached.get(host) {
             return Ok(token.clone());
         }
         let token = self.request_token(host, limit).await.map_err(|reason| {
             let location = format!("the credentials_helper {:?} in {}", self.name, self.file);
             ConfigurationError::new(location, format!("{} {reason} (requested host: {host})", self.program.display()))
         })?;
-        reported.insert(host.to_owned(), token.clone());
+        cached.insert(host.to_owned(), token.clone());
         Ok(token)
     }
 
@@ -153,8 +153,8 @@ mod tests {
             );
         }
         assert_eq!(tokens, [Some("hunter2".to_owned()), None, Some("hunter2".to_owned()), None]);
-        let requested = fs::read_to_string(home.path().join(".terraform.d/plugins/asked")).unwrap();
-        assert_eq!(requested, "--from here get known.example\n--from here get other.example\n");
+        let calls = fs::read_to_string(home.path().join(".terraform.d/plugins/asked")).unwrap();
+        assert_eq!(calls, "--from here get known.example\n--from here get other.example\n");
     }
 
     #[tokio::test]

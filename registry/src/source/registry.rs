@@ -173,19 +173,19 @@ impl Registry {
         version: &Version,
         platform: &Platform,
         metadata: &PackageMetadata,
-        requested: &Url,
+        request_url: &Url,
     ) -> Result<Package, InstallError> {
         let access = &self.endpoint().await?.access;
         let url = |given: &str, name| {
-            let url = requested.join(given).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
+            let url = request_url.join(given).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
             url.filter(|_| !given.is_empty()).ok_or_else(|| {
-                response_error(requested, format!("`{name}` is not a valid URL: {:?}", redact_url(given)))
+                response_error(request_url, format!("`{name}` is not a valid URL: {:?}", redact_url(given)))
             })
         };
         let archive = url(&metadata.download_url, "download_url")?;
         let checksum = Checksum::parse(&metadata.shasum);
         let checksum = checksum.ok_or_else(|| {
-            response_error(requested, format!("`shasum` is not a SHA-256 checksum: {:?}", metadata.shasum))
+            response_error(request_url, format!("`shasum` is not a SHA-256 checksum: {:?}", metadata.shasum))
         })?;
         let keys = metadata.signing_keys.gpg_public_keys.iter().flatten();
         let keys: Vec<String> = keys.map(|key| key.ascii_armor.clone()).collect();
@@ -211,7 +211,7 @@ impl Registry {
             let announced = parse_known_hashes(package.hashes.iter().flatten());
             if *name == platform.to_string() && !announced.is_empty() && !announced.contains(&required[0]) {
                 return Err(response_error(
-                    requested,
+                    request_url,
                     format!(
                         "the package checksum {checksum} (`shasum`) is missing from the hashes listed for {platform}"
                     ),

@@ -35,8 +35,8 @@ impl ErasedAction for ScriptAction {
 async fn invoke(context: &Context, config: Value, progress: &Progress) -> Result<Diagnostics, Diagnostic> {
     let progress = progress.clone();
     // Some scripts add a trailing newline, but hosts add their own.
-    let reported = Arc::new(move |message: String| progress.report(message.trim_end()));
-    let call = ScriptCall::new(context, ScriptMethod::Invoke, &config, &[])?.with_progress(reported);
+    let on_progress = Arc::new(move |message: String| progress.report(message.trim_end()));
+    let call = ScriptCall::new(context, ScriptMethod::Invoke, &config, &[])?.with_progress(on_progress);
     let (response, mut diagnostics) = call.request(&json!({ "props": props_json(&config) })).await?;
     call.check_done(&response, &mut diagnostics)?;
     Ok(diagnostics)

@@ -112,8 +112,8 @@ async fn call(context: &Context, scripts: Arc<ScriptRunner>, object: &Value) -> 
     let failed = |error| call_error(&error, owner.as_deref());
     let call = ScriptCall::with_scripts(context, scripts, ScriptMethod::CallFunction, object, &[]).map_err(failed)?;
     let json = call.send(&params).await.map_err(failed)?;
-    let reported = |diagnostic: Diagnostic| diagnostics_to_error(diagnostic.into());
-    let (response, diagnostics) = call.parse_response(json, &[]).map_err(reported)?;
+    let to_error = |diagnostic: Diagnostic| diagnostics_to_error(diagnostic.into());
+    let (response, diagnostics) = call.parse_response(json, &[]).map_err(to_error)?;
     for warning in diagnostics.iter().filter(|diagnostic| diagnostic.severity == Severity::Warning) {
         // Functions cannot return warnings.
         context.call().log(LogLevel::Warn, "script", &format!("{}: {}", warning.summary, warning.detail));
@@ -121,7 +121,9 @@ async fn call(context: &Context, scripts: Arc<ScriptRunner>, object: &Value) -> 
     if diagnostics.has_errors() {
         return Err(diagnostics_to_error(diagnostics));
     }
-    response.get_value("result", &Value::null(Type::Dynamic)).map_err(|wrong| reported(call.invalid_response(&wrong)))
+    response
+        .get_value("result", &Value::null(Type::Dynamic))
+        .map_err(|invalid| to_error(call.invalid_response(&invalid)))
 }
 
 fn call_error(error: &ScriptError, owner: Option<&dyn HintProvider>) -> FunctionError {

@@ -25,12 +25,12 @@ impl ErasedListResource for ScriptListResource {
         schema::list_resource()
     }
 
-    async fn list(&self, context: &Context, query: ListQuery, found: &ListSink) -> Diagnostics {
-        list(context, query, found).await.unwrap_or_else(Into::into)
+    async fn list(&self, context: &Context, query: ListQuery, sink: &ListSink) -> Diagnostics {
+        list(context, query, sink).await.unwrap_or_else(Into::into)
     }
 }
 
-async fn list(context: &Context, query: ListQuery, found: &ListSink) -> Result<Diagnostics, Diagnostic> {
+async fn list(context: &Context, query: ListQuery, sink: &ListSink) -> Result<Diagnostics, Diagnostic> {
     super::call::validate_permissions(&query.config)?;
     let call = ScriptCall::new(context, ScriptMethod::List, &query.config, &[])?;
     let mut left = usize::try_from(query.limit).ok().filter(|limit| *limit > 0);
@@ -50,7 +50,7 @@ async fn list(context: &Context, query: ListQuery, found: &ListSink) -> Result<D
             return Ok(reported);
         }
         for (index, object) in parse_page(&call, &response)?.into_iter().enumerate() {
-            if left == Some(0) || !found.push(parse_list_item(&call, &query, index, object)?).await {
+            if left == Some(0) || !sink.push(parse_list_item(&call, &query, index, object)?).await {
                 return Ok(reported);
             }
             left = left.map(|left| left - 1);

@@ -198,14 +198,14 @@ mod tests {
 
     #[test]
     fn denial_hint_depends_on_request() {
-        let requested = package_hints(&[]).denial_hint("/p/bucket.ts", "write=/srv/a").unwrap();
+        let hint = package_hints(&[]).denial_hint("/p/bucket.ts", "write=/srv/a").unwrap();
         assert!(
-            requested.starts_with(
+            hint.starts_with(
                 "Package my-infra requests this permission for bucket.ts, but it is not granted.\n\nhint: grant"
             ),
-            "{requested}"
+            "{hint}"
         );
-        assert!(requested.contains(r#"{ allow = ["write=/srv/a"] }"#), "{requested}");
+        assert!(hint.contains(r#"{ allow = ["write=/srv/a"] }"#), "{hint}");
         let not_requested = package_hints(&[]).denial_hint("/p/zone.ts", "env=HOME").unwrap();
         assert!(not_requested.contains(r#"to add "env=HOME" to the `permissions` of zone.ts"#), "{not_requested}");
         let function = package_hints(&[]).for_functions().denial_hint("/p/zone.ts", "env=HOME").unwrap();

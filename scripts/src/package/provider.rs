@@ -167,7 +167,7 @@ impl<'p> TypedProviderBuilder<'p> {
         let description = &script.description;
         let is_resource = description.kind == Kind::Resource;
         let has_state = description.kind != Kind::Action;
-        let outline = ComponentSchemas {
+        let schemas = ComponentSchemas {
             file: &script.file,
             name,
             props: ("props", description.props.as_ref()),
@@ -175,21 +175,21 @@ impl<'p> TypedProviderBuilder<'p> {
             state: description.state.as_ref().filter(|_| has_state),
             sensitive_state: description.sensitive_state.as_ref().filter(|_| has_state),
         };
-        self.build_component(script, &outline)
+        self.build_component(script, &schemas)
     }
 
     fn build_component(
         &self,
         script: &PackageScript,
-        outline: &ComponentSchemas<'_>,
+        schemas: &ComponentSchemas<'_>,
     ) -> Result<Component, ProviderError> {
-        let layout = AttributeLayout::from_schemas(outline)?;
-        let (field, props) = outline.props;
+        let layout = AttributeLayout::from_schemas(schemas)?;
+        let (field, props) = schemas.props;
         let location = |field| SchemaLocation::new(&script.file, field);
         Ok(Component {
             script: self.build_script(script, &layout),
             props: build_validator(props, &layout.props, &location(field))?,
-            write_only: build_validator(outline.write_only, &layout.write_only, &location("writeOnlyProps"))?,
+            write_only: build_validator(schemas.write_only, &layout.write_only, &location("writeOnlyProps"))?,
             layout,
         })
     }
@@ -203,7 +203,7 @@ impl<'p> TypedProviderBuilder<'p> {
         let Some(list) = &script.description.list else { return Ok(None) };
         let name = name.to_list_name();
         let props = ("list", Some(list));
-        let outline = ComponentSchemas {
+        let schemas = ComponentSchemas {
             file: &script.file,
             name: &name,
             props,
@@ -211,7 +211,7 @@ impl<'p> TypedProviderBuilder<'p> {
             state: None,
             sensitive_state: None,
         };
-        let component = self.build_component(script, &outline)?;
+        let component = self.build_component(script, &schemas)?;
         let schema = self.build_schema(script, &component.layout, 0);
         Ok(Some(TypedList { component, schema, resource: Arc::clone(resource) }))
     }

@@ -153,6 +153,6 @@ pub(super) fn component_description(context: WriterContext<'_>, text: &str) -> S
 }
 
 pub(super) fn component_deprecation(context: WriterContext<'_>, block: &Block) -> Option<String> {
-    let reported = context.repairs.contains(Repair::Deprecations);
-    reported.then(|| context.format_deprecation(block.deprecation.as_deref())).flatten()
+    let has_repair = context.repairs.contains(Repair::Deprecations);
+    has_repair.then(|| context.format_deprecation(block.deprecation.as_deref())).flatten()
 }

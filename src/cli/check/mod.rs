@@ -66,7 +66,7 @@ async fn check(arguments: &CheckArgs, printer: &Arc<Printer>, runtime: &Runtime)
     settings.configure(&host, json!(permissions), printer).await?;
     let cleanup = host.with_call(local::call_context(printer, &interrupts.abort));
 
-    let mut findings = RunSummary::new(printer);
+    let mut summary = RunSummary::new(printer);
     let mut ready = Vec::new();
     let selected: Vec<_> = subjects.iter().filter(|subject| subject.is_selected).collect();
     for &subject in &selected {
@@ -80,7 +80,7 @@ async fn check(arguments: &CheckArgs, printer: &Arc<Printer>, runtime: &Runtime)
         };
         match validated.await {
             Ok(parents) => ready.push((subject, parents)),
-            Err(reason) => findings.fail(&subject.type_name, &reason),
+            Err(reason) => summary.fail(&subject.type_name, &reason),
         }
     }
     if !ready.is_empty() {
@@ -100,30 +100,30 @@ async fn check(arguments: &CheckArgs, printer: &Arc<Printer>, runtime: &Runtime)
         let prepared = async {
             for parent in required {
                 (!interrupts.stop.is_cancelled()).then_some(())?;
-                parents.create(parent, &host, &mut findings).await?;
+                parents.create(parent, &host, &mut summary).await?;
             }
             let examples: Vec<_> =
                 subject.examples.iter().map(|example| parents.resolve_refs(example, &host)).collect();
             let configurations = subject.validate_examples(&examples, &host, printer).await;
-            configurations.inspect_err(|reason| findings.fail(&subject.type_name, reason)).ok()
+            configurations.inspect_err(|reason| summary.fail(&subject.type_name, reason)).ok()
         };
         if let Some(configurations) = prepared.await {
-            let reporter = report::Reporter::new(subject, &resource, &mut findings);
+            let reporter = report::Reporter::new(subject, &resource, &mut summary);
             let mut lifecycle = LifecycleRunner::new(&resource, reporter, &interrupts.stop);
             lifecycle.run(&configurations, !arguments.skip_import).await;
             leftovers.extend(lifecycle.clean_up(&resource_cleanup).await);
         }
-        leftovers.extend(parents.clean_up(&cleanup, &mut findings).await);
+        leftovers.extend(parents.clean_up(&cleanup, &mut summary).await);
     }
     if interrupts.stop.is_cancelled() {
-        findings.fail("interrupted", "the check was interrupted");
+        summary.fail("interrupted", "the check was interrupted");
     }
     if !leftovers.is_empty() {
         printer.blank_line();
-        findings.fail("cleanup", "these objects may still exist; delete them manually:");
+        summary.fail("cleanup", "these objects may still exist; delete them manually:");
         leftovers.iter().for_each(|object| printer.note(object));
     }
-    Ok(findings.print_summary(&format!("{} of {} resources passed", ready.len(), selected.len())))
+    Ok(summary.print_summary(&format!("{} of {} resources passed", ready.len(), selected.len())))
 }
 
 /// Fails early if the scripts request permissions and the command line grants none.

@@ -71,13 +71,13 @@ impl<'s> ParentResources<'s> {
         &mut self,
         parent: &'s CheckTarget,
         host: &Host,
-        findings: &mut RunSummary<'_>,
+        summary: &mut RunSummary<'_>,
     ) -> Option<()> {
         let example = self.resolve_refs(parent.examples.first()?, host);
-        let configurations = parent.validate_examples(&[example], host, findings.printer).await;
-        let config = configurations.inspect_err(|reason| findings.fail(&parent.type_name, reason)).ok()?.pop()?;
+        let configurations = parent.validate_examples(&[example], host, summary.printer).await;
+        let config = configurations.inspect_err(|reason| summary.fail(&parent.type_name, reason)).ok()?.pop()?;
         let resource = parent.resource_host(host).ok()?;
-        let mut reporter = Reporter::new(parent, &resource, findings);
+        let mut reporter = Reporter::new(parent, &resource, summary);
         let planned = resource.plan(&config, None).await;
         let plan = reporter.record_step("plan of a parent", &planned.report).then_some(planned.value)??;
         let applied = resource.apply(&plan, &config).await;
@@ -111,11 +111,11 @@ impl<'s> ParentResources<'s> {
     }
 
     /// Destroys the parents, children first. Returns the objects that may remain.
-    pub(super) async fn clean_up(self, host: &Host, findings: &mut RunSummary<'_>) -> Vec<String> {
+    pub(super) async fn clean_up(self, host: &Host, summary: &mut RunSummary<'_>) -> Vec<String> {
         let mut remaining = Vec::new();
         for (parent, state) in self.0.into_iter().rev() {
             let Ok(resource) = parent.resource_host(host) else { continue };
-            let mut reporter = Reporter::new(parent, &resource, findings);
+            let mut reporter = Reporter::new(parent, &resource, summary);
             if reporter.record_step("destroy of a parent", &resource.destroy(&state).await.report) {
                 reporter.report_success(&format!("destroy parent: {}", reporter.describe_object(&state)));
             } else {

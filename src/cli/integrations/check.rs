@@ -58,12 +58,12 @@ pub(super) async fn run(arguments: &CheckArgs) -> Result<bool, CheckError> {
         Some(path) => EventSet::read(path)?,
         None => EventSet::samples(),
     };
-    let mut is_well = true;
+    let mut succeeded = true;
     for integration in chosen {
         print!("\n{}", display::format_integration(&integration));
-        is_well &= check_integration(integration, &events).await;
+        succeeded &= check_integration(integration, &events).await;
     }
-    Ok(is_well)
+    Ok(succeeded)
 }
 
 /// Locates the configuration file. As in a run, a discovered file is untrusted, but it can still be validated.
@@ -84,12 +84,13 @@ fn find_config(only_looks: bool) -> Result<PathBuf, CheckError> {
 }
 
 fn select_integrations(configuration: &Configuration, only: &[String]) -> Result<Vec<Arc<Integration>>, CheckError> {
-    let is_there = |name: &&String| configuration.integrations.iter().any(|one| *one.name == ***name);
+    let is_there = |name: &&String| configuration.integrations.iter().any(|integration| *integration.name == ***name);
     if let Some(name) = only.iter().find(|name| !is_there(name)) {
-        let known: Vec<&str> = configuration.integrations.iter().map(|one| &*one.name).collect();
+        let known: Vec<&str> = configuration.integrations.iter().map(|integration| &*integration.name).collect();
         return Err(CheckError::UnknownName { name: name.clone(), known: known.join(", ") });
     }
-    let is_chosen = |one: &&Arc<Integration>| only.is_empty() || only.iter().any(|name| **name == *one.name);
+    let is_chosen =
+        |integration: &&Arc<Integration>| only.is_empty() || only.iter().any(|name| **name == *integration.name);
     Ok(configuration.integrations.iter().filter(is_chosen).cloned().collect())
 }
 
@@ -101,7 +102,7 @@ async fn check_integration(integration: Arc<Integration>, events: &EventSet) -> 
     let launcher = Arc::new(ProcessLauncher::new(Watcher::shared()));
     let client =
         Client::new(Arc::clone(&integration), launcher, initialize_params(&integration, first), Limits::default(), log);
-    let is_well = match client.start().await {
+    let succeeded = match client.start().await {
         Ok(()) => send_events(&client, events).await,
         Err(failure) => {
             println!("  failed to start: {failure}");
@@ -110,7 +111,7 @@ async fn check_integration(integration: Arc<Integration>, events: &EventSet) -> 
     };
     client.take_remarks().iter().for_each(|warning| println!("  warning: {warning}"));
     client.shutdown(ShutdownReason::Complete).await;
-    is_well
+    succeeded
 }
 
 /// Sends the events to a running integration.
@@ -120,7 +121,7 @@ async fn send_events(client: &Client, events: &EventSet) -> bool {
         return false;
     }
     let integration = client.integration();
-    let (mut is_well, mut fit, mut requested) = (true, 0, 0);
+    let (mut succeeded, mut fit, mut event_count) = (true, 0, 0);
     for event in &events.all {
         let provider = event.summary.run.provider.as_ref();
         if provider.is_some_and(|provider| !integration.is_for(&provider.address)) {
@@ -133,11 +134,11 @@ async fn send_events(client: &Client, events: &EventSet) -> bool {
             Ok(true) => client.call(event.hook, &event.params).await,
             Err(failure) => Err(failure),
         };
-        requested += 1;
+        event_count += 1;
         match outcome {
             Ok(result) => print!("{}", display::format_result(event, &result)),
             Err(failure) => {
-                is_well = false;
+                succeeded = false;
                 print!("{}", display::format_row(event, &format!("error: {failure}")));
                 if failure.is_lasting() {
                     break;
@@ -145,10 +146,10 @@ async fn send_events(client: &Client, events: &EventSet) -> bool {
             }
         }
     }
-    if requested == 0 {
+    if event_count == 0 {
         println!("  initialized, but no hooks were called: {}", events.explain_no_events(integration, fit));
     }
-    is_well
+    succeeded
 }
 
 fn initialize_params(integration: &Integration, first: &HookEvent) -> Initialize {

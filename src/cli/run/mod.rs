@@ -109,7 +109,8 @@ async fn run_command(arguments: RunArgs) -> Result<u8, RunError> {
     let file = discovery::find_config(integrations.as_deref(), &words)?;
     let configuration = ConfigurationFile::read(&file)?;
     let dir = RunFolder::begin(&HostProcess::this_process()).map_err(RunError::Folder)?;
-    let enforces = configuration.configuration.integrations.iter().any(|one| one.fail_mode == FailMode::Hard);
+    let enforces =
+        configuration.configuration.integrations.iter().any(|integration| integration.fail_mode == FailMode::Hard);
     let rules = RunPolicy { file, enforces, allows_unchecked: allow_unchecked };
     let code = run_in_dir(&dir, configuration, &rules, &command, &words).await;
     dir.remove();
@@ -137,10 +138,10 @@ async fn run_in_dir(
         // Installed before any child starts, so that a signal never leaves one behind.
         let signals = SignalListener::new().map_err(|reason| RunError::Program { program: program.clone(), reason })?;
         let (program, pipe, interrupt) = (Path::new(program), pipe.as_ref(), &|| wrapper.interrupt());
-        let guard = CommandRunner { rules, run: dir, program, arguments, pipe, signals, interrupt };
+        let runner = CommandRunner { rules, run: dir, program, arguments, pipe, signals, interrupt };
         match Tool::detect(program) {
-            Some(tool) => guard.run_tool(tool).await,
-            None => guard.run_script().await,
+            Some(tool) => runner.run_tool(tool).await,
+            None => runner.run_script().await,
         }
     };
     let ended = ended.await;
@@ -148,8 +149,8 @@ async fn run_in_dir(
     Ok(final_exit_code(ended?, is_refused))
 }
 
-fn final_exit_code(ended: Termination, is_refused: bool) -> u8 {
-    let Termination::Code(code) = ended else { return ended.code() };
+fn final_exit_code(termination: Termination, is_refused: bool) -> u8 {
+    let Termination::Code(code) = termination else { return termination.code() };
     if is_refused && (code == 0 || code == EXIT_HAS_CHANGES) {
         print_line(&format!(
             "denobridge run: exiting with code 1 instead of {code} because an integration with fail_mode \"hard\" rejected the run \
@@ -178,7 +179,7 @@ mod tests {
 
     #[test]
     fn denial_overrides_only_successful_exit() {
-        for (ended, refused, expected) in [
+        for (termination, refused, expected) in [
             (Termination::Code(0), false, 0),
             (Termination::Code(0), true, 1),
             (Termination::Code(2), false, 2),
@@ -186,7 +187,7 @@ mod tests {
             (Termination::Code(3), true, 3),
             (Termination::Signal(15), true, 143),
         ] {
-            assert_eq!(final_exit_code(ended, refused), expected, "{ended:?} {refused}");
+            assert_eq!(final_exit_code(termination, refused), expected, "{termination:?} {refused}");
         }
     }
 }

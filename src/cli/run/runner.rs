@@ -92,13 +92,13 @@ impl CommandRunner<'_> {
     pub(super) async fn run_script(mut self) -> Result<Termination, RunError> {
         let mut command = self.original_command(None);
         shim::install(&mut command, self.run, self.rules).map_err(RunError::Folder)?;
-        let ended = self.run_final_step(command, self.pipe).await?;
-        if self.rules.enforces && ended == Termination::Code(0) && !shim::was_used(self.run) {
+        let termination = self.run_final_step(command, self.pipe).await?;
+        if self.rules.enforces && termination == Termination::Code(0) && !shim::was_used(self.run) {
             print_line(
                 "warning: no plan was checked, because the command did not start terraform, tofu or pulumi through PATH",
             );
         }
-        Ok(ended)
+        Ok(termination)
     }
 
     pub(super) fn arguments(&self) -> Vec<String> {
@@ -167,9 +167,9 @@ impl CommandRunner<'_> {
 
     /// Awaits `work`, unless a signal arrives first.
     pub(super) async fn run_until_signal<T>(&mut self, work: impl Future<Output = T>) -> Result<T, EarlyExit> {
-        self.signals.run_until_signal(work).await.map_err(|ended| {
+        self.signals.run_until_signal(work).await.map_err(|termination| {
             (self.interrupt)();
-            EarlyExit::Terminated(ended)
+            EarlyExit::Terminated(termination)
         })
     }
 

@@ -38,21 +38,21 @@ const PLAN_FLAGS: [&str; 3] = ["detailed-exitcode", "generate-config-out", "out"
 
 const REMOTE_REASON: &str = "the backend may run it remotely, and did not return a plan file";
 
-pub(super) async fn run(guard: &mut CommandRunner<'_>) -> Result<Termination, EarlyExit> {
-    let Some(line) = CommandLine::parse(&guard.arguments(), shim::original_env_var) else {
-        return guard.pass_through().await;
+pub(super) async fn run(runner: &mut CommandRunner<'_>) -> Result<Termination, EarlyExit> {
+    let Some(line) = CommandLine::parse(&runner.arguments(), shim::original_env_var) else {
+        return runner.pass_through().await;
     };
     let has_plan = line.operand.as_ref().is_some_and(|file| !file.is_empty());
     match line.subcommand.clone().as_str() {
-        "plan" if writes_plan_file(&line) => write_plan(guard, line).await,
-        "apply" | "destroy" if has_plan => apply_saved_plan(guard, line).await,
-        _ if !guard.rules.enforces => guard.pass_through().await,
-        "apply" | "destroy" if guard.rules.allows_unchecked && has_remote_backend(&line) => {
-            guard.reject_unchecked("the backend may run it remotely").await
+        "plan" if writes_plan_file(&line) => write_plan(runner, line).await,
+        "apply" | "destroy" if has_plan => apply_saved_plan(runner, line).await,
+        _ if !runner.rules.enforces => runner.pass_through().await,
+        "apply" | "destroy" if runner.rules.allows_unchecked && has_remote_backend(&line) => {
+            runner.reject_unchecked("the backend may run it remotely").await
         }
-        "apply" | "destroy" => plan_and_apply(guard, line).await,
-        "test" => guard.reject_unchecked("`test` applies plans that it does not save").await,
-        _ => guard.pass_through().await,
+        "apply" | "destroy" => plan_and_apply(runner, line).await,
+        "test" => runner.reject_unchecked("`test` applies plans that it does not save").await,
+        _ => runner.pass_through().await,
     }
 }
 
@@ -77,7 +77,7 @@ fn has_remote_backend(line: &CommandLine) -> bool {
 /// Copies the variable files that can be read only once, such as `<(sops -d FILE)`, because several commands read them.
 /// Returns whether it changed a flag.
 async fn copy_piped_var_files(
-    guard: &mut CommandRunner<'_>,
+    runner: &mut CommandRunner<'_>,
     session: &Session,
     line: &mut CommandLine,
 ) -> Result<bool, EarlyExit> {
@@ -92,7 +92,7 @@ async fn copy_piped_var_files(
         flag.value = Some(copy.display().to_string());
         let (sender, copied) = tokio::sync::oneshot::channel();
         std::thread::spawn(move || sender.send(std::fs::read(source).and_then(|text| std::fs::write(copy, text))));
-        let copied = guard.run_until_signal(copied).await?.unwrap_or_else(|error| Err(io::Error::other(error)));
+        let copied = runner.run_until_signal(copied).await?.unwrap_or_else(|error| Err(io::Error::other(error)));
         copied.map_err(|error| fail_with(&format!("failed to copy a variable file: {error}")))?;
         has_changed = true;
     }
@@ -101,41 +101,41 @@ async fn copy_piped_var_files(
 
 /// The user's command, for one that writes or applies a plan file.
 async fn plan_file_command(
-    guard: &mut CommandRunner<'_>,
+    runner: &mut CommandRunner<'_>,
     session: &Session,
     mut line: CommandLine,
 ) -> Result<Command, EarlyExit> {
-    if !copy_piped_var_files(guard, session, &mut line).await? {
-        return Ok(guard.original_command(Some(session)));
+    if !copy_piped_var_files(runner, session, &mut line).await? {
+        return Ok(runner.original_command(Some(session)));
     }
-    let mut command = build_subcommand(guard, session, &line, &line.subcommand, |_| true);
+    let mut command = build_subcommand(runner, session, &line, &line.subcommand, |_| true);
     command.args(line.operand);
     Ok(command)
 }
 
-async fn write_plan(guard: &mut CommandRunner<'_>, line: CommandLine) -> Result<Termination, EarlyExit> {
-    let mut session = guard.start_session().await?;
-    let command = plan_file_command(guard, &session, line).await?;
+async fn write_plan(runner: &mut CommandRunner<'_>, line: CommandLine) -> Result<Termination, EarlyExit> {
+    let mut session = runner.start_session().await?;
+    let command = plan_file_command(runner, &session, line).await?;
     let subject = CheckSubject::PlanFile(Invocation::from(&command));
-    let ended = guard.run_final_step(command, guard.pipe).await?;
-    if matches!(ended, Termination::Code(0 | EXIT_HAS_CHANGES))
-        && !guard.check_plan(&mut session, &subject).await?.is_accepted
+    let termination = runner.run_final_step(command, runner.pipe).await?;
+    if matches!(termination, Termination::Code(0 | EXIT_HAS_CHANGES))
+        && !runner.check_plan(&mut session, &subject).await?.is_accepted
     {
-        return Ok(Termination::Code(super::final_exit_code(ended, true)));
+        return Ok(Termination::Code(super::final_exit_code(termination, true)));
     }
-    Ok(ended)
+    Ok(termination)
 }
 
-async fn apply_saved_plan(guard: &mut CommandRunner<'_>, line: CommandLine) -> Result<Termination, EarlyExit> {
-    let mut session = guard.start_session().await?;
-    let command = plan_file_command(guard, &session, line).await?;
-    guard.enforce_plan(&mut session, &CheckSubject::PlanFile(Invocation::from(&command))).await?;
-    Ok(guard.run_final_step(command, guard.pipe).await?)
+async fn apply_saved_plan(runner: &mut CommandRunner<'_>, line: CommandLine) -> Result<Termination, EarlyExit> {
+    let mut session = runner.start_session().await?;
+    let command = plan_file_command(runner, &session, line).await?;
+    runner.enforce_plan(&mut session, &CheckSubject::PlanFile(Invocation::from(&command))).await?;
+    Ok(runner.run_final_step(command, runner.pipe).await?)
 }
 
-async fn plan_and_apply(guard: &mut CommandRunner<'_>, mut line: CommandLine) -> Result<Termination, EarlyExit> {
-    let mut session = guard.start_session().await?;
-    copy_piped_var_files(guard, &session, &mut line).await?;
+async fn plan_and_apply(runner: &mut CommandRunner<'_>, mut line: CommandLine) -> Result<Termination, EarlyExit> {
+    let mut session = runner.start_session().await?;
+    copy_piped_var_files(runner, &session, &mut line).await?;
     let line = &line;
     if let Some(flag) = line.flags.iter().find(|flag| PLAN_FLAGS.contains(&flag.name.as_str())) {
         return Err(fail_with(&format!("`{}` has no flag -{}", line.subcommand, flag.name)));
@@ -147,51 +147,51 @@ async fn plan_and_apply(guard: &mut CommandRunner<'_>, mut line: CommandLine) ->
     let is_destroy = line.subcommand == "destroy";
     let file = session.dir.path().join("tfplan");
 
-    let mut plan = build_subcommand(guard, &session, line, "plan", |flag| !APPLY_FLAGS.contains(&flag.name.as_str()));
+    let mut plan = build_subcommand(runner, &session, line, "plan", |flag| !APPLY_FLAGS.contains(&flag.name.as_str()));
     plan.args(is_destroy.then_some("-destroy")).args(["-detailed-exitcode", "-out"]).arg(&file);
     // This omits the advice on how to apply the file.
     plan.env("TF_IN_AUTOMATION", "1");
-    let has_changes = match guard.run_step(plan, guard.pipe).await? {
+    let has_changes = match runner.run_step(plan, runner.pipe).await? {
         Termination::Code(0) => false,
         Termination::Code(EXIT_HAS_CHANGES) => true,
         _ if has_remote_backend(line) => return Err(RunError::Unchecked(REMOTE_REASON.to_owned()).into()),
         failure => return Ok(failure),
     };
 
-    let apply = |guard: &CommandRunner<'_>, session: &Session, has_variables: bool| {
+    let apply = |runner: &CommandRunner<'_>, session: &Session, has_variables: bool| {
         let is_kept = |flag: &Flag| {
             APPLY_FLAGS.iter().chain(&SHARED_FLAGS).any(|name| *name == flag.name)
                 || (has_variables && flag.is_variable())
         };
-        let mut apply = build_subcommand(guard, session, line, "apply", is_kept);
+        let mut apply = build_subcommand(runner, session, line, "apply", is_kept);
         apply.arg(&file);
         apply
     };
-    let subject = CheckSubject::PlanFile(Invocation::from(&apply(guard, &session, true)));
-    let decision = guard.enforce_plan(&mut session, &subject).await?;
+    let subject = CheckSubject::PlanFile(Invocation::from(&apply(runner, &session, true)));
+    let decision = runner.enforce_plan(&mut session, &subject).await?;
     if has_changes && !is_approved {
-        confirm(guard, line).await?;
+        confirm(runner, line).await?;
     }
 
     // A terminal stays connected, because Terraform adapts its output to it.
-    let edits_text = is_destroy && guard.pipe.is_none() && !io::stdout().is_terminal();
+    let edits_text = is_destroy && runner.pipe.is_none() && !io::stdout().is_terminal();
     let own_pipe = if edits_text { Pipe::new().map_err(RunError::Pipe)? } else { None };
-    let pipe = guard.pipe.or(own_pipe.as_ref());
+    let pipe = runner.pipe.or(own_pipe.as_ref());
     if let Some(pipe) = pipe {
         pipe.set_line_filter(Box::new(move |line| rewrite_apply_line(line, is_json, is_destroy)));
     }
-    Ok(guard.run_final_step(apply(guard, &session, decision.needs_variables), pipe).await?)
+    Ok(runner.run_final_step(apply(runner, &session, decision.needs_variables), pipe).await?)
 }
 
 /// A subcommand with the user's flags that `is_kept` selects.
 fn build_subcommand(
-    guard: &CommandRunner<'_>,
+    runner: &CommandRunner<'_>,
     session: &Session,
     line: &CommandLine,
     subcommand: &str,
     is_kept: impl Fn(&Flag) -> bool,
 ) -> Command {
-    let mut command = guard.command(Some(session));
+    let mut command = runner.command(Some(session));
     command.args(line.chdir.iter().map(|dir| format!("-chdir={dir}"))).arg(subcommand);
     command.args(line.flags.iter().filter(|flag| is_kept(flag)).map(Flag::to_argument));
     // `line` already has the flags that apply to the user's subcommand.
@@ -215,7 +215,7 @@ fn rewrite_apply_line(line: &str, is_json: bool, is_destroy: bool) -> Option<Str
     }
 }
 
-async fn confirm(guard: &mut CommandRunner<'_>, line: &CommandLine) -> Result<(), EarlyExit> {
+async fn confirm(runner: &mut CommandRunner<'_>, line: &CommandLine) -> Result<(), EarlyExit> {
     let (question, name) = match line.subcommand == "destroy" || line.is_set("destroy") {
         true => ("Do you really want to destroy all resources?", "Destroy"),
         false => ("Do you want to perform these actions?", "Apply"),
@@ -230,7 +230,7 @@ async fn confirm(guard: &mut CommandRunner<'_>, line: &CommandLine) -> Result<()
         let _ = print("\n");
         fail_with("failed to ask for approval: interrupted")
     };
-    match guard.run_until_signal(response).await.map_err(interrupted)? {
+    match runner.run_until_signal(response).await.map_err(interrupted)? {
         Ok(Ok(response)) if response.trim() == "yes" => print("\n").map_err(|error| RunError::Pipe(error).into()),
         Ok(Err(error)) => Err(fail_with(&format!("failed to ask for approval: {error}\nhint: pass -auto-approve"))),
         _ => {

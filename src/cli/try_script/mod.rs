@@ -125,9 +125,9 @@ async fn run_target(run: &TryContext<'_>, target: &ScriptTarget) -> Result<bool,
     let name = instance_name(&redact_urls(&arguments.script));
     let cleanup = target.host.with_call(local::call_context(printer, &run.interrupts.abort));
     if target.kind != ScriptKind::Resource {
-        let mut findings = RunSummary::new(printer);
-        stateless::run(target, &cleanup, &mut findings, &name).await?;
-        return Ok(findings.print_summary("all steps passed"));
+        let mut summary = RunSummary::new(printer);
+        stateless::run(target, &cleanup, &mut summary, &name).await?;
+        return Ok(summary.print_summary("all steps passed"));
     }
     let mut session = ResourceSession::new(target.host.resource(&target.type_name, &name)?, printer, target.is_typed);
     if let Some(path) = &arguments.state {

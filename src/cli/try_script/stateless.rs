@@ -20,17 +20,17 @@ const LIST_LIMIT: i64 = 100;
 pub(super) async fn run(
     target: &ScriptTarget,
     cleanup: &Host,
-    findings: &mut RunSummary<'_>,
+    summary: &mut RunSummary<'_>,
     name: &str,
 ) -> Result<(), Diagnostic> {
     let nothing = Value::object::<&str>([]);
     let written = target.configurations.first().unwrap_or(&nothing);
     match target.kind {
-        ScriptKind::Datasource => read_data_source(target, findings, name, written).await,
-        ScriptKind::Ephemeral => run_ephemeral(target, cleanup, findings, name, written).await,
-        ScriptKind::Action => invoke_action(target, findings, name, written).await,
-        ScriptKind::List => list_resources(target, findings, name, written).await,
-        ScriptKind::Function => call_function(target, findings).await,
+        ScriptKind::Datasource => read_data_source(target, summary, name, written).await,
+        ScriptKind::Ephemeral => run_ephemeral(target, cleanup, summary, name, written).await,
+        ScriptKind::Action => invoke_action(target, summary, name, written).await,
+        ScriptKind::List => list_resources(target, summary, name, written).await,
+        ScriptKind::Function => call_function(target, summary).await,
         // Resources run through their lifecycle instead.
         ScriptKind::Resource => Ok(()),
     }
@@ -52,16 +52,16 @@ macro_rules! configured {
 
 async fn read_data_source(
     target: &ScriptTarget,
-    findings: &mut RunSummary<'_>,
+    summary: &mut RunSummary<'_>,
     name: &str,
     written: &Value,
 ) -> Result<(), Diagnostic> {
     let source = target.host.data_source(&target.type_name, name)?;
-    let config = configured!(source, findings, written);
-    findings.printer.heading("read");
-    if let Some(Some(state)) = findings.record_outcome("read", source.read(&config).await) {
-        findings.printer.success("read");
-        findings.printer.print_computed(&source.marked(&config), &source.marked(&state));
+    let config = configured!(source, summary, written);
+    summary.printer.heading("read");
+    if let Some(Some(state)) = summary.record_outcome("read", source.read(&config).await) {
+        summary.printer.success("read");
+        summary.printer.print_computed(&source.marked(&config), &source.marked(&state));
     }
     Ok(())
 }
@@ -69,81 +69,81 @@ async fn read_data_source(
 async fn run_ephemeral(
     target: &ScriptTarget,
     cleanup: &Host,
-    findings: &mut RunSummary<'_>,
+    summary: &mut RunSummary<'_>,
     name: &str,
     written: &Value,
 ) -> Result<(), Diagnostic> {
     let resource = target.host.ephemeral_resource(&target.type_name, name)?;
-    let config = configured!(resource, findings, written);
-    findings.printer.heading("open");
-    let Some(Some(mut open)) = findings.record_outcome("open", resource.open(&config).await) else { return Ok(()) };
-    findings.printer.success("opened");
-    findings.printer.print_computed(&resource.marked(&config), &resource.marked(&open.value));
+    let config = configured!(resource, summary, written);
+    summary.printer.heading("open");
+    let Some(Some(mut open)) = summary.record_outcome("open", resource.open(&config).await) else { return Ok(()) };
+    summary.printer.success("opened");
+    summary.printer.print_computed(&resource.marked(&config), &resource.marked(&open.value));
     if open.renew_at.is_some() {
-        findings.printer.heading("renew (without waiting for the renewal time)");
+        summary.printer.heading("renew (without waiting for the renewal time)");
         let step = resource.renew(open).await;
-        if findings.record_step("renew", &step.report) {
-            findings.printer.success("renewed");
+        if summary.record_step("renew", &step.report) {
+            summary.printer.success("renewed");
         }
         open = step.value;
     }
-    findings.printer.heading("close");
+    summary.printer.heading("close");
     let resource = cleanup.ephemeral_resource(&target.type_name, name)?;
-    if findings.record_outcome("close", resource.close(open).await).is_some() {
-        findings.printer.success("closed");
+    if summary.record_outcome("close", resource.close(open).await).is_some() {
+        summary.printer.success("closed");
     }
     Ok(())
 }
 
 async fn invoke_action(
     target: &ScriptTarget,
-    findings: &mut RunSummary<'_>,
+    summary: &mut RunSummary<'_>,
     name: &str,
     written: &Value,
 ) -> Result<(), Diagnostic> {
     let action = target.host.action(&target.type_name, name)?;
-    let config = configured!(action, findings, written);
-    findings.printer.heading("invoke");
-    if findings.record_outcome("invoke", action.invoke(&config).await).is_some() {
-        findings.printer.success("done");
+    let config = configured!(action, summary, written);
+    summary.printer.heading("invoke");
+    if summary.record_outcome("invoke", action.invoke(&config).await).is_some() {
+        summary.printer.success("done");
     }
     Ok(())
 }
 
 async fn list_resources(
     target: &ScriptTarget,
-    findings: &mut RunSummary<'_>,
+    summary: &mut RunSummary<'_>,
     name: &str,
     written: &Value,
 ) -> Result<(), Diagnostic> {
     let list = target.host.list_resource(&target.type_name, name)?;
     let resource = target.host.resource(&target.type_name, name)?;
-    let config = configured!(list, findings, written);
-    findings.printer.heading("list");
+    let config = configured!(list, summary, written);
+    summary.printer.heading("list");
     let step = list.list(&config, true, LIST_LIMIT).await;
     for ListedObject { identity, display_name, object } in &step.value {
-        findings.printer.note(&format!("{display_name}: {}", display::format_value(identity)));
+        summary.printer.note(&format!("{display_name}: {}", display::format_value(identity)));
         let Some(object) = object else { continue };
         if target.is_typed {
-            findings.printer.note(&format!("  {}", display::format_value(&resource.marked(object))));
+            summary.printer.note(&format!("  {}", display::format_value(&resource.marked(object))));
         } else {
             let state =
                 |name: &str| resource.marked(object).attribute(name).map(display::format_value).unwrap_or_default();
-            findings.printer.note(&format!("  props = {}, state = {}", state("props"), state("state")));
+            summary.printer.note(&format!("  props = {}, state = {}", state("props"), state("state")));
         }
     }
-    if findings.record_step("list", &step.report) {
-        findings.printer.success(&format!("found {}", step.value.len()));
+    if summary.record_step("list", &step.report) {
+        summary.printer.success(&format!("found {}", step.value.len()));
     }
     Ok(())
 }
 
-async fn call_function(target: &ScriptTarget, findings: &mut RunSummary<'_>) -> Result<(), Diagnostic> {
+async fn call_function(target: &ScriptTarget, summary: &mut RunSummary<'_>) -> Result<(), Diagnostic> {
     let function = target.host.function(&target.type_name)?;
-    findings.printer.heading("call");
-    if let Some(result) = findings.record_outcome("call", function.call(&target.call).await) {
+    summary.printer.heading("call");
+    if let Some(result) = summary.record_outcome("call", function.call(&target.call).await) {
         let result = result.unwrap_or_else(|| Value::null(Type::Dynamic));
-        findings.printer.success(&format!("returned {}", display::format_value(&result)));
+        summary.printer.success(&format!("returned {}", display::format_value(&result)));
     }
     Ok(())
 }

@@ -256,7 +256,7 @@ fn spawn_error(options: &LaunchOptions, reason: io::Error) -> LaunchError {
 
 fn build_command(options: &LaunchOptions, client_certificate: &str) -> Command {
     let is_set = |name: &str| std::env::var_os(name).is_some_and(|level| !level.is_empty());
-    let (reported, standard_error) = match options.listener {
+    let (announced, standard_error) = match options.listener {
         Listener::Us => (log_level::log_env_vars(&options.program, &*options.log, is_set), Stdio::piped()),
         Listener::Host => (Vec::new(), Stdio::inherit()),
     };
@@ -272,7 +272,7 @@ fn build_command(options: &LaunchOptions, client_certificate: &str) -> Command {
         .env_remove("PLUGIN_UNIX_SOCKET_DIR")
         .env_remove("PLUGIN_UNIX_SOCKET_GROUP")
         .env_remove("PLUGIN_MULTIPLEX_GRPC")
-        .envs(reported)
+        .envs(announced)
         .envs(options.environment.iter().map(|(name, value)| (name, value)))
         .stdin(Stdio::null())
         .stdout(Stdio::piped())

@@ -61,12 +61,12 @@ impl ProxiedCall {
         Self { request: Mutex::new(Some(request)), response: Mutex::new(None) }
     }
 
-    /// Forwards the request and waits for a unary response. `reported` counts its diagnostics.
+    /// Forwards the request and waits for a unary response. `count_diagnostics` counts its diagnostics.
     pub(super) async fn forward_unary<R: Message + Default>(
         &self,
         provider: &UpstreamProvider,
         procedure: &'static str,
-        reported: impl FnOnce(&R) -> usize,
+        count_diagnostics: impl FnOnce(&R) -> usize,
     ) -> Result<R, CallError> {
         let (head, body) = self.forward(provider, procedure).await?.into_parts();
         let received = match body::read_unary(&head.headers, body).await {
@@ -79,7 +79,7 @@ impl ProxiedCall {
             Some(Err(status)) => Err(status.message().to_owned()),
             None => Err("the response is empty".to_owned()),
         };
-        let count = decoded.as_ref().map_or(0, reported);
+        let count = decoded.as_ref().map_or(0, count_diagnostics);
         *self.response.lock() = Some(UpstreamResponse::Unary { head, received, diagnostics: count });
         if status.code() != Code::Ok {
             return Err(provider.client().status_to_error(procedure, status).await);
@@ -285,8 +285,8 @@ fn strip_content_length(mut head: response::Parts) -> response::Parts {
 }
 
 /// The diagnostics that the layers added.
-fn added_diagnostics(diagnostics: Diagnostics, reported: usize) -> Diagnostics {
-    diagnostics.into_iter().skip(reported).collect()
+fn added_diagnostics(diagnostics: Diagnostics, original_count: usize) -> Diagnostics {
+    diagnostics.into_iter().skip(original_count).collect()
 }
 
 fn diagnostic_count(event: &InvokeActionEvent) -> usize {

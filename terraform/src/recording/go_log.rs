@@ -57,7 +57,7 @@ fn rpc_name(name: &str) -> &str {
     if number.is_some_and(|number| !number.is_empty() && number.bytes().all(|byte| byte.is_ascii_digit())) {
         return "GetProviderSchema";
     }
-    RPC_BY_CALLER.iter().find(|(requested, _)| *requested == function).map_or(function, |(_, procedure)| procedure)
+    RPC_BY_CALLER.iter().find(|(caller, _)| *caller == function).map_or(function, |(_, procedure)| procedure)
 }
 
 /// Parses a log.

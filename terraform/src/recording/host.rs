@@ -46,8 +46,8 @@ impl Host {
         if SERVER_HANDLED_RPCS.contains(&call.procedure.as_str()) {
             return Ok(None);
         }
-        let requested = self.send_request(call).await?;
-        Ok(Some(match (&call.answer, requested) {
+        let replayed = self.send_request(call).await?;
+        Ok(Some(match (&call.answer, replayed) {
             (RecordedResponse::Error(error), responses) => self.compare_error(call, error, responses)?,
             (_, Err(status)) => vec![unexpected_error(&status)],
             (RecordedResponse::Encoded(recorded), Ok(responses)) => {

@@ -123,7 +123,7 @@ impl Recording {
     ) {
         let PendingCall { start, procedure, name, subject, request, marked } = running;
         let secrets = RedactionContext { placeholders: self.recorder.placeholders(), marked: &marked };
-        let reported = |message: Option<&Vec<u8>>, is_request: bool| {
+        let recorded = |message: Option<&Vec<u8>>, is_request: bool| {
             let (Some(message), Some(known)) = (message, known) else { return messages::unreadable_placeholder() };
             let context =
                 MessageContext { schema: &known.response.schema, procedure, name: name.as_deref().unwrap_or_default() };
@@ -133,13 +133,13 @@ impl Recording {
             });
             json.unwrap_or_else(|error| json!({"$unreadable": error}))
         };
-        let request = reported(request.as_ref(), true);
+        let request = recorded(request.as_ref(), true);
         let is_stream = matches!(procedure, "ListResource" | "InvokeAction");
         let answer = match result {
             Ok(events) if is_stream => {
-                Ok(json!({"events": events.iter().map(|event| reported(event.as_ref(), false)).collect::<Vec<_>>()}))
+                Ok(json!({"events": events.iter().map(|event| recorded(event.as_ref(), false)).collect::<Vec<_>>()}))
             }
-            Ok(response) => Ok(reported(response.first().and_then(Option::as_ref), false)),
+            Ok(response) => Ok(recorded(response.first().and_then(Option::as_ref), false)),
             Err(error) => Err(error_to_json(error)),
         };
         let procedure = procedure.to_owned();

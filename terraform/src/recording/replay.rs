@@ -103,8 +103,8 @@ impl Layer for SchemaOverride {
 /// The server side of the connection. Unary responses are handled as streams of one message.
 async fn serve_recorded(tape: Arc<Tape>, request: http::Request<Body>) -> Result<http::Response<Body>, Infallible> {
     let procedure = request.uri().path().rsplit('/').next().unwrap_or_default().to_owned();
-    let response = service_fn(|requested: Request<Bytes>| {
-        let events = tape.respond(&procedure, requested.get_ref());
+    let response = service_fn(|incoming: Request<Bytes>| {
+        let events = tape.respond(&procedure, incoming.get_ref());
         let events = events.map(|events| {
             let events: BoxStream<'static, _> = Box::pin(stream::iter(events.into_iter().map(Ok)));
             Response::new(events)

@@ -177,8 +177,8 @@ impl Tape {
             }
             _ => {}
         }
-        let (encoded, requested) = (request, decode_request(&self.schema.schema, self.protocol, procedure, request));
-        let (resource, request) = requested.map_err(Status::invalid_argument)?;
+        let (encoded, decoded) = (request, decode_request(&self.schema.schema, self.protocol, procedure, request));
+        let (resource, request) = decoded.map_err(Status::invalid_argument)?;
         let result = self.find_call(procedure, resource.as_deref(), &request, encoded).map_err(|unknown| {
             let message = format!("no recorded response: {unknown}");
             self.state.lock().unknown.push(unknown);

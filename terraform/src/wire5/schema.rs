@@ -203,7 +203,7 @@ mod tests {
         let outer = pb6::schema::Block { block_types: vec![nested("inner", inner)], ..Default::default() };
         let root = pb6::schema::Block { block_types: vec![nested("outer", outer)], ..Default::default() };
         let narrowed = provider_schema(resource(root));
-        let reported: Vec<_> = narrowed
+        let messages: Vec<_> = narrowed
             .diagnostics
             .iter()
             .map(|diagnostics| diagnostics.detail.split(" is not supported").next().unwrap())
@@ -212,7 +212,7 @@ mod tests {
             "The computed block \"outer.inner\" in the resource type \"tiny_note\"",
             "The nested attribute \"outer.inner.rules\" in the resource type \"tiny_note\"",
         ];
-        assert_eq!(reported, expected);
+        assert_eq!(messages, expected);
         assert!(
             narrowed.diagnostics.iter().all(|diagnostics| diagnostics.severity() == pb6::diagnostic::Severity::Error)
         );

@@ -125,9 +125,9 @@ impl Package {
         let mut generate = workspace.command(workspace.tools.get(crate::tools::Tool::Pulumi)?)?;
         generate.args(["package", "gen-sdk"]).arg(&self.source.file).args(["--language", language.name(), "--local"]);
         generate.arg("--out").arg(workspace.path("sdks").join(&self.name)).args(self.source.arguments());
-        let ended = process::capture(generate.stderr(std::process::Stdio::piped()))?;
-        if !ended.status.success() {
-            self.refused.push((language, ended.format_report()));
+        let output = process::capture(generate.stderr(std::process::Stdio::piped()))?;
+        if !output.status.success() {
+            self.refused.push((language, output.format_report()));
         } else if !self.sdk_dir(workspace, language).is_dir() {
             bail!("gen-sdk succeeded but wrote no SDK of {} for {}", self.name, language.name());
         }

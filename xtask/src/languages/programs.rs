@@ -73,10 +73,10 @@ fn install_for_python(workspace: &Workspace<'_>, package: &Package) -> Result<()
     let sdk = package.sdk_dir(workspace, Language::Python);
     let project = std::fs::read_to_string(sdk.join("pyproject.toml")).context("the Python SDK has no project file")?;
     let project: toml::Table = project.parse().context("invalid project file in the Python SDK")?;
-    let reported = |key: &str| {
+    let setting = |key: &str| {
         project["project"][key].as_str().map(str::to_owned).context("the project file is missing a required field")
     };
-    let (name, version) = (reported("name")?, reported("version")?);
+    let (name, version) = (setting("name")?, setting("version")?);
     let metadata = sdk.join(format!("{name}-{version}.dist-info"));
     std::fs::create_dir_all(&metadata).context("failed to install an SDK")?;
     let text = format!("Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n");
@@ -98,12 +98,12 @@ fn run_program(workspace: &Workspace<'_>, name: &str, language: Language, option
     let mut run = program_command(workspace, name, language)?;
     run.env("PULUMI_BACKEND_URL", format!("file://{}", sandbox.join("state").display()));
     run.current_dir(&sandbox).stderr(Stdio::piped());
-    let ended = process::capture(&mut run)?;
-    let printed = ended.stdout.clone();
+    let output = process::capture(&mut run)?;
+    let printed = output.stdout.clone();
     let expected_file = workspace.project.path(PROGRAMS_DIR).join(format!("{name}.expected.txt"));
     let expected = std::fs::read_to_string(&expected_file).context("failed to read the expected output")?;
-    if !ended.status.success() {
-        bail!("{}", ended.format_report());
+    if !output.status.success() {
+        bail!("{}", output.format_report());
     }
     if options.update && language == Language::Nodejs {
         return std::fs::write(&expected_file, printed).context("failed to write the expected output");

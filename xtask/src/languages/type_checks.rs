@@ -58,8 +58,8 @@ pub(super) fn check_typescript(workspace: &Workspace<'_>, dir: &Path) -> Result<
         std::fs::write(unmarked.join(&name), text.replace(TYPESCRIPT_MARKER, "// "))
             .context("failed to write a program")?;
     }
-    let ended = run_tsc(workspace, &unmarked)?;
-    let messages = parse_tsc_errors(&unmarked, &ended.stdout);
+    let output = run_tsc(workspace, &unmarked)?;
+    let messages = parse_tsc_errors(&unmarked, &output.stdout);
     refusals
         .iter()
         .try_for_each(|refusal| refusal.ensure_reported(&messages, &format!("{}:{}", refusal.file, refusal.line)))
@@ -138,17 +138,10 @@ impl ExpectedError {
     /// Checks that an error at the marked line contains the name.
     fn ensure_reported(&self, messages: &[(String, String)], location: &str) -> Result<()> {
         let mut there = messages.iter().filter(|(at, _)| at == location).map(|(_, message)| message.as_str());
-        let reported: Vec<&str> = there.by_ref().collect();
-        ensure!(!reported.is_empty(), "{}:{}: expected an error", self.file, self.line);
-        let is_named = reported.iter().any(|message| message.contains(&self.name));
-        ensure!(
-            is_named,
-            "{}:{}: expected `{}` in the error: {}",
-            self.file,
-            self.line,
-            self.name,
-            reported.join("\n")
-        );
+        let lines: Vec<&str> = there.by_ref().collect();
+        ensure!(!lines.is_empty(), "{}:{}: expected an error", self.file, self.line);
+        let is_named = lines.iter().any(|message| message.contains(&self.name));
+        ensure!(is_named, "{}:{}: expected `{}` in the error: {}", self.file, self.line, self.name, lines.join("\n"));
         Ok(())
     }
 }
@@ -178,9 +171,9 @@ fn check_go_package(workspace: &Workspace<'_>, programs: &Path, module: &Path) -
         let text = std::fs::read_to_string(&file).context("failed to read a program")?;
         let Some(name) = text.lines().find_map(|line| line.strip_prefix(GO_MARKER)) else { continue };
         let tag = file.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-        let ended = run_go_vet(workspace, module, Some(&tag))?;
-        ensure!(!ended.status.success(), "{} compiled, but an error was expected", file.display());
-        let message = with_source_line(&ended.stderr, &file, &text);
+        let output = run_go_vet(workspace, module, Some(&tag))?;
+        ensure!(!output.status.success(), "{} compiled, but an error was expected", file.display());
+        let message = with_source_line(&output.stderr, &file, &text);
         ensure!(message.contains(name), "the error for {} does not mention `{name}`: {message}", file.display());
     }
     Ok(())

@@ -13,21 +13,21 @@ use crate::schema::{Block, NestedBlock, Nesting};
 /// refinements. Terraform skips this check for deletes and for responses with errors.
 #[must_use]
 pub fn apply_result(block: &Block, planned: &Value, actual: &Value) -> Vec<Violation> {
-    let mut found = CompatibilityChecker { rule: Rule::AppliedAsPlanned, collector: ViolationCollector::default() };
-    found.check_block(block, planned, actual);
-    found.collector.violations
+    let mut checker = CompatibilityChecker { rule: Rule::AppliedAsPlanned, collector: ViolationCollector::default() };
+    checker.check_block(block, planned, actual);
+    checker.collector.violations
 }
 
 /// Checks the apply-time plan against the original. The action must match, except that an update may become a no-op.
 /// Known values must not change, and unknown values may become known.
 #[must_use]
 pub fn final_plan(block: &Block, first: (Action, &Value), last: (Action, &Value)) -> Vec<Violation> {
-    let mut found = CompatibilityChecker { rule: Rule::FinalPlan, collector: ViolationCollector::default() };
+    let mut checker = CompatibilityChecker { rule: Rule::FinalPlan, collector: ViolationCollector::default() };
     if first.0 != last.0 && (first.0, last.0) != (Action::Update, Action::NoOp) {
-        found.add(format!("the planned action changed from {} to {}", first.0, last.0));
+        checker.add(format!("the planned action changed from {} to {}", first.0, last.0));
     }
-    found.check_block(block, first.1, last.1);
-    found.collector.violations
+    checker.check_block(block, first.1, last.1);
+    checker.collector.violations
 }
 
 struct CompatibilityChecker {
@@ -64,22 +64,22 @@ impl CompatibilityChecker {
         for attribute in &block.attributes {
             let part = |whole: &Value| get_field(whole, &attribute.name, || attribute.implied_type());
             let (planned, actual) = (part(planned), part(actual));
-            self.with_step(PathStep::Attribute(attribute.name.clone()), |found| {
+            self.with_step(PathStep::Attribute(attribute.name.clone()), |checker| {
                 let secret =
                     is_sensitive(attribute) || !planned.marks_deep().is_empty() || !actual.marks_deep().is_empty();
-                let violations = found.capture_violations(|found| found.check_value(&planned, &actual));
+                let violations = checker.capture_violations(|checker| checker.check_value(&planned, &actual));
                 match (violations.is_empty(), secret) {
                     (true, _) => {}
-                    (false, true) => found.add("inconsistent values for sensitive attribute"),
-                    (false, false) => found.collector.violations.extend(violations),
+                    (false, true) => checker.add("inconsistent values for sensitive attribute"),
+                    (false, false) => checker.collector.violations.extend(violations),
                 }
             });
         }
         for nested in &block.blocks {
             let part = |whole: &Value| get_field(whole, &nested.name, || nested.implied_type());
             let (planned, actual) = (part(planned), part(actual));
-            self.with_step(PathStep::Attribute(nested.name.clone()), |found| {
-                found.check_nested_block(nested, &planned, &actual)
+            self.with_step(PathStep::Attribute(nested.name.clone()), |checker| {
+                checker.check_nested_block(nested, &planned, &actual)
             });
         }
     }
@@ -122,7 +122,7 @@ impl CompatibilityChecker {
             _ => {
                 for (step, planned) in keyed_elements(planned) {
                     if let Some(actual) = actual.step(&step).cloned() {
-                        self.with_step(step, |found| found.check_block(&nested.block, planned, &actual));
+                        self.with_step(step, |checker| checker.check_block(&nested.block, planned, &actual));
                     }
                 }
             }
@@ -133,7 +133,7 @@ impl CompatibilityChecker {
     fn check_keyed_blocks(&mut self, nested: &NestedBlock, planned: &Value, actual: &Value) {
         for (step, planned) in keyed_elements(planned) {
             match actual.step(&step).cloned() {
-                Some(actual) => self.with_step(step, |found| found.check_block(&nested.block, planned, &actual)),
+                Some(actual) => self.with_step(step, |checker| checker.check_block(&nested.block, planned, &actual)),
                 None => self.add(format!("block key {} has vanished", format_step(&step))),
             }
         }
@@ -185,7 +185,7 @@ impl CompatibilityChecker {
     fn check_entries(&mut self, planned: &Value, actual: &Value) {
         for (step, planned) in keyed_elements(planned) {
             match actual.step(&step).cloned() {
-                Some(actual) => self.with_step(step, |found| found.check_value(planned, &actual)),
+                Some(actual) => self.with_step(step, |checker| checker.check_value(planned, &actual)),
                 None => self.add(format!("element {} has vanished", format_step(&step))),
             }
         }
@@ -230,9 +230,9 @@ impl CompatibilityChecker {
     fn is_compatible(&mut self, block: Option<&Block>, planned: &Value, actual: &Value) -> bool {
         #[cfg(test)]
         crate::planning::tests::sets::count_comparison();
-        let violations = self.capture_violations(|found| match block {
-            Some(block) => found.check_block(block, planned, actual),
-            None => found.check_value(planned, actual),
+        let violations = self.capture_violations(|checker| match block {
+            Some(block) => checker.check_block(block, planned, actual),
+            None => checker.check_value(planned, actual),
         });
         violations.is_empty()
     }

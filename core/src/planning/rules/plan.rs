@@ -17,9 +17,9 @@ const UNKNOWN_BLOCK_MESSAGE: &str =
 /// is semantically equal. Pass `config` as it was sent, after [`crate::planning::unset_computed_blocks`].
 #[must_use]
 pub fn plan_result(block: &Block, prior: &Value, config: &Value, planned: &Value) -> Vec<Violation> {
-    let mut found = ViolationCollector::default();
-    found.check_block(block, prior, config, planned);
-    found.violations
+    let mut collector = ViolationCollector::default();
+    collector.check_block(block, prior, config, planned);
+    collector.violations
 }
 
 impl ViolationCollector {
@@ -31,7 +31,9 @@ impl ViolationCollector {
         for nested in &block.blocks {
             let part = |whole: &Value| get_field(whole, &nested.name, || nested.implied_type());
             let (prior, config, planned) = (part(prior), part(config), part(planned));
-            self.with_attribute(&nested.name, |found| found.check_nested_block(nested, &prior, &config, &planned));
+            self.with_attribute(&nested.name, |collector| {
+                collector.check_nested_block(nested, &prior, &config, &planned)
+            });
         }
     }
 
@@ -50,7 +52,9 @@ impl ViolationCollector {
         for attribute in attributes {
             let part = |whole: &Value| get_field(whole, &attribute.name, || attribute.implied_type());
             let (prior, config, planned) = (part(prior), part(config), part(planned));
-            self.with_attribute(&attribute.name, |found| found.check_attribute(attribute, &prior, &config, &planned));
+            self.with_attribute(&attribute.name, |collector| {
+                collector.check_attribute(attribute, &prior, &config, &planned)
+            });
         }
     }
 
@@ -105,8 +109,8 @@ impl ViolationCollector {
                 if self.check_count(RULE, config, planned) {
                     for (step, planned) in keyed_elements(planned) {
                         let (prior, config) = (matching_element(prior, &step), matching_element(config, &step));
-                        self.with_step(step, |found| {
-                            found.check_attributes(&nested.attributes, &prior, &config, planned);
+                        self.with_step(step, |collector| {
+                            collector.check_attributes(&nested.attributes, &prior, &config, planned);
                         });
                     }
                 }
@@ -115,8 +119,8 @@ impl ViolationCollector {
                 if self.check_count(RULE, config, planned) && self.check_keys("map key", RULE, config, planned) {
                     for (step, planned) in keyed_elements(planned) {
                         let (prior, config) = (matching_element(prior, &step), matching_element(config, &step));
-                        self.with_step(step, |found| {
-                            found.check_attributes(&nested.attributes, &prior, &config, planned);
+                        self.with_step(step, |collector| {
+                            collector.check_attributes(&nested.attributes, &prior, &config, planned);
                         });
                     }
                 }
@@ -195,11 +199,11 @@ impl ViolationCollector {
         };
         for (step, planned) in keyed_elements(planned) {
             let counterparts = comparable.then(|| (matching_element(prior, &step), matching_element(config, &step)));
-            self.with_step(step, |found| {
+            self.with_step(step, |collector| {
                 if !planned.is_known() {
-                    found.add(RULE, UNKNOWN_BLOCK_MESSAGE);
+                    collector.add(RULE, UNKNOWN_BLOCK_MESSAGE);
                 } else if let Some((prior, config)) = counterparts {
-                    found.check_block(&nested.block, &prior, &config, planned);
+                    collector.check_block(&nested.block, &prior, &config, planned);
                 }
             });
         }

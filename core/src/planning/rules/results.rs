@@ -177,7 +177,7 @@ pub fn identity_kept(before: Option<&Value>, after: Option<&Value>) -> Vec<Viola
 /// Checks that a deferral was allowed, like Terraform's `deferring.UnexpectedProviderDeferralDiagnostic`.
 #[must_use]
 pub fn deferral(allowed: bool, deferred: Option<Deferred>) -> Vec<Violation> {
-    let mut found = ViolationCollector::default();
+    let mut collector = ViolationCollector::default();
     if let (false, Some(reason)) = (allowed, deferred) {
         let reason = match reason {
             Deferred::Unknown => "no reason given",
@@ -185,10 +185,10 @@ pub fn deferral(allowed: bool, deferred: Option<Deferred>) -> Vec<Violation> {
             Deferred::ProviderConfigUnknown => "the provider configuration is unknown",
             Deferred::AbsentPrerequisite => "a prerequisite does not exist yet",
         };
-        found.add(
+        collector.add(
             Rule::Deferral,
             format!("the provider deferred the operation ({reason}), but the client does not allow deferrals"),
         );
     }
-    found.violations
+    collector.violations
 }

@@ -10,9 +10,9 @@ use std::sync::Arc;
 use std::time::Instant;
 
 fn budget_fixture(budget: &Arc<ProcessBudget>) -> PoolFixture {
-    let mut bench = PoolFixture::new(Limits::default());
-    bench.pool = Pool::with_budget(bench.pool.shared.options.clone(), Arc::clone(budget));
-    bench
+    let mut fixture = PoolFixture::new(Limits::default());
+    fixture.pool = Pool::with_budget(fixture.pool.shared.options.clone(), Arc::clone(budget));
+    fixture
 }
 
 /// Specs that differ only in their permissions.
@@ -24,8 +24,8 @@ fn spec_variants<const N: usize>(spec: &ScriptSpec) -> [ScriptSpec; N] {
     })
 }
 
-fn count_debug_lines(bench: &PoolFixture, text: &str) -> usize {
-    bench.log.lines_at(LogLevel::Debug).iter().filter(|line| line.contains(text)).count()
+fn count_debug_lines(fixture: &PoolFixture, text: &str) -> usize {
+    fixture.log.lines_at(LogLevel::Debug).iter().filter(|line| line.contains(text)).count()
 }
 
 #[test]
@@ -43,16 +43,16 @@ fn reports_and_ignores_invalid_limit() {
 
 #[tokio::test]
 async fn evicts_least_recently_used_process() {
-    let bench = budget_fixture(&ProcessBudget::new(2));
-    let [hot, cold, new] = spec_variants(&bench.write_script(""));
-    let (hot_pid, cold_pid) = (query_pid(&bench, &hot).await, query_pid(&bench, &cold).await);
-    query_pid(&bench, &hot).await;
-    query_pid(&bench, &new).await;
-    assert_eq!(bench.pool.process_count(), 2);
-    bench.log.wait_for("exited").await;
-    assert_eq!(query_pid(&bench, &hot).await, hot_pid);
-    assert_ne!(query_pid(&bench, &cold).await, cold_pid);
-    bench.pool.shutdown().await;
+    let fixture = budget_fixture(&ProcessBudget::new(2));
+    let [hot, cold, new] = spec_variants(&fixture.write_script(""));
+    let (hot_pid, cold_pid) = (query_pid(&fixture, &hot).await, query_pid(&fixture, &cold).await);
+    query_pid(&fixture, &hot).await;
+    query_pid(&fixture, &new).await;
+    assert_eq!(fixture.pool.process_count(), 2);
+    fixture.log.wait_for("exited").await;
+    assert_eq!(query_pid(&fixture, &hot).await, hot_pid);
+    assert_ne!(query_pid(&fixture, &cold).await, cold_pid);
+    fixture.pool.shutdown().await;
 }
 
 #[tokio::test]
@@ -72,45 +72,45 @@ async fn counts_all_process_kinds() {
 
 #[tokio::test]
 async fn interdependent_calls_temporarily_exceed_limit() {
-    let bench = budget_fixture(&ProcessBudget::new(2));
-    let specs: [_; 3] = spec_variants(&barrier_script(&bench));
-    let calls = specs.iter().chain(&specs).map(|spec| call(&bench, spec, "meet", json!({ "count": 6 })));
+    let fixture = budget_fixture(&ProcessBudget::new(2));
+    let specs: [_; 3] = spec_variants(&barrier_script(&fixture));
+    let calls = specs.iter().chain(&specs).map(|spec| call(&fixture, spec, "meet", json!({ "count": 6 })));
     assert_eq!(count_distinct_pids(&join_all(calls).await), 6);
-    wait_until("the limit holds again", || bench.pool.process_count() == 2).await;
-    bench.pool.shutdown().await;
+    wait_until("the limit holds again", || fixture.pool.process_count() == 2).await;
+    fixture.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn pinned_script_is_exempt_from_limit() {
-    let bench = budget_fixture(&ProcessBudget::new(1));
-    let [pinned, one, two] = spec_variants(&bench.write_script(""));
-    let pin = bench.pool.pin(&pinned);
-    let first = query_pid(&bench, &pinned).await;
-    query_pid(&bench, &one).await;
-    query_pid(&bench, &two).await;
-    assert_eq!((query_pid(&bench, &pinned).await, bench.pool.process_count()), (first, 2));
+    let fixture = budget_fixture(&ProcessBudget::new(1));
+    let [pinned, one, two] = spec_variants(&fixture.write_script(""));
+    let pin = fixture.pool.pin(&pinned);
+    let first = query_pid(&fixture, &pinned).await;
+    query_pid(&fixture, &one).await;
+    query_pid(&fixture, &two).await;
+    assert_eq!((query_pid(&fixture, &pinned).await, fixture.pool.process_count()), (first, 2));
     drop(pin);
-    wait_until("the limit holds again", || bench.pool.process_count() == 1).await;
-    bench.pool.shutdown().await;
+    wait_until("the limit holds again", || fixture.pool.process_count() == 1).await;
+    fixture.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn aborted_starts_release_reservations() {
     let budget = ProcessBudget::new(1);
-    let bench = budget_fixture(&budget);
-    let [holder, spec] = spec_variants(&bench.write_raw_script("throw new Error(\"no\");"));
-    let reserved = budget.reserve(&bench.pool.entry(&holder).unwrap()).await;
+    let fixture = budget_fixture(&budget);
+    let [holder, spec] = spec_variants(&fixture.write_raw_script("throw new Error(\"no\");"));
+    let reserved = budget.reserve(&fixture.pool.entry(&holder).unwrap()).await;
     let (params, options) = (json!({}), CallOptions::default());
-    let (queued, ()) = tokio::join!(bench.pool.call(&spec, "pid", &params, &options), async {
+    let (queued, ()) = tokio::join!(fixture.pool.call(&spec, "pid", &params, &options), async {
         wait_until("the start is queued", || budget.queue.try_lock().is_err()).await;
         options.cancel.cancel();
     });
     assert!(queued.unwrap_err().is_cancelled());
-    wait_until("the start is abandoned", || bench.pool.process_count() == 0).await;
-    assert_eq!(count_debug_lines(&bench, ": starting "), 0);
+    wait_until("the start is abandoned", || fixture.pool.process_count() == 0).await;
+    assert_eq!(count_debug_lines(&fixture, ": starting "), 0);
 
     drop(reserved);
-    let failed = bench.pool.call(&spec, "pid", &params, &CallOptions::default()).await;
+    let failed = fixture.pool.call(&spec, "pid", &params, &CallOptions::default()).await;
     assert!(matches!(failed.unwrap_err().kind, ScriptErrorKind::EndedAtStart { .. }));
     assert!(budget.lock_processes().is_empty());
 }
@@ -118,8 +118,8 @@ async fn aborted_starts_release_reservations() {
 #[tokio::test]
 async fn one_busy_process_per_core_saturates_cpu() {
     let budget = ProcessBudget::new(usize::MAX);
-    let bench = budget_fixture(&budget);
-    let entry = bench.pool.entry(&bench.spec()).unwrap();
+    let fixture = budget_fixture(&budget);
+    let entry = fixture.pool.entry(&fixture.spec()).unwrap();
     let mut starting = join_all((0..*CPU_COUNT).map(|_| budget.reserve(&entry))).await;
     assert!(budget.is_cpu_saturated(Instant::now()));
     starting.pop();

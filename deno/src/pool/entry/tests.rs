@@ -7,10 +7,10 @@ use futures::future::join_all;
 
 #[tokio::test]
 async fn cpu_bound_script_gets_no_extra_process() {
-    let bench = PoolFixture::new(Limits::default());
+    let fixture = PoolFixture::new(Limits::default());
     let budget = ProcessBudget::new(usize::MAX);
-    let shared = PoolContext { budget: Arc::clone(&budget), ..bench.pool.shared.clone() };
-    let entry = Arc::new(ScriptEntry::new(&bench.write_script(""), shared).unwrap());
+    let shared = PoolContext { budget: Arc::clone(&budget), ..fixture.pool.shared.clone() };
+    let entry = Arc::new(ScriptEntry::new(&fixture.write_script(""), shared).unwrap());
     let lease = entry.acquire(None).await.unwrap();
     let (reply, _queued) = oneshot::channel();
     entry.state.lock().waiters.push_back(Waiter { since: Instant::now(), log: None, reply });

@@ -32,9 +32,9 @@ impl ListResource for RowListResource {
         let (config, limit) = (request.config.clone(), request.limit);
         for (number, row) in with_connection(context, move |database| list_rows(database, &config, limit)).await? {
             let table = request.config.table.clone();
-            let find = ListResult::new(RowIdentity { table, number }, format!("{}/{number}", request.config.table));
-            let find = if request.include_object { find.with_object(row) } else { find };
-            if !request.push(find).await {
+            let result = ListResult::new(RowIdentity { table, number }, format!("{}/{number}", request.config.table));
+            let result = if request.include_object { result.with_object(row) } else { result };
+            if !request.push(result).await {
                 break;
             }
         }

@@ -172,8 +172,8 @@ fn read_columns(
         let (name, kind, required): (String, String, bool) = (row.get(0)?, row.get(1)?, row.get(2)?);
         let default: Option<String> = row.get(3)?;
         // `false` and null are equivalent, so preserve the configured one.
-        let reported = written.get(&name).map(|column| column.required.clone()).unwrap_or_default();
-        let required = if required || reported.known() == Some(&true) { Tf::Known(required) } else { reported };
+        let configured = written.get(&name).map(|column| column.required.clone()).unwrap_or_default();
+        let required = if required || configured.known() == Some(&true) { Tf::Known(required) } else { configured };
         Ok((name, Column { kind: kind.into(), required, default: default.map(unquote_literal).into() }))
     })?;
     let mut columns = rows.collect::<Result<BTreeMap<_, _>, _>>()?;

@@ -15,28 +15,28 @@ async fn apply(
 
 #[tokio::test]
 async fn replans_create_before_apply() {
-    let (step, requested) = apply(FakeProvider::default(), "a", None).await;
+    let (step, requests) = apply(FakeProvider::default(), "a", None).await;
     let created = step.value.unwrap();
     assert_eq!(created.value, thing_value("a", Value::string("1")));
     assert_eq!((created.private, created.tainted), (Bytes::from_static(b"stored"), false));
     let twice = [r#"validate "a""#, r#"plan nothing to "a""#];
     let expected: Vec<&str> = twice.into_iter().chain(twice).chain([r#"apply nothing to "a" with "+""#]).collect();
-    assert_eq!(requested, expected);
+    assert_eq!(requests, expected);
 }
 
 #[tokio::test]
 async fn no_op_sends_no_apply_request() {
-    let (step, requested) = apply(FakeProvider::default(), "a", Some(state("a", "1"))).await;
+    let (step, requests) = apply(FakeProvider::default(), "a", Some(state("a", "1"))).await;
     assert_eq!(step.value, Some(state("a", "1")));
-    assert_eq!(requested.len(), 2, "only the plan: {requested:?}");
+    assert_eq!(requests.len(), 2, "only the plan: {requests:?}");
 }
 
 #[tokio::test]
 async fn replacement_deletes_before_creating() {
-    let (step, requested) = apply(replacing_provider(), "b", Some(state("a", "9"))).await;
+    let (step, requests) = apply(replacing_provider(), "b", Some(state("a", "9"))).await;
     assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
     assert_eq!(step.value.unwrap().value, thing_value("b", Value::string("1")));
-    let applies: Vec<_> = requested.iter().filter(|line| line.starts_with("apply")).collect();
+    let applies: Vec<_> = requests.iter().filter(|line| line.starts_with("apply")).collect();
     assert_eq!(applies, [r#"apply "a" to nothing with "p++""#, r#"apply nothing to "b" with "+""#]);
 }
 
@@ -50,9 +50,9 @@ async fn rejects_inconsistent_final_plan() {
         }),
         ..FakeProvider::default()
     };
-    let (step, requested) = apply(fake, "a", None).await;
+    let (step, requests) = apply(fake, "a", None).await;
     assert_eq!((step.value, violated_rules(&step.report)), (None, vec![Rule::FinalPlan]));
-    assert!(!requested.iter().any(|line| line.starts_with("apply")));
+    assert!(!requests.iter().any(|line| line.starts_with("apply")));
 }
 
 #[tokio::test]
@@ -136,14 +136,14 @@ async fn invalid_results_fail_and_keep_known_values() {
 
 #[tokio::test]
 async fn rejects_unknown_config() {
-    let (step, requested) = with_host(FakeProvider::default(), async |resource| {
+    let (step, requests) = with_host(FakeProvider::default(), async |resource| {
         let open = config("a").with_attribute("name", Value::unknown(Type::String));
         let plan = resource.plan(&open, None).await.value.unwrap();
         resource.apply(&plan, &open).await
     })
     .await;
     assert!(step.report.failed() && step.value.is_none());
-    assert!(!requested.iter().any(|line| line.starts_with("apply")));
+    assert!(!requests.iter().any(|line| line.starts_with("apply")));
 }
 
 #[tokio::test]

@@ -197,11 +197,11 @@ impl Provider for FakeProvider {
 }
 
 async fn with_host<T>(fake: FakeProvider, case: impl AsyncFnOnce(ResourceHost<'_>) -> T) -> (T, Vec<String>) {
-    let requested = Arc::clone(&fake.requests);
+    let requests = Arc::clone(&fake.requests);
     let host = Host::start(Arc::new(fake), HostOptions::default()).await.unwrap();
     let result = case(host.resource("fake_thing", "x").unwrap()).await;
-    let requested = requested.lock().unwrap().clone();
-    (result, requested)
+    let requests = requests.lock().unwrap().clone();
+    (result, requests)
 }
 
 fn violated_rules(report: &Report) -> Vec<Rule> {

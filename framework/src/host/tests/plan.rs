@@ -2,11 +2,11 @@ use super::*;
 
 #[tokio::test]
 async fn validates_and_plans_create() {
-    let (step, requested) =
+    let (step, requests) =
         with_host(FakeProvider::default(), async |resource| resource.plan(&config("a"), None).await).await;
     let plan = step.value.unwrap();
     assert_eq!((plan.action, plan.after), (Action::Create, thing_value("a", Value::unknown(Type::String))));
-    assert_eq!(requested, [r#"validate "a""#, r#"plan nothing to "a""#]);
+    assert_eq!(requests, [r#"validate "a""#, r#"plan nothing to "a""#]);
 }
 
 #[tokio::test]
@@ -24,23 +24,23 @@ async fn detects_no_op_and_update() {
 
 #[tokio::test]
 async fn replacement_is_planned_twice() {
-    let (step, requested) =
+    let (step, requests) =
         with_host(replacing_provider(), async |resource| resource.plan(&config("b"), Some(&state("a", "1"))).await)
             .await;
     let plan = step.value.unwrap();
     assert_eq!(plan.action, Action::Replace);
     assert_eq!(plan.after, thing_value("b", Value::unknown(Type::String)), "the new object's id is not the old one's");
     assert_eq!(plan.private, Bytes::from_static(b"p++"), "private data of the first leg goes into the second");
-    assert_eq!(requested, [r#"validate "b""#, r#"plan "a" to "b""#, r#"plan nothing to "b""#]);
+    assert_eq!(requests, [r#"validate "b""#, r#"plan "a" to "b""#, r#"plan nothing to "b""#]);
 }
 
 #[tokio::test]
 async fn replaces_tainted_object() {
     let tainted = ResourceState { tainted: true, ..state("a", "1") };
-    let (step, requested) =
+    let (step, requests) =
         with_host(FakeProvider::default(), async |resource| resource.plan(&config("a"), Some(&tainted)).await).await;
     assert_eq!(step.value.unwrap().action, Action::Replace);
-    assert_eq!(requested, [r#"validate "a""#, r#"plan nothing to "a""#]);
+    assert_eq!(requests, [r#"validate "a""#, r#"plan nothing to "a""#]);
 }
 
 #[tokio::test]
@@ -151,9 +151,9 @@ async fn tolerates_legacy_type_system() {
 async fn destroy_plan_requires_capability() {
     for plan_destroy in [false, true] {
         let fake = FakeProvider { plan_destroy, ..FakeProvider::default() };
-        let (step, requested) = with_host(fake, async |resource| resource.plan_destroy(&state("a", "1")).await).await;
+        let (step, requests) = with_host(fake, async |resource| resource.plan_destroy(&state("a", "1")).await).await;
         assert_eq!(step.value.unwrap().action, Action::Delete);
-        assert_eq!(requested.len(), usize::from(plan_destroy));
+        assert_eq!(requests.len(), usize::from(plan_destroy));
     }
 }
 

@@ -32,9 +32,9 @@ async fn import_reads_object_immediately() {
         ..ImportResourceStateResponse::default()
     };
     let fake = FakeProvider { import: imported(thing_value("a", Value::string("7"))), ..FakeProvider::default() };
-    let (step, requested) = with_host(fake, async |resource| resource.import("7").await).await;
+    let (step, requests) = with_host(fake, async |resource| resource.import("7").await).await;
     assert_eq!(step.value.unwrap().value, thing_value("a", Value::string("7")));
-    assert_eq!(requested, ["import 7", r#"read "a""#]);
+    assert_eq!(requests, ["import 7", r#"read "a""#]);
 
     let fake = FakeProvider {
         import: imported(thing_value("a", Value::string("7"))),
@@ -51,7 +51,7 @@ async fn import_reads_object_immediately() {
 #[tokio::test]
 async fn round_trips_through_upgrade() {
     let original = ResourceState { tainted: true, ..state("a", "1") };
-    let ((stored, loaded), requested) = with_host(FakeProvider::default(), async |resource| {
+    let ((stored, loaded), requests) = with_host(FakeProvider::default(), async |resource| {
         let stored = resource.store(&original).unwrap();
         let json = serde_json::to_string(&stored).unwrap();
         let read: StoredState = serde_json::from_str(&json).unwrap();
@@ -64,12 +64,12 @@ async fn round_trips_through_upgrade() {
     );
     assert!(!loaded.report.failed(), "{:?}", loaded.report.diagnostics);
     assert_eq!(loaded.value, Some(original));
-    assert_eq!(requested, ["upgrade from 2"], "core asks also at the same version");
+    assert_eq!(requests, ["upgrade from 2"], "core asks also at the same version");
 }
 
 #[tokio::test]
 async fn rejects_other_types_and_newer_versions() {
-    let (errors, requested) = with_host(FakeProvider::default(), async |resource| {
+    let (errors, requests) = with_host(FakeProvider::default(), async |resource| {
         let stored = resource.store(&state("a", "1")).unwrap();
         let newer = StoredState { schema_version: 3, ..stored.clone() };
         let other = StoredState { type_name: "fake_other".to_owned(), ..stored };
@@ -83,7 +83,7 @@ async fn rejects_other_types_and_newer_versions() {
     .await;
     assert!(errors[0].contains("a newer provider wrote the state"), "{errors:?}");
     assert!(errors[1].contains("found resource type fake_other, expected fake_thing"), "{errors:?}");
-    assert!(requested.is_empty());
+    assert!(requests.is_empty());
 }
 
 #[tokio::test]

@@ -45,8 +45,8 @@ pub(super) async fn derive_identity(
     if state.is_null() {
         return None;
     }
-    let reported = catch_handler_panic(operation, async { entry.resource.identity(context, state) }).await;
-    let identity = match reported {
+    let returned = catch_handler_panic(operation, async { entry.resource.identity(context, state) }).await;
+    let identity = match returned {
         Ok(Some(identity)) => identity,
         Ok(None) => from_state(schema, state),
         Err(panic) => {

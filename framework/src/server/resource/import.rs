@@ -81,11 +81,12 @@ async fn try_import(
         _ if diagnostics.has_errors() => Vec::new(),
         Some(state) => {
             secrets.add(&entry.schema.block, &state);
-            let requested = context(call.clone());
+            let handler_context = context(call.clone());
             // After an import by ID, the identity may be incomplete until the following read.
             let mut found = Diagnostics::new();
             let rules = identity::IdentityConstraints { before: None, planned: false };
-            let identity = identity::derive_identity(entry, operation, &requested, &state, rules, &mut found).await;
+            let identity =
+                identity::derive_identity(entry, operation, &handler_context, &state, rules, &mut found).await;
             let complete = identity.filter(|identity| !by_identity || !identity.children().any(Value::is_null));
             vec![ImportedResource {
                 type_name: request.type_name.clone(),

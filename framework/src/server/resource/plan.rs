@@ -87,18 +87,18 @@ async fn try_plan(
     let (planned, requires_replace, private) = edit.finish();
     // For a replacement, this is still the old object. The host plans the new one separately.
     let rules = identity::IdentityConstraints { before: known.as_ref(), planned: true };
-    let requested = context(call.clone());
+    let handler_context = context(call.clone());
     let planned_identity = match (kind, &known) {
         (PlanKind::Create, _) => {
             // Omit a partially unknown identity, as the Go framework does, because OpenTofu cannot store it.
-            let reported =
-                identity::derive_identity(entry, operation, &requested, &planned, rules, &mut diagnostics).await;
-            reported.filter(Value::is_wholly_known).map(Into::into)
+            let derived =
+                identity::derive_identity(entry, operation, &handler_context, &planned, rules, &mut diagnostics).await;
+            derived.filter(Value::is_wholly_known).map(Into::into)
         }
         (_, Some(_)) => request.prior_identity.clone(),
         (PlanKind::Delete, None) => None,
         (PlanKind::Update, None) => {
-            identity::derive_identity(entry, operation, &requested, &prior, rules, &mut diagnostics)
+            identity::derive_identity(entry, operation, &handler_context, &prior, rules, &mut diagnostics)
                 .await
                 .map(Into::into)
         }

@@ -176,7 +176,7 @@ impl ErasedListResource for TestListResource {
         validate_config(config)
     }
 
-    async fn list(&self, _: &Context, query: ListQuery, found: &ListSink) -> Diagnostics {
+    async fn list(&self, _: &Context, query: ListQuery, sink: &ListSink) -> Diagnostics {
         for number in 0..5 {
             let identity = Value::object([("id", Value::string(number.to_string()))]);
             let identity =
@@ -184,7 +184,7 @@ impl ErasedListResource for TestListResource {
             let object = query.include_object.then(|| object_value("x", Value::string(number.to_string())));
             let display_name = format!("thing {number}");
             let listed = ListItem { identity, display_name, object, diagnostics: Diagnostics::new() };
-            if !found.push(listed).await {
+            if !sink.push(listed).await {
                 return Diagnostics::new();
             }
         }

@@ -94,11 +94,11 @@ impl DataSource for UserDataSource {
         (config.name == "later").then_some(Deferred::AbsentPrerequisite)
     }
 
-    async fn read(&self, context: &Context, requested: Asked<'_, User>) -> Result<User, Failure> {
-        run_handler(&requested.config.name, requested.warnings)?;
-        let dir = context.data::<ProviderData>()?;
-        let home = dir.endpoint.clone().unwrap_or_default() + "/" + &requested.config.name;
-        Ok(User { home: home.into(), ..requested.config })
+    async fn read(&self, context: &Context, request: Asked<'_, User>) -> Result<User, Failure> {
+        run_handler(&request.config.name, request.warnings)?;
+        let data = context.data::<ProviderData>()?;
+        let home = data.endpoint.clone().unwrap_or_default() + "/" + &request.config.name;
+        Ok(User { home: home.into(), ..request.config })
     }
 }
 
@@ -162,11 +162,11 @@ impl Action for GreetingAction {
         config.name == "later"
     }
 
-    async fn plan(&self, _: &Context, requested: Asked<'_, GreetingConfig>) -> Result<(), Failure> {
-        if requested.config.name == "nobody" {
+    async fn plan(&self, _: &Context, request: Asked<'_, GreetingConfig>) -> Result<(), Failure> {
+        if request.config.name == "nobody" {
             return Err(Failure::new("Nobody is there", "Invite somebody."));
         }
-        requested.warnings.push(Diagnostic::warning("Planned", requested.config.name));
+        request.warnings.push(Diagnostic::warning("Planned", request.config.name));
         Ok(())
     }
 
@@ -195,8 +195,8 @@ impl Resource for HomeResource {
         Ok(User { home: "/new".into(), ..plan.state })
     }
 
-    async fn read(&self, _: &Context, now: Stored<'_, Self>) -> Result<Option<User>, Failure> {
-        Ok(Some(now.state))
+    async fn read(&self, _: &Context, request: Stored<'_, Self>) -> Result<Option<User>, Failure> {
+        Ok(Some(request.state))
     }
 
     async fn delete(&self, _: &Context, _: Removed<'_, Self>) -> Result<(), Failure> {
@@ -215,10 +215,10 @@ impl ListResource for HomeResource {
     async fn list(&self, _: &Context, search: Search<'_, GreetingConfig, HomeResource>) -> Result<(), Failure> {
         for number in 0..4 {
             let name = format!("{}{number} of {}", search.config.name, search.limit);
-            let find = Find::new(HomeIdentity { name: name.clone().into() }, format!("home {number}"));
+            let result = Find::new(HomeIdentity { name: name.clone().into() }, format!("home {number}"));
             let home = User { name, home: "/".into() };
-            let find = if search.include_object { find.with_object(home) } else { find };
-            if !search.finds.push(find).await {
+            let result = if search.include_object { result.with_object(home) } else { result };
+            if !search.finds.push(result).await {
                 return Ok(());
             }
         }
@@ -239,8 +239,8 @@ impl StateStore for MemoryStore {
         validate_name(&config.name)
     }
 
-    async fn configure(_: &Context, requested: Asked<'_, GreetingConfig>) -> Result<Self, Failure> {
-        run_handler(&requested.config.name, requested.warnings)?;
+    async fn configure(_: &Context, request: Asked<'_, GreetingConfig>) -> Result<Self, Failure> {
+        run_handler(&request.config.name, request.warnings)?;
         Ok(Self { states: Mutex::default(), locks: Mutex::default() })
     }
 

@@ -62,8 +62,8 @@ impl Resource for PriceResource {
         Ok(fill_computed(plan.state))
     }
 
-    async fn read(&self, _: &Context, now: Stored<'_, Self>) -> Result<Option<Price>, Failure> {
-        Ok(Some(now.state))
+    async fn read(&self, _: &Context, request: Stored<'_, Self>) -> Result<Option<Price>, Failure> {
+        Ok(Some(request.state))
     }
 
     async fn update(&self, _: &Context, change: Change<'_, Self>) -> Outcome<Price> {

@@ -75,15 +75,15 @@ impl Resource for DiskResource {
         Ok(Disk { id: "d-1".into(), ..plan.state })
     }
 
-    async fn read(&self, context: &Context, now: Stored<'_, Self>) -> Result<Option<Disk>, Failure> {
+    async fn read(&self, context: &Context, request: Stored<'_, Self>) -> Result<Option<Disk>, Failure> {
         // What was imported knows its identity and no more.
-        let region = if now.state.region.is_null() { "eu".into() } else { now.state.region };
+        let region = if request.state.region.is_null() { "eu".into() } else { request.state.region };
         let known = context.identity().and_then(|identity| identity.attribute("id")).cloned();
-        if now.state.id.known().is_some_and(|id| id == "told") && known != Some(Value::string("told")) {
+        if request.state.id.known().is_some_and(|id| id == "told") && known != Some(Value::string("told")) {
             return Err(Failure::new("No identity", "The context does not know it."));
         }
-        let sizes = if now.state.sizes.is_null() { vec![1].into() } else { now.state.sizes };
-        Ok(Some(Disk { region, sizes, ..now.state }))
+        let sizes = if request.state.sizes.is_null() { vec![1].into() } else { request.state.sizes };
+        Ok(Some(Disk { region, sizes, ..request.state }))
     }
 
     async fn delete(&self, _: &Context, _: Removed<'_, Self>) -> Result<(), Failure> {
@@ -218,8 +218,8 @@ impl Resource for LabelResource {
         Ok(Label { id: "l-1".into(), ..plan.state })
     }
 
-    async fn read(&self, _: &Context, now: Stored<'_, Self>) -> Result<Option<Label>, Failure> {
-        Ok(Some(now.state))
+    async fn read(&self, _: &Context, request: Stored<'_, Self>) -> Result<Option<Label>, Failure> {
+        Ok(Some(request.state))
     }
 
     async fn delete(&self, _: &Context, _: Removed<'_, Self>) -> Result<(), Failure> {

@@ -68,11 +68,11 @@ impl ActivePlans {
         });
         // Legacy providers may deviate from their plan. The event could then be about any resource of its type.
         redact_request(ask, if matches.is_empty() { of_type } else { &matches }, secrets, configuration);
-        let located = if let [only] = &matches[..] { Some(change_address(only)) } else { None };
+        let reported = if let [only] = &matches[..] { Some(change_address(only)) } else { None };
         if ask.hook.moment() == HookTiming::Before {
             pending.insert(request, matches);
         }
-        located
+        reported
     }
 }
 
@@ -94,7 +94,10 @@ fn redact_request(
     configuration: &Configuration,
 ) {
     let sees_secrets = |name: &Arc<str>| {
-        configuration.integrations.iter().any(|one| one.name == *name && one.values == ValueMode::Full)
+        configuration
+            .integrations
+            .iter()
+            .any(|integration| integration.name == *name && integration.values == ValueMode::Full)
     };
     let exempt: Vec<usize> = request.views.iter().filter(|(name, _)| sees_secrets(name)).map(|(_, at)| *at).collect();
     for change in changes.iter().filter(|change| change.has_sensitive_values()) {

@@ -222,8 +222,11 @@ impl PlanReviewer {
     /// An unreadable plan is an error if any integration is hard: its scope cannot be checked either.
     fn unreadable_plan_diagnostics(&self, command: &PlanCommand, reason: &str) -> Diagnostics {
         let integrations = &self.engine.configuration().integrations;
-        let hard: Vec<&str> =
-            integrations.iter().filter(|one| one.fail_mode == FailMode::Hard).map(|one| &*one.name).collect();
+        let hard: Vec<&str> = integrations
+            .iter()
+            .filter(|integration| integration.fail_mode == FailMode::Hard)
+            .map(|integration| &*integration.name)
+            .collect();
         let summary = format!("cannot read the saved plan {}", command.file());
         let detail = format!(
             "{}\nhint: check the path and run `{} init`, or create the plan again",

@@ -189,8 +189,15 @@ impl<'a> PlanReplay<'a> {
     }
 
     fn hard_subscribers(&self, hook: Hook, change: &InstanceChange) -> BTreeSet<Arc<str>> {
-        let hard = self.engine.configuration().integrations.iter().filter(|one| one.fail_mode == FailMode::Hard);
-        let names = hard.filter(|one| one.is_for(&change.resource.provider)).map(|one| Arc::clone(&one.name));
+        let hard = self
+            .engine
+            .configuration()
+            .integrations
+            .iter()
+            .filter(|integration| integration.fail_mode == FailMode::Hard);
+        let names = hard
+            .filter(|integration| integration.is_for(&change.resource.provider))
+            .map(|integration| Arc::clone(&integration.name));
         names.filter(|name| self.engine.subscribes(name, hook)).collect()
     }
 

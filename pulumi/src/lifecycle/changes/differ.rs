@@ -112,9 +112,9 @@ impl<'w> Differ<'w> {
                 for key in before.keys().chain(after.keys()).collect::<BTreeSet<_>>() {
                     let inside = sides.map(|side| object_entry(side, key));
                     let field = object_names(shape).and_then(|names| names.by_pulumi(key));
-                    self.with_step(PropertyStep::Name(key.as_str().into()), |walk| match field {
-                        Some(field) => walk.diff_field(field, inside),
-                        None => walk.diff_value(inside, element_shape(shape, 0)),
+                    self.with_step(PropertyStep::Name(key.as_str().into()), |differ| match field {
+                        Some(field) => differ.diff_field(field, inside),
+                        None => differ.diff_value(inside, element_shape(shape, 0)),
                     });
                 }
                 self.diff_null_entries(sides, before.keys().ne(after.keys()));
@@ -150,7 +150,7 @@ impl<'w> Differ<'w> {
             let mut inside = sides.at_index(index);
             inside.before = inside.before.filter(|_| removed.contains(&index));
             inside.after = inside.after.filter(|_| added.contains(&index));
-            self.with_step(PropertyStep::Index(index), |walk| walk.diff_value(inside, element_shape(shape, index)));
+            self.with_step(PropertyStep::Index(index), |differ| differ.diff_value(inside, element_shape(shape, index)));
         }
         if removed.is_empty() && added.is_empty() {
             self.push(ChangeKind::Update, DiffCause::SideEffect, true);
@@ -169,7 +169,7 @@ impl<'w> Differ<'w> {
         for index in removed.keys().chain(added.keys()).copied().collect::<BTreeSet<_>>() {
             let (before, after) = (removed.get(&index).copied(), added.get(&index).copied());
             let inside = ValueVersions { before, after, old_input: None, ..sides.at_index(index) };
-            self.with_step(PropertyStep::Index(index), |walk| walk.diff_value(inside, element));
+            self.with_step(PropertyStep::Index(index), |differ| differ.diff_value(inside, element));
         }
     }
 

@@ -84,7 +84,7 @@ fn diff_property(field: &Field, plan: &ResourcePlan, edit: &ResourceEdit<'_>) ->
     if plan.action == Action::Replace && before == after && field.computed && old_input.is_some() && input.is_none() {
         return whole(ChangeKind::Delete, DiffCause::Program, true);
     }
-    let mut walk = Differ::new(path.clone(), edit.ignored);
+    let mut differ = Differ::new(path.clone(), edit.ignored);
     let sides = ValueVersions {
         before: before.as_ref(),
         after: after.as_ref(),
@@ -92,8 +92,8 @@ fn diff_property(field: &Field, plan: &ResourcePlan, edit: &ResourceEdit<'_>) ->
         old_input: old_input.as_ref(),
         input: input.as_ref(),
     };
-    walk.diff_field(field, sides);
-    let found = walk.into_entries();
+    differ.diff_field(field, sides);
+    let found = differ.into_entries();
 
     // SDKv2 can plan an unknown block as unchanged.
     let is_unknown_block = matches!(field.source, FieldSource::Block(_))

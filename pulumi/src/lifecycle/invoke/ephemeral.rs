@@ -44,11 +44,11 @@ impl EngineRequest {
         }
         let mut properties = self.result_properties(&result, &config);
         for field in self.fields().fields() {
-            let reported = match (config.attribute(&field.terraform), result.attribute(&field.terraform)) {
-                (Some(reported), Some(returned)) => !reported.is_null() && same_value(reported, returned),
+            let is_echoed = match (config.attribute(&field.terraform), result.attribute(&field.terraform)) {
+                (Some(configured), Some(returned)) => !configured.is_null() && same_value(configured, returned),
                 _ => false,
             };
-            if let Some(property) = properties.get_mut(&*field.pulumi).filter(|_| !reported) {
+            if let Some(property) = properties.get_mut(&*field.pulumi).filter(|_| !is_echoed) {
                 *property = std::mem::take::<PropertyValue>(property).into_secret();
             }
         }

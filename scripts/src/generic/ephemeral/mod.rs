@@ -75,7 +75,7 @@ async fn open(context: &Context, config: Value, private: &mut PrivateData) -> Re
     lease.write(private).map_err(|error| ScriptMethod::Open.error(error.to_string()))?;
     call.scripts.leases.record_open(&lease.key, pin);
     let outcome = renewal::renewal_time(&call, &response)
-        .map_err(|wrong| call.invalid_response(&wrong))
+        .map_err(|invalid| call.invalid_response(&invalid))
         .and_then(|(renew_at, warning)| Ok((call.merge_results(&response, config)?, renew_at, warning)));
     match outcome {
         Ok((result, renew_at, warning)) => {
@@ -117,7 +117,8 @@ async fn renew_lease(
         private.set(key::DATA, data).map_err(|error| ScriptMethod::Renew.error(error.to_string()))?;
     }
     call.scripts.leases.record_renewal(&lease.key, data);
-    let (renew_at, warning) = renewal::renewal_time(&call, &response).map_err(|wrong| call.invalid_response(&wrong))?;
+    let (renew_at, warning) =
+        renewal::renewal_time(&call, &response).map_err(|invalid| call.invalid_response(&invalid))?;
     diagnostics.extend(warning);
     Ok((renew_at, diagnostics))
 }

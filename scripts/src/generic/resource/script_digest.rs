@@ -58,11 +58,11 @@ pub(super) fn resolve_unknown(object: Value) -> Value {
 
 /// The current digest: null if detection is off, and `None` if it is unknown.
 fn current_digest(object: &Value, prior: &Value) -> Option<Value> {
-    let expected = attribute(object, DETECT_SCRIPT_CHANGES);
-    if !expected.is_known() || !attribute(object, "path").is_known() {
+    let enabled = attribute(object, DETECT_SCRIPT_CHANGES);
+    if !enabled.is_known() || !attribute(object, "path").is_known() {
         return None;
     }
-    if expected.as_bool() != Some(true) {
+    if enabled.as_bool() != Some(true) {
         return Some(Value::null(Type::String));
     }
     // A missing script fails with a better error when it is called.

@@ -5,12 +5,12 @@ use serde_json::{Value as Json, json};
 use super::{ProviderFixture, value};
 
 async fn diagnostic_at(path: Json) -> String {
-    let stage = ProviderFixture::new().await;
+    let fixture = ProviderFixture::new().await;
     let diagnostic = json!({ "severity": "warning", "summary": "s", "detail": "d", "propPath": path });
-    stage.set_responses(&json!({ "modifyPlan": { "result": { "diagnostics": [diagnostic] } } }));
-    let config = stage.config_with_props(&json!({ "rules": [{ "port": 1 }], "1": true, "v": 1 }));
-    let (_, diagnostics) = stage.plan(&config, None).await;
-    stage.render_diagnostics(&diagnostics)
+    fixture.set_responses(&json!({ "modifyPlan": { "result": { "diagnostics": [diagnostic] } } }));
+    let config = fixture.config_with_props(&json!({ "rules": [{ "port": 1 }], "1": true, "v": 1 }));
+    let (_, diagnostics) = fixture.plan(&config, None).await;
+    fixture.render_diagnostics(&diagnostics)
 }
 
 #[tokio::test]
@@ -37,31 +37,31 @@ async fn maps_prop_paths_to_attributes() {
 
 #[tokio::test]
 async fn ignores_unknown_severities() {
-    let stage = ProviderFixture::new().await;
+    let fixture = ProviderFixture::new().await;
     let diagnostics =
         json!([{ "severity": "info", "summary": "s", "detail": "d" }, { "severity": "ERROR", "summary": "e" }]);
-    stage.set_responses(&json!({ "modifyPlan": { "result": { "diagnostics": diagnostics } } }));
-    let (_, diagnostics) = stage.plan(&stage.config_with_props(&json!({})), None).await;
-    assert_eq!(stage.render_diagnostics(&diagnostics), "error at []: e\n");
+    fixture.set_responses(&json!({ "modifyPlan": { "result": { "diagnostics": diagnostics } } }));
+    let (_, diagnostics) = fixture.plan(&fixture.config_with_props(&json!({})), None).await;
+    assert_eq!(fixture.render_diagnostics(&diagnostics), "error at []: e\n");
 }
 
 #[tokio::test]
 async fn redacts_secrets_in_script_messages() {
-    let stage = ProviderFixture::new().await;
+    let fixture = ProviderFixture::new().await;
     let says = json!([{ "severity": "error", "summary": "bad canary-1", "detail": "password canary-1 refused" }]);
-    stage.set_responses(&json!({ "create": { "result": { "diagnostics": says } } }));
-    let config = stage.config(&[("write_only_props", value(&json!({ "password": "canary-1" })))]);
-    let (_, diagnostics) = stage.apply(&config, None).await;
-    let text = stage.render_diagnostics(&diagnostics);
+    fixture.set_responses(&json!({ "create": { "result": { "diagnostics": says } } }));
+    let config = fixture.config(&[("write_only_props", value(&json!({ "password": "canary-1" })))]);
+    let (_, diagnostics) = fixture.apply(&config, None).await;
+    let text = fixture.render_diagnostics(&diagnostics);
     assert_eq!(text, "error at []: bad (sensitive)\npassword (sensitive) refused");
 }
 
 #[tokio::test]
 async fn reports_missing_script() {
-    let stage = ProviderFixture::new().await;
-    std::fs::remove_file(stage.script_path()).unwrap();
-    let (_, diagnostics) = stage.plan(&stage.config_with_props(&json!({})), None).await;
-    insta::assert_snapshot!(stage.render_diagnostics(&diagnostics), @"
+    let fixture = ProviderFixture::new().await;
+    std::fs::remove_file(fixture.script_path()).unwrap();
+    let (_, diagnostics) = fixture.plan(&fixture.config_with_props(&json!({})), None).await;
+    insta::assert_snapshot!(fixture.render_diagnostics(&diagnostics), @"
     error at [path]: Failed to modify the plan
     Script FOLDER/played.ts does not exist.
 
@@ -73,20 +73,20 @@ async fn reports_missing_script() {
 
 #[tokio::test]
 async fn reports_missing_permission() {
-    let stage = ProviderFixture::new().await;
-    let config = stage.config(&[("permissions", value(&json!({ "deny": ["write"] })))]);
-    let (_, diagnostics) = stage.plan(&config, None).await;
-    let text = stage.render_diagnostics(&diagnostics);
+    let fixture = ProviderFixture::new().await;
+    let config = fixture.config(&[("permissions", value(&json!({ "deny": ["write"] })))]);
+    let (_, diagnostics) = fixture.plan(&config, None).await;
+    let text = fixture.render_diagnostics(&diagnostics);
     assert!(text.starts_with("error at [permissions]: Failed to modify the plan\n"), "{text}");
     assert!(text.contains("permissions.allow"), "{text}");
 }
 
 #[tokio::test]
 async fn quotes_invalid_json_response() {
-    let stage = ProviderFixture::new().await;
-    stage.set_responses(&json!({ "modifyPlan": { "raw": "{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":{oops}}" } }));
-    let (_, diagnostics) = stage.plan(&stage.config_with_props(&json!({})), None).await;
-    insta::assert_snapshot!(stage.render_diagnostics(&diagnostics), @r#"
+    let fixture = ProviderFixture::new().await;
+    fixture.set_responses(&json!({ "modifyPlan": { "raw": "{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":{oops}}" } }));
+    let (_, diagnostics) = fixture.plan(&fixture.config_with_props(&json!({})), None).await;
+    insta::assert_snapshot!(fixture.render_diagnostics(&diagnostics), @r#"
     error at []: Failed to modify the plan
     Script FOLDER/played.ts returned invalid JSON.
 

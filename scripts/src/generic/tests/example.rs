@@ -6,56 +6,56 @@ use serde_json::{Value as Json, json};
 
 use super::{ProviderFixture, attribute, value};
 
-fn config(stage: &ProviderFixture, props: &Json) -> Value {
+fn config(fixture: &ProviderFixture, props: &Json) -> Value {
     let script = denobridge_test_support::project_root().join("examples/file/file.ts");
     let permissions = value(&json!({ "allow": ["read", "write"] }));
     let path = Value::string(script.to_str().unwrap());
-    stage.config(&[("path", path), ("permissions", permissions), ("props", value(props))])
+    fixture.config(&[("path", path), ("permissions", permissions), ("props", value(props))])
 }
 
 #[tokio::test]
 async fn file_lifecycle() {
-    let stage = ProviderFixture::new().await;
-    let file = stage.dir.path().join("a.txt");
-    let other = stage.dir.path().join("b.txt");
-    let first = config(&stage, &json!({ "path": file, "content": "hello\n", "mode": "0640" }));
-    let state = stage.apply_ok(&first, None).await;
+    let fixture = ProviderFixture::new().await;
+    let file = fixture.dir.path().join("a.txt");
+    let other = fixture.dir.path().join("b.txt");
+    let first = config(&fixture, &json!({ "path": file, "content": "hello\n", "mode": "0640" }));
+    let state = fixture.apply_ok(&first, None).await;
     assert_eq!(std::fs::read_to_string(&file).unwrap(), "hello\n");
     let digest = "5891b5b522d5df086d0ff0b110fbd9d21bb4fc7163af34d08286a2e846f6be03";
     assert_eq!(attribute(&state, "state"), &value(&json!({ "digest": digest, "size": 6 })));
 
-    let (state, _) = stage.refresh(&state).await;
-    assert_eq!(stage.plan_ok(&first, state.as_ref()).await.action, Action::NoOp);
+    let (state, _) = fixture.refresh(&state).await;
+    assert_eq!(fixture.plan_ok(&first, state.as_ref()).await.action, Action::NoOp);
 
     std::fs::write(&file, "by hand").unwrap();
-    let (state, _) = stage.refresh(&state.unwrap()).await;
-    assert_eq!(stage.plan_ok(&first, state.as_ref()).await.action, Action::Update);
-    let state = stage.apply_ok(&first, state.as_ref()).await;
+    let (state, _) = fixture.refresh(&state.unwrap()).await;
+    assert_eq!(fixture.plan_ok(&first, state.as_ref()).await.action, Action::Update);
+    let state = fixture.apply_ok(&first, state.as_ref()).await;
     assert_eq!(std::fs::read_to_string(&file).unwrap(), "hello\n");
 
-    let moved = config(&stage, &json!({ "path": other, "content": "hello\n" }));
-    assert_eq!(stage.plan_ok(&moved, Some(&state)).await.action, Action::Replace);
-    let state = stage.apply_ok(&moved, Some(&state)).await;
+    let moved = config(&fixture, &json!({ "path": other, "content": "hello\n" }));
+    assert_eq!(fixture.plan_ok(&moved, Some(&state)).await.action, Action::Replace);
+    let state = fixture.apply_ok(&moved, Some(&state)).await;
     assert!(!file.exists() && other.exists());
 
     std::fs::remove_file(&other).unwrap();
-    assert!(stage.refresh(&state).await.0.is_none());
-    let (left, diagnostics) = stage.destroy(&state).await;
+    assert!(fixture.refresh(&state).await.0.is_none());
+    let (left, diagnostics) = fixture.destroy(&state).await;
     assert!(left.is_none() && diagnostics.is_empty());
 }
 
 #[tokio::test]
 async fn rejects_existing_file_and_invalid_mode() {
-    let stage = ProviderFixture::new().await;
-    let file = stage.dir.path().join("a.txt");
+    let fixture = ProviderFixture::new().await;
+    let file = fixture.dir.path().join("a.txt");
     std::fs::write(&file, "mine").unwrap();
-    let (state, diagnostics) = stage.apply(&config(&stage, &json!({ "path": file, "content": "" })), None).await;
+    let (state, diagnostics) = fixture.apply(&config(&fixture, &json!({ "path": file, "content": "" })), None).await;
     assert!(state.is_none() && diagnostics.has_errors());
     assert_eq!(std::fs::read_to_string(&file).unwrap(), "mine");
     let (_, diagnostics) =
-        stage.plan(&config(&stage, &json!({ "path": file, "content": "", "mode": "rw" })), None).await;
+        fixture.plan(&config(&fixture, &json!({ "path": file, "content": "", "mode": "rw" })), None).await;
     assert_eq!(
-        stage.render_diagnostics(&diagnostics),
+        fixture.render_diagnostics(&diagnostics),
         "error at [props[\"mode\"]]: Invalid mode\nThe mode must be an octal string such as \"0644\", not \"rw\"."
     );
 }

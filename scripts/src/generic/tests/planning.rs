@@ -9,58 +9,58 @@ use super::{ProviderFixture, attribute, value};
 
 /// An object with props {"n": 1}.
 async fn setup_resource() -> (ProviderFixture, ResourceState) {
-    let stage = ProviderFixture::new().await;
-    let state = stage.apply_ok(&stage.config_with_props(&json!({ "n": 1 })), None).await;
+    let fixture = ProviderFixture::new().await;
+    let state = fixture.apply_ok(&fixture.config_with_props(&json!({ "n": 1 })), None).await;
     // Forgets that the script had no modifyPlan.
-    let text = std::fs::read_to_string(stage.script_path()).unwrap();
-    std::fs::write(stage.script_path(), format!("{text}\n// changed\n")).unwrap();
-    stage.take_calls();
-    (stage, state)
+    let text = std::fs::read_to_string(fixture.script_path()).unwrap();
+    std::fs::write(fixture.script_path(), format!("{text}\n// changed\n")).unwrap();
+    fixture.take_calls();
+    (fixture, state)
 }
 
-fn set_plan_response(stage: &ProviderFixture, response: &Json) {
-    stage.set_responses(&json!({ "modifyPlan": { "result": response } }));
+fn set_plan_response(fixture: &ProviderFixture, response: &Json) {
+    fixture.set_responses(&json!({ "modifyPlan": { "result": response } }));
 }
 
 #[tokio::test]
 async fn detects_newly_added_modify_plan() {
-    let (stage, state) = setup_resource().await;
-    set_plan_response(&stage, &json!({ "requiresReplacement": true }));
-    let plan = stage.plan_ok(&stage.config_with_props(&json!({ "n": 2 })), Some(&state)).await;
+    let (fixture, state) = setup_resource().await;
+    set_plan_response(&fixture, &json!({ "requiresReplacement": true }));
+    let plan = fixture.plan_ok(&fixture.config_with_props(&json!({ "n": 2 })), Some(&state)).await;
     assert_eq!(plan.action, Action::Replace);
     assert_eq!(plan.requires_replace[0].to_string(), "props");
-    assert_eq!(stage.take_methods(), ["modifyPlan", "modifyPlan"], "the replacement is planned as a creation too");
+    assert_eq!(fixture.take_methods(), ["modifyPlan", "modifyPlan"], "the replacement is planned as a creation too");
 }
 
 #[tokio::test]
 async fn equivalent_prop_types_plan_no_change() {
-    let stage = ProviderFixture::new().await;
+    let fixture = ProviderFixture::new().await;
     let strings = |items: &[&str]| items.iter().map(Value::string).collect::<Vec<_>>();
-    let tags = |tags: Value| stage.config(&[("props", Value::object([("tags", tags)]))]);
-    let state = stage.apply_ok(&tags(Value::list(Type::String, strings(&["a", "b"]))), None).await;
+    let tags = |tags: Value| fixture.config(&[("props", Value::object([("tags", tags)]))]);
+    let state = fixture.apply_ok(&tags(Value::list(Type::String, strings(&["a", "b"]))), None).await;
     let same = [Value::tuple(strings(&["a", "b"])), Value::set(Type::String, strings(&["b", "a"]))];
     for same in same {
-        assert_eq!(stage.plan_ok(&tags(same), Some(&state)).await.action, Action::NoOp);
+        assert_eq!(fixture.plan_ok(&tags(same), Some(&state)).await.action, Action::NoOp);
     }
     let other = Value::tuple(strings(&["b", "a"]));
-    assert_eq!(stage.plan_ok(&tags(other), Some(&state)).await.action, Action::Update);
+    assert_eq!(fixture.plan_ok(&tags(other), Some(&state)).await.action, Action::Update);
 }
 
 #[tokio::test]
 async fn sends_unknown_values_as_null_with_paths() {
-    let stage = ProviderFixture::new().await;
-    set_plan_response(&stage, &json!({ "noChanges": true }));
+    let fixture = ProviderFixture::new().await;
+    set_plan_response(&fixture, &json!({ "noChanges": true }));
     let props = Value::object([
         ("known", Value::string("k")),
         ("late", Value::unknown(Type::String)),
         ("list", Value::tuple([Value::unknown(Type::Dynamic)])),
     ]);
-    stage.plan_ok(&stage.config(&[("props", props)]), None).await;
-    let requested = stage.take_calls().remove(0);
+    fixture.plan_ok(&fixture.config(&[("props", props)]), None).await;
+    let requested = fixture.take_calls().remove(0);
     assert!(requested.contains(r#""nextProps":{"known":"k","late":null,"list":[null]}"#), "{requested}");
     assert!(requested.contains(r#""unknownPaths":[["nextProps","late"],["nextProps","list",0]]"#), "{requested}");
-    stage.plan_ok(&stage.config(&[("props", Value::unknown(Type::Dynamic))]), None).await;
-    let requested = stage.take_calls().remove(0);
+    fixture.plan_ok(&fixture.config(&[("props", Value::unknown(Type::Dynamic))]), None).await;
+    let requested = fixture.take_calls().remove(0);
     assert!(
         requested.contains(r#""nextProps":{},"#) && requested.contains(r#""unknownPaths":[["nextProps"]]"#),
         "{requested}"
@@ -69,57 +69,57 @@ async fn sends_unknown_values_as_null_with_paths() {
 
 #[tokio::test]
 async fn hides_schema_errors_for_unknown_values() {
-    let stage = ProviderFixture::new().await;
+    let fixture = ProviderFixture::new().await;
     let issue = |path: Json| json!({ "severity": "error", "summary": "Zod Validation Issue", "detail": "expected string", "propPath": path });
     set_plan_response(
-        &stage,
+        &fixture,
         &json!({ "diagnostics": [issue(json!(["props", "late"])), issue(json!(["nextProps", "late", "x"]))] }),
     );
     let props = Value::object([("known", Value::string("k")), ("late", Value::unknown(Type::String))]);
-    let config = stage.config(&[("props", props)]);
-    let (plan, diagnostics) = stage.plan(&config, None).await;
+    let config = fixture.config(&[("props", props)]);
+    let (plan, diagnostics) = fixture.plan(&config, None).await;
     assert!(plan.is_some() && diagnostics.is_empty(), "{diagnostics:?}");
-    set_plan_response(&stage, &json!({ "diagnostics": [issue(json!(["props", "known"]))] }));
-    let (plan, _) = stage.plan(&config, None).await;
+    set_plan_response(&fixture, &json!({ "diagnostics": [issue(json!(["props", "known"]))] }));
+    let (plan, _) = fixture.plan(&config, None).await;
     assert!(plan.is_none());
 }
 
 #[tokio::test]
 async fn calls_modify_plan_without_permissions() {
-    let stage = ProviderFixture::new().await;
-    let script = stage.dir.path().join("bare.ts");
+    let fixture = ProviderFixture::new().await;
+    let script = fixture.dir.path().join("bare.ts");
     let text = include_str!("testdata/played.ts");
     // No permission at all: it can neither write down calls nor read answers.
     let text = text.replace("Deno.writeTextFileSync", "((..._: unknown[]) => {})").replace("answers[method] ??", "");
     let response = r#"if (method === "modifyPlan") return { result: { diagnostics: [{ severity: "warning", summary: "asked" }] } };"#;
     std::fs::write(&script, text.replace("switch (method) {", &format!("{response}\n  switch (method) {{"))).unwrap();
     let config = Value::object([("path", Value::string(script.to_str().unwrap()))]);
-    let config = stage.resource().config(&config).unwrap();
-    let (plan, diagnostics) = stage.plan(&config, None).await;
+    let config = fixture.resource().config(&config).unwrap();
+    let (plan, diagnostics) = fixture.plan(&config, None).await;
     assert!(plan.is_some());
-    assert_eq!(stage.render_diagnostics(&diagnostics), "warning at []: asked\n");
+    assert_eq!(fixture.render_diagnostics(&diagnostics), "warning at []: asked\n");
 }
 
 #[tokio::test]
 async fn calls_modify_plan_for_every_change() {
-    let (stage, state) = setup_resource().await;
-    set_plan_response(&stage, &json!({ "requiresReplacement": true }));
+    let (fixture, state) = setup_resource().await;
+    set_plan_response(&fixture, &json!({ "requiresReplacement": true }));
     let props = value(&json!({ "n": 1 }));
-    let config = stage.config(&[("props", props.clone()), ("config_file", Value::string("/dev/null"))]);
-    let plan = stage.plan_ok(&config, Some(&state)).await;
+    let config = fixture.config(&[("props", props.clone()), ("config_file", Value::string("/dev/null"))]);
+    let plan = fixture.plan_ok(&config, Some(&state)).await;
     assert_eq!(plan.action, Action::Replace);
     assert_eq!(plan.requires_replace[0].to_string(), "config_file");
-    let config = stage.config(&[("props", props), ("write_only_props", value(&json!({ "secret": "s" })))]);
-    let plan = stage.plan_ok(&config, Some(&state)).await;
+    let config = fixture.config(&[("props", props), ("write_only_props", value(&json!({ "secret": "s" })))]);
+    let plan = fixture.plan_ok(&config, Some(&state)).await;
     assert_eq!(plan.action, Action::Replace);
-    assert!(!stage.take_calls().join("").contains("secret"), "write-only props are not part of plans");
+    assert!(!fixture.take_calls().join("").contains("secret"), "write-only props are not part of plans");
 }
 
 #[tokio::test]
 async fn reports_diagnostics_and_fails_on_errors() {
-    let (stage, state) = setup_resource().await;
+    let (fixture, state) = setup_resource().await;
     let warning = json!([{ "severity": "warning", "summary": "careful", "detail": "d" }]);
-    let changed = stage.config_with_props(&json!({ "n": 2 }));
+    let changed = fixture.config_with_props(&json!({ "n": 2 }));
     for response in [
         json!({ "noChanges": true, "diagnostics": warning }),
         json!({ "requiresReplacement": true, "diagnostics": warning }),
@@ -127,32 +127,32 @@ async fn reports_diagnostics_and_fails_on_errors() {
         json!({ "modifiedProps": { "n": 2 }, "diagnostics": warning }),
         json!({ "diagnostics": warning }),
     ] {
-        set_plan_response(&stage, &response);
-        let (plan, diagnostics) = stage.plan(&changed, Some(&state)).await;
+        set_plan_response(&fixture, &response);
+        let (plan, diagnostics) = fixture.plan(&changed, Some(&state)).await;
         assert!(
-            plan.is_some() && stage.render_diagnostics(&diagnostics).contains("careful"),
+            plan.is_some() && fixture.render_diagnostics(&diagnostics).contains("careful"),
             "{response}: {diagnostics:?}"
         );
     }
     let error = json!([{ "severity": "error", "summary": "no", "detail": "d" }]);
-    set_plan_response(&stage, &json!({ "noChanges": true, "diagnostics": error }));
-    let (plan, diagnostics) = stage.plan(&changed, Some(&state)).await;
+    set_plan_response(&fixture, &json!({ "noChanges": true, "diagnostics": error }));
+    let (plan, diagnostics) = fixture.plan(&changed, Some(&state)).await;
     assert!(plan.is_none());
-    assert_eq!(stage.render_diagnostics(&diagnostics), "error at []: no\nd");
+    assert_eq!(fixture.render_diagnostics(&diagnostics), "error at []: no\nd");
 }
 
 #[tokio::test]
 async fn modified_props_must_match_config_or_state() {
-    let (stage, state) = setup_resource().await;
-    let changed = stage.config_with_props(&json!({ "n": 2 }));
-    set_plan_response(&stage, &json!({ "modifiedProps": { "n": 2 } }));
-    assert_eq!(stage.plan_ok(&changed, Some(&state)).await.action, Action::Update);
-    set_plan_response(&stage, &json!({ "modifiedProps": { "n": 1 } }));
-    assert_eq!(stage.plan_ok(&changed, Some(&state)).await.action, Action::NoOp);
-    set_plan_response(&stage, &json!({ "modifiedProps": { "n": 3 } }));
-    let (plan, diagnostics) = stage.plan(&changed, Some(&state)).await;
+    let (fixture, state) = setup_resource().await;
+    let changed = fixture.config_with_props(&json!({ "n": 2 }));
+    set_plan_response(&fixture, &json!({ "modifiedProps": { "n": 2 } }));
+    assert_eq!(fixture.plan_ok(&changed, Some(&state)).await.action, Action::Update);
+    set_plan_response(&fixture, &json!({ "modifiedProps": { "n": 1 } }));
+    assert_eq!(fixture.plan_ok(&changed, Some(&state)).await.action, Action::NoOp);
+    set_plan_response(&fixture, &json!({ "modifiedProps": { "n": 3 } }));
+    let (plan, diagnostics) = fixture.plan(&changed, Some(&state)).await;
     assert!(plan.is_none());
-    insta::assert_snapshot!(stage.render_diagnostics(&diagnostics), @r#"
+    insta::assert_snapshot!(fixture.render_diagnostics(&diagnostics), @r#"
     error at [props]: Failed to modify the plan
     Script FOLDER/played.ts changes `props.n` in `modifiedProps`. Terraform and Pulumi do not let a provider change a configured value.
 
@@ -162,15 +162,15 @@ async fn modified_props_must_match_config_or_state() {
 
 #[tokio::test]
 async fn defaults_do_not_cause_drift() {
-    let (stage, state) = setup_resource().await;
-    let changed = stage.config_with_props(&json!({ "n": 2 }));
-    set_plan_response(&stage, &json!({ "modifiedProps": { "size": "small" } }));
-    let plan = stage.plan_ok(&changed, Some(&state)).await;
-    let updated = stage.resource().apply(&plan, &changed).await.expect_some();
-    let refreshed = stage.resource().refresh(&updated).await.expect_some();
-    assert_eq!(stage.plan_ok(&changed, Some(&refreshed)).await.action, Action::NoOp);
-    stage.destroy(&refreshed).await;
-    let calls = stage.take_calls();
+    let (fixture, state) = setup_resource().await;
+    let changed = fixture.config_with_props(&json!({ "n": 2 }));
+    set_plan_response(&fixture, &json!({ "modifiedProps": { "size": "small" } }));
+    let plan = fixture.plan_ok(&changed, Some(&state)).await;
+    let updated = fixture.resource().apply(&plan, &changed).await.expect_some();
+    let refreshed = fixture.resource().refresh(&updated).await.expect_some();
+    assert_eq!(fixture.plan_ok(&changed, Some(&refreshed)).await.action, Action::NoOp);
+    fixture.destroy(&refreshed).await;
+    let calls = fixture.take_calls();
     for method in ["update", "read", "delete"] {
         let has_default = |call: &String| call.starts_with(method) && call.contains(r#"{"n":2,"size":"small"}"#);
         assert!(calls.iter().any(has_default), "{method}: {calls:#?}");
@@ -179,39 +179,39 @@ async fn defaults_do_not_cause_drift() {
 
 #[tokio::test]
 async fn plans_omitted_fields_as_unknown() {
-    let (stage, state) = setup_resource().await;
-    let changed = stage.config_with_props(&json!({ "n": 2 }));
-    stage.set_responses(&json!({
+    let (fixture, state) = setup_resource().await;
+    let changed = fixture.config_with_props(&json!({ "n": 2 }));
+    fixture.set_responses(&json!({
         "modifyPlan": { "result": { "plannedState": { "slug": "s" } } },
         "update": { "result": { "state": { "slug": "s", "made": "again" } } },
     }));
-    let plan = stage.plan_ok(&changed, Some(&state)).await;
+    let plan = fixture.plan_ok(&changed, Some(&state)).await;
     let planned = Value::object([("slug", Value::string("s")), ("made", Value::unknown(Type::Dynamic))]);
     assert_eq!(plan.after.attribute("state"), Some(&planned));
-    let step = stage.resource().apply(&plan, &changed).await;
+    let step = fixture.resource().apply(&plan, &changed).await;
     assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
 }
 
 #[tokio::test]
 async fn delete_ignores_modified_props() {
-    let (stage, state) = setup_resource().await;
-    set_plan_response(&stage, &json!({ "modifiedProps": { "n": 2 }, "requiresReplacement": true }));
-    let (left, diagnostics) = stage.destroy(&state).await;
+    let (fixture, state) = setup_resource().await;
+    set_plan_response(&fixture, &json!({ "modifiedProps": { "n": 2 }, "requiresReplacement": true }));
+    let (left, diagnostics) = fixture.destroy(&state).await;
     assert!(left.is_none() && diagnostics.is_empty(), "{diagnostics:?}");
 }
 
 #[tokio::test]
 async fn apply_must_match_planned_state() {
-    let (stage, state) = setup_resource().await;
-    let changed = stage.config_with_props(&json!({ "n": 2 }));
-    set_plan_response(&stage, &json!({ "plannedState": { "made": true } }));
-    let plan = stage.plan_ok(&changed, Some(&state)).await;
+    let (fixture, state) = setup_resource().await;
+    let changed = fixture.config_with_props(&json!({ "n": 2 }));
+    set_plan_response(&fixture, &json!({ "plannedState": { "made": true } }));
+    let plan = fixture.plan_ok(&changed, Some(&state)).await;
     assert_eq!(plan.after.attribute("state"), Some(attribute(&state, "state")));
-    let step = stage.resource().apply(&plan, &changed).await;
+    let step = fixture.resource().apply(&plan, &changed).await;
     assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
-    set_plan_response(&stage, &json!({ "plannedState": { "made": 5 } }));
-    let (after, diagnostics) = stage.apply(&changed, Some(&state)).await;
-    insta::assert_snapshot!(stage.render_diagnostics(&diagnostics), @r#"
+    set_plan_response(&fixture, &json!({ "plannedState": { "made": 5 } }));
+    let (after, diagnostics) = fixture.apply(&changed, Some(&state)).await;
+    insta::assert_snapshot!(fixture.render_diagnostics(&diagnostics), @r#"
     error at []: Failed to update resource
     Script FOLDER/played.ts returned a `state` from "update" that differs from the `plannedState` of "modifyPlan". Dependent resources were planned with incorrect values.
 
@@ -224,45 +224,46 @@ async fn apply_must_match_planned_state() {
 
 #[tokio::test]
 async fn defers_modify_plan_for_unknown_script() {
-    let stage = ProviderFixture::new().await;
-    let config = stage.config(&[("permissions", Value::unknown(Type::Dynamic))]);
-    let (plan, diagnostics) = stage.plan(&config, None).await;
+    let fixture = ProviderFixture::new().await;
+    let config = fixture.config(&[("permissions", Value::unknown(Type::Dynamic))]);
+    let (plan, diagnostics) = fixture.plan(&config, None).await;
     assert!(plan.is_some() && diagnostics.is_empty(), "{diagnostics:?}");
-    assert!(stage.take_calls().is_empty());
+    assert!(fixture.take_calls().is_empty());
 }
 
 #[tokio::test]
 async fn script_change_detection_is_opt_in() {
-    let stage = ProviderFixture::new().await;
+    let fixture = ProviderFixture::new().await;
     let edit = || {
-        let text = std::fs::read_to_string(stage.script_path()).unwrap();
-        std::fs::write(stage.script_path(), text + "// edited\n").unwrap();
+        let text = std::fs::read_to_string(fixture.script_path()).unwrap();
+        std::fs::write(fixture.script_path(), text + "// edited\n").unwrap();
     };
-    let unasked = stage.config_with_props(&json!({ "n": 1 }));
-    let state = stage.apply_ok(&unasked, None).await;
+    let unasked = fixture.config_with_props(&json!({ "n": 1 }));
+    let state = fixture.apply_ok(&unasked, None).await;
     assert!(attribute(&state, "script_digest").is_null());
     edit();
-    assert_eq!(stage.plan_ok(&unasked, Some(&state)).await.action, Action::NoOp);
+    assert_eq!(fixture.plan_ok(&unasked, Some(&state)).await.action, Action::NoOp);
 
     // To begin with it is no reason to call the script.
-    let requested = stage.config(&[("props", value(&json!({ "n": 1 }))), ("detect_script_changes", Value::bool(true))]);
-    stage.take_raw_calls();
-    let state = stage.apply_ok(&requested, Some(&state)).await;
-    assert_eq!(stage.take_methods(), Vec::<String>::new());
+    let requested =
+        fixture.config(&[("props", value(&json!({ "n": 1 }))), ("detect_script_changes", Value::bool(true))]);
+    fixture.take_raw_calls();
+    let state = fixture.apply_ok(&requested, Some(&state)).await;
+    assert_eq!(fixture.take_methods(), Vec::<String>::new());
     let before = attribute(&state, "script_digest").clone();
     assert!(before.as_str().unwrap().starts_with("sha256:"));
-    assert_eq!(stage.plan_ok(&requested, Some(&state)).await.action, Action::NoOp);
+    assert_eq!(fixture.plan_ok(&requested, Some(&state)).await.action, Action::NoOp);
 
     edit();
     // A script that is edited once more before the apply does not break the plan.
-    let plan = stage.plan_ok(&requested, Some(&state)).await;
+    let plan = fixture.plan_ok(&requested, Some(&state)).await;
     assert_eq!(plan.action, Action::Update);
     assert!(!plan.after.attribute("script_digest").is_some_and(Value::is_known));
     edit();
-    stage.take_raw_calls();
-    let state = stage.apply_ok(&requested, Some(&state)).await;
-    assert_eq!(stage.take_methods(), ["modifyPlan", "update"]);
+    fixture.take_raw_calls();
+    let state = fixture.apply_ok(&requested, Some(&state)).await;
+    assert_eq!(fixture.take_methods(), ["modifyPlan", "update"]);
     assert_ne!(attribute(&state, "script_digest"), &before);
     assert_eq!(attribute(&state, "write_only_props_version"), &Value::number(1));
-    assert_eq!(stage.plan_ok(&requested, Some(&state)).await.action, Action::NoOp);
+    assert_eq!(fixture.plan_ok(&requested, Some(&state)).await.action, Action::NoOp);
 }

@@ -58,8 +58,9 @@ async fn redacts_random_secrets() {
     let lines = Arc::clone(&recording);
     let recorder = Recorder::new("test".to_owned(), move |line| lines.push(line));
     let provider = Arc::new(Layered(Recording::new(generic_provider(), Arc::new(recorder))));
-    let stage = ProviderFixture::with_host(Host::start(provider, log.host_options()).await.unwrap(), &json!({})).await;
-    std::fs::write(stage.script_path(), include_str!("testdata/indiscreet.ts")).unwrap();
+    let fixture =
+        ProviderFixture::with_host(Host::start(provider, log.host_options()).await.unwrap(), &json!({})).await;
+    std::fs::write(fixture.script_path(), include_str!("testdata/indiscreet.ts")).unwrap();
     // The recorded schema mentions the version range "^2.1".
     recording.take();
     let mut random = StdRng::seed_from_u64(SEED);
@@ -69,11 +70,12 @@ async fn redacts_random_secrets() {
             let secret = random_secret(&mut random, length);
             let (attribute, placed) = secret_positions(&secret)[position].clone();
             let props = Value::object([("fail", Value::bool(random.random()))]);
-            let config = stage.config(&[("props", props.clone()), (attribute, props.with_attribute("value", placed))]);
-            let (_, diagnostics) = stage.apply(&config, None).await;
+            let config =
+                fixture.config(&[("props", props.clone()), (attribute, props.with_attribute("value", placed))]);
+            let (_, diagnostics) = fixture.apply(&config, None).await;
             for (name, output) in [
                 ("log", log.take()),
-                ("diagnostics", stage.render_diagnostics(&diagnostics)),
+                ("diagnostics", fixture.render_diagnostics(&diagnostics)),
                 ("recording", recording.take()),
             ] {
                 let case = format!("{name}, {length} bytes, position {position}");
@@ -86,11 +88,11 @@ async fn redacts_random_secrets() {
 
 #[tokio::test]
 async fn redacts_only_long_secrets_across_resources() {
-    let stage = ProviderFixture::new().await;
-    stage.set_responses(&json!({ "create": { "error": { "code": 1, "message": "user admin, key canary-1" } } }));
-    let owner = stage.config(&[("write_only_props", value(&json!({ "user": "admin", "key": "canary-1" })))]);
-    for (config, user) in [(owner, MASK), (stage.config_with_props(&json!({})), "admin")] {
-        let text = stage.render_diagnostics(&stage.apply(&config, None).await.1);
+    let fixture = ProviderFixture::new().await;
+    fixture.set_responses(&json!({ "create": { "error": { "code": 1, "message": "user admin, key canary-1" } } }));
+    let owner = fixture.config(&[("write_only_props", value(&json!({ "user": "admin", "key": "canary-1" })))]);
+    for (config, user) in [(owner, MASK), (fixture.config_with_props(&json!({})), "admin")] {
+        let text = fixture.render_diagnostics(&fixture.apply(&config, None).await.1);
         assert!(text.contains(&format!("user {user}, key {MASK}")), "{text}");
     }
 }

@@ -9,11 +9,11 @@ use super::{ProviderFixture, attribute, value};
 async fn create_with_response(
     response: Json,
 ) -> (ProviderFixture, Option<denobridge_framework::host::ResourceState>, String) {
-    let stage = ProviderFixture::new().await;
-    stage.set_responses(&json!({ "create": response }));
-    let (state, diagnostics) = stage.apply(&stage.config_with_props(&json!({ "color": "red" })), None).await;
-    let text = stage.render_diagnostics(&diagnostics);
-    (stage, state, text)
+    let fixture = ProviderFixture::new().await;
+    fixture.set_responses(&json!({ "create": response }));
+    let (state, diagnostics) = fixture.apply(&fixture.config_with_props(&json!({ "color": "red" })), None).await;
+    let text = fixture.render_diagnostics(&diagnostics);
+    (fixture, state, text)
 }
 
 fn error_diagnostics() -> Json {
@@ -26,7 +26,7 @@ fn warning_diagnostics() -> Json {
 
 #[tokio::test]
 async fn stores_created_object_despite_errors() {
-    let (stage, state, text) = create_with_response(
+    let (fixture, state, text) = create_with_response(
         json!({ "result": { "id": "x", "state": { "n": 1 }, "diagnostics": error_diagnostics() } }),
     )
     .await;
@@ -35,8 +35,8 @@ async fn stores_created_object_despite_errors() {
     assert!(state.tainted);
     assert_eq!(attribute(&state, "id"), &Value::string("x"));
     assert_eq!(attribute(&state, "state"), &value(&json!({ "n": 1 })));
-    stage.set_responses(&json!({}));
-    let again = stage.plan_ok(&stage.config_with_props(&json!({ "color": "red" })), Some(&state)).await;
+    fixture.set_responses(&json!({}));
+    let again = fixture.plan_ok(&fixture.config_with_props(&json!({ "color": "red" })), Some(&state)).await;
     assert_eq!(again.action, Action::Replace);
 }
 
@@ -60,12 +60,12 @@ async fn stores_no_object_without_id() {
 
 #[tokio::test]
 async fn numeric_ids_keep_precision() {
-    let stage = ProviderFixture::new().await;
+    let fixture = ProviderFixture::new().await;
     for (number, id) in [("0", "0"), ("18446744073709551617", "18446744073709551617"), ("1e+3", "1000")] {
         let response = json!({ "raw": format!(r#"{{"id":ID,"result":{{"id":{number}}}}}"#) });
-        stage.set_responses(&json!({ "create": response, "update": response }));
-        let state = stage.apply_ok(&stage.config_with_props(&json!({ "n": 1 })), None).await;
-        let state = stage.apply_ok(&stage.config_with_props(&json!({ "n": 2 })), Some(&state)).await;
+        fixture.set_responses(&json!({ "create": response, "update": response }));
+        let state = fixture.apply_ok(&fixture.config_with_props(&json!({ "n": 1 })), None).await;
+        let state = fixture.apply_ok(&fixture.config_with_props(&json!({ "n": 2 })), Some(&state)).await;
         assert_eq!(attribute(&state, "id"), &Value::string(id));
     }
 }
@@ -123,22 +123,22 @@ async fn sensitive_state_with_warning_stays_hidden() {
 
 #[tokio::test]
 async fn update_with_warning_keeps_state() {
-    let stage = ProviderFixture::new().await;
-    let state = stage.apply_ok(&stage.config_with_props(&json!({ "n": 1 })), None).await;
+    let fixture = ProviderFixture::new().await;
+    let state = fixture.apply_ok(&fixture.config_with_props(&json!({ "n": 1 })), None).await;
     let response = json!({ "n": 2, "sensitive": { "t": "t" }, "diagnostics": warning_diagnostics() });
-    stage.set_responses(&json!({ "update": { "result": response } }));
-    let state = stage.apply_ok(&stage.config_with_props(&json!({ "n": 2 })), Some(&state)).await;
+    fixture.set_responses(&json!({ "update": { "result": response } }));
+    let state = fixture.apply_ok(&fixture.config_with_props(&json!({ "n": 2 })), Some(&state)).await;
     assert_eq!(attribute(&state, "state"), &value(&json!({ "n": 2 })));
     assert_eq!(attribute(&state, "sensitive_state").clone().without_marks_deep(), value(&json!({ "t": "t" })));
 }
 
 #[tokio::test]
 async fn invalid_updates_preserve_id() {
-    let stage = ProviderFixture::new().await;
-    let before = stage.apply_ok(&stage.config_with_props(&json!({ "n": 1 })), None).await;
-    stage.set_responses(&json!({ "update": { "result": { "id": "y", "state": { "n": 2 } } } }));
-    let (after, diagnostics) = stage.apply(&stage.config_with_props(&json!({ "n": 2 })), Some(&before)).await;
-    insta::assert_snapshot!(stage.render_diagnostics(&diagnostics), @r#"
+    let fixture = ProviderFixture::new().await;
+    let before = fixture.apply_ok(&fixture.config_with_props(&json!({ "n": 1 })), None).await;
+    fixture.set_responses(&json!({ "update": { "result": { "id": "y", "state": { "n": 2 } } } }));
+    let (after, diagnostics) = fixture.apply(&fixture.config_with_props(&json!({ "n": 2 })), Some(&before)).await;
+    insta::assert_snapshot!(fixture.render_diagnostics(&diagnostics), @r#"
     error at []: Failed to update resource
     Script FOLDER/played.ts returned the ID "y" from "update", but the object's ID is "x". An update cannot change the ID, so the original is kept.
 
@@ -148,20 +148,20 @@ async fn invalid_updates_preserve_id() {
     assert_eq!(attribute(&after, "id"), &Value::string("x"));
     assert_eq!(attribute(&after, "state"), &value(&json!({ "n": 2 })));
 
-    stage
+    fixture
         .set_responses(&json!({ "update": { "result": { "state": { "n": 3 }, "diagnostics": error_diagnostics() } } }));
-    let (after, diagnostics) = stage.apply(&stage.config_with_props(&json!({ "n": 3 })), Some(&before)).await;
+    let (after, diagnostics) = fixture.apply(&fixture.config_with_props(&json!({ "n": 3 })), Some(&before)).await;
     assert!(diagnostics.has_errors());
     assert_eq!(after.unwrap().value, before.value);
 }
 
 #[tokio::test]
 async fn empty_read_fails_and_keeps_object() {
-    let stage = ProviderFixture::new().await;
-    let state = stage.apply_ok(&stage.config_with_props(&json!({ "n": 1 })), None).await;
-    stage.set_responses(&json!({ "read": { "result": null } }));
-    let (kept, diagnostics) = stage.refresh(&state).await;
-    insta::assert_snapshot!(stage.render_diagnostics(&diagnostics), @r#"
+    let fixture = ProviderFixture::new().await;
+    let state = fixture.apply_ok(&fixture.config_with_props(&json!({ "n": 1 })), None).await;
+    fixture.set_responses(&json!({ "read": { "result": null } }));
+    let (kept, diagnostics) = fixture.refresh(&state).await;
+    insta::assert_snapshot!(fixture.render_diagnostics(&diagnostics), @r#"
     error at []: Failed to read resource
     Script FOLDER/played.ts returned an empty response to "read".
 
@@ -170,33 +170,33 @@ async fn empty_read_fails_and_keeps_object() {
     hint: return the object's `props` and `state`, or `exists: false`
     "#);
     assert_eq!(kept.unwrap().value, state.value);
-    stage.set_responses(&json!({ "read": { "result": { "exists": "no" } } }));
-    let (_, diagnostics) = stage.refresh(&state).await;
-    assert!(stage.render_diagnostics(&diagnostics).contains("`exists` must be a boolean, not a string"));
+    fixture.set_responses(&json!({ "read": { "result": { "exists": "no" } } }));
+    let (_, diagnostics) = fixture.refresh(&state).await;
+    assert!(fixture.render_diagnostics(&diagnostics).contains("`exists` must be a boolean, not a string"));
 }
 
 #[tokio::test]
 async fn delete_succeeds_by_default() {
-    let stage = ProviderFixture::new().await;
-    let state = stage.apply_ok(&stage.config_with_props(&json!({ "n": 1 })), None).await;
+    let fixture = ProviderFixture::new().await;
+    let state = fixture.apply_ok(&fixture.config_with_props(&json!({ "n": 1 })), None).await;
     for done in [json!({}), json!(null), json!({ "diagnostics": warning_diagnostics() }), json!({ "done": true })] {
-        stage.set_responses(&json!({ "delete": { "result": done } }));
-        let (left, diagnostics) = stage.destroy(&state).await;
+        fixture.set_responses(&json!({ "delete": { "result": done } }));
+        let (left, diagnostics) = fixture.destroy(&state).await;
         assert!(left.is_none() && !diagnostics.has_errors(), "{done}: {diagnostics:?}");
     }
-    stage.set_responses(&json!({ "delete": { "result": { "done": false } } }));
-    let (left, diagnostics) = stage.destroy(&state).await;
+    fixture.set_responses(&json!({ "delete": { "result": { "done": false } } }));
+    let (left, diagnostics) = fixture.destroy(&state).await;
     assert_eq!(left.unwrap().value, state.value);
-    insta::assert_snapshot!(stage.render_diagnostics(&diagnostics), @r#"
+    insta::assert_snapshot!(fixture.render_diagnostics(&diagnostics), @r#"
     error at []: Failed to delete resource
     Script FOLDER/played.ts did not complete the operation: it returned `done: false`.
 
     Object ID: "x"
     "#);
     let refused = json!({ "code": -32000, "message": "in use" });
-    stage.set_responses(&json!({ "delete": { "error": refused } }));
-    let (_, diagnostics) = stage.destroy(&state).await;
-    insta::assert_snapshot!(stage.render_diagnostics(&diagnostics), @r#"
+    fixture.set_responses(&json!({ "delete": { "error": refused } }));
+    let (_, diagnostics) = fixture.destroy(&state).await;
+    insta::assert_snapshot!(fixture.render_diagnostics(&diagnostics), @r#"
     error at []: Failed to delete resource
     Script FOLDER/played.ts reported an error.
 
@@ -205,9 +205,9 @@ async fn delete_succeeds_by_default() {
     Object ID: "x"
     "#);
     // A script that says itself which object it is is not corrected.
-    stage.set_responses(&json!({ "delete": { "error": { "code": -32000, "message": "\"x\" is in use" } } }));
-    let (_, diagnostics) = stage.destroy(&state).await;
-    assert!(!stage.render_diagnostics(&diagnostics).contains("Object ID"));
+    fixture.set_responses(&json!({ "delete": { "error": { "code": -32000, "message": "\"x\" is in use" } } }));
+    let (_, diagnostics) = fixture.destroy(&state).await;
+    assert!(!fixture.render_diagnostics(&diagnostics).contains("Object ID"));
 }
 
 #[tokio::test]

@@ -61,12 +61,12 @@ async fn validate_reports_invalid_configuration() {
 
 #[tokio::test]
 async fn error_names_exceeded_limit() {
-    let stage = ProviderFixture::with_config(&json!({ "limits": { "call_timeout": 0.2 } })).await;
-    let text = std::fs::read_to_string(stage.script_path()).unwrap();
+    let fixture = ProviderFixture::with_config(&json!({ "limits": { "call_timeout": 0.2 } })).await;
+    let text = std::fs::read_to_string(fixture.script_path()).unwrap();
     let hang = "if (method === \"modifyPlan\") await new Promise((done) => setTimeout(done, 60_000));\n    let answers";
-    std::fs::write(stage.script_path(), text.replace("let answers", hang)).unwrap();
-    let (_, diagnostics) = stage.plan(&stage.config_with_props(&json!({})), None).await;
-    let text = stage.render_diagnostics(&diagnostics);
+    std::fs::write(fixture.script_path(), text.replace("let answers", hang)).unwrap();
+    let (_, diagnostics) = fixture.plan(&fixture.config_with_props(&json!({})), None).await;
+    let text = fixture.render_diagnostics(&diagnostics);
     assert!(text.contains("200ms") && text.contains("call_timeout"), "{text}");
 }
 
@@ -106,13 +106,13 @@ async fn plans_with_unknown_deno_path() {
 
 /// The names of what a script sees of the environment.
 async fn script_environment(config: &Json) -> BTreeSet<String> {
-    let stage = ProviderFixture::with_config(config).await;
-    let text = std::fs::read_to_string(stage.script_path()).unwrap();
+    let fixture = ProviderFixture::with_config(config).await;
+    let text = std::fs::read_to_string(fixture.script_path()).unwrap();
     let names = "state: { names: Object.keys(Deno.env.toObject()) }";
-    std::fs::write(stage.script_path(), text.replace("state: { made: true } } };", &format!("{names} }} }};")))
+    std::fs::write(fixture.script_path(), text.replace("state: { made: true } } };", &format!("{names} }} }};")))
         .unwrap();
-    let config = stage.config(&[("permissions", value(&json!({ "all": true })))]);
-    let state = stage.apply_ok(&config, None).await;
+    let config = fixture.config(&[("permissions", value(&json!({ "all": true })))]);
+    let state = fixture.apply_ok(&config, None).await;
     let names = state.value.attribute("state").and_then(|state| state.attribute("names")).unwrap();
     names.as_elements().unwrap().iter().map(|name| name.as_str().unwrap().to_owned()).collect()
 }
@@ -144,19 +144,19 @@ impl LogSink for RecordingLog {
 
 #[tokio::test]
 async fn logs_script_output_with_secrets_redacted() {
-    let mut stage = ProviderFixture::new().await;
+    let mut fixture = ProviderFixture::new().await;
     let kept = Arc::new(RecordingLog::default());
-    stage.host = stage.host.with_call(Call::new().with_log(kept.clone()));
-    let text = std::fs::read_to_string(stage.script_path()).unwrap();
+    fixture.host = fixture.host.with_call(Call::new().with_log(kept.clone()));
+    let text = std::fs::read_to_string(fixture.script_path()).unwrap();
     let message = "console.error(`asked ${method} ${JSON.stringify(params)}`);\n    let answers";
-    std::fs::write(stage.script_path(), text.replace("let answers", message)).unwrap();
-    stage.set_responses(
+    std::fs::write(fixture.script_path(), text.replace("let answers", message)).unwrap();
+    fixture.set_responses(
         &json!({ "create": { "result": { "id": "x", "sensitiveState": { "token": "canary-state" } } } }),
     );
     let secret = ("write_only_props", value(&json!({ "password": "canary-props" })));
-    let state = stage.apply_ok(&stage.config(&[secret]), None).await;
-    stage.refresh(&state).await;
-    stage.destroy(&state).await;
+    let state = fixture.apply_ok(&fixture.config(&[secret]), None).await;
+    fixture.refresh(&state).await;
+    fixture.destroy(&state).await;
     let lines = kept.0.lock().unwrap();
     assert!(lines.iter().any(|line| line.starts_with("Debug script: ") && line.contains("asked create")), "{lines:#?}");
     assert!(lines.iter().any(|line| line.contains("json-rpc: call") && line.contains("create")), "{lines:#?}");
@@ -166,10 +166,10 @@ async fn logs_script_output_with_secrets_redacted() {
 
 #[tokio::test]
 async fn suggests_fix_for_misspelt_permission() {
-    let stage = ProviderFixture::new().await;
+    let fixture = ProviderFixture::new().await;
     for list in ["allow", "deny"] {
-        let config = stage.config(&[("permissions", value(&json!({ list: ["env", "wrte=out"] })))]);
-        let text = stage.render_diagnostics(&stage.plan(&config, None).await.1);
+        let config = fixture.config(&[("permissions", value(&json!({ list: ["env", "wrte=out"] })))]);
+        let text = fixture.render_diagnostics(&fixture.plan(&config, None).await.1);
         assert!(text.contains(&format!("`permissions.{list}`: unknown permission \"wrte\"")), "{text}");
         assert!(text.contains("hint: did you mean \"write\"?"), "{text}");
     }
@@ -204,54 +204,54 @@ impl ProviderFixture {
 
 #[tokio::test]
 async fn stores_object_created_after_interrupt() {
-    let stage = ProviderFixture::with_config(&json!({ "limits": { "stop_timeout": 60 } })).await;
-    stage.set_create_delay(600);
-    let config = stage.config_with_props(&json!({}));
-    let plan = stage.plan_ok(&config, None).await;
-    let step = stage.interrupted_apply(&plan, &config).await;
+    let fixture = ProviderFixture::with_config(&json!({ "limits": { "stop_timeout": 60 } })).await;
+    fixture.set_create_delay(600);
+    let config = fixture.config_with_props(&json!({}));
+    let plan = fixture.plan_ok(&config, None).await;
+    let step = fixture.interrupted_apply(&plan, &config).await;
     assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
     assert!(step.value.is_some_and(|state| !state.tainted));
 }
 
 #[tokio::test]
 async fn operation_deadline_overrides_shorter_call_timeout() {
-    let mut stage = ProviderFixture::with_config(&json!({ "limits": { "call_timeout": 0.001 } })).await;
-    stage.set_create_delay(100);
-    stage.host = stage.host.with_call(Call::new().with_deadline(Some(Instant::now() + Duration::from_secs(600))));
-    assert!(!stage.apply_ok(&stage.config_with_props(&json!({})), None).await.tainted);
+    let mut fixture = ProviderFixture::with_config(&json!({ "limits": { "call_timeout": 0.001 } })).await;
+    fixture.set_create_delay(100);
+    fixture.host = fixture.host.with_call(Call::new().with_deadline(Some(Instant::now() + Duration::from_secs(600))));
+    assert!(!fixture.apply_ok(&fixture.config_with_props(&json!({})), None).await.tainted);
 }
 
 #[tokio::test]
 async fn cancelled_and_timed_out_calls_terminate() {
-    let mut stage = ProviderFixture::with_config(&json!({ "limits": { "stop_timeout": 0.5 } })).await;
-    stage.set_create_delay(60_000);
-    let config = stage.config_with_props(&json!({}));
-    let plan = stage.plan_ok(&config, None).await;
+    let mut fixture = ProviderFixture::with_config(&json!({ "limits": { "stop_timeout": 0.5 } })).await;
+    fixture.set_create_delay(60_000);
+    let config = fixture.config_with_props(&json!({}));
+    let plan = fixture.plan_ok(&config, None).await;
     let started = Instant::now();
 
-    let step = stage.interrupted_apply(&plan, &config).await;
+    let step = fixture.interrupted_apply(&plan, &config).await;
     assert!(step.value.is_none());
-    let text = stage.render_diagnostics(&step.report.diagnostics);
+    let text = fixture.render_diagnostics(&step.report.diagnostics);
     assert!(text.contains("was cancelled") && text.contains("may have made changes"), "{text}");
     assert!(
         text.contains("did not stop within 500ms of cancellation") && text.contains("increase `stop_timeout`"),
         "{text}"
     );
 
-    stage.host = stage.host.with_call(Call::new().with_deadline(Some(Instant::now() + Duration::from_millis(500))));
-    let step = stage.resource().apply(&plan, &config).await;
-    let text = stage.render_diagnostics(&step.report.diagnostics);
+    fixture.host = fixture.host.with_call(Call::new().with_deadline(Some(Instant::now() + Duration::from_millis(500))));
+    let step = fixture.resource().apply(&plan, &config).await;
+    let text = fixture.render_diagnostics(&step.report.diagnostics);
     assert!(text.contains("timed out") && !text.contains("call_timeout"), "{text}");
     assert!(started.elapsed() < Duration::from_secs(50));
 }
 
 #[tokio::test]
 async fn cancelled_call_omits_timeout_hint() {
-    let stage = ProviderFixture::with_config(&json!({ "limits": { "call_timeout": 3, "stop_timeout": 60 } })).await;
-    stage.set_create_delay(60_000);
-    let config = stage.config_with_props(&json!({}));
-    let plan = stage.plan_ok(&config, None).await;
-    let step = stage.interrupted_apply(&plan, &config).await;
-    let text = stage.render_diagnostics(&step.report.diagnostics);
+    let fixture = ProviderFixture::with_config(&json!({ "limits": { "call_timeout": 3, "stop_timeout": 60 } })).await;
+    fixture.set_create_delay(60_000);
+    let config = fixture.config_with_props(&json!({}));
+    let plan = fixture.plan_ok(&config, None).await;
+    let step = fixture.interrupted_apply(&plan, &config).await;
+    let text = fixture.render_diagnostics(&step.report.diagnostics);
     assert!(text.contains("did not complete within 3s") && !text.to_lowercase().contains("increase"), "{text}");
 }

@@ -30,10 +30,10 @@ impl CollectorFixture {
             denobridge_test_support::deno().display()
         );
         denobridge_test_support::write_executable(&deno, script).unwrap();
-        let bench = Self { temp, deno, limit: Duration::from_secs(60) };
-        bench.write("deno.json", &json!({ "imports": { "sdk": sdk_url() } }).to_string());
-        files.iter().for_each(|(name, text)| bench.write(name, text));
-        bench
+        let fixture = Self { temp, deno, limit: Duration::from_secs(60) };
+        fixture.write("deno.json", &json!({ "imports": { "sdk": sdk_url() } }).to_string());
+        files.iter().for_each(|(name, text)| fixture.write(name, text));
+        fixture
     }
 
     fn package_dir(&self) -> PathBuf {
@@ -121,7 +121,7 @@ fn raw_script(response: &str) -> String {
 
 #[tokio::test]
 async fn classifies_all_scripts_in_one_process() {
-    let bench = CollectorFixture::new(&[
+    let fixture = CollectorFixture::new(&[
         ("action.ts", ACTION_SCRIPT),
         ("bare.ts", "import { ActionProvider } from 'sdk';\nnew ActionProvider({ invoke() {} });"),
         ("hand.ts", &raw_script(r#"{ result: { kind: "datasource", state: { type: "object" } } }"#)),
@@ -138,7 +138,7 @@ async fn classifies_all_scripts_in_one_process() {
     ]);
     let files =
         ["helper.ts", "action.ts", "bare.ts", "hand.ts", "hand_bare.ts", "served.ts", "served_described.ts", "tool.ts"];
-    let found = bench.collect(&files).await;
+    let found = fixture.collect(&files).await;
     assert_eq!(found[0], Outcome::NotAScript, "it imports a script, and is none");
     let action = expect_description(&found[1]);
     assert_eq!((action.kind, action.name.as_deref()), (Kind::Action, Some("Act")));
@@ -148,14 +148,14 @@ async fn classifies_all_scripts_in_one_process() {
     assert_eq!((&found[4], &found[5]), (&Outcome::Undescribed, &Outcome::Undescribed));
     assert_eq!(expect_description(&found[6]).kind, Kind::Action);
     assert_eq!(found[7], Outcome::NotAScript);
-    assert_eq!(bench.collector_invocations(), ["run -q --no-prompt -"]);
+    assert_eq!(fixture.collector_invocations(), ["run -q --no-prompt -"]);
 }
 
 #[tokio::test]
 async fn isolates_script_failures() {
     let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let host = server.local_addr().unwrap().to_string();
-    let mut bench = CollectorFixture::new(&[
+    let mut fixture = CollectorFixture::new(&[
         ("exits.ts", "Deno.exit(3);"),
         ("good.ts", ACTION_SCRIPT),
         ("imports.ts", &format!("import 'http://{host}/a.ts';")),
@@ -172,7 +172,7 @@ async fn isolates_script_failures() {
         ),
         ("wrong.ts", &raw_script("{ result: { kind: 'bucket' } }")),
     ]);
-    bench.limit = Duration::from_secs(8);
+    fixture.limit = Duration::from_secs(8);
     let files = [
         "exits.ts",
         "imports.ts",
@@ -187,9 +187,9 @@ async fn isolates_script_failures() {
         "wrong.ts",
         "good.ts",
     ];
-    let found = bench.collect(&files).await;
+    let found = fixture.collect(&files).await;
     assert_eq!(expect_description(&found[11]).kind, Kind::Action);
-    let place = Url::from_file_path(bench.package_dir()).unwrap();
+    let place = Url::from_file_path(fixture.package_dir()).unwrap();
     let reported = files.iter().zip(&found).take(11);
     let reported = reported.map(|(file, outcome)| {
         format!("{file}: {}\n", expect_failure(outcome).replace(place.as_str(), "file:///FOLDER"))
@@ -199,67 +199,67 @@ async fn isolates_script_failures() {
 
 #[tokio::test]
 async fn blocking_script_restarts_deno() {
-    let mut bench = CollectorFixture::new(&[("busy.ts", "for (;;);"), ("good.ts", ACTION_SCRIPT)]);
-    bench.limit = Duration::from_secs(8);
-    let found = bench.collect(&["busy.ts", "good.ts"]).await;
+    let mut fixture = CollectorFixture::new(&[("busy.ts", "for (;;);"), ("good.ts", ACTION_SCRIPT)]);
+    fixture.limit = Duration::from_secs(8);
+    let found = fixture.collect(&["busy.ts", "good.ts"]).await;
     assert!(
         expect_failure(&found[0])
             .starts_with("timed out after 8s waiting for the schema (timeout set by DENOBRIDGE_DESCRIBE_")
     );
     assert_eq!(expect_description(&found[1]).kind, Kind::Action);
-    assert_eq!(bench.collector_invocations().len(), 2);
+    assert_eq!(fixture.collector_invocations().len(), 2);
 }
 
 #[tokio::test]
 async fn starts_deno_once_then_uses_cache() {
     let names: Vec<String> = (0..100).map(|number| format!("script{number}.ts")).collect();
-    let bench = CollectorFixture::new(&names.iter().map(|name| (name.as_str(), ACTION_SCRIPT)).collect::<Vec<_>>());
+    let fixture = CollectorFixture::new(&names.iter().map(|name| (name.as_str(), ACTION_SCRIPT)).collect::<Vec<_>>());
     let files: Vec<&str> = names.iter().map(String::as_str).collect();
-    let first = bench.collect(&files).await;
+    let first = fixture.collect(&files).await;
     assert_eq!(first.iter().map(expect_description).count(), 100);
-    assert_eq!(bench.collector_invocations().len(), 1);
-    let cold = bench.deno_invocations();
-    assert_eq!(bench.collect(&files).await, first);
-    assert_eq!(bench.deno_invocations(), cold, "known");
-    bench.write("script7.ts", &ACTION_SCRIPT.replace("\"Act\"", "\"Other\""));
-    assert_eq!(expect_description(&bench.collect(&files).await[7]).name.as_deref(), Some("Other"));
-    assert_eq!(bench.collector_invocations().len(), 2, "changed");
+    assert_eq!(fixture.collector_invocations().len(), 1);
+    let cold = fixture.deno_invocations();
+    assert_eq!(fixture.collect(&files).await, first);
+    assert_eq!(fixture.deno_invocations(), cold, "known");
+    fixture.write("script7.ts", &ACTION_SCRIPT.replace("\"Act\"", "\"Other\""));
+    assert_eq!(expect_description(&fixture.collect(&files).await[7]).name.as_deref(), Some("Other"));
+    assert_eq!(fixture.collector_invocations().len(), 2, "changed");
 }
 
 #[tokio::test]
 async fn failures_are_not_cached() {
-    let bench = CollectorFixture::new(&[("a.ts", "import './later.ts';")]);
-    expect_failure(&bench.collect(&["a.ts"]).await[0]);
-    bench.write("later.ts", "");
-    assert_eq!(bench.collect(&["a.ts"]).await, [Outcome::NotAScript]);
+    let fixture = CollectorFixture::new(&[("a.ts", "import './later.ts';")]);
+    expect_failure(&fixture.collect(&["a.ts"]).await[0]);
+    fixture.write("later.ts", "");
+    assert_eq!(fixture.collect(&["a.ts"]).await, [Outcome::NotAScript]);
 }
 
 #[tokio::test]
 async fn subdir_uses_own_config() {
-    let bench = CollectorFixture::new(&[
+    let fixture = CollectorFixture::new(&[
         ("a.ts", "import 'one';"),
         ("inner/b.ts", "import 'two';"),
         ("inner/deno.json", r#"{ "imports": { "two": "../empty.ts" } }"#),
         ("empty.ts", ""),
     ]);
-    bench.write("deno.json", r#"{ "imports": { "one": "./empty.ts" } }"#);
-    assert_eq!(bench.collect(&["a.ts", "inner/b.ts"]).await, [Outcome::NotAScript, Outcome::NotAScript]);
-    assert_eq!(bench.collector_invocations().len(), 2);
+    fixture.write("deno.json", r#"{ "imports": { "one": "./empty.ts" } }"#);
+    assert_eq!(fixture.collect(&["a.ts", "inner/b.ts"]).await, [Outcome::NotAScript, Outcome::NotAScript]);
+    assert_eq!(fixture.collector_invocations().len(), 2);
 }
 
 #[tokio::test]
 async fn reports_invalid_configuration_once() {
-    let bench = CollectorFixture::new(&[("a.ts", "")]);
-    bench.write("deno.json", "{");
+    let fixture = CollectorFixture::new(&[("a.ts", "")]);
+    fixture.write("deno.json", "{");
     let files = ["a.ts".to_owned()];
-    let error = bench.collector().collect(&Call::new(), &bench.package_dir(), None, &files).await.unwrap_err();
+    let error = fixture.collector().collect(&Call::new(), &fixture.package_dir(), None, &files).await.unwrap_err();
     assert!(matches!(&error, CollectError::Ended { .. }), "{error}");
     assert!(error.to_string().contains("deno.json"), "{error}");
 }
 
 #[tokio::test]
 async fn collects_remote_scripts_by_url() {
-    let bench = CollectorFixture::new(&[]);
+    let fixture = CollectorFixture::new(&[]);
     let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let addresses = ["a.ts", "none.ts"].map(|file| format!("http://{}/{file}", server.local_addr().unwrap()));
     std::thread::spawn(move || {
@@ -274,22 +274,22 @@ async fn collects_remote_scripts_by_url() {
             let _ = write!(stream, "HTTP/1.1 {status} -\r\nConnection: close\r\n\r\n{body}");
         }
     });
-    let found = bench.collector().collect_remote(&Call::new(), None, &addresses).await.unwrap();
+    let found = fixture.collector().collect_remote(&Call::new(), None, &addresses).await.unwrap();
     assert_eq!(found[0].outcome, Outcome::NotAScript);
     assert!(expect_failure(&found[1].outcome).contains("none.ts"), "{found:?}");
 }
 
 #[tokio::test]
 async fn cancellation_returns_promptly() {
-    let bench =
+    let fixture =
         CollectorFixture::new(&[("late.ts", "await new Promise((resolve) => setTimeout(resolve, 1_000_000));")]);
     let call = Call::new();
-    let (collector, files) = (bench.collector(), ["late.ts".to_owned()]);
-    let dir = bench.package_dir();
+    let (collector, files) = (fixture.collector(), ["late.ts".to_owned()]);
+    let dir = fixture.package_dir();
     let (outcome, ()) = tokio::join!(collector.collect(&call, &dir, None, &files), async {
         let started = std::time::Instant::now();
-        while bench.collector_invocations().is_empty() {
-            assert!(started.elapsed() < bench.limit, "Deno was never started");
+        while fixture.collector_invocations().is_empty() {
+            assert!(started.elapsed() < fixture.limit, "Deno was never started");
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
         call.cancellation().cancel();

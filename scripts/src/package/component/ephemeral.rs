@@ -28,15 +28,15 @@ impl ErasedEphemeralResource for TypedEphemeral {
     async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> OpenResult {
         let component = &self.component;
         let config = component.with_generated_defaults(context, &self.schema, &config).await;
-        let requested = config.and_then(|config| {
+        let input = config.and_then(|config| {
             component.prepare_input(context, &ScriptEphemeralResource.schema(), &self.schema, &config)
         });
-        let (requested, config) = match requested {
-            Ok(requested) => requested,
+        let (input, config) = match input {
+            Ok(input) => input,
             Err(errors) => return OpenResult { diagnostics: errors, ..OpenResult::default() },
         };
         let context = component.script.script_context(context);
-        let opened = ScriptEphemeralResource.open(&context, requested, private).await;
+        let opened = ScriptEphemeralResource.open(&context, input, private).await;
         let mut diagnostics = component.layout.remap_diagnostics(opened.diagnostics);
         let Some(result) = opened.result else { return OpenResult { diagnostics, result: None, ..opened } };
         let (result, problem) = component.with_result(config, &result, "open");

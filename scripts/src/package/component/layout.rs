@@ -50,28 +50,28 @@ pub(in crate::package) struct AttributeLayout {
 pub(in crate::package) type OmittedProps = BTreeSet<String>;
 
 impl AttributeLayout {
-    pub(crate) fn from_schemas(outline: &ComponentSchemas<'_>) -> Result<Self, ProviderError> {
+    pub(crate) fn from_schemas(schemas: &ComponentSchemas<'_>) -> Result<Self, ProviderError> {
         let part = |field: &'static str, schema: Option<&Json>| match schema {
-            Some(schema) => read_object(schema, &SchemaLocation::new(outline.file, field)),
+            Some(schema) => read_object(schema, &SchemaLocation::new(schemas.file, field)),
             None => Ok(Vec::new()),
         };
         let mut layout = Self {
-            props: part(outline.props.0, outline.props.1)?,
-            write_only: part("writeOnlyProps", outline.write_only)?,
-            state: part("state", outline.state)?,
-            sensitive: part("sensitiveState", outline.sensitive_state)?,
+            props: part(schemas.props.0, schemas.props.1)?,
+            write_only: part("writeOnlyProps", schemas.write_only)?,
+            state: part("state", schemas.state)?,
+            sensitive: part("sensitiveState", schemas.sensitive_state)?,
             rules: LifecycleRules::new(None, &[], Vec::new()),
             write_only_rules: LifecycleRules::new(None, &[], Vec::new()),
-            kind: outline.name.kind,
+            kind: schemas.name.kind,
         };
-        layout.check_overlaps(outline)?;
-        layout.prefix_reserved_names(outline);
-        layout.check_name_collisions(outline)?;
+        layout.check_overlaps(schemas)?;
+        layout.prefix_reserved_names(schemas);
+        layout.check_name_collisions(schemas)?;
         let outputs =
             layout.state.iter().chain(&layout.sensitive).filter(|output| !contains_property(&layout.props, output));
         let fields = layout.props.iter().chain(outputs).cloned().collect();
-        layout.rules = LifecycleRules::new(outline.props.1, &[outline.state, outline.sensitive_state], fields);
-        layout.write_only_rules = LifecycleRules::new(outline.write_only, &[], layout.write_only.clone());
+        layout.rules = LifecycleRules::new(schemas.props.1, &[schemas.state, schemas.sensitive_state], fields);
+        layout.write_only_rules = LifecycleRules::new(schemas.write_only, &[], layout.write_only.clone());
         Ok(layout)
     }
 
@@ -83,9 +83,9 @@ impl AttributeLayout {
         self.kind == ComponentKind::Resource
     }
 
-    fn property_groups(&self, outline: &ComponentSchemas<'_>) -> [(&'static str, &Vec<Property>); 4] {
+    fn property_groups(&self, schemas: &ComponentSchemas<'_>) -> [(&'static str, &Vec<Property>); 4] {
         [
-            (outline.props.0, &self.props),
+            (schemas.props.0, &self.props),
             ("writeOnlyProps", &self.write_only),
             ("state", &self.state),
             ("sensitiveState", &self.sensitive),
@@ -93,14 +93,14 @@ impl AttributeLayout {
     }
 
     /// A prop may also be state. No other two parts share a name.
-    fn check_overlaps(&self, outline: &ComponentSchemas<'_>) -> Result<(), ProviderError> {
-        let parts = self.property_groups(outline);
+    fn check_overlaps(&self, schemas: &ComponentSchemas<'_>) -> Result<(), ProviderError> {
+        let parts = self.property_groups(schemas);
         for (index, (field, properties)) in parts.iter().enumerate() {
             for property in *properties {
-                let location = SchemaLocation::new(outline.file, field).property(&property.script);
+                let location = SchemaLocation::new(schemas.file, field).property(&property.script);
                 for (other, others) in parts.iter().take(index) {
                     let Some(same) = others.iter().find(|other| other.script == property.script) else { continue };
-                    if *other != outline.props.0 || *field == "writeOnlyProps" {
+                    if *other != schemas.props.0 || *field == "writeOnlyProps" {
                         return Err(location.error(SchemaErrorKind::Twice { other }));
                     }
                     if same.shape.ty() != property.shape.ty() {
@@ -117,10 +117,10 @@ impl AttributeLayout {
     }
 
     /// Prefixes reserved names with the component's name: in the host that reserves them, or in both for denobridge's.
-    fn prefix_reserved_names(&mut self, outline: &ComponentSchemas<'_>) {
+    fn prefix_reserved_names(&mut self, schemas: &ComponentSchemas<'_>) {
         let (has_id, tracks_secrets) = (self.has_id(), self.tracks_write_only_props());
         let is_ours = |name: &str| (has_id && name == "id") || (tracks_secrets && name == WRITE_ONLY_VERSION);
-        let prefixes = outline.name.prefixes();
+        let prefixes = schemas.name.prefixes();
         let properties =
             [&mut self.props, &mut self.write_only, &mut self.state, &mut self.sensitive].into_iter().flatten();
         for property in properties {
@@ -135,13 +135,13 @@ impl AttributeLayout {
     }
 
     /// Names that differ in scripts may be the same in Terraform.
-    fn check_name_collisions(&self, outline: &ComponentSchemas<'_>) -> Result<(), ProviderError> {
+    fn check_name_collisions(&self, schemas: &ComponentSchemas<'_>) -> Result<(), ProviderError> {
         let mut names: BTreeMap<&str, (&str, &Property)> = BTreeMap::new();
-        for (field, properties) in self.property_groups(outline) {
+        for (field, properties) in self.property_groups(schemas) {
             for property in properties {
                 match names.insert(&property.terraform, (field, property)) {
                     Some((first, other)) if other.script != property.script => {
-                        let location = SchemaLocation::new(outline.file, field).property(&property.script);
+                        let location = SchemaLocation::new(schemas.file, field).property(&property.script);
                         let other = format!("{first}.{}", other.script);
                         let name = property.terraform.to_string();
                         return Err(location.error(SchemaErrorKind::SameName { other, name }));

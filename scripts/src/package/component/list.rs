@@ -31,20 +31,20 @@ impl ErasedListResource for TypedList {
         self.component.check_props(config)
     }
 
-    async fn list(&self, context: &Context, query: ListQuery, found: &ListSink) -> Diagnostics {
+    async fn list(&self, context: &Context, query: ListQuery, sink: &ListSink) -> Diagnostics {
         let component = &self.component;
-        let (requested, _) =
+        let (input, _) =
             match component.prepare_input(context, &ScriptListResource.schema(), &self.schema, &query.config) {
-                Ok(requested) => requested,
+                Ok(input) => input,
                 Err(errors) => return errors,
             };
         let context = component.script.script_context(context);
         let (generic, mut objects) = ListSink::channel();
         let search =
-            async move { ScriptListResource.list(&context, ListQuery { config: requested, ..query }, &generic).await };
+            async move { ScriptListResource.list(&context, ListQuery { config: input, ..query }, &generic).await };
         let hand_over = async move {
             while let Some(listed) = objects.recv().await {
-                if !found.push(self.convert_item(listed)).await {
+                if !sink.push(self.convert_item(listed)).await {
                     // Dropping the receiver stops the search.
                     break;
                 }

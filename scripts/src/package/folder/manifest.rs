@@ -182,7 +182,7 @@ mod tests {
 
     #[test]
     fn errors_include_file_field_and_position() {
-        let reported = [
+        let cases = [
             ("{", "infra/denobridge.json: EOF while parsing an object"),
             ("[]", "infra/denobridge.json: must be a JSON object"),
             ("// Ours.\n{\n  name }", "line 3 column 3"),
@@ -199,7 +199,7 @@ mod tests {
             (r#"{"permissions": {"*": ["reed"]}}"#, "unknown permission \"reed\"; expected one of: all, read"),
             (r#"{"permissions": {"*": ["read="]}}"#, "\"read=\" has no value after `=`"),
         ];
-        for (text, expected) in reported {
+        for (text, expected) in cases {
             assert!(parse_error(text).contains(expected), "{text}: {}", parse_error(text));
         }
         assert!(parse_error("{\n  \"nmae\": \"infra\"\n}").contains("line 2 column"));

@@ -26,68 +26,69 @@ fn zone_description(kind: &str) -> Json {
 
 #[tokio::test]
 async fn data_source_maps_result_to_attributes() {
-    let stage = PackageFixture::new(zone_description("datasource")).await;
+    let fixture = PackageFixture::new(zone_description("datasource")).await;
     let response =
         json!({ "result": { "result": { "hostNames": ["a"], "region": "eu" }, "sensitiveResult": { "apiKey": "k" } } });
-    stage.set_responses(&json!({ "read": response }));
-    let zone = stage.host.data_source("infra_zone", "z").unwrap();
+    fixture.set_responses(&json!({ "read": response }));
+    let zone = fixture.host.data_source("infra_zone", "z").unwrap();
     let config = zone.config(&value(&json!({ "zone_name": "ab" }))).unwrap();
     let found = zone.read(&config).await.expect_some();
     let expected = json!({ "api_key": "k", "depth": 1, "host_names": ["a"], "region": "eu", "zone_name": "ab" });
     assert_eq!(to_json(&found), expected);
-    assert_eq!(stage.take_calls(), [r#"read {"props":{"depth":1,"zoneName":"ab"}}"#]);
+    assert_eq!(fixture.take_calls(), [r#"read {"props":{"depth":1,"zoneName":"ab"}}"#]);
     // Of what the program gives the script's own word does not count.
     let config = zone.config(&value(&json!({ "zone_name": "ab", "region": "us" }))).unwrap();
     assert_eq!(zone.read(&config).await.expect_some().attribute("region"), Some(&Value::string("us")));
     let short = zone.config(&value(&json!({ "zone_name": "a" }))).unwrap();
     let diagnostics = zone.validate(&short).await.report.diagnostics;
     assert_eq!(
-        stage.render_diagnostics(&diagnostics),
+        fixture.render_diagnostics(&diagnostics),
         "error at [zone_name]: Invalid attribute value\n`zone_name` must have at least 2 characters."
     );
-    stage.set_responses(&json!({ "read": { "result": { "result": { "hostNames": "a" } } } }));
+    fixture.set_responses(&json!({ "read": { "result": { "result": { "hostNames": "a" } } } }));
     let diagnostics = zone.read(&config).await.report.diagnostics;
     assert!(
-        stage.render_diagnostics(&diagnostics).contains("schema: `result.hostNames` must be an array, not a string."),
+        fixture.render_diagnostics(&diagnostics).contains("schema: `result.hostNames` must be an array, not a string."),
         "{diagnostics:#?}"
     );
 }
 
 #[tokio::test]
 async fn ephemeral_closes_after_invalid_result() {
-    let stage = PackageFixture::new(zone_description("ephemeral")).await;
-    let zone = stage.host.ephemeral_resource("infra_zone", "z").unwrap();
+    let fixture = PackageFixture::new(zone_description("ephemeral")).await;
+    let zone = fixture.host.ephemeral_resource("infra_zone", "z").unwrap();
     let config = zone.config(&value(&json!({ "zone_name": "ab" }))).unwrap();
-    stage.set_responses(
+    fixture.set_responses(
         &json!({ "open": { "result": { "result": { "hostNames": ["a"] }, "privateData": { "lease": 1 } } } }),
     );
     let open = zone.open(&config).await.expect_some();
     assert_eq!(open.value.attribute("host_names").map(to_json), Some(json!(["a"])));
     zone.close(open).await.expect_ok();
     assert_eq!(
-        stage.take_calls(),
+        fixture.take_calls(),
         [r#"open {"props":{"depth":1,"zoneName":"ab"}}"#, r#"close {"privateData":{"lease":1}}"#]
     );
-    stage.set_responses(&json!({ "open": { "result": { "result": {}, "privateData": { "lease": 2 } } } }));
+    fixture.set_responses(&json!({ "open": { "result": { "result": {}, "privateData": { "lease": 2 } } } }));
     let diagnostics = zone.open(&config).await.report.diagnostics;
     assert!(
-        stage.render_diagnostics(&diagnostics).contains("`result.hostNames` is missing (expected an array)."),
+        fixture.render_diagnostics(&diagnostics).contains("`result.hostNames` is missing (expected an array)."),
         "{diagnostics:#?}"
     );
-    assert_eq!(stage.take_calls()[1], r#"close {"privateData":{"lease":2}}"#);
+    assert_eq!(fixture.take_calls()[1], r#"close {"privateData":{"lease":2}}"#);
 }
 
 #[tokio::test]
 async fn action_receives_props() {
-    let stage = PackageFixture::new(zone_description("action")).await;
-    let action = stage.host.action("infra_zone", "a").unwrap();
+    let fixture = PackageFixture::new(zone_description("action")).await;
+    let action = fixture.host.action("infra_zone", "a").unwrap();
     let config = action.config(&value(&json!({ "zone_name": "ab", "depth": 3 }))).unwrap();
     action.invoke(&config).await.expect_ok();
-    assert_eq!(stage.take_calls(), [r#"invoke {"props":{"depth":3,"zoneName":"ab"}}"#]);
-    let reported = json!([{ "severity": "error", "summary": "s", "detail": "d", "propPath": ["props", "zoneName"] }]);
-    stage.set_responses(&json!({ "invoke": { "result": { "diagnostics": reported } } }));
+    assert_eq!(fixture.take_calls(), [r#"invoke {"props":{"depth":3,"zoneName":"ab"}}"#]);
+    let diagnostics =
+        json!([{ "severity": "error", "summary": "s", "detail": "d", "propPath": ["props", "zoneName"] }]);
+    fixture.set_responses(&json!({ "invoke": { "result": { "diagnostics": diagnostics } } }));
     let diagnostics = action.invoke(&config).await.report.diagnostics;
-    assert_eq!(stage.render_diagnostics(&diagnostics), "error at [zone_name]: s\nd");
+    assert_eq!(fixture.render_diagnostics(&diagnostics), "error at [zone_name]: s\nd");
 }
 
 #[tokio::test]
@@ -98,14 +99,14 @@ async fn list_returns_ids_and_attributes() {
         "state": { "properties": { "etag": { "type": "string" } } },
         "list": { "properties": { "namePrefix": { "type": "string" }, "limit": { "type": "integer" } } },
     });
-    let stage = PackageFixture::new(description).await;
+    let fixture = PackageFixture::new(description).await;
     let objects = json!([{ "id": "a", "props": { "bucketName": "n" }, "state": { "etag": "e" } }, { "id": "b" }]);
-    stage.set_responses(&json!({ "list": { "result": { "objects": objects } } }));
-    let list = stage.host.list_resource("infra_bucket", "l").unwrap();
+    fixture.set_responses(&json!({ "list": { "result": { "objects": objects } } }));
+    let list = fixture.host.list_resource("infra_bucket", "l").unwrap();
     let config = list.config(&value(&json!({ "name_prefix": "n", "limit": 3 }))).unwrap();
     let found = list.list(&config, true, 10).await.expect_ok();
     assert_eq!(
-        stage.take_calls(),
+        fixture.take_calls(),
         [r#"list {"props":{"limit":3,"namePrefix":"n"},"includeObject":true,"limit":10,"cursor":null}"#]
     );
     assert_eq!(found[0].identity, Value::object([("id", Value::string("a"))]));

@@ -29,15 +29,15 @@ async fn scripts_receive_plain_and_sensitive_config() {
     package.config = Some(config_schema());
     let given =
         json!({ "end_point": "https://a.example", "token": "t", "infra_version": "2", "permissions": { "all": true } });
-    let stage = PackageFixture::unconfigured(dir, &package).await;
-    stage.set_responses(
+    let fixture = PackageFixture::unconfigured(dir, &package).await;
+    fixture.set_responses(
         &json!({ "health": { "result": { "ok": true, "configure": true } }, "configure": { "result": {} } }),
     );
-    let diagnostics = stage.configure(&given).await;
+    let diagnostics = fixture.configure(&given).await;
     assert!(diagnostics.is_empty(), "{diagnostics:#?}");
-    stage.apply_ok(&json!({ "name": "a" }), None).await;
+    fixture.apply_ok(&json!({ "name": "a" }), None).await;
     let message = r#"configure {"config":{"endPoint":"https://a.example","retries":3,"version":"2"},"sensitiveConfig":{"token":"t"}}"#;
-    assert!(stage.take_calls().iter().any(|call| call == message));
+    assert!(fixture.take_calls().iter().any(|call| call == message));
 }
 
 #[tokio::test]
@@ -45,8 +45,8 @@ async fn reports_errors_at_attribute() {
     let dir = tempfile::tempdir().unwrap();
     let mut package = PackageFixture::package(&dir, &PackageFixture::requested_permissions(&dir), description());
     package.config = Some(config_schema());
-    let stage = PackageFixture::unconfigured(dir, &package).await;
-    let diagnostics = stage
+    let fixture = PackageFixture::unconfigured(dir, &package).await;
+    let diagnostics = fixture
         .configure(
             &json!({ "end_point": "nowhere", "deno": { "transport": "pigeon" }, "permissions": { "all": true } }),
         )
@@ -60,10 +60,10 @@ async fn reports_errors_at_attribute() {
 async fn denies_ungranted_permission_with_hint() {
     let dir = tempfile::tempdir().unwrap();
     let package = PackageFixture::package(&dir, &PackageFixture::requested_permissions(&dir), description());
-    let stage = PackageFixture::unconfigured(dir, &package).await;
-    let read = format!("read={}", stage.dir.path().display());
-    let warnings = stage.configure(&json!({ "permissions": { "allow": [read] } })).await;
-    insta::assert_snapshot!(stage.render_diagnostics(&warnings), @r#"
+    let fixture = PackageFixture::unconfigured(dir, &package).await;
+    let read = format!("read={}", fixture.dir.path().display());
+    let warnings = fixture.configure(&json!({ "permissions": { "allow": [read] } })).await;
+    insta::assert_snapshot!(fixture.render_diagnostics(&warnings), @r#"
     warning at []: Requested permissions not granted
     Package infra requests permissions that the provider configuration does not grant:
       - bucket.ts: write=FOLDER
@@ -72,8 +72,8 @@ async fn denies_ungranted_permission_with_hint() {
       Terraform, in provider "infra": permissions = { allow = ["read=FOLDER", "write=FOLDER"] }
       Pulumi: pulumi config set infra:permissions '{"allow":["read=FOLDER","write=FOLDER"]}'
     "#);
-    let (_, said) = stage.plan(&stage.config(&json!({ "name": "a" })), None).await;
-    let said = stage.render_diagnostics(&said);
+    let (_, said) = fixture.plan(&fixture.config(&json!({ "name": "a" })), None).await;
+    let said = fixture.render_diagnostics(&said);
     assert!(said.contains("Package infra requests this permission for bucket.ts, but it is not granted."), "{said}");
     assert!(said.starts_with("error at []"), "there is no attribute for it: {said}");
 }
@@ -83,11 +83,11 @@ async fn denies_unrequested_permissions() {
     let dir = tempfile::tempdir().unwrap();
     let requested = vec![format!("read={}", dir.path().display())];
     let package = PackageFixture::package(&dir, &requested, description());
-    let stage = PackageFixture::unconfigured(dir, &package).await;
-    let warnings = stage.configure(&json!({ "permissions": { "all": true, "allow": ["write"] } })).await;
+    let fixture = PackageFixture::unconfigured(dir, &package).await;
+    let warnings = fixture.configure(&json!({ "permissions": { "all": true, "allow": ["write"] } })).await;
     assert!(warnings.is_empty(), "{warnings:#?}");
-    let (_, said) = stage.plan(&stage.config(&json!({ "name": "a" })), None).await;
-    let said = stage.render_diagnostics(&said);
+    let (_, said) = fixture.plan(&fixture.config(&json!({ "name": "a" })), None).await;
+    let said = fixture.render_diagnostics(&said);
     assert!(said.contains("Package infra does not request this permission, so it cannot be granted."), "{said}");
 }
 
@@ -95,14 +95,14 @@ async fn denies_unrequested_permissions() {
 async fn unknown_grants_skip_script_calls() {
     let dir = tempfile::tempdir().unwrap();
     let package = PackageFixture::package(&dir, &PackageFixture::requested_permissions(&dir), description());
-    let stage = PackageFixture::unconfigured(dir, &package).await;
+    let fixture = PackageFixture::unconfigured(dir, &package).await;
     let allow = Value::unknown(Type::list(Type::String));
     let given = value(&json!({ "deno": { "deno_binary_path": deno() } }))
         .with_attribute("permissions", Value::object([("allow", allow)]));
-    let step = stage.host.configure(&given).await;
+    let step = fixture.host.configure(&given).await;
     assert!(step.report.diagnostics.is_empty(), "{:#?}", step.report.diagnostics);
-    stage.plan_ok(&stage.config(&json!({ "name": "a" })), None).await;
-    assert!(stage.take_calls().is_empty());
+    fixture.plan_ok(&fixture.config(&json!({ "name": "a" })), None).await;
+    assert!(fixture.take_calls().is_empty());
 }
 
 #[tokio::test]
@@ -110,10 +110,10 @@ async fn net_permission_uses_configured_host() {
     let dir = tempfile::tempdir().unwrap();
     let mut package = PackageFixture::package(&dir, &["net={endPoint}".to_owned()], description());
     package.config = Some(config_schema());
-    let stage = PackageFixture::unconfigured(dir, &package).await;
+    let fixture = PackageFixture::unconfigured(dir, &package).await;
     let configure = async |allow: &str| {
         let given = json!({ "end_point": "https://a.example/api", "permissions": { "allow": [allow] } });
-        stage.render_diagnostics(&stage.configure(&given).await)
+        fixture.render_diagnostics(&fixture.configure(&given).await)
     };
     assert!(configure("read").await.contains("bucket.ts: net=a.example:443\n"));
     assert_eq!(configure("net={endPoint}").await, "");

@@ -23,9 +23,9 @@ fn union(branch: Json) -> Json {
 /// A resource with the props `note` and `value`.
 pub(super) async fn resource_fixture(value: Json, state: Json) -> PackageFixture {
     let props = object(json!({ "note": { "type": "string" }, "value": value }));
-    let stage = PackageFixture::new(json!({ "kind": "resource", "props": props, "state": object(state) })).await;
-    stage.set_remote_object(&json!({}), &json!({}));
-    stage
+    let fixture = PackageFixture::new(json!({ "kind": "resource", "props": props, "state": object(state) })).await;
+    fixture.set_remote_object(&json!({}), &json!({}));
+    fixture
 }
 
 impl PackageFixture {
@@ -69,23 +69,23 @@ async fn server_chosen_value_replaces_only_when_reconfigured() {
     let zone = json!({ "type": "string", "x-replaces": true, "x-computed": true });
     for (nest_schema, nest) in NESTING_CASES {
         let schema = nest_schema(object(json!({ "zone": zone, "size": { "type": "number" } })));
-        let stage = resource_fixture(schema.clone(), json!({})).await;
+        let fixture = resource_fixture(schema.clone(), json!({})).await;
         let props = |value| json!({ "value": nest(value) });
-        stage.set_remote_object(&props(json!({ "size": 1, "zone": "a" })), &json!({}));
-        let created = stage.apply_ok(&props(json!({ "size": 1 })), None).await;
-        assert_eq!(state_json(&stage.refresh_ok(&created).await), state_json(&created), "{schema}");
+        fixture.set_remote_object(&props(json!({ "size": 1, "zone": "a" })), &json!({}));
+        let created = fixture.apply_ok(&props(json!({ "size": 1 })), None).await;
+        assert_eq!(state_json(&fixture.refresh_ok(&created).await), state_json(&created), "{schema}");
         for (value, expected) in [
             (json!({ "size": 1 }), Action::NoOp),
             (json!({ "size": 1, "zone": "a" }), Action::NoOp),
             (json!({ "size": 2 }), Action::Update),
             (json!({ "size": 1, "zone": "b" }), Action::Replace),
         ] {
-            assert_eq!(stage.planned_action(&props(value.clone()), &created).await, expected, "{value} in {schema}");
+            assert_eq!(fixture.planned_action(&props(value.clone()), &created).await, expected, "{value} in {schema}");
         }
-        let unknown = stage.config(&json!({}));
+        let unknown = fixture.config(&json!({}));
         let ty = unknown.attribute("value").unwrap().ty();
         let unknown = unknown.with_attribute("value", Value::unknown(ty));
-        assert_eq!(stage.plan_ok(&unknown, Some(&created)).await.action, Action::Replace, "{schema}");
+        assert_eq!(fixture.plan_ok(&unknown, Some(&created)).await.action, Action::Replace, "{schema}");
     }
 }
 
@@ -93,13 +93,13 @@ async fn server_chosen_value_replaces_only_when_reconfigured() {
 async fn reads_missing_value_before_replacing() {
     for (nest_schema, nest) in NESTING_CASES {
         let schema = nest_schema(object(json!({ "zone": { "type": "string", "x-replaces": true } })));
-        let stage = resource_fixture(schema.clone(), json!({})).await;
+        let fixture = resource_fixture(schema.clone(), json!({})).await;
         let props = |value| json!({ "value": nest(value) });
-        stage.set_remote_object(&props(json!({ "zone": "a" })), &json!({}));
-        let state = stage.refresh_ok(&stage.apply_ok(&props(json!({})), None).await).await;
-        assert_eq!(stage.planned_action(&props(json!({})), &state).await, Action::NoOp, "{schema}");
-        assert_eq!(stage.planned_action(&props(json!({ "zone": "a" })), &state).await, Action::Update, "{schema}");
-        assert_eq!(stage.planned_action(&props(json!({ "zone": "b" })), &state).await, Action::Replace, "{schema}");
+        fixture.set_remote_object(&props(json!({ "zone": "a" })), &json!({}));
+        let state = fixture.refresh_ok(&fixture.apply_ok(&props(json!({})), None).await).await;
+        assert_eq!(fixture.planned_action(&props(json!({})), &state).await, Action::NoOp, "{schema}");
+        assert_eq!(fixture.planned_action(&props(json!({ "zone": "a" })), &state).await, Action::Update, "{schema}");
+        assert_eq!(fixture.planned_action(&props(json!({ "zone": "b" })), &state).await, Action::Replace, "{schema}");
     }
 }
 
@@ -111,12 +111,12 @@ async fn replacement_handles_unions_and_recursion() {
             json!({ "kind": { "const": kind }, "size": { "type": "number", "x-replaces": replaces }, "child": child }),
         )
     };
-    let stage =
+    let fixture =
         resource_fixture(json!({ "oneOf": [branch("fixed", true), branch("elastic", false)] }), json!({})).await;
     let tree = |outer: i64, inner: i64| json!({ "value": { "kind": "elastic", "size": outer, "child": { "kind": "fixed", "size": inner } } });
-    let state = stage.apply_ok(&tree(1, 1), None).await;
-    assert_eq!(stage.planned_action(&tree(2, 1), &state).await, Action::Update);
-    assert_eq!(stage.planned_action(&tree(1, 2), &state).await, Action::Replace);
+    let state = fixture.apply_ok(&tree(1, 1), None).await;
+    assert_eq!(fixture.planned_action(&tree(2, 1), &state).await, Action::Update);
+    assert_eq!(fixture.planned_action(&tree(1, 2), &state).await, Action::Replace);
 }
 
 #[tokio::test]
@@ -128,31 +128,35 @@ async fn equal_values_cause_no_diff() {
         let schema = nest_schema(object(
             json!({ "names": names, "tags": tags, "tier": { "type": "string", "default": "free" } }),
         ));
-        let stage = resource_fixture(schema.clone(), json!({})).await;
+        let fixture = resource_fixture(schema.clone(), json!({})).await;
         let config = json!({ "value": nest(json!({ "names": ["B", "a"] })) });
-        let created = stage.apply_ok(&config, None).await;
-        stage.set_remote_object(
+        let created = fixture.apply_ok(&config, None).await;
+        fixture.set_remote_object(
             &json!({ "value": nest(json!({ "names": ["a", "b"], "tags": [], "tier": "free" })) }),
             &json!({}),
         );
-        assert_eq!(state_json(&stage.refresh_ok(&created).await), state_json(&created), "{schema}");
+        assert_eq!(state_json(&fixture.refresh_ok(&created).await), state_json(&created), "{schema}");
         let respelt = json!({ "value": nest(json!({ "names": ["A", "b"] })) });
-        assert_eq!(stage.planned_action(&respelt, &created).await, Action::NoOp, "{schema}");
-        stage.set_remote_object(&json!({ "value": nest(json!({ "names": ["a", "a"] })) }), &json!({}));
-        assert_eq!(stage.planned_action(&config, &stage.refresh_ok(&created).await).await, Action::Update, "{schema}");
+        assert_eq!(fixture.planned_action(&respelt, &created).await, Action::NoOp, "{schema}");
+        fixture.set_remote_object(&json!({ "value": nest(json!({ "names": ["a", "a"] })) }), &json!({}));
+        assert_eq!(
+            fixture.planned_action(&config, &fixture.refresh_ok(&created).await).await,
+            Action::Update,
+            "{schema}"
+        );
     }
 }
 
 #[tokio::test]
 async fn equality_function_decides_replacement() {
     let schema = json!({ "type": "string", "x-replaces": true, "x-equality": { "function": "size" } });
-    let stage = resource_fixture(schema, json!({})).await;
-    let state = stage.apply_ok(&json!({ "value": "1Gi" }), None).await;
+    let fixture = resource_fixture(schema, json!({})).await;
+    let state = fixture.apply_ok(&json!({ "value": "1Gi" }), None).await;
     for (is_equal, expected) in [(true, Action::NoOp), (false, Action::Replace)] {
-        stage.set_responses(&json!({ "evaluate": { "result": { "results": [is_equal] } } }));
-        assert_eq!(stage.planned_action(&json!({ "value": "1024Mi" }), &state).await, expected);
+        fixture.set_responses(&json!({ "evaluate": { "result": { "results": [is_equal] } } }));
+        assert_eq!(fixture.planned_action(&json!({ "value": "1024Mi" }), &state).await, expected);
         assert_eq!(
-            stage.last_params("evaluate"),
+            fixture.last_params("evaluate"),
             json!({ "calls": [{ "function": "size", "arguments": ["1Gi", "1024Mi"] }] })
         );
     }
@@ -162,29 +166,29 @@ async fn equality_function_decides_replacement() {
 async fn only_stable_and_planned_outputs_are_known() {
     let string = json!({ "type": "string" });
     let links = object(json!({ "web": { "type": "string", "x-stable": true }, "etag": string, "slug": string }));
-    let stage = resource_fixture(string.clone(), json!({ "links": links })).await;
-    stage.set_remote_object(&json!({}), &json!({ "links": { "web": "w", "etag": "1", "slug": "s" } }));
-    let state = stage.apply_ok(&json!({}), None).await;
-    stage.set_responses(&json!({ "modifyPlan": { "result": { "plannedState": { "links": { "slug": "t" } } } } }));
-    let config = stage.config(&json!({ "note": "new" }));
+    let fixture = resource_fixture(string.clone(), json!({ "links": links })).await;
+    fixture.set_remote_object(&json!({}), &json!({ "links": { "web": "w", "etag": "1", "slug": "s" } }));
+    let state = fixture.apply_ok(&json!({}), None).await;
+    fixture.set_responses(&json!({ "modifyPlan": { "result": { "plannedState": { "links": { "slug": "t" } } } } }));
+    let config = fixture.config(&json!({ "note": "new" }));
     let expected = [("web", Value::string("w")), ("etag", Value::unknown(Type::String)), ("slug", Value::string("t"))];
-    assert_eq!(stage.plan_ok(&config, Some(&state)).await.after.attribute("links"), Some(&Value::object(expected)));
+    assert_eq!(fixture.plan_ok(&config, Some(&state)).await.after.attribute("links"), Some(&Value::object(expected)));
 
-    stage.set_remote_object(&json!({}), &json!({ "links": { "web": "moved" } }));
-    let (state, diagnostics) = stage.apply(&config, Some(&state)).await;
-    assert!(stage.render_diagnostics(&diagnostics).contains("returned a different `links.web`"), "{diagnostics:#?}");
+    fixture.set_remote_object(&json!({}), &json!({ "links": { "web": "moved" } }));
+    let (state, diagnostics) = fixture.apply(&config, Some(&state)).await;
+    assert!(fixture.render_diagnostics(&diagnostics).contains("returned a different `links.web`"), "{diagnostics:#?}");
     assert_eq!(state_json(&state.unwrap())["links"]["web"], "moved");
 }
 
 #[tokio::test]
 async fn typed_null_change_skips_script() {
-    let stage = resource_fixture(union(json!({ "type": "string" })), json!({})).await;
-    let typed = |ty| stage.config(&json!({})).with_attribute("value", Value::null(ty));
-    let state = stage.refresh_ok(&stage.apply(&typed(Type::String), None).await.0.unwrap()).await;
-    assert_eq!(stage.plan_ok(&typed(Type::String), Some(&state)).await.action, Action::NoOp);
-    stage.take_calls();
-    assert!(stage.apply(&typed(Type::Bool), Some(&state)).await.1.is_empty());
-    assert_eq!(stage.take_calls(), Vec::<String>::new());
+    let fixture = resource_fixture(union(json!({ "type": "string" })), json!({})).await;
+    let typed = |ty| fixture.config(&json!({})).with_attribute("value", Value::null(ty));
+    let state = fixture.refresh_ok(&fixture.apply(&typed(Type::String), None).await.0.unwrap()).await;
+    assert_eq!(fixture.plan_ok(&typed(Type::String), Some(&state)).await.action, Action::NoOp);
+    fixture.take_calls();
+    assert!(fixture.apply(&typed(Type::Bool), Some(&state)).await.1.is_empty());
+    assert_eq!(fixture.take_calls(), Vec::<String>::new());
 }
 
 #[test]

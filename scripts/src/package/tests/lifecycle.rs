@@ -48,13 +48,13 @@ fn create_response() -> Json {
 
 #[tokio::test]
 async fn full_lifecycle_with_typed_attributes() {
-    let stage = PackageFixture::new(bucket_description()).await;
-    stage.set_responses(&json!({ "create": create_response() }));
+    let fixture = PackageFixture::new(bucket_description()).await;
+    fixture.set_responses(&json!({ "create": create_response() }));
     let given = json!({
         "bucket_name": "a", "class": "hot", "rules": [{ "from_port": 80 }, { "from_port": 443, "note": "tls" }],
         "source": { "gitUrl": "x" }, "master_password": "canary-password",
     });
-    let state = stage.apply_ok(&given, None).await;
+    let state = fixture.apply_ok(&given, None).await;
     assert_eq!(
         state_json(&state),
         json!({
@@ -65,86 +65,86 @@ async fn full_lifecycle_with_typed_attributes() {
     );
     let props = r#"{"bucketName":"a","class":"hot","maxSize":10,"owner":null,"rules":[{"fromPort":80},{"fromPort":443,"note":"tls"}],"source":{"gitUrl":"x"}}"#;
     assert_eq!(
-        stage.take_calls().last().unwrap(),
+        fixture.take_calls().last().unwrap(),
         &format!(r#"create {{"props":{props},"writeOnlyProps":{{"masterPassword":"canary-password"}}}}"#)
     );
-    let (read, diagnostics) = stage.refresh(&state).await;
+    let (read, diagnostics) = fixture.refresh(&state).await;
     assert!(diagnostics.is_empty(), "{diagnostics:#?}");
     assert_eq!(read.as_ref().map(|read| &read.value), Some(&state.value));
-    let sent = stage.take_calls().remove(0);
+    let sent = fixture.take_calls().remove(0);
     assert!(sent.contains(&format!(r#""props":{props}"#)), "what was not given is not sent: {sent}");
     assert!(sent.contains(r#""state":{"etag":"e1","region":"eu","sizes":[1,2.5]}"#), "{sent}");
     assert!(sent.contains(r#""sensitiveState":{"accessKey":"canary-key"}"#), "{sent}");
-    assert_eq!(stage.plan_ok(&stage.config(&given), read.as_ref()).await.action, Action::NoOp);
-    stage.take_calls();
+    assert_eq!(fixture.plan_ok(&fixture.config(&given), read.as_ref()).await.action, Action::NoOp);
+    fixture.take_calls();
 
     let mut changed = given.clone();
     changed["class"] = json!("cold");
-    stage.set_responses(&json!({ "update": { "result": { "state": { "etag": "e2", "region": "us" } } } }));
-    let state = stage.apply_ok(&changed, read.as_ref()).await;
+    fixture.set_responses(&json!({ "update": { "result": { "state": { "etag": "e2", "region": "us" } } } }));
+    let state = fixture.apply_ok(&changed, read.as_ref()).await;
     assert_eq!((&state_json(&state)["etag"], &state_json(&state)["region"]), (&json!("e2"), &json!("us")));
-    let sent = stage.take_calls().pop().unwrap();
+    let sent = fixture.take_calls().pop().unwrap();
     assert!(sent.contains(&format!(r#""currentProps":{props}"#)) && sent.contains(r#""class":"cold""#), "{sent}");
 
     let mut renamed = changed.clone();
     renamed["bucket_name"] = json!("b");
-    assert_eq!(stage.plan_ok(&stage.config(&renamed), Some(&state)).await.action, Action::Replace);
-    stage.take_calls();
-    let left = stage.resource().destroy(&state).await;
+    assert_eq!(fixture.plan_ok(&fixture.config(&renamed), Some(&state)).await.action, Action::Replace);
+    fixture.take_calls();
+    let left = fixture.resource().destroy(&state).await;
     assert!(left.value.is_none() && left.report.diagnostics.is_empty());
-    assert!(stage.take_calls().pop().unwrap().starts_with(r#"delete {"id":"b-1","#));
+    assert!(fixture.take_calls().pop().unwrap().starts_with(r#"delete {"id":"b-1","#));
 }
 
 #[tokio::test]
 async fn write_only_change_triggers_update() {
-    let stage = PackageFixture::new(bucket_description()).await;
-    stage.set_responses(
+    let fixture = PackageFixture::new(bucket_description()).await;
+    fixture.set_responses(
         &json!({ "create": create_response(), "update": { "result": { "state": { "etag": "e2", "region": "eu" } } } }),
     );
-    let state = stage.apply_ok(&json!({ "bucket_name": "a", "master_password": "one-1" }), None).await;
-    let config = stage.config(&json!({ "bucket_name": "a", "master_password": "one-1" }));
-    assert_eq!(stage.plan_ok(&config, Some(&state)).await.action, Action::NoOp);
-    let state = stage.apply_ok(&json!({ "bucket_name": "a", "master_password": "two-2" }), Some(&state)).await;
+    let state = fixture.apply_ok(&json!({ "bucket_name": "a", "master_password": "one-1" }), None).await;
+    let config = fixture.config(&json!({ "bucket_name": "a", "master_password": "one-1" }));
+    assert_eq!(fixture.plan_ok(&config, Some(&state)).await.action, Action::NoOp);
+    let state = fixture.apply_ok(&json!({ "bucket_name": "a", "master_password": "two-2" }), Some(&state)).await;
     assert_eq!(state_json(&state)["write_only_props_version"], json!(2));
-    assert!(stage.take_calls().pop().unwrap().contains(r#""nextWriteOnlyProps":{"masterPassword":"two-2"}"#));
+    assert!(fixture.take_calls().pop().unwrap().contains(r#""nextWriteOnlyProps":{"masterPassword":"two-2"}"#));
     assert!(!format!("{state:?}").contains("two-2"));
 }
 
 #[tokio::test]
 async fn server_chosen_prop_is_not_sent_back() {
-    let stage = PackageFixture::new(bucket_description()).await;
-    stage.set_responses(
+    let fixture = PackageFixture::new(bucket_description()).await;
+    fixture.set_responses(
         &json!({ "create": create_response(), "update": { "result": { "state": { "etag": "e2", "region": "eu" } } } }),
     );
-    let state = stage.apply_ok(&json!({ "bucket_name": "a" }), None).await;
+    let state = fixture.apply_ok(&json!({ "bucket_name": "a" }), None).await;
     assert_eq!(state_json(&state)["region"], json!("eu"));
-    stage.take_calls();
-    let state = stage.apply_ok(&json!({ "bucket_name": "a", "class": "hot" }), Some(&state)).await;
-    let sent = stage.take_calls().pop().unwrap();
+    fixture.take_calls();
+    let state = fixture.apply_ok(&json!({ "bucket_name": "a", "class": "hot" }), Some(&state)).await;
+    let sent = fixture.take_calls().pop().unwrap();
     assert!(sent.contains(r#""nextProps":{"bucketName":"a","class":"hot","maxSize":10,"owner":null}"#), "{sent}");
     assert!(sent.contains(r#""currentProps":{"bucketName":"a","maxSize":10,"owner":null}"#), "{sent}");
     // Given by the program, it is the program's, whatever the script answers.
-    let state = stage.apply_ok(&json!({ "bucket_name": "a", "region": "us" }), Some(&state)).await;
+    let state = fixture.apply_ok(&json!({ "bucket_name": "a", "region": "us" }), Some(&state)).await;
     assert_eq!(state_json(&state)["region"], json!("us"));
     assert!(
-        stage
+        fixture
             .take_calls()
             .pop()
             .unwrap()
             .contains(r#""nextProps":{"bucketName":"a","maxSize":10,"owner":null,"region":"us"}"#)
     );
-    let (state, _) = stage.refresh(&state).await;
+    let (state, _) = fixture.refresh(&state).await;
     assert_eq!(state_json(&state.unwrap())["region"], json!("us"));
 }
 
 #[tokio::test]
 async fn invalid_response_fails_but_stores_object() {
-    let stage = PackageFixture::new(bucket_description()).await;
-    stage.set_responses(
+    let fixture = PackageFixture::new(bucket_description()).await;
+    fixture.set_responses(
         &json!({ "create": { "result": { "id": "b-1", "state": { "region": 5, "etag": "e", "extra": 1 } } } }),
     );
-    let (state, diagnostics) = stage.apply(&stage.config(&json!({ "bucket_name": "a" })), None).await;
-    insta::assert_snapshot!(stage.render_diagnostics(&diagnostics), @r#"
+    let (state, diagnostics) = fixture.apply(&fixture.config(&json!({ "bucket_name": "a" })), None).await;
+    insta::assert_snapshot!(fixture.render_diagnostics(&diagnostics), @r#"
     error at []: The response does not match the schema
     The response of script bucket.ts to "create" does not match its schema: `state.region` must be a string, not a number.
 
@@ -164,15 +164,15 @@ async fn invalid_response_fails_but_stores_object() {
 
 #[tokio::test]
 async fn reports_missing_state_fields() {
-    let stage = PackageFixture::new(bucket_description()).await;
-    stage.set_responses(&json!({ "create": create_response() }));
-    let state = stage.apply_ok(&json!({ "bucket_name": "a" }), None).await;
-    stage.set_responses(
+    let fixture = PackageFixture::new(bucket_description()).await;
+    fixture.set_responses(&json!({ "create": create_response() }));
+    let state = fixture.apply_ok(&json!({ "bucket_name": "a" }), None).await;
+    fixture.set_responses(
         &json!({ "read": { "result": { "props": { "bucketName": "a" }, "state": { "region": "eu" } } } }),
     );
-    let (kept, diagnostics) = stage.refresh(&state).await;
+    let (kept, diagnostics) = fixture.refresh(&state).await;
     assert!(
-        stage.render_diagnostics(&diagnostics).contains("`state.etag` is missing (expected a string)."),
+        fixture.render_diagnostics(&diagnostics).contains("`state.etag` is missing (expected a string)."),
         "{diagnostics:#?}"
     );
     assert_eq!(state_json(&kept.unwrap())["etag"], "e1");
@@ -180,61 +180,64 @@ async fn reports_missing_state_fields() {
 
 #[tokio::test]
 async fn detects_drift_and_deletion() {
-    let stage = PackageFixture::new(bucket_description()).await;
-    stage.set_responses(&json!({ "create": create_response() }));
+    let fixture = PackageFixture::new(bucket_description()).await;
+    fixture.set_responses(&json!({ "create": create_response() }));
     let given = json!({ "bucket_name": "a", "class": "hot" });
-    let state = stage.apply_ok(&given, None).await;
+    let state = fixture.apply_ok(&given, None).await;
     let found = json!({ "props": { "bucketName": "a", "class": "cold", "maxSize": 10 }, "state": { "etag": "e9", "region": "eu" } });
-    stage.set_responses(&json!({ "read": { "result": found } }));
-    let (read, diagnostics) = stage.refresh(&state).await;
+    fixture.set_responses(&json!({ "read": { "result": found } }));
+    let (read, diagnostics) = fixture.refresh(&state).await;
     assert!(diagnostics.is_empty(), "{diagnostics:#?}");
     let read = read.unwrap();
     assert_eq!((&state_json(&read)["class"], &state_json(&read)["etag"]), (&json!("cold"), &json!("e9")));
-    assert_eq!(stage.plan_ok(&stage.config(&given), Some(&read)).await.action, Action::Update);
-    stage.set_responses(&json!({ "read": { "result": { "exists": false } } }));
-    assert!(stage.refresh(&read).await.0.is_none());
+    assert_eq!(fixture.plan_ok(&fixture.config(&given), Some(&read)).await.action, Action::Update);
+    fixture.set_responses(&json!({ "read": { "result": { "exists": false } } }));
+    assert!(fixture.refresh(&read).await.0.is_none());
 }
 
 #[tokio::test]
 async fn imports_by_id() {
-    let stage = PackageFixture::new(bucket_description()).await;
+    let fixture = PackageFixture::new(bucket_description()).await;
     let found = json!({ "props": { "bucketName": "a", "maxSize": 10 }, "state": { "etag": "e1", "region": "eu" } });
-    stage.set_responses(&json!({ "read": { "result": found } }));
-    let step = stage.resource().import("b-1").await;
+    fixture.set_responses(&json!({ "read": { "result": found } }));
+    let step = fixture.resource().import("b-1").await;
     assert!(!step.report.failed(), "{:#?}", step.report.diagnostics);
     let state = step.value.unwrap();
     assert_eq!(
         state_json(&state),
         json!({ "bucket_name": "a", "etag": "e1", "id": "b-1", "max_size": 10, "region": "eu" })
     );
-    assert_eq!(stage.take_calls(), [r#"read {"id":"b-1","props":null,"state":null,"sensitiveState":null}"#]);
-    assert_eq!(stage.plan_ok(&stage.config(&json!({ "bucket_name": "a" })), Some(&state)).await.action, Action::NoOp);
-    stage.set_responses(&json!({}));
-    stage.refresh(&state).await;
+    assert_eq!(fixture.take_calls(), [r#"read {"id":"b-1","props":null,"state":null,"sensitiveState":null}"#]);
+    assert_eq!(
+        fixture.plan_ok(&fixture.config(&json!({ "bucket_name": "a" })), Some(&state)).await.action,
+        Action::NoOp
+    );
+    fixture.set_responses(&json!({}));
+    fixture.refresh(&state).await;
     assert!(
-        stage.take_calls()[0].contains(r#""props":{"bucketName":"a","maxSize":10,"owner":null}"#),
+        fixture.take_calls()[0].contains(r#""props":{"bucketName":"a","maxSize":10,"owner":null}"#),
         "the region is the script's"
     );
 }
 
 #[tokio::test]
 async fn redacts_secrets_in_diagnostics() {
-    let stage = PackageFixture::new(bucket_description()).await;
+    let fixture = PackageFixture::new(bucket_description()).await;
     let message = "leaks canary-password and canary-key";
-    stage.set_responses(
+    fixture.set_responses(
         &json!({ "create": create_response(), "delete": { "error": { "code": 1, "message": message } } }),
     );
-    let state = stage.apply_ok(&json!({ "bucket_name": "a", "master_password": "canary-password" }), None).await;
-    let diagnostics = stage.resource().destroy(&state).await.report.diagnostics;
+    let state = fixture.apply_ok(&json!({ "bucket_name": "a", "master_password": "canary-password" }), None).await;
+    let diagnostics = fixture.resource().destroy(&state).await.report.diagnostics;
     assert!(
-        diagnostics.has_errors() && !stage.render_diagnostics(&diagnostics).contains("canary-key"),
+        diagnostics.has_errors() && !fixture.render_diagnostics(&diagnostics).contains("canary-key"),
         "{diagnostics:#?}"
     );
-    stage.set_responses(&json!({ "create": { "error": { "code": 1, "message": message } } }));
-    let config = stage.config(&json!({ "bucket_name": "a", "master_password": "canary-password" }));
-    let (_, diagnostics) = stage.apply(&config, None).await;
+    fixture.set_responses(&json!({ "create": { "error": { "code": 1, "message": message } } }));
+    let config = fixture.config(&json!({ "bucket_name": "a", "master_password": "canary-password" }));
+    let (_, diagnostics) = fixture.apply(&config, None).await;
     assert!(
-        diagnostics.has_errors() && !stage.render_diagnostics(&diagnostics).contains("canary-password"),
+        diagnostics.has_errors() && !fixture.render_diagnostics(&diagnostics).contains("canary-password"),
         "{diagnostics:#?}"
     );
 }

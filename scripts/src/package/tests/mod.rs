@@ -77,10 +77,10 @@ impl PackageFixture {
     }
 
     async fn with_package(dir: tempfile::TempDir, package: &ScriptPackage, config: &Json) -> Self {
-        let stage = Self::unconfigured(dir, package).await;
-        let diagnostics = stage.configure(config).await;
+        let fixture = Self::unconfigured(dir, package).await;
+        let diagnostics = fixture.configure(config).await;
         assert!(!diagnostics.has_errors(), "{diagnostics:#?}");
-        stage
+        fixture
     }
 
     async fn unconfigured(dir: tempfile::TempDir, package: &ScriptPackage) -> Self {

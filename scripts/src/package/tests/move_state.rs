@@ -19,15 +19,15 @@ fn description() -> Json {
 }
 
 /// An object of the generic resource with the same script.
-async fn generic_object(stage: &PackageFixture, props: Json) -> MoveOrigin {
+async fn generic_object(fixture: &PackageFixture, props: Json) -> MoveOrigin {
     let runtime = Runtime::with_watcher(Watcher::new(WatcherProgram::None));
     let provider = generic::provider(GenericOptions { runtime, deno: Some(deno()) }).unwrap();
     let host = Host::start(provider, HostOptions::default()).await.unwrap();
     host.configure(&value(&json!({ "deno_binary_path": deno() }))).await.expect_ok();
     let resource = host.resource(generic::RESOURCE, "r").unwrap();
-    let permissions = json!({ "allow": PackageFixture::requested_permissions(&stage.dir) });
+    let permissions = json!({ "allow": PackageFixture::requested_permissions(&fixture.dir) });
     let written = json!({
-        "path": stage.script_path(), "permissions": permissions, "props": props,
+        "path": fixture.script_path(), "permissions": permissions, "props": props,
         "write_only_props": { "masterPassword": "one-1" },
     });
     let config = resource.config(&value(&written)).unwrap();
@@ -48,32 +48,35 @@ async fn generic_object(stage: &PackageFixture, props: Json) -> MoveOrigin {
 
 #[tokio::test]
 async fn preserves_all_values() {
-    let stage = PackageFixture::new(description()).await;
+    let fixture = PackageFixture::new(description()).await;
     let created = json!({ "result": { "id": "b-1", "state": { "made": true, "region": "eu" } } });
-    stage.set_responses(&json!({ "create": created }));
-    let source = generic_object(&stage, json!({ "bucketName": "a", "maxSize": 3 })).await;
-    stage.take_calls();
-    let state = stage.resource().move_from(&source).await.expect_some();
+    fixture.set_responses(&json!({ "create": created }));
+    let source = generic_object(&fixture, json!({ "bucketName": "a", "maxSize": 3 })).await;
+    fixture.take_calls();
+    let state = fixture.resource().move_from(&source).await.expect_some();
     assert_eq!(
         state_json(&state),
         json!({ "bucket_name": "a", "id": "b-1", "made": true, "max_size": 3, "region": "eu", "write_only_props_version": 1 })
     );
     let given = json!({ "bucket_name": "a", "max_size": 3, "master_password": "one-1" });
-    assert_eq!(stage.plan_ok(&stage.config(&given), Some(&state)).await.action, Action::NoOp);
+    assert_eq!(fixture.plan_ok(&fixture.config(&given), Some(&state)).await.action, Action::NoOp);
     let other = json!({ "bucket_name": "a", "max_size": 3, "master_password": "two-2" });
-    assert_eq!(stage.plan_ok(&stage.config(&other), Some(&state)).await.action, Action::Update);
-    stage.take_calls();
-    stage.refresh(&state).await;
-    assert!(stage.take_calls()[0].contains(r#""props":{"bucketName":"a","maxSize":3}"#), "the region is the script's");
+    assert_eq!(fixture.plan_ok(&fixture.config(&other), Some(&state)).await.action, Action::Update);
+    fixture.take_calls();
+    fixture.refresh(&state).await;
+    assert!(
+        fixture.take_calls()[0].contains(r#""props":{"bucketName":"a","maxSize":3}"#),
+        "the region is the script's"
+    );
 }
 
 #[tokio::test]
 async fn rejects_mismatched_fields_by_name() {
-    let stage = PackageFixture::new(description()).await;
-    stage.set_responses(&json!({ "create": { "result": { "id": "b-1", "state": { "made": "yes" } } } }));
-    let source = generic_object(&stage, json!({ "maxSize": "big", "colour": "red" })).await;
-    let diagnostics = stage.resource().move_from(&source).await.report.diagnostics;
-    insta::assert_snapshot!(stage.render_diagnostics(&diagnostics), @"
+    let fixture = PackageFixture::new(description()).await;
+    fixture.set_responses(&json!({ "create": { "result": { "id": "b-1", "state": { "made": "yes" } } } }));
+    let source = generic_object(&fixture, json!({ "maxSize": "big", "colour": "red" })).await;
+    let diagnostics = fixture.resource().move_from(&source).await.report.diagnostics;
+    insta::assert_snapshot!(fixture.render_diagnostics(&diagnostics), @"
     error at []: Failed to move resource
     Cannot move a denobridge_resource to the resource type defined by bucket.ts. The stored state does not match the schema of the target type:
       - `props.colour` has no matching attribute.
@@ -89,7 +92,7 @@ async fn rejects_mismatched_fields_by_name() {
 async fn older_state_keeps_compatible_values() {
     let mut newer = description();
     newer["stateVersion"] = json!(2);
-    let stage = PackageFixture::new(newer).await;
+    let fixture = PackageFixture::new(newer).await;
     let stored = StoredState {
         type_name: "infra_bucket".to_owned(),
         schema_version: 1,
@@ -99,6 +102,6 @@ async fn older_state_keeps_compatible_values() {
         identity_schema_version: 0,
         tainted: false,
     };
-    let state = stage.resource().load(&stored).await.expect_some();
+    let state = fixture.resource().load(&stored).await.expect_some();
     assert_eq!(state_json(&state), json!({ "bucket_name": "a", "id": "b-1" }));
 }

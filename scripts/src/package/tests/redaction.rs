@@ -16,12 +16,12 @@ async fn redacts_sensitive_values_but_not_names() {
         json!({ "kind": "resource", "props": props, "state": state }),
     );
     let log = Arc::new(CapturedLog::default());
-    let mut stage = PackageFixture::unconfigured(dir, &package).await;
-    stage.host = Host::start(build_provider(&package).unwrap(), log.host_options()).await.unwrap();
-    assert!(!stage.configure(&json!({ "permissions": { "all": true } })).await.has_errors());
+    let mut fixture = PackageFixture::unconfigured(dir, &package).await;
+    fixture.host = Host::start(build_provider(&package).unwrap(), log.host_options()).await.unwrap();
+    assert!(!fixture.configure(&json!({ "permissions": { "all": true } })).await.has_errors());
     let state = json!({ "apiKey": "canary-1", "note": "is canary-1" });
-    stage.set_responses(&json!({ "create": { "result": { "id": "x", "state": state } } }));
-    stage.apply_ok(&json!({ "password": "password", "flag": true }), None).await;
+    fixture.set_responses(&json!({ "create": { "result": { "id": "x", "state": state } } }));
+    fixture.apply_ok(&json!({ "password": "password", "flag": true }), None).await;
     let log = log.take();
     assert!(log.contains(r#"{"flag":"(sensitive)","password":"(sensitive)"}"#), "{log}");
     assert!(log.contains(r#"{"apiKey":"(sensitive)","note":"is (sensitive)"}"#), "{log}");

@@ -10,28 +10,28 @@ use super::{PackageFixture, state_json};
 
 #[tokio::test]
 async fn invalid_response_warns_without_replacing() {
-    let stage =
+    let fixture =
         resource_fixture(json!({ "type": "string", "x-replaces": true }), json!({ "size": { "type": "number" } }))
             .await;
     let config = json!({ "note": "a", "value": "b" });
-    let state = stage.apply_ok(&config, None).await;
-    stage.set_remote_object(&json!({ "note": 1, "value": [] }), &json!({ "size": "large" }));
-    let (state, diagnostics) = stage.refresh(&state).await;
-    assert_eq!(diagnostics.iter().map(|one| one.severity).collect::<Vec<_>>(), [Severity::Warning]);
+    let state = fixture.apply_ok(&config, None).await;
+    fixture.set_remote_object(&json!({ "note": 1, "value": [] }), &json!({ "size": "large" }));
+    let (state, diagnostics) = fixture.refresh(&state).await;
+    assert_eq!(diagnostics.iter().map(|diagnostic| diagnostic.severity).collect::<Vec<_>>(), [Severity::Warning]);
     let state = state.unwrap();
-    assert_eq!(stage.planned_action(&config, &state).await, Action::Update);
-    assert_eq!(state_json(&stage.apply_ok(&config, Some(&state)).await)["note"], "a");
+    assert_eq!(fixture.planned_action(&config, &state).await, Action::Update);
+    assert_eq!(state_json(&fixture.apply_ok(&config, Some(&state)).await)["note"], "a");
 }
 
 #[tokio::test]
 async fn keeps_required_output_from_create() {
     let props = object(json!({ "note": { "type": "string" } }));
     let state = json!({ "properties": { "key": { "type": "string" } }, "required": ["key"] });
-    let stage = PackageFixture::new(json!({ "kind": "resource", "props": props, "state": state })).await;
-    stage.set_remote_object(&json!({}), &json!({ "key": "shown once" }));
-    let state = stage.apply_ok(&json!({}), None).await;
-    stage.set_remote_object(&json!({}), &json!({}));
-    let state = stage.apply_ok(&json!({ "note": "a" }), Some(&stage.refresh_ok(&state).await)).await;
+    let fixture = PackageFixture::new(json!({ "kind": "resource", "props": props, "state": state })).await;
+    fixture.set_remote_object(&json!({}), &json!({ "key": "shown once" }));
+    let state = fixture.apply_ok(&json!({}), None).await;
+    fixture.set_remote_object(&json!({}), &json!({}));
+    let state = fixture.apply_ok(&json!({ "note": "a" }), Some(&fixture.refresh_ok(&state).await)).await;
     assert_eq!(state_json(&state)["key"], "shown once");
 }
 
@@ -47,8 +47,8 @@ async fn load_stored_state(
         "ports": { "type": "array", "items": { "type": "number" }, "x-replaces": true },
     }));
     props["required"] = json!(["owner"]);
-    let stage = PackageFixture::new(json!({ "kind": "resource", "props": props, "stateVersion": 1 })).await;
-    stage.set_responses(&responses);
+    let fixture = PackageFixture::new(json!({ "kind": "resource", "props": props, "stateVersion": 1 })).await;
+    fixture.set_responses(&responses);
     let stored = StoredState {
         type_name: "infra_bucket".to_owned(),
         schema_version: version,
@@ -58,23 +58,23 @@ async fn load_stored_state(
         identity_schema_version: 0,
         tainted: false,
     };
-    let step = stage.resource().load(&stored).await;
-    (stage, step.value, step.report.diagnostics)
+    let step = fixture.resource().load(&stored).await;
+    (fixture, step.value, step.report.diagnostics)
 }
 
 #[tokio::test]
 async fn update_sets_new_required_prop() {
-    let (stage, state, _) = load_stored_state(0, json!({ "id": "x" }), json!({})).await;
-    assert_eq!(stage.planned_action(&json!({ "owner": "ops" }), &state.unwrap()).await, Action::Update);
+    let (fixture, state, _) = load_stored_state(0, json!({ "id": "x" }), json!({})).await;
+    assert_eq!(fixture.planned_action(&json!({ "owner": "ops" }), &state.unwrap()).await, Action::Update);
 }
 
 #[tokio::test]
 async fn unversioned_type_change_rereads_value() {
     let read = json!({ "read": { "result": { "props": { "ports": [80] } } } });
-    let (stage, state, diagnostics) =
+    let (fixture, state, diagnostics) =
         load_stored_state(1, json!({ "id": "x", "owner": "ops", "ports": 80 }), read).await;
     assert!(
-        stage.render_diagnostics(&diagnostics).contains("warning at []: Attribute type changed"),
+        fixture.render_diagnostics(&diagnostics).contains("warning at []: Attribute type changed"),
         "{diagnostics:#?}"
     );
     assert_eq!(state_json(&state.unwrap()), json!({ "id": "x", "owner": "ops", "ports": [80] }));
@@ -90,10 +90,10 @@ async fn migration_uses_script_names_and_validates_result() {
     });
     let returning = |attributes| json!({ "migrateState": { "result": { "attributes": attributes } } });
     let migrated = returning(json!({ "healthCheck": { "timeoutSeconds": 2 }, "ports": [80] }));
-    let (stage, state, _) = load_stored_state(0, stored.clone(), migrated).await;
+    let (fixture, state, _) = load_stored_state(0, stored.clone(), migrated).await;
     let attributes =
         json!({ "id": "x", "healthCheck": { "timeoutMs": 2000 }, "oldTags": { "cost_centre": "a" }, "ports": 80 });
-    assert_eq!(stage.last_params("migrateState"), json!({ "attributes": attributes, "fromVersion": 0 }));
+    assert_eq!(fixture.last_params("migrateState"), json!({ "attributes": attributes, "fromVersion": 0 }));
     assert_eq!(
         state_json(&state.unwrap()),
         json!({ "id": "x", "health_check": { "timeout_seconds": 2 }, "ports": [80] })

@@ -151,11 +151,11 @@ fn describe_schema(branch: &Json, schema: &Json) -> String {
     let fields = branch.get("properties").and_then(Json::as_object).filter(|fields| !fields.is_empty());
     match (name, fields) {
         ("object", Some(fields)) => {
-            let reported = fields.iter().map(|(name, member)| match member.get("const") {
+            let descriptions = fields.iter().map(|(name, member)| match member.get("const") {
                 Some(value) => format!("`{name}` {value}"),
                 None => format!("`{name}`"),
             });
-            format!("an object with {}", reported.collect::<Vec<_>>().join(", "))
+            format!("an object with {}", descriptions.collect::<Vec<_>>().join(", "))
         }
         _ => describe_type(name).to_owned(),
     }

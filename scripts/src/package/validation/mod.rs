@@ -122,7 +122,7 @@ impl ValueValidator {
     pub(super) fn check(&self, value: &Value) -> Vec<String> {
         let whole = Value::object([(WRAPPER_PROPERTY, value.clone())]);
         let (instance, _) = values::to_json_with_unknowns(&whole, "");
-        let reported = self.0.validator.iter_errors(&instance).map(|error| {
+        let errors = self.0.validator.iter_errors(&instance).map(|error| {
             let location =
                 error_path(&error).iter().skip(1).fold(String::new(), |location, step| match step.parse::<usize>() {
                     Ok(index) => format!("{location}[{index}]"),
@@ -132,7 +132,7 @@ impl ValueValidator {
             let rule = messages::describe_violation(&error, &self.0.schema, false);
             if location.is_empty() { rule } else { format!("`{location}` {rule}") }
         });
-        reported.collect()
+        errors.collect()
     }
 }
 

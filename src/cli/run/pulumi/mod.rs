@@ -21,34 +21,34 @@ use events::PlanFailure;
 const PLAN_HINT: &str = "denobridge run: the update differed from the preview that integrations checked\n\
     hint: run the command again. If the program differs on each run, pass `--allow-unchecked`";
 
-pub(super) async fn run(guard: &mut CommandRunner<'_>) -> Result<Termination, EarlyExit> {
-    let line = PulumiArgs::parse(&guard.arguments());
+pub(super) async fn run(runner: &mut CommandRunner<'_>) -> Result<Termination, EarlyExit> {
+    let line = PulumiArgs::parse(&runner.arguments());
     let is_set = |name: &str| {
         let value = line.value(name).map(str::to_owned).or_else(|| shim::original_env_var(&option_env_var(name)));
         value.is_some_and(|value| matches!(value.as_str(), "1" | "t" | "T" | "true" | "TRUE" | "True"))
     };
-    if !guard.rules.enforces || line.value("help").is_some_and(|value| value == "true") {
-        return guard.pass_through().await;
+    if !runner.rules.enforces || line.value("help").is_some_and(|value| value == "true") {
+        return runner.pass_through().await;
     }
     let operands: Vec<&str> = line.operands.iter().map(String::as_str).collect();
     match operands[..] {
         ["up" | "update" | "destroy" | "down" | "dn", ..] if is_set("remote") => {
-            guard.reject_unchecked("it runs remotely").await
+            runner.reject_unchecked("it runs remotely").await
         }
-        ["destroy" | "down" | "dn", ..] if is_set("preview-only") => guard.pass_through().await,
-        ["up" | "update"] => run_up(guard, &line, is_set("json")).await,
+        ["destroy" | "down" | "dn", ..] if is_set("preview-only") => runner.pass_through().await,
+        ["up" | "update"] => run_up(runner, &line, is_set("json")).await,
         ["destroy" | "down" | "dn"] => {
-            Ok(preview_and_update(guard, &line, guard.arguments, true, is_set("json")).await?.ended)
+            Ok(preview_and_update(runner, &line, runner.arguments, true, is_set("json")).await?.ended)
         }
         ["up" | "update" | "destroy" | "down" | "dn", operand, ..] => {
-            guard.reject_unchecked(&format!("a preview does not accept the argument {operand:?}")).await
+            runner.reject_unchecked(&format!("a preview does not accept the argument {operand:?}")).await
         }
-        ["deployment", "run", ..] => guard.reject_unchecked("it runs remotely").await,
+        ["deployment", "run", ..] => runner.reject_unchecked("it runs remotely").await,
         [name @ ("watch" | "do" | "neo"), ..] => {
-            guard.reject_unchecked(&format!("`pulumi {name}` has no preview")).await
+            runner.reject_unchecked(&format!("`pulumi {name}` has no preview")).await
         }
-        _ if line.is_ambiguous => guard.reject_unchecked("put the subcommand before its flags").await,
-        _ => guard.pass_through().await,
+        _ if line.is_ambiguous => runner.reject_unchecked("put the subcommand before its flags").await,
+        _ => runner.pass_through().await,
     }
 }
 
@@ -63,8 +63,8 @@ struct UpdateResult {
 }
 
 /// Without an update plan, one update would also create the objects that its replacements remove. Here, a second one does.
-async fn run_up(guard: &mut CommandRunner<'_>, line: &PulumiArgs, is_json: bool) -> Result<Termination, EarlyExit> {
-    let first = preview_and_update(guard, line, guard.arguments, false, is_json).await?;
+async fn run_up(runner: &mut CommandRunner<'_>, line: &PulumiArgs, is_json: bool) -> Result<Termination, EarlyExit> {
+    let first = preview_and_update(runner, line, runner.arguments, false, is_json).await?;
     // Without its `--target-replace`, the command would apply to more resources.
     if first.ended != Termination::Code(0) || !first.has_lost_objects || line.value("target-replace").is_some() {
         return Ok(first.ended);
@@ -72,24 +72,24 @@ async fn run_up(guard: &mut CommandRunner<'_>, line: &PulumiArgs, is_json: bool)
     print_line("denobridge run: a replacement removed other objects, so a second update creates them again");
     let words = line.without_replacements();
     let arguments: Vec<OsString> = words.iter().map(Into::into).collect();
-    Ok(preview_and_update(guard, &PulumiArgs::parse(&words), &arguments, false, is_json).await?.ended)
+    Ok(preview_and_update(runner, &PulumiArgs::parse(&words), &arguments, false, is_json).await?.ended)
 }
 
 async fn preview_and_update(
-    guard: &mut CommandRunner<'_>,
+    runner: &mut CommandRunner<'_>,
     line: &PulumiArgs,
     arguments: &[OsString],
     destroys: bool,
     is_json: bool,
 ) -> Result<UpdateResult, EarlyExit> {
     let only = |ended| UpdateResult { ended, has_lost_objects: false };
-    let mut session = guard.start_session().await?;
+    let mut session = runner.start_session().await?;
     // The engine then fails any step that the preview lacks. A destroy follows from the state alone.
     let has_plan = line.value("plan").is_some() || shim::original_env_var(&option_env_var("plan")).is_some();
-    let plan = (!destroys && !has_plan && !guard.rules.allows_unchecked).then(|| session.dir.path().join("plan"));
+    let plan = (!destroys && !has_plan && !runner.rules.allows_unchecked).then(|| session.dir.path().join("plan"));
     let log = session.dir.path().join("events");
 
-    let mut preview = guard.command(Some(&session));
+    let mut preview = runner.command(Some(&session));
     preview.args(if destroys { &["destroy", "--preview-only"][..] } else { &["preview"] });
     preview
         .args(line.preview_flags())
@@ -104,24 +104,26 @@ async fn preview_and_update(
         let file = File::create(output).map_err(RunError::Folder)?;
         preview.stderr(file.try_clone().map_err(RunError::Folder)?).stdout(file);
     }
-    let ended = guard.run_step(preview, None).await?;
+    let ended = runner.run_step(preview, None).await?;
     if ended != Termination::Code(0) {
         let _ = output.map(|output| io::copy(&mut File::open(output)?, &mut io::stderr()));
         print_line("denobridge run: nothing was changed, because the preview failed");
         return Ok(only(ended));
     }
 
-    let steps = match guard.run_until_signal(read_preview_steps(&session, &log)).await? {
+    let steps = match runner.run_until_signal(read_preview_steps(&session, &log)).await? {
         Ok(steps) => steps,
-        Err(reason) => return guard.reject_unchecked(&format!("failed to read the preview: {reason}")).await.map(only),
+        Err(reason) => {
+            return runner.reject_unchecked(&format!("failed to read the preview: {reason}")).await.map(only);
+        }
     };
     if let Some(plan) = &plan {
         update_plan::allow_repairs(plan, &steps).map_err(RunError::Folder)?;
     }
-    guard.enforce_plan(&mut session, &CheckSubject::Preview { destroys, steps }).await?;
-    let mut command = guard.command(Some(&session));
+    runner.enforce_plan(&mut session, &CheckSubject::Preview { destroys, steps }).await?;
+    let mut command = runner.command(Some(&session));
     command.args(arguments);
-    let Some(plan) = plan else { return Ok(only(guard.run_final_step(command, None).await?)) };
+    let Some(plan) = plan else { return Ok(only(runner.run_final_step(command, None).await?)) };
     command.arg(path_flag("plan", &plan));
     let log = match line.value("event-log") {
         Some(own) => Path::new(line.value("cwd").unwrap_or(".")).join(own),
@@ -131,7 +133,7 @@ async fn preview_and_update(
             log
         }
     };
-    let mut ended = guard.run_final_step(command, None).await?;
+    let mut ended = runner.run_final_step(command, None).await?;
     let failure = File::open(&log).ok().filter(|_| matches!(ended, Termination::Code(1..)));
     match failure.and_then(|log| events::classify_failure(io::BufReader::new(log))) {
         Some(PlanFailure::UnneededSteps) => {

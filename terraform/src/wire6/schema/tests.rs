@@ -147,8 +147,8 @@ fn encode_both_protocols(
 /// The fields of one attribute in protocol 6 and in protocol 5.
 fn encoded_fields(attribute: Attribute) -> [BTreeMap<u64, Vec<u8>>; 2] {
     let resource = Schema { version: 0, block: Block { attributes: vec![attribute], ..Block::default() } };
-    let offered = ProviderSchema { resources: [("a_b".into(), resource)].into(), ..ProviderSchema::default() };
-    let (six, five) = encode_both_protocols(offered);
+    let schema = ProviderSchema { resources: [("a_b".into(), resource)].into(), ..ProviderSchema::default() };
+    let (six, five) = encode_both_protocols(schema);
     let six = &six.resource_schemas["a_b"].block.as_ref().unwrap().attributes[0];
     let five = &five.resource_schemas["a_b"].block.as_ref().unwrap().attributes[0];
     [parse_fields(&six.encode_to_vec()), parse_fields(&five.encode_to_vec())]

@@ -141,7 +141,7 @@ impl ErasedListResource for BoxResource {
         schema(vec![attribute("at_least", Type::Number, "o"), attribute("limit", Type::String, "o")])
     }
 
-    async fn list(&self, _: &Context, query: ListQuery, found: &ListSink) -> Diagnostics {
+    async fn list(&self, _: &Context, query: ListQuery, sink: &ListSink) -> Diagnostics {
         let min = get_i64(&query.config, "at_least").unwrap_or_default();
         if min > 9 {
             return Diagnostic::error("Too large", "there are no such boxes")
@@ -153,7 +153,7 @@ impl ErasedListResource for BoxResource {
             let identity = Value::object([("id", object.attribute("id").cloned().expect("id"))]);
             let object = Some(object).filter(|_| query.include_object);
             let display_name = format!("Box of size {size}");
-            if !found.push(ListItem { identity, display_name, object, diagnostics: Diagnostics::new() }).await {
+            if !sink.push(ListItem { identity, display_name, object, diagnostics: Diagnostics::new() }).await {
                 break;
             }
         }

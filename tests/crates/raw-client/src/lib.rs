@@ -246,6 +246,8 @@ pub fn from_wire(wire: Option<pb::DynamicValue>, ty: &Type) -> Value {
 pub fn diagnostic_texts(diagnostics: &[pb::Diagnostic]) -> Vec<(&'static str, &str, &str)> {
     diagnostics
         .iter()
-        .map(|reported| (reported.severity().as_str_name(), reported.summary.as_str(), reported.detail.as_str()))
+        .map(|diagnostic| {
+            (diagnostic.severity().as_str_name(), diagnostic.summary.as_str(), diagnostic.detail.as_str())
+        })
         .collect()
 }

@@ -20,9 +20,9 @@ pub(crate) fn check<'a>(
         let dir = package.sdk_dir(workspace, Language::Go);
         pin_dependencies(workspace, &dir)?;
         let mut vet = workspace.command(&process::find_on_path("go").context("go is not on PATH")?)?;
-        let ended = process::capture(vet.args(["vet", "./..."]).current_dir(&dir).stderr(Stdio::piped()))?;
-        if !ended.status.success() {
-            let lines = ended.stderr.lines().filter(|line| !line.starts_with('#'));
+        let output = process::capture(vet.args(["vet", "./..."]).current_dir(&dir).stderr(Stdio::piped()))?;
+        if !output.status.success() {
+            let lines = output.stderr.lines().filter(|line| !line.starts_with('#'));
             errors.insert(package.name.clone(), lines.map(str::to_owned).collect());
         }
     }

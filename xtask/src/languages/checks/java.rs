@@ -30,9 +30,9 @@ pub(super) fn check<'a>(
         std::fs::write(&arguments, list).context("failed to write a list of files")?;
         let mut read = workspace.command(&compiler)?;
         read.args(["-proc:none", "-XDshould-stop.ifError=PARSE", "-XDshould-stop.ifNoError=PARSE"]);
-        let ended = process::capture(read.arg(format!("@{}", arguments.display())).stderr(Stdio::piped()))?;
-        if !ended.status.success() {
-            let lines = ended.stderr.lines().filter(|line| line.contains(": error: "));
+        let output = process::capture(read.arg(format!("@{}", arguments.display())).stderr(Stdio::piped()))?;
+        if !output.status.success() {
+            let lines = output.stderr.lines().filter(|line| line.contains(": error: "));
             errors.insert(package.name.clone(), lines.map(str::to_owned).collect());
         }
     }

@@ -46,8 +46,8 @@ pub(crate) fn run_pyright(
     std::fs::write(&file, configuration.to_string()).context("failed to write the pyright configuration")?;
     let mut check = workspace.environment.node_command(PYRIGHT_PATH)?;
     check.args(["--outputjson", "--pythonpath"]).arg(workspace.environment.python()).arg("-p").arg(&file);
-    let ended = process::capture(check.current_dir(dir))?;
-    let report: Value = serde_json::from_str(&ended.stdout).with_context(|| ended.format_report())?;
+    let output = process::capture(check.current_dir(dir))?;
+    let report: Value = serde_json::from_str(&output.stdout).with_context(|| output.format_report())?;
     ensure!(report["summary"]["filesAnalyzed"].as_u64() > Some(0), "pyright analyzed no files");
     let found = report["generalDiagnostics"].as_array().context("pyright's output has no diagnostics field")?;
     let errors = found.iter().filter(|one| one["severity"] == "error").map(|one| {

@@ -29,11 +29,11 @@ pub(crate) fn check<'a>(
     let configuration = workspace.path("tsconfig.json");
     std::fs::write(&configuration, project.to_string()).context("failed to write the TypeScript configuration")?;
     let mut check = workspace.environment.node_command(TSC_PATH)?;
-    let ended =
+    let output =
         process::capture(check.args(["--pretty", "false", "-p"]).arg(&configuration).current_dir(&workspace.dir))?;
     let mut errors = ErrorsByPackage::new();
     // `sdks/NAME/nodejs/thing.ts(12,3): error TS2300: …`; further lines of an error are indented.
-    for line in ended.stdout.lines().filter(|line| !line.starts_with(' ')) {
+    for line in output.stdout.lines().filter(|line| !line.starts_with(' ')) {
         let path = line.split('(').next().unwrap_or_default();
         assign_error(&mut errors, &workspace.path("sdks"), &workspace.path(path), line.to_owned());
     }

@@ -9,9 +9,9 @@ use super::{Fixture, string_value};
 
 #[tokio::test]
 async fn backup_reports_progress() {
-    let library = Fixture::new().await;
-    library.execute("CREATE TABLE large AS SELECT zeroblob(40000) AS content");
-    let (backup, copy) = (library.host.action("sqlite_backup", "nightly").unwrap(), library.dir.path().join("copy.db"));
+    let fixture = Fixture::new().await;
+    fixture.execute("CREATE TABLE large AS SELECT zeroblob(40000) AS content");
+    let (backup, copy) = (fixture.host.action("sqlite_backup", "nightly").unwrap(), fixture.dir.path().join("copy.db"));
     let config = [("to", string_value(&copy.to_string_lossy())), ("pages_per_step", Value::number(4))];
     let config = backup.config(&Value::object(config)).unwrap();
     let messages = backup.invoke(&config).await.expect_ok();
@@ -21,15 +21,15 @@ async fn backup_reports_progress() {
     let length: i64 = copied.query_row("SELECT length(content) FROM large", [], |row| row.get(0)).unwrap();
     assert_eq!(length, 40000);
 
-    let nowhere = [("to", string_value(&library.dir.path().join("missing/copy.db").to_string_lossy()))];
+    let nowhere = [("to", string_value(&fixture.dir.path().join("missing/copy.db").to_string_lossy()))];
     let nowhere = backup.config(&Value::object(nowhere)).unwrap();
     backup.invoke(&nowhere).await.expect_error("unable to open database file");
 }
 
 #[tokio::test]
 async fn stores_and_locks_states() {
-    let library = Fixture::new().await;
-    let store = library.host.state_store("sqlite_states").unwrap();
+    let fixture = Fixture::new().await;
+    let store = fixture.host.state_store("sqlite_states").unwrap();
     let config = store.config(&Value::object::<&str>([])).unwrap();
     let store = store.configure(&config).await.expect_some();
     store.read("default").await.expect_none();
@@ -48,15 +48,15 @@ async fn stores_and_locks_states() {
 
 #[tokio::test]
 async fn renews_and_revokes_tokens() {
-    let library = Fixture::with_settings(&[("token_lifetime", Value::number(60))]).await;
-    let count = || library.query_scalar::<i64>("SELECT count(*) FROM _tokens");
-    let token = library.host.ephemeral_resource("sqlite_token", "loan").unwrap();
+    let fixture = Fixture::with_settings(&[("token_lifetime", Value::number(60))]).await;
+    let count = || fixture.query_scalar::<i64>("SELECT count(*) FROM _tokens");
+    let token = fixture.host.ephemeral_resource("sqlite_token", "loan").unwrap();
     let config = token.config(&Value::object([("purpose", string_value("loan"))])).unwrap();
     let open = token.open(&config).await.expect_some();
     assert!(open.renew_at.is_some());
-    library.execute("UPDATE _tokens SET expires = 0");
+    fixture.execute("UPDATE _tokens SET expires = 0");
     let open = token.renew(open).await.expect_ok();
-    assert!(library.query_scalar::<i64>("SELECT expires FROM _tokens") > 0);
+    assert!(fixture.query_scalar::<i64>("SELECT expires FROM _tokens") > 0);
     assert_eq!(count(), 1);
     token.close(open.clone()).await.expect_ok();
     assert_eq!(count(), 0);
@@ -65,8 +65,8 @@ async fn renews_and_revokes_tokens() {
 
 #[tokio::test]
 async fn queries_are_read_only() {
-    let library = Fixture::new().await;
-    let query = library.host.data_source("sqlite_query", "one").unwrap();
+    let fixture = Fixture::new().await;
+    let query = fixture.host.data_source("sqlite_query", "one").unwrap();
     let config = query.config(&Value::object([("sql", string_value("CREATE TABLE made (a)"))])).unwrap();
     query.read(&config).await.expect_error("the statement modifies the database");
 
@@ -105,8 +105,8 @@ async fn functions_need_no_database() {
 
 #[tokio::test]
 async fn schemas_pass_lints() {
-    let library = Fixture::new().await;
-    let mut advice = lint("sqlite", library.host.schema());
+    let fixture = Fixture::new().await;
+    let mut advice = lint("sqlite", fixture.host.schema());
     advice.retain(|found| found.advice != LintKind::VersionZero);
     assert_eq!(advice, []);
 }

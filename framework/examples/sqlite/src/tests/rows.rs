@@ -8,9 +8,9 @@ const BOOKS_SQL: &str = "CREATE TABLE books (id INTEGER PRIMARY KEY, title TEXT,
                      INSERT INTO books VALUES (1, 'One', 320, 'canary-reader', 'canary-pin'), (2, 'Two', 7, NULL, NULL)";
 
 async fn books_fixture() -> Fixture {
-    let library = Fixture::new().await;
-    library.execute(BOOKS_SQL);
-    library
+    let fixture = Fixture::new().await;
+    fixture.execute(BOOKS_SQL);
+    fixture
 }
 
 fn row_config(title: &str, more: impl IntoIterator<Item = (&'static str, Value)>) -> Value {
@@ -25,16 +25,16 @@ fn column_value(column: &'static str, value: &str) -> Value {
 
 #[tokio::test]
 async fn updates_in_place_without_storing_secrets() {
-    let library = books_fixture().await;
-    library.execute("ALTER TABLE books ADD COLUMN lent INTEGER");
-    let book = library.host.resource("sqlite_row", "book").unwrap();
+    let fixture = books_fixture().await;
+    fixture.execute("ALTER TABLE books ADD COLUMN lent INTEGER");
+    let book = fixture.host.resource("sqlite_row", "book").unwrap();
     let more = |pin, version| {
         let version = ("secrets_version", Value::number(version));
         [("sensitive_values", column_value("reader", "somebody")), ("secrets", column_value("pin", pin)), version]
     };
     let created = converge(&book, &row_config("Three", more("canary-1", 1)), None).await;
     assert_eq!(
-        library.query_scalar::<String>("SELECT title || lent || reader || pin FROM books WHERE id = 3"),
+        fixture.query_scalar::<String>("SELECT title || lent || reader || pin FROM books WHERE id = 3"),
         "Three1somebodycanary-1"
     );
     let identity = Value::object([("table", string_value("books")), ("number", Value::number(3))]);
@@ -43,25 +43,25 @@ async fn updates_in_place_without_storing_secrets() {
     // Write-only values produce no diff, so bump the version.
     let created = converge(&book, &row_config("Three", more("canary-2", 1)), Some(&created.state)).await;
     assert_eq!(
-        (created.action, library.query_scalar::<String>("SELECT pin FROM books WHERE id = 3")),
+        (created.action, fixture.query_scalar::<String>("SELECT pin FROM books WHERE id = 3")),
         (Action::NoOp, "canary-1".to_owned())
     );
     let created = converge(&book, &row_config("Three", more("canary-2", 2)), Some(&created.state)).await;
     assert_eq!(
-        (created.action, library.query_scalar::<String>("SELECT pin FROM books WHERE id = 3")),
+        (created.action, fixture.query_scalar::<String>("SELECT pin FROM books WHERE id = 3")),
         (Action::Update, "canary-2".to_owned())
     );
     let stored = serde_json::to_string(&book.store(&created.state).unwrap()).unwrap();
     assert!(stored.contains("somebody") && !stored.contains("canary"), "{stored}");
 
-    library.execute("UPDATE books SET title = 'Drifted', lent = 0, reader = 'another' WHERE id = 3");
+    fixture.execute("UPDATE books SET title = 'Drifted', lent = 0, reader = 'another' WHERE id = 3");
     let drifted = book.refresh(&created.state).await.expect_some();
     let another = Value::map(Type::String, [("reader", string_value("another"))]);
     assert_eq!(drifted.value.attribute("sensitive_values"), Some(&another));
     let created = converge(&book, &row_config("Three", []), Some(&drifted)).await;
     assert_eq!(created.action, Action::Update);
     assert_eq!(
-        library.query_scalar::<Option<String>>("SELECT reader FROM books WHERE id = 3"),
+        fixture.query_scalar::<Option<String>>("SELECT reader FROM books WHERE id = 3"),
         None,
         "it is set no longer"
     );
@@ -72,8 +72,8 @@ async fn updates_in_place_without_storing_secrets() {
 
 #[tokio::test]
 async fn import_reads_only_requested_columns() {
-    let library = books_fixture().await;
-    let book = library.host.resource("sqlite_row", "book").unwrap();
+    let fixture = books_fixture().await;
+    let book = fixture.host.resource("sqlite_row", "book").unwrap();
     let identity = Value::object([("table", string_value("books")), ("number", Value::number(1))]);
     let by_id = book.import("books/1").await.expect_some();
     let by_identity = book.import_by_identity(&identity).await.expect_some();
@@ -100,8 +100,8 @@ async fn import_reads_only_requested_columns() {
 
 #[tokio::test]
 async fn list_includes_requested_columns() {
-    let library = books_fixture().await;
-    let rows = library.host.list_resource("sqlite_row", "all").unwrap();
+    let fixture = books_fixture().await;
+    let rows = fixture.host.list_resource("sqlite_row", "all").unwrap();
     let config = rows.config(&Value::object([("table", string_value("books"))])).unwrap();
     let found = rows.list(&config, false, 10).await.expect_ok();
     let names: Vec<&str> = found.iter().map(|row| &*row.display_name).collect();
@@ -115,7 +115,7 @@ async fn list_includes_requested_columns() {
     assert_eq!(object.attribute("values"), Some(&column_value("title", "Two")));
     assert_eq!(object.attribute("sensitive_values"), Some(&Value::null(Type::map(Type::String))));
     // What is listed can be imported.
-    let book = library.host.resource("sqlite_row", "book").unwrap();
+    let book = fixture.host.resource("sqlite_row", "book").unwrap();
     let imported = book.import_by_identity(&found[1].identity).await.expect_some();
     assert_eq!(imported.value.attribute("id"), Some(&string_value("books/2")));
 
@@ -125,28 +125,28 @@ async fn list_includes_requested_columns() {
 
 #[tokio::test]
 async fn records_author_from_provider_meta() {
-    let library = books_fixture().await;
-    let host = library.host.with_provider_meta(&Value::object([("author", string_value("librarian"))])).unwrap();
+    let fixture = books_fixture().await;
+    let host = fixture.host.with_provider_meta(&Value::object([("author", string_value("librarian"))])).unwrap();
     let book = host.resource("sqlite_row", "book").unwrap();
     let written = Value::object([("table", string_value("books")), ("values", column_value("title", "Three"))]);
     let created = converge(&book, &written, None).await;
     assert_eq!(
-        library.query_scalar::<String>("SELECT group_concat(author || ' ' || component) FROM _changes"),
+        fixture.query_scalar::<String>("SELECT group_concat(author || ' ' || component) FROM _changes"),
         "librarian sqlite_row"
     );
     // Changes from a module without `provider_meta` are not recorded.
-    library.host.resource("sqlite_row", "book").unwrap().destroy(&created.state).await.expect_none();
-    assert_eq!(library.query_scalar::<i64>("SELECT count(*) FROM _changes"), 1);
+    fixture.host.resource("sqlite_row", "book").unwrap().destroy(&created.state).await.expect_none();
+    assert_eq!(fixture.query_scalar::<i64>("SELECT count(*) FROM _changes"), 1);
 }
 
 #[tokio::test]
 async fn constraint_violation_leaves_no_row() {
-    let library = books_fixture().await;
-    library.execute("CREATE UNIQUE INDEX titles ON books (title)");
-    let book = library.host.resource("sqlite_row", "book").unwrap();
+    let fixture = books_fixture().await;
+    fixture.execute("CREATE UNIQUE INDEX titles ON books (title)");
+    let book = fixture.host.resource("sqlite_row", "book").unwrap();
     let config = Value::object([("table", string_value("books")), ("values", column_value("title", "One"))]);
     let config = book.config(&config).unwrap();
     let plan = book.plan(&config, None).await.expect_some();
     let left = book.apply(&plan, &config).await.expect_error("UNIQUE constraint failed: books.title");
-    assert_eq!((left, library.query_scalar::<i64>("SELECT count(*) FROM books")), (None, 2));
+    assert_eq!((left, fixture.query_scalar::<i64>("SELECT count(*) FROM books")), (None, 2));
 }

@@ -14,25 +14,25 @@ fn table_config(name: &str, columns: &[(&'static str, &str)]) -> Value {
 
 #[tokio::test]
 async fn updates_in_place_unless_column_changes() {
-    let library = Fixture::new().await;
-    let books = library.host.resource("sqlite_table", "books").unwrap();
+    let fixture = Fixture::new().await;
+    let books = fixture.host.resource("sqlite_table", "books").unwrap();
     let created = converge(&books, &table_config("books", &[("title", "text"), ("pages", "integer")]), None).await;
-    library.execute("INSERT INTO books (title) VALUES ('kept')");
+    fixture.execute("INSERT INTO books (title) VALUES ('kept')");
 
     let created =
         converge(&books, &table_config("volumes", &[("title", "text"), ("year", "integer")]), Some(&created.state))
             .await;
     assert_eq!(
-        (created.action, library.query_scalar::<String>("SELECT title FROM volumes")),
+        (created.action, fixture.query_scalar::<String>("SELECT title FROM volumes")),
         (Action::Update, "kept".to_owned())
     );
 
     let created =
         converge(&books, &table_config("volumes", &[("title", "blob"), ("year", "integer")]), Some(&created.state))
             .await;
-    assert_eq!((created.action, library.query_scalar::<i64>("SELECT count(*) FROM volumes")), (Action::Replace, 0));
+    assert_eq!((created.action, fixture.query_scalar::<i64>("SELECT count(*) FROM volumes")), (Action::Replace, 0));
 
-    library.execute("ALTER TABLE volumes DROP COLUMN year");
+    fixture.execute("ALTER TABLE volumes DROP COLUMN year");
     let drifted = books.refresh(&created.state).await.expect_some();
     let created =
         converge(&books, &table_config("volumes", &[("title", "blob"), ("year", "integer")]), Some(&drifted)).await;
@@ -45,9 +45,9 @@ async fn updates_in_place_unless_column_changes() {
 
 #[tokio::test]
 async fn upgrades_version_0_state() {
-    let library = Fixture::new().await;
-    library.execute("CREATE TABLE books (id INTEGER PRIMARY KEY, title TEXT, pages INTEGER)");
-    let books = library.host.resource("sqlite_table", "books").unwrap();
+    let fixture = Fixture::new().await;
+    fixture.execute("CREATE TABLE books (id INTEGER PRIMARY KEY, title TEXT, pages INTEGER)");
+    let books = fixture.host.resource("sqlite_table", "books").unwrap();
     let stored = json!({
         "type": "sqlite_table",
         "schema_version": 0,
@@ -62,9 +62,9 @@ async fn upgrades_version_0_state() {
 
 #[tokio::test]
 async fn moves_state_from_terraform_data() {
-    let library = Fixture::new().await;
-    library.execute("CREATE TABLE books (id INTEGER PRIMARY KEY, title TEXT)");
-    let books = library.host.resource("sqlite_table", "books").unwrap();
+    let fixture = Fixture::new().await;
+    fixture.execute("CREATE TABLE books (id INTEGER PRIMARY KEY, title TEXT)");
+    let books = fixture.host.resource("sqlite_table", "books").unwrap();
     let made_by_hand = |input| MoveOrigin {
         provider_address: "terraform.io/builtin/terraform".to_owned(),
         type_name: "terraform_data".to_owned(),
@@ -83,8 +83,8 @@ async fn moves_state_from_terraform_data() {
 
 #[tokio::test]
 async fn validation_errors_include_attribute_path() {
-    let library = Fixture::new().await;
-    let books = library.host.resource("sqlite_table", "books").unwrap();
+    let fixture = Fixture::new().await;
+    let books = fixture.host.resource("sqlite_table", "books").unwrap();
     for (invalid, attribute) in [
         (table_config("sqlite_books", &[]), "name"),
         (table_config("books", &[("title", "clob")]), "columns[\"title\"].type"),
@@ -93,7 +93,7 @@ async fn validation_errors_include_attribute_path() {
         let refusals: Vec<String> = report.diagnostics.errors().map(|refusal| refusal.attribute.to_string()).collect();
         assert_eq!(refusals, [attribute]);
     }
-    library.execute("CREATE TABLE books (id)");
+    fixture.execute("CREATE TABLE books (id)");
     let config = books.config(&table_config("books", &[("title", "text")])).unwrap();
     let plan = books.plan(&config, None).await.expect_some();
     books.apply(&plan, &config).await.expect_error("table \"books\" already exists");

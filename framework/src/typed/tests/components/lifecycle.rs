@@ -140,8 +140,8 @@ async fn list_resource_returns_identities() {
     let config = |name: &str| homes.config(&named_config(name)).unwrap();
     assert!(homes.list(&config("bad"), false, 9).await.expect_error("No such name").is_empty());
     let found = homes.list(&config("a"), false, 9).await.expect_ok();
-    let reported: Vec<_> = found.iter().map(|found| (&*found.display_name, found.object.is_some())).collect();
-    assert_eq!(reported, [("home 0", false), ("home 1", false), ("home 2", false), ("home 3", false)]);
+    let summaries: Vec<_> = found.iter().map(|found| (&*found.display_name, found.object.is_some())).collect();
+    assert_eq!(summaries, [("home 0", false), ("home 1", false), ("home 2", false), ("home 3", false)]);
     assert_eq!(found[1].identity, named_config("a1 of 9"));
     let found = homes.list(&config("a"), true, 2).await.expect_ok();
     assert_eq!(found.len(), 2, "no more than asked for");

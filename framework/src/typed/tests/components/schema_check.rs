@@ -20,8 +20,8 @@ impl DataSource for MismatchedComponent {
         mismatched_schema()
     }
 
-    async fn read(&self, _: &Context, requested: Asked<'_, User>) -> Result<User, Failure> {
-        Ok(requested.config)
+    async fn read(&self, _: &Context, request: Asked<'_, User>) -> Result<User, Failure> {
+        Ok(request.config)
     }
 }
 

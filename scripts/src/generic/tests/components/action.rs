@@ -6,24 +6,24 @@ use super::super::{ACTION, ProviderFixture};
 use super::{error_diagnostics, warning_diagnostics};
 
 async fn invoke(response: Json) -> (ProviderFixture, Vec<String>, String) {
-    let stage = ProviderFixture::new().await;
-    stage.set_responses(&json!({ "invoke": response }));
-    let action = stage.host.action(ACTION, "a").unwrap();
-    let config = action.config(&stage.component_config(&json!({ "n": 1 }))).unwrap();
+    let fixture = ProviderFixture::new().await;
+    fixture.set_responses(&json!({ "invoke": response }));
+    let action = fixture.host.action(ACTION, "a").unwrap();
+    let config = action.config(&fixture.component_config(&json!({ "n": 1 }))).unwrap();
     let step = action.invoke(&config).await;
-    let text = stage.render_diagnostics(&step.report.diagnostics);
-    (stage, step.value, text)
+    let text = fixture.render_diagnostics(&step.report.diagnostics);
+    (fixture, step.value, text)
 }
 
 #[tokio::test]
 async fn runs_once_and_not_during_plan() {
-    let stage = ProviderFixture::new().await;
-    let action = stage.host.action(ACTION, "a").unwrap();
-    let config = action.config(&stage.component_config(&json!({ "n": 1 }))).unwrap();
+    let fixture = ProviderFixture::new().await;
+    let action = fixture.host.action(ACTION, "a").unwrap();
+    let config = action.config(&fixture.component_config(&json!({ "n": 1 }))).unwrap();
     action.plan(&config).await.expect_ok();
-    assert_eq!(stage.take_calls(), Vec::<String>::new());
+    assert_eq!(fixture.take_calls(), Vec::<String>::new());
     assert_eq!(action.invoke(&config).await.expect_ok(), Vec::<String>::new());
-    assert_eq!(stage.take_calls(), [r#"invoke {"props":{"n":1}}"#]);
+    assert_eq!(fixture.take_calls(), [r#"invoke {"props":{"n":1}}"#]);
 }
 
 #[tokio::test]

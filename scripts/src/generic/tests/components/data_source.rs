@@ -8,24 +8,25 @@ use super::super::{DATA_SOURCE, ProviderFixture, start_host, value};
 use super::{error_diagnostics, warning_diagnostics};
 
 async fn read(response: Json) -> (ProviderFixture, Option<Value>, String) {
-    let stage = ProviderFixture::new().await;
-    stage.set_responses(&json!({ "read": response }));
-    let source = stage.host.data_source(DATA_SOURCE, "d").unwrap();
-    let config = source.config(&stage.component_config(&json!({ "n": 1 }))).unwrap();
+    let fixture = ProviderFixture::new().await;
+    fixture.set_responses(&json!({ "read": response }));
+    let source = fixture.host.data_source(DATA_SOURCE, "d").unwrap();
+    let config = source.config(&fixture.component_config(&json!({ "n": 1 }))).unwrap();
     let step = source.read(&config).await;
-    let text = stage.render_diagnostics(&step.report.diagnostics);
-    (stage, step.value, text)
+    let text = fixture.render_diagnostics(&step.report.diagnostics);
+    (fixture, step.value, text)
 }
 
 #[tokio::test]
 async fn sends_props_and_returns_result() {
-    let (stage, state, text) = read(json!({ "result": { "result": { "a": [1] }, "sensitiveResult": "canary" } })).await;
+    let (fixture, state, text) =
+        read(json!({ "result": { "result": { "a": [1] }, "sensitiveResult": "canary" } })).await;
     assert_eq!(text, "");
     let state = state.unwrap();
     let list = Value::list(Type::Number, [Value::number(1)]);
     assert_eq!(state.attribute("result").unwrap(), &Value::object([("a", list)]));
     assert_eq!(state.attribute("sensitive_result").unwrap().clone().without_marks_deep(), Value::string("canary"));
-    assert_eq!(stage.take_calls(), [r#"read {"props":{"n":1}}"#]);
+    assert_eq!(fixture.take_calls(), [r#"read {"props":{"n":1}}"#]);
 }
 
 #[tokio::test]
@@ -42,13 +43,13 @@ async fn read_fails_while_deno_is_unknown() {
 
 #[tokio::test]
 async fn exact_numbers_survive_in_both_directions() {
-    let (stage, state, text) =
+    let (fixture, state, text) =
         read(json!({ "raw": r#"{"id":ID,"result":{"result":[123456789012345678901234567890.5, 0.1]}}"# })).await;
     assert_eq!(text, "");
     let number = |text: &str| Value::number(text.parse::<denobridge_core::cty::Number>().unwrap());
     let numbers = [number("123456789012345678901234567890.5"), number("0.1")];
     assert_eq!(state.unwrap().attribute("result").unwrap(), &Value::list(Type::Number, numbers));
-    drop(stage);
+    drop(fixture);
 }
 
 #[tokio::test]
@@ -69,10 +70,10 @@ async fn handles_responses_that_crash_go_provider() {
 
 #[tokio::test]
 async fn tolerates_unexpected_notifications() {
-    let requested = r#"{"jsonrpc":"2.0","method":"log","params":{"a":1}}"#;
+    let notification = r#"{"jsonrpc":"2.0","method":"log","params":{"a":1}}"#;
     let message = r#"{"jsonrpc":"2.0","method":"invokeProgress","params":{"message":"half way"}}"#;
     let responses = r#"{"id":ID,"result":{"result":1}}"#;
-    let (_, state, text) = read(json!({ "raw": format!("{requested}\n{message}\n{responses}") })).await;
+    let (_, state, text) = read(json!({ "raw": format!("{notification}\n{message}\n{responses}") })).await;
     assert_eq!((text.as_str(), state.unwrap().attribute("result")), ("", Some(&Value::number(1))));
 }
 

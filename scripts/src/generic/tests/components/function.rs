@@ -7,20 +7,20 @@ use serde_json::json;
 use super::super::{FUNCTION, ProviderFixture, start_host, value};
 
 /// No permissions are needed to answer, but the script must not write down its calls.
-fn write_function_script(stage: &ProviderFixture) -> Value {
-    let text = std::fs::read_to_string(stage.script_path()).unwrap();
+fn write_function_script(fixture: &ProviderFixture) -> Value {
+    let text = std::fs::read_to_string(fixture.script_path()).unwrap();
     let responses = r#"({ call: { result: { result: { function: params.function, got: params.arguments } } } })"#;
     let text = text
         .replace("method !== \"health\"", "false")
         .replace("let answers: any = {};", &format!("let answers: any = {responses};"));
-    std::fs::write(stage.script_path(), text).unwrap();
-    Value::string(stage.script_path().to_str().unwrap())
+    std::fs::write(fixture.script_path(), text).unwrap();
+    Value::string(fixture.script_path().to_str().unwrap())
 }
 
 #[tokio::test]
 async fn passes_all_value_kinds_without_configuration() {
-    let stage = ProviderFixture::new().await;
-    let script = write_function_script(&stage);
+    let fixture = ProviderFixture::new().await;
+    let script = write_function_script(&fixture);
     let host: Host = start_host(HostOptions::default()).await;
     let function = host.function(FUNCTION).unwrap();
     let arguments = [

@@ -41,8 +41,8 @@ impl TypedResource {
         }
         let base = if prior.is_null() { plan.planned().clone() } else { prior.clone() };
         let object = |fields: &Value| layout.planned_object(&base, &config, fields);
-        let (mut expected, none) = (config.clone(), Value::null(Type::Dynamic));
-        let mut draft = self.draft_plan(context, plan, &expected, &none).await?;
+        let (mut desired, none) = (config.clone(), Value::null(Type::Dynamic));
+        let mut draft = self.draft_plan(context, plan, &desired, &none).await?;
         let mut unchanged = object(&draft.unchanged);
         let mut props_change = !self.has_same_fields(&unchanged, &prior);
 
@@ -55,11 +55,11 @@ impl TypedResource {
         if response.keeps_props {
             // The script considers the configured props equal to the current ones.
             let kept = layout.props.iter().filter(|property| !part(&config, &property.terraform).is_null());
-            expected = kept.fold(expected, |config, property| match part(&prior, &property.terraform) {
+            desired = kept.fold(desired, |config, property| match part(&prior, &property.terraform) {
                 stored if stored.is_null() => config,
                 stored => config.with_attribute(property.terraform.clone(), stored.clone()),
             });
-            draft = self.draft_plan(context, plan, &expected, &none).await?;
+            draft = self.draft_plan(context, plan, &desired, &none).await?;
             unchanged = object(&draft.unchanged);
             props_change = !self.has_same_fields(&unchanged, &prior);
         }
@@ -71,7 +71,7 @@ impl TypedResource {
                     && !generic::is_partially_created(&stored)
                     && let Ok(Some(remote)) = self.fetch_remote(context, &prior, &stored).await
                 {
-                    draft.applied = self.draft_plan(context, plan, &expected, &remote).await?.confirmed;
+                    draft.applied = self.draft_plan(context, plan, &desired, &remote).await?.confirmed;
                 }
                 let filled = generic::planned_defaults(&plan.private).apply_to(&props);
                 object(

@@ -220,14 +220,14 @@ async fn repeated_timeouts_disable_soft_integration() {
     for expected in [&late, &late] {
         assert_eq!(call_pre_plan(&client).await.as_ref(), Err(expected));
     }
-    let reported = call_pre_plan(&client).await.unwrap_err();
-    assert!(reported.is_lasting());
+    let failure = call_pre_plan(&client).await.unwrap_err();
+    assert!(failure.is_lasting());
     assert_eq!(
-        reported.to_string(),
+        failure.to_string(),
         "the integration is disabled for the rest of this run: 2 consecutive calls timed out after 0.1s each\n\
          hint: increase the integration's `timeout` or `give_up_after`"
     );
-    assert_eq!(client.call(Hook::PreApply, &hook_params()).await.unwrap_err(), reported, "at no hook");
+    assert_eq!(client.call(Hook::PreApply, &hook_params()).await.unwrap_err(), failure, "at no hook");
     let request_count = fake.called_methods().iter().filter(|method| *method == "pre_plan_resource").count();
     assert_eq!((request_count, fake.process_ids().len()), (2, 1));
     assert!(is_group_alive(fake.process_ids()[0]));

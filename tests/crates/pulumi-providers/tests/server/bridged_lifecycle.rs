@@ -156,11 +156,11 @@ async fn custom_timeout_applies_to_one_operation() {
     let preview = server.create_with(json!({ "name": "a" }), true, 90.0).await.expect("previews").properties;
     assert!(!struct_to_json(&preview.expect("outputs")).as_object().expect("object").contains_key("timeouts"));
     // What the program says stays, and counts.
-    let reported = json!({ "name": "a", "timeouts": { "update": "5m" } });
-    let updated = server.update(&outputs, reported.clone(), &[], 90.0).await.expect("updates");
+    let configured = json!({ "name": "a", "timeouts": { "update": "5m" } });
+    let updated = server.update(&outputs, configured.clone(), &[], 90.0).await.expect("updates");
     assert_eq!(server.acme.last_request("apply").config["timeouts"]["update"], "5m");
-    assert_eq!(struct_to_json(&updated)["timeouts"], reported["timeouts"]);
-    assert_eq!(server.diff(&updated, reported.clone(), reported, &[]).await.changes(), DiffChanges::DiffNone);
+    assert_eq!(struct_to_json(&updated)["timeouts"], configured["timeouts"]);
+    assert_eq!(server.diff(&updated, configured.clone(), configured, &[]).await.changes(), DiffChanges::DiffNone);
     server.delete(updated, 1.5).await;
     let timeouts = server.acme.last_request("apply").prior["timeouts"].clone();
     assert_eq!((&timeouts["delete"], &timeouts["update"]), (&json!("1500ms"), &json!("5m")));
@@ -182,8 +182,8 @@ async fn partial_failure_keeps_state_and_redacts_secrets() {
     // The process remembers: another resource's error may quote it too.
     let failure = server.create_with(json!({ "name": "b", "note": "fail", "password": "canary" }), false, 0.0).await;
     assert!(failure.expect_err("fails").message().ends_with("the API was called with \"(sensitive)\""));
-    let reported = json!({ "name": "a", "note": "twice" });
-    let failure = server.update(&outputs, reported, &[], 0.0).await.expect_err("fails");
+    let configured = json!({ "name": "a", "note": "twice" });
+    let failure = server.update(&outputs, configured, &[], 0.0).await.expect_err("fails");
     assert_eq!(failure.message(), "provider acme: update of \"t\" failed: Same: again");
 }
 

@@ -60,8 +60,8 @@ impl AcmeProvider {
 
     /// The latest request of that kind.
     pub(crate) fn last_request(&self, procedure: &str) -> RecordedRequest {
-        let requested = self.requests.lock().expect("lock");
-        requested.iter().rev().find(|request| request.procedure == procedure).expect("was asked").clone()
+        let requests = self.requests.lock().expect("lock");
+        requests.iter().rev().find(|request| request.procedure == procedure).expect("was asked").clone()
     }
 
     pub(crate) fn request_count(&self, procedure: &str) -> usize {

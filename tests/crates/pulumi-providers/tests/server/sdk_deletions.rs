@@ -31,9 +31,9 @@ async fn keeps_shared_object_across_urns_and_instances() {
 async fn keeps_object_shared_with_unchanged_resource() {
     let sdk = SdkProvider::default();
     let old = sdk.deploy("old", json!({"name": "a"})).await;
-    let mut run = sdk.start_instance().await;
-    run.register(&old.with_alias("imported"), &old.inputs).await;
-    run.delete(&old).await.unwrap();
+    let mut plugin = sdk.start_instance().await;
+    plugin.register(&old.with_alias("imported"), &old.inputs).await;
+    plugin.delete(&old).await.unwrap();
     assert_eq!(sdk.object_names(), ["a"]);
 }
 
@@ -52,9 +52,9 @@ async fn leaves_unreachable_object_on_old_server() {
 async fn unrelated_objects_are_not_read() {
     let sdk = SdkProvider::default();
     let old = sdk.deploy("old", json!({"name": "a"})).await;
-    let mut run = sdk.start_instance().await;
-    run.create(&StoredResource::new("new", json!({"name": "b"})), 0.0).await.unwrap();
-    run.delete(&old).await.unwrap();
+    let mut plugin = sdk.start_instance().await;
+    plugin.create(&StoredResource::new("new", json!({"name": "b"})), 0.0).await.unwrap();
+    plugin.delete(&old).await.unwrap();
     assert_eq!((sdk.object_names(), sdk.backend().reads), (vec!["b".to_owned()], 0));
 }
 
@@ -80,10 +80,10 @@ async fn restores_replacement_across_alias_and_upgrade() {
 async fn recreates_removed_replacement() {
     let sdk = SdkProvider::default();
     let old = sdk.deploy("t", json!({"name": "a"})).await;
-    let mut run = sdk.start_instance().await;
-    run.create(&StoredResource::new("t", json!({"name": "b"})), 0.0).await.unwrap();
+    let mut plugin = sdk.start_instance().await;
+    plugin.create(&StoredResource::new("t", json!({"name": "b"})), 0.0).await.unwrap();
     sdk.backend().side_effect = Some(|objects| objects.clear());
-    run.delete(&old).await.unwrap();
+    plugin.delete(&old).await.unwrap();
     assert_eq!(sdk.object_names(), ["b"]);
 }
 
@@ -92,11 +92,11 @@ async fn skips_restore_with_pending_update() {
     let sdk = SdkProvider::default();
     let old = sdk.deploy("old", json!({"name": "a"})).await;
     let other = sdk.deploy("other", json!({"name": "b"})).await;
-    let mut run = sdk.start_instance().await;
+    let mut plugin = sdk.start_instance().await;
     // Its new inputs make it similar to the deleted object, and its update renames it during the deletion.
-    run.register(&other, &old.inputs).await;
+    plugin.register(&other, &old.inputs).await;
     sdk.backend().side_effect = Some(|objects| objects.clear());
-    run.delete(&old).await.unwrap();
+    plugin.delete(&old).await.unwrap();
     assert_eq!((sdk.object_names().len(), sdk.backend().applies), (0, 3));
 }
 
@@ -105,15 +105,15 @@ async fn restores_or_defers_similar_objects() {
     let sdk = SdkProvider::default();
     let inputs = |name: &str| json!({"name": name, "owner": "group", "hosts": ["user"]});
     let old = sdk.deploy("old", inputs("label")).await;
-    let mut run = sdk.start_instance().await;
+    let mut plugin = sdk.start_instance().await;
     let mut created = Vec::new();
     for name in ["a", "b", "c", "d", "e"] {
-        created.push(run.create(&StoredResource::new(name, inputs(name)), 0.0).await.unwrap());
+        created.push(plugin.create(&StoredResource::new(name, inputs(name)), 0.0).await.unwrap());
     }
     sdk.backend().side_effect = Some(|objects| objects.retain(|name, _| !["a", "e"].contains(&name.as_str())));
-    run.delete(&old).await.unwrap();
+    plugin.delete(&old).await.unwrap();
     assert_eq!(sdk.object_names(), ["a", "b", "c", "d"]);
-    assert_eq!(run.register(&created[4], &created[4].inputs).await.replaces, ["id"]);
+    assert_eq!(plugin.register(&created[4], &created[4].inputs).await.replaces, ["id"]);
 }
 
 #[tokio::test]
@@ -122,9 +122,9 @@ async fn retry_fails_while_replacement_is_missing() {
     let old = sdk.deploy("t", json!({"name": "a"})).await;
     let new = sdk.deploy("t", json!({"name": "b"})).await;
     sdk.backend().objects.remove("b");
-    let mut run = sdk.start_instance().await;
-    run.register(&new, &new.inputs).await;
-    assert!(run.delete(&old).await.unwrap_err().message().contains("pulumi up --refresh"));
+    let mut plugin = sdk.start_instance().await;
+    plugin.register(&new, &new.inputs).await;
+    assert!(plugin.delete(&old).await.unwrap_err().message().contains("pulumi up --refresh"));
     assert_eq!(sdk.object_names(), ["a"]);
 }
 
@@ -132,10 +132,10 @@ async fn retry_fails_while_replacement_is_missing() {
 async fn unreadable_replacement_allows_unrelated_deletion() {
     let sdk = SdkProvider::default();
     let old = sdk.deploy("t", json!({"name": "a"})).await;
-    let mut run = sdk.start_instance().await;
-    run.create(&StoredResource::new("t", json!({"name": "b"})), 0.0).await.unwrap();
+    let mut plugin = sdk.start_instance().await;
+    plugin.create(&StoredResource::new("t", json!({"name": "b"})), 0.0).await.unwrap();
     sdk.backend().unreadable = true;
-    run.delete(&old).await.unwrap();
+    plugin.delete(&old).await.unwrap();
     assert_eq!(sdk.object_names(), ["b"]);
 }
 

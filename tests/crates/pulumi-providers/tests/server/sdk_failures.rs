@@ -14,18 +14,18 @@ async fn retry_completes_failed_update() {
     for (written, unreadable) in [(&[][..], false), (&[], true), (&["name"], false), (&["name"], true)] {
         let sdk = SdkProvider::default();
         let old = sdk.deploy("t", json!({"name": "a", "owner": "old", "password": "old"})).await;
-        let expected = json!({"name": "b", "owner": "new", "password": secret(json!("canary"))});
+        let desired = json!({"name": "b", "owner": "new", "password": secret(json!("canary"))});
         sdk.backend().fail_after = Some(written);
         sdk.backend().unreadable = unreadable;
-        let failed = old.after_failure(&sdk.start_instance().await.update(&old, &expected).await.unwrap_err());
+        let failed = old.after_failure(&sdk.start_instance().await.update(&old, &desired).await.unwrap_err());
         assert_eq!(failed.output("owner"), "old");
         assert!(!struct_to_json(&failed.outputs).to_string().contains("canary"));
 
         sdk.backend().unreadable = false;
-        let mut run = sdk.start_instance().await;
-        let diff = run.register(&failed, &expected).await;
+        let mut plugin = sdk.start_instance().await;
+        let diff = plugin.register(&failed, &desired).await;
         assert_eq!(diff.diffs, ["name", "owner", "password"][written.len()..]);
-        let done = run.update(&failed, &expected).await.unwrap();
+        let done = plugin.update(&failed, &desired).await.unwrap();
         assert_eq!((sdk.object_names(), sdk.get("b", "owner")), (vec!["b".to_owned()], "new".to_owned()));
         assert!(!done.output("__meta").to_string().contains("unconfirmed"));
     }
@@ -52,12 +52,12 @@ async fn detects_unmarked_failed_update() {
     let sdk = SdkProvider::default();
     sdk.deploy("other", json!({"name": "theirs"})).await;
     let mine = sdk.deploy("t", json!({"name": "mine", "password": "old"})).await;
-    let expected = json!({"name": "theirs", "password": "new", "owner": "added"});
-    let planned = SdkProvider::default().deploy("t", expected.clone()).await;
+    let desired = json!({"name": "theirs", "password": "new", "owner": "added"});
+    let planned = SdkProvider::default().deploy("t", desired.clone()).await;
     let failed = StoredResource { outputs: planned.outputs, ..mine };
-    let mut run = sdk.start_instance().await;
-    assert_eq!(run.register(&failed, &expected).await.diffs, ["name", "owner", "password"]);
-    assert!(run.0.wait_for_log("has outdated values for").await.message.contains("`name`"));
+    let mut plugin = sdk.start_instance().await;
+    assert_eq!(plugin.register(&failed, &desired).await.diffs, ["name", "owner", "password"]);
+    assert!(plugin.0.wait_for_log("has outdated values for").await.message.contains("`name`"));
     assert_eq!(sdk.start_instance().await.read(&failed, "id").await.output("name"), "mine");
     sdk.start_instance().await.delete(&failed).await.unwrap();
     assert_eq!(sdk.object_names(), ["theirs"]);
@@ -68,12 +68,12 @@ async fn refreshes_unmarked_failed_create() {
     let sdk = SdkProvider::default();
     let stored = sdk.deploy("t", json!({"name": "a", "owner": "wanted"})).await;
     sdk.set("a", "owner", Value::string(""));
-    let mut run = sdk.start_instance().await;
-    assert!(run.register(&stored, &stored.inputs).await.replaces.is_empty());
+    let mut plugin = sdk.start_instance().await;
+    assert!(plugin.register(&stored, &stored.inputs).await.replaces.is_empty());
     sdk.backend().unreadable = true;
-    assert!(run.update(&stored, &stored.inputs).await.unwrap_err().message().contains("Unreachable"));
+    assert!(plugin.update(&stored, &stored.inputs).await.unwrap_err().message().contains("Unreachable"));
     sdk.backend().unreadable = false;
-    run.update(&stored, &stored.inputs).await.unwrap();
+    plugin.update(&stored, &stored.inputs).await.unwrap();
     assert_eq!(sdk.get("a", "owner"), "wanted");
 }
 
@@ -112,8 +112,8 @@ async fn undecodable_response_keeps_object_untainted() {
 async fn timeout_waits_for_create_without_cancelling() {
     let sdk = SdkProvider::default();
     let gate = sdk.backend().gate.clone().try_lock_owned().unwrap();
-    let mut run = sdk.start_instance().await;
-    let log = run.0.log.clone();
+    let mut plugin = sdk.start_instance().await;
+    let log = plugin.0.log.clone();
     tokio::spawn(async move {
         let warned = || log.lock().unwrap().iter().any(|line| line.message.contains("customTimeouts.create"));
         let started = std::time::Instant::now();
@@ -124,19 +124,19 @@ async fn timeout_waits_for_create_without_cancelling() {
         tokio::time::sleep(STOP_GRACE_PERIOD * 2).await;
         drop(gate);
     });
-    let stored = run.create(&StoredResource::new("t", json!({"name": "a"})), 0.1).await.unwrap();
+    let stored = plugin.create(&StoredResource::new("t", json!({"name": "a"})), 0.1).await.unwrap();
     assert_eq!((stored.output("thingId"), sdk.backend().cancelled), (json!("id-1"), false));
-    run.0.wait_for_log("customTimeouts.create").await;
+    plugin.0.wait_for_log("customTimeouts.create").await;
 }
 
 #[tokio::test]
 async fn ctrl_c_cancels_create_and_awaits_result() {
     let sdk = SdkProvider::default();
     let gate = sdk.backend().gate.clone().try_lock_owned().unwrap();
-    let mut run = sdk.start_instance().await;
-    let mut client = run.0.client.clone();
+    let mut plugin = sdk.start_instance().await;
+    let mut client = plugin.0.client.clone();
     let create = tokio::spawn(async move {
-        run.create(&StoredResource::new("t", json!({"name": "a"})), 0.0).await.map(|it| (it, run))
+        plugin.create(&StoredResource::new("t", json!({"name": "a"})), 0.0).await.map(|it| (it, plugin))
     });
     while sdk.backend().applies == 0 && !create.is_finished() {
         tokio::time::sleep(Duration::from_millis(5)).await;

@@ -79,9 +79,9 @@ async fn unknown_blocks_are_valid_changes() {
 async fn unknown_block_count_warns_of_replacement() {
     let sdk = SdkProvider::default();
     let stored = sdk.deploy("t", json!({"name": "a"})).await;
-    let mut run = sdk.start_instance().await;
-    run.register(&stored, &json!({"name": "a", "rules": UNKNOWN_SENTINEL})).await;
-    assert!(run.0.wait_for_log("may require a replacement").await.message.starts_with("`rules`"));
+    let mut plugin = sdk.start_instance().await;
+    plugin.register(&stored, &json!({"name": "a", "rules": UNKNOWN_SENTINEL})).await;
+    assert!(plugin.0.wait_for_log("may require a replacement").await.message.starts_with("`rules`"));
 }
 
 #[tokio::test]
@@ -121,7 +121,7 @@ async fn import_lists_unreadable_inputs() {
     let sdk = SdkProvider::default();
     sdk.deploy("t", json!({"name": "a"})).await;
     sdk.set("a", "inherit", Value::null(Type::Bool));
-    let mut run = sdk.start_instance().await;
-    assert_eq!(run.read(&StoredResource::new("t", json!({})), "a").await.inputs, json!({"name": "a"}));
-    run.0.wait_for_log("cannot read back these inputs: `inherit`").await;
+    let mut plugin = sdk.start_instance().await;
+    assert_eq!(plugin.read(&StoredResource::new("t", json!({})), "a").await.inputs, json!({"name": "a"}));
+    plugin.0.wait_for_log("cannot read back these inputs: `inherit`").await;
 }

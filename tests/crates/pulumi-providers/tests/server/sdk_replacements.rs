@@ -20,10 +20,10 @@ async fn deletes_first_only_for_unchanged_name() {
         (json!({"zone": "east", "name": "other"}), false),
         (json!({"zone": "east", "name": UNKNOWN_SENTINEL}), false),
     ] {
-        let mut run = sdk.start_instance().await;
-        assert_eq!(run.register(&stored, &inputs).await.delete_before_replace, expected, "{inputs}");
+        let mut plugin = sdk.start_instance().await;
+        assert_eq!(plugin.register(&stored, &inputs).await.delete_before_replace, expected, "{inputs}");
         if expected {
-            assert_eq!(run.0.wait_for_log("has the same `name`").await.severity(), LogSeverity::Info);
+            assert_eq!(plugin.0.wait_for_log("has the same `name`").await.severity(), LogSeverity::Info);
         }
     }
 }
@@ -48,13 +48,13 @@ async fn delete_first_hint_requires_old_object() {
         let sdk = SdkProvider::default();
         let old = sdk.deploy("t", json!({"name": "a", "zone": "west"})).await;
         let new = StoredResource::new("t", json!({"name": "b", "zone": "east"}));
-        let mut run = sdk.start_instance().await;
-        run.register(&old, &new.inputs).await;
+        let mut plugin = sdk.start_instance().await;
+        plugin.register(&old, &new.inputs).await;
         if deleted {
-            run.delete(&old).await.unwrap();
+            plugin.delete(&old).await.unwrap();
         }
         sdk.backend().fail_after = Some(&[]);
-        let error = run.create(&new, 0.0).await.unwrap_err();
+        let error = plugin.create(&new, 0.0).await.unwrap_err();
         assert_eq!(error.message().contains("`deleteBeforeReplace: true`"), !deleted, "{error}");
     }
 }
@@ -63,8 +63,8 @@ async fn delete_first_hint_requires_old_object() {
 async fn deletes_only_confirmed_dependents_first() {
     let sdk = SdkProvider::default();
     let parent = sdk.deploy("parent", json!({"name": "app", "zone": "west"})).await;
-    let mut run = sdk.start_instance().await;
-    run.register(&parent, &json!({"name": "app", "zone": "east"})).await;
+    let mut plugin = sdk.start_instance().await;
+    plugin.register(&parent, &json!({"name": "app", "zone": "east"})).await;
     for (name, zone, deleted) in [
         ("child", "id-1", true),
         ("grandchild", "id-2", true),
@@ -75,9 +75,9 @@ async fn deletes_only_confirmed_dependents_first() {
         ("hashed", "9f86d0", false),
     ] {
         let dependent = sdk.deploy(name, json!({"name": name, "zone": zone})).await;
-        assert_eq!(run.would_delete_dependent(&dependent).await, deleted, "{name}");
+        assert_eq!(plugin.would_delete_dependent(&dependent).await, deleted, "{name}");
         if !deleted {
-            let warning = run.0.wait_for_log(&format!("{name:?} may be lost")).await;
+            let warning = plugin.0.wait_for_log(&format!("{name:?} may be lost")).await;
             assert!(warning.message.contains("when \"parent\" is deleted"), "{warning:?}");
             assert_eq!((warning.severity(), &warning.urn), (LogSeverity::Warning, &dependent.urn));
         }
@@ -85,8 +85,8 @@ async fn deletes_only_confirmed_dependents_first() {
 
     // The forecast does not apply to the next replacement.
     let later = sdk.deploy("later", json!({"name": "later", "zone": "west"})).await;
-    run.check(&StoredResource::new("next", json!({})), &json!({})).await;
-    assert!(!run.would_delete_dependent(&later).await);
+    plugin.check(&StoredResource::new("next", json!({})), &json!({})).await;
+    assert!(!plugin.would_delete_dependent(&later).await);
 }
 
 #[tokio::test]
@@ -95,10 +95,10 @@ async fn keeps_unrelated_resource_after_replacement_starts() {
     let parent = sdk.deploy("parent", json!({"name": "a", "zone": "west"})).await;
     let unrelated = sdk.deploy("unrelated", json!({"name": "unrelated", "zone": "west"})).await;
     let new = StoredResource::new("parent", json!({"name": "b", "zone": "east"}));
-    let mut run = sdk.start_instance().await;
-    run.register(&parent, &new.inputs).await;
-    run.create(&new, 0.0).await.unwrap();
-    assert!(!run.would_delete_dependent(&unrelated).await);
+    let mut plugin = sdk.start_instance().await;
+    plugin.register(&parent, &new.inputs).await;
+    plugin.create(&new, 0.0).await.unwrap();
+    assert!(!plugin.would_delete_dependent(&unrelated).await);
 }
 
 #[tokio::test]
@@ -106,9 +106,9 @@ async fn keeps_dependent_during_parallel_diff() {
     // With PULUMI_PARALLEL_DIFF, the engine probes dependents whose own Diff is still running.
     let sdk = SdkProvider::default();
     let child = sdk.deploy("child", json!({"name": "child", "zone": "app"})).await;
-    let mut run = sdk.start_instance().await;
-    run.check(&child, &child.inputs).await;
-    assert!(!run.would_delete_dependent(&child).await);
+    let mut plugin = sdk.start_instance().await;
+    plugin.check(&child, &child.inputs).await;
+    assert!(!plugin.would_delete_dependent(&child).await);
 }
 
 #[tokio::test]
@@ -116,21 +116,21 @@ async fn explicit_order_causes_no_warning() {
     let sdk = SdkProvider::default();
     let parent = sdk.deploy("parent", json!({"name": "a", "zone": "west"})).await;
     let child = sdk.deploy("child", json!({"name": "child", "zone": "a-logs"})).await;
-    let mut run = sdk.start_instance().await;
-    assert!(!run.register(&parent, &json!({"name": "b", "zone": "east"})).await.delete_before_replace);
-    assert!(!run.would_delete_dependent(&child).await);
-    run.0.wait_for_log("\"child\" may be lost").await;
-    assert!(run.0.log.lock().unwrap().iter().all(|line| line.severity() != LogSeverity::Warning));
+    let mut plugin = sdk.start_instance().await;
+    assert!(!plugin.register(&parent, &json!({"name": "b", "zone": "east"})).await.delete_before_replace);
+    assert!(!plugin.would_delete_dependent(&child).await);
+    plugin.0.wait_for_log("\"child\" may be lost").await;
+    assert!(plugin.0.log.lock().unwrap().iter().all(|line| line.severity() != LogSeverity::Warning));
 }
 
 #[tokio::test]
 async fn recreates_deleted_dependent_under_alias() {
     let sdk = SdkProvider::default();
     let child = sdk.deploy("child", json!({"name": "child", "zone": "app"})).await;
-    let mut run = sdk.start_instance().await;
-    assert!(!run.would_delete_dependent(&child).await);
+    let mut plugin = sdk.start_instance().await;
+    assert!(!plugin.would_delete_dependent(&child).await);
     sdk.backend().objects.clear();
-    assert_eq!(run.register(&child.with_alias("other"), &child.inputs).await.replaces, ["id"]);
+    assert_eq!(plugin.register(&child.with_alias("other"), &child.inputs).await.replaces, ["id"]);
 }
 
 #[tokio::test]
@@ -140,26 +140,26 @@ async fn finds_deleted_dependent_by_name() {
     let child = sdk.deploy("child", json!({"name": "child", "owner": "app"})).await;
     let lookalike = sdk.deploy("lookalike", json!({"name": "lookalike", "owner": "app", "zone": "north"})).await;
     sdk.set("lookalike", "zone", Value::string("drifted"));
-    let mut run = sdk.start_instance().await;
-    run.register(&parent, &json!({"name": "app", "zone": "east"})).await;
+    let mut plugin = sdk.start_instance().await;
+    plugin.register(&parent, &json!({"name": "app", "zone": "east"})).await;
     sdk.backend().side_effect = Some(|objects| drop(objects.remove("child")));
-    run.delete(&parent).await.unwrap();
-    assert_eq!(run.register(&child, &child.inputs).await.replaces, ["id"]);
-    assert_eq!(run.register(&lookalike, &lookalike.inputs).await.changes(), DiffChanges::DiffNone);
+    plugin.delete(&parent).await.unwrap();
+    assert_eq!(plugin.register(&child, &child.inputs).await.replaces, ["id"]);
+    assert_eq!(plugin.register(&lookalike, &lookalike.inputs).await.changes(), DiffChanges::DiffNone);
 }
 
 #[tokio::test]
 async fn rechecks_unreadable_dependent_without_blocking() {
     let sdk = SdkProvider::default();
     let child = sdk.deploy("child", json!({"name": "child", "zone": "app"})).await;
-    let mut run = sdk.start_instance().await;
-    assert!(!run.would_delete_dependent(&child).await);
+    let mut plugin = sdk.start_instance().await;
+    assert!(!plugin.would_delete_dependent(&child).await);
     sdk.backend().objects.clear();
     sdk.backend().unreadable = true;
-    assert_eq!(run.register(&child, &child.inputs).await.changes(), DiffChanges::DiffNone);
-    run.0.wait_for_log("could not check whether \"child\"").await;
+    assert_eq!(plugin.register(&child, &child.inputs).await.changes(), DiffChanges::DiffNone);
+    plugin.0.wait_for_log("could not check whether \"child\"").await;
     sdk.backend().unreadable = false;
-    assert_eq!(run.register(&child, &child.inputs).await.replaces, ["id"]);
+    assert_eq!(plugin.register(&child, &child.inputs).await.replaces, ["id"]);
 }
 
 #[tokio::test]

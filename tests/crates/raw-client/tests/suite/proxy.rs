@@ -280,7 +280,7 @@ async fn startup_failure_prints_no_handshake() {
         let output = with_timeout(program, command.output()).await.unwrap();
         assert_eq!(output.status.code(), Some(1));
         assert!(output.stdout.is_empty(), "{output:?}");
-        let reported = String::from_utf8_lossy(&output.stderr);
-        assert!(reported.contains("provider example/proxied"), "{reported}");
+        let stderr_text = String::from_utf8_lossy(&output.stderr);
+        assert!(stderr_text.contains("provider example/proxied"), "{stderr_text}");
     }
 }

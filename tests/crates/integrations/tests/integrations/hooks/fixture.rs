@@ -329,7 +329,10 @@ pub(super) fn hard_integration(on: Json) -> FakeIntegration {
 /// `SEVERITY summary | detail` of each.
 pub(super) fn format_diagnostics(diagnostics: &Diagnostics) -> Vec<String> {
     let word = |severity| if severity == Severity::Error { "error" } else { "warning" };
-    diagnostics.iter().map(|one| format!("{} {} | {}", word(one.severity), one.summary, one.detail)).collect()
+    diagnostics
+        .iter()
+        .map(|diagnostic| format!("{} {} | {}", word(diagnostic.severity), diagnostic.summary, diagnostic.detail))
+        .collect()
 }
 
 /// Hook, and action where there is one, of everything that was asked between the beginning and the end.

@@ -330,8 +330,8 @@ async fn report_is_complete_and_redacted() {
     };
     assert_eq!(of("event", "pre_plan_resource")["params"]["proposed_state"]["name"], "a");
     let response = of("answer", "pre_plan_resource");
-    let reported = ["run", "subject", "integration", "status", "effect"].map(|name| response[name].as_str().unwrap());
-    assert_eq!(reported, ["run-1", "store_thing a", "fake", "pass", "noted"]);
+    let fields = ["run", "subject", "integration", "status", "effect"].map(|name| response[name].as_str().unwrap());
+    assert_eq!(fields, ["run-1", "store_thing a", "fake", "pass", "noted"]);
     assert_eq!(response["metadata"], json!({"monthly": 12}));
     assert_eq!(of("answer", "post_plan_resource").get("metadata"), None);
     assert!(!format!("{report:?}{:?}", fake.received_messages()).contains("hunter2"));

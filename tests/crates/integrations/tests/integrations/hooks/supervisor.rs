@@ -41,7 +41,7 @@ impl<'f> SupervisedRun<'f> {
             engine: engine_options(fakes, &dir),
             arguments: command.split(' ').skip(1).map(str::to_owned).collect(),
             token: "word".into(),
-            tell: Arc::new(move |one| reported.lock().unwrap().push(one.clone())),
+            tell: Arc::new(move |diagnostic| reported.lock().unwrap().push(diagnostic.clone())),
             stream: stream.map(|stream| (stream, Arc::new(|| {}) as _)),
         });
         Self { fakes: fakes.to_vec(), dir, wrapper: wrapper.await.unwrap(), diagnostics }
@@ -62,7 +62,7 @@ impl<'f> SupervisedRun<'f> {
     }
 
     fn diagnostic_summaries(&self) -> Vec<String> {
-        self.diagnostics.lock().unwrap().iter().map(|one| one.summary.clone()).collect()
+        self.diagnostics.lock().unwrap().iter().map(|diagnostic| diagnostic.summary.clone()).collect()
     }
 }
 
@@ -78,29 +78,25 @@ fn hook_params<'e>(events: &'e [Json], hook: &str) -> Vec<&'e Json> {
 #[tokio::test]
 async fn merges_stages_and_counts_across_providers() {
     let fake = FakeIntegration::new(json!({}));
-    let around = SupervisedRun::new(&[&fake], "terraform apply").await;
+    let run = SupervisedRun::new(&[&fake], "terraform apply").await;
     let kind = HostKind::Terraform;
-    let (one, other) = (
-        around.connect_provider(super::fixture::PROVIDER_ADDRESS, kind),
-        around.connect_provider(OTHER_PROVIDER, kind),
-    );
+    let (one, other) =
+        (run.connect_provider(super::fixture::PROVIDER_ADDRESS, kind), run.connect_provider(OTHER_PROVIDER, kind));
     one.configure(false).await;
     other.configure(false).await;
     one.plan(None, Some(new("a"))).await;
     one.finish().await;
     other.plan(None, Some(new("b"))).await;
     other.finish().await;
-    let (one, other) = (
-        around.connect_provider(super::fixture::PROVIDER_ADDRESS, kind),
-        around.connect_provider(OTHER_PROVIDER, kind),
-    );
+    let (one, other) =
+        (run.connect_provider(super::fixture::PROVIDER_ADDRESS, kind), run.connect_provider(OTHER_PROVIDER, kind));
     one.configure(true).await;
     one.apply(None, Some(new("a"))).await;
     one.finish().await;
     other.configure(true).await;
     other.apply(None, Some(new("b"))).await;
     other.finish().await;
-    assert!(!around.wrapper.finish().await);
+    assert!(!run.wrapper.finish().await);
     assert_eq!(fake.process_ids().len(), 1, "one process for the whole run");
     assert_eq!(
         received_hooks(&fake),
@@ -141,10 +137,10 @@ async fn merges_stages_and_counts_across_providers() {
 async fn scoped_integration_starts_with_its_provider() {
     let mut fake = FakeIntegration::new(json!({}));
     fake.integration.providers = vec!["other".into()];
-    let around = SupervisedRun::new(&[&fake], "terraform plan").await;
+    let run = SupervisedRun::new(&[&fake], "terraform plan").await;
     let (one, other) = (
-        around.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Terraform),
-        around.connect_provider(OTHER_PROVIDER, HostKind::Terraform),
+        run.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Terraform),
+        run.connect_provider(OTHER_PROVIDER, HostKind::Terraform),
     );
     one.configure(false).await;
     one.plan(None, Some(new("a"))).await;
@@ -152,7 +148,7 @@ async fn scoped_integration_starts_with_its_provider() {
     other.configure(false).await;
     one.finish().await;
     other.finish().await;
-    around.wrapper.finish().await;
+    run.wrapper.finish().await;
     assert_eq!(
         received_hooks(&fake),
         ["init_stage_start", "init_stage_complete", "plan_stage_start", "plan_stage_complete"]
@@ -163,23 +159,23 @@ async fn scoped_integration_starts_with_its_provider() {
 async fn plan_rejection_precedes_apply_events() {
     let fake =
         hard_integration(json!({"plan_stage_complete": {"result": {"status": "fail", "message": "over budget"}}}));
-    let around = SupervisedRun::new(&[&fake], "terraform apply").await;
+    let run = SupervisedRun::new(&[&fake], "terraform apply").await;
     for address in [super::fixture::PROVIDER_ADDRESS, OTHER_PROVIDER] {
-        let plan = around.connect_provider(address, HostKind::Terraform);
+        let plan = run.connect_provider(address, HostKind::Terraform);
         plan.configure(false).await;
         plan.plan(None, Some(new("a"))).await;
         plan.finish().await;
     }
-    assert!(around.diagnostic_summaries().is_empty(), "the plan of all providers is not complete yet");
+    assert!(run.diagnostic_summaries().is_empty(), "the plan of all providers is not complete yet");
     for address in [super::fixture::PROVIDER_ADDRESS, OTHER_PROVIDER] {
-        let apply = around.connect_provider(address, HostKind::Terraform);
+        let apply = run.connect_provider(address, HostKind::Terraform);
         let expected = super::fixture::REJECTED_PLAN_ERROR;
         assert_eq!(format_diagnostics(&apply.configure(true).await), [expected]);
         assert!(apply.store.requests.lock().unwrap().is_empty());
         apply.finish().await;
     }
-    assert_eq!(around.diagnostic_summaries(), ["[fake] plan-stage-complete: over budget"]);
-    let (diagnostics, wrapper) = (Arc::clone(&around.diagnostics), around.wrapper);
+    assert_eq!(run.diagnostic_summaries(), ["[fake] plan-stage-complete: over budget"]);
+    let (diagnostics, wrapper) = (Arc::clone(&run.diagnostics), run.wrapper);
     assert!(wrapper.finish().await, "the command must not succeed");
     assert_eq!(diagnostics.lock().unwrap().len(), 1);
 }
@@ -188,16 +184,14 @@ async fn plan_rejection_precedes_apply_events() {
 async fn plan_rejection_survives_provider_disconnect() {
     let no = json!({"held": true, "result": {"status": "fail", "message": "over budget"}});
     let fake = hard_integration(json!({"plan_stage_complete": no}));
-    let around = SupervisedRun::new(&[&fake], "terraform apply").await;
+    let run = SupervisedRun::new(&[&fake], "terraform apply").await;
     let kind = HostKind::Terraform;
-    let plan = around.connect_provider(super::fixture::PROVIDER_ADDRESS, kind);
+    let plan = run.connect_provider(super::fixture::PROVIDER_ADDRESS, kind);
     plan.configure(false).await;
     plan.plan(None, Some(new("a"))).await;
     plan.finish().await;
-    let (one, other) = (
-        around.connect_provider(super::fixture::PROVIDER_ADDRESS, kind),
-        around.connect_provider(OTHER_PROVIDER, kind),
-    );
+    let (one, other) =
+        (run.connect_provider(super::fixture::PROVIDER_ADDRESS, kind), run.connect_provider(OTHER_PROVIDER, kind));
     tokio::select! {
     _ = one.configure(true) => panic!("the provider did not wait for the verdict"),
     () = wait_for_call(&fake, "plan_stage_complete") => {}
@@ -207,7 +201,7 @@ async fn plan_rejection_survives_provider_disconnect() {
     let messages = format_diagnostics(&other.configure(true).await);
     assert!(messages[0].contains("rejected the plan"), "{messages:?}");
     other.finish().await;
-    assert!(around.wrapper.finish().await);
+    assert!(run.wrapper.finish().await);
     assert_eq!(received_hooks(&fake).iter().filter(|hook| *hook == "plan_stage_complete").count(), 1);
 }
 
@@ -215,9 +209,9 @@ async fn plan_rejection_survives_provider_disconnect() {
 async fn stage_start_denial_blocks_every_provider() {
     let fake =
         hard_integration(json!({"plan_stage_start": {"result": {"status": "fail", "message": "not on fridays"}}}));
-    let around = SupervisedRun::new(&[&fake], "terraform plan").await;
+    let run = SupervisedRun::new(&[&fake], "terraform plan").await;
     for address in [super::fixture::PROVIDER_ADDRESS, OTHER_PROVIDER] {
-        let plan = around.connect_provider(address, HostKind::Terraform);
+        let plan = run.connect_provider(address, HostKind::Terraform);
         assert_eq!(
             format_diagnostics(&plan.configure(false).await),
             ["error [fake] plan-stage-start: not on fridays | \
@@ -225,7 +219,7 @@ async fn stage_start_denial_blocks_every_provider() {
         );
         plan.finish().await;
     }
-    around.wrapper.finish().await;
+    run.wrapper.finish().await;
     assert_eq!(received_hooks(&fake).iter().filter(|hook| *hook == "plan_stage_start").count(), 1);
 }
 
@@ -233,14 +227,14 @@ async fn stage_start_denial_blocks_every_provider() {
 async fn only_destroy_has_two_plan_stages() {
     for (command, passes) in [("terraform destroy", vec![1, 2]), ("tofu apply", vec![1])] {
         let fake = FakeIntegration::new(json!({}));
-        let around = SupervisedRun::new(&[&fake], command).await;
+        let run = SupervisedRun::new(&[&fake], command).await;
         for _ in 0..2 {
-            let plan = around.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Terraform);
+            let plan = run.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Terraform);
             plan.configure(false).await;
             plan.plan(None, Some(new("a"))).await;
             plan.finish().await;
         }
-        around.wrapper.finish().await;
+        run.wrapper.finish().await;
         let events = received_events(&fake);
         let complete = hook_params(&events, "plan_stage_complete");
         let seen: Vec<(u64, u64)> = complete
@@ -254,10 +248,10 @@ async fn only_destroy_has_two_plan_stages() {
 #[tokio::test]
 async fn preview_completes_when_providers_disconnect() {
     let fake = FakeIntegration::new(json!({}));
-    let around = SupervisedRun::new(&[&fake], "pulumi up").await;
+    let run = SupervisedRun::new(&[&fake], "pulumi up").await;
     let (one, other) = (
-        around.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Pulumi),
-        around.connect_provider(OTHER_PROVIDER, HostKind::Pulumi),
+        run.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Pulumi),
+        run.connect_provider(OTHER_PROVIDER, HostKind::Pulumi),
     );
     one.configure(false).await;
     other.configure(false).await;
@@ -267,10 +261,10 @@ async fn preview_completes_when_providers_disconnect() {
     assert!(!received_hooks(&fake).contains(&"plan_stage_complete".to_owned()));
     other.finish().await;
     wait_until("the plan is complete", || received_hooks(&fake).contains(&"plan_stage_complete".to_owned())).await;
-    let update = around.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Pulumi);
+    let update = run.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Pulumi);
     update.configure(false).await;
     update.finish().await;
-    around.wrapper.finish().await;
+    run.wrapper.finish().await;
     let stages = ["init_stage_start", "init_stage_complete", "plan_stage_start", "plan_stage_complete"];
     assert_eq!(received_hooks(&fake), [&stages[..], &["apply_stage_start", "apply_stage_complete"]].concat());
     assert_eq!(fake.received_messages().last().unwrap()["params"]["reason"], "complete");
@@ -281,15 +275,15 @@ async fn redacts_provider_secrets_from_responses() {
     let mut fake = FakeIntegration::new(json!({"post_plan_resource": {"result": {
         "status": "warn", "message": "hunter2-hunter2 is short", "metadata": {"token": "hunter2-hunter2"} }}}));
     fake.integration.values = denobridge_integrations::configuration::ValueMode::Full;
-    let around = SupervisedRun::new(&[&fake], "terraform plan").await;
-    let plan = around.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Terraform);
+    let run = SupervisedRun::new(&[&fake], "terraform plan").await;
+    let plan = run.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Terraform);
     plan.configure(false).await;
     let response = plan.plan(None, Some(new("a"))).await;
     let messages = format_diagnostics(&response.diagnostics);
     assert!(messages.iter().any(|line| line.contains("(sensitive) is short")), "{messages:?}");
     plan.finish().await;
-    let dir = Arc::clone(&around.dir);
-    around.wrapper.finish().await;
+    let dir = Arc::clone(&run.dir);
+    run.wrapper.finish().await;
     let report = std::fs::read_to_string(dir.path().join("report/run-1.jsonl")).unwrap();
     assert!(!report.contains("hunter2") && report.contains("(sensitive)"), "{report}");
 }
@@ -299,7 +293,7 @@ async fn uses_addresses_from_terraform_output() {
     let mut fake = FakeIntegration::new(json!({}));
     fake.integration.replan_events = true;
     let stream: Arc<Stream> = Arc::default();
-    let around = SupervisedRun::with_stream(&[&fake], "terraform apply -json", Some(Arc::clone(&stream))).await;
+    let run = SupervisedRun::with_stream(&[&fake], "terraform apply -json", Some(Arc::clone(&stream))).await;
     let line = |kind: &str, address: &str, action: &str, id: &str| {
         let resource = json!({
             "addr": address, "module": "module.m", "resource_type": "store_thing", "resource_name": "web",
@@ -307,7 +301,7 @@ async fn uses_addresses_from_terraform_output() {
         let hook = json!({"resource": resource, "action": action, "id_key": "id", "id_value": id});
         json!({"type": kind, "hook": hook}).to_string().into_bytes()
     };
-    let apply = around.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Terraform);
+    let apply = run.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Terraform);
     apply.configure(true).await;
     stream.take(&line("apply_start", "module.m.store_thing.web", "create", ""));
     // Terraform says nothing before it plans again, so this may be anything else.
@@ -321,7 +315,7 @@ async fn uses_addresses_from_terraform_output() {
         .apply(Some(existing_state("a")), Some(existing_state("a").with_attribute("place", Value::string("roof"))))
         .await;
     apply.finish().await;
-    around.wrapper.finish().await;
+    run.wrapper.finish().await;
     let events = received_events(&fake);
     let about = |event: &Json| {
         let resource = &event["resource"];
@@ -343,11 +337,11 @@ async fn disconnect_respects_fail_mode() {
     for fail_mode in [FailMode::Hard, FailMode::Soft] {
         let mut fake = FakeIntegration::new(json!({}));
         fake.integration.fail_mode = fail_mode;
-        let around = SupervisedRun::new(&[&fake], "terraform plan").await;
-        let plan = around.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Terraform);
+        let run = SupervisedRun::new(&[&fake], "terraform plan").await;
+        let plan = run.connect_provider(super::fixture::PROVIDER_ADDRESS, HostKind::Terraform);
         plan.configure(false).await;
-        let late = around.connect_provider(OTHER_PROVIDER, HostKind::Terraform);
-        around.wrapper.finish().await;
+        let late = run.connect_provider(OTHER_PROVIDER, HostKind::Terraform);
+        run.wrapper.finish().await;
         let started = std::time::Instant::now();
         let first = format_diagnostics(&plan.plan(None, Some(new("a"))).await.diagnostics);
         let second = format_diagnostics(&late.configure(false).await);
@@ -365,20 +359,20 @@ async fn disconnect_respects_fail_mode() {
 #[tokio::test]
 async fn rejects_mismatched_configuration() {
     let fake = hard_integration(json!({}));
-    let around = SupervisedRun::new(&[&fake], "terraform plan").await;
+    let run = SupervisedRun::new(&[&fake], "terraform plan").await;
     let mut changed = hard_integration(json!({}));
     changed.integration.values = denobridge_integrations::configuration::ValueMode::Full;
-    let engine = around.connect_engine(&[&changed], HostKind::Terraform);
+    let engine = run.connect_engine(&[&changed], HostKind::Terraform);
     let plan = Fixture::with_engine(
         engine,
         super::fixture::PROVIDER_ADDRESS,
         StubProvider::default(),
-        Arc::clone(&around.dir),
+        Arc::clone(&run.dir),
         HostKind::Terraform,
     );
     let messages = format_diagnostics(&plan.configure(false).await);
     assert!(messages[0].contains("loaded a different integration configuration"), "{messages:?}");
-    around.wrapper.finish().await;
+    run.wrapper.finish().await;
     assert!(fake.received_messages().is_empty());
 }
 
@@ -403,14 +397,14 @@ async fn missing_heartbeat_counts_as_disconnect() {
 
 #[tokio::test]
 async fn reports_page_write_failure_at_exit() {
-    let around = SupervisedRun::new(&[], "terraform plan").await;
-    let dir = around.dir.path().join("report");
+    let run = SupervisedRun::new(&[], "terraform plan").await;
+    let dir = run.dir.path().join("report");
     std::fs::create_dir_all(dir.join("run-1.html")).unwrap();
-    let process = around.connect_provider(OTHER_PROVIDER, HostKind::Terraform);
+    let process = run.connect_provider(OTHER_PROVIDER, HostKind::Terraform);
     process.configure(false).await;
     process.finish().await;
-    around.wrapper.finish().await;
+    run.wrapper.finish().await;
     let expected = format!("failed to write the report {}", dir.join("run-1.html").display());
-    assert!(around.diagnostics.lock().unwrap()[0].summary.contains(&expected));
+    assert!(run.diagnostics.lock().unwrap()[0].summary.contains(&expected));
     assert_eq!(std::fs::read_dir(dir).unwrap().count(), 2, "the temporary file is removed");
 }

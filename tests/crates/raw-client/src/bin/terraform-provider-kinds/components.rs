@@ -183,7 +183,7 @@ impl ErasedListResource for TestListResource {
         validate_config(config)
     }
 
-    async fn list(&self, context: &Context, query: ListQuery, found: &ListSink) -> Diagnostics {
+    async fn list(&self, context: &Context, query: ListQuery, sink: &ListSink) -> Diagnostics {
         for number in 0..3 {
             let id = Value::string(number.to_string());
             let object = super::resource::resource_state(query.config.attribute("secret").cloned(), id.clone());
@@ -193,7 +193,7 @@ impl ErasedListResource for TestListResource {
                 object: query.include_object.then_some(object),
                 diagnostics: Diagnostics::new(),
             };
-            if !found.push(listed).await {
+            if !sink.push(listed).await {
                 break;
             }
         }

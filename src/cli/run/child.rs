@@ -223,7 +223,7 @@ impl SignalListener {
 
     async fn next(&mut self) -> Signal {
         self.0.next().await;
-        Signal { number: 0, is_of_a_key: true }
+        Signal { number: 0, is_keyboard: true }
     }
 }
 

@@ -122,7 +122,7 @@ class Workspace:
         ((kind, body),) = item["inner"].items()
         name, exported_name = item["name"], path.rpartition("::")[2]
         yield path
-        if exported_name != name and kind in {"struct", "enum", "trait"}:
+        if exported_name != name and kind in {"struct", "enum", "trait", "type_alias"}:
             yield f"{exported_name}{ALIAS}{name}"
         if kind == "type_alias":
             yield from self._aliased_struct(crate, body, path)

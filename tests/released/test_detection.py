@@ -64,12 +64,14 @@ def test_rust_change(tmp_path, released, old, new, breaks):
         ("Point", "pub type Point = New;", False),
         ("Kind", "pub use New as Kind;", False),
         ("Kind", "pub type Kind = New;", True),
+        ("Size", "pub use New as Size;", False),
         ("Point", "", True),
         ("Point", "pub mod other { pub use super::New as Point; }", True),
     ],
 )
 def test_renamed_type(tmp_path, old, alias, breaks):
-    source = "#[derive(Clone)] pub struct Point { pub x: u8 } pub enum Kind { Flat } pub fn f(_: Point, _: Kind) {}"
+    source = "#[derive(Clone)] pub struct Point { pub x: u8 } pub enum Kind { Flat } pub type Size = u8;"
+    source += "pub fn f(_: Point, _: Kind, _: Size) {}"
     before = rust_facts(tmp_path / "old", api=source)
     after = rust_facts(tmp_path / "new", api=source.replace(old, "New") + alias)
     assert bool(breaking_changes(before, after)) == breaks

@@ -133,6 +133,11 @@ impl ErasedResource for BoxResource {
     async fn delete(&self, _: &Context, _: Delete<'_>) -> Diagnostics {
         Diagnostics::new()
     }
+
+    async fn import_by_identity(&self, _: &Context, request: ImportIdentity<'_>) -> Outcome {
+        let size = get_str(&request.identity, "id").trim_start_matches("box-").parse();
+        Outcome::of(box_state(size.unwrap_or_default()))
+    }
 }
 
 #[async_trait]

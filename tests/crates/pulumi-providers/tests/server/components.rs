@@ -245,6 +245,26 @@ async fn list_rpc_returns_pages_of_ids() {
 }
 
 #[tokio::test]
+async fn import_identity_requires_wrapper() {
+    let kinds = KindsServer::start().await;
+    let import = async |id: Json| {
+        let urn = "urn:pulumi:dev::project::kinds:index:Box::old".to_owned();
+        kinds.server.client.clone().read(ReadRequest { id: id.to_string(), urn, ..Default::default() }).await
+    };
+    let imported = import(json!({ "identity": { "id": "box-2" } })).await.expect("imports").into_inner();
+    assert_eq!(imported.id, "box-2");
+    assert_eq!(struct_to_json(&imported.properties.expect("outputs"))["innerSize"], 2);
+    for (id, expected) in [
+        (json!({ "id": "box-2" }), "does not support import"),
+        (json!({ "identity": { "id": "box-2" }, "zone": "a" }), "does not support import"),
+        (json!({ "identity": {} }), "missing required attribute `id`"),
+    ] {
+        let failure = import(id).await.expect_err("fails");
+        assert!(failure.message().contains(expected), "{failure}");
+    }
+}
+
+#[tokio::test]
 async fn functions_take_arguments_by_name() {
     let mut kinds = KindsServer::start().await;
     let joined = kinds.invoke("joinParts", json!({ "putBetween": "-", "allParts": ["a", "b"] })).await;

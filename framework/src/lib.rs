@@ -26,12 +26,12 @@
 extern crate self as denobridge_framework;
 
 mod blocking;
-mod build_error;
 pub mod composite;
 pub mod context;
 pub mod discovery;
 pub mod documentation;
 pub mod erased;
+mod explained;
 pub mod host;
 pub mod hub;
 pub mod instances;
@@ -49,12 +49,12 @@ pub mod validate;
 pub mod validators;
 
 pub use blocking::blocking;
-pub use build_error::explained;
 pub use composite::Composite;
 pub use context::Context;
 pub use denobridge_core::call::LogLevel;
 pub use denobridge_core::mask;
 pub use erased::{ErasedResource, Outcome};
+pub use explained::explained;
 pub use hub::Hub;
 pub use instances::Lifecycle;
 pub use plan::{PlanEdit, PlanKind, PlanModifier};

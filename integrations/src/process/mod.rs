@@ -24,3 +24,7 @@ pub use launcher::Launcher;
 pub use limits::Limits;
 pub use sanitize::lines;
 pub(crate) use sanitize::redacted_lines;
+
+// Released names.
+#[doc(hidden)]
+pub use self::LaunchedProcess as Launched;

@@ -234,7 +234,7 @@ mod tests {
         )
         .unwrap();
         let places: Vec<_> = read.methods.iter().map(|method| format!("{:?}", method.kind)).collect();
-        assert_eq!(places[0], r#"FilesystemMirror { folder: "/work/mirror" }"#);
+        assert_eq!(places[0], r#"FilesystemMirror { dir: "/work/mirror" }"#);
         assert!(
             places[1].contains(r#"path: "/x/""#) && places[1].contains("download_retries: Some(5)"),
             "{}",

@@ -28,7 +28,7 @@ pub struct ResourceState {
 /// A serializable [`ResourceState`] with its schema version. As in Terraform state, sensitive attributes are in
 /// plaintext, so restrict access to any file that contains it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, expecting = "an object with a resource's state")]
 pub struct StoredState {
     /// The resource type.
     #[serde(rename = "type")]

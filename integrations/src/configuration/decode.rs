@@ -85,10 +85,8 @@ fn decode_report(entry: &TableEntry, base: &Path, file: &mut ConfigurationFile, 
         }
     }
     if !table.entries.iter().any(|setting| setting.key == "directory") {
-        errors.add(
-            entry.line,
-            ConfigurationErrorKind::Type { what: "report.directory".into(), expected: "set", found: "omitted" },
-        );
+        let (expected, found) = ("a table with the key `directory`", "a table without it");
+        errors.add(entry.line, ConfigurationErrorKind::Type { what: "report".into(), expected, found });
     }
 }
 

@@ -368,7 +368,7 @@ fn parses_report_table_in_every_syntax() {
 fn invalid_report_settings_are_rejected() {
     for (text, expected) in [
         ("report = true", "report must be a directory or a table"),
-        ("report.values = 'none'", "report.directory must be set"),
+        ("report.values = 'none'", "report must be a table with the key `directory`"),
         ("report = { directory = 'out', values = 'full' }", "report.values"),
         ("report = { directory = 'out', value = 'none' }", "unknown key \"value\" in report"),
     ] {

@@ -23,6 +23,7 @@ pub struct Initialized {
 
 /// Selects the events that an integration receives. An omitted field matches everything.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(expecting = "an object with `types` or `actions`")]
 pub struct Filter {
     /// The type names to match.
     #[serde(default)]

@@ -8,7 +8,7 @@ use serde_json::Value as Json;
 
 /// The component that a script declares. Schemas are unmodified JSON Schema, draft 2020-12.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
+#[serde(rename_all = "camelCase", expecting = "an object with `kind`")]
 pub struct Description {
     /// The kind of component.
     pub kind: Kind,
@@ -72,6 +72,7 @@ pub enum Deprecation {
 
 /// A function of a script.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(expecting = "an object with `parameters` and `returns`")]
 pub struct FunctionDescription {
     /// A description in Markdown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -92,6 +93,7 @@ pub struct FunctionDescription {
 
 /// A parameter of a function.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(expecting = "an object with `name` and `schema`")]
 pub struct ParameterDescription {
     /// The parameter's name.
     pub name: String,

@@ -105,7 +105,7 @@ async fn check_integration(integration: Arc<Integration>, events: &EventSet) -> 
     let succeeded = match client.start().await {
         Ok(()) => send_events(&client, events).await,
         Err(failure) => {
-            println!("  failed to start: {failure}");
+            println!("  error: {failure}");
             false
         }
     };

@@ -92,6 +92,11 @@ impl ProviderSettings {
         }
         super::configure_provider(host, &config, printer).await.map_err(|failure| {
             failure.print(printer);
+            if let SetupError::Diagnostics(diagnostics) = &failure
+                && diagnostics.errors().all(|error| error.attribute.first_attribute() == Some("permissions"))
+            {
+                return SetupError::Message("the permissions are invalid".to_owned());
+            }
             let hint =
                 "hint: pass the provider settings with --config JSON; see `config` in denobridge.json for their schema";
             SetupError::Message(format!("the provider configuration is invalid\n  {hint}"))

@@ -60,8 +60,8 @@ pub(in crate::cli) struct ImportArgs {
     #[arg(long, value_name = "COUNT", default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(1..), help_heading = SEARCH)]
     limit: u32,
     /// The most lists or objects to process at a time.
-    #[arg(long, value_name = "COUNT", default_value = "8", help_heading = SEARCH)]
-    parallel: NonZeroUsize,
+    #[arg(long, value_name = "COUNT", default_value_t = 8, value_parser = clap::value_parser!(u32).range(1..), help_heading = SEARCH)]
+    parallel: u32,
     /// The longest time for one list or one object.
     #[arg(long, value_name = "SECONDS", default_value_t = 600, value_parser = clap::value_parser!(u64).range(1..), help_heading = SEARCH)]
     timeout: u64,
@@ -199,11 +199,11 @@ impl ImportArgs {
         options.stack = self.stack;
         options.language = self.language;
         options.alias = self.alias;
-        options.settings = split_pairs("--config", &self.config)?;
+        options.settings = split_pairs("--config", "SETTING=VALUE", &self.config)?;
         options.types = self.types;
         options.excluded_types = self.exclude_type;
-        options.list_arguments = split_pairs("--list-arg", &self.list_arg)?;
-        options.parents = split_pairs("--parent", &self.parent)?;
+        options.list_arguments = split_pairs("--list-arg", "TYPE.ARGUMENT=VALUE", &self.list_arg)?;
+        options.parents = split_pairs("--parent", "TYPE.ARGUMENT=TYPE.ATTRIBUTE", &self.parent)?;
         options.ids_file = self.ids.as_ref().map(absolute);
         options.states =
             self.state.iter().map(absolute).map(|it| (it.clone(), detect_tool(system, &it).into())).collect();
@@ -212,7 +212,7 @@ impl ImportArgs {
         options.excludes_defaults = self.exclude_defaults;
         options.by_id = self.by_id;
         options.limit = Some(self.limit);
-        options.parallel = Some(self.parallel);
+        options.parallel = NonZeroUsize::new(self.parallel as usize);
         options.timeout = Some(Duration::from_secs(self.timeout));
         options.secrets_file = self.secrets_file.as_ref().map(absolute);
         options.json = self.json;
@@ -224,7 +224,11 @@ impl ImportArgs {
 }
 
 /// clap's error would quote the value, which may be a secret.
-fn split_pairs(flag: &str, values: &[String]) -> Result<Vec<(String, String)>, Error> {
+fn split_pairs(flag: &str, format: &str, values: &[String]) -> Result<Vec<(String, String)>, Error> {
     let pair = |text: &String| text.split_once('=').map(|(key, value)| (key.to_owned(), value.to_owned()));
-    values.iter().map(pair).collect::<Option<_>>().ok_or_else(|| Error::new(format!("{flag} needs the form KEY=VALUE")))
+    values
+        .iter()
+        .map(pair)
+        .collect::<Option<_>>()
+        .ok_or_else(|| Error::new(format!("{flag} must have the format {format}")))
 }

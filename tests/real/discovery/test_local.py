@@ -37,3 +37,16 @@ def test_refuses_import_block_with_unknown_target(tools_for):
     tools.write("ids.txt", "random_id p-9hUg\n")
     output = Importer(tools, "random").run("--ids=ids.txt", succeeds=False)
     assert "failed to parse `to = random_id.old[" in output
+
+
+def test_flag_errors_state_the_expected_format(tools_for):
+    importer = Importer(tools_for("random_id"), "random")
+    for flag, expected in [
+        ("--config=Hidden", "--config must have the format SETTING=VALUE"),
+        ("--list-arg=Hidden", "TYPE.ARGUMENT=VALUE"),
+        ("--parent=Hidden", "TYPE.ARGUMENT=TYPE.ATTRIBUTE"),
+        ("--parallel=0", "0 is not in 1.."),
+    ]:
+        output = importer.run(flag, succeeds=False)
+        assert expected in output
+        assert "Hidden" not in output

@@ -13,6 +13,7 @@ step "props, settings and permissions are enforced"
 try infra/bucket.ts "${granted[@]}" --props '{"name": "one", "maxSize": 0}'
 try infra/bucket.ts --props '{"name": "one"}'
 try infra/bucket.ts "${config[@]}" --props '{"name": "one"}'
+try infra/bucket.ts "${granted[@]}" --deny 'read=~/keys' --props '{"name": "one"}'
 
 step "the kind is detected"
 try infra/get_zone.ts --kind action

@@ -104,5 +104,6 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
         run: |
-          gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file CHANGELOG.md \
+          awk '/^## / { section++; next } section == 1' CHANGELOG.md > notes.md
+          gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file notes.md \
             dist/terraform/* dist/pulumi/*.tar.gz dist/cli/*.tar.gz dist/SHA256SUMS

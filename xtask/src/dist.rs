@@ -139,6 +139,15 @@ mod tests {
 
     use super::*;
 
+    #[test]
+    fn client_libraries_have_workspace_version() {
+        for file in ["script-sdk/deno.json", "script-sdk/src/version.ts", "clients/python/pyproject.toml"] {
+            let text = fs::read_to_string(Project::locate().path(file)).unwrap();
+            let line = text.lines().find(|line| line.to_lowercase().contains("version") && line.contains('"'));
+            assert!(line.unwrap().contains(&format!("\"{VERSION}\"")), "{file} has another version");
+        }
+    }
+
     fn fake_binaries(dir: &Path) -> Vec<Target> {
         let path = dir.join("program");
         fs::write(&path, "program").unwrap();

@@ -38,6 +38,11 @@ fn assert_runs(files: &[(&str, &str)]) {
 }
 
 #[test]
+fn mapped_requirements_include_current_version() {
+    assert!(SDK_VERSION_REQS.contains(&concat!("@^", env!("CARGO_PKG_VERSION"))));
+}
+
+#[test]
 fn all_specifiers_resolve_without_config() {
     assert_runs(&[
         (

@@ -107,8 +107,9 @@ fn any_refinement() -> impl Strategy<Value = Refinement> {
         .prop_filter("possible", |refinement| !refinement.excludes_all())
 }
 
-fn any_value(ty: &Type, with_unknowns: bool) -> BoxedStrategy<Value> {
-    let known = known_value(ty, with_unknowns);
+/// `nested` is the placement of further dynamic types in the concrete type of a dynamic value.
+fn any_value(ty: &Type, nested: DynamicPlacement, with_unknowns: bool) -> BoxedStrategy<Value> {
+    let known = known_value(ty, nested, with_unknowns);
     let null = Just(Value::null(ty.clone()));
     if !with_unknowns {
         return prop_oneof![8 => known, 1 => null].boxed();
@@ -118,14 +119,15 @@ fn any_value(ty: &Type, with_unknowns: bool) -> BoxedStrategy<Value> {
     prop_oneof![8 => known, 1 => null, 1 => Just(Value::unknown(ty.clone())), 1 => refined].boxed()
 }
 
-fn known_value(ty: &Type, with_unknowns: bool) -> BoxedStrategy<Value> {
-    let part = |ty: &Type| any_value(ty, with_unknowns);
+fn known_value(ty: &Type, nested: DynamicPlacement, with_unknowns: bool) -> BoxedStrategy<Value> {
+    let part = |ty: &Type| any_value(ty, nested, with_unknowns);
     match ty.clone() {
         Type::String => any_string().prop_map(Value::string).boxed(),
         Type::Number => any_number().prop_map(Value::number).boxed(),
         Type::Bool => any::<bool>().prop_map(Value::bool).boxed(),
-        Type::Dynamic => any_type(DynamicPlacement::OutsideCollections, 2)
-            .prop_flat_map(move |ty| any_value(&ty, with_unknowns))
+        // Unbounded nesting would overflow the generator's stack.
+        Type::Dynamic => any_type(nested, 2)
+            .prop_flat_map(move |ty| any_value(&ty, DynamicPlacement::Nowhere, with_unknowns))
             .boxed(),
         Type::List(element) => {
             vec(part(&element), 0..4).prop_map(move |items| Value::list((*element).clone(), items)).boxed()
@@ -146,7 +148,9 @@ fn known_value(ty: &Type, with_unknowns: bool) -> BoxedStrategy<Value> {
 }
 
 fn any_typed_value(dynamic: DynamicPlacement, with_unknowns: bool) -> impl Strategy<Value = (Type, Value)> {
-    any_type(dynamic, 3).prop_flat_map(move |ty| (Just(ty.clone()), any_value(&ty, with_unknowns)))
+    any_type(dynamic, 3).prop_flat_map(move |ty| {
+        (Just(ty.clone()), any_value(&ty, DynamicPlacement::OutsideCollections, with_unknowns))
+    })
 }
 
 /// One change to some bytes.
@@ -264,8 +268,8 @@ proptest! {
     }
 
     #[test]
-    fn inputs_convert_to_unified_type(types in vec(any_type(DynamicPlacement::Nowhere, 2), 1..4), unsafe_conversions: bool) {
-        if let Some(unified) = unify::unify(&types, unsafe_conversions) {
+    fn inputs_convert_to_safely_unified_type(types in vec(any_type(DynamicPlacement::Nowhere, 2), 1..4)) {
+        if let Some(unified) = unify::unify(&types, false) {
             for ty in &types {
                 prop_assert!(convert::convert(&Value::null(ty.clone()), &unified).is_ok());
             }
@@ -275,7 +279,7 @@ proptest! {
     #[test]
     fn sets_ignore_insertion_order(
         (element, items) in any_type(DynamicPlacement::Nowhere, 2)
-            .prop_flat_map(|ty| (Just(ty.clone()), vec(any_value(&ty, true), 0..6)))
+            .prop_flat_map(|ty| (Just(ty.clone()), vec(any_value(&ty, DynamicPlacement::Nowhere, true), 0..6)))
     ) {
         let set = Value::set(element.clone(), items.clone());
         prop_assert_eq!(&Value::set(element.clone(), items.into_iter().rev()), &set);
@@ -328,6 +332,15 @@ proptest! {
     fn mutated_type_json_never_panics(ty in any_constraint(), damage in any_mutations()) {
         let _ = type_json::decode(&apply_mutations(type_json::encode(&ty), &damage));
     }
+}
+
+/// As in go-cty, the object reaches the result through a map of string sets, but has no direct conversion to it.
+#[test]
+fn unsafe_unification_chains_conversions() {
+    let object = Type::object([("a", Type::set(Type::Number)), ("b", Type::set(Type::String))]);
+    let map = Type::map(Type::list(Type::Bool));
+    assert_eq!(unify::unify(&[object.clone(), map.clone()], true), Some(map.clone()));
+    assert!(convert::convert(&Value::null(object), &map).is_err());
 }
 
 /// The deepest values that can enter are handled on a small stack: nothing that walks them needs more.

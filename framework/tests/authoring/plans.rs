@@ -83,6 +83,21 @@ async fn moved_set_value_forces_replacement() {
     }
 }
 
+/// Planning a replacement for every swap that is still possible would destroy objects that only need an update.
+#[tokio::test]
+async fn swap_behind_unknown_values_stops_the_apply() {
+    let host = start_host(provider(EchoResource::<NestedDisks>(|model| model))).await;
+    let disks = |a, b| json!({"set": [{"zone": "a", "label": a}, {"zone": "b", "label": b}]});
+    let state = apply_steps(&host, &[(disks("1", "2"), Create)]).await;
+    let resource = host.resource("test_thing", "one").unwrap();
+    let labeled = |a, b| resource.config(&config(&disks(a, b))).unwrap();
+
+    let plan = resource.plan(&labeled("?", "?"), Some(&state)).await.expect_some();
+    assert_eq!(plan.action, Update);
+    resource.apply(&plan, &labeled("2", "1")).await.expect_error("changed from update to replace");
+    assert_eq!(resource.plan(&labeled("2", "1"), Some(&state)).await.expect_some().action, Replace);
+}
+
 #[derive(Model)]
 struct Rule {
     #[tf(required)]

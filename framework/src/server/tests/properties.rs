@@ -337,7 +337,15 @@ async fn run_lifecycle(mut generator: Generator) {
     let mut state = None;
     for _ in 0..2 {
         let (open, config) = generator.config_pair(&schema.block);
-        let plan = resource.plan(&open, state.as_ref()).await.expect_some();
+        let mut plan = resource.plan(&open, state.as_ref()).await.expect_some();
+        // Unknown values can hide a move between set elements. The host then stops, and the user plans again.
+        if plan.action == Action::Update && has_object_sets(&schema.block) {
+            let known = resource.plan(&config, state.as_ref()).await.expect_some();
+            if known.action == Action::Replace {
+                resource.apply(&plan, &config).await.expect_error("changed from update to replace");
+                plan = known;
+            }
+        }
         let applied = resource.apply(&plan, &config).await.expect_some();
         let again = resource.plan(&config, Some(&applied)).await.expect_some();
         let write_only_replaces = again.action == Action::Replace;

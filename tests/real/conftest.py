@@ -22,9 +22,12 @@ CRITICAL = (
 
 # Prefixes of further tests that do not fit into the time limit of CI. Most repeat a test with another tool or language.
 SLOW = (
+    "differential/test_seeds.py::test_denobridge_matches_oracles[88]",
     "discovery/test_aws.py::test_code_plans_only_reported_updates[tofu",
     "discovery/test_aws.py::test_explicit_parent_and_timeout",
     "discovery/test_aws.py::test_finds_what_terraform_query_finds",
+    "migrate/test_generated_code.py::test_program_evaluates_to_the_input[typescript",
+    "migrate/test_references.py::test_computed_strings_follow_their_sources[typescript",
     "migrate/test_references.py::test_encoded_strings_follow_their_sources[typescript",
     "migrate/test_round_trip.py::test_postgresql",
     "migrate/test_round_trip.py::test_typed_package_and_generic_script",

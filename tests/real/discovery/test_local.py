@@ -4,7 +4,7 @@ import sqlite3
 from contextlib import closing
 
 from discovery.importer import Importer
-from harness.sandbox import ROOT
+from harness.sandbox import ROOT, denobridge_binary
 
 
 def test_secret_ids_are_not_printed(tools_for):
@@ -45,8 +45,14 @@ def test_flag_errors_state_the_expected_format(tools_for):
         ("--config=Hidden", "--config must have the format SETTING=VALUE"),
         ("--list-arg=Hidden", "TYPE.ARGUMENT=VALUE"),
         ("--parent=Hidden", "TYPE.ARGUMENT=TYPE.ATTRIBUTE"),
-        ("--parallel=0", "0 is not in 1.."),
     ]:
         output = importer.run(flag, succeeds=False)
         assert expected in output
         assert "Hidden" not in output
+
+
+def test_zero_parallelism_is_a_usage_error(tools_for):
+    tools = tools_for("random_id")
+    result = tools.run(denobridge_binary(), *Importer(tools, "random").command, "--parallel=0", succeeds=False)
+    assert result.returncode == 2
+    assert "invalid value '0' for '--parallel" in result.stderr

@@ -56,3 +56,4 @@ def test_zero_parallelism_is_a_usage_error(tools_for):
     result = tools.run(denobridge_binary(), *Importer(tools, "random").command, "--parallel=0", succeeds=False)
     assert result.returncode == 2
     assert "invalid value '0' for '--parallel" in result.stderr
+    assert "0 is not in 1.." in result.stderr

@@ -57,12 +57,13 @@ Config = dict[str, Resource]
 
 @dataclass(frozen=True)
 class Flags:
-    """The flags of one update. Terraform needs only the selection: it always follows a plan and continues on errors."""
+    """The flags of one update. Terraform always follows a plan and continues on errors."""
 
     target: tuple[str, ...] = ()
     exclude: tuple[str, ...] = ()
     saved_plan: bool = False
     continue_on_error: bool = False
+    replace: tuple[str, ...] = ()
 
     def selects(self, name: str) -> bool:
         return name not in self.exclude and (name in self.target or not self.target)

@@ -39,6 +39,7 @@ def outcome(ok: bool, events: list[Any], stderr: str, *, previews: bool) -> Outc
         completed_steps=_changes(completed),
         previewed_messages=[_message(item) for item in _diagnostics(events[:split], "warning", "info")],
         failed=_operations(_steps(events[split:], "resOpFailedEvent")),
+        previewed=_operations(previewed),
     )
 
 

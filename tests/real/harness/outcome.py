@@ -30,6 +30,8 @@ class Outcome:
     previewed_messages: list[str] = field(default_factory=list, repr=False)
     # Pulumi only: the operations that started and failed.
     failed: list[Operation] = field(default_factory=list, repr=False)
+    # Pulumi only: the operations of the preview, in order.
+    previewed: list[Operation] = field(default_factory=list, repr=False)
 
     @property
     def applied(self) -> dict[str, str]:

@@ -4,7 +4,7 @@ import json
 import os
 import shutil
 import signal
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -17,7 +17,7 @@ from harness.config import NO_FLAGS, Config, Flags, Resource, provider_of
 from harness.faults import Fault
 from harness.mirror import Mirror
 from harness.outcome import Outcome
-from harness.package import Package
+from harness.package import Package, property_path
 from harness.sandbox import denobridge_binary, go_bridge_binary, provider_binary, tool
 from harness.servers.key_service import KeyService
 from harness.session import Session
@@ -99,7 +99,7 @@ class Pulumi:
         if flags.saved_plan:
             return self._deploy_saved_plan(fault)
         arguments = ["--continue-on-error"] if flags.continue_on_error else []
-        for flag, names in (("--target", flags.target), ("--exclude", flags.exclude)):
+        for flag, names in (("--target", flags.target), ("--exclude", flags.exclude), ("--replace", flags.replace)):
             arguments += [f"{flag}={self._urns(name, config[name])[-1]}" for name in names]
         return self.deploy(fault, *arguments, preview=preview)
 
@@ -121,6 +121,19 @@ class Pulumi:
 
     def export(self, *flags: str) -> str:
         return self._query("stack", "export", "--stack", _STACK, *flags)
+
+    def clear_attributes(self, resource_type: str, attributes: Iterable[str]) -> None:
+        """Edit the state as if a provider version without these attributes had written it."""
+        token = self.packages[provider_of(resource_type)].token(resource_type)
+        cleared = dict.fromkeys(map(property_path, attributes))
+
+        state = json.loads(self.export())
+        for resource in state["deployment"]["resources"]:
+            if resource["type"] == token:
+                resource["outputs"] |= cleared
+
+        (self.workspace.directory / "older.json").write_text(json.dumps(state))
+        self._query("stack", "import", "--file=older.json", "--stack", _STACK)
 
     def import_resources(self, wanted: Mapping[str, tuple[str, str]]) -> tuple[Any, str]:
         """Import `{name: (type, ID)}`. Return the generated code, which becomes the program, and the CLI's output."""
@@ -182,6 +195,15 @@ class Pulumi:
     def _events(self, *arguments: str, fault: Fault | None = None) -> tuple[bool, list[Any], str]:
         flags = ["--stack", _STACK, "--json", "--non-interactive", "--parallel=40"]
         return self.workspace.run([tool("bin/pulumi"), *arguments, *flags], fault)
+
+
+class GoBridgeOrder(Pulumi):
+    """The same project with denobridge in the replacement order `go-bridge`."""
+
+    def __init__(self, workspace: Workspace) -> None:
+        super().__init__(workspace)
+        # Set only now, because all workspaces share the packages that the base class generates.
+        workspace.env["DENOBRIDGE_REPLACEMENT_ORDER"] = "go-bridge"
 
 
 class GoBridge(Pulumi):

@@ -1,6 +1,7 @@
 """Drives Terraform with its default behaviour, which includes a refresh before every plan."""
 
 import json
+from collections.abc import Iterable
 from typing import Any
 
 from harness import hcl
@@ -22,12 +23,20 @@ class Terraform:
         # Generating certificates for the plugin socket and trace logs takes almost half of a short command's time.
         workspace.env |= {"TF_DISABLE_PLUGIN_TLS": "1", "TF_LOG_SDK": "off"}
 
-    def up(self, config: Config, fault: Fault | None = None, *, flags: Flags = NO_FLAGS) -> Outcome:
+    def up(
+        self, config: Config, fault: Fault | None = None, *, flags: Flags = NO_FLAGS, refresh: bool = True
+    ) -> Outcome:
         settings = {name: values for name, values in self.workspace.providers.items() if values}
         (self.workspace.directory / "main.tf").write_text(self.workspace.expand(hcl.render(config, settings)))
+
         resources = {name: item for name, item in config.items() if not item.is_provider}
         targets = [f"-target={item.type}.{name}" for name, item in resources.items() if flags.selects(name)]
-        return self._run("apply", *(targets if flags.target or flags.exclude else ()), fault=fault)
+        arguments = targets if flags.target or flags.exclude else []
+        arguments += [f"-replace={config[name].type}.{name}" for name in flags.replace]
+        if not refresh:
+            arguments.append("-refresh=false")
+
+        return self._run("apply", *arguments, fault=fault)
 
     def destroy(self) -> Outcome:
         return self._run("destroy")
@@ -35,6 +44,18 @@ class Terraform:
     def state(self) -> dict[str, Any]:
         resources = json.loads((self.workspace.directory / "terraform.tfstate").read_text())["resources"]
         return {resource["name"]: resource["instances"][0]["attributes"] for resource in resources}
+
+    def clear_attributes(self, resource_type: str, attributes: Iterable[str]) -> None:
+        """Edit the state as if a provider version without these attributes had written it."""
+        file = self.workspace.directory / "terraform.tfstate"
+        cleared = dict.fromkeys(attributes)
+
+        state = json.loads(file.read_text())
+        for resource in state["resources"]:
+            if resource["type"] == resource_type:
+                resource["instances"][0]["attributes"] |= cleared
+
+        file.write_text(json.dumps(state))
 
     def _run(self, *arguments: str, fault: Fault | None = None) -> Outcome:
         flags = ["-auto-approve", "-json", "-parallelism=40"]

@@ -36,8 +36,10 @@ class Workspace(ExitStack):
         self.gate = Gate()
         # The HTTP relays reject requests that carry one of these credentials.
         self.expired_credentials: tuple[str, ...] = ()
+        # The writes that the relays forwarded, with `PREFIX` in place of this workspace's prefix.
+        self.writes: list[str] = []
         for name in self.providers.keys() & _SERVERS.keys():
-            self.env |= self.enter_context(session.shared(_SERVERS[name]).relay(self._admit))
+            self.env |= self.enter_context(session.shared(_SERVERS[name]).relay(self._admit, self._log_write))
 
     def expand(self, text: str) -> str:
         return text.replace(PREFIX, self.prefix)
@@ -65,6 +67,9 @@ class Workspace(ExitStack):
                 process.kill()
         events = [json.loads(line) for line in stdout.split("\n") if line.startswith('{"')]
         return process.returncode == 0, events, stderr
+
+    def _log_write(self, description: str) -> None:
+        self.writes.append(description.replace(self.prefix, PREFIX))
 
     def _admit(self, is_write: bool, client: socket.socket, credentials: str) -> bool:
         expired = any(credential in credentials for credential in self.expired_credentials)

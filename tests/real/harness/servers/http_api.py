@@ -11,7 +11,7 @@ from http.server import BaseHTTPRequestHandler
 from typing import Any
 
 from harness.sandbox import TIMEOUT_SECONDS, SetupError
-from harness.servers.relay import Admit, listen
+from harness.servers.relay import Admit, LogWrite, listen
 
 _CONNECTION_HEADERS = {"connection", "content-length", "expect", "transfer-encoding"}
 
@@ -45,6 +45,9 @@ class HttpApi:
     def is_write(self, request: Request) -> bool:
         return request.method not in ("GET", "HEAD")
 
+    def describe(self, request: Request) -> str:
+        return f"{request.method} {request.path}"
+
     def send(self, request: Request) -> Response:
         with closing(self.connect()) as connection:
             connection.request(request.method, request.path, request.body, request.headers | self._credentials)
@@ -62,7 +65,7 @@ class HttpApi:
         return json.loads(response.body or "null")
 
     @contextmanager
-    def relay_url(self, admit: Admit) -> Iterator[str]:
+    def relay_url(self, admit: Admit, log_write: LogWrite | None = None) -> Iterator[str]:
         api = self
 
         class Handler(BaseHTTPRequestHandler):
@@ -76,7 +79,11 @@ class HttpApi:
                     self.rfile.read(int(self.headers.get("Content-Length", 0))),
                 )
                 credentials = self.headers.get("X-Vault-Token") or self.headers.get("Authorization", "")
-                admitted = admit(api.is_write(request), self.connection, credentials)
+                is_write = api.is_write(request)
+                admitted = admit(is_write, self.connection, credentials)
+                if admitted and is_write and log_write:
+                    log_write(api.describe(request))
+
                 response = api.send(request) if admitted else _REJECTION
                 self.send_response_only(response.status)
                 for name, value in response.headers:

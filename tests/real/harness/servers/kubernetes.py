@@ -7,7 +7,7 @@ from http.client import HTTPConnection, HTTPSConnection
 
 from harness.sandbox import TIMEOUT_SECONDS, Sandbox, free_port, tool
 from harness.servers.http_api import HttpApi, Request
-from harness.servers.relay import Admit
+from harness.servers.relay import Admit, LogWrite
 
 CORE = "/api/v1/namespaces/default"
 APPS = "/apis/apps/v1/namespaces/default"
@@ -49,8 +49,8 @@ class Kubernetes(HttpApi):
         return super().is_write(request) and "dryRun=" not in request.path
 
     @contextmanager
-    def relay(self, admit: Admit) -> Iterator[dict[str, str]]:
-        with self.relay_url(admit) as url:
+    def relay(self, admit: Admit, log_write: LogWrite | None = None) -> Iterator[dict[str, str]]:
+        with self.relay_url(admit, log_write) as url:
             yield {"KUBE_HOST": url}
 
 

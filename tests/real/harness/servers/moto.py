@@ -11,7 +11,7 @@ from botocore.config import Config
 
 from harness.sandbox import Sandbox, free_port, tool
 from harness.servers.http_api import HttpApi, Request, Response
-from harness.servers.relay import Admit
+from harness.servers.relay import Admit, LogWrite
 
 _REGION = "us-east-1"
 _KEY = "testing"
@@ -35,9 +35,10 @@ class Moto(HttpApi):
             return super().send(request)
 
     def is_write(self, request: Request) -> bool:
-        query = re.search(rb"(?:^|&)Action=(\w+)", request.body)
-        action = query[1].decode() if query else request.headers.get("X-Amz-Target", "").rpartition(".")[2]
-        return super().is_write(request) and not action.startswith(("Describe", "Get", "List"))
+        return super().is_write(request) and not _action(request).startswith(("Describe", "Get", "List"))
+
+    def describe(self, request: Request) -> str:
+        return _action(request) or super().describe(request)
 
     def aws(self, service: str, operation: str, **arguments: Any) -> Any:
         """Call a boto3 operation directly, bypassing fault injection."""
@@ -51,8 +52,8 @@ class Moto(HttpApi):
             return getattr(self._clients[service], operation)(**arguments)
 
     @contextmanager
-    def relay(self, admit: Admit) -> Iterator[dict[str, str]]:
-        with self.relay_url(admit) as url:
+    def relay(self, admit: Admit, log_write: LogWrite | None = None) -> Iterator[dict[str, str]]:
+        with self.relay_url(admit, log_write) as url:
             yield {
                 "AWS_ENDPOINT_URL": url,
                 "AWS_REGION": _REGION,
@@ -60,3 +61,8 @@ class Moto(HttpApi):
                 "AWS_SECRET_ACCESS_KEY": _KEY,
                 "HTTP_PROXY": url,  # Some services put a prefix before the endpoint's host name.
             }
+
+
+def _action(request: Request) -> str:
+    query = re.search(rb"(?:^|&)Action=(\w+)", request.body)
+    return query[1].decode() if query else request.headers.get("X-Amz-Target", "").rpartition(".")[2]

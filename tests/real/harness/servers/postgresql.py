@@ -15,9 +15,10 @@ from socketserver import StreamRequestHandler
 from typing import Any
 
 from harness.sandbox import Command, Sandbox, free_port, tool
-from harness.servers.relay import Admit, listen
+from harness.servers.relay import Admit, LogWrite, listen
 
 _WRITE = re.compile(rb"\s*(ALTER|CREATE|DROP|GRANT|REASSIGN|REVOKE)\b", re.IGNORECASE)
+_DATABASE_PARAMETER = re.compile(rb"\0database\0([^\0]*)")
 _REJECTION = b"SELECT 'injected failure'::int\0"
 # Replacements for the two messages that carry SQL: Query and Parse.
 _REJECTED_MESSAGES = {b"Q": _REJECTION, b"P": b"\0" + _REJECTION + b"\0\0"}
@@ -55,7 +56,7 @@ class PostgreSQL:
         return list(json.loads(self.sql(f"select json_agg(result) from ({query}) result", database) or "[]"))
 
     @contextmanager
-    def relay(self, admit: Admit) -> Iterator[dict[str, str]]:
+    def relay(self, admit: Admit, log_write: LogWrite | None = None) -> Iterator[dict[str, str]]:
         address = ("127.0.0.1", self._port)
 
         class Handler(StreamRequestHandler):
@@ -71,12 +72,26 @@ class PostgreSQL:
 
             def forward(self, server: socket.socket) -> None:
                 kind = b""  # The startup message has no type byte.
+                database = ""
                 while length := self.rfile.read(4):
                     body = self.rfile.read(int.from_bytes(length, "big") - 4)
-                    if kind in _REJECTED_MESSAGES and not admit(bool(_WRITE.match(body)), self.connection, ""):
-                        body = _REJECTED_MESSAGES[kind]
+                    if kind in _REJECTED_MESSAGES:
+                        body = self.filter_statement(kind, body, database)
+                    elif not kind and (parameter := _DATABASE_PARAMETER.search(body)):
+                        database = parameter[1].decode()
+
                     server.sendall(kind + (len(body) + 4).to_bytes(4, "big") + body)
                     kind = self.rfile.read(1)
+
+            def filter_statement(self, kind: bytes, body: bytes, database: str) -> bytes:
+                is_write = bool(_WRITE.match(body))
+                if not admit(is_write, self.connection, ""):
+                    return _REJECTED_MESSAGES[kind]
+
+                if is_write and log_write:
+                    statement = body.rstrip(b"\0").decode(errors="replace").strip()
+                    log_write(f"{database}: {statement}")
+                return body
 
         with listen(Handler) as port:
             yield _client_env(port)

@@ -10,6 +10,8 @@ from typing import Any
 # Receives whether a request is a write, the client's socket and the request's credentials. Returns whether to forward
 # the request.
 Admit = Callable[[bool, socket.socket, str], bool]
+# Receives a description of each write that the relay forwards.
+LogWrite = Callable[[str], None]
 
 
 class _Listener(socketserver.ThreadingTCPServer):

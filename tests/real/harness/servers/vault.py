@@ -5,7 +5,7 @@ from contextlib import contextmanager
 
 from harness.sandbox import Sandbox, free_port, tool
 from harness.servers.http_api import HttpApi
-from harness.servers.relay import Admit
+from harness.servers.relay import Admit, LogWrite
 
 TOKEN = "test-root"
 
@@ -19,6 +19,6 @@ class Vault(HttpApi):
         )
 
     @contextmanager
-    def relay(self, admit: Admit) -> Iterator[dict[str, str]]:
-        with self.relay_url(admit) as url:
+    def relay(self, admit: Admit, log_write: LogWrite | None = None) -> Iterator[dict[str, str]]:
+        with self.relay_url(admit, log_write) as url:
             yield {"VAULT_ADDR": url, "VAULT_TOKEN": TOKEN}

@@ -21,6 +21,7 @@ PACKAGES = {
 PLUGIN = "../bin/pulumi-resource-denobridge"
 GO_BRIDGE_PLUGIN = "../bin/pulumi-resource-terraform-provider"
 GO_PROVIDER = "registry.terraform.io/brad-jones/denobridge"
+IMPORT = "denobridge import localhost/acme/everything 1.0.0 --ids ids.txt"
 MIGRATE = "denobridge migrate {} --names names.json --tool terraform --write"
 TRY = "denobridge try ../tests/scripts/record.ts --allow read,write --allow env=RECORD_TRACE --state state.json"
 
@@ -173,6 +174,38 @@ def switch(box: Sandbox) -> None:
             file.write_bytes(BINARY)
 
 
+def options(box: Sandbox) -> None:
+    """An SDK with modules, a replacement order and refreshes, and a recording of a delete-first replacement."""
+    _init(box)
+    generate = f"pulumi package gen-sdk {PLUGIN} --language yaml --out sdks/everything -- {PACKAGES['everything']}"
+    flags = ["--modules", "--include=everything_life", "--replacement-order=terraform"]
+    box.run(generate, *flags)
+    box.up()
+
+    # In Terraform's order, a name that changes only in case makes the replacement delete first.
+    _record(box, "replace")
+    box.edit("Pulumi.yaml", "name: LIFE", "name: Life")
+    box.up()
+    del box.env["DENOBRIDGE_RECORD"]
+
+    box.run(generate, *flags, "--refresh-before-update")
+    box.edit("Pulumi.yaml", "size: 1", "size: 2")
+    box.up()
+    _export(box)
+
+
+def import_files(box: Sandbox) -> None:
+    """An ID file, and the code, secrets file, report and state that `import` writes for Terraform and Pulumi."""
+    command = f"{IMPORT} --config folder=.. --config token=provider-token"
+    (box.work / "terraform").mkdir()
+    (box.work / "report.json").write_text(box.run(f"{command} --to terraform --dir terraform --json"))
+    box.run(f"{command} --to terraform --dir terraform --write --secrets-file terraform/secrets.auto.tfvars.json")
+
+    box.run("denobridge install pulumi")
+    box.run(f"{command} --to pulumi --dir pulumi --write")
+    _export(box, "work/pulumi")
+
+
 SCENARIOS = {
     "terraform": terraform,
     "scripts": scripts,
@@ -183,6 +216,8 @@ SCENARIOS = {
     "standalone": standalone,
     "migration": migration,
     "switch": switch,
+    "options": options,
+    "import": import_files,
 }
 
 
@@ -223,8 +258,8 @@ def _record(box: Sandbox, step: str) -> None:
     box.env["DENOBRIDGE_RECORD"] = f"{box.work}/{step}.jsonl"
 
 
-def _export(box: Sandbox) -> None:
-    stack = box.json("pulumi stack export")
+def _export(box: Sandbox, project: str = "work") -> None:
+    stack = box.json("pulumi stack export", cwd=project)
     for resource in stack["deployment"]["resources"]:
         # The engine stores paths from the machine that built the YAML host.
         resource.pop("sourcePosition", None)

@@ -7,11 +7,14 @@ from collections import Counter
 
 import pytest
 from sandbox import RELEASES
-from scenarios import GO_PROVIDER, MIGRATE, TRY
+from scenarios import GO_PROVIDER, IMPORT, MIGRATE, TRY
 
 # Selects the releases that have the formats that were added after the first release.
 later_releases = pytest.mark.parametrize(
     "box", sorted(path.name for path in RELEASES.iterdir() if path.name != "59e89c7"), indirect=True
+)
+since_0_2 = pytest.mark.parametrize(
+    "box", sorted(path.name for path in RELEASES.iterdir() if path.name not in ("59e89c7", "7206604")), indirect=True
 )
 
 
@@ -226,6 +229,64 @@ def test_undo_restores_the_go_bridge(box):
     (restored,) = plugins.rglob("pulumi-resource-*")
     assert restored.parent == plugins / "resource-terraform-provider-v0.8.0"
     assert restored.read_text() == box.read("original")
+
+
+@since_0_2
+def test_package_options_take_effect(box):
+    open_stack(box, "options")
+    assert resources(box)["life"]["type"] == "everything:life/life:Life"
+    box.run("pulumi preview --expect-no-changes")
+
+    box.edit("Life.json", '"size":2', '"size":9')
+    box.up()
+    assert json.loads(box.read("Life.json"))["size"] == 2
+
+    box.edit("Pulumi.yaml", "name: Life", "name: life")
+    box.up()
+    assert re.findall(r"^(?:create|delete) \S+", box.read("journal"), re.MULTILINE) == ["delete Life", "create life"]
+
+
+@since_0_2
+def test_delete_first_recording_replays(box):
+    box.restore("options")
+    replayed = re.findall(r"^ +same +(Diff|Delete|Create)\b", box.run("denobridge replay replace.jsonl"), re.MULTILINE)
+    assert replayed == ["Diff", "Delete", "Create"]
+
+
+def import_statuses(box, tool):
+    return [one["status"] for one in box.json(f"{IMPORT} --to {tool} --dir {tool} --json")["objects"]]
+
+
+@since_0_2
+def test_id_file_gives_the_stored_report(box):
+    box.restore("import")
+    (box.work / "new").mkdir()
+    report = box.json(f"{IMPORT} --to terraform --dir new --config folder=.. --json")
+    stored = json.loads(box.read("report.json"))["objects"]
+
+    assert len(stored) == 2
+    for found, expected in zip(report["objects"], stored, strict=True):
+        assert_contains(found, expected)
+
+
+@since_0_2
+def test_imported_terraform_code(box):
+    box.restore("import")
+    box.run("terraform -chdir=terraform init")
+
+    assert import_statuses(box, "terraform") == ["managed"] * 2
+    assert "2 to import, 0 to add, 0 to change" in box.run("terraform -chdir=terraform plan -no-color")
+
+
+@since_0_2
+def test_imported_pulumi_project(box):
+    box.restore("import")
+    box.run("denobridge install pulumi")
+    box.run("pulumi stack init dev --secrets-provider passphrase", cwd="work/pulumi")
+    box.run("pulumi stack import --file ../stack.json", cwd="work/pulumi")
+
+    box.run("pulumi preview --expect-no-changes", cwd="work/pulumi")
+    assert import_statuses(box, "pulumi") == ["managed"] * 2
 
 
 def test_try_state(box):

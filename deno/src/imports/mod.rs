@@ -31,9 +31,9 @@ use super::library::{self, ALL_EXPORTS, PACKAGE_NAME};
 use denobridge_process::files::write_if_changed;
 
 /// Version requirements that are mapped in advance, for modules that cannot be scanned.
-const SDK_VERSION_REQS: [&str; 16] = [
+const SDK_VERSION_REQS: [&str; 22] = [
     "", "@*", "@0", "@^0", "@0.1", "@^0.1", "@~0.1", "@0.1.0", "@^0.1.0", "@~0.1.0", "@0.2", "@^0.2", "@~0.2",
-    "@0.2.0", "@^0.2.0", "@~0.2.0",
+    "@0.2.0", "@^0.2.0", "@~0.2.0", "@0.3", "@^0.3", "@~0.3", "@0.3.0", "@^0.3.0", "@~0.3.0",
 ];
 
 /// [`command::arguments`] for a script that runs in `dir`, with the flags that its imports need.

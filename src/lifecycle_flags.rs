@@ -23,6 +23,7 @@ pub(crate) struct LifecycleFlags {
 pub(crate) enum OrderArg {
     CreateFirst,
     Terraform,
+    GoBridge,
 }
 
 impl LifecycleFlags {
@@ -45,6 +46,7 @@ impl From<LifecycleFlags> for LifecycleOptions {
         options.replacement_order = flags.replacement_order.map(|order| match order {
             OrderArg::CreateFirst => ReplacementOrder::CreateFirst,
             OrderArg::Terraform => ReplacementOrder::Terraform,
+            OrderArg::GoBridge => ReplacementOrder::GoBridge,
         });
         options.refresh_before_update = flags.refresh_before_update;
         options

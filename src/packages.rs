@@ -15,7 +15,6 @@ use denobridge_scripts::generic::PROVIDER_NAME;
 use crate::bridged::{self, AddRequest, AnyProvider, Bridge};
 use crate::generic_package::set_metadata;
 use crate::identity::{DOWNLOAD_URL, PluginIdentity};
-use crate::lifecycle_flags::LifecycleFlags;
 use crate::script_package::{ScriptPackages, ScriptParameter};
 
 pub use crate::identity::VERSION;
@@ -119,19 +118,19 @@ impl PackageSource for Packages {
     }
 
     fn lifecycle_options(&self, parameter: &Parameter) -> LifecycleOptions {
-        lifecycle_flags(self.bridge.plugin(), parameter).into()
+        lifecycle_options(self.bridge.plugin(), parameter)
     }
 }
 
 /// The options in a valid parameter.
-pub(crate) fn lifecycle_flags(plugin: &PluginIdentity, parameter: &Parameter) -> LifecycleFlags {
+pub(crate) fn lifecycle_options(plugin: &PluginIdentity, parameter: &Parameter) -> LifecycleOptions {
     match parameter {
-        Parameter::None => LifecycleFlags::default(),
-        Parameter::Arguments(words) => bridged::flags_from_args(plugin, words),
+        Parameter::None => LifecycleOptions::default(),
+        Parameter::Arguments(words) => bridged::flags_from_args(plugin, words).into(),
         Parameter::Value { value, .. } if ScriptParameter::is_one(value) => {
-            ScriptParameter::read(value).map(|stored| stored.denobridge.lifecycle).unwrap_or_default()
+            ScriptParameter::read(value).map(|stored| stored.denobridge.lifecycle.into()).unwrap_or_default()
         }
-        Parameter::Value { value, .. } => bridged::flags_from_parameter(plugin, value),
+        Parameter::Value { value, .. } => bridged::options_from_parameter(plugin, value),
     }
 }
 

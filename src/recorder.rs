@@ -10,6 +10,7 @@ use std::time::SystemTime;
 use denobridge_core::Provider;
 use denobridge_core::provider::Layered;
 use denobridge_core::recording::Recorder;
+use denobridge_pulumi::REPLACEMENT_ORDER_ENV_VAR;
 use denobridge_terraform::recording::Recording as RecordingLayer;
 use rand::Rng as _;
 use serde_json::json;
@@ -86,6 +87,10 @@ pub fn recorder(
     let facts =
         [("denobridge", VERSION.into()), ("tool", tool.into()), ("at_unix", at.into()), ("plugin", json!(plugin))];
     recorder.note("process", facts.into_iter().map(|(name, fact)| (name.to_owned(), fact)).collect());
+
+    if let Ok(order) = std::env::var(REPLACEMENT_ORDER_ENV_VAR) {
+        recorder.note("replacement-order", [("order".to_owned(), order.into())].into_iter().collect());
+    }
     Ok(Arc::new(recorder))
 }
 

@@ -41,6 +41,8 @@ pub use conventions::Conventions;
 pub use denobridge_sdk_gen::{ComponentKind, PackageOptions, SdkNames};
 pub use invocation::{Invocation, plugin_name, started_as_plugin};
 pub use lifecycle::conversion;
+#[doc(hidden)]
+pub use options::REPLACEMENT_ORDER_ENV_VAR;
 pub use options::{LifecycleOptions, ReplacementOrder};
 pub use package::{FormerType, PackageError, PackageSource, Parameter, ServedPackage};
 pub use plugin::{Plugin, StaticPackage, plugin};

@@ -1,14 +1,45 @@
 //! Package options that change how resources are replaced and refreshed.
 
+use crate::package::PackageError;
+
+/// The environment variable that selects the order for SDKs that store none.
+#[doc(hidden)]
+pub const REPLACEMENT_ORDER_ENV_VAR: &str = "DENOBRIDGE_REPLACEMENT_ORDER";
+
 /// How the resources of one package are replaced and refreshed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct LifecycleOptions {
-    /// The default order of a replacement. If `None`, bridged providers create first and other packages use
-    /// Terraform's order.
+    /// The default order of a replacement. If `None`, `DENOBRIDGE_REPLACEMENT_ORDER` selects it. Without that variable,
+    /// bridged providers create first and other packages use Terraform's order.
     pub replacement_order: Option<ReplacementOrder>,
     /// Refresh each resource before every preview and update, as Terraform does.
     pub refresh_before_update: bool,
+    /// The order if neither the SDK nor the environment selects one, for SDKs that predate the current default.
+    #[doc(hidden)]
+    pub fallback_order: Option<ReplacementOrder>,
+}
+
+impl LifecycleOptions {
+    /// Fills in a missing order from the value of [`REPLACEMENT_ORDER_ENV_VAR`].
+    ///
+    /// # Errors
+    /// The value does not name an order.
+    #[doc(hidden)]
+    pub fn with_environment_order(self, variable: Option<&str>) -> Result<Self, PackageError> {
+        let default = match variable.unwrap_or_default() {
+            "" => self.fallback_order,
+            "create-first" => Some(ReplacementOrder::CreateFirst),
+            "terraform" => Some(ReplacementOrder::Terraform),
+            "go-bridge" => Some(ReplacementOrder::GoBridge),
+            other => {
+                return Err(PackageError::InvalidParameter(format!(
+                    "invalid {REPLACEMENT_ORDER_ENV_VAR}: expected `create-first`, `terraform` or `go-bridge`, found {other:?}"
+                )));
+            }
+        };
+        Ok(Self { replacement_order: self.replacement_order.or(default), ..self })
+    }
 }
 
 /// The default order of a replacement. The `deleteBeforeReplace` resource option overrides it.
@@ -19,4 +50,7 @@ pub enum ReplacementOrder {
     CreateFirst,
     /// Delete the old object first, unless the new one gets another name.
     Terraform,
+    /// Take the steps of Pulumi's Go bridge: never delete the old object first. If the program asks for that, also
+    /// replace every dependent that the provider would replace for an unknown value.
+    GoBridge,
 }

@@ -24,7 +24,7 @@ use std::sync::Arc;
 use denobridge_core::Call;
 use denobridge_core::provider::schema_of;
 use denobridge_process::children::Watcher;
-use denobridge_pulumi::{PackageError, ServedPackage};
+use denobridge_pulumi::{LifecycleOptions, PackageError, ReplacementOrder, ServedPackage};
 use denobridge_registry::{Environment, PackageHash, Platform};
 use denobridge_scripts::generic::PROVIDER_NAME;
 use denobridge_sdk_gen::{Repairs, needs_identifier_repair};
@@ -33,7 +33,7 @@ use futures::future::join_all;
 use parking_lot::Mutex;
 
 use crate::layers::Layers;
-use crate::lifecycle_flags::{LifecycleFlags, OrderArg};
+use crate::lifecycle_flags::LifecycleFlags;
 
 pub use crate::identity::PluginIdentity;
 pub use any_provider::AnyProvider;
@@ -119,9 +119,12 @@ fn with_hint(mut error: PackageError, hint: Option<String>) -> PackageError {
 
 /// The options in an SDK's parameter. Under the plugin name `denobridge`, an SDK without an order was generated when
 /// Terraform's order was the default, and keeps it.
-pub(crate) fn flags_from_parameter(plugin: &PluginIdentity, parameter: &[u8]) -> LifecycleFlags {
+pub(crate) fn options_from_parameter(plugin: &PluginIdentity, parameter: &[u8]) -> LifecycleOptions {
     let flags = parameter::decode(parameter).map(|request| request.view.lifecycle).unwrap_or_default();
-    if plugin.name == PROVIDER_NAME { flags.with_default_order(OrderArg::Terraform) } else { flags }
+
+    let mut options = LifecycleOptions::from(flags);
+    options.fallback_order = (plugin.name == PROVIDER_NAME).then_some(ReplacementOrder::Terraform);
+    options
 }
 
 /// The options in the parameters of `pulumi package add`.

@@ -1,5 +1,6 @@
 //! Writes, reads and replays recordings of provider calls.
 
+mod missing_reads;
 mod play;
 mod read;
 

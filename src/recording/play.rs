@@ -6,18 +6,20 @@ use async_trait::async_trait;
 use denobridge_core::provider::{GetProviderSchemaRequest, GetProviderSchemaResponse};
 use denobridge_core::recording::{Difference, differences};
 use denobridge_core::{Call, Provider};
-use denobridge_pulumi::{LifecycleOptions, Options, PackageError, PackageSource, Parameter, Player, ServedPackage};
+use denobridge_pulumi::{
+    LifecycleOptions, Options, PackageError, PackageSource, Parameter, Player, ReplacementOrder, ServedPackage,
+};
 use denobridge_scripts::generic::{self, GenericOptions, PROVIDER_NAME, Runtime};
 use denobridge_terraform::recording::go_log::Log;
 use denobridge_terraform::recording::replay;
 use denobridge_terraform::recording::{Host, Tape, UnmatchedRequest, recorded_schema};
 use serde_json::{Value as Json, json};
 
+use super::missing_reads;
 use super::read::Process;
 use crate::bridged::{AnyProvider, PluginIdentity, RecordedPackage};
 use crate::identity::RELEASES;
-use crate::lifecycle_flags::OrderArg;
-use crate::packages::{VERSION, lifecycle_flags, scripts_package};
+use crate::packages::{VERSION, lifecycle_options, scripts_package};
 use crate::script_package::RecordedScripts;
 
 /// The result of replaying one host call.
@@ -108,6 +110,8 @@ async fn replay_pulumi(process: &Process, tape: Arc<Tape>, mut each: impl FnMut(
         package,
         scripts,
         creates_first: process.creates_first,
+        environment_order: process.environment_order.clone(),
+        version: process.version.clone(),
         tape: Arc::clone(&tape),
     });
     let player = Player::new(options, source);
@@ -115,7 +119,7 @@ async fn replay_pulumi(process: &Process, tape: Arc<Tape>, mut each: impl FnMut(
         let mut played = player.play(&call.procedure, &call.request).await;
         let mut unknown = tape.take_unknown();
         if call.procedure == "Delete" && !unknown.is_empty() {
-            // Recordings of 0.1.0 lack the reads that protect a replacement. A Delete outside a deployment skips them.
+            // Earlier versions protect a replacement with other reads. A Delete outside a deployment skips them.
             played = player.play(&call.procedure, &without_field(&call.request, "resource_status_token")).await;
             unknown = tape.take_unknown();
         }
@@ -194,7 +198,16 @@ struct ReplaySource {
     package: Option<RecordedPackage>,
     scripts: Option<RecordedScripts>,
     creates_first: bool,
+    environment_order: Option<String>,
+    version: String,
     tape: Arc<Tape>,
+}
+
+impl ReplaySource {
+    fn provider(&self, title: &str, schema: Option<GetProviderSchemaResponse>) -> Arc<dyn Provider> {
+        let provider = replay::provider(title, Arc::clone(&self.tape), schema);
+        missing_reads::supply(provider, &self.tape, &self.version)
+    }
 }
 
 #[async_trait]
@@ -202,18 +215,18 @@ impl PackageSource for ReplaySource {
     async fn resolve(&self, call: &Call, parameter: Parameter) -> Result<ServedPackage, PackageError> {
         if parameter == Parameter::None && self.plugin.name == PROVIDER_NAME {
             let schema = embedded_schema().await.map_err(PackageError::Unavailable)?;
-            let provider = replay::provider(PROVIDER_NAME, Arc::clone(&self.tape), Some(schema));
+            let provider = self.provider(PROVIDER_NAME, Some(schema));
             return scripts_package(call, provider).await;
         }
         if let Some(scripts) = &self.scripts {
             let schema = self.tape.schema().clone();
-            let provider = replay::provider("the script package", Arc::clone(&self.tape), Some(schema));
+            let provider = self.provider("the script package", Some(schema));
             return scripts.served(call, &self.plugin, provider).await;
         }
         match (&parameter, &self.package) {
             (Parameter::None, _) => AnyProvider::package(&self.plugin),
             (_, Some(package)) => {
-                let provider = replay::provider(&package.title, Arc::clone(&self.tape), None);
+                let provider = self.provider(&package.title, None);
                 package.served(call, &self.plugin, provider).await
             }
             (_, None) => Err(PackageError::InvalidParameter("no package was recorded".to_owned())),
@@ -221,8 +234,11 @@ impl PackageSource for ReplaySource {
     }
 
     fn lifecycle_options(&self, parameter: &Parameter) -> LifecycleOptions {
-        let flags = lifecycle_flags(&self.plugin, parameter);
-        if self.creates_first { flags } else { flags.with_default_order(OrderArg::Terraform) }.into()
+        let mut options = lifecycle_options(&self.plugin, parameter);
+        if !self.creates_first {
+            options.fallback_order = Some(ReplacementOrder::Terraform);
+        }
+        options.with_environment_order(self.environment_order.as_deref()).unwrap_or(options)
     }
 }
 

@@ -52,6 +52,10 @@ pub struct Process {
     name: String,
     /// Bridged providers created first by default when the process ran.
     pub(super) creates_first: bool,
+    /// The replacement order that the environment selected.
+    pub(super) environment_order: Option<String>,
+    /// The version of denobridge that wrote the recording.
+    pub(super) version: String,
     /// The host: `terraform` or `pulumi`.
     pub tool: String,
     /// The Pulumi plugin, if the process was one.
@@ -126,6 +130,7 @@ impl RecordingParser {
         let number = || json["call"].as_u64().ok_or_else(|| wrong("missing or invalid field `call`"));
         match json["kind"].as_str() {
             Some("process") => {
+                process.version = string_field(json, "denobridge");
                 process.tool = string_field(json, "tool");
                 let plugin = json.get("plugin").filter(|plugin| plugin.is_object());
                 process.plugin = plugin.map(|plugin| PluginIdentity {
@@ -142,6 +147,7 @@ impl RecordingParser {
                 process.scripts = Some(scripts.map_err(|error| wrong(&error.to_string()))?);
             }
             Some("create-first") => process.creates_first = true,
+            Some("replacement-order") => process.environment_order = Some(string_field(json, "order")),
             Some("schema") => {
                 process.schemas.insert(string_field(json, "procedure"), json["response"].clone());
             }

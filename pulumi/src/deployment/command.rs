@@ -73,6 +73,11 @@ impl EngineCommand {
         !is_targeted || self.excludes.iter().any(|pattern| self.exclude_dependents || matches_urn_pattern(pattern, urn))
     }
 
+    /// Whether the engine limits the update to the steps of a saved plan.
+    pub(crate) fn follows_plan(&self) -> bool {
+        self.plan.is_some()
+    }
+
     /// Whether the update follows a saved plan that does not replace the resource.
     pub(crate) fn plan_forbids_replacement(&self, urn: &str) -> bool {
         let read = |path: &String| serde_json::from_slice::<Json>(&std::fs::read(path).ok()?).ok();

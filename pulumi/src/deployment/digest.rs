@@ -9,7 +9,7 @@ use sha2::{Digest as _, Sha256};
 use crate::property_value::{PropertyMap, PropertyValue, wire};
 
 /// The first half of a SHA-256 hash.
-#[derive(Clone, Copy, Debug, Deserialize, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize)]
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize)]
 pub(crate) struct Digest([u8; 16]);
 
 impl Digest {
@@ -27,6 +27,23 @@ impl Digest {
         let present = properties.into_iter().filter(|(_, value)| !value.is_null());
         let plain: PropertyMap = present.map(|(name, value)| (name.clone(), value.without_secrets())).collect();
         Self::from_parts([wire::encode(&plain).encode_to_vec()])
+    }
+}
+
+/// Recognises a stored resource in a later request, even if an alias renames the resource or its provider instance.
+#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
+pub(crate) struct ResourceKey {
+    /// The type and the stored values.
+    pub(crate) state: Digest,
+    pub(crate) urn: Digest,
+    /// The name of the provider instance.
+    pub(crate) provider: Digest,
+}
+
+impl ResourceKey {
+    /// Equal state is not enough, because two servers can have identical objects.
+    pub(crate) fn matches(&self, other: &Self) -> bool {
+        self.state == other.state && (self.urn == other.urn || self.provider == other.provider)
     }
 }
 

@@ -9,7 +9,6 @@
 //! Outputs are stored as salted hashes, because other processes read them from a file. IDs are never secret.
 
 use std::collections::BTreeSet;
-use std::hash::{BuildHasher as _, RandomState};
 
 use serde::{Deserialize, Serialize};
 
@@ -17,28 +16,13 @@ use super::digest::Digest;
 use crate::property_value::{PropertyValue, ResourceReference, ResourceReferenceId};
 
 /// The old outputs of the resources that one replacement deletes.
-#[derive(Debug, Deserialize, Serialize)]
+#[derive(Debug, Default, Deserialize, Serialize)]
 pub(crate) struct ReplacementForecast {
-    /// The URN of the resource that causes the replacement.
-    pub(crate) root: String,
-    pub(crate) risk: DependentRisk,
-    /// The replacement creates first by default, so probes mean that the program sets `deleteBeforeReplace`.
-    pub(crate) order_is_explicit: bool,
-    salt: u64,
+    /// `None` while the forecast is empty.
+    salt: Option<u64>,
     changing: BTreeSet<Digest>,
     staying: BTreeSet<Digest>,
     generated_ids: BTreeSet<String>,
-}
-
-/// The effect that a replacement can have on the dependents that are kept.
-#[derive(Clone, Copy, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]
-pub(crate) enum DependentRisk {
-    /// The replaced resources exist only in the state.
-    None,
-    /// The replaced object is already gone, and its dependents may be too.
-    Past,
-    /// A server will delete an object, and may remove its dependents too.
-    Pending,
 }
 
 /// The values of one replaced resource.
@@ -53,21 +37,27 @@ pub(crate) struct ReplacedOutputs {
 }
 
 impl ReplacementForecast {
-    pub(crate) fn new(root: String, risk: DependentRisk, order_is_explicit: bool) -> Self {
-        let (changing, staying, generated_ids) = Default::default();
-        Self { root, risk, order_is_explicit, salt: RandomState::new().hash_one(()), changing, staying, generated_ids }
+    /// Hashes the outputs of one resource. The result can be merged into `earlier`.
+    pub(crate) fn new(outputs: ReplacedOutputs, earlier: Option<&Self>) -> Self {
+        let salt = earlier.and_then(|forecast| forecast.salt).unwrap_or_else(rand::random);
+        Self {
+            salt: Some(salt),
+            changing: outputs.changing.iter().map(|output| salted_hash(salt, output)).collect(),
+            staying: outputs.staying.iter().map(|output| salted_hash(salt, output)).collect(),
+            generated_ids: outputs.generated_id.into_iter().collect(),
+        }
     }
 
-    pub(crate) fn add(&mut self, outputs: ReplacedOutputs) {
-        let salt = self.salt;
-        self.changing.extend(outputs.changing.iter().map(|output| salted_hash(salt, output)));
-        self.staying.extend(outputs.staying.iter().map(|output| salted_hash(salt, output)));
-        self.generated_ids.extend(outputs.generated_id);
+    pub(super) fn merge(&mut self, later: Self) {
+        self.salt = later.salt;
+        self.changing.extend(later.changing);
+        self.staying.extend(later.staying);
+        self.generated_ids.extend(later.generated_ids);
     }
 
     /// Takes an input that depends on one of the resources, and makes the parts unknown that certainly change.
     pub(crate) fn predict(&self, input: &PropertyValue) -> PropertyValue {
-        match interpolated_text(input.plain()).map(|string| salted_hash(self.salt, &string)) {
+        match interpolated_text(input.plain()).zip(self.salt).map(|(string, salt)| salted_hash(salt, &string)) {
             Some(hash) if self.changing.contains(&hash) && !self.staying.contains(&hash) => PropertyValue::Unknown,
             _ => self.mask_generated_ids(input),
         }
@@ -116,13 +106,12 @@ mod tests {
     use super::*;
 
     fn forecast() -> ReplacementForecast {
-        let mut forecast = ReplacementForecast::new(String::new(), DependentRisk::Pending, false);
-        forecast.add(ReplacedOutputs {
+        let outputs = ReplacedOutputs {
             changing: vec!["orders".into(), "app".into(), "vpc-0a1b2c3d".into()],
             staying: vec!["app".into()],
             generated_id: Some("vpc-0a1b2c3d".into()),
-        });
-        forecast
+        };
+        ReplacementForecast::new(outputs, None)
     }
 
     #[test]

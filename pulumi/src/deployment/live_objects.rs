@@ -1,289 +1,264 @@
-//! The objects that must exist when the deployment ends, and which of them a deletion could affect.
-//!
-//! Two resources can describe the same file, grant or membership. Objects are therefore related by their type, ID and
-//! inputs, whatever their URNs.
+//! The objects of one provider instance that must exist when the deployment ends, indexed for the deletion guard.
 
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
-use denobridge_sdk_gen::ObjectNames;
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use super::digest::Digest;
-use crate::property_value::{PropertyMap, PropertyValue};
+use super::digest::{Digest, ResourceKey};
 
-/// How many objects a deletion watches only because they resemble the deleted one. The limit keeps the number of reads
-/// linear in the number of deletions.
-const MAX_SIMILAR_OBJECTS: usize = 4;
+/// If more new objects have one ID, the ID is only a label, and reading them after each deletion takes quadratic time.
+const MAX_CREATED_WITH_ONE_ID: usize = 2;
 
-/// The inputs of an object, as hashes.
-#[derive(Clone, Debug, Deserialize, Serialize)]
-pub(crate) struct InputSummary {
-    /// The type and the required inputs other than lists. Without any, all inputs other than lists count.
-    key: Digest,
-    /// The inputs other than lists.
-    values: BTreeSet<Digest>,
-    /// The elements of each list that has any.
-    lists: BTreeMap<String, BTreeSet<Digest>>,
-}
-
-impl InputSummary {
-    pub(crate) fn new(type_name: &str, fields: &ObjectNames, inputs: &PropertyMap) -> Self {
-        let (mut required, mut values, mut lists) = (Vec::new(), BTreeSet::new(), BTreeMap::new());
-        for (name, value) in inputs.iter().filter(|(name, value)| !name.starts_with("__") && !value.is_null()) {
-            match value.plain() {
-                PropertyValue::Array(items) if items.is_empty() => {}
-                PropertyValue::Array(items) => {
-                    let items = items.iter().map(|item| Digest::from_properties([(name, item)]));
-                    lists.insert(name.clone(), items.collect());
-                }
-                _ => {
-                    let digest = Digest::from_properties([(name, value)]);
-                    required.extend(fields.by_pulumi(name).filter(|field| field.required).map(|_| digest));
-                    values.insert(digest);
-                }
-            }
-        }
-        let identifying = if required.is_empty() { Digest::from_parts(&values) } else { Digest::from_parts(required) };
-        Self { key: Digest::from_parts([type_name.as_bytes(), identifying.as_ref()]), values, lists }
-    }
-
-    /// Whether the required inputs are equal and the lists share an element, like two grants with a table in common.
-    fn overlaps(&self, other: &Self) -> bool {
-        let share = |(name, items): (&String, &BTreeSet<Digest>)| {
-            other.lists.get(name).is_none_or(|others| !items.is_disjoint(others))
-        };
-        self.key == other.key && self.lists.iter().all(share)
-    }
-}
-
-/// The facts that relate one object to another.
-#[derive(Clone, Debug, Deserialize, Serialize)]
-pub(crate) struct ObjectFingerprint {
-    /// The type and ID.
-    pub(crate) object: Digest,
-    /// The strings by which the object may refer to others, whatever its type. Empty if the ID is known to identify it.
-    pub(crate) references: BTreeSet<Digest>,
-    pub(crate) inputs: InputSummary,
+/// The hashes that relate one object to another. All but `settings` include the type.
+#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
+pub(crate) struct Fingerprint {
+    /// The settings of the provider instance.
+    pub(crate) settings: Option<Digest>,
+    pub(crate) id: Digest,
+    /// All outputs, including the ID.
+    pub(crate) attributes: Digest,
+    /// Objects with equal required inputs may overlap. That can delay a request or cause a warning, but never a write.
+    pub(crate) required_inputs: Digest,
 }
 
 /// An object that is about to be deleted.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub(crate) struct PendingDeletion {
     pub(crate) urn: String,
-    /// The stored outputs.
-    pub(crate) outputs: Digest,
-    pub(crate) footprint: ObjectFingerprint,
+    pub(crate) key: ResourceKey,
+    pub(crate) fingerprint: Fingerprint,
 }
 
 /// An object as the server describes it.
-#[derive(Clone, Debug, Deserialize, Serialize)]
+#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
 pub(crate) struct ObjectSnapshot {
-    /// The resource's name.
-    pub(crate) name: String,
-    /// The settings of the provider instance that read the object.
-    pub(crate) settings: Option<Digest>,
     pub(crate) identity: Option<Digest>,
-    pub(crate) attributes: Option<Digest>,
+    pub(crate) attributes: Digest,
 }
 
 impl ObjectSnapshot {
-    /// Equal IDs are not enough: a file's ID is a hash of its content, and many IDs repeat in each region.
+    /// Compares two objects with one ID. That is no proof by itself: a file's ID is a hash of its content.
     pub(crate) fn is_same_object(&self, other: &Self) -> bool {
-        let equal = |one: Option<Digest>, other| one.is_some() && one == other;
-        self.settings == other.settings
-            && (equal(self.identity, other.identity) || equal(self.attributes, other.attributes))
+        match (self.identity, other.identity) {
+            (Some(identity), Some(other)) => identity == other,
+            _ => self.attributes == other.attributes,
+        }
     }
 }
 
-/// Reads an object again after a deletion, and repairs any damage. If the deletion was skipped, the argument is the
-/// object that was kept.
-pub(crate) type RestoreFn =
-    Box<dyn FnOnce(Option<ObjectSnapshot>) -> BoxFuture<'static, Result<(), String>> + Send + Sync>;
-
-/// Reads an object before a deletion. Returns `None` if there is nothing to protect, and an error to stop the deletion.
-pub(crate) type ObserveFn = Box<
-    dyn Fn(DeletionRelation) -> BoxFuture<'static, Result<Option<(ObjectSnapshot, RestoreFn)>, String>> + Send + Sync,
->;
-
-/// How an object is related to a deleted one.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct DeletionRelation {
-    /// The object replaces the deleted one.
-    pub(crate) replaces: bool,
-    /// The two objects have the same ID.
-    pub(crate) same_id: bool,
-    /// Too many objects resemble the deleted one, so the next update checks this one.
-    pub(crate) is_deferred: bool,
+/// A resource that a deletion could affect.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(crate) struct RelatedResource {
+    pub(crate) urn: String,
+    /// `None` unless the type, ID and provider settings equal those of the object to delete.
+    pub(crate) snapshot: Option<ObjectSnapshot>,
+    /// The user forced the resource's replacement, and expects another object.
+    pub(crate) is_forced: bool,
 }
 
-/// What the deployment has done with a resource.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum ApplyStatus {
-    Unchanged,
-    /// The resource's update may be running, so its object must not be restored.
-    Changing,
-    Applied,
+/// How a deletion ended.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(crate) enum DeletionOutcome {
+    Attempted,
+    /// The resource with this URN now manages the object.
+    KeptFor(String),
 }
+
+/// Checks the related objects after a deletion.
+pub(crate) type FinishFn = Box<dyn FnOnce(DeletionOutcome) -> BoxFuture<'static, Result<(), String>> + Send + Sync>;
+
+/// The result of [`LiveObject::observe`]: `None` if there is nothing to protect, or an error to stop the deletion.
+pub(crate) type Observation = Result<Option<(RelatedResource, FinishFn)>, String>;
 
 /// An object that must exist when the deployment ends.
 pub(crate) struct LiveObject {
-    pub(crate) fingerprint: ObjectFingerprint,
-    pub(crate) stage: ApplyStatus,
-    /// The stored outputs of the object that this one replaces.
+    pub(crate) fingerprint: Fingerprint,
+    pub(crate) is_created: bool,
+    /// The stored state of the object that this one replaces.
     pub(crate) replaces: Option<Digest>,
-    pub(crate) observe: ObserveFn,
+    /// Called before the deletion of a related object.
+    pub(crate) observe: Box<dyn Fn(PendingDeletion) -> BoxFuture<'static, Observation> + Send + Sync>,
 }
 
-/// A replacement that the engine has decided on.
-#[derive(Clone, Copy, Debug, Default, Deserialize, Serialize)]
-pub(crate) struct ReplacementState {
-    /// The old object was not found, so there is nothing to delete.
-    pub(crate) gone: bool,
-    pub(crate) created: bool,
-    pub(crate) deleted: bool,
+impl LiveObject {
+    fn index_keys(&self) -> Vec<IndexKey> {
+        let Fingerprint { settings, id, attributes, required_inputs } = self.fingerprint;
+        let mut keys = vec![
+            IndexKey::Attributes(settings, attributes),
+            IndexKey::RequiredInputs(settings, required_inputs),
+            if self.is_created { IndexKey::CreatedId(id) } else { IndexKey::ExistingId(settings, id) },
+        ];
+        keys.extend(self.replaces.map(IndexKey::Replaces));
+        keys
+    }
 }
 
 /// The facts that one provider instance has about a deletion.
 #[derive(Debug, Default, Deserialize, Serialize)]
 pub(crate) struct DeletionReport {
-    pub(crate) replacement: Option<ReplacementState>,
-    /// The objects that the deletion could affect.
-    pub(crate) related: Vec<ObjectSnapshot>,
+    pub(crate) related: Vec<RelatedResource>,
+    /// Too many new objects have the same ID, so they are not in `related`.
+    pub(crate) is_ambiguous: bool,
 }
 
-/// Guards the related objects during a deletion.
+/// Guards the related objects during a deletion. Dropping it ends the watch without a check.
 pub(crate) struct DeletionWatch {
     pub(crate) report: DeletionReport,
-    pub(crate) restore: RestoreFn,
+    pub(crate) finish: FinishFn,
+}
+
+/// An `Option` holds provider settings, so that a deletion never reads an unchanged object on another server.
+#[derive(Clone, Copy, Eq, Hash, PartialEq)]
+enum IndexKey {
+    Replaces(Digest),
+    CreatedId(Digest),
+    ExistingId(Option<Digest>, Digest),
+    Attributes(Option<Digest>, Digest),
+    RequiredInputs(Option<Digest>, Digest),
+}
+
+#[derive(Default)]
+struct ObjectIndex {
+    by_urn: HashMap<String, Arc<LiveObject>>,
+    urns: HashMap<IndexKey, BTreeSet<String>>,
+}
+
+impl ObjectIndex {
+    fn remove(&mut self, urn: &str) {
+        let Some(object) = self.by_urn.remove(urn) else { return };
+        for key in object.index_keys() {
+            self.urns.entry(key).or_default().remove(urn);
+        }
+    }
+
+    fn find(&self, key: IndexKey) -> &BTreeSet<String> {
+        static EMPTY: BTreeSet<String> = BTreeSet::new();
+        self.urns.get(&key).unwrap_or(&EMPTY)
+    }
+
+    /// Returns the objects to watch, and [`DeletionReport::is_ambiguous`].
+    fn related_to(&self, deletion: &PendingDeletion) -> (Vec<Arc<LiveObject>>, bool) {
+        let Fingerprint { settings, id, attributes, required_inputs } = deletion.fingerprint;
+
+        let mut urns = BTreeSet::new();
+        if self.by_urn.contains_key(&deletion.urn) {
+            urns.insert(&deletion.urn);
+        }
+        urns.extend(self.find(IndexKey::Replaces(deletion.key.state)).first());
+
+        let mut is_ambiguous = false;
+        let created = self.find(IndexKey::CreatedId(id));
+        match self.find(IndexKey::Attributes(settings, attributes)).first() {
+            Some(identical) => urns.extend([identical]),
+            None if created.len() <= MAX_CREATED_WITH_ONE_ID => urns.extend(created),
+            None => is_ambiguous = true,
+        }
+
+        let only = |key| Some(self.find(key)).filter(|urns| urns.len() == 1).and_then(BTreeSet::first);
+        urns.extend(only(IndexKey::ExistingId(settings, id)));
+        if urns.is_empty() {
+            urns.extend(only(IndexKey::RequiredInputs(settings, required_inputs)));
+        }
+
+        let objects = urns.into_iter().filter_map(|urn| self.by_urn.get(urn).cloned());
+        (objects.collect(), is_ambiguous)
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Operation {
+enum OperationKind {
     Create,
     Delete,
+}
+
+struct RunningOperation {
+    kind: OperationKind,
+    required_inputs: Digest,
+    finished: CancellationToken,
 }
 
 /// The objects of one provider instance.
 #[derive(Default)]
 pub(crate) struct ObjectRegistry {
-    /// By URN.
-    live: Mutex<BTreeMap<String, Arc<LiveObject>>>,
-    /// By the stored outputs of the old object.
-    replacements: Mutex<HashMap<Digest, ReplacementState>>,
-    /// Running operations, with their input keys. A token is cancelled when its operation ends.
-    running: Mutex<Vec<(Operation, Digest, CancellationToken)>>,
+    index: Mutex<ObjectIndex>,
+    running: Mutex<Vec<RunningOperation>>,
 }
 
 impl ObjectRegistry {
     pub(crate) fn insert(&self, urn: &str, object: LiveObject) {
-        self.live.lock().insert(urn.to_owned(), Arc::new(object));
-    }
+        let mut index = self.index.lock();
+        index.remove(urn);
 
-    pub(crate) fn contains(&self, urn: &str) -> bool {
-        self.live.lock().contains_key(urn)
+        for key in object.index_keys() {
+            index.urns.entry(key).or_default().insert(urn.to_owned());
+        }
+        index.by_urn.insert(urn.to_owned(), Arc::new(object));
     }
 
     /// Stops protecting a resource's object, because it will be replaced.
-    pub(crate) fn begin_replacement(&self, urn: &str, outputs: Digest, gone: bool) {
-        self.live.lock().remove(urn);
-        self.replacements.lock().insert(outputs, ReplacementState { gone, ..ReplacementState::default() });
-    }
-
-    /// Reads or updates a replacement, if there is one for these outputs.
-    pub(crate) fn with_replacement<T>(
-        &self,
-        outputs: Digest,
-        access: impl FnOnce(&mut ReplacementState) -> T,
-    ) -> Option<T> {
-        self.replacements.lock().get_mut(&outputs).map(access)
+    pub(crate) fn remove(&self, urn: &str) {
+        self.index.lock().remove(urn);
     }
 
     pub(super) fn clear(&self) {
-        self.live.lock().clear();
+        *self.index.lock() = ObjectIndex::default();
     }
 
-    /// Waits for running deletions of objects with these inputs, and delays later ones until the guard is dropped.
-    pub(crate) async fn begin_creation(&self, inputs: &InputSummary) -> DropGuard {
-        self.begin_operation(Operation::Create, inputs.key).await
+    /// Waits for running deletions of objects with these inputs, and delays later ones until the guard is dropped. An
+    /// object has no ID to compare until its creation ends.
+    pub(crate) async fn begin_creation(&self, required_inputs: Digest) -> DropGuard {
+        self.begin_operation(OperationKind::Create, required_inputs).await
     }
 
-    async fn begin_operation(&self, operation: Operation, key: Digest) -> DropGuard {
-        let token = CancellationToken::new();
-        let earlier: Vec<_> = {
+    async fn begin_operation(&self, kind: OperationKind, required_inputs: Digest) -> DropGuard {
+        let finished = CancellationToken::new();
+        let guard = finished.clone().drop_guard();
+
+        let conflicting: Vec<_> = {
             let mut running = self.running.lock();
-            running.retain(|(.., token)| !token.is_cancelled());
-            running.push((operation, key, token.clone()));
-            let conflicting = running.iter().filter(|other| other.0 != operation && other.1 == key);
-            conflicting.map(|(.., token)| token.clone()).collect()
+            running.retain(|other| !other.finished.is_cancelled());
+            running.push(RunningOperation { kind, required_inputs, finished });
+            running
+                .iter()
+                .filter(|other| other.kind != kind && other.required_inputs == required_inputs)
+                .map(|other| other.finished.clone())
+                .collect()
         };
-        let guard = token.drop_guard();
-        for operation in earlier {
+
+        for operation in conflicting {
             operation.cancelled().await;
         }
         guard
     }
 
-    /// Reads the objects that a deletion could affect. Related creations wait until the watch ends.
-    pub(crate) async fn watch_deletion(&self, deletion: &PendingDeletion) -> Result<DeletionWatch, String> {
-        let guard = self.begin_operation(Operation::Delete, deletion.footprint.inputs.key).await;
-        let replacement = self.with_replacement(deletion.outputs, |replacement| {
-            replacement.deleted = true;
-            *replacement
-        });
-        let (mut related, mut restores) = (Vec::new(), Vec::new());
-        if !replacement.is_some_and(|replacement| replacement.gone) {
-            for (object, relation) in self.related_to(deletion) {
-                if let Some((observation, restore)) = (object.observe)(relation).await? {
-                    related.push(observation);
-                    restores.push(restore);
-                }
+    /// Observes the objects that a deletion could affect. Related creations wait until the watch ends.
+    pub(super) async fn watch_deletion(&self, deletion: &PendingDeletion) -> Result<DeletionWatch, String> {
+        let guard = self.begin_operation(OperationKind::Delete, deletion.fingerprint.required_inputs).await;
+        let (objects, is_ambiguous) = self.index.lock().related_to(deletion);
+
+        let mut related = Vec::new();
+        let mut checks = Vec::new();
+        for object in objects {
+            if let Some((resource, check)) = (object.observe)(deletion.clone()).await? {
+                related.push(resource);
+                checks.push(check);
             }
         }
-        let restore: RestoreFn = Box::new(move |snapshot| {
+
+        let finish: FinishFn = Box::new(move |outcome| {
             Box::pin(async move {
-                let _turn = guard;
+                let _guard = guard;
                 let mut result = Ok(());
-                for restore in restores {
-                    result = result.and(restore(snapshot.clone()).await);
+                for check in checks {
+                    result = result.and(check(outcome.clone()).await);
                 }
                 result
             })
         });
-        Ok(DeletionWatch { report: DeletionReport { replacement, related }, restore })
-    }
-
-    fn related_to(&self, deletion: &PendingDeletion) -> Vec<(Arc<LiveObject>, DeletionRelation)> {
-        let (mut related, mut similar) = (Vec::new(), Vec::new());
-        let old = &deletion.footprint;
-        for (urn, object) in self.live.lock().iter() {
-            let (new, is_applied) = (&object.fingerprint, object.stage == ApplyStatus::Applied);
-            let replaces = *urn == deletion.urn || object.replaces == Some(deletion.outputs);
-            let same_id = new.object == old.object;
-            let overlaps = new.inputs.overlaps(&old.inputs);
-            // Many unchanged resources can have identical inputs, like the members of a fleet.
-            let differs_in_lists_only = overlaps
-                && new.inputs.values == old.inputs.values
-                && (is_applied || new.inputs.lists != old.inputs.lists);
-            let shared = new.references.intersection(&old.references).count();
-            let entry = || (Arc::clone(object), DeletionRelation { replaces, same_id, is_deferred: false });
-            if replaces || same_id || differs_in_lists_only {
-                related.push(entry());
-            } else if shared > 0 && (overlaps || is_applied) {
-                similar.push((Reverse((overlaps, is_applied, shared)), entry()));
-            }
-        }
-        similar.sort_by_key(|(rank, _)| *rank);
-        for (index, (Reverse((_, is_applied, shared)), (object, relation))) in similar.into_iter().enumerate() {
-            // An attachment or a membership refers to two objects.
-            if index < MAX_SIMILAR_OBJECTS || (is_applied && shared >= 2) {
-                related.push((object, DeletionRelation { is_deferred: index >= MAX_SIMILAR_OBJECTS, ..relation }));
-            }
-        }
-        related
+        Ok(DeletionWatch { report: DeletionReport { related, is_ambiguous }, finish })
     }
 }

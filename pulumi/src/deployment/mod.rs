@@ -14,31 +14,36 @@
 pub(crate) mod command;
 pub(crate) mod digest;
 pub(crate) mod forecast;
-mod forecast_store;
+pub(crate) mod journal;
 pub(crate) mod live_objects;
-pub(crate) mod peers;
-mod temp_files;
-pub(crate) mod unverified;
+mod peers;
+pub(crate) mod records;
+pub(crate) mod shared_state;
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use denobridge_sdk_gen::PropertyPath;
 use parking_lot::{Mutex, MutexGuard};
 
 use self::command::EngineCommand;
 use self::digest::Digest;
-use self::forecast_store::ForecastStore;
+use self::journal::Journal;
 use self::live_objects::ObjectRegistry;
 use self::peers::PeerGroup;
-use self::unverified::UnverifiedResources;
+use self::records::DependentRecords;
+use crate::engine::EngineLog;
+use crate::options::REPLACEMENT_ORDER_ENV_VAR;
 use crate::property_value::PropertyMap;
 
-/// The engine's command and home folder. The default value isolates an instance from both, for replays and tests.
+/// The engine's command and environment. The default value isolates an instance from both, for replays and tests.
 #[derive(Clone, Default)]
 pub(crate) struct EngineEnvironment {
     command: EngineCommand,
     home: Option<PathBuf>,
+    /// The value of [`REPLACEMENT_ORDER_ENV_VAR`].
+    pub(crate) replacement_order: Option<String>,
 }
 
 impl EngineEnvironment {
@@ -48,6 +53,7 @@ impl EngineEnvironment {
         Self {
             command: if attached { EngineCommand::default() } else { EngineCommand::from_parent_process() },
             home: home.or_else(|| Some(std::env::home_dir()?.join(".pulumi"))),
+            replacement_order: std::env::var_os(REPLACEMENT_ORDER_ENV_VAR).map(|order| order.display().to_string()),
         }
     }
 }
@@ -58,10 +64,10 @@ pub(crate) struct Deployment {
     resources: Mutex<HashMap<String, ResourceProgress>>,
     provider: Mutex<ProviderProgress>,
     pub(crate) command: EngineCommand,
-    pub(crate) journal: ForecastStore,
+    pub(crate) journal: Journal,
     pub(crate) objects: Arc<ObjectRegistry>,
     pub(crate) peers: PeerGroup,
-    pub(crate) unverified: UnverifiedResources,
+    home: Option<PathBuf>,
 }
 
 /// The requests received so far for the provider instance.
@@ -69,16 +75,28 @@ pub(crate) struct Deployment {
 pub(crate) struct ProviderProgress {
     /// CheckConfig was called, so the settings come from the program and not from the state.
     pub(crate) checked: bool,
-    /// The name of the provider resource.
-    pub(crate) name: String,
+    /// Identifies the provider resource, also after an upgrade.
+    pub(crate) instance: Digest,
+    /// The package has the replacement order `go-bridge`.
+    pub(crate) follows_go_bridge: bool,
     /// Equal for instances that certainly manage the same server.
     pub(crate) settings: Option<Digest>,
-    /// The names of the secret settings. `None` before Configure.
-    pub(crate) secret_settings: Option<Vec<String>>,
-    /// The names of the settings that DiffConfig found changed before Configure.
-    pub(crate) changed_settings: Vec<String>,
+    /// The names of the secret settings.
+    pub(crate) secret_settings: Vec<String>,
+    /// The names of the settings that DiffConfig found changed.
+    pub(crate) changed_settings: BTreeSet<String>,
     /// The error of a failed Configure, if it is postponed until a request needs the provider.
     pub(crate) error: Option<String>,
+}
+
+impl ProviderProgress {
+    /// Whether this deployment changes a setting that can affect the provider's objects.
+    ///
+    /// A provider notices some changes only in a refresh, such as the removal of a default tag. Secret settings are
+    /// credentials, which change often and affect no object.
+    pub(crate) fn has_changed_settings(&self) -> bool {
+        !self.follows_go_bridge && self.changed_settings.iter().any(|name| !self.secret_settings.contains(name))
+    }
 }
 
 /// The requests received so far for one resource.
@@ -97,8 +115,12 @@ pub(crate) struct ResourceProgress {
     pub(crate) has_changes: Option<bool>,
     /// Why Diff asked for a replacement to delete first. `None` if it did not.
     pub(crate) deletes_first: Option<DeleteFirstReason>,
-    /// Identifies the stored outputs that are being replaced.
-    pub(crate) replaces: Option<Digest>,
+    /// Diff reported a replacement. Without that, the user has forced any replacement that follows.
+    pub(crate) requires_replacement: bool,
+    /// Diff found that the object no longer exists.
+    pub(crate) is_gone: bool,
+    /// The paths of the `ignoreChanges` option, which Create does not receive.
+    pub(crate) ignored: Vec<PropertyPath>,
     /// Delete was called.
     pub(crate) deleted: bool,
 }
@@ -124,13 +146,25 @@ pub(crate) enum DeleteFirstReason {
     PackageOrder,
     /// The two objects cannot exist at once, because they have this in common.
     Conflict(String),
-    /// The old object no longer exists.
-    Gone,
+    /// The old object no longer exists. `is_previewed` is false if a deletion in this deployment may have removed it.
+    Gone { is_previewed: bool },
 }
 
 impl Deployment {
     pub(crate) fn new(host: EngineEnvironment) -> Self {
-        Self { command: host.command, unverified: UnverifiedResources::new(host.home), ..Self::default() }
+        Self { command: host.command, home: host.home, ..Self::default() }
+    }
+
+    /// Connects to the other plugin processes that serve this engine and the stack of `urn`.
+    pub(crate) fn join(&self, engine: &EngineLog, urn: &str) {
+        if !urn.is_empty() {
+            self.journal.join(|| Some(format!("{} {}", engine.address()?, stack_digest(urn))));
+        }
+    }
+
+    /// The on-disk records of the stack of `urn`.
+    pub(crate) fn records(&self, urn: &str) -> Option<DependentRecords> {
+        Some(DependentRecords::new(self.home.as_ref()?, stack_digest(urn)))
     }
 
     /// Reads or updates the progress of a resource.
@@ -142,10 +176,20 @@ impl Deployment {
         self.provider.lock()
     }
 
-    /// Removes this instance's temporary files, and releases the objects, which refer back to the deployment.
+    /// Disconnects from the other processes, and releases the objects, which refer back to the deployment.
     pub(crate) fn close(&self) {
-        self.journal.close();
-        self.peers.close();
+        self.peers.close(&self.journal);
+        self.journal.leave();
         self.objects.clear();
     }
+}
+
+/// A URN starts with the names of the stack and the project.
+fn stack_digest(urn: &str) -> Digest {
+    Digest::from_parts(urn.split("::").take(2))
+}
+
+/// The last part of a URN.
+pub(crate) fn resource_name(urn: &str) -> &str {
+    urn.splitn(4, "::").last().unwrap_or_default()
 }

@@ -4,18 +4,17 @@
 //! Only the first has the new object's state and the settings to read it, and both can contain secrets. Each instance
 //! therefore watches its own objects on request.
 //!
-//! An instance listens on a loopback port, which it publishes with a random token in a private file. A connection
+//! An instance listens on a loopback port, which it publishes with a random token in the journal. A connection
 //! carries lines of JSON:
 //!
 //! | Client | Server |
 //! |---|---|
 //! | the token and the [`PendingDeletion`] | the [`DeletionReport`], or an error |
-//! | `null` after the deletion, or the object if it was kept | the result of restoring the objects |
+//! | the outcome of the deletion | the result of checking the objects |
 
+use std::io;
 use std::net::Ipv4Addr;
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::{fs, io};
 
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
@@ -24,102 +23,107 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, Buf
 use tokio::net::{TcpListener, TcpStream};
 use tokio_util::task::AbortOnDropHandle;
 
-use super::live_objects::{DeletionReport, DeletionWatch, ObjectRegistry, PendingDeletion, RestoreFn};
-use super::temp_files;
+use super::journal::Journal;
+use super::live_objects::{DeletionReport, DeletionWatch, FinishFn, ObjectRegistry, PendingDeletion};
+use super::shared_state::Event;
 
 /// The maximum length of a message, in bytes.
 const MAX_PEER_MESSAGE_BYTES: u64 = 64 << 20;
 
-/// The content of an instance's file.
-#[derive(Deserialize, Serialize)]
-struct Endpoint {
+/// The address of an instance.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub(crate) struct Endpoint {
+    /// The prefix of the provider's resource types.
+    provider: String,
     port: u16,
     token: String,
 }
 
-/// A published endpoint. Dropping it stops the listener and removes the file.
 struct Listener {
-    file: PathBuf,
+    endpoint: Endpoint,
     _task: AbortOnDropHandle<()>,
 }
 
-impl Drop for Listener {
-    fn drop(&mut self) {
-        let _ = fs::remove_file(&self.file);
-        // This only succeeds for the last instance.
-        let _ = self.file.parent().map(fs::remove_dir);
-    }
-}
-
-/// The instances of one provider in one deployment. `group` is a string that only they have in common.
+/// The instances of one provider in one deployment.
 #[derive(Default)]
 pub(crate) struct PeerGroup {
     own: Mutex<Option<Listener>>,
 }
 
 impl PeerGroup {
-    /// Makes `objects` available to the other instances, unless they already are.
-    pub(crate) fn publish(&self, group: &str, objects: &Arc<ObjectRegistry>) -> io::Result<()> {
+    /// Makes `objects` available to the other instances of `provider`, unless they already are.
+    pub(crate) fn publish(&self, provider: &str, journal: &Journal, objects: &Arc<ObjectRegistry>) -> io::Result<()> {
         let mut own = self.own.lock();
-        if own.is_none() {
-            let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
-            listener.set_nonblocking(true)?;
-            let endpoint =
-                Endpoint { port: listener.local_addr()?.port(), token: hex::encode(rand::random::<[u8; 16]>()) };
-            let task = accept_loop(TcpListener::from_std(listener)?, endpoint.token.clone(), Arc::clone(objects));
-            let file = group_dir(group).join(endpoint.port.to_string());
-            fs::create_dir_all(group_dir(group))?;
-            temp_files::write(&file, &endpoint)?;
-            *own = Some(Listener { file, _task: AbortOnDropHandle::new(tokio::spawn(task)) });
+        if own.is_some() || !journal.is_shared() {
+            return Ok(());
         }
+
+        let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
+        listener.set_nonblocking(true)?;
+        let endpoint = Endpoint {
+            provider: provider.to_owned(),
+            port: listener.local_addr()?.port(),
+            token: hex::encode(rand::random::<[u8; 16]>()),
+        };
+
+        let task = accept_loop(TcpListener::from_std(listener)?, endpoint.token.clone(), Arc::clone(objects));
+        journal.append(Event::PeerStarted(endpoint.clone()));
+        *own = Some(Listener { endpoint, _task: AbortOnDropHandle::new(tokio::spawn(task)) });
         Ok(())
     }
 
     /// Starts a watch in this instance and in every other. All deletions use the same order, so they cannot deadlock.
     pub(crate) async fn watch_deletion(
         &self,
-        group: Option<&str>,
+        provider: &str,
+        journal: &Journal,
         objects: &ObjectRegistry,
         deletion: &PendingDeletion,
     ) -> Result<Vec<DeletionWatch>, String> {
-        let own = self.own.lock().as_ref().map(|listener| listener.file.clone()).unwrap_or_default();
-        let entries = group.and_then(|group| fs::read_dir(group_dir(group)).ok()).into_iter().flatten().flatten();
-        let mut files: Vec<_> = entries.map(|entry| entry.path()).chain([own.clone()]).collect();
-        files.sort();
-        files.dedup();
+        let peers = journal.state().peers.clone();
+        let own = self.own.lock().as_ref().map(|listener| listener.endpoint.clone());
+
         let mut watches = Vec::new();
-        for file in files {
-            let watch = if file == own {
-                Some(objects.watch_deletion(deletion).await)
-            } else {
-                watch_peer(&file, deletion).await
-            };
-            watches.extend(watch.transpose()?);
+        for peer in &peers {
+            if own.as_ref() == Some(peer) {
+                watches.push(objects.watch_deletion(deletion).await?);
+            } else if peer.provider == provider {
+                watches.extend(watch_peer(peer, journal, deletion).await?);
+            }
+        }
+
+        if own.is_none_or(|own| !peers.contains(&own)) {
+            watches.push(objects.watch_deletion(deletion).await?);
         }
         Ok(watches)
     }
 
-    pub(super) fn close(&self) {
-        self.own.lock().take();
+    pub(super) fn close(&self, journal: &Journal) {
+        if let Some(listener) = self.own.lock().take() {
+            journal.append(Event::PeerStopped(listener.endpoint));
+        }
     }
-}
-
-fn group_dir(group: &str) -> PathBuf {
-    temp_files::path("providers", group)
 }
 
 /// Returns `None` if the instance has exited.
-async fn watch_peer(file: &Path, deletion: &PendingDeletion) -> Option<Result<DeletionWatch, String>> {
-    let Endpoint { port, token } = temp_files::read(file)?;
-    let mut connection = Connection::new(TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await.ok()?);
+async fn watch_peer(
+    peer: &Endpoint,
+    journal: &Journal,
+    deletion: &PendingDeletion,
+) -> Result<Option<DeletionWatch>, String> {
+    let Ok(stream) = TcpStream::connect((Ipv4Addr::LOCALHOST, peer.port)).await else { return Ok(None) };
+    let mut connection = Connection::new(stream);
     let lost = |error: io::Error| format!("failed to check the resources of another provider instance: {error}");
-    let report: Result<DeletionReport, String> = connection.request(&(token, deletion)).await.map_err(lost).flatten();
-    if report.is_err() && !file.exists() {
-        return None;
-    }
-    let restore: RestoreFn =
-        Box::new(move |snapshot| Box::pin(async move { connection.request(&snapshot).await.map_err(lost)? }));
-    Some(report.map(|report| DeletionWatch { report, restore }))
+
+    let report: Result<DeletionReport, String> = match connection.request(&(&peer.token, deletion)).await {
+        Ok(report) => report,
+        Err(_) if !journal.state().peers.contains(peer) => return Ok(None),
+        Err(error) => Err(lost(error)),
+    };
+
+    let finish: FinishFn =
+        Box::new(move |outcome| Box::pin(async move { connection.request(&outcome).await.map_err(lost)? }));
+    Ok(Some(DeletionWatch { report: report?, finish }))
 }
 
 async fn accept_loop(listener: TcpListener, token: String, objects: Arc<ObjectRegistry>) {
@@ -138,8 +142,8 @@ async fn serve_connection(mut connection: Connection, token: String, objects: Ar
     connection.send(&watch.as_ref().map(|watch| &watch.report)).await?;
     let Ok(watch) = watch else { return Ok(()) };
     // If the object is already gone, the client closes the connection instead.
-    let snapshot = connection.receive().await?;
-    connection.send(&(watch.restore)(snapshot).await).await
+    let outcome = connection.receive().await?;
+    connection.send(&(watch.finish)(outcome).await).await
 }
 
 struct Connection(BufReader<TcpStream>);

@@ -9,8 +9,7 @@ use denobridge_core::schema::{Block, Schema};
 
 use super::plan::{AppliedResource, ResourcePlan};
 use super::prior_state::PriorState;
-use super::{EngineRequest, ResourceEdit, timeouts};
-use crate::deployment::live_objects::ApplyStatus;
+use super::{EngineRequest, timeouts};
 use crate::errors::{PartialState, RequestError};
 use crate::property_value::PropertyMap;
 use crate::state::{AttemptedChanges, ResourceStatus};
@@ -70,13 +69,6 @@ impl EngineRequest {
             inputs,
             reasons.iter().map(|reason| self.format_reason(reason)).collect(),
         ))
-    }
-
-    /// Records an object that was created or updated.
-    pub(super) fn finish_apply(&self, result: &ResourceEdit<'_>) {
-        self.with_progress(|progress| progress.stored = None);
-        self.mark_verified(result);
-        self.guard_object(result, ApplyStatus::Applied);
     }
 
     /// An error that makes the engine store `applied` with the given mark.

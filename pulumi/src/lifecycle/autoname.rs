@@ -6,7 +6,7 @@
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
 
-use denobridge_sdk_gen::Field;
+use denobridge_sdk_gen::{Field, ObjectNames};
 use sha2::{Digest as _, Sha256};
 
 use super::EngineRequest;
@@ -120,13 +120,21 @@ impl EngineRequest {
         }
         Ok(PropertyValue::String(name))
     }
+}
 
-    /// Whether a name looks auto-generated, in which case a replacement gets a different one.
-    pub(super) fn is_generated_name(&self, name: &str) -> bool {
-        let suffix = name.strip_prefix(&*self.subject.name).and_then(|rest| rest.strip_prefix('-'));
-        let is_digit = |byte: u8| byte.is_ascii_digit() || matches!(byte, b'a'..=b'f');
+/// Whether the name of `resource` looks auto-generated, in which case a replacement gets a different one.
+pub(super) fn has_generated_name(resource: &str, fields: &ObjectNames, inputs: &PropertyMap) -> bool {
+    let is_digit = |byte: u8| byte.is_ascii_digit() || matches!(byte, b'a'..=b'f');
+    let is_generated = |name: &str| {
+        let suffix = name.strip_prefix(resource).and_then(|rest| rest.strip_prefix('-'));
         suffix.is_some_and(|suffix| suffix.len() == SUFFIX_LENGTH && suffix.bytes().all(is_digit))
-    }
+    };
+
+    fields
+        .fields()
+        .filter(|field| field.is_autonamed())
+        .filter_map(|field| inputs.get(&*field.pulumi))
+        .any(|name| matches!(name.plain(), PropertyValue::String(name) if is_generated(name)))
 }
 
 /// Generates a name suffix. It is deterministic given a seed, which update plans store, and random otherwise.

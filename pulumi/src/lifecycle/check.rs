@@ -9,8 +9,12 @@ use denobridge_core::provider::*;
 use denobridge_core::{Diagnostics, DynamicValue};
 use denobridge_sdk_gen::{ComponentKind, ObjectNames, PropertyPath, Shape};
 
+use super::replacement::conflict::ConflictDetector;
 use super::{AutonamingOptions, CAPABILITIES, EngineRequest, unknowns};
 use crate::assets;
+use crate::deployment::DeleteFirstReason;
+use crate::deployment::forecast::ReplacedOutputs;
+use crate::deployment::shared_state::{DependentRisk, Parent};
 use crate::errors::{RequestError, format_diagnostic};
 use crate::property_value::{Output, PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::CheckFailure;
@@ -33,7 +37,8 @@ impl EngineRequest {
         naming: &AutonamingOptions,
     ) -> Result<(PropertyMap, Vec<CheckFailure>), RequestError> {
         self.register_secrets(&[&inputs]);
-        self.clear_forecast();
+        self.cascades().end_probes();
+
         let given = inputs.clone();
         let mut inputs = inputs;
         let (mut named, refused) = match self.autoname(&mut inputs, naming) {
@@ -58,11 +63,69 @@ impl EngineRequest {
             progress.auto_named = !named.is_empty() && naming.is_enabled();
             std::mem::replace(&mut progress.stored, stored.cloned().map(Arc::new))
         });
-        // A second Check, without the old state, means that the engine has decided on a replacement.
-        if let Some(old) = previous.filter(|_| naming.is_new() && failures.is_empty() && !self.is_action()) {
-            self.begin_replacement(&old, inputs.clone()).await?;
+
+        if naming.is_new() && failures.is_empty() && !self.is_action() {
+            // A second Check, without the old state, means that the engine has decided on a replacement.
+            match previous {
+                Some(old) => self.begin_replacement(&old, inputs.clone()).await?,
+                None => self.begin_targeted_replacement(),
+            }
         }
         Ok((mark_secret_inputs(inputs, self.fields()), failures))
+    }
+
+    /// Starts a replacement, before the engine deletes anything. Fails if the new object cannot be planned.
+    async fn begin_replacement(&self, old_outputs: &PropertyMap, inputs: PropertyMap) -> Result<(), RequestError> {
+        let mut outputs = self.replaced_outputs(old_outputs, inputs).await?;
+        let progress = self.progress();
+        let parent = self.as_parent(progress.deletes_first.as_ref());
+
+        // A dependent can only block the deletion of an object that exists on a server.
+        if parent.risk != DependentRisk::Pending && !parent.order_is_explicit {
+            outputs = ReplacedOutputs::default();
+        }
+        self.cascades().begin(parent, Some(self.keys().stored(old_outputs)), progress.is_gone, outputs);
+
+        // This is not a warning, because the program may have chosen an order, which the engine does not reveal.
+        if let Some(DeleteFirstReason::Conflict(common)) = progress.deletes_first {
+            self.info_once(&format!(
+                "the replacement of {:?} has the same {common}, so by default the old object is deleted first, with \
+                 anything inside it",
+                self.subject.name
+            ));
+            self.flush_log().await;
+        }
+        Ok(())
+    }
+
+    /// Starts a replacement if `--replace` names the resource. The engine then sends one Check, without the old state.
+    fn begin_targeted_replacement(&self) {
+        let cascades = self.cascades();
+        if self.deployment.command.replaces(&self.subject.urn) && cascades.replacement().is_none() {
+            cascades.begin(self.as_parent(None), None, false, ReplacedOutputs::default());
+        }
+    }
+
+    fn as_parent(&self, deletes_first: Option<&DeleteFirstReason>) -> Parent {
+        let risk = match deletes_first {
+            Some(DeleteFirstReason::Gone { is_previewed: true }) => DependentRisk::Past,
+            Some(DeleteFirstReason::Gone { is_previewed: false }) => DependentRisk::Unpreviewed,
+            _ if self.is_state_only() => DependentRisk::None,
+            _ => DependentRisk::Pending,
+        };
+        Parent { urn: Some(self.subject.urn.clone()), risk, order_is_explicit: deletes_first.is_none() }
+    }
+
+    /// Plans the new object of a replacement, to find out which outputs change.
+    pub(super) async fn replaced_outputs(
+        &self,
+        old_outputs: &PropertyMap,
+        inputs: PropertyMap,
+    ) -> Result<ReplacedOutputs, RequestError> {
+        let plan = self.speculative().plan_creation(inputs).await?;
+        let (old, _) = inputs::root(old_outputs, self.fields(), inputs::Origin::State);
+        let id = self.id_attribute(&old);
+        Ok(ConflictDetector::new(self.fields(), &old, id.as_deref(), &plan).replaced_outputs())
     }
 
     /// Returns the validated inputs or the validation failures.

@@ -10,8 +10,10 @@ use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
 use super::check::{CheckedInputs, check_failure, mark_secret_inputs};
 use super::detailed_diff::{ChangeKind, DetailedDiff};
+use super::replacement::cascade::CascadeTracker;
 use super::{CAPABILITIES, EngineRequest, SecretInputs, python_names};
 use crate::assets;
+use crate::deployment::digest::Digest;
 use crate::errors::{MissingSetting, RequestError};
 use crate::property_value::{PropertyMap, PropertyValue, json};
 use crate::proto::pulumirpc::diff_response::DiffChanges;
@@ -126,6 +128,44 @@ impl EngineRequest {
         self.check_diagnostics(&response.diagnostics).or_else(|failure| self.defer_stored_settings_error(failure))
     }
 
+    /// Records the settings that Configure received.
+    fn track_settings(&self, settings: &PropertyMap) {
+        let own = Digest::from_properties(settings.iter().filter(|(name, _)| !is_engine_key(name)));
+
+        // The `envVarMappings` option gives an instance its own environment, which can select another server.
+        let mut environment: Vec<_> = std::env::vars_os().map(|(name, value)| format!("{name:?}={value:?}")).collect();
+        environment.sort();
+
+        let is_secret = |field: &&Field| {
+            self.is_sensitive_setting(field) || settings.get(&*field.pulumi).is_some_and(PropertyValue::contains_secret)
+        };
+        let secrets = self.fields().fields().filter(is_secret).map(|field| field.pulumi.to_string());
+
+        // The name of a default provider contains its version.
+        let name = if self.subject.is_default_provider() { "default" } else { &self.subject.name };
+
+        let mut provider = self.deployment.provider_progress();
+        provider.error = None;
+        provider.settings = Some(Digest::from_parts([own, Digest::from_parts(environment)]));
+        provider.secret_settings = secrets.collect();
+        provider.instance = Digest::from_parts([self.subject.package(), name]);
+        provider.follows_go_bridge = self.follows_go_bridge();
+    }
+
+    /// Lets Configure succeed if an update passed it the stored settings, whose credentials may have expired.
+    ///
+    /// The engine does that to probe dependents and to refresh, before the program has registered the provider. Neither
+    /// needs a response from the provider. Any request that does need one fails with this error.
+    fn defer_stored_settings_error(&self, failure: RequestError) -> Result<(), RequestError> {
+        let mut provider = self.deployment.provider_progress();
+        if provider.checked || !self.deployment.command.is_update {
+            return Err(failure);
+        }
+
+        provider.error = Some(failure.to_string());
+        Ok(())
+    }
+
     pub(super) async fn provider_config(
         &self,
         given: &PropertyMap,
@@ -212,6 +252,17 @@ pub(crate) fn diff_config(old: &PropertyMap, new: &PropertyMap) -> DiffResponse 
         detailed_diff: detailed.into_wire(),
         has_detailed_diff: true,
         ..DiffResponse::default()
+    }
+}
+
+/// Records the result of [`diff_config`] for the requests about the provider's resources.
+pub(crate) fn track_changed_settings(cascades: &CascadeTracker<'_>, changed: &[String]) {
+    let mut provider = cascades.deployment.provider_progress();
+    if provider.checked {
+        provider.changed_settings.extend(changed.iter().cloned());
+    } else if !changed.is_empty() && !provider.follows_go_bridge {
+        // An instance that is compared without a CheckConfig is a dependent in a probe.
+        cascades.keep_provider(provider.instance);
     }
 }
 

@@ -1,8 +1,10 @@
 //! Create: plans a new resource, and applies the plan unless this is a preview.
 
+use super::replacement::guard::{self, ObjectOrigin};
+use super::replacement::{exposure, order};
 use super::{EngineRequest, ResourceEdit};
 use crate::assets;
-use crate::deployment::live_objects::InputSummary;
+use crate::deployment::shared_state::{Event, Replacement};
 use crate::errors::RequestError;
 use crate::lifecycle::plan::{AppliedResource, ResourcePlan};
 use crate::property_value::PropertyMap;
@@ -13,20 +15,43 @@ impl EngineRequest {
             return self.create_action(inputs).await;
         }
         self.register_secrets(&[&inputs]);
-        self.clear_own_forecast();
+
+        let replacement = self.cascades().replacement();
+        if let Some(replacement) = replacement {
+            self.cascades().announce(replacement.cascade);
+            self.flush_log().await;
+        }
+
         let plan = self.plan_creation(inputs.clone()).await?;
         if self.is_preview() {
             let id = self.id_attribute(&plan.planned).unwrap_or_default();
             return Ok(AppliedResource { id, outputs: self.preview_outputs(&plan), output_errors: Vec::new() });
         }
-        let _turn =
-            self.deployment.objects.begin_creation(&InputSummary::new(&self.type_name, self.fields(), &inputs)).await;
-        let applied = self.apply(plan, &inputs).await.map_err(|failure| self.with_order_hint(failure))?;
-        if let Some(old) = self.progress().replaces {
-            self.deployment.objects.with_replacement(old, |replacement| replacement.created = true);
+
+        guard::publish(self);
+        let _turn = self.deployment.objects.begin_creation(self.keys().required_inputs(&inputs)).await;
+        let applied =
+            self.apply(plan, &inputs).await.map_err(|failure| self.with_conflict_hint(failure, replacement))?;
+        if let Some(replacement) = replacement {
+            self.deployment.journal.append(Event::Created(replacement.id));
         }
-        self.finish_apply(&ResourceEdit::unchanged(&applied.outputs, &inputs));
+
+        let progress = self.progress();
+        let is_old_deleted = progress.deleted || replacement.is_some_and(|replacement| replacement.is_deleted);
+        let origin = ObjectOrigin::Created { is_forced: !progress.requires_replacement && !is_old_deleted };
+        let created = ResourceEdit { ignored: &progress.ignored, ..ResourceEdit::unchanged(&applied.outputs, &inputs) };
+        exposure::remove_record(&self.deployment, self.keys(), &created);
+        guard::protect(self, &created, origin);
         Ok(applied)
+    }
+
+    /// Adds a hint to a failed creation if the old object of its replacement has not been deleted.
+    fn with_conflict_hint(&self, failure: RequestError, replacement: Option<Replacement>) -> RequestError {
+        let old_exists = replacement.is_some_and(|replacement| !replacement.is_deleted && !replacement.is_gone);
+        match order::conflict_hint(&self.subject.name, self.progress().deletes_first.as_ref()) {
+            Some(hint) if old_exists && !self.is_state_only() => failure.with_hint(&hint),
+            _ => failure,
+        }
     }
 
     pub(super) async fn plan_creation(&self, mut inputs: PropertyMap) -> Result<ResourcePlan, RequestError> {

@@ -1,4 +1,5 @@
-//! Delete: plans the destruction if the provider supports that, then applies it.
+//! Delete: records the dependents that may be lost, deletes the object unless another resource now manages it, and
+//! checks its replacement.
 
 use denobridge_core::cty::Value;
 use denobridge_core::planning::{self, Action, rules};
@@ -6,7 +7,14 @@ use denobridge_core::provider::ApplyResourceChangeRequest;
 
 use super::prior_state::PriorState;
 use super::recovery::CurrentState;
+use super::replacement::exposure::{self, Exposure};
+use super::replacement::guard;
 use super::{EngineRequest, ResourceEdit};
+use crate::deployment::live_objects::{
+    DeletionOutcome, DeletionWatch, ObjectSnapshot, PendingDeletion, RelatedResource,
+};
+use crate::deployment::resource_name;
+use crate::deployment::shared_state::Replacement;
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
 use crate::state::ResourceStatus;
@@ -30,56 +38,158 @@ impl EngineRequest {
         }
         self.register_resource_secrets(outputs, old_inputs);
         self.require_configured()?;
-        self.clear_own_forecast();
+
         let edit = ResourceEdit::unchanged(outputs, old_inputs);
         if !in_deployment {
             let Some(prior) = self.state_to_delete(&edit).await? else { return Ok(()) };
             return self.destroy(prior).await;
         }
-        let watches = self.watch_related(&edit).await?;
-        let replacement = watches.iter().find_map(|watch| watch.report.replacement);
-        let is_registered = self.with_progress(|progress| {
-            progress.deleted = true;
-            progress.checked
-        });
-        let is_first = match replacement {
-            Some(replacement) => !replacement.created,
-            None => is_registered && !self.deployment.objects.contains(&self.subject.urn),
-        };
-        // Otherwise, the update has already moved every dependent to the new object.
-        let has_dependents = !self.is_state_only() && (is_first || self.deployment.command.is_partial());
-        let mark_dependents = || has_dependents.then(|| self.mark_deleted(outputs));
-        let is_gone = replacement.is_some_and(|replacement| replacement.gone);
-        let prior = if is_gone { None } else { self.state_to_delete(&edit).await? };
-        // The first mark survives a crash. The second covers resources that were checked during the deletion.
-        mark_dependents();
-        let Some(prior) = prior else { return Ok(()) };
-        if has_dependents && self.deployment.command.is_partial() && (is_first || replacement.is_some()) {
+
+        let keys = self.keys();
+        let key = keys.stored(outputs);
+        let replacement = self.deployment.journal.state().replacement_of(keys.urn, &key);
+        self.with_progress(|progress| progress.deleted = true);
+        if let Some(replacement) = replacement {
+            self.announce_deletion(replacement).await;
+        }
+
+        let is_gone = replacement.is_some_and(|replacement| replacement.is_gone);
+        if !is_gone && let Some(prior) = self.state_to_delete(&edit).await? {
+            let result = if self.is_state_only() {
+                self.destroy(prior).await
+            } else {
+                let fingerprint = keys.fingerprint(outputs, old_inputs);
+                self.destroy_guarded(prior, PendingDeletion { urn: keys.urn.to_owned(), key, fingerprint }).await
+            };
+
+            let is_first = replacement.is_some_and(|replacement| !replacement.is_created);
+            result.map_err(|failure| if is_first { failure.with_hint(DELETE_BLOCKED_HINT) } else { failure })?;
+        }
+
+        exposure::remove_record(&self.deployment, keys, &edit);
+        Ok(())
+    }
+
+    /// Reports the resources that may be lost with the old object of a replacement.
+    async fn announce_deletion(&self, replacement: Replacement) {
+        let has_named_dependents = self.cascades().begin_deletion(replacement);
+        if has_named_dependents {
+            return self.flush_log().await;
+        }
+        if replacement.is_gone || self.is_state_only() {
+            return;
+        }
+
+        // The engine probes no dependents of a create-first replacement, and none that only use `dependsOn`.
+        let name = &self.subject.name;
+        if replacement.is_created && self.deployment.command.is_partial() {
             self.warn_once(&format!(
-                "this command skips some resources. If they use the old object of {:?}, they may be lost with it.\n\
-                 hint: run `pulumi up` on this machine to update them",
-                self.subject.name
+                "this command skips some resources. If they use the old object of {name:?}, they may be lost with it.\n\
+                 hint: run `pulumi up --refresh` to update them"
+            ));
+        } else if !replacement.is_created && self.is_bridged() && !self.follows_go_bridge() {
+            self.info_once(&format!(
+                "if resources are inside {name:?} but use none of its outputs, they may be lost. \
+                 `pulumi up --refresh` creates them again"
             ));
         }
-        let result = self.destroy_and_restore(prior, watches).await;
-        mark_dependents();
-        result.map_err(|failure| if is_first { failure.with_hint(DELETE_BLOCKED_HINT) } else { failure })
+        self.flush_log().await;
     }
 
     /// The object's current state, or `None` if a read finds that it no longer exists.
     async fn state_to_delete(&self, edit: &ResourceEdit<'_>) -> Result<Option<PriorState>, RequestError> {
         let stored = self.prior_state(edit.outputs, edit.old_inputs).await?;
-        match self.current_state(&stored, edit, false).await {
-            Ok(CurrentState::Stored(prior) | CurrentState::Refreshed(prior) | CurrentState::Verified(prior)) => {
-                Ok(Some(prior))
-            }
-            Ok(CurrentState::Gone) => Ok(None),
+
+        let may_be_lost = !self.is_state_only() && Exposure::find(&self.deployment, self.keys(), edit).is_some();
+        let current = match self.current_state(&stored, edit, false).await {
+            Ok(CurrentState::Stored(_)) if may_be_lost => self.read_or_warn(&stored).await?,
             // A half-created object may be unreadable. That must not make it impossible to delete.
             Err(RequestError::Provider(_)) if self.stored_status(edit.outputs)? == ResourceStatus::Tainted => {
-                Ok(Some(stored))
+                CurrentState::Stored(stored)
             }
-            Err(failure) => Err(failure),
+            current => current?,
+        };
+
+        Ok(match current {
+            CurrentState::Stored(prior) | CurrentState::Refreshed(prior) | CurrentState::Verified(prior) => Some(prior),
+            CurrentState::Gone => None,
+        })
+    }
+
+    /// Deletes the object unless another resource manages it, then checks the related resources.
+    async fn destroy_guarded(&self, prior: PriorState, mut deletion: PendingDeletion) -> Result<(), RequestError> {
+        let is_ambiguous = |watches: &[DeletionWatch]| watches.iter().any(|watch| watch.report.is_ambiguous);
+        let mut watches = self.watch_related(&deletion).await?;
+        let stored = ObjectSnapshot { identity: None, attributes: deletion.fingerprint.attributes };
+        let mut owner = find_owner(&watches, &stored);
+
+        // A creation may have overwritten the object, which then differs from its stored state.
+        let has_related = watches.iter().any(|watch| !watch.report.related.is_empty());
+        if owner.is_none() && (has_related || is_ambiguous(&watches)) {
+            match self.read_state(&prior).await {
+                Ok(None) => return Ok(()),
+                Ok(Some(found)) => {
+                    let found = guard::snapshot(self, &found)?;
+                    if is_ambiguous(&watches) {
+                        drop(watches);
+                        deletion.fingerprint.attributes = found.attributes;
+                        watches = self.watch_related(&deletion).await?;
+                    }
+                    owner = find_owner(&watches, &found);
+                }
+                // An object that cannot be read can often still be deleted.
+                Err(_) => {}
+            }
         }
+
+        let (mut result, outcome) = match owner {
+            Some(owner) if owner.is_forced => return Err(self.same_object_error(resource_name(&owner.urn))),
+            Some(owner) => {
+                let name = resource_name(&owner.urn);
+                self.info_once(&format!("kept the remote object, because {name:?} now manages it"));
+                (Ok(()), DeletionOutcome::KeptFor(owner.urn))
+            }
+            None => {
+                if is_ambiguous(&watches) {
+                    self.warn_ambiguous_id();
+                }
+                (self.destroy(prior).await, DeletionOutcome::Attempted)
+            }
+        };
+
+        // A deletion that fails may have done part of its work.
+        for watch in watches {
+            let checked = (watch.finish)(outcome.clone()).await;
+            result = result.and(checked.map_err(|reason| self.provider_error(&[reason])));
+        }
+        result
+    }
+
+    /// Requests that every instance of the provider watches the objects that the deletion could affect.
+    async fn watch_related(&self, deletion: &PendingDeletion) -> Result<Vec<DeletionWatch>, RequestError> {
+        let deployment = &self.deployment;
+        deployment
+            .peers
+            .watch_deletion(self.keys().type_prefix(), &deployment.journal, &deployment.objects, deletion)
+            .await
+            .map_err(|reason| self.provider_error(&[reason]))
+    }
+
+    fn same_object_error(&self, name: &str) -> RequestError {
+        self.provider_error(&[format!(
+            "{name:?} was not replaced, because its creation returned the existing object\n\
+             hint: to delete the object and its data and create a new one, set `deleteBeforeReplace: true` and run \
+             `pulumi up --replace URN`. To keep the object, run `pulumi up`"
+        )])
+    }
+
+    fn warn_ambiguous_id(&self) {
+        let message = format!(
+            "several new `{}` resources have the same ID as a deleted one, so they were not checked after the deletion\n\
+             hint: if they share parts of an object with the deleted resource, run `pulumi up --refresh`",
+            self.subject.token
+        );
+        self.engine_log().warn_once("", message);
     }
 
     /// Deletes the object, and retries once if a bridged provider failed on outdated state.
@@ -127,4 +237,14 @@ impl EngineRequest {
         let left = self.decode(&response.new_state, &ty)?;
         self.ensure_no_violations(&rules::known_after_apply(Action::Delete, &planning::unknowns_as_null(&left)))
     }
+}
+
+/// The resource that manages `object` now, preferring a forced replacement.
+fn find_owner(watches: &[DeletionWatch], object: &ObjectSnapshot) -> Option<RelatedResource> {
+    watches
+        .iter()
+        .flat_map(|watch| &watch.report.related)
+        .filter(|related| related.snapshot.is_some_and(|snapshot| snapshot.is_same_object(object)))
+        .max_by_key(|related| related.is_forced)
+        .cloned()
 }

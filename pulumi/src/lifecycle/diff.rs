@@ -1,22 +1,33 @@
 //! Diff: reports what would change, and whether the resource must be replaced.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use denobridge_core::planning::Action;
-use denobridge_sdk_gen::PropertyPath;
+use denobridge_core::cty::Value;
+use denobridge_core::planning::{Action, same_value};
+use denobridge_sdk_gen::{ObjectNames, PropertyPath};
 
+use super::plan::ResourcePlan;
 use super::prior_state::PriorState;
 use super::recovery::{CurrentState, UNTAINT_ENV_VAR};
-use super::{EngineRequest, ignore_changes, unknowns};
+use super::replacement::conflict::ConflictDetector;
+use super::replacement::exposure::{self, Exposure};
+use super::replacement::guard::{self, ObjectOrigin};
+use super::replacement::order::OrderRules;
+use super::{EngineRequest, autoname, ignore_changes, unknowns};
 use crate::NOT_IN_SAVED_PLAN;
-use crate::deployment::live_objects::ApplyStatus;
-use crate::deployment::{DeleteFirstReason, RefreshStatus};
+use crate::deployment::shared_state::{DependentRisk, Event, KeptDependent};
+use crate::deployment::{DeleteFirstReason, RefreshStatus, resource_name};
 use crate::errors::RequestError;
-use crate::property_value::PropertyMap;
-use crate::proto::pulumirpc::DiffResponse;
+use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::diff_response::DiffChanges;
+use crate::proto::pulumirpc::{DiffResponse, LogSeverity};
 use crate::state::ResourceStatus;
 use crate::translate::{inputs, outputs};
+
+/// The hint for a failed read before a replacement.
+const UNREADABLE_HINT: &str = "the object must be read to confirm that it needs a replacement. To replace it without \
+    that check, run `pulumi up --replace URN`";
 
 /// A stored resource and the inputs that the program now gives it.
 #[derive(Clone, Copy)]
@@ -33,6 +44,22 @@ impl<'e> ResourceEdit<'e> {
     pub(crate) fn unchanged(outputs: &'e PropertyMap, old_inputs: &'e PropertyMap) -> Self {
         Self { outputs, old_inputs, inputs: old_inputs, ignored: &[] }
     }
+
+    /// The names of the inputs that were added, changed or removed, apart from metadata and secret marks.
+    pub(crate) fn changed_inputs(&self) -> impl Iterator<Item = &String> {
+        let plain =
+            |inputs: &PropertyMap, name| inputs.get(name).map(PropertyValue::without_secrets).unwrap_or_default();
+        let removed = self.old_inputs.keys().filter(|name| !self.inputs.contains_key(*name));
+
+        self.inputs
+            .keys()
+            .chain(removed)
+            .filter(move |name| !name.starts_with("__") && plain(self.inputs, *name) != plain(self.old_inputs, *name))
+    }
+
+    pub(crate) fn has_changed_inputs(&self) -> bool {
+        self.changed_inputs().next().is_some()
+    }
 }
 
 impl EngineRequest {
@@ -42,91 +69,314 @@ impl EngineRequest {
         }
         self.register_resource_secrets(edit.outputs, edit.old_inputs);
         self.register_secrets(&[edit.inputs]);
-        if self.is_probe(edit) {
-            return self.diff_dependent(edit).await;
-        }
+
         let progress = self.progress();
+        if let Some(properties) = probed_properties(edit, &progress.unknown_inputs) {
+            return self.diff_probe(edit, properties).await;
+        }
+
         // After Read, the engine only displays the result, as the outcome of the refresh.
         match progress.refresh {
             RefreshStatus::Read if !progress.checked => {
                 self.with_progress(|progress| progress.refresh = RefreshStatus::Done);
-                return Ok(self
-                    .diff_against_state(self.prior_state(edit.outputs, edit.old_inputs).await?, edit)
-                    .await?
-                    .response);
+                let stored = self.prior_state(edit.outputs, edit.old_inputs).await?;
+                return Ok(self.diff_against_state(stored, edit).await?.response);
             }
             RefreshStatus::Skipped if !progress.checked => return Ok(empty_diff()),
             _ => {}
         }
-        let DiffOutcome { mut response, deletes_first } = self.diff_edit(edit).await?;
-        let has_changes = response.changes() == DiffChanges::DiffSome;
-        self.with_progress(|progress| progress.has_changes = Some(has_changes));
+
+        let exposure = Exposure::find(&self.deployment, self.keys(), edit);
+        let mut diff = self.diff_edit(edit, exposure.as_ref()).await?;
+        if diff.has_changes()
+            && edit.has_changed_inputs()
+            && let Some(parent) = exposure.and_then(|exposure| exposure.unpreviewed_parent)
+        {
+            return Err(self.unpreviewed_change_error(resource_name(&parent)));
+        }
+
+        self.with_progress(|progress| progress.has_changes = Some(diff.has_changes()));
         if progress.checked {
             // Also set without changes: an earlier run may have deleted the object and failed to replace it. The engine
             // then creates it whatever the diff, but only probes its dependents if this flag is set.
-            response.delete_before_replace = deletes_first.is_some();
+            diff.response.delete_before_replace = diff.deletes_first.is_some();
             self.with_progress(|progress| {
                 progress.stored = Some(Arc::new(edit.outputs.clone()));
-                progress.deletes_first = deletes_first;
+                progress.requires_replacement = diff.is_replacement();
+                progress.deletes_first = diff.deletes_first.take();
+                progress.is_gone = diff.is_gone;
+                progress.ignored = edit.ignored.to_vec();
             });
-            self.guard_object(edit, if has_changes { ApplyStatus::Changing } else { ApplyStatus::Unchanged });
+            guard::protect(self, edit, ObjectOrigin::Existing);
         }
-        Ok(response)
+        Ok(diff.response)
     }
 
     /// Compares the inputs with the real state of the object, as far as that is known.
-    pub(super) async fn diff_edit(&self, edit: &ResourceEdit<'_>) -> Result<DiffOutcome, RequestError> {
-        let (status, name) = (self.stored_status(edit.outputs)?, &self.subject.name);
+    async fn diff_edit(
+        &self,
+        edit: &ResourceEdit<'_>,
+        exposure: Option<&Exposure>,
+    ) -> Result<DiffOutcome, RequestError> {
+        let status = self.stored_status(edit.outputs)?;
         if status == ResourceStatus::Tainted {
-            self.warn_once(&format!(
-                "{name:?} is tainted because its creation failed, so it must be replaced.\n\
-                 hint: to keep the object, run `pulumi up` once with {UNTAINT_ENV_VAR}={name:?}"
-            ));
-            let (old, _) = inputs::root(edit.outputs, self.fields(), inputs::Origin::State);
-            // The provider and policies must accept the new object before the old one is deleted.
-            let plan = self.plan_creation(edit.inputs.clone()).await?;
-            return Ok(DiffOutcome::forced_replacement(self.delete_first_reason(&old, &plan, edit.inputs)));
+            return self.diff_tainted(edit).await;
         }
+
         let stored = self.prior_state(edit.outputs, edit.old_inputs).await?;
-        let (prior, is_verified) = match self.current_state(&stored, edit, false).await? {
-            CurrentState::Stored(prior) => (prior, false),
-            CurrentState::Verified(prior) => (prior, true),
-            CurrentState::Refreshed(prior) => {
-                self.warn_outdated_state(&stored, &prior);
-                (prior, true)
+        let mut current = self.current_state(&stored, edit, false).await?;
+        if let Some(exposure) = exposure {
+            current = self.check_dependent(current, edit, exposure).await?;
+        }
+
+        let mut diff = match current {
+            CurrentState::Stored(prior) => {
+                let diff = self.diff_against_state(prior, edit).await?;
+                self.confirm_replacement(diff, &stored, edit).await?
             }
-            // The engine would refuse the replacement and abandon the rest of the plan.
-            CurrentState::Gone if self.deployment.command.plan_forbids_replacement(&self.subject.urn) => {
-                self.mark_unverified(edit.outputs);
-                self.mark_deleted(edit.outputs);
-                self.warn_once(&format!(
-                    "{name:?} {NOT_IN_SAVED_PLAN}.\n\
-                     hint: run `pulumi up` on this machine to create it, or `pulumi up --refresh` on another"
-                ));
-                return Ok(DiffOutcome { response: empty_diff(), deletes_first: None });
+            CurrentState::Verified(found) => self.diff_against_state(found, edit).await?,
+            CurrentState::Refreshed(found) => {
+                self.warn_outdated_state(&stored, &found);
+                self.diff_against_state(found, edit).await?
             }
-            CurrentState::Gone => {
-                let absence = self.not_found_message(edit);
-                self.warn_once(&format!(
-                    "{name:?} {absence}, so it must be created again.\n\
-                     hint: if the `protect` option prevents that, run `pulumi up --refresh`"
-                ));
-                self.plan_creation(edit.inputs.clone()).await?;
-                return Ok(DiffOutcome::forced_replacement(Some(DeleteFirstReason::Gone)));
-            }
+            CurrentState::Gone => return self.diff_missing(stored, edit, exposure).await,
         };
-        let mut diff = self.diff_against_state(prior, edit).await?;
-        if diff.response.changes() == DiffChanges::DiffNone {
-            if is_verified && self.progress().checked {
-                self.mark_verified(edit);
-            }
-            // Only an update can remove a mark, or store the state under the resource's new type.
-            if status != ResourceStatus::Ready || self.needs_rewrite(edit.outputs, &stored.value) {
-                let (changes, has_detailed_diff) = (DiffChanges::DiffSome.into(), status != ResourceStatus::Ready);
-                diff.response = DiffResponse { changes, has_detailed_diff, ..DiffResponse::default() };
-            }
+
+        // The engine displays no difference for a property that is in neither the old nor the new inputs.
+        if diff.is_replacement() && !diff.unedited_causes.is_empty() {
+            self.info_once(&format!(
+                "the provider requires a replacement of {:?} because of {}, which the program did not change",
+                self.subject.name,
+                diff.unedited_causes.join(", ")
+            ));
+            self.flush_log().await;
+        }
+
+        // Only an update can remove a mark, or store the state under the resource's new type.
+        let is_marked = status != ResourceStatus::Ready;
+        if !diff.has_changes() && (is_marked || self.needs_rewrite(edit.outputs, &stored.value)) {
+            diff.response = state_only_update(is_marked);
         }
         Ok(diff)
+    }
+
+    async fn diff_tainted(&self, edit: &ResourceEdit<'_>) -> Result<DiffOutcome, RequestError> {
+        let name = &self.subject.name;
+        self.warn_once(&format!(
+            "{name:?} is tainted because its creation failed, so it must be replaced.\n\
+             hint: to keep the object, run `pulumi up` once with {UNTAINT_ENV_VAR}={name:?}"
+        ));
+
+        // The provider and policies must accept the new object before the old one is deleted.
+        let plan = self.plan_creation(edit.inputs.clone()).await?;
+        let (old, _) = inputs::root(edit.outputs, self.fields(), inputs::Origin::State);
+        Ok(DiffOutcome::forced_replacement(self.delete_first_reason(&old, &plan, edit.inputs)))
+    }
+
+    /// Reads the object and plans again, if `diff` is a replacement that deletes first or that no edit explains.
+    ///
+    /// Providers rely on Terraform's refresh to fill in the attributes that a new provider version adds.
+    async fn confirm_replacement(
+        &self,
+        diff: DiffOutcome,
+        stored: &PriorState,
+        edit: &ResourceEdit<'_>,
+    ) -> Result<DiffOutcome, RequestError> {
+        let needs_read = diff.is_replacement() && (diff.deletes_first.is_some() || !diff.unedited_causes.is_empty());
+        if !needs_read || self.follows_go_bridge() || self.is_state_only() {
+            return Ok(diff);
+        }
+
+        let found = self.read_state(stored).await.map_err(|failure| failure.with_hint(UNREADABLE_HINT))?;
+        let Some(found) = found else { return Ok(DiffOutcome { is_gone: true, ..diff }) };
+
+        let mut confirmed = self.diff_against_state(found, edit).await?;
+        if !confirmed.has_changes() && edit.has_changed_inputs() {
+            // The object already has the new values, but dependents would receive the stored ones.
+            confirmed.response = state_only_update(false);
+        }
+        Ok(confirmed)
+    }
+
+    /// Checks whether a dependent of a replaced resource still exists. Its drift is left alone.
+    async fn check_dependent(
+        &self,
+        current: CurrentState,
+        edit: &ResourceEdit<'_>,
+        exposure: &Exposure,
+    ) -> Result<CurrentState, RequestError> {
+        if self.is_state_only() || self.is_unconfigured() {
+            return Ok(current);
+        }
+
+        let name = &self.subject.name;
+        if exposure.is_through_provider {
+            self.info_once(&format!("{name:?} may be lost, because its provider's settings use a replaced resource"));
+        }
+
+        let stored = match current {
+            CurrentState::Stored(stored) => stored,
+            CurrentState::Gone => return Ok(current),
+            CurrentState::Refreshed(_) | CurrentState::Verified(_) => {
+                exposure.resolve();
+                return Ok(current);
+            }
+        };
+        let found = match self.read_or_warn(&stored).await? {
+            CurrentState::Verified(found) => found,
+            gone_or_unread => return Ok(gone_or_unread),
+        };
+        exposure.resolve();
+
+        let drifted =
+            self.outdated_inputs(&stored, &found).filter(|field| edit.old_inputs.contains_key(&*field.pulumi));
+        let drifted: Vec<_> = drifted.map(|field| format!("`{}`", field.pulumi)).collect();
+        if !drifted.is_empty() {
+            self.info_once(&format!(
+                "the object of {name:?} differs from its state in {}\n\
+                 hint: to review and correct the difference, run `pulumi up --refresh`",
+                drifted.join(", ")
+            ));
+        }
+        self.flush_log().await;
+        Ok(CurrentState::Stored(stored))
+    }
+
+    /// Creates a missing object again if the preview named its resource, and leaves it to the next update otherwise.
+    async fn diff_missing(
+        &self,
+        stored: PriorState,
+        edit: &ResourceEdit<'_>,
+        exposure: Option<&Exposure>,
+    ) -> Result<DiffOutcome, RequestError> {
+        let name = &self.subject.name;
+        if let Some(problem) = self.recreation_obstacle(edit, exposure)? {
+            self.cascades().record(&[self.keys().record(edit.outputs, edit.inputs)]);
+            self.warn_once(&format!(
+                "{name:?} {problem}.\n\
+                 hint: run `pulumi up` on this machine to create it, or `pulumi up --refresh` on another"
+            ));
+            return Ok(DiffOutcome::unchanged(None));
+        }
+
+        // The preview showed this replacement, in this order.
+        if exposure.is_some() && edit.has_changed_inputs() {
+            let diff = self.diff_against_state(stored, edit).await;
+            if let Some(diff) = diff.ok().filter(DiffOutcome::is_replacement) {
+                return Ok(DiffOutcome { is_gone: true, ..diff });
+            }
+        }
+
+        let absence = if self.deployment.provider_progress().has_changed_settings() {
+            "was not found after a change to its provider (an object that exists elsewhere is not deleted)"
+        } else {
+            "no longer exists"
+        };
+        // The parent's warning has already named a dependent.
+        let severity = if exposure.is_some() { LogSeverity::Info } else { LogSeverity::Warning };
+        let message = format!(
+            "{name:?} {absence}, so it must be created again.\n\
+             hint: if the `protect` option prevents that, run `pulumi up --refresh`"
+        );
+        self.log_once(severity, &message);
+        self.plan_creation(edit.inputs.clone()).await?;
+
+        // Deleting first makes the engine probe the dependents, which may be missing too.
+        let is_previewed = self.deployment.command.follows_plan() || exposure.is_none_or(|it| it.is_earlier);
+        let deletes_first = (!self.follows_go_bridge()).then_some(DeleteFirstReason::Gone { is_previewed });
+        Ok(DiffOutcome { is_gone: true, ..DiffOutcome::forced_replacement(deletes_first) })
+    }
+
+    /// The reason why this update must not create a missing object.
+    fn recreation_obstacle(
+        &self,
+        edit: &ResourceEdit<'_>,
+        exposure: Option<&Exposure>,
+    ) -> Result<Option<&'static str>, RequestError> {
+        let command = &self.deployment.command;
+        if command.follows_plan() {
+            // The engine would refuse the replacement and abandon the rest of the plan.
+            return Ok(command.plan_forbids_replacement(&self.subject.urn).then_some(NOT_IN_SAVED_PLAN));
+        }
+
+        let has_step = edit.has_changed_inputs() || self.stored_status(edit.outputs)? != ResourceStatus::Ready;
+        let is_unnamed = match exposure {
+            Some(exposure) => exposure.unpreviewed_parent.is_some(),
+            None => self.deployment.journal.state().has_deleted_first,
+        };
+        Ok((is_unnamed && !has_step).then_some("no longer exists, and the preview may not have shown that"))
+    }
+
+    fn unpreviewed_change_error(&self, parent: &str) -> RequestError {
+        self.provider_error(&[format!(
+            "its inputs changed after the lost resource {parent:?} was created again, and the preview may not have shown \
+             that change\n\
+             hint: run `pulumi up` again to preview and apply the remaining changes"
+        )])
+    }
+
+    /// Responds to a probe, in which `properties` depend on a resource that the engine deletes first.
+    async fn diff_probe(&self, edit: &ResourceEdit<'_>, properties: Vec<String>) -> Result<DiffResponse, RequestError> {
+        let risk = self.cascades().risk();
+        let is_previewed = risk != DependentRisk::Unpreviewed;
+        if is_previewed && self.follows_go_bridge() {
+            return self.probe_with(edit).await;
+        }
+
+        // The engine would delete a resource that the command leaves out, and create it again with its old inputs.
+        let is_skipped = self.deployment.command.may_skip_dependent(&self.subject.urn);
+        let predicted = self.cascades().predict(edit.old_inputs, &properties);
+        let may_change = predicted != *edit.old_inputs || self.stored_status(edit.outputs)? == ResourceStatus::Tainted;
+        if is_previewed && !is_skipped && may_change {
+            match self.probe_with(&ResourceEdit { inputs: &predicted, ..*edit }).await {
+                Ok(response) if !response.replaces.is_empty() => return Ok(response),
+                // The inputs and provider settings of a probe are the stored ones, which the program may have corrected.
+                Ok(_) | Err(RequestError::Provider(_)) => {}
+                Err(failure) => return Err(failure),
+            }
+        }
+
+        if risk != DependentRisk::None {
+            let keys = self.keys();
+            self.deployment.journal.append(Event::DependentKept(KeptDependent {
+                name: self.subject.name.clone(),
+                key: keys.stored(edit.outputs),
+                record: (!self.is_state_only()).then(|| keys.record(edit.outputs, edit.old_inputs)),
+                was_recorded: exposure::is_recorded(&self.deployment, keys, edit),
+                is_skipped,
+                properties,
+            }));
+        }
+        Ok(empty_diff())
+    }
+
+    /// Plans the inputs of a probe. If the result is a replacement, the engine deletes the resource before its parent.
+    async fn probe_with(&self, edit: &ResourceEdit<'_>) -> Result<DiffResponse, RequestError> {
+        let diff = self.diff_edit(edit, None).await?;
+        if diff.is_replacement() {
+            let outputs = self.replaced_outputs(edit.outputs, edit.inputs.clone()).await.ok();
+            self.cascades().replace_dependent(self.keys().stored(edit.outputs), !self.is_state_only(), outputs);
+        }
+        Ok(diff.response)
+    }
+
+    /// The reason to delete `old` before creating its replacement, if there is one. `plan` is for the new `inputs`.
+    fn delete_first_reason(&self, old: &Value, plan: &ResourcePlan, inputs: &PropertyMap) -> Option<DeleteFirstReason> {
+        let is_auto_named = self
+            .with_progress(|progress| progress.checked.then_some(progress.auto_named))
+            .unwrap_or_else(|| autoname::has_generated_name(&self.subject.name, self.fields(), inputs));
+        if is_auto_named || self.package.served.package.names.creates_first(&self.type_name) {
+            return None;
+        }
+
+        let rules = OrderRules {
+            order: self.replacement_order(),
+            is_bridged: self.is_bridged(),
+            is_state_only: self.is_state_only(),
+            identity: self.identity_schema(),
+        };
+        let id = self.id_attribute(old);
+        rules.delete_first_reason(plan, &ConflictDetector::new(self.fields(), old, id.as_deref(), plan))
     }
 
     /// The engine displays stored values as the old ones, even where a refresh has found others.
@@ -154,10 +404,12 @@ impl EngineRequest {
         };
         let config = self.config_with_prior(edit.inputs.clone(), &prior.value, &ignored)?;
         let plan = self.plan(prior, config).await?;
+
         let deletes_first = self.delete_first_reason(&plan.prior.value, &plan, edit.inputs);
         if plan.action == Action::NoOp && plan.config.is_wholly_known() {
-            return Ok(DiffOutcome { response: empty_diff(), deletes_first });
+            return Ok(DiffOutcome::unchanged(deletes_first));
         }
+
         if plan.action != Action::Replace {
             let blocks = unknowns::blocks_with_unknown_count(&self.schema()?.block, &plan.config);
             for field in blocks.filter_map(|nested| self.fields().by_terraform(&nested.name)) {
@@ -168,10 +420,12 @@ impl EngineRequest {
                 ));
             }
         }
+
         let detailed = self.detailed_diff(&plan, &ResourceEdit { ignored: &ignored, ..*edit });
         if detailed.is_empty() {
-            return Ok(DiffOutcome { response: empty_diff(), deletes_first });
+            return Ok(DiffOutcome::unchanged(deletes_first));
         }
+
         let response = DiffResponse {
             // Also set for an update, which `replaceOnChanges` can turn into a replacement.
             delete_before_replace: deletes_first.is_some(),
@@ -182,17 +436,70 @@ impl EngineRequest {
             has_detailed_diff: true,
             ..DiffResponse::default()
         };
-        Ok(DiffOutcome { response, deletes_first })
+        let unedited_causes = unedited_causes(&plan, edit, self.fields());
+        Ok(DiffOutcome { response, deletes_first, unedited_causes, is_gone: false })
     }
 }
 
-/// A response, with the reason for its order of replacement.
-pub(super) struct DiffOutcome {
-    pub(super) response: DiffResponse,
+/// The unknown inputs of a probe. A probe only turns whole properties into unknowns, which no Check has received.
+fn probed_properties(edit: &ResourceEdit<'_>, unknown_in_check: &[String]) -> Option<Vec<String>> {
+    let is_unknown = |value: &PropertyValue| matches!(value, PropertyValue::Unknown);
+    let unknown = edit.inputs.iter().filter(|(_, value)| is_unknown(value));
+    let properties: Vec<_> = unknown.map(|(name, _)| name.clone()).collect();
+
+    let is_probe = properties.iter().any(|name| !unknown_in_check.contains(name))
+        && edit.inputs.keys().eq(edit.old_inputs.keys())
+        && edit.inputs.values().zip(edit.old_inputs.values()).all(|(new, old)| is_unknown(new) || new == old);
+    is_probe.then_some(properties)
+}
+
+/// The quoted paths that force a replacement. Empty if the program changed any of them.
+fn unedited_causes(plan: &ResourcePlan, edit: &ResourceEdit<'_>, fields: &ObjectNames) -> Vec<String> {
+    if plan.requires_replace.is_empty() {
+        return Vec::new();
+    }
+
+    let (old, _) = inputs::root(edit.old_inputs, fields, inputs::Origin::Program);
+    let (new, _) = inputs::root(edit.inputs, fields, inputs::Origin::Program);
+    let is_edited = plan.requires_replace.iter().any(|path| match (path.find(&old), path.find(&new)) {
+        (Some(old), Some(new)) => !new.is_wholly_known() || !same_value(old, new),
+        (old, new) => old.is_some() != new.is_some(),
+    });
+    if is_edited {
+        return Vec::new();
+    }
+
+    // SDKv2 adds the ID to the causes of every replacement.
+    let is_only_cause = plan.requires_replace.len() == 1;
+    let causes = plan.requires_replace.iter().filter(|path| is_only_cause || path.first_attribute() != Some("id"));
+    let names: BTreeSet<_> = causes.map(|path| format!("`{}`", fields.to_pulumi(path))).collect();
+    names.into_iter().collect()
+}
+
+/// A response, with the facts that the later requests of a replacement need.
+#[derive(Default)]
+struct DiffOutcome {
+    response: DiffResponse,
     deletes_first: Option<DeleteFirstReason>,
+    /// See [`unedited_causes`].
+    unedited_causes: Vec<String>,
+    /// A read did not find the object.
+    is_gone: bool,
 }
 
 impl DiffOutcome {
+    fn unchanged(deletes_first: Option<DeleteFirstReason>) -> Self {
+        Self { response: empty_diff(), deletes_first, ..Self::default() }
+    }
+
+    fn has_changes(&self) -> bool {
+        self.response.changes() == DiffChanges::DiffSome
+    }
+
+    fn is_replacement(&self) -> bool {
+        !self.response.replaces.is_empty()
+    }
+
     /// A replacement that no property causes. Like the engine's own `--replace`, it names the ID.
     fn forced_replacement(deletes_first: Option<DeleteFirstReason>) -> Self {
         let response = DiffResponse {
@@ -201,10 +508,15 @@ impl DiffOutcome {
             delete_before_replace: deletes_first.is_some(),
             ..DiffResponse::default()
         };
-        Self { response, deletes_first }
+        Self { response, deletes_first, ..Self::default() }
     }
 }
 
 pub(super) fn empty_diff() -> DiffResponse {
     DiffResponse { changes: DiffChanges::DiffNone.into(), has_detailed_diff: true, ..DiffResponse::default() }
+}
+
+/// An update that only rewrites the state. Without a detailed diff, the engine displays the changed inputs.
+fn state_only_update(has_detailed_diff: bool) -> DiffResponse {
+    DiffResponse { changes: DiffChanges::DiffSome.into(), has_detailed_diff, ..DiffResponse::default() }
 }

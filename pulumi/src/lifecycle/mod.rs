@@ -25,10 +25,9 @@ mod provider_call;
 mod python_names;
 mod read;
 mod recovery;
-mod replacement;
+pub(crate) mod replacement;
 mod request;
 mod secret_copies;
-mod settings;
 mod stored_assets;
 mod stored_secrets;
 mod timeouts;
@@ -36,15 +35,13 @@ mod unconfigured;
 mod unknown_properties;
 mod unknowns;
 mod update;
-mod verification;
 
 pub(crate) use autoname::AutonamingOptions;
-pub(crate) use configure::diff_config;
+pub(crate) use configure::{diff_config, track_changed_settings};
 pub(crate) use diff::ResourceEdit;
 pub(crate) use invoke::InvokeOutcome;
 pub(crate) use request::{EngineRequest, OperationContext, Subject, Timeouts};
 pub(crate) use secret_copies::SecretInputs;
-pub(crate) use settings::mark_changed_settings;
 
 use denobridge_core::provider::ClientCapabilities;
 

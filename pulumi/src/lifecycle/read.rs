@@ -89,10 +89,7 @@ impl EngineRequest {
         let prior = self.prior_state(properties, old_inputs).await?;
         let found = match self.current_state(&prior, &ResourceEdit::unchanged(properties, old_inputs), true).await? {
             CurrentState::Stored(found) | CurrentState::Refreshed(found) | CurrentState::Verified(found) => found,
-            CurrentState::Gone => {
-                self.propagate_deletion(&ResourceEdit::unchanged(properties, old_inputs));
-                return Ok(None);
-            }
+            CurrentState::Gone => return Ok(None),
         };
         let (configured, _) = inputs::root(old_inputs, self.fields(), inputs::Origin::State);
         let found = PriorState { value: self.mark_secret_copies(found.value, &configured), ..found };

@@ -18,6 +18,7 @@ use super::changes::state_matches_input;
 use super::diff::ResourceEdit;
 use super::plan::ResourcePlan;
 use super::prior_state::PriorState;
+use crate::deployment::RefreshStatus;
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
 use crate::state::{self, AttemptedChanges, ResourceStatus};
@@ -32,7 +33,7 @@ pub(super) enum CurrentState {
     Stored(PriorState),
     /// The result of a refresh after a failure, or of one that was requested.
     Refreshed(PriorState),
-    /// The result of a routine check; see [`EngineRequest::refresh_if_stale`].
+    /// The result of a routine read; see [`EngineRequest::refresh_if_due`].
     Verified(PriorState),
     /// A refresh found that the object no longer exists.
     Gone,
@@ -70,10 +71,43 @@ impl EngineRequest {
                     self.find_object(&before, &self.attempted_changes(&before.value, &stored.value)).await?
                 }
                 None if force => self.read_state(stored).await?,
-                None => return self.refresh_if_stale(stored, edit).await,
+                None => return self.refresh_if_due(stored).await,
             },
         };
         Ok(found.map_or(CurrentState::Gone, CurrentState::Refreshed))
+    }
+
+    /// Reads the object if the package asks for that, or if this deployment changes the provider's settings. The preview
+    /// makes the same read.
+    async fn refresh_if_due(&self, stored: &PriorState) -> Result<CurrentState, RequestError> {
+        // The engine only refreshes resources that were written with the option, and only with the stored settings.
+        let progress = self.progress();
+        if self.package.options.refresh_before_update && progress.checked && progress.refresh != RefreshStatus::Done {
+            return Ok(self.read_state(stored).await?.map_or(CurrentState::Gone, CurrentState::Verified));
+        }
+
+        if self.is_state_only() || !self.deployment.provider_progress().has_changed_settings() {
+            return Ok(CurrentState::Stored(stored.clone()));
+        }
+        self.read_or_warn(stored).await
+    }
+
+    /// Reads the object, or falls back to the `stored` state.
+    ///
+    /// A read can fail while a dependency is missing. That must not block the update that creates the dependency.
+    pub(super) async fn read_or_warn(&self, stored: &PriorState) -> Result<CurrentState, RequestError> {
+        match self.read_state(stored).await {
+            Ok(found) => Ok(found.map_or(CurrentState::Gone, CurrentState::Verified)),
+            Err(RequestError::Provider(error)) => {
+                if self.progress().checked {
+                    let name = &self.subject.name;
+                    self.warn_once(&format!("could not check whether {name:?} still matches its state: {error}"));
+                    self.flush_log().await;
+                }
+                Ok(CurrentState::Stored(stored.clone()))
+            }
+            Err(failure) => Err(failure),
+        }
     }
 
     /// The configurable attributes whose stored value a refresh contradicts.

@@ -13,14 +13,20 @@ use denobridge_core::{Call, Diagnostics, DynamicValue, Severity};
 use denobridge_sdk_gen::{ComponentKind, ComponentNames, ObjectNames};
 use tokio_util::sync::CancellationToken;
 
+use super::replacement::cascade::CascadeTracker;
+use super::replacement::keys::ResourceKeys;
 use crate::conventions::Conventions;
 use crate::deployment::{Deployment, ResourceProgress};
 use crate::engine::EngineLog;
 use crate::errors::{RequestError, format_diagnostic, format_errors, format_violation, join_messages};
 use crate::name_translator::NameTranslator;
+use crate::options::ReplacementOrder;
 use crate::package::LoadedPackage;
 use crate::property_value::PropertyMap;
 use crate::proto::pulumirpc::LogSeverity;
+
+/// The type prefixes of providers whose resources have no remote object.
+const STATE_ONLY_PREFIXES: [&str; 4] = ["null_", "random_", "time_", "tls_"];
 
 /// The resource that a request targets.
 #[derive(Clone, Debug, Default)]
@@ -173,6 +179,8 @@ impl EngineRequest {
         let verb = method_verb(method);
         let type_name = component.as_ref().map(|names| Arc::clone(&names.type_name)).unwrap_or_default();
         let OperationContext { engine, deployment, cancellation, interrupt, limits } = context;
+        deployment.join(&engine, &subject.urn);
+
         let engine = engine.for_operation();
         let log = engine.about(&subject.urn);
         let deadline = limits.timeout.and_then(|timeout| Instant::now().checked_add(timeout));
@@ -228,6 +236,35 @@ impl EngineRequest {
     /// Whether the provider is a third-party Terraform provider.
     pub(super) fn is_bridged(&self) -> bool {
         self.conventions() == Conventions::GoBridge
+    }
+
+    /// Whether the resource exists only in the state, so that it cannot conflict with another or be lost.
+    pub(super) fn is_state_only(&self) -> bool {
+        self.is_bridged() && STATE_ONLY_PREFIXES.iter().any(|prefix| self.type_name.starts_with(prefix))
+    }
+
+    pub(super) fn replacement_order(&self) -> ReplacementOrder {
+        let default = if self.is_bridged() { ReplacementOrder::CreateFirst } else { ReplacementOrder::Terraform };
+        self.package.options.replacement_order.unwrap_or(default)
+    }
+
+    pub(super) fn follows_go_bridge(&self) -> bool {
+        self.replacement_order() == ReplacementOrder::GoBridge
+    }
+
+    pub(super) fn cascades(&self) -> CascadeTracker<'_> {
+        CascadeTracker { deployment: &self.deployment, log: &self.engine, urn: &self.subject.urn }
+    }
+
+    pub(super) fn keys(&self) -> ResourceKeys<'_> {
+        let provider = self.deployment.provider_progress();
+        ResourceKeys {
+            urn: &self.subject.urn,
+            type_name: &self.type_name,
+            fields: self.fields(),
+            provider: provider.instance,
+            settings: provider.settings,
+        }
     }
 
     /// The requests that the current deployment has made for this resource.

@@ -5,7 +5,9 @@ use denobridge_core::planning::Action;
 use super::EngineRequest;
 use super::diff::ResourceEdit;
 use super::plan::ResourcePlan;
+use super::prior_state::PriorState;
 use super::recovery::CurrentState;
+use super::replacement::guard::{self, ObjectOrigin};
 use crate::assets;
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
@@ -18,10 +20,11 @@ impl EngineRequest {
         }
         self.register_resource_secrets(edit.outputs, edit.old_inputs);
         self.register_secrets(&[edit.inputs]);
+
         let stored = self.prior_state(edit.outputs, edit.old_inputs).await?;
         // The engine only updates an unchanged resource if its last operation failed.
         let is_retry = self.is_bridged() && self.progress().has_changes == Some(false);
-        let (prior, refreshed) = match self.current_state(&stored, edit, is_retry).await? {
+        let (prior, mut refreshed) = match self.current_state(&stored, edit, is_retry).await? {
             CurrentState::Stored(prior) => (prior, false),
             CurrentState::Refreshed(prior) | CurrentState::Verified(prior) => (prior, true),
             CurrentState::Gone => {
@@ -30,10 +33,17 @@ impl EngineRequest {
                 );
             }
         };
-        let mut loaded = edit.inputs.clone();
-        assets::load(&mut loaded).await?;
-        let config = self.config_with_prior(loaded, &prior.value, edit.ignored)?;
-        let plan = self.plan(prior, config).await?;
+
+        let mut plan = self.plan_update(prior, edit).await?;
+        // Diff reports an update if a read shows that only the stored state calls for a replacement.
+        if plan.action == Action::Replace
+            && !refreshed
+            && let Some(found) = self.read_state(&stored).await?
+        {
+            plan = self.plan_update(found, edit).await?;
+            refreshed = true;
+        }
+
         if self.stored_status(edit.outputs)? == ResourceStatus::Tainted {
             // An error hook retries a failed create as an update. A plain error would drop the object from the state.
             let reason = self
@@ -51,6 +61,7 @@ impl EngineRequest {
         if self.is_preview() {
             return Ok(self.preview_outputs(&plan));
         }
+
         let finishes_create = !self.is_bridged() && stored.is_repairable();
         let only_state_changes = plan.action == Action::NoOp
             && ((refreshed && !finishes_create) || self.needs_rewrite(edit.outputs, &stored.value));
@@ -60,8 +71,19 @@ impl EngineRequest {
             // A script finishes a failed create in an update without changes.
             self.apply(plan, edit.inputs).await?.outputs
         };
-        self.finish_apply(&ResourceEdit { outputs: &outputs, ..*edit });
+
+        self.with_progress(|progress| progress.stored = None);
+        let updated = ResourceEdit { outputs: &outputs, old_inputs: edit.inputs, ..*edit };
+        guard::protect(self, &updated, ObjectOrigin::Existing);
         Ok(outputs)
+    }
+
+    async fn plan_update(&self, prior: PriorState, edit: &ResourceEdit<'_>) -> Result<ResourcePlan, RequestError> {
+        let mut inputs = edit.inputs.clone();
+        assets::load(&mut inputs).await?;
+
+        let config = self.config_with_prior(inputs, &prior.value, edit.ignored)?;
+        self.plan(prior, config).await
     }
 
     fn unplanned_replacement_error(&self, plan: &ResourcePlan) -> RequestError {

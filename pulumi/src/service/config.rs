@@ -9,7 +9,7 @@ use tokio_util::sync::CancellationToken;
 use super::InstanceState;
 use super::subjects::HasSubject as _;
 use crate::errors::RequestError;
-use crate::lifecycle::{diff_config, mark_changed_settings};
+use crate::lifecycle::{diff_config, track_changed_settings};
 use crate::property_value::wire;
 use crate::proto::pulumirpc::{
     CheckRequest, CheckResponse, ConfigureRequest, ConfigureResponse, DiffRequest, DiffResponse,
@@ -32,7 +32,9 @@ pub(super) async fn diff(
 ) -> Result<DiffResponse, RequestError> {
     let subject = request.subject();
     let response = diff_config(&wire::decode(request.old_inputs)?, &wire::decode(request.news)?);
-    mark_changed_settings(&shared.deployment, &shared.engine, &subject, &response.diffs);
+
+    shared.deployment.join(&shared.engine, &subject.urn);
+    track_changed_settings(&shared.cascades(&subject.urn), &response.diffs);
     Ok(response)
 }
 

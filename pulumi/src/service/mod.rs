@@ -31,6 +31,7 @@ use crate::engine::EngineLog;
 use crate::errors::{RequestError, format_seconds};
 use crate::instances::InstanceHandle;
 use crate::lease::LeaseManager;
+use crate::lifecycle::replacement::cascade::CascadeTracker;
 use crate::lifecycle::{OperationContext, Timeouts};
 use crate::package::{PackageSource, Parameter};
 use crate::proto::pulumirpc::parameterize_request::Parameters;
@@ -63,7 +64,7 @@ pub(crate) struct InstanceState {
 impl InstanceState {
     pub(crate) fn new(host: EngineEnvironment, options: Options, source: Arc<dyn PackageSource>) -> Self {
         let engine = EngineLog::new(options.engine_address.clone());
-        let packages = PackageRegistry::new(source, options.recorder.is_some());
+        let packages = PackageRegistry::new(source, options.recorder.is_some(), host.replacement_order.clone());
         let (leases, running) = (LeaseManager::default(), Mutex::default());
         let (tasks, is_configured) = (TaskTracker::new(), AtomicBool::new(false));
         Self {
@@ -114,7 +115,12 @@ impl InstanceState {
     fn cancel_calls(&self) {
         let running = std::mem::take(&mut *self.running.lock());
         running.cancel();
+        self.cascades("").announce_for_other_plugin();
         self.deployment.close();
+    }
+
+    fn cascades<'a>(&'a self, urn: &'a str) -> CascadeTracker<'a> {
+        CascadeTracker { deployment: &self.deployment, log: &self.engine, urn }
     }
 
     async fn close_leases(&self) {

@@ -38,6 +38,8 @@ pub(super) fn switch(system: &SystemEnv, more: &[Version]) -> Result<String, Swi
     }
     Ok(report
         + "\nThis applies to all of your Pulumi projects. For any other version, Pulumi downloads the Go bridge.\n\
+           By default, denobridge deletes a replaced object first if the new one has the same name or ID, and keeps more of\n\
+           its dependents. To take exactly the Go bridge's steps, set DENOBRIDGE_REPLACEMENT_ORDER=go-bridge.\n\
            To undo: denobridge switch pulumi --undo\n")
 }
 

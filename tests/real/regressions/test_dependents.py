@@ -1,4 +1,4 @@
-"""Dependents of a replaced resource are never deleted on a guess, and never forgotten if the server removes them."""
+"""Dependents of a replaced resource are never deleted on a guess, and only written if the preview names them."""
 
 import pytest
 
@@ -38,30 +38,76 @@ def test_lost_dependent_is_recreated_in_the_same_update(project, change):
     assert role_exists(pulumi)
 
 
-def test_lost_dependent_without_a_reference_is_recreated(project):
+def vault(pulumi, method, path, *body):
+    workspace = pulumi.workspace
+    return workspace.session.shared(Vault).call(method, workspace.expand(f"/v1/{path}"), *body)
+
+
+def test_lost_dependent_without_a_reference_needs_a_refresh(project):
     pulumi = project(*AUTH_TYPES)
     for local in (False, True):
-        pulumi.up(auth_stack(local, backend="@", options={"dependsOn": ["${auth}"]}), preview=False).check()
+        outcome = pulumi.up(auth_stack(local, backend="@", options={"dependsOn": ["${auth}"]}), preview=False).check()
+    assert outcome.applied == {"auth": "replace"}
 
+    pulumi.deploy(None, "--refresh", preview=False).check()
     assert role_exists(pulumi)
 
 
-def test_lost_secrets_are_found_by_their_paths(project):
+def test_indirect_dependent_waits_for_the_next_preview(project):
     pulumi = project("vault_mount", "vault_generic_secret")
-    secret = {"data_json": '{"a":"1"}'}
     stack = {
-        "constant": Resource("vault_generic_secret", secret | {"path": "@/constant"}, {"dependsOn": ["${mount}"]}),
-        "child": resource("vault_generic_secret", **secret, path="${mount.path}/child"),
-        "grandchild": resource("vault_generic_secret", **secret, path="${child.path}/grandchild"),
+        "child": resource("vault_generic_secret", data_json='{"a":"1"}', path="${mount.path}/child"),
+        "grandchild": resource("vault_generic_secret", data_json='{"a":"1"}', path="${child.path}/grandchild"),
     }
     for local in (False, True):
         stack["mount"] = resource("vault_mount", path="@", type="kv", local=local)
-        pulumi.up(stack, preview=False, flags=Flags(target=("mount",) if local else ())).check()
-    pulumi.deploy(None, "--refresh", "--target=**::child", preview=False).check()
-    pulumi.up(stack, preview=False).check()
+        outcome = pulumi.up(stack, preview=False).check()
+    assert outcome.applied == {"mount": "replace", "child": "replace"}
+    assert '"grandchild" no longer exists' in outcome.diagnostics
 
-    found = pulumi.workspace.session.shared(Vault).call("GET", pulumi.workspace.expand("/v1/@?list=true"))
-    assert found["data"]["keys"] == ["child", "child/", "constant"]
+    outcome = pulumi.up(stack).check()
+    assert outcome.planned == outcome.applied == {"grandchild": "replace"}
+    assert vault(pulumi, "GET", "@?list=true")["data"]["keys"] == ["child", "child/"]
+
+
+def test_new_output_of_a_lost_dependent_waits_for_the_next_preview(project):
+    pulumi = project(*AUTH_TYPES, "vault_policy")
+    policy = {"policy": resource("vault_policy", name="@", policy="# ${role.role_id}")}
+    pulumi.up(auth_stack(False) | policy, preview=False).check()
+
+    outcome = pulumi.up(auth_stack(True) | policy)
+    assert "policy" not in outcome.planned | outcome.applied
+    assert not outcome.ok
+    assert "run `pulumi up` again" in outcome.diagnostics
+
+    outcome = pulumi.up(auth_stack(True) | policy).check()
+    assert outcome.planned == outcome.applied == {"policy": "update"}
+
+
+def test_drift_is_left_alone(project):
+    pulumi = project("vault_mount", "vault_policy")
+    stack = {
+        "named": resource("vault_policy", name="@-named", policy="# ${mount.path}"),
+        "similar": Resource("vault_policy", {"name": "@-similar", "policy": "# @"}, {"dependsOn": ["${mount}"]}),
+    }
+    pulumi.up(stack | {"mount": resource("vault_mount", path="@", type="kv")}, preview=False).check()
+    for name in stack:
+        vault(pulumi, "PUT", f"sys/policies/acl/@-{name}", {"policy": "# locked"})
+
+    pulumi.up(stack | {"mount": resource("vault_mount", path="@", type="kv", local=True)}).check()
+
+    assert [vault(pulumi, "GET", f"sys/policies/acl/@-{name}")["data"]["policy"] for name in stack] == ["# locked"] * 2
+
+
+def test_preview_leaves_no_record(project):
+    pulumi = project(*AUTH_TYPES)
+    pulumi.up(auth_stack(False), preview=False).check()
+    program = pulumi.workspace.directory / "Pulumi.yaml"
+    program.write_text(program.read_text().replace('"local": false', '"local": true'))
+    assert pulumi.preview().check().planned == {"auth": "replace"}
+    vault(pulumi, "DELETE", "auth/@/role/ci")
+
+    assert pulumi.up(auth_stack(False), preview=False).check().applied == {}
 
 
 @pytest.mark.parametrize(

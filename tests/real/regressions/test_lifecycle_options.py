@@ -63,6 +63,41 @@ def test_package_order_does_not_override_a_dependent(project, plugin, sdk, delet
     assert outcome.diagnostics == ""
 
 
+@pytest.mark.parametrize(
+    ("plugin", "stored", "variable", "deletes_first"),
+    [
+        ("terraform-provider", None, "go-bridge", False),
+        ("denobridge", None, "go-bridge", False),
+        ("terraform-provider", "go-bridge", "terraform", False),
+        ("terraform-provider", "create-first", "go-bridge", True),
+    ],
+)
+def test_variable_selects_the_order_unless_one_is_stored(project, plugin, stored, variable, deletes_first):
+    pulumi = project("vault_mount")
+    add_package(pulumi, "vault", f"--replacement-order={stored or 'terraform'}", plugin=plugin)
+    if not stored:
+        remove_stored_order(pulumi, "vault")
+    pulumi.up({"mount": resource("vault_mount", path="@", type="kv")}, preview=False).check()
+    recording = pulumi.workspace.directory / "run.jsonl"
+    pulumi.workspace.env |= {"DENOBRIDGE_REPLACEMENT_ORDER": variable, "DENOBRIDGE_RECORD": str(recording)}
+
+    outcome = pulumi.up({"mount": resource("vault_mount", path="@", type="kv", local=True)}, preview=False)
+
+    assert outcome.deleted_first("mount") == deletes_first
+    assert ("path is already in use" in outcome.diagnostics) != deletes_first
+    assert "Diff" in pulumi.workspace.session.run([denobridge_binary(), "replay", recording])
+
+
+def test_invalid_order_variable_is_rejected(project):
+    pulumi = project("vault_policy")
+    pulumi.workspace.env["DENOBRIDGE_REPLACEMENT_ORDER"] = "go"
+
+    outcome = pulumi.up(POLICY, preview=False)
+
+    assert not outcome.ok
+    assert "invalid DENOBRIDGE_REPLACEMENT_ORDER" in outcome.diagnostics
+
+
 def rotate_token(pulumi, token):
     """Give the provider a new token, and make the server reject the previous one."""
     workspace = pulumi.workspace

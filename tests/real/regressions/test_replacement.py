@@ -1,7 +1,8 @@
 import pytest
 
-from harness.config import Resource, resource
+from harness.config import Flags, Resource, resource
 from harness.servers.kubernetes import CORE
+from harness.servers.vault import Vault
 
 
 def test_file_survives_replacement(project):
@@ -57,17 +58,16 @@ def test_memberships_survive_a_shifted_list(project):
         assert held.split() == groups
 
 
-@pytest.mark.parametrize("second_type", ["local_file", "local_sensitive_file"])
-def test_file_survives_a_rename_without_an_alias(project, second_type):
-    pulumi = project("local_file", second_type)
-    content = "new" if second_type == "local_file" else "old"
+@pytest.mark.parametrize("content", ["old", "new"])
+def test_file_survives_a_rename_without_an_alias(project, content):
+    pulumi = project("local_file")
     pulumi.up({"old": resource("local_file", filename="file.txt", content="old")}, preview=False).check()
-    pulumi.up({"new": resource(second_type, filename="file.txt", content=content)}, preview=False).check()
+    pulumi.up({"new": resource("local_file", filename="file.txt", content=content)}, preview=False).check()
 
     assert (pulumi.workspace.directory / "file.txt").read_text() == content
 
 
-def test_unchanged_grant_survives_the_removal_of_an_overlapping_one(project):
+def test_removal_of_an_overlapping_grant_only_warns(project):
     pulumi = project("postgresql_grant")
     sql = pulumi.workspace.sql
     sql("create role @; create schema @ create table one() create table two()")
@@ -75,9 +75,10 @@ def test_unchanged_grant_survives_the_removal_of_an_overlapping_one(project):
     keep = {"keep": resource("postgresql_grant", **grant, objects=["one"])}
     drop = Resource("postgresql_grant", grant | {"objects": ["one", "two"]}, {"dependsOn": ["${keep}"]})
     pulumi.up(keep | {"drop": drop}, preview=False).check()
-    pulumi.up(keep, preview=False).check()
+    outcome = pulumi.up(keep, preview=False).check()
 
-    assert sql("select table_name from information_schema.table_privileges where grantee = '@'") == "one"
+    assert 'the object of "keep" was modified' in outcome.diagnostics
+    assert sql("select table_name from information_schema.table_privileges where grantee = '@'") == ""
 
 
 def test_kept_grant_loses_the_privileges_of_the_removed_one(project):
@@ -137,3 +138,68 @@ def test_replacement_can_keep_a_nested_name(project, kubernetes):
         pulumi.up({"secret": resource("kubernetes_secret_v1", metadata=[{"name": "@"}], type=kind)}).check()
 
         assert kubernetes.call("GET", pulumi.workspace.expand(f"{CORE}/secrets/@"))["type"] == kind
+
+
+def test_revoked_membership_stays_revoked(project):
+    pulumi = project("postgresql_role", "postgresql_grant_role")
+    sql = pulumi.workspace.sql
+    sql("create role @admins")
+    member = {"member": resource("postgresql_grant_role", role="${role.name}", grant_role="@admins")}
+    for limit, members in ((1, member), (2, {})):
+        role = Resource("postgresql_role", {"name": "@", "connection_limit": limit}, {"ignoreChanges": ["roles"]})
+        pulumi.up({"role": role} | members, preview=False).check()
+        pulumi.refresh().check()
+
+    assert sql("select count(*) from pg_auth_members where member = '@'::regrole") == "0"
+
+
+def test_forced_replacement_of_the_same_key_fails(project, session):
+    pulumi = project("vault_transit_secret_backend_key")
+    vault = session.shared(Vault)
+    mount = pulumi.workspace.prefix
+    vault.call("POST", f"/v1/sys/mounts/{mount}", {"type": "transit"})
+
+    def up(*replace, **options):
+        attributes = {"backend": "@", "name": "key", "deletion_allowed": True}
+        key = Resource("vault_transit_secret_backend_key", attributes, options)
+        return pulumi.up({"key": key}, preview=False, flags=Flags(replace=replace))
+
+    def signature():
+        return vault.call("POST", f"/v1/{mount}/hmac/key", {"input": "aGk="})["data"]["hmac"]
+
+    up().check()
+    original = signature()
+
+    outcome = up("key")
+    assert not outcome.ok
+    assert "`deleteBeforeReplace: true`" in outcome.diagnostics
+    assert signature() == original
+
+    up("key", deleteBeforeReplace=True).check()
+    assert signature() != original
+
+
+@pytest.mark.parametrize("description", ["old", "new"])
+def test_attribute_that_an_upgrade_adds_replaces_nothing(project, description):
+    pulumi = project("vault_aws_secret_backend")
+    pulumi.up({"cloud": resource("vault_aws_secret_backend", path="@", description="old")}, preview=False).check()
+    pulumi.clear_attributes("vault_aws_secret_backend", ["external_entropy_access", "local", "max_retries"])
+
+    outcome = pulumi.up({"cloud": resource("vault_aws_secret_backend", path="@", description=description)}).check()
+
+    assert outcome.planned == outcome.applied == ({} if description == "old" else {"cloud": "update"})
+
+
+def test_unreachable_server_does_not_block_a_deletion(project, session):
+    pulumi = project("vault_policy")
+    workspace = pulumi.workspace
+    vault = session.shared(Vault)
+    token = workspace.expand("@-token")
+    vault.call("POST", "/v1/auth/token/create", {"id": token})
+    policy = {"name": "@", "policy": "# empty"}
+    other = {"other": resource("vault", token=token), "twin": Resource("vault_policy", policy, provider="other")}
+    pulumi.up(other | {"policy": Resource("vault_policy", policy)}, preview=False).check()
+
+    workspace.expired_credentials = (token,)
+
+    assert pulumi.up(other, preview=False).check().applied == {"policy": "delete"}

@@ -8,7 +8,11 @@ use denobridge_core::cty::{Path, Value, ValueKind};
 use denobridge_core::schema::IdentitySchema;
 use denobridge_sdk_gen::{Field, ObjectNames};
 
-use crate::deployment::forecast::find_word;
+use crate::deployment::forecast::{ReplacedOutputs, find_word};
+use crate::lifecycle::plan::ResourcePlan;
+
+/// A shorter ID, such as a serial number, can equal a constant by coincidence.
+const MIN_GENERATED_ID_LENGTH: usize = 12;
 
 /// Attributes that select where a name or ID is unique, and that often appear in neither.
 const SCOPE_ATTRIBUTES: [&str; 3] = ["namespace", "project", "region"];
@@ -48,7 +52,7 @@ enum AttributeChange {
 }
 
 /// An object and the plan of its replacement.
-pub(super) struct ConflictDetector<'a> {
+pub(crate) struct ConflictDetector<'a> {
     pub(super) fields: &'a ObjectNames,
     pub(super) id: Option<&'a str>,
     pub(super) old: &'a Value,
@@ -58,7 +62,34 @@ pub(super) struct ConflictDetector<'a> {
     pub(super) forced: &'a [Path],
 }
 
-impl ConflictDetector<'_> {
+impl<'a> ConflictDetector<'a> {
+    pub(crate) fn new(fields: &'a ObjectNames, old: &'a Value, id: Option<&'a str>, plan: &'a ResourcePlan) -> Self {
+        Self { fields, id, old, config: &plan.config, planned: &plan.planned, forced: &plan.requires_replace }
+    }
+
+    /// Separates the old outputs that the new object has too from those that certainly change.
+    pub(crate) fn replaced_outputs(&self) -> ReplacedOutputs {
+        let origin = self.id_origin();
+        let mut staying = leaf_strings(self.planned);
+        if origin == IdOrigin::StableInputs {
+            staying.extend(self.id.map(str::to_owned));
+        }
+
+        // A program can build an output such as an ARN from one that stays. Only an ID is assumed to be used as it is.
+        let is_proof = |output: &String| {
+            self.id == Some(output.as_str()) || !staying.iter().any(|part| find_word(output, part).is_some())
+        };
+        let changing = self.old.children().filter_map(scalar_to_string).filter(is_proof).collect();
+
+        let generated_id = self.id.map(str::to_owned).filter(|id| {
+            origin == IdOrigin::Generated
+                && id.len() >= MIN_GENERATED_ID_LENGTH
+                && id.contains(|character: char| character.is_ascii_digit())
+                && !staying.iter().any(|part| part.contains(id) || id.ends_with(&format!("/{part}")))
+        });
+        ReplacedOutputs { changing, staying, generated_id }
+    }
+
     pub(super) fn find_conflict(&self, identity: Option<&IdentitySchema>) -> Option<Conflict> {
         let origin = self.id_origin();
         let identity = identity.map_or(&[][..], |schema| &schema.attributes);
@@ -189,6 +220,10 @@ pub(super) fn scalar_to_string(value: &Value) -> Option<String> {
         ValueKind::Bool(value) => Some(value.to_string()),
         _ => None,
     }
+}
+
+fn leaf_strings(value: &Value) -> Vec<String> {
+    scalar_to_string(value).into_iter().chain(value.children().flat_map(leaf_strings)).collect()
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
-//! Keeps a deletion from undoing another resource's object.
+//! Keeps a deletion from undoing the object that replaces the deleted one.
 //!
-//! Each related object is read before the deletion and again after it. The deletion is skipped if one of them is the
-//! object to delete, and any damage is repaired.
+//! The guard writes only to the replacement, and to a resource with the same type and ID that this update created. The
+//! preview has a step for both. Damage to any other resource causes at most a warning.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,129 +16,81 @@ use tokio::sync::Mutex;
 use crate::assets;
 use crate::deployment::digest::Digest;
 use crate::deployment::live_objects::{
-    ApplyStatus, DeletionRelation, DeletionWatch, InputSummary, LiveObject, ObjectFingerprint, ObjectSnapshot,
-    PendingDeletion, RestoreFn,
+    DeletionOutcome, Fingerprint, FinishFn, LiveObject, ObjectSnapshot, Observation, PendingDeletion, RelatedResource,
 };
 use crate::errors::RequestError;
 use crate::lifecycle::plan::ResourcePlan;
 use crate::lifecycle::prior_state::PriorState;
 use crate::lifecycle::{EngineRequest, ResourceEdit};
-use crate::property_value::{PropertyMap, PropertyValue};
+use crate::property_value::PropertyMap;
 
 /// How long to wait before confirming that an object is missing. A server can briefly fail to find a new object.
 const CONFIRMATION_DELAY: Duration = Duration::from_secs(1);
 
-impl EngineRequest {
-    /// Protects the resource's object from later deletions.
-    pub(in crate::lifecycle) fn guard_object(&self, edit: &ResourceEdit<'_>, stage: ApplyStatus) {
-        let replaces = self.progress().replaces;
-        // With parallel diffs, a probe can condemn the object before the resource's own Diff ends.
-        if self.is_state_only() || (stage != ApplyStatus::Applied && replaces.is_some()) {
-            return;
-        }
-        let guarded = Arc::new(GuardedResource {
-            request: self.follow_up(PulumiMethod::Update),
-            outputs: edit.outputs.clone(),
-            old_inputs: if stage == ApplyStatus::Applied { edit.inputs } else { edit.old_inputs }.clone(),
-            inputs: edit.inputs.clone(),
-            ignored: edit.ignored.to_vec(),
-            stage,
-            baseline: Mutex::default(),
-        });
-        let observe = Box::new(move |relation| Arc::clone(&guarded).observe(relation).boxed());
-        let object = LiveObject { fingerprint: self.fingerprint(edit.outputs, edit.inputs), stage, replaces, observe };
-        self.deployment.objects.insert(&self.subject.urn, object);
-        self.publish_objects();
+const REFRESH_HINT: &str = "hint: run `pulumi up --refresh`";
+
+/// Where a guarded object comes from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ObjectOrigin {
+    /// An earlier update.
+    Existing,
+    /// This update. `is_forced` is true if an old object may remain that the provider saw no reason to replace.
+    Created { is_forced: bool },
+}
+
+/// Protects the object with the outputs and old inputs of `edit` from later deletions in this deployment.
+pub(crate) fn protect(request: &EngineRequest, edit: &ResourceEdit<'_>, origin: ObjectOrigin) {
+    if request.is_state_only() {
+        return;
     }
 
-    fn fingerprint(&self, outputs: &PropertyMap, inputs: &PropertyMap) -> ObjectFingerprint {
-        let leaves = inputs.values().flat_map(|value| match value.plain() {
-            PropertyValue::Array(items) => items.iter().collect(),
-            value => vec![value],
-        });
-        let strings = leaves.filter_map(|leaf| match leaf.plain() {
-            PropertyValue::String(string) if !string.is_empty() => Some(string.clone()),
-            _ => None,
-        });
-        // Many Terraform resources have an ID that is only a label or a hash.
-        let references = strings.chain(self.short_name(outputs, "id")).filter(|_| self.is_bridged());
-        ObjectFingerprint {
-            object: self.object_key(outputs),
-            references: references.map(|string| Digest::from_parts([string])).collect(),
-            inputs: InputSummary::new(&self.type_name, self.fields(), inputs),
-        }
+    // With parallel diffs, a probe can condemn the object before the resource's own Diff ends.
+    let replacement = request.cascades().replacement();
+    let is_created = origin != ObjectOrigin::Existing;
+    if replacement.is_some() && !is_created {
+        return;
     }
 
-    /// Identifies the instances of this provider in the deployment.
-    fn peer_group(&self) -> Option<String> {
-        Some(format!("{} {}", self.deployment_key()?, self.type_name.split('_').next().unwrap_or_default()))
-    }
+    let keys = request.keys();
+    let fingerprint = keys.fingerprint(edit.outputs, edit.old_inputs);
+    let replaces = replacement.and_then(|replacement| replacement.old).map(|old| old.state);
+    let guarded = Arc::new(GuardedResource {
+        request: request.follow_up(PulumiMethod::Update),
+        outputs: edit.outputs.clone(),
+        inputs: edit.old_inputs.clone(),
+        ignored: edit.ignored.to_vec(),
+        origin,
+        fingerprint,
+        replaces,
+        baseline: Mutex::default(),
+    });
+    let observe = Box::new(move |deletion| Arc::clone(&guarded).observe(deletion).boxed());
 
-    pub(super) fn publish_objects(&self) {
-        // This is only needed after a change of provider. A replacement reports an unusable temporary directory.
-        let _ = self.peer_group().map(|group| self.deployment.peers.publish(&group, &self.deployment.objects));
-    }
+    request.deployment.objects.insert(keys.urn, LiveObject { fingerprint, is_created, replaces, observe });
+    publish(request);
+}
 
-    /// Asks every instance of the provider to watch the objects that the deletion could affect.
-    pub(in crate::lifecycle) async fn watch_related(
-        &self,
-        edit: &ResourceEdit<'_>,
-    ) -> Result<Vec<DeletionWatch>, RequestError> {
-        let deletion = PendingDeletion {
-            urn: self.subject.urn.clone(),
-            outputs: Digest::from_properties(edit.outputs),
-            footprint: self.fingerprint(edit.outputs, edit.old_inputs),
-        };
-        let group = self.peer_group();
-        let watches = self.deployment.peers.watch_deletion(group.as_deref(), &self.deployment.objects, &deletion).await;
-        watches.map_err(|reason| self.provider_error(&[reason]))
+/// Lets the deletions of other provider instances find this instance's objects and running creations.
+pub(crate) fn publish(request: &EngineRequest) {
+    let deployment = &request.deployment;
+    let published = deployment.peers.publish(request.keys().type_prefix(), &deployment.journal, &deployment.objects);
+    if let Err(error) = published {
+        let message = format!(
+            "failed to open a loopback port, so deletions by other provider instances are not checked: {error}"
+        );
+        request.engine_log().warn_once("", message);
     }
+}
 
-    /// Deletes an object unless another resource refers to it, then restores the watched objects.
-    pub(in crate::lifecycle) async fn destroy_and_restore(
-        &self,
-        old: PriorState,
-        watches: Vec<DeletionWatch>,
-    ) -> Result<(), RequestError> {
-        let related: Vec<_> = watches.iter().flat_map(|watch| &watch.report.related).cloned().collect();
-        let mut snapshot = None;
-        if !related.is_empty() {
-            match self.read_state(&old).await {
-                Ok(None) => return Ok(()),
-                Ok(Some(found)) => {
-                    let found = self.snapshot(&found);
-                    if let Some(ObjectSnapshot { name, .. }) = related.iter().find(|other| other.is_same_object(&found))
-                    {
-                        self.info_once(&format!("kept the remote object, because {name:?} now manages it"));
-                        snapshot = Some(found);
-                    }
-                }
-                // An object that cannot be read can often still be deleted.
-                Err(_) => {}
-            }
-        }
-        // A deletion that fails may have done part of its work.
-        let mut result = if snapshot.is_some() { Ok(()) } else { self.destroy(old).await };
-        for watch in watches {
-            result =
-                result.and((watch.restore)(snapshot.clone()).await.map_err(|reason| self.provider_error(&[reason])));
-        }
-        result
-    }
+/// Describes the result of a read, for comparison with an object that another process has read.
+pub(crate) fn snapshot(request: &EngineRequest, found: &PriorState) -> Result<ObjectSnapshot, RequestError> {
+    let identity = found.identity.as_ref().filter(|identity| identity.children().any(|part| !part.is_null()));
+    let identity = identity.and_then(|value| json::to_json(&value.clone().without_marks_deep(), &value.ty()).ok());
 
-    fn snapshot(&self, found: &PriorState) -> ObjectSnapshot {
-        let digest = |value: &Value| {
-            let json = json::to_json(&value.clone().without_marks_deep(), &value.ty()).ok()?;
-            Some(Digest::from_parts([&*self.type_name, &json.to_string()]))
-        };
-        let identity = found.identity.as_ref().filter(|identity| identity.children().any(|part| !part.is_null()));
-        ObjectSnapshot {
-            name: self.subject.name.clone(),
-            settings: self.deployment.provider_progress().settings,
-            identity: identity.and_then(digest),
-            attributes: digest(&found.value),
-        }
-    }
+    Ok(ObjectSnapshot {
+        identity: identity.map(|json| Digest::from_parts([json.to_string()])),
+        attributes: request.keys().attributes(&request.encode_state(found)?.outputs),
+    })
 }
 
 /// A resource whose object must survive the deployment's deletions.
@@ -146,146 +98,192 @@ struct GuardedResource {
     request: EngineRequest,
     outputs: PropertyMap,
     /// The inputs that produced `outputs`.
-    old_inputs: PropertyMap,
     inputs: PropertyMap,
     ignored: Vec<PropertyPath>,
-    stage: ApplyStatus,
+    origin: ObjectOrigin,
+    fingerprint: Fingerprint,
+    replaces: Option<Digest>,
     /// The object before the first deletion. A later read may show damage that is about to be repaired.
     baseline: Mutex<Option<PriorState>>,
 }
 
 impl GuardedResource {
-    async fn observe(
-        self: Arc<Self>,
-        relation: DeletionRelation,
-    ) -> Result<Option<(ObjectSnapshot, RestoreFn)>, String> {
-        let (request, name) = (&self.request, &self.request.subject.name);
-        if relation.is_deferred {
-            self.defer_verification();
-            return Ok(None);
-        }
-        // An earlier update created the replacement and then failed, perhaps because the deletion damaged it.
-        let is_retry = relation.replaces && self.stage != ApplyStatus::Applied;
-        let mut baseline = self.baseline.lock().await;
-        let read = self.read().await.map(|(stored, found)| (stored, found.or_else(|| baseline.clone())));
-        let (stored, before) = match read {
-            Ok((stored, Some(before))) => (stored, before),
-            Ok((_, None)) if is_retry => return Err(self.unresolved_error("no longer exists, so nothing was deleted")),
-            Err(error) if relation.same_id => {
-                return Err(format!("{name:?} has the same ID and could not be read, so nothing was deleted: {error}"));
-            }
-            // The provider may lack the permission to read, or the server may not list a new object yet.
-            Ok((_, None)) | Err(_) => {
-                self.defer_verification();
-                return Ok(None);
+    async fn observe(self: Arc<Self>, deletion: PendingDeletion) -> Observation {
+        let request = &self.request;
+        let urn = request.subject.urn.clone();
+        let is_replacement = urn == deletion.urn || self.replaces == Some(deletion.key.state);
+        let has_same_id = self.fingerprint.id == deletion.fingerprint.id;
+        let may_be_same = has_same_id && self.fingerprint.settings == deletion.fingerprint.settings;
+        let may_write = is_replacement || (has_same_id && self.origin != ObjectOrigin::Existing);
+
+        let snapshot = if may_be_same && self.fingerprint.attributes == deletion.fingerprint.attributes {
+            ObjectSnapshot { identity: None, attributes: self.fingerprint.attributes }
+        } else {
+            match self.read_baseline(is_replacement).await {
+                Ok(snapshot) => snapshot,
+                Err(BaselineError::Damaged(problem)) => {
+                    return Err(self.damage_message(&format!("{problem}, so nothing was deleted")));
+                }
+                Err(BaselineError::Unreadable(error)) if may_be_same => {
+                    let name = &request.subject.name;
+                    return Err(format!(
+                        "{name:?} has the same ID and could not be read, so nothing was deleted: {error}"
+                    ));
+                }
+                Err(error) => {
+                    if may_write {
+                        self.warn_unchecked(&error);
+                    }
+                    return Ok(None);
+                }
             }
         };
-        if is_retry && baseline.is_none() && !matches!(self.repair_plan(&stored, &before).await, Ok(None)) {
-            return Err(self.unresolved_error("differs from its stored state, so nothing was deleted"));
-        }
-        let mut observation = request.snapshot(&before);
-        if !request.is_bridged() && !relation.replaces {
-            // A script's identity is its ID, which need not be unique among its resources.
-            observation.identity = None;
-        }
-        baseline.get_or_insert(before);
-        let (guarded, observed) = (Arc::clone(&self), observation.clone());
-        let restore: RestoreFn = Box::new(move |snapshot| match snapshot {
-            None => guarded.restore().boxed(),
-            Some(snapshot) if snapshot.is_same_object(&observed) => guarded.reconcile().boxed(),
-            Some(_) => std::future::ready(Ok(())).boxed(),
+
+        // A change of the `provider` option also replaces without a Diff, but does not ask for another object.
+        let is_forced = self.origin == ObjectOrigin::Created { is_forced: true }
+            && (request.deployment.command.replaces(&urn)
+                || (is_replacement && deletion.key.provider == request.keys().provider));
+        let related = RelatedResource { urn: urn.clone(), snapshot: may_be_same.then_some(snapshot), is_forced };
+
+        let finish: FinishFn = Box::new(move |outcome| match outcome {
+            DeletionOutcome::Attempted => self.check_after_deletion(may_write).boxed(),
+            DeletionOutcome::KeptFor(owner) if owner == urn && may_write => self.reconcile().boxed(),
+            DeletionOutcome::KeptFor(_) => std::future::ready(Ok(())).boxed(),
         });
-        Ok(Some((observation, restore)))
+        Ok(Some((related, finish)))
     }
 
-    /// Removes from a kept object whatever only the deleted resource declared, such as a privilege.
+    /// Reads the object before a deletion, unless an earlier deletion has done so.
+    async fn read_baseline(&self, is_replacement: bool) -> Result<ObjectSnapshot, BaselineError> {
+        let request = &self.request;
+        let mut baseline = self.baseline.lock().await;
+        let before = match &mut *baseline {
+            Some(before) => before,
+            empty => empty.insert(self.read_undamaged(is_replacement).await?),
+        };
+
+        let mut snapshot = snapshot(request, before)?;
+        if !request.is_bridged() && !is_replacement {
+            // A script's identity is its ID, which need not be unique among its resources.
+            snapshot.identity = None;
+        }
+        Ok(snapshot)
+    }
+
+    async fn read_undamaged(&self, is_replacement: bool) -> Result<PriorState, BaselineError> {
+        let stored = self.request.prior_state(&self.outputs, &self.inputs).await?;
+        let found = self.request.read_state(&stored).await?;
+        if !is_replacement || self.origin != ObjectOrigin::Existing {
+            return found.ok_or(BaselineError::NotFound);
+        }
+
+        // An earlier update created the replacement and then failed, perhaps because the deletion damaged it.
+        let found = found.ok_or(BaselineError::Damaged("no longer exists"))?;
+        match self.repair_plan(&stored, &found).await {
+            Ok(None) => Ok(found),
+            _ => Err(BaselineError::Damaged("differs from its stored state")),
+        }
+    }
+
+    /// Makes a kept object match the inputs. A creation that finds an existing object may leave parts of it unchanged.
     async fn reconcile(self: Arc<Self>) -> Result<(), String> {
         let _baseline = self.baseline.lock().await;
-        let converge = async {
-            let (stored, Some(found)) = self.read().await? else { return Ok(false) };
-            match self.plan_inputs(&stored, &found).await? {
-                None => Ok(true),
-                Some(plan) if plan.action == Action::Update && self.stage != ApplyStatus::Changing => {
-                    self.request.apply(plan, &self.inputs).await.map(|_| true)
-                }
-                Some(_) => Ok(false),
-            }
+        let plan = match self.read_undamaged(false).await {
+            Ok(found) => self.plan_inputs(&found).await.map_err(BaselineError::from),
+            Err(error) => Err(error),
         };
-        match converge.await {
-            Ok(true) => {}
-            Ok(false) => self.defer_verification(),
-            Err(error) => {
-                return Err(self.unresolved_error(&format!("could not be updated to match its inputs: {error}")));
+
+        match plan {
+            Ok(None) => {}
+            Ok(Some(_)) if self.origin == ObjectOrigin::Existing => {
+                self.request.warn_once(&self.damage_message("differs from its inputs"));
             }
+            Ok(Some(plan)) => {
+                self.apply_update(plan).await.map_err(|error| {
+                    format!(
+                        "creating {:?} returned the old object, which could not be updated to match the inputs: {error}\n\
+                         hint: set `deleteBeforeReplace: true` and run `pulumi up --refresh`. That may delete the object \
+                         and its data",
+                        self.request.subject.name
+                    )
+                })?;
+            }
+            Err(error) => self.warn_unchecked(&error),
         }
         Ok(())
     }
 
-    async fn read(&self) -> Result<(PriorState, Option<PriorState>), RequestError> {
-        let stored = self.request.prior_state(&self.outputs, &self.old_inputs).await?;
-        let found = self.request.read_state(&stored).await?;
-        Ok((stored, found))
-    }
-
-    async fn restore(self: Arc<Self>) -> Result<(), String> {
-        let name = &self.request.subject.name;
+    async fn check_after_deletion(self: Arc<Self>, may_write: bool) -> Result<(), String> {
         let baseline = self.baseline.lock().await;
-        let Some(before) = baseline.as_ref().filter(|_| self.stage != ApplyStatus::Changing) else { return Ok(()) };
+        let Some(before) = baseline.as_ref() else { return Ok(()) };
+
         let mut after = self.request.read_state(before).await;
         if matches!(after, Ok(None)) {
             tokio::time::sleep(CONFIRMATION_DELAY).await;
             after = self.request.read_state(before).await;
         }
-        let Ok(after) = after else {
-            self.defer_verification();
-            return Ok(());
-        };
-        let repaired = match &after {
-            Some(after) => self.restore_inputs(before, after).await,
-            None => self.recreate(before).await,
-        };
-        let (damage, repair) = if after.is_some() { ("modified", "updated") } else { ("removed", "created") };
-        match repaired {
-            Ok(false) => Ok(()),
-            Ok(true) => {
-                self.request.warn_once(&format!(
-                    "deleting an old object also {damage} the object of {name:?}, so denobridge {repair} it again"
-                ));
-                Ok(())
-            }
+
+        let repair = match after {
+            Ok(None) => None,
+            Ok(Some(after)) => match self.repair_plan(before, &after).await.transpose() {
+                None => return Ok(()),
+                plan => plan,
+            },
             Err(error) => {
-                Err(self.unresolved_error(&format!("was {damage} by the deletion, and was not restored: {error}")))
+                self.warn_unchecked(&error.into());
+                return Ok(());
             }
+        };
+        let damage = if repair.is_some() { "modified" } else { "removed" };
+        if !may_write {
+            self.request.warn_once(&self.damage_message(&format!("was {damage} while another resource was deleted")));
+            return Ok(());
         }
+
+        let repaired = match repair {
+            Some(Ok(plan)) => self.apply_update(plan).await.map(|()| "updated it again"),
+            Some(Err(error)) => Err(error),
+            None => self.recreate(before).await.map(
+                |()| "created it again\nhint: if other resources were inside the object, run `pulumi up --refresh`",
+            ),
+        };
+        let action = repaired.map_err(|error| {
+            self.damage_message(&format!("was {damage} by the deletion, and was not restored: {error}"))
+        })?;
+
+        let name = &self.request.subject.name;
+        self.request
+            .warn_once(&format!("deleting an old object also {damage} the object of {name:?}, so denobridge {action}"));
+        Ok(())
     }
 
-    /// Restores the object's inputs. Returns whether that was necessary.
-    async fn restore_inputs(&self, before: &PriorState, after: &PriorState) -> Result<bool, RequestError> {
-        match self.repair_plan(before, after).await? {
-            None => Ok(false),
-            Some(plan) if plan.action == Action::Update => self.request.apply(plan, &self.inputs).await.map(|_| true),
-            Some(_) => Err(RequestError::Provider("the provider requires a replacement".to_owned())),
+    async fn apply_update(&self, plan: ResourcePlan) -> Result<(), RequestError> {
+        if plan.action != Action::Update {
+            return Err(RequestError::Provider("the provider requires a replacement".to_owned()));
         }
+        self.request.apply(plan, &self.inputs).await.map(drop)
     }
 
     /// Creates the object again. Delete returns no state, so the stored state must lead to the new object.
-    async fn recreate(&self, before: &PriorState) -> Result<bool, RequestError> {
+    async fn recreate(&self, before: &PriorState) -> Result<(), RequestError> {
         let request = &self.request;
-        request.mark_deleted(&self.outputs);
-        let created = request.apply(request.plan_creation(self.inputs.clone()).await?, &self.inputs).await;
-        let outputs = match &created {
-            Ok(created) => &created.outputs,
-            Err(RequestError::Incomplete(partial)) => &partial.properties,
-            Err(_) => return created.map(|_| true),
+        let plan = request.plan_creation(self.inputs.clone()).await?;
+
+        let (outputs, problem) = match request.apply(plan, &self.inputs).await {
+            Ok(created) => {
+                let has_same_id = request.keys().id(&created.outputs) == self.fingerprint.id;
+                if has_same_id || matches!(request.read_state(before).await, Ok(Some(_))) {
+                    return Ok(());
+                }
+                (created.outputs, "it would get another ID".to_owned())
+            }
+            Err(RequestError::Incomplete(partial)) => (partial.properties, partial.reasons.join("\n")),
+            Err(error) => return Err(error),
         };
-        let has_same_id = request.object_key(outputs) == request.object_key(&self.outputs);
-        if created.is_ok() && (has_same_id || matches!(request.read_state(before).await, Ok(Some(_)))) {
-            return Ok(true);
-        }
-        request.destroy(request.prior_state(outputs, &self.inputs).await?).await?;
-        Err(RequestError::Provider(
-            created.map_or_else(|error| error.to_string(), |_| "it would get another ID".to_owned()),
-        ))
+
+        let untracked = request.prior_state(&outputs, &self.inputs).await?;
+        request.destroy(untracked).await?;
+        Err(RequestError::Provider(problem))
     }
 
     /// The plan that restores the object, if its inputs differ from `expected` and the provider considers that a change.
@@ -294,38 +292,48 @@ impl GuardedResource {
         expected: &PriorState,
         found: &PriorState,
     ) -> Result<Option<ResourcePlan>, RequestError> {
-        let request = &self.request;
-        let intact = request.fields().fields().filter(|field| field.is_input()).all(|field| {
-            let values = expected.value.attribute(&field.terraform).zip(found.value.attribute(&field.terraform));
-            values.is_none_or(|(expected, found)| same_value(expected, found))
-        });
-        if intact { Ok(None) } else { self.plan_inputs(expected, found).await }
+        if self.differ_in_inputs(&expected.value, &found.value) { self.plan_inputs(found).await } else { Ok(None) }
     }
 
-    /// Plans the resource's inputs for the `found` object. Returns `None` if nothing would change.
-    async fn plan_inputs(
-        &self,
-        expected: &PriorState,
-        found: &PriorState,
-    ) -> Result<Option<ResourcePlan>, RequestError> {
-        let request = &self.request;
+    /// Plans the inputs for the `found` object, whose ignored properties stay. Returns `None` if they already match.
+    async fn plan_inputs(&self, found: &PriorState) -> Result<Option<ResourcePlan>, RequestError> {
         let mut inputs = self.inputs.clone();
         assets::load(&mut inputs).await?;
-        let config = request.config_with_prior(inputs, &expected.value, &self.ignored)?;
-        Ok(Some(request.plan(found.clone(), config).await?).filter(|plan| plan.action != Action::NoOp))
+
+        let config = self.request.config_with_prior(inputs, &found.value, &self.ignored)?;
+        let plan = self.request.plan(found.clone(), config).await?;
+        Ok((plan.action == Action::Replace || self.differ_in_inputs(&found.value, &plan.planned)).then_some(plan))
     }
 
-    fn defer_verification(&self) {
-        self.request.mark_unverified(&self.outputs);
+    /// Compares the attributes that the program sets. Other resources may manage the rest, such as a role's members.
+    fn differ_in_inputs(&self, one: &Value, other: &Value) -> bool {
+        let configured = self.inputs.iter().filter(|(_, value)| !value.is_null());
+        configured
+            .filter_map(|(name, _)| self.request.fields().by_pulumi(name))
+            .filter_map(|field| one.attribute(&field.terraform).zip(other.attribute(&field.terraform)))
+            .any(|(one, other)| !same_value(one, other))
     }
 
-    /// The error for an object that only another update can restore.
-    fn unresolved_error(&self, problem: &str) -> String {
-        self.defer_verification();
-        format!(
-            "the object of {:?} {problem}\nhint: run `pulumi up` again on this machine to restore it, or \
-             `pulumi up --refresh` on another",
-            self.request.subject.name
-        )
+    fn warn_unchecked(&self, error: &BaselineError) {
+        let name = &self.request.subject.name;
+        self.request.warn_once(&format!(
+            "could not check whether deleting an old object affects {name:?}: {error}\n{REFRESH_HINT}"
+        ));
     }
+
+    fn damage_message(&self, problem: &str) -> String {
+        format!("the object of {:?} {problem}\n{REFRESH_HINT} to restore it", self.request.subject.name)
+    }
+}
+
+/// The reason why a guarded object cannot be compared.
+#[derive(Debug, thiserror::Error)]
+enum BaselineError {
+    #[error(transparent)]
+    Unreadable(#[from] RequestError),
+    /// The server may not list a new object yet.
+    #[error("the provider did not find the object")]
+    NotFound,
+    #[error("the object {0}")]
+    Damaged(&'static str),
 }

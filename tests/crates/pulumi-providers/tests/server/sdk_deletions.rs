@@ -1,4 +1,4 @@
-//! A deletion never undoes another resource's object.
+//! A deletion never undoes its replacement, and never writes to another resource.
 
 use std::time::Duration;
 
@@ -15,16 +15,107 @@ async fn start_instances(sdk: &SdkProvider, upgraded: bool) -> (PluginInstance, 
     (new, old)
 }
 
+fn provider_with_ids(id_for: fn(&str) -> String) -> SdkProvider {
+    let sdk = SdkProvider::default();
+    sdk.backend().id_for = Some(id_for);
+    sdk
+}
+
 #[tokio::test]
 async fn keeps_shared_object_across_urns_and_instances() {
     for (name, upgraded) in [("t", false), ("shifted", false), ("t", true), ("shifted", true)] {
-        let sdk = SdkProvider::default();
-        let old = sdk.deploy("t", json!({"name": "a", "hosts": ["one"]})).await;
+        let sdk = provider_with_ids(str::to_owned);
+        let old = sdk.deploy("t", json!({"name": "a", "zone": "west"})).await;
+        let new = StoredResource::new(name, json!({"name": "a", "zone": "east"}));
         let (mut creates, mut deletes) = start_instances(&sdk, upgraded).await;
-        creates.create(&StoredResource::new(name, json!({"name": "a", "hosts": ["one", "two"]})), 0.0).await.unwrap();
+
+        if new.urn == old.urn {
+            creates.register(&old, &new.inputs).await;
+        }
+        creates.create(&new, 0.0).await.unwrap();
         deletes.delete(&old).await.unwrap();
+
         assert_eq!((sdk.object_names(), sdk.backend().applies), (vec!["a".to_owned()], 2), "{name} {upgraded}");
     }
+}
+
+#[tokio::test]
+async fn forced_replacement_of_same_object_fails_once() {
+    for upgraded in [false, true] {
+        let sdk = provider_with_ids(str::to_owned);
+        let old = sdk.deploy("t", json!({"name": "a"})).await;
+        let (mut creates, mut deletes) = start_instances(&sdk, upgraded).await;
+
+        let new = creates.create(&old, 0.0).await.unwrap();
+        let error = deletes.delete(&old).await.unwrap_err();
+        assert!(error.message().contains("`deleteBeforeReplace: true`"), "{error}");
+
+        let mut retry = sdk.start_instance().await;
+        retry.register(&new, &new.inputs).await;
+        retry.delete(&old).await.unwrap();
+        assert_eq!(sdk.object_names(), ["a"]);
+    }
+}
+
+#[tokio::test]
+async fn reads_stay_linear_with_one_id() {
+    const COUNT: usize = 60;
+    // Half of the resources are removed, renamed, or renamed and edited.
+    for new_owner in [None, Some("old"), Some("new")] {
+        let sdk = provider_with_ids(|_| "constant".to_owned());
+        let resource = |prefix, index: usize, owner| {
+            StoredResource::new(&format!("{prefix}{index}"), json!({"name": index.to_string(), "owner": owner}))
+        };
+        let mut first = sdk.start_instance().await;
+        let mut stored = Vec::new();
+        for index in 0..COUNT {
+            stored.push(first.create(&resource("key", index, "old"), 0.0).await.unwrap());
+        }
+
+        let mut plugin = sdk.start_instance().await;
+        let (removed, unchanged) = stored.split_at(COUNT / 2);
+        for (index, old) in unchanged.iter().enumerate() {
+            plugin.register(old, &old.inputs).await;
+            if let Some(owner) = new_owner {
+                plugin.create(&resource("renamed", index, owner), 0.0).await.unwrap();
+            }
+        }
+        for old in removed {
+            plugin.delete(old).await.unwrap();
+        }
+
+        let reads = sdk.backend().reads;
+        assert!(reads <= COUNT, "{reads} reads for {new_owner:?}");
+        assert_eq!(sdk.object_names().len(), if new_owner.is_some() { COUNT } else { COUNT / 2 });
+    }
+}
+
+#[tokio::test]
+async fn restores_new_resource_with_same_id() {
+    let sdk = provider_with_ids(|_| "constant".to_owned());
+    let old = sdk.deploy("old", json!({"name": "a"})).await;
+    let mut plugin = sdk.start_instance().await;
+    plugin.create(&StoredResource::new("new", json!({"name": "b"})), 0.0).await.unwrap();
+
+    sdk.backend().side_effect = Some(|objects| objects.clear());
+    plugin.delete(&old).await.unwrap();
+
+    assert_eq!(sdk.object_names(), ["b"]);
+}
+
+#[tokio::test]
+async fn only_warns_about_unchanged_resource() {
+    let sdk = provider_with_ids(|_| "constant".to_owned());
+    let old = sdk.deploy("old", json!({"name": "a"})).await;
+    let other = sdk.deploy("other", json!({"name": "b"})).await;
+    let mut plugin = sdk.start_instance().await;
+    plugin.register(&other, &other.inputs).await;
+
+    sdk.backend().side_effect = Some(|objects| objects.clear());
+    plugin.delete(&old).await.unwrap();
+
+    assert!(sdk.object_names().is_empty());
+    plugin.0.wait_for_log("the object of \"other\" was removed").await;
 }
 
 #[tokio::test]
@@ -88,32 +179,17 @@ async fn recreates_removed_replacement() {
 }
 
 #[tokio::test]
-async fn skips_restore_with_pending_update() {
-    let sdk = SdkProvider::default();
-    let old = sdk.deploy("old", json!({"name": "a"})).await;
-    let other = sdk.deploy("other", json!({"name": "b"})).await;
-    let mut plugin = sdk.start_instance().await;
-    // Its new inputs make it similar to the deleted object, and its update renames it during the deletion.
-    plugin.register(&other, &old.inputs).await;
-    sdk.backend().side_effect = Some(|objects| objects.clear());
-    plugin.delete(&old).await.unwrap();
-    assert_eq!((sdk.object_names().len(), sdk.backend().applies), (0, 3));
-}
-
-#[tokio::test]
-async fn restores_or_defers_similar_objects() {
+async fn similar_objects_are_not_restored() {
     let sdk = SdkProvider::default();
     let inputs = |name: &str| json!({"name": name, "owner": "group", "hosts": ["user"]});
     let old = sdk.deploy("old", inputs("label")).await;
     let mut plugin = sdk.start_instance().await;
-    let mut created = Vec::new();
-    for name in ["a", "b", "c", "d", "e"] {
-        created.push(plugin.create(&StoredResource::new(name, inputs(name)), 0.0).await.unwrap());
-    }
-    sdk.backend().side_effect = Some(|objects| objects.retain(|name, _| !["a", "e"].contains(&name.as_str())));
+    plugin.create(&StoredResource::new("similar", inputs("similar")), 0.0).await.unwrap();
+
+    sdk.backend().side_effect = Some(|objects| objects.clear());
     plugin.delete(&old).await.unwrap();
-    assert_eq!(sdk.object_names(), ["a", "b", "c", "d"]);
-    assert_eq!(plugin.register(&created[4], &created[4].inputs).await.replaces, ["id"]);
+
+    assert_eq!((sdk.object_names().len(), sdk.backend().reads), (0, 0));
 }
 
 #[tokio::test]
@@ -141,7 +217,7 @@ async fn unreadable_replacement_allows_unrelated_deletion() {
 
 #[tokio::test]
 async fn waits_for_concurrent_create() {
-    let sdk = SdkProvider::default();
+    let sdk = provider_with_ids(str::to_owned);
     let old = sdk.deploy("second", json!({"name": "a"})).await;
     let gate = sdk.backend().gate.clone().try_lock_owned().unwrap();
     let (mut creates, mut deletes) = start_instances(&sdk, false).await;

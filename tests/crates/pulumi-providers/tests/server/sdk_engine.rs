@@ -77,6 +77,15 @@ impl PluginInstance {
     }
 
     pub(crate) async fn diff(&mut self, stored: &StoredResource, inputs: Json, ignored: &[&str]) -> DiffResponse {
+        self.try_diff(stored, inputs, ignored).await.unwrap()
+    }
+
+    pub(crate) async fn try_diff(
+        &mut self,
+        stored: &StoredResource,
+        inputs: Json,
+        ignored: &[&str],
+    ) -> Result<DiffResponse, Status> {
         let request = DiffRequest {
             urn: stored.urn.clone(),
             olds: Some(stored.outputs.clone()),
@@ -85,7 +94,7 @@ impl PluginInstance {
             ignore_changes: ignored.iter().map(ToString::to_string).collect(),
             ..Default::default()
         };
-        self.0.client.diff(request).await.unwrap().into_inner()
+        Ok(self.0.client.diff(request).await?.into_inner())
     }
 
     /// Check and Diff, followed by the second Check of a replacement.
@@ -112,6 +121,20 @@ impl PluginInstance {
             outputs: self.0.client.create(request).await?.into_inner().properties.unwrap(),
             ..new.clone()
         })
+    }
+
+    /// The Create request of a preview.
+    pub(crate) async fn preview_create(&mut self, new: &StoredResource) {
+        let properties = Some(json_to_struct(new.inputs.clone()));
+        let request = CreateRequest { urn: new.urn.clone(), properties, preview: true, ..Default::default() };
+        self.0.client.create(request).await.unwrap();
+    }
+
+    /// Ends the deployment, and returns the warnings of all its instances.
+    pub(crate) async fn finish(&mut self) -> Vec<String> {
+        self.0.client.cancel(()).await.unwrap();
+        let log = self.0.log.lock().unwrap();
+        log.iter().filter(|line| line.severity() == LogSeverity::Warning).map(|line| line.message.clone()).collect()
     }
 
     pub(crate) async fn update(&mut self, stored: &StoredResource, inputs: &Json) -> Result<StoredResource, Status> {

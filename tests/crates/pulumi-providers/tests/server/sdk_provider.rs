@@ -28,6 +28,8 @@ pub(crate) struct FakeBackend {
     pub gate: Arc<tokio::sync::Mutex<()>>,
     /// Whether the last apply had been cancelled when it finished.
     pub cancelled: bool,
+    /// Chooses the ID of a new object from its name. By default, the server generates one.
+    pub id_for: Option<fn(&str) -> String>,
     pub applies: usize,
     pub reads: usize,
     pub options: LifecycleOptions,
@@ -180,7 +182,8 @@ impl Provider for SdkProvider {
             server.side_effect.inspect(|side_effect| side_effect(&mut server.objects));
             return Ok(ApplyResourceChangeResponse::default());
         }
-        let state = with_default(unknowns_as_null(&planned), "id", Value::string(format!("id-{}", server.applies)));
+        let id = server.id_for.map_or(format!("id-{}", server.applies), |id_for| id_for(&get_string(&planned, "name")));
+        let state = with_default(unknowns_as_null(&planned), "id", Value::string(id));
         let failure = server.fail_after.take();
         let object = match failure.zip(existing) {
             Some((written, old)) => {

@@ -76,12 +76,12 @@ async fn deletes_only_confirmed_dependents_first() {
     ] {
         let dependent = sdk.deploy(name, json!({"name": name, "zone": zone})).await;
         assert_eq!(plugin.would_delete_dependent(&dependent).await, deleted, "{name}");
-        if !deleted {
-            let warning = plugin.0.wait_for_log(&format!("{name:?} may be lost")).await;
-            assert!(warning.message.contains("when \"parent\" is deleted"), "{warning:?}");
-            assert_eq!((warning.severity(), &warning.urn), (LogSeverity::Warning, &dependent.urn));
-        }
     }
+
+    plugin.preview_create(&parent).await;
+    let warning = plugin.0.wait_for_log(r#""lookalike", "named", "named-after-child" and "hashed" may be lost"#).await;
+    assert!(warning.message.contains("when \"parent\" is deleted"), "{warning:?}");
+    assert_eq!((warning.severity(), &warning.urn), (LogSeverity::Warning, &parent.urn));
 
     // The forecast does not apply to the next replacement.
     let later = sdk.deploy("later", json!({"name": "later", "zone": "west"})).await;
@@ -119,6 +119,7 @@ async fn explicit_order_causes_no_warning() {
     let mut plugin = sdk.start_instance().await;
     assert!(!plugin.register(&parent, &json!({"name": "b", "zone": "east"})).await.delete_before_replace);
     assert!(!plugin.would_delete_dependent(&child).await);
+    plugin.delete(&parent).await.unwrap();
     plugin.0.wait_for_log("\"child\" may be lost").await;
     assert!(plugin.0.log.lock().unwrap().iter().all(|line| line.severity() != LogSeverity::Warning));
 }
@@ -134,18 +135,95 @@ async fn recreates_deleted_dependent_under_alias() {
 }
 
 #[tokio::test]
-async fn finds_deleted_dependent_by_name() {
+async fn writes_only_to_named_missing_dependents() {
     let sdk = SdkProvider::default();
+    sdk.backend().id_for = Some(|_| "constant".to_owned());
     let parent = sdk.deploy("parent", json!({"name": "app", "zone": "west"})).await;
-    let child = sdk.deploy("child", json!({"name": "child", "owner": "app"})).await;
-    let lookalike = sdk.deploy("lookalike", json!({"name": "lookalike", "owner": "app", "zone": "north"})).await;
-    sdk.set("lookalike", "zone", Value::string("drifted"));
+    let deploy = async |name| sdk.deploy(name, json!({"name": name, "zone": "app", "owner": "me"})).await;
+    let lost = deploy("lost").await;
+    let drifted = deploy("drifted").await;
+    let unrelated = deploy("unrelated").await;
+    sdk.set("drifted", "owner", Value::string("operator"));
+    sdk.backend().objects.remove("unrelated");
+
     let mut plugin = sdk.start_instance().await;
+    let mut peer = sdk.start_peer_instance(&plugin).await;
     plugin.register(&parent, &json!({"name": "app", "zone": "east"})).await;
-    sdk.backend().side_effect = Some(|objects| drop(objects.remove("child")));
+    assert!(!plugin.would_delete_dependent(&lost).await);
+    assert!(!peer.would_delete_dependent(&drifted).await);
+    sdk.backend().side_effect = Some(|objects| drop(objects.remove("lost")));
     plugin.delete(&parent).await.unwrap();
-    assert_eq!(plugin.register(&child, &child.inputs).await.replaces, ["id"]);
-    assert_eq!(plugin.register(&lookalike, &lookalike.inputs).await.changes(), DiffChanges::DiffNone);
+
+    assert_eq!(plugin.register(&lost, &lost.inputs).await.replaces, ["id"]);
+    assert_eq!(peer.register(&drifted, &drifted.inputs).await.changes(), DiffChanges::DiffNone);
+    assert_eq!(plugin.register(&unrelated, &unrelated.inputs).await.changes(), DiffChanges::DiffNone);
+    let warnings = plugin.finish().await;
+    assert!(matches!(&warnings[..], [only] if only.starts_with(r#""lost" and "drifted" may be lost"#)), "{warnings:?}");
+}
+
+#[tokio::test]
+async fn read_cancels_replacement_of_outdated_state() {
+    // The first name is the program's, so its replacement would delete first. The second is auto-generated.
+    for name in [json!("t-0123abc"), json!(null)] {
+        let sdk = SdkProvider::default();
+        let mut stored = sdk.deploy("t", json!({"name": "t-0123abc"})).await;
+        stored.inputs["zone"] = "west".into();
+        sdk.set("t-0123abc", "zone", Value::string("west"));
+
+        let diff = sdk.start_instance().await.register(&stored, &json!({"name": name, "zone": "west"})).await;
+        assert_eq!(diff.changes(), DiffChanges::DiffNone, "{name}");
+    }
+}
+
+#[tokio::test]
+async fn update_follows_plan_from_read() {
+    let sdk = SdkProvider::default();
+    let stored = sdk.deploy("t", json!({"name": "a", "zone": "west"})).await;
+    sdk.set("a", "zone", Value::string("east"));
+    let inputs = json!({"name": "a", "zone": "east"});
+    let mut plugin = sdk.start_instance().await;
+
+    let diff = plugin.register(&stored, &inputs).await;
+    assert_eq!((diff.changes(), diff.replaces.len()), (DiffChanges::DiffSome, 0));
+
+    assert_eq!(plugin.update(&stored, &inputs).await.unwrap().output("zone"), "east");
+    assert_eq!(sdk.backend().applies, 1);
+}
+
+#[tokio::test]
+async fn unreadable_object_is_not_deleted_first() {
+    let sdk = SdkProvider::default();
+    let stored = sdk.deploy("t", json!({"name": "a", "zone": "west"})).await;
+    sdk.backend().unreadable = true;
+    let mut plugin = sdk.start_instance().await;
+
+    let error = plugin.try_diff(&stored, json!({"name": "a", "zone": "east"}), &[]).await.unwrap_err();
+    assert!(error.message().contains("pulumi up --replace"), "{error}");
+    assert_eq!(plugin.register(&stored, &json!({"name": "b", "zone": "east"})).await.replaces, ["zone"]);
+}
+
+#[tokio::test]
+async fn names_cause_that_program_did_not_change() {
+    let sdk = SdkProvider::default();
+    let mut stored = sdk.deploy("t", json!({"name": "a", "zone": "west"})).await;
+    stored.inputs = json!({"name": "a"});
+    let mut plugin = sdk.start_instance().await;
+
+    assert_eq!(plugin.register(&stored, &stored.inputs).await.replaces, ["zone"]);
+    plugin.0.wait_for_log("because of `zone`, which the program did not change").await;
+}
+
+#[tokio::test]
+async fn go_bridge_order_creates_first_and_replaces_dependents() {
+    let sdk = SdkProvider::default();
+    sdk.backend().options.replacement_order = Some(ReplacementOrder::GoBridge);
+    let parent = sdk.deploy("parent", json!({"name": "app", "zone": "west"})).await;
+    let child = sdk.deploy("child", json!({"name": "child", "zone": "app"})).await;
+    let mut plugin = sdk.start_instance().await;
+
+    assert!(!plugin.register(&parent, &json!({"name": "app", "zone": "east"})).await.delete_before_replace);
+    assert!(plugin.would_delete_dependent(&child).await);
+    assert_eq!(sdk.backend().reads, 0);
 }
 
 #[tokio::test]

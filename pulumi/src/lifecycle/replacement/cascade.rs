@@ -1,0 +1,184 @@
+//! Follows a replacement and its dependents from the engine's decision to the deletion.
+//!
+//! Before a delete-first replacement, the engine *probes* each dependent (`calculateDependentReplacements`): it calls Diff
+//! with every dependent property unknown, and deletes the dependents that report a replacement. Terraform only treats the
+//! attributes that change as unknown. The replaced resource therefore publishes a forecast, and a probe restores every
+//! value that is not certain to change. The server may still remove a kept dependent, so one message names them all.
+
+use crate::deployment::digest::{Digest, ResourceKey};
+use crate::deployment::forecast::{ReplacedOutputs, ReplacementForecast};
+use crate::deployment::shared_state::{Cascade, CascadeId, DependentRisk, Event, Parent, Replacement};
+use crate::deployment::{Deployment, resource_name};
+use crate::engine::EngineLog;
+use crate::property_value::PropertyMap;
+use crate::proto::pulumirpc::LogSeverity;
+
+/// Tracks the replacements of a deployment, on behalf of the resource with this URN.
+pub(crate) struct CascadeTracker<'a> {
+    pub(crate) deployment: &'a Deployment,
+    pub(crate) log: &'a EngineLog,
+    pub(crate) urn: &'a str,
+}
+
+impl CascadeTracker<'_> {
+    /// Starts the resource's replacement. The probes that follow belong to it.
+    pub(crate) fn begin(&self, parent: Parent, old: Option<ResourceKey>, is_gone: bool, outputs: ReplacedOutputs) {
+        let forecast = ReplacementForecast::new(outputs, None);
+        self.deployment.objects.remove(self.urn);
+        self.deployment.journal.append(Event::ReplacementBegan { parent, old, is_gone, forecast });
+
+        if let Some(error) = self.deployment.journal.error() {
+            let message = format!(
+                "failed to share replacements with other provider instances, so their resources are not checked: {error}\n\
+                 hint: set TMPDIR to a writable directory"
+            );
+            self.log.warn_once("", message);
+        }
+    }
+
+    /// The resource's replacement, if the engine has decided on one.
+    pub(crate) fn replacement(&self) -> Option<Replacement> {
+        self.deployment.journal.state().replacement(self.urn)
+    }
+
+    /// The risk to a dependent that is being probed.
+    pub(crate) fn risk(&self) -> DependentRisk {
+        let state = self.deployment.journal.state();
+        state.probing_cascade().map(|cascade| cascade.parent.risk).unwrap_or_default()
+    }
+
+    /// Makes the parts of the probed `properties` unknown that certainly change.
+    pub(crate) fn predict(&self, old_inputs: &PropertyMap, properties: &[String]) -> PropertyMap {
+        let mut inputs = old_inputs.clone();
+        if let Some(cascade) = self.deployment.journal.state().probing_cascade() {
+            for (_, input) in inputs.iter_mut().filter(|(name, _)| properties.contains(name)) {
+                *input = cascade.forecast.predict(input);
+            }
+        }
+        inputs
+    }
+
+    /// Adds a dependent that the engine will delete first. `outputs` is `None` if its new object could not be planned.
+    pub(crate) fn replace_dependent(&self, old: ResourceKey, is_remote: bool, outputs: Option<ReplacedOutputs>) {
+        let forecast = outputs.map(|outputs| {
+            let state = self.deployment.journal.state();
+            ReplacementForecast::new(outputs, state.probing_cascade().map(|cascade| &cascade.forecast))
+        });
+
+        self.deployment.objects.remove(self.urn);
+        self.deployment.journal.append(Event::DependentReplaced { urn: self.urn.to_owned(), old, is_remote, forecast });
+    }
+
+    /// Adds a provider instance whose settings use the replaced resource.
+    pub(crate) fn keep_provider(&self, instance: Digest) {
+        if self.risk() != DependentRisk::None {
+            self.deployment.journal.append(Event::ProviderKept { name: resource_name(self.urn).to_owned(), instance });
+        }
+    }
+
+    /// Ends the probes of the previous replacement. The engine has finished them when it sends the next Check.
+    pub(crate) fn end_probes(&self) {
+        self.announce_for_other_plugin();
+
+        let is_probing = self.deployment.journal.state().probing.is_some();
+        if is_probing {
+            self.deployment.journal.append(Event::ProbesEnded);
+        }
+    }
+
+    /// Names the kept dependents of a parent in another plugin, whose steps this plugin never receives.
+    pub(crate) fn announce_for_other_plugin(&self) {
+        let cascade = {
+            let state = self.deployment.journal.state();
+            state.probing.filter(|id| state.cascade(*id).parent.urn.is_none())
+        };
+        if let Some(cascade) = cascade {
+            self.announce(cascade);
+        }
+    }
+
+    /// Names the kept dependents of a replacement, once.
+    pub(crate) fn announce(&self, id: CascadeId) {
+        {
+            let state = self.deployment.journal.state();
+            let cascade = state.cascade(id);
+            if cascade.is_announced {
+                return;
+            }
+            if let Some((severity, message)) = announcement(cascade) {
+                self.log.line(severity, cascade.parent.urn.as_deref().unwrap_or_default(), message);
+            }
+        }
+        self.deployment.journal.append(Event::DependentsAnnounced(id));
+    }
+
+    /// Names and records the kept dependents before the old object is deleted. Returns whether there are any.
+    ///
+    /// A preview sends no Delete, so it leaves no record.
+    pub(crate) fn begin_deletion(&self, replacement: Replacement) -> bool {
+        self.announce(replacement.cascade);
+
+        let has_dependents = {
+            let state = self.deployment.journal.state();
+            let cascade = state.cascade(replacement.cascade);
+            if !cascade.has_started {
+                self.record(&cascade.kept.iter().filter_map(|dependent| dependent.record).collect::<Vec<_>>());
+            }
+            !cascade.kept.is_empty() || !cascade.providers.is_empty()
+        };
+
+        self.deployment.journal.append(Event::DeletionBegan(replacement.id));
+        has_dependents
+    }
+
+    /// Makes later updates on this machine check whether the resources exist.
+    pub(crate) fn record(&self, keys: &[ResourceKey]) {
+        let Some(records) = self.deployment.records(self.urn) else { return };
+        if let Err(error) = records.add(keys) {
+            let message = format!(
+                "failed to record the dependents that the next update must check: {error}\n\
+                 hint: make PULUMI_HOME writable, or run `pulumi up --refresh` after this update"
+            );
+            self.log.warn_once("", message);
+        }
+    }
+}
+
+/// The message that names the dependents that may be lost.
+fn announcement(cascade: &Cascade) -> Option<(LogSeverity, String)> {
+    let remote: Vec<_> = cascade.kept.iter().filter(|dependent| dependent.record.is_some()).collect();
+    let mut names: Vec<_> = remote.iter().map(|dependent| format!("{:?}", dependent.name)).collect();
+    names.extend(cascade.providers.iter().map(|name| format!("the resources of provider {name:?}")));
+
+    let subject = match names.split_last()? {
+        (last, []) => last.clone(),
+        (last, others) => format!("{} and {last}", others.join(", ")),
+    };
+    let is_singular = remote.len() == 1 && cascade.providers.is_empty();
+    let (their, them) = if is_singular { ("its", "it") } else { ("their", "them") };
+    let parent = match &cascade.parent.urn {
+        Some(urn) => format!("{:?}", resource_name(urn)),
+        None => format!("{their} dependency"),
+    };
+    let cause = match cascade.parent.risk {
+        DependentRisk::Pending => format!("if the server removes {them} when {parent} is deleted"),
+        DependentRisk::Past => format!("because {parent} no longer exists"),
+        DependentRisk::None | DependentRisk::Unpreviewed => return None,
+    };
+
+    let is_recorded = cascade.parent.urn.is_some() && cascade.providers.is_empty();
+    let has_skipped = remote.iter().any(|dependent| dependent.is_skipped);
+    let recovery = match (is_recorded, has_skipped) {
+        (true, false) => "This update, or else the next one on this machine, creates each missing one again.",
+        (true, true) => "If this command skips a missing one, the next `pulumi up` on this machine creates it again.",
+        (false, _) => "This update creates each missing one again, unless it skips that resource or fails first.",
+    };
+
+    let is_expected = cascade.parent.order_is_explicit || cascade.parent.risk == DependentRisk::Past;
+    let severity = if is_expected && !has_skipped { LogSeverity::Info } else { LogSeverity::Warning };
+    let message = format!(
+        "{subject} may be lost, with {their} data, {cause}. {recovery}\n\
+         hint: to find any other loss, run `pulumi up --refresh` afterwards"
+    );
+    Some((severity, message))
+}

@@ -1,0 +1,90 @@
+//! The hashes by which later requests and other processes recognise a resource or its object.
+
+use denobridge_sdk_gen::ObjectNames;
+
+use crate::deployment::digest::{Digest, ResourceKey};
+use crate::deployment::forecast::interpolated_text;
+use crate::deployment::live_objects::Fingerprint;
+use crate::property_value::{PropertyMap, PropertyValue};
+
+/// Computes the hashes of one resource.
+#[derive(Clone, Copy)]
+pub(crate) struct ResourceKeys<'a> {
+    pub(crate) urn: &'a str,
+    pub(crate) type_name: &'a str,
+    pub(crate) fields: &'a ObjectNames,
+    pub(crate) provider: Digest,
+    pub(crate) settings: Option<Digest>,
+}
+
+impl ResourceKeys<'_> {
+    /// The key within one deployment.
+    pub(crate) fn stored(&self, outputs: &PropertyMap) -> ResourceKey {
+        self.resource_key(self.with_type(Digest::from_properties(outputs)))
+    }
+
+    /// The key of an on-disk record, which omits secrets. It includes the inputs, whose secrets hide fewer other values.
+    pub(crate) fn record(&self, outputs: &PropertyMap, old_inputs: &PropertyMap) -> ResourceKey {
+        let parts = [outputs, old_inputs].map(|properties| self.attributes(&omit_secret_properties(properties)));
+        self.resource_key(Digest::from_parts(parts))
+    }
+
+    pub(crate) fn fingerprint(&self, outputs: &PropertyMap, inputs: &PropertyMap) -> Fingerprint {
+        Fingerprint {
+            settings: self.settings,
+            id: self.id(outputs),
+            attributes: self.attributes(outputs),
+            required_inputs: self.required_inputs(inputs),
+        }
+    }
+
+    /// The type and ID. An object without an ID is identified by its public outputs.
+    pub(crate) fn id(&self, outputs: &PropertyMap) -> Digest {
+        let id = self.fields.by_terraform("id").and_then(|field| outputs.get(&*field.pulumi));
+        match id.and_then(|id| interpolated_text(id.plain())) {
+            Some(id) => self.with_type(id),
+            None => self.attributes(&omit_secret_properties(outputs)),
+        }
+    }
+
+    /// The type and all properties except metadata.
+    pub(crate) fn attributes(&self, properties: &PropertyMap) -> Digest {
+        self.with_type(Digest::from_properties(properties.iter().filter(|(name, _)| !name.starts_with("__"))))
+    }
+
+    /// The type and the required inputs other than lists. Without any, all inputs other than lists count.
+    pub(crate) fn required_inputs(&self, inputs: &PropertyMap) -> Digest {
+        let (required, optional): (Vec<_>, Vec<_>) = inputs
+            .iter()
+            .filter(|(name, value)| !name.starts_with("__") && !matches!(value.plain(), PropertyValue::Array(_)))
+            .partition(|(name, _)| self.fields.by_pulumi(name).is_some_and(|field| field.required));
+
+        self.with_type(Digest::from_properties(if required.is_empty() { optional } else { required }))
+    }
+
+    /// The prefix that all resource types of the provider have.
+    pub(crate) fn type_prefix(&self) -> &str {
+        self.type_name.split('_').next().unwrap_or_default()
+    }
+
+    fn resource_key(&self, state: Digest) -> ResourceKey {
+        ResourceKey { state, urn: Digest::from_parts([self.urn]), provider: self.provider }
+    }
+
+    fn with_type(&self, part: impl AsRef<[u8]>) -> Digest {
+        Digest::from_parts([self.type_name.as_bytes(), part.as_ref()])
+    }
+}
+
+fn omit_secret_properties(properties: &PropertyMap) -> PropertyMap {
+    properties.iter().map(|(name, value)| (name.clone(), omit_secrets(value))).collect()
+}
+
+fn omit_secrets(value: &PropertyValue) -> PropertyValue {
+    match value {
+        PropertyValue::Array(items) => PropertyValue::Array(items.iter().map(omit_secrets).collect()),
+        PropertyValue::Object(entries) => PropertyValue::Object(omit_secret_properties(entries)),
+        value if value.contains_secret() => PropertyValue::Null,
+        value => value.clone(),
+    }
+}

@@ -5,14 +5,14 @@ import os
 import signal
 import sys
 import traceback
-from collections import Counter
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from textwrap import indent
 
+from differential import same_steps
 from differential.generate import generate
 from differential.rules import RULES
 from differential.scenarios import SCENARIOS
-from differential.sequence import Sequence
+from differential.sequence import Sequence, Suite
 from differential.verdict import Verdict, fill_caches, judge
 from harness.session import Session
 
@@ -25,6 +25,7 @@ def seed_range(text: str) -> range:
 def main() -> int:
     parser = argparse.ArgumentParser(prog="cargo xtask differential", description=__doc__)
     parser.add_argument("seeds", nargs="*", type=seed_range, default=[range(1, 201)], help="N or N-M (default: 1-200)")
+    parser.add_argument("--suite", type=Suite, choices=list(Suite), default=Suite.EDITS, help="default: edits")
     parser.add_argument("--scenario", choices=[s.name for s in SCENARIOS], help="skip the seeds of other scenarios")
     parser.add_argument("--jobs", type=int, default=min(2 * (os.cpu_count() or 1), 8), help="concurrent sequences")
     parser.add_argument("--list", action="store_true", help="print the sequences without running them")
@@ -32,7 +33,7 @@ def main() -> int:
     parser.add_argument("--fill-cache", action="store_true", help="run only the oracles, and cache their results")
     parser.add_argument("--verbose", action="store_true", help="also print the steps of passing sequences")
     options = parser.parse_args()
-    generated = (generate(seed) for seeds in options.seeds for seed in seeds)
+    generated = (generate(seed, options.suite) for seeds in options.seeds for seed in seeds)
     sequences = [sequence for sequence in generated if options.scenario in (None, sequence.scenario)]
     if not sequences:
         parser.error("no seed is selected")
@@ -42,7 +43,7 @@ def main() -> int:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     verdicts = _run(sequences, options)
     if not options.fill_cache:
-        _summarise(verdicts)
+        _summarise(verdicts, options.suite)
     return int(any(verdict.unexplained for verdict in verdicts))
 
 
@@ -73,22 +74,32 @@ def _print(verdict: Verdict, *, verbose: bool) -> None:
     print("FAILED" if verdict.unexplained else "ok", text, flush=True)
 
 
-def _summarise(verdicts: list[Verdict]) -> None:
-    results = [result for verdict in verdicts for result in verdict.results]
-    faults = sum(result.step.may_fail and not result.pulumi.outcome.ok for result in results)
-    print(
-        f"\n{len(verdicts)} sequences, {len(results)} steps compared, {faults} of them failed or interrupted on purpose"
-    )
-    episodes, references = sum(v.go_bridge_episodes for v in verdicts), sum(v.go_bridge_references for v in verdicts)
-    print(f"{episodes} episodes run under the Go bridge, {references} of them with a correct result to compare with")
-    explained = sum((verdict.explained for verdict in verdicts), Counter[str]())
-    for rule in RULES:
-        print(f"steps with a difference explained by {rule.__name__}: {explained[rule.__name__]}")
-    for label, seeds in (
-        ("cut short because Terraform failed", [v.sequence.seed for v in verdicts if v.cut_short is not None]),
-        ("with unexplained differences", [v.sequence.seed for v in verdicts if v.unexplained]),
-    ):
-        print(f"seeds {label}: {' '.join(map(str, sorted(seeds))) or 'none'}")
+def _summarise(verdicts: list[Verdict], suite: Suite) -> None:
+    records = [step["denobridge"] for verdict in verdicts for step in verdict.records]
+    failures = sum(not record.outcome.ok for record in records)
+    writes = sum(len(record.writes) for record in records)
+    print(f"\n{len(verdicts)} sequences, {len(records)} steps compared, {failures} of them failed or interrupted")
+    print(f"{writes} writes logged")
+
+    if suite is Suite.GO_BRIDGE:
+        equal = sum(not verdict.explained and not verdict.unexplained for verdict in verdicts)
+        print(f"{equal} sequences with exactly the Go bridge's steps")
+        for name in (rule.__name__ for rule in same_steps.RULES):
+            _print_seeds(f"with a difference explained by {name}", [v for v in verdicts if v.explained[name]])
+    else:
+        episodes = sum(verdict.go_bridge_episodes for verdict in verdicts)
+        references = sum(verdict.go_bridge_references for verdict in verdicts)
+        print(f"{episodes} episodes run under the Go bridge, {references} with a correct result to compare with")
+        for name in (rule.__name__ for rule in RULES):
+            print(f"steps with a difference explained by {name}: {sum(v.explained[name] for v in verdicts)}")
+        _print_seeds("cut short because Terraform failed", [v for v in verdicts if v.cut_short is not None])
+
+    _print_seeds("with unexplained differences", [verdict for verdict in verdicts if verdict.unexplained])
+
+
+def _print_seeds(label: str, verdicts: list[Verdict]) -> None:
+    seeds = sorted(verdict.sequence.seed for verdict in verdicts)
+    print(f"seeds {label}: {' '.join(map(str, seeds)) or 'none'}")
 
 
 if __name__ == "__main__":

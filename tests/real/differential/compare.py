@@ -4,11 +4,12 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from enum import Enum
 
-from differential import detailed_diff
+from differential import detailed_diff, writes
 from differential.execute import Record, Snapshot
 from differential.sequence import Step
 from harness.config import dependencies, provider_of
 from harness.faults import Interrupt
+from harness.outcome import Outcome
 
 
 class Kind(Enum):
@@ -21,11 +22,14 @@ class Kind(Enum):
     PREVIEW = "previewed action"
     DETAILED_DIFF = "previewed properties"
     UNANNOUNCED = "lost without a warning in the preview"
+    WRITE = "write that the preview does not show"
     UNSELECTED = "changed despite --target or --exclude"
     OPTION = "deleted first despite deleteBeforeReplace: false"
     GO_BRIDGE_STATUS = "failed unlike the Go bridge"
     DELETED_MORE = "deleted unlike the Go bridge"
     DELETED_EARLIER = "deleted earlier than by the Go bridge"
+    PREVIEWED_STEPS = "previewed other steps than the Go bridge"
+    STEPS = "took other steps than the Go bridge"
 
 
 @dataclass(frozen=True)
@@ -68,7 +72,13 @@ class StepResult:
 
     def warned_of_loss(self, name: str) -> bool:
         """Whether the preview warned that the server may remove the resource."""
-        return any(f'"{name}" may be lost' in message for message in self.pulumi.outcome.previewed_messages)
+        return name in writes.may_be_lost(self.pulumi.outcome)
+
+
+def rejected_same_object(step: Step, outcome: Outcome) -> bool:
+    """Whether denobridge failed only the deletion of a forced replacement, and suggested deleting first."""
+    deletions = [(name, "delete") for name in step.flags.replace]
+    return bool(deletions) and outcome.failed == deletions and "deleteBeforeReplace" in outcome.diagnostics
 
 
 def differences(result: StepResult) -> Iterator[Difference]:
@@ -78,6 +88,9 @@ def differences(result: StepResult) -> Iterator[Difference]:
     yield from _unannounced(result)
     yield from _unselected(result)
     yield from _overridden_order(result)
+    # Neither tool refreshes in a step with unnoticed drift, so neither has a reason to undo that drift.
+    if result.finished or (result.ok and result.step.unnoticed_drift):
+        yield from _updates(result)
     if result.finished:
         yield from content_differences(result.terraform.objects, result.pulumi.objects)
         yield from _identities(result)
@@ -175,6 +188,9 @@ def _actions(result: StepResult) -> Iterator[Difference]:
     pulumi = {name for attempt in result.attempts for name in attempt.pulumi.outcome.deleted}
     for name in sorted(terraform ^ pulumi):
         yield Difference(Kind.DESTROYED if name in pulumi else Kind.KEPT, name, "reported by the tool")
+
+
+def _updates(result: StepResult) -> Iterator[Difference]:
     for name, action in result.pulumi.outcome.applied.items():
         if action == "update" and name not in result.terraform.outcome.planned:
             yield Difference(Kind.UPDATED, name, "Terraform planned no change")

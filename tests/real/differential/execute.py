@@ -25,6 +25,10 @@ class Record:
     fault_triggered: bool = False
     # Terraform only: the resources that a deletion damaged, and that a second apply repaired.
     repaired: frozenset[str] = frozenset()
+    # The writes that reached the servers during the step.
+    writes: tuple[str, ...] = ()
+    # The objects after the step's drift, before the tool ran. `None` if the step has no drift.
+    drifted: Snapshot | None = None
 
     def failed_unexpectedly(self, step: Step) -> bool:
         return not (self.outcome.ok or self.fault_triggered or step.may_be_refused)
@@ -37,13 +41,20 @@ def execute(session: Session, sequence: Sequence, driver: type[Terraform | Pulum
         for resource_type in workspace.types:
             if resource_type in PROBES and (prepare := PROBES[resource_type].prepare):
                 prepare(workspace)
+
         for step in sequence.steps:
             _change_servers(workspace, step)
+            drifted = _snapshot(workspace, sequence) if step.drift else None
+            for resource_type, attributes in step.cleared.items():
+                tool.clear_attributes(resource_type, attributes)
             _configure(tool, step)
+
+            workspace.writes.clear()
             outcome = _run(tool, step)
-            record = Record(outcome, {}, workspace.gate.triggered)
+            record = Record(outcome, {}, workspace.gate.triggered, writes=tuple(workspace.writes), drifted=drifted)
             if isinstance(tool, Terraform) and sequence.has_side_effects:
                 record = _repair(tool, step, record)
+
             record = replace(record, objects=_snapshot(workspace, sequence))
             yield record
             if record.failed_unexpectedly(step) and not step.partial:
@@ -77,8 +88,8 @@ def _run(tool: Terraform | Pulumi, step: Step) -> Outcome:
     if step.config is None:
         return tool.destroy()
     if isinstance(tool, Terraform):
-        return tool.up(step.config, step.fault, flags=step.flags)
-    if step.drift and not (refresh := tool.refresh()).ok:
+        return tool.up(step.config, step.fault, flags=step.flags, refresh=not step.unnoticed_drift)
+    if step.refresh and not (refresh := tool.refresh()).ok:
         return refresh
     return tool.up(step.config, step.fault, preview=step.preview, flags=step.flags)
 

@@ -1,65 +1,97 @@
 """Turns a seed into a sequence."""
 
 import itertools
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from functools import cache
 from random import Random
 from typing import Any
 
 from differential.choices import Key, Name, Path
 from differential.probes import PROBES
-from differential.program import CREDENTIAL_SETTINGS, Program
-from differential.scenarios import SCENARIOS, Scenario
-from differential.sequence import TAKEN_NAME, Sequence, Step
-from differential.variants import DEPENDENT, chance, vary
-from harness.config import Config, Flags, Unknown, dependencies
+from differential.program import CREDENTIAL_SETTINGS, Program, ancestors
+from differential.scenarios import NEWER_ATTRIBUTES, SCENARIOS, Scenario, weight
+from differential.sequence import TAKEN_NAME, Sequence, Step, Suite
+from differential.variants import DEPENDENT, chance, vary, with_explicit_orders, with_order
+from harness.config import Flags, Unknown, provider_of
 from harness.faults import Fault, Interrupt, Reject
 
 # Steps before the final destroy. Recovery from the last one adds another.
 _LENGTH = 4
-# Consecutive seeds cycle through this list, so that each scenario gets its exact share.
-_ROTATION = [scenario for scenario in SCENARIOS for _ in range(scenario.weight)]
-Random(0).shuffle(_ROTATION)
+# Sequences that run entirely under both bridges are shorter, which covers more programs in the same time.
+_GO_BRIDGE_LENGTHS = (2, 2, 3)
+
+# Generates the steps of one episode, or none if the episode does not apply to the program.
+_Episode = Callable[[], Iterator[Step]]
 
 
-def generate(seed: int) -> Sequence:
+def generate(seed: int, suite: Suite = Suite.EDITS) -> Sequence:
     rng = Random(seed)
-    scenario = _ROTATION[seed % len(_ROTATION)]
+    rotation = _rotation(suite)
+    scenario = rotation[seed % len(rotation)]
+
+    has_credentials = suite is Suite.EDITS and bool(scenario.providers & CREDENTIAL_SETTINGS.keys())
     # Only the AWS provider uses its credentials as soon as it starts.
-    expiring = bool(scenario.providers & CREDENTIAL_SETTINGS.keys()) and chance(rng, 100 if scenario.settings else 30)
+    expiring = has_credentials and chance(rng, 100 if scenario.settings else 30)
     scenario = vary(rng, scenario, expiring_credentials=expiring)
-    steps = _Generator(rng, scenario, expiring_credentials=expiring).steps()
-    return Sequence(seed, scenario.name, steps, scenario.contained, bool(scenario.contained or scenario.resource_list))
+    if suite is Suite.GO_BRIDGE:
+        scenario = with_explicit_orders(rng, scenario)
+
+    steps = _Generator(rng, scenario, suite, expiring_credentials=expiring).steps()
+    has_side_effects = bool(scenario.contained or scenario.resource_list)
+    return Sequence(seed, scenario.name, steps, scenario.contained, has_side_effects, suite)
 
 
-def _ancestors(config: Config, name: str) -> set[str]:
-    """The resource and everything that Terraform's `-target` selects with it."""
-    return {name}.union(*(_ancestors(config, parent) for parent in dependencies(config[name])))
+@cache
+def _rotation(suite: Suite) -> list[Scenario]:
+    """Consecutive seeds cycle through this list, so that each scenario gets its exact share."""
+    rotation = [scenario for scenario in SCENARIOS for _ in range(weight(scenario, suite))]
+    Random(0).shuffle(rotation)
+    return rotation
 
 
 class _Generator:
-    def __init__(self, rng: Random, scenario: Scenario, *, expiring_credentials: bool) -> None:
+    def __init__(self, rng: Random, scenario: Scenario, suite: Suite, *, expiring_credentials: bool) -> None:
         self._rng = rng
         self._scenario = scenario
+        self._suite = suite
         self._program = Program(rng, scenario)
         self._expiring_credentials = expiring_credentials
         self._has_server = bool(scenario.providers - {"local", "random"})
         self._sources = (f"unknown{number}" for number in itertools.count(1))
 
     def steps(self) -> tuple[Step, ...]:
-        protects = bool(self._program.templates) and self._chance(20 if self._scenario.contained else 8)
-        steps = list(self._protection() if protects else self._create())
-        episodes = {
-            self._replacement: 18,
-            self._edits: 7,
-            self._drift: 3,
-            self._add_or_remove: 2,
-            self._failure: 8 * self._has_server,
-            self._conflict: 5,
-        }
-        while len(steps) < _LENGTH and steps[-1].config is not None:
+        may_protect = bool(self._program.templates) and self._suite is not Suite.MAINTENANCE
+        protects = may_protect and self._chance(20 if self._scenario.contained else 8)
+        steps = list(self._protection() if protects else self._create(may_fail=self._suite is Suite.EDITS))
+
+        episodes = self._episode_weights()
+        length = self._rng.choice(_GO_BRIDGE_LENGTHS) if self._suite is Suite.GO_BRIDGE else _LENGTH
+        while len(steps) < length and steps[-1].config is not None:
             [episode] = self._rng.choices(list(episodes), list(episodes.values()))
             steps += episode()
-        return (*steps,) if steps[-1].config is None else (*steps, self._destroy())
+
+        # The engine chooses the steps of a destroy without the bridge.
+        if steps[-1].config is not None and self._suite is not Suite.GO_BRIDGE:
+            steps.append(self._destroy())
+        return tuple(steps)
+
+    def _episode_weights(self) -> dict[_Episode, int]:
+        edits: dict[_Episode, int] = {self._replacement: 18, self._edits: 7, self._drift: 3, self._add_or_remove: 2}
+        upgrades = 8 if self._newer_attributes() else 2
+
+        match self._suite:
+            case Suite.EDITS:
+                return edits | {self._failure: 8 * self._has_server, self._conflict: 5}
+            case Suite.MAINTENANCE:
+                return {self._unnoticed_drift: 9, self._upgrade: upgrades, self._forced_replacement: 6}
+            case Suite.GO_BRIDGE:
+                # An injected failure would stop each bridge at a different operation.
+                return edits | {
+                    self._conflict: 2,
+                    self._unnoticed_drift: 3,
+                    self._upgrade: upgrades,
+                    self._forced_replacement: 4,
+                }
 
     def _step(self, *changes: str, **details: Any) -> Step:
         # A refresh runs with the stored credentials, so they must still be valid in a step with drift.
@@ -92,7 +124,7 @@ class _Generator:
         program.protected = name
         yield from self._create(may_fail=False)
         before = dict(program.values)
-        keys = [path for path in self._keys() if path[0] in _ancestors(config, name)] or self._keys()
+        keys = [path for path in self._keys() if path[0] in ancestors(config, name)] or self._keys()
         yield self._step(self._edit(self._rng.choice(keys)), protected=True)
         program.values, program.protected = before, None
         yield self._step("revert", f"unprotect {name}")
@@ -108,7 +140,7 @@ class _Generator:
         change = self._edit(path, unknown=False)
         config, edited = program.config(), str(path[0])
         resources = [name for name, item in config.items() if not item.is_provider]
-        affected = [name for name in resources if edited in _ancestors(config, name)]
+        affected = [name for name in resources if edited in ancestors(config, name)]
         leaves = [name for name in affected if name != edited and name in program.leaves()]
         variants = {
             "plain": 3,
@@ -135,7 +167,7 @@ class _Generator:
                 if partial:
                     yield self._step("finish")
             case ["target"]:
-                target = tuple(name for name in resources if name in _ancestors(config, edited))
+                target = tuple(name for name in resources if name in ancestors(config, edited))
                 yield self._step(change, flags=Flags(target=target), partial=True)
                 yield self._step("finish")
             case ["exclude"]:
@@ -151,7 +183,61 @@ class _Generator:
         types = [item.type for item in self._program.config().values() if item.type in PROBES]
         if drifts := [(name, kind) for name in types for kind in PROBES[name].drift]:
             changes = [self._edit(path) for path in self._paths(self._rng.randint(0, 1))]
-            yield self._step(*changes, drift=self._rng.choice(drifts))
+            yield self._step(*changes, drift=self._rng.choice(drifts), refresh=True)
+
+    def _unnoticed_drift(self) -> Iterator[Step]:
+        """Edit or replace one resource while another has drifted, and refresh only in the next step."""
+        keys = self._keys()
+        path = self._rng.choice(keys if keys and self._chance(75) else self._editable())
+        drifts = list(self._drifts_beside(str(path[0])))
+        if not drifts:
+            return
+
+        yield self._step(self._edit(path, unknown=False), drift=self._rng.choice(drifts), partial=True)
+        yield self._step("finish", refresh=True)
+
+    def _drifts_beside(self, edited: str) -> Iterator[tuple[str, str]]:
+        """The kinds of drift in other resources that cannot make the edit fail."""
+        config = self._program.config()
+        affected = [name for name in config if edited in ancestors(config, name)]
+        # The edit does not reach the dependents if the edited resource keeps its name.
+        if edited in config and self._has_fixed_name(edited):
+            affected = [edited]
+        needed = {config[ancestor].type for name in affected for ancestor in ancestors(config, name)}
+
+        for name, item in config.items():
+            if name != edited and item.type in PROBES:
+                kinds = PROBES[item.type].drift
+                yield from ((item.type, kind) for kind in kinds if kind != "deleted" or item.type not in needed)
+
+    def _has_fixed_name(self, name: str) -> bool:
+        attributes = self._program.templates[name].attributes
+        return isinstance(attributes.get("name") or attributes.get("path"), str)
+
+    def _upgrade(self) -> Iterator[Step]:
+        """Upgrade the providers without editing the program."""
+        self._program.upgrades += 1
+        yield self._step("upgrade the providers", cleared=self._newer_attributes() if self._chance(80) else {})
+
+    def _newer_attributes(self) -> dict[str, tuple[str, ...]]:
+        types = [item.type for item in self._program.config().values()]
+        return {name: NEWER_ATTRIBUTES[name] for name in types if name in NEWER_ATTRIBUTES}
+
+    def _forced_replacement(self) -> Iterator[Step]:
+        program = self._program
+        name = self._rng.choice([name for name, item in program.config().items() if not item.is_provider])
+
+        changes = []
+        if name in program.templates and self._chance(50):
+            program.templates = with_order(program.templates, name, delete_first=True)
+            changes.append(f"set deleteBeforeReplace on {name}")
+
+        # Without the option, the engine creates first, although the old object has the same name.
+        item = program.config()[name]
+        may_collide = provider_of(item.type) != "random" and not item.pulumi_options.get("deleteBeforeReplace")
+        yield self._step(*changes, flags=Flags(replace=(name,)), partial=may_collide)
+        if may_collide:
+            yield self._step("finish")
 
     def _add_or_remove(self) -> Iterator[Step]:
         if leaves := self._program.leaves():

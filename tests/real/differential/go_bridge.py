@@ -9,7 +9,7 @@ from dataclasses import replace
 from differential.cache import oracle_records
 from differential.compare import Difference, Kind, content_differences, destroyed
 from differential.execute import Record, Snapshot
-from differential.sequence import TAKEN_NAME, Sequence, Step
+from differential.sequence import TAKEN_NAME, Sequence, Step, Suite
 from harness.config import provider_of
 from harness.pulumi import GoBridge
 from harness.sandbox import SetupError
@@ -27,6 +27,9 @@ def is_needed(sequence: Sequence, episode: range, records: list[Record]) -> bool
     # An injected fault stops each bridge at a different operation.
     if any(record.fault_triggered for _, record in pairs):
         return False
+    # The suite `edits` already compares the order of replacements.
+    if sequence.suite is Suite.MAINTENANCE:
+        return False
     return any("replace" in (*r.outcome.planned.values(), *r.outcome.applied.values()) for _, r in pairs)
 
 
@@ -36,7 +39,11 @@ def run(session: Session, sequence: Sequence, episode: range, *, reuse: bool) ->
     steps = [Step(("create",), before.config, before.environment), *(sequence.steps[index] for index in episode)]
     # Only a preview that can refuse the update affects the servers.
     isolated = replace(sequence, steps=tuple(replace(step, preview=step.protected) for step in steps))
-    records = oracle_records(session, isolated, GoBridge, reuse=reuse)
+    return run_sequence(session, isolated, reuse=reuse)
+
+
+def run_sequence(session: Session, sequence: Sequence, *, reuse: bool) -> list[Record]:
+    records = oracle_records(session, sequence, GoBridge, reuse=reuse)
     if not records[0].outcome.ok:
         raise SetupError(f"the Go bridge cannot create the stack:\n{records[0].outcome.diagnostics}")
     return records

@@ -19,6 +19,11 @@ _ELEMENTS = "list"
 _SETTINGS = "providers"
 
 
+def ancestors(config: Config, name: str) -> set[str]:
+    """The resource and everything that Terraform's `-target` selects with it."""
+    return {name}.union(*(ancestors(config, parent) for parent in dependencies(config[name])))
+
+
 class Program:
     def __init__(self, rng: Random, scenario: Scenario) -> None:
         self._scenario = scenario

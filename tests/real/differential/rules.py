@@ -3,8 +3,9 @@
 Each rule is listed in docs/contributing/differential-testing.md.
 """
 
-from differential.compare import Difference, Kind, StepResult
+from differential.compare import Difference, Kind, StepResult, rejected_same_object
 from differential.execute import Record
+from differential.program import ancestors
 from harness.config import REFERENCE, dependencies, provider_of
 from harness.engine_events import UNKNOWN
 from harness.outcome import Outcome
@@ -103,7 +104,7 @@ def progress_before_failure(difference: Difference, result: StepResult) -> bool:
         return set(record.outcome.completed), objects
 
     failure = result.failure
-    if failure is None or progress(failure.terraform) == progress(failure.pulumi):
+    if failure is None or failure.step.flags.replace or progress(failure.terraform) == progress(failure.pulumi):
         return False
     planned = failure.terraform.outcome.planned.get(difference.resource)
     if difference.kind in (Kind.DESTROYED, Kind.KEPT):
@@ -141,6 +142,22 @@ def lost_dependent_recreated(difference: Difference, result: StepResult) -> bool
     return difference == Difference(Kind.DESTROYED, name, "reported by the tool") and lost_under_terraform
 
 
+def missing_dependent_recreated(difference: Difference, result: StepResult) -> bool:
+    """Drift had already removed a dependent that the preview named. Pulumi reports the repair as a replacement."""
+    name = difference.resource
+    attempt = result.attempts[0]
+    if not attempt.step.unnoticed_drift or not attempt.warned_of_loss(name):
+        return False
+    if attempt.pulumi.outcome.applied.get(name) != "replace":
+        return False
+
+    # The check of the writes reports the replacement if the object still existed.
+    if result is attempt:
+        return difference.kind is Kind.PREVIEW
+    was_missing = result.terraform.outcome.applied.get(name) == "create"
+    return was_missing and difference == Difference(Kind.DESTROYED, name, "reported by the tool")
+
+
 def recreation_refused(difference: Difference, result: StepResult) -> bool:
     """The engine refuses to recreate a lost dependent that is protected."""
     outcome = result.pulumi.outcome
@@ -170,6 +187,24 @@ def create_first_conflict(difference: Difference, result: StepResult) -> bool:
     return all(conflicts(*failure) for failure in outcome.failed)
 
 
+def forced_replacement_collides(difference: Difference, result: StepResult) -> bool:
+    """`--replace` creates first. If that yields the old object or conflicts with it, the update fails and keeps it."""
+    attempt = result.attempts[0]
+    if not attempt.step.flags.replace or not attempt.step.partial:
+        return False
+
+    [name] = attempt.step.flags.replace
+    outcome = attempt.pulumi.outcome
+    go_bridge_failures = attempt.go_bridge.outcome.failed if attempt.go_bridge else []
+    conflicts = outcome.failed == go_bridge_failures == [(name, "create")]
+    if not conflicts and not rejected_same_object(attempt.step, outcome):
+        return False
+
+    if result is attempt:
+        return difference.kind is Kind.STATUS
+    return difference.kind is Kind.KEPT and name in ancestors(result.step.config or {}, difference.resource)
+
+
 def unknown_provider_setting(difference: Difference, result: StepResult) -> bool:
     """If a provider has an unknown setting, the engine previews an update with unknown outputs without calling it."""
     name, outcome, config = difference.resource, result.pulumi.outcome, result.step.config or {}
@@ -182,6 +217,19 @@ def unknown_provider_setting(difference: Difference, result: StepResult) -> bool
         return False
     inherited = _unknown_inflated_preview(name, outcome) and any(map(not_previewed, dependencies(config[name])))
     return not_previewed(name) or inherited
+
+
+def read_after_setting_change(difference: Difference, result: StepResult) -> bool:
+    """denobridge reads the resources of a provider whose setting changes, so a previewed update undoes their drift."""
+    config = result.step.config or {}
+    item = config.get(difference.resource)
+    if difference.kind is not Kind.UPDATED or not (item and item.provider and result.step.drift):
+        return False
+
+    outcome = result.pulumi.outcome
+    setting_changed = any(parent in outcome.applied for parent in dependencies(config[item.provider]))
+    drifted_type, _ = result.step.drift
+    return setting_changed and item.type == drifted_type and outcome.planned.get(difference.resource) == "update"
 
 
 def update_after_partial_rename(difference: Difference, result: StepResult) -> bool:
@@ -213,9 +261,12 @@ RULES = (
     update_after_failure,
     dependent_kept_without_proof,
     lost_dependent_recreated,
+    missing_dependent_recreated,
     recreation_refused,
     create_first_conflict,
+    forced_replacement_collides,
     unknown_provider_setting,
+    read_after_setting_change,
     update_after_partial_rename,
     default_tags_removed,
 )

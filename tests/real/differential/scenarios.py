@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from differential.choices import Items, Key, KeyItems, Maybe, Name, OneOf
+from differential.sequence import Suite
 from harness.config import Config, Resource, provider_of, resource
 
 # Stands for one element in the attributes of `ResourceList.template`.
@@ -25,8 +26,6 @@ class ResourceList:
 @dataclass(frozen=True)
 class Scenario:
     name: str
-    # The number of seeds out of 200. Providers that are cheap to start have more weight.
-    weight: int
     # The value that a dependent in another provider uses.
     export: str | None
     # If a type occurs twice, see `Sequence.owner` for how server objects are attributed to resources.
@@ -178,6 +177,46 @@ _VAULT_AUTH = {
     ),
 }
 
+# The policy and the group mention the mount and are updated after it, but the server does not remove them with it.
+_VAULT_BYSTANDERS = {
+    "mount": resource("vault_mount", path="@-store", type="kv", local=Key(None, True)),
+    "policy": Resource(
+        "vault_policy",
+        {
+            "name": "@-reader",
+            "policy": OneOf(
+                'path "@-store/*" { capabilities = ["read"] }', 'path "${mount.path}/*" { capabilities = ["list"] }'
+            ),
+        },
+        {"dependsOn": ["${mount}"]},
+    ),
+    "group": resource("vault_identity_group", name="@-store", policies=["${policy.name}"]),
+}
+
+# The role has the same relation to the database.
+_DATABASE_BYSTANDERS = {
+    "database": _SCHEMAS["database"],
+    "schema": _SCHEMAS["schema"],
+    "role": Resource(
+        "postgresql_role",
+        {"name": "@-role", "search_path": OneOf(["@-database"], ["${database.name}", "one"])},
+        {"dependsOn": ["${database}"]},
+    ),
+}
+
+_VAULT_ENGINE = {
+    "engine": resource(
+        "vault_aws_secret_backend", path="@-cloud", seal_wrap=Key(False, True), description=OneOf("first", "second")
+    ),
+    "policy": resource("vault_policy", name=Name("team"), policy='path "${engine.path}/*" { capabilities = ["read"] }'),
+}
+
+# Attributes that earlier versions of the providers did not have, and that no scenario sets.
+NEWER_ATTRIBUTES: dict[str, tuple[str, ...]] = {
+    "vault_aws_secret_backend": ("external_entropy_access", "local", "max_retries"),
+    "vault_mount": ("external_entropy_access", "seal_wrap"),
+}
+
 _KUBERNETES_RBAC = {
     "role": resource(
         "kubernetes_role_v1",
@@ -250,18 +289,46 @@ _AWS_SETTINGS = {
 }
 
 SCENARIOS = [
-    Scenario("files", 30, "${order.seed}", _FILES, overwrites="file"),
-    Scenario("files-list", 12, None, {}, resource_list=_FILE_LIST),
-    Scenario("postgresql-database", 34, "${database.name}", _DATABASE),
-    Scenario("postgresql-grants", 26, "${schema.owner}", _GRANTS, overwrites="grant"),
-    Scenario("postgresql-schemas", 32, "${database.name}", _SCHEMAS, contained={"schema": "database"}),
-    Scenario("postgresql-list", 12, None, {}, resource_list=_MEMBERSHIP_LIST),
-    Scenario("vault-identity", 12, "${group.name}", _VAULT_IDENTITY),
-    Scenario("vault-pki", 8, "${mount.path}", _VAULT_PKI, contained={"role": "mount"}),
-    Scenario("vault-auth", 12, "${backend.path}", _VAULT_AUTH, contained={"role": "backend"}),
-    Scenario("vault-list", 3, None, {}, resource_list=_POLICY_LIST),
-    Scenario("kubernetes-rbac", 6, "${binding.metadata.0.name}", _KUBERNETES_RBAC),
-    Scenario("kubernetes-config", 5, "${secret.metadata.0.name}", _KUBERNETES_CONFIG),
-    Scenario("kubernetes-names", 5, None, _KUBERNETES_NAMES),
-    Scenario("aws", 3, "${role.name}", _AWS, settings=_AWS_SETTINGS),
+    Scenario("files", "${order.seed}", _FILES, overwrites="file"),
+    Scenario("files-list", None, {}, resource_list=_FILE_LIST),
+    Scenario("postgresql-database", "${database.name}", _DATABASE),
+    Scenario("postgresql-grants", "${schema.owner}", _GRANTS, overwrites="grant"),
+    Scenario("postgresql-schemas", "${database.name}", _SCHEMAS, contained={"schema": "database"}),
+    Scenario("postgresql-list", None, {}, resource_list=_MEMBERSHIP_LIST),
+    Scenario("vault-identity", "${group.name}", _VAULT_IDENTITY),
+    Scenario("vault-pki", "${mount.path}", _VAULT_PKI, contained={"role": "mount"}),
+    Scenario("vault-auth", "${backend.path}", _VAULT_AUTH, contained={"role": "backend"}),
+    Scenario("vault-list", None, {}, resource_list=_POLICY_LIST),
+    Scenario("kubernetes-rbac", "${binding.metadata.0.name}", _KUBERNETES_RBAC),
+    Scenario("kubernetes-config", "${secret.metadata.0.name}", _KUBERNETES_CONFIG),
+    Scenario("kubernetes-names", None, _KUBERNETES_NAMES),
+    Scenario("aws", "${role.name}", _AWS, settings=_AWS_SETTINGS),
+    Scenario("postgresql-bystanders", "${database.name}", _DATABASE_BYSTANDERS, contained={"schema": "database"}),
+    Scenario("vault-bystanders", "${mount.path}", _VAULT_BYSTANDERS),
+    Scenario("vault-engine", None, _VAULT_ENGINE),
 ]
+
+# Each scenario's number of seeds out of 200, in the order of `Suite`. Providers that are cheap to start have more.
+_WEIGHTS = {
+    "files": (30, 16, 36),
+    "files-list": (12, 8, 6),
+    "postgresql-database": (34, 18, 42),
+    "postgresql-grants": (26, 22, 30),
+    "postgresql-schemas": (32, 20, 32),
+    "postgresql-list": (12, 8, 6),
+    "vault-identity": (12, 8, 4),
+    "vault-pki": (8, 10, 4),
+    "vault-auth": (12, 8, 4),
+    "vault-list": (3, 4, 1),
+    "kubernetes-rbac": (6, 4, 2),
+    "kubernetes-config": (5, 4, 2),
+    "kubernetes-names": (5, 4, 2),
+    "aws": (3, 0, 0),
+    "postgresql-bystanders": (0, 28, 24),
+    "vault-bystanders": (0, 20, 3),
+    "vault-engine": (0, 18, 2),
+}
+
+
+def weight(scenario: Scenario, suite: Suite) -> int:
+    return _WEIGHTS[scenario.name][list(Suite).index(suite)]

@@ -1,6 +1,7 @@
 """The steps that every tool runs."""
 
 from dataclasses import dataclass, field
+from enum import StrEnum
 from typing import Any
 
 from harness.config import NO_FLAGS, Config, Flags
@@ -8,6 +9,17 @@ from harness.faults import Fault
 
 # The name of an object that no stack manages.
 TAKEN_NAME = "@-taken"
+
+
+class Suite(StrEnum):
+    """A family of sequences. Each suite has its own seeds."""
+
+    # Edits of the program, with flags and injected failures.
+    EDITS = "edits"
+    # Drift without a refresh, upgrades without an edit, and `--replace`.
+    MAINTENANCE = "maintenance"
+    # Steps of both kinds in the replacement order `go-bridge`.
+    GO_BRIDGE = "go-bridge"
 
 
 @dataclass(frozen=True)
@@ -38,6 +50,14 @@ class Step:
     # Whether the step may leave work for the next one, although it succeeds.
     partial: bool = False
     preview: bool = True
+    # Whether Pulumi refreshes the stack first. Terraform always does, except in a step with `unnoticed_drift`.
+    refresh: bool = False
+    # The attributes to clear in the state before the step, by resource type.
+    cleared: dict[str, tuple[str, ...]] = field(default_factory=dict)
+
+    @property
+    def unnoticed_drift(self) -> bool:
+        return bool(self.drift) and not self.refresh
 
     @property
     def may_be_refused(self) -> bool:
@@ -52,7 +72,9 @@ class Step:
         drift = [f"drift: {' '.join(self.drift)}"] if self.drift else []
         flags = [f"flag: {name} {value}" for name, value in vars(self.flags).items() if value]
         fault = [f"fault: {self.fault}"] if self.fault else []
-        return [*drift, *self.changes, *flags, *fault]
+        cleared = [f"state of {name} lacks {', '.join(attributes)}" for name, attributes in self.cleared.items()]
+        refresh = ["refresh"] if self.refresh else []
+        return [*drift, *cleared, *refresh, *self.changes, *flags, *fault]
 
 
 @dataclass(frozen=True)
@@ -64,6 +86,7 @@ class Sequence:
     contained: dict[str, str] = field(default_factory=dict)
     # Whether a deletion can remove the object of another resource. Terraform then needs a second apply.
     has_side_effects: bool = False
+    suite: Suite = Suite.EDITS
 
     @property
     def names_by_type(self) -> dict[str, list[str]]:

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from differential import detailed_diff, go_bridge
+from differential import detailed_diff, go_bridge, same_steps
 from differential.compare import Kind, StepResult, differences
 from differential.execute import Record
 from differential.probes.probe import ServerObject
@@ -183,3 +183,33 @@ def test_only_an_overwritten_file_may_keep_its_mode(delete_first, old_mode, expe
     result = StepResult(step, file(1), file(2), StepResult(step, file(old_mode), file(old_mode)))
 
     assert {difference.kind for difference in differences(result) if not explain(difference, result)} == expected
+
+
+def unexplained_steps(step, reference, actual):
+    pair = same_steps.Pair(step, reference, actual)
+    return {difference.kind for difference in same_steps.differences(pair) if not same_steps.explain(difference, pair)}
+
+
+@pytest.mark.parametrize(
+    ("reference", "actual", "expected"),
+    [
+        (applying(*CREATE_FIRST), applying(*DELETE_FIRST), {Kind.STEPS}),
+        (applying(("db", "delete"), *DELETE_FIRST), applying(*DELETE_FIRST, ("db", "delete")), {Kind.STEPS}),
+        (applying(("other", "delete"), *DELETE_FIRST), applying(*DELETE_FIRST, ("other", "delete")), set()),
+        (applying(), applying(previewed=[("db", "update")]), {Kind.PREVIEWED_STEPS}),
+        (applying(), applying(ok=False), {Kind.STATUS}),
+    ],
+)
+def test_steps_must_equal_the_go_bridges(reference, actual, expected):
+    assert unexplained_steps(STEP, reference, actual) == expected
+
+
+@pytest.mark.parametrize(("hint", "accepted"), [("set `deleteBeforeReplace`", True), ("", False)])
+def test_forced_replacement_may_fail_only_with_a_hint(hint, accepted):
+    step = replace(STEP, flags=Flags(replace=("db",)), partial=True)
+    failure = applying(("db", "create"), ok=False, failed=[("db", "delete")], diagnostics=hint)
+    kept = replace(failure, objects=record().objects)
+    lost = applying(("db", "create"), ("db", "delete"))
+
+    assert unexplained_in(step, replaced(), kept) == (set() if accepted else {Kind.STATUS})
+    assert unexplained_steps(step, lost, kept) == (set() if accepted else {Kind.STATUS, Kind.STEPS})

@@ -28,7 +28,7 @@ def vary(rng: Random, scenario: Scenario, *, expiring_credentials: bool) -> Scen
         types = {item.type for item in resources.values()}
         resources = resources | {DEPENDENT: rng.choice([r for r in dependents(scenario.export) if r.type not in types])}
     if scenario.overwrites and chance(rng, 50):
-        resources = _with_order(resources, scenario.overwrites, delete_first=False)
+        resources = with_order(resources, scenario.overwrites, delete_first=False)
     # The engine deletes dependents first with the stored settings of a provider that it has not configured yet.
     if resources and not expiring_credentials:
         if chance(rng, 25):
@@ -36,7 +36,16 @@ def vary(rng: Random, scenario: Scenario, *, expiring_credentials: bool) -> Scen
         if chance(rng, 25):
             name = rng.choice([name for name, item in resources.items() if not item.is_provider])
             is_parent = any(name in dependencies(item) for item in resources.values())
-            resources = _with_order(resources, name, delete_first=is_parent)
+            resources = with_order(resources, name, delete_first=is_parent)
+    return replace(scenario, resources=resources)
+
+
+def with_explicit_orders(rng: Random, scenario: Scenario) -> Scenario:
+    """Set `deleteBeforeReplace` on most resources, as programs for the Go bridge must if names are fixed."""
+    resources = scenario.resources
+    for name, item in scenario.resources.items():
+        if not item.is_provider and chance(rng, 40 if provider_of(item.type) == "random" else 75):
+            resources = with_order(resources, name, delete_first=True)
     return replace(scenario, resources=resources)
 
 
@@ -72,5 +81,6 @@ def _with_provider_instance(rng: Random, resources: Config) -> Config:
     return added | resources | {name: replace(resources[name], provider="instance")}
 
 
-def _with_order(resources: Config, name: str, *, delete_first: bool) -> Config:
-    return resources | {name: replace(resources[name], pulumi_options={"deleteBeforeReplace": delete_first})}
+def with_order(resources: Config, name: str, *, delete_first: bool) -> Config:
+    options = resources[name].pulumi_options | {"deleteBeforeReplace": delete_first}
+    return resources | {name: replace(resources[name], pulumi_options=options)}

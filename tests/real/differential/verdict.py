@@ -4,13 +4,13 @@ from collections import Counter
 from dataclasses import dataclass, field
 from textwrap import indent
 
-from differential import go_bridge
+from differential import go_bridge, same_steps, writes
 from differential.cache import oracle_records
-from differential.compare import Difference, StepResult, differences
+from differential.compare import Difference, Kind, StepResult, differences
 from differential.execute import Record, execute
 from differential.rules import explain
-from differential.sequence import Sequence
-from harness.pulumi import Pulumi
+from differential.sequence import Sequence, Suite
+from harness.pulumi import GoBridgeOrder, Pulumi
 from harness.session import Session
 from harness.terraform import Terraform
 
@@ -18,7 +18,8 @@ from harness.terraform import Terraform
 @dataclass
 class Verdict:
     sequence: Sequence
-    results: list[StepResult] = field(default_factory=list)
+    # For each compared step, the records by the name of the tool.
+    records: list[dict[str, Record]] = field(default_factory=list)
     explained: Counter[str] = field(default_factory=Counter)
     unexplained: list[str] = field(default_factory=list)
     # Terraform's error, if it failed without an injected cause. The steps from there on have no reference.
@@ -27,14 +28,19 @@ class Verdict:
     go_bridge_episodes: int = 0
     go_bridge_references: int = 0
 
+    def add_error(self, index: int, difference: Difference) -> None:
+        location = f"step {index + 1}, {difference.resource}"
+        self.unexplained.append(f"{location}: {difference.kind.value}: {difference.detail}")
+
     def report(self) -> str:
         lines = [self.sequence.describe()]
-        for number, result in enumerate(self.results, 1):
-            records = {"Terraform": result.terraform, "Go bridge": result.go_bridge, "denobridge": result.pulumi}
+        for number, records in enumerate(self.records, 1):
             for tool, record in records.items():
-                lines += _describe(f"step {number}, {tool}", record) if record else ()
+                lines += _describe(f"step {number}, {tool}", record)
         lines += [f"  error: {difference}" for difference in self.unexplained]
-        lines.append(f"  hint: rerun with `cargo xtask differential {self.sequence.seed}`")
+
+        arguments = f"--suite {self.sequence.suite} {self.sequence.seed}"
+        lines.append(f"  hint: rerun with `cargo xtask differential {arguments}`")
         return "\n".join(lines)
 
 
@@ -49,6 +55,10 @@ def _describe(label: str, record: Record) -> list[str]:
 def fill_caches(session: Session, sequence: Sequence, *, use_cache: bool = True) -> Verdict:
     """Run the oracles for the episodes that `judge` is likely to need."""
     verdict = Verdict(sequence)
+    if sequence.suite is Suite.GO_BRIDGE:
+        go_bridge.run_sequence(session, sequence, reuse=use_cache)
+        return verdict
+
     expected = _expected(session, verdict, use_cache=use_cache)
     for episode in sequence.episodes():
         if episode.stop <= len(expected) and go_bridge.is_needed(sequence, episode, expected):
@@ -57,6 +67,39 @@ def fill_caches(session: Session, sequence: Sequence, *, use_cache: bool = True)
 
 
 def judge(session: Session, sequence: Sequence, *, use_cache: bool = True) -> Verdict:
+    compare = _compare_steps if sequence.suite is Suite.GO_BRIDGE else _compare_results
+    verdict = compare(session, sequence, use_cache=use_cache)
+
+    actual = [records["denobridge"] for records in verdict.records]
+    for index in range(len(actual)):
+        for name, detail in writes.unannounced(sequence, actual[: index + 1]):
+            verdict.add_error(index, Difference(Kind.WRITE, name, detail))
+    return verdict
+
+
+def _compare_steps(session: Session, sequence: Sequence, *, use_cache: bool) -> Verdict:
+    """Compare the order `go-bridge` with the Go bridge, up to the first step that differs."""
+    verdict = Verdict(sequence)
+    expected = go_bridge.run_sequence(session, sequence, reuse=use_cache)
+    actual = execute(session, sequence, GoBridgeOrder)
+
+    for index, (step, reference, record) in enumerate(zip(sequence.steps, expected, actual, strict=False)):
+        verdict.records.append({"Go bridge": reference, "denobridge": record})
+        pair = same_steps.Pair(step, reference, record)
+        found = list(same_steps.differences(pair))
+        for difference in found:
+            if rule := same_steps.explain(difference, pair):
+                verdict.explained[rule] = 1
+            else:
+                verdict.add_error(index, difference)
+
+        if found:
+            break
+    return verdict
+
+
+def _compare_results(session: Session, sequence: Sequence, *, use_cache: bool) -> Verdict:
+    """Compare the default order with both oracles."""
     verdict = Verdict(sequence)
     expected = _expected(session, verdict, use_cache=use_cache)
     actual = [record for _, record in zip(expected, execute(session, sequence, Pulumi), strict=False)]
@@ -92,12 +135,14 @@ def _expected(session: Session, verdict: Verdict, *, use_cache: bool) -> list[Re
 
 
 def _add(verdict: Verdict, result: StepResult, found: list[Difference]) -> None:
-    verdict.results.append(result)
+    index = len(verdict.records)
+    records = {"Terraform": result.terraform, "Go bridge": result.go_bridge, "denobridge": result.pulumi}
+    verdict.records.append({tool: record for tool, record in records.items() if record})
+
     explained = set()
     for difference in found:
         if rule := explain(difference, result):
             explained.add(rule)
         else:
-            location = f"step {len(verdict.results)}, {difference.resource}"
-            verdict.unexplained.append(f"{location}: {difference.kind.value}: {difference.detail}")
+            verdict.add_error(index, difference)
     verdict.explained.update(explained)

@@ -63,6 +63,7 @@ PROBES = {
         partial(_mounts, "sys/mounts"),
         drift={"modified": _call("POST", "sys/mounts", {"description": "drift"}, "/tune")},
     ),
+    "vault_aws_secret_backend": Probe(partial(_mounts, "sys/mounts")),
     "vault_auth_backend": Probe(partial(_mounts, "sys/auth")),
     "vault_approle_auth_backend_role": Probe(_app_roles, drift={"deleted": _call("DELETE", _APP_ROLES)}),
     "vault_pki_secret_backend_role": Probe(

@@ -5,11 +5,21 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from differential.generate import generate
+from differential.sequence import Suite
 from differential.verdict import judge
 from harness.config import UNKNOWN_SOURCE, provider_of
 
 # The slowest, AWS, comes first. docs/contributing/differential-testing.md lists the bugs that these seeds detect.
-SEEDS = [88, 3, 24, 25, 29, 32, 35, 41, 46, 76, 110, 139, 917]
+SEEDS = {
+    Suite.EDITS: [88, 3, 24, 25, 29, 32, 35, 41, 46, 76, 110, 139, 917],
+    Suite.MAINTENANCE: [11, 14, 17, 157],
+    Suite.GO_BRIDGE: [1, 3, 24, 26],
+}
+CASES = {
+    str(seed) if suite is Suite.EDITS else f"{suite}-{seed}": generate(seed, suite)
+    for suite, seeds in SEEDS.items()
+    for seed in seeds
+}
 
 FEATURES = {
     *("aws", "kubernetes", "local", "postgresql", "random", "vault"),
@@ -17,6 +27,7 @@ FEATURES = {
     *("Reject", "Interrupt", "retry", "revert", "drift", "conflict", "unknown input"),
     *("alias", "protect", "upgrade", "provider instance", "expired credentials", "changed settings"),
     *("random parent", "equal names", "shifted list", "contained dependent", "delete first", "create first"),
+    *("unnoticed drift", "upgrade without an edit", "older state", "replace"),
 }
 
 
@@ -27,7 +38,10 @@ def features(sequence):
         orders = {item.pulumi_options.get("deleteBeforeReplace") for item in resources}
         old_elements = [item.attributes for name, item in before.config.items() if name.startswith("element")]
         present = {
-            "drift": step.drift,
+            "drift": step.drift and step.refresh,
+            "unnoticed drift": step.unnoticed_drift,
+            "upgrade without an edit": environment.upgrades > before.environment.upgrades and config == before.config,
+            "older state": step.cleared,
             "conflict": step.conflict,
             "unknown input": UNKNOWN_SOURCE in resources,
             "alias": any(item.renames for item in resources),
@@ -49,20 +63,20 @@ def features(sequence):
 
 @pytest.fixture(scope="module")
 def verdicts(request, session):
-    selected = [item.callspec.params["seed"] for item in request.session.items if "verdicts" in item.fixturenames]
+    selected = [item.callspec.params["case"] for item in request.session.items if "verdicts" in item.fixturenames]
     with ThreadPoolExecutor(3) as pool:
-        yield {seed: pool.submit(judge, session, generate(seed)) for seed in selected}
+        yield {case: pool.submit(judge, session, CASES[case]) for case in selected}
 
 
 def test_seeds_cover_every_feature():
-    covered = {feature for seed in SEEDS for feature in features(generate(seed))}
+    covered = {feature for sequence in CASES.values() for feature in features(sequence)}
 
     assert FEATURES - covered == set()
 
 
-@pytest.mark.parametrize("seed", SEEDS)
-def test_denobridge_matches_oracles(verdicts, seed):
-    verdict = verdicts[seed].result()
+@pytest.mark.parametrize("case", CASES)
+def test_denobridge_matches_oracles(verdicts, case):
+    verdict = verdicts[case].result()
 
     if verdict.unexplained:
         pytest.fail(verdict.report(), pytrace=False)

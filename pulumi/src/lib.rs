@@ -11,20 +11,26 @@
 //! tools.
 //!
 //! - `service` handles gRPC, `lifecycle` maps each RPC to provider calls, and `engine` sends logs to the user.
+//! - `request` has the provider calls that the RPCs share. `changes`, `inputs`, `naming`, `replacement` and `secrets`
+//!   support them, and `deployment` holds the state between requests.
 //! - `property_value` defines Pulumi values and their encoding; `translate` converts them to and from Terraform values.
 //! - `state` defines how resources are stored in Pulumi state, and [`conversion`] converts them without an engine.
 
 mod assets;
+mod changes;
 mod conventions;
+pub mod conversion;
 mod deployment;
 pub mod engine;
 mod errors;
+mod inputs;
 mod instances;
 mod invocation;
 mod last_config;
 mod lease;
 mod lifecycle;
 mod name_translator;
+mod naming;
 mod options;
 pub mod package;
 mod plugin;
@@ -32,6 +38,9 @@ pub mod property_value;
 pub mod proto;
 mod recording;
 mod redactor;
+mod replacement;
+mod request;
+mod secrets;
 pub mod server;
 mod service;
 pub mod state;
@@ -40,7 +49,6 @@ pub mod translate;
 pub use conventions::Conventions;
 pub use denobridge_sdk_gen::{ComponentKind, PackageOptions, SdkNames};
 pub use invocation::{Invocation, plugin_name, started_as_plugin};
-pub use lifecycle::conversion;
 #[doc(hidden)]
 pub use options::REPLACEMENT_ORDER_ENV_VAR;
 pub use options::{LifecycleOptions, ReplacementOrder};

@@ -17,9 +17,9 @@ use thiserror::Error;
 
 use crate::conventions::Conventions;
 use crate::last_config::LastConfig;
-use crate::lifecycle::SecretInputs;
 use crate::options::LifecycleOptions;
 use crate::recording::SecretNames;
+use crate::secrets::copies::SecretInputs;
 
 /// Selects the package that a plugin serves.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -14,18 +14,18 @@ use denobridge_sdk_gen::{ComponentKind, Field, PropertyPath, PropertyStep};
 use futures::StreamExt as _;
 
 use super::check::take_pulumi_inputs;
-use super::detailed_diff::{ChangeKind, DetailedDiff};
-use super::plan::AppliedResource;
-use super::prior_state::PriorState;
 use super::read::ReadResult;
-use super::{CAPABILITIES, EngineRequest};
-use crate::assets;
+use crate::changes::detailed_diff::{ChangeKind, DetailedDiff};
 use crate::errors::RequestError;
+use crate::naming::legacy_names;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::DiffResponse;
 use crate::proto::pulumirpc::diff_response::DiffChanges;
-use crate::state;
+use crate::request::plan::AppliedResource;
+use crate::request::prior_state::PriorState;
+use crate::request::{CAPABILITIES, EngineRequest};
 use crate::translate::{inputs, outputs};
+use crate::{assets, state};
 
 impl EngineRequest {
     pub(crate) fn is_action(&self) -> bool {
@@ -79,7 +79,7 @@ impl EngineRequest {
         // The state holds the last triggers. Write-only properties exist only in the inputs.
         own_names.fields().for_each(|field| compare(field, state, &own));
         self.fields().properties().for_each(|field| compare(field, old_inputs, &inputs));
-        let unchanged = detailed.is_empty() && !self.has_legacy_names(state);
+        let unchanged = detailed.is_empty() && !legacy_names::has_legacy_names(self.fields(), state);
         let changes = if unchanged { DiffChanges::DiffNone } else { DiffChanges::DiffSome };
         Ok(DiffResponse {
             diffs: detailed.changed_properties(),

@@ -9,15 +9,17 @@ use denobridge_core::provider::*;
 use denobridge_core::{Diagnostics, DynamicValue};
 use denobridge_sdk_gen::{ComponentKind, ObjectNames, PropertyPath, Shape};
 
-use super::replacement::conflict::ConflictDetector;
-use super::{AutonamingOptions, CAPABILITIES, EngineRequest, unknowns};
 use crate::assets;
 use crate::deployment::DeleteFirstReason;
 use crate::deployment::forecast::ReplacedOutputs;
 use crate::deployment::shared_state::{DependentRisk, Parent};
 use crate::errors::{RequestError, format_diagnostic};
+use crate::inputs::unknowns;
+use crate::naming::autoname::AutonamingOptions;
 use crate::property_value::{Output, PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::CheckFailure;
+use crate::replacement::conflict::ConflictDetector;
+use crate::request::{CAPABILITIES, EngineRequest};
 use crate::translate::inputs;
 
 /// Validated inputs, converted for the provider.
@@ -41,7 +43,7 @@ impl EngineRequest {
 
         let given = inputs.clone();
         let mut inputs = inputs;
-        let (mut named, refused) = match self.autoname(&mut inputs, naming) {
+        let (mut named, refused) = match naming.apply(&self.subject, self.fields(), &mut inputs) {
             Ok(named) => (named, None),
             Err(refused) => (Vec::new(), Some(refused)),
         };
@@ -137,7 +139,10 @@ impl EngineRequest {
         assets::load(&mut loaded).await?;
         let own_names = self.pulumi_only_names();
         let own = take_pulumi_inputs(&mut loaded, &own_names);
-        self.warn_unknown_properties(&self.take_unknown_properties(&mut loaded));
+        for property in self.take_unknown_properties(&mut loaded) {
+            self.warn_once(&property.warning());
+        }
+
         let (own, mut errors) = inputs::root(&own, &own_names, inputs::Origin::Program);
         let (config, further) = self.inputs_to_config(&loaded);
         errors.extend(further);

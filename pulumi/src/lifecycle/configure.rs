@@ -9,15 +9,17 @@ use denobridge_core::provider::ConfigureProviderRequest;
 use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
 use super::check::{CheckedInputs, check_failure, mark_secret_inputs};
-use super::detailed_diff::{ChangeKind, DetailedDiff};
-use super::replacement::cascade::CascadeTracker;
-use super::{CAPABILITIES, EngineRequest, SecretInputs, python_names};
 use crate::assets;
+use crate::changes::detailed_diff::{ChangeKind, DetailedDiff};
 use crate::deployment::digest::Digest;
 use crate::errors::{MissingSetting, RequestError};
+use crate::naming::python_names;
 use crate::property_value::{PropertyMap, PropertyValue, json};
 use crate::proto::pulumirpc::diff_response::DiffChanges;
 use crate::proto::pulumirpc::{CheckFailure, DiffResponse};
+use crate::replacement::cascade::CascadeTracker;
+use crate::request::{CAPABILITIES, EngineRequest};
+use crate::secrets::copies::SecretInputs;
 use crate::translate::{TranslateError, TranslateErrorKind};
 
 /// Configuration keys that belong to the engine.
@@ -166,7 +168,7 @@ impl EngineRequest {
         Ok(())
     }
 
-    pub(super) async fn provider_config(
+    pub(crate) async fn provider_config(
         &self,
         given: &PropertyMap,
     ) -> Result<(Value, Vec<TranslateError>), RequestError> {

@@ -1,13 +1,12 @@
 //! Create: plans a new resource, and applies the plan unless this is a preview.
 
-use super::replacement::guard::{self, ObjectOrigin};
-use super::replacement::{exposure, order};
-use super::{EngineRequest, ResourceEdit};
-use crate::assets;
 use crate::deployment::shared_state::{Event, Replacement};
 use crate::errors::RequestError;
-use crate::lifecycle::plan::{AppliedResource, ResourcePlan};
 use crate::property_value::PropertyMap;
+use crate::replacement::guard::{self, ObjectOrigin};
+use crate::replacement::{exposure, order};
+use crate::request::plan::AppliedResource;
+use crate::request::{EngineRequest, ResourceEdit};
 
 impl EngineRequest {
     pub(crate) async fn create(&self, inputs: PropertyMap) -> Result<AppliedResource, RequestError> {
@@ -52,12 +51,5 @@ impl EngineRequest {
             Some(hint) if old_exists && !self.is_state_only() => failure.with_hint(&hint),
             _ => failure,
         }
-    }
-
-    pub(super) async fn plan_creation(&self, mut inputs: PropertyMap) -> Result<ResourcePlan, RequestError> {
-        assets::load(&mut inputs).await?;
-        let nothing = self.null_state()?;
-        let config = self.config_with_prior(inputs, &nothing.value, &[])?;
-        self.plan(nothing, config).await
     }
 }

@@ -5,11 +5,6 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning::{self, Action, rules};
 use denobridge_core::provider::ApplyResourceChangeRequest;
 
-use super::prior_state::PriorState;
-use super::recovery::CurrentState;
-use super::replacement::exposure::{self, Exposure};
-use super::replacement::guard;
-use super::{EngineRequest, ResourceEdit};
 use crate::deployment::live_objects::{
     DeletionOutcome, DeletionWatch, ObjectSnapshot, PendingDeletion, RelatedResource,
 };
@@ -17,6 +12,11 @@ use crate::deployment::resource_name;
 use crate::deployment::shared_state::Replacement;
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
+use crate::replacement::exposure::{self, Exposure};
+use crate::replacement::guard;
+use crate::request::prior_state::PriorState;
+use crate::request::recovery::CurrentState;
+use crate::request::{EngineRequest, ResourceEdit};
 use crate::state::ResourceStatus;
 
 /// The hint for a failed deletion at the start of a replacement.
@@ -36,7 +36,7 @@ impl EngineRequest {
             // An action cannot be undone.
             return Ok(());
         }
-        self.register_resource_secrets(outputs, old_inputs);
+        self.secrets().register(outputs, old_inputs);
         self.require_configured()?;
 
         let edit = ResourceEdit::unchanged(outputs, old_inputs);
@@ -196,7 +196,7 @@ impl EngineRequest {
     ///
     /// Terraform deletes an object before it updates the object's dependencies. The engine does so afterwards, when the
     /// state may refer to a dependency by a name that it no longer has.
-    pub(super) async fn destroy(&self, prior: PriorState) -> Result<(), RequestError> {
+    pub(crate) async fn destroy(&self, prior: PriorState) -> Result<(), RequestError> {
         let result = self.destroy_once(prior.clone()).await;
         if result.is_err()
             && self.is_bridged()
@@ -213,8 +213,10 @@ impl EngineRequest {
         let schema = self.schema()?;
         let ty = self.state_type(schema);
         // This request has no configuration, so providers read the timeout from the state.
-        let prior = match self.with_timeout(&schema.block, &prior.value) {
-            Some(value) => PriorState { value, private: self.private_data_with_timeout(&prior.private), ..prior },
+        let prior = match self.custom_timeout().add_to(&schema.block, &prior.value) {
+            Some(value) => {
+                PriorState { value, private: self.custom_timeout().add_to_private_data(&prior.private), ..prior }
+            }
             None => prior,
         };
         let nothing = Value::null(ty.clone());

@@ -5,69 +5,38 @@ use std::sync::Arc;
 
 use denobridge_core::cty::Value;
 use denobridge_core::planning::{Action, same_value};
-use denobridge_sdk_gen::{ObjectNames, PropertyPath};
+use denobridge_sdk_gen::ObjectNames;
 
-use super::plan::ResourcePlan;
-use super::prior_state::PriorState;
-use super::recovery::{CurrentState, UNTAINT_ENV_VAR};
-use super::replacement::conflict::ConflictDetector;
-use super::replacement::exposure::{self, Exposure};
-use super::replacement::guard::{self, ObjectOrigin};
-use super::replacement::order::OrderRules;
-use super::{EngineRequest, autoname, ignore_changes, unknowns};
-use crate::NOT_IN_SAVED_PLAN;
 use crate::deployment::shared_state::{DependentRisk, Event, KeptDependent};
 use crate::deployment::{DeleteFirstReason, RefreshStatus, resource_name};
 use crate::errors::RequestError;
+use crate::inputs::{ignore_changes, unknowns};
+use crate::naming::autoname;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::diff_response::DiffChanges;
 use crate::proto::pulumirpc::{DiffResponse, LogSeverity};
+use crate::replacement::conflict::ConflictDetector;
+use crate::replacement::exposure::{self, Exposure};
+use crate::replacement::guard::{self, ObjectOrigin};
+use crate::replacement::order::OrderRules;
+use crate::request::plan::ResourcePlan;
+use crate::request::prior_state::PriorState;
+use crate::request::recovery::{CurrentState, UNTAINT_ENV_VAR};
+use crate::request::{EngineRequest, ResourceEdit};
 use crate::state::ResourceStatus;
 use crate::translate::{inputs, outputs};
+use crate::{NOT_IN_SAVED_PLAN, changes};
 
 /// The hint for a failed read before a replacement.
 const UNREADABLE_HINT: &str = "the object must be read to confirm that it needs a replacement. To replace it without \
     that check, run `pulumi up --replace URN`";
-
-/// A stored resource and the inputs that the program now gives it.
-#[derive(Clone, Copy)]
-pub(crate) struct ResourceEdit<'e> {
-    pub(crate) outputs: &'e PropertyMap,
-    pub(crate) old_inputs: &'e PropertyMap,
-    pub(crate) inputs: &'e PropertyMap,
-    /// The paths of the `ignoreChanges` option.
-    pub(crate) ignored: &'e [PropertyPath],
-}
-
-impl<'e> ResourceEdit<'e> {
-    /// A stored resource in a request that carries no new inputs.
-    pub(crate) fn unchanged(outputs: &'e PropertyMap, old_inputs: &'e PropertyMap) -> Self {
-        Self { outputs, old_inputs, inputs: old_inputs, ignored: &[] }
-    }
-
-    /// The names of the inputs that were added, changed or removed, apart from metadata and secret marks.
-    pub(crate) fn changed_inputs(&self) -> impl Iterator<Item = &String> {
-        let plain =
-            |inputs: &PropertyMap, name| inputs.get(name).map(PropertyValue::without_secrets).unwrap_or_default();
-        let removed = self.old_inputs.keys().filter(|name| !self.inputs.contains_key(*name));
-
-        self.inputs
-            .keys()
-            .chain(removed)
-            .filter(move |name| !name.starts_with("__") && plain(self.inputs, *name) != plain(self.old_inputs, *name))
-    }
-
-    pub(crate) fn has_changed_inputs(&self) -> bool {
-        self.changed_inputs().next().is_some()
-    }
-}
 
 impl EngineRequest {
     pub(crate) async fn diff(&self, edit: &ResourceEdit<'_>) -> Result<DiffResponse, RequestError> {
         if self.is_action() {
             return self.diff_action(edit.outputs, edit.old_inputs, edit.inputs.clone(), edit.ignored).await;
         }
-        self.register_resource_secrets(edit.outputs, edit.old_inputs);
+        self.secrets().register(edit.outputs, edit.old_inputs);
         self.register_secrets(&[edit.inputs]);
 
         let progress = self.progress();
@@ -421,7 +390,12 @@ impl EngineRequest {
             }
         }
 
-        let detailed = self.detailed_diff(&plan, &ResourceEdit { ignored: &ignored, ..*edit });
+        let detailed = changes::detailed_diff(
+            self.fields(),
+            self.conventions(),
+            &plan,
+            &ResourceEdit { ignored: &ignored, ..*edit },
+        );
         if detailed.is_empty() {
             return Ok(DiffOutcome::unchanged(deletes_first));
         }

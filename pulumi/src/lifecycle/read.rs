@@ -8,15 +8,16 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::rules;
 use denobridge_core::provider::{ImportResourceStateRequest, ReadResourceRequest};
 
-use super::derived_inputs::refreshed_inputs;
-use super::plan::AppliedResource;
-use super::prior_state::PriorState;
-use super::recovery::CurrentState;
-use super::{CAPABILITIES, EngineRequest, ResourceEdit, timeouts};
 use crate::conventions::Conventions;
 use crate::deployment::RefreshStatus;
 use crate::errors::RequestError;
+use crate::inputs::derived::{derived_inputs, refreshed_inputs};
+use crate::inputs::search::minimize_inputs;
 use crate::property_value::PropertyMap;
+use crate::request::plan::AppliedResource;
+use crate::request::prior_state::PriorState;
+use crate::request::recovery::CurrentState;
+use crate::request::{CAPABILITIES, EngineRequest, ResourceEdit, timeouts};
 use crate::state::{self, ResourceStatus};
 use crate::translate::inputs;
 
@@ -42,7 +43,7 @@ impl EngineRequest {
         if self.is_action() {
             return self.read_action(id, properties.clone(), old_inputs.clone()).map(Some);
         }
-        self.register_resource_secrets(properties, old_inputs);
+        self.secrets().register(properties, old_inputs);
         self.require_configured()?;
         if self.is_stored_state(properties, old_inputs) {
             return match self.refresh(id, properties, old_inputs).await {
@@ -63,7 +64,11 @@ impl EngineRequest {
         };
         let Some(prior) = prior else { return Ok(None) };
         let Some(found) = self.read_state(&prior).await? else { return Ok(None) };
-        let inputs = self.imported_inputs(&found).await?;
+
+        let mut inputs = derived_inputs(&found.value, self.fields());
+        if self.conventions().minimizes_import_inputs() {
+            inputs = minimize_inputs(self, &found, &inputs).await?;
+        }
         Ok(Some(ReadResult { applied: self.encode_state_with_id(id, &found)?, inputs }))
     }
 
@@ -92,7 +97,7 @@ impl EngineRequest {
             CurrentState::Gone => return Ok(None),
         };
         let (configured, _) = inputs::root(old_inputs, self.fields(), inputs::Origin::State);
-        let found = PriorState { value: self.mark_secret_copies(found.value, &configured), ..found };
+        let found = PriorState { value: self.secrets().mark_copies(found.value, &configured), ..found };
         self.with_progress(|progress| progress.refresh = RefreshStatus::Read);
         let inputs = refreshed_inputs(old_inputs, &prior.value, &found.value, self.fields());
         let mut applied = self.encode_state_with_id(id, &found)?;
@@ -104,10 +109,10 @@ impl EngineRequest {
     }
 
     /// Refreshes a state, preserving secret marks.
-    pub(super) async fn read_state(&self, prior: &PriorState) -> Result<Option<PriorState>, RequestError> {
+    pub(crate) async fn read_state(&self, prior: &PriorState) -> Result<Option<PriorState>, RequestError> {
         let schema = self.schema()?;
         // This request has no configuration, so providers read the timeout from the state.
-        let limited = self.with_timeout(&schema.block, &prior.value);
+        let limited = self.custom_timeout().add_to(&schema.block, &prior.value);
         let original = timeouts::original_timeouts(limited.is_some(), &prior.value);
         let current = limited.unwrap_or_else(|| prior.value.clone());
         let request = ReadResourceRequest {
@@ -128,7 +133,7 @@ impl EngineRequest {
         self.ensure_no_violations(&rules::read_result(&schema.block, &value))?;
         let identity = self.decode_valid_identity(response.new_identity.as_ref(), false)?;
         let value = timeouts::restore_timeouts(value, original.as_ref());
-        let value = self.copy_secret_marks(&value, &Value::null(value.ty()), &prior.value);
+        let value = self.secrets().copy_marks(&value, &Value::null(value.ty()), &prior.value);
         Ok(Some(PriorState { value, private: response.private, private_is_secret: prior.private_is_secret, identity }))
     }
 
@@ -138,7 +143,7 @@ impl EngineRequest {
     }
 
     /// Like [`Self::import`], but uses the identity instead of the ID if there is one.
-    pub(super) async fn import_state(
+    pub(crate) async fn import_state(
         &self,
         id: &str,
         identity: Option<DynamicValue>,
@@ -196,7 +201,7 @@ impl EngineRequest {
             return Err(self.provider_error(&applied.output_errors));
         }
         let changes = id.is_empty()
-            || self.reveals_secret(id, &found.value)
+            || self.secrets().is_revealed_by(id, &found.value)
             || (self.id_attribute(&found.value).is_some() && id != GO_BRIDGE_MISSING_ID);
         Ok(if changes { applied } else { AppliedResource { id: id.to_owned(), ..applied } })
     }

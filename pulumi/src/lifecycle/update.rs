@@ -2,15 +2,14 @@
 
 use denobridge_core::planning::Action;
 
-use super::EngineRequest;
-use super::diff::ResourceEdit;
-use super::plan::ResourcePlan;
-use super::prior_state::PriorState;
-use super::recovery::CurrentState;
-use super::replacement::guard::{self, ObjectOrigin};
 use crate::assets;
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
+use crate::replacement::guard::{self, ObjectOrigin};
+use crate::request::plan::ResourcePlan;
+use crate::request::prior_state::PriorState;
+use crate::request::recovery::CurrentState;
+use crate::request::{EngineRequest, ResourceEdit};
 use crate::state::ResourceStatus;
 
 impl EngineRequest {
@@ -18,7 +17,7 @@ impl EngineRequest {
         if self.is_action() {
             return self.update_action(edit.outputs, edit.inputs.clone()).await.map(|applied| applied.outputs);
         }
-        self.register_resource_secrets(edit.outputs, edit.old_inputs);
+        self.secrets().register(edit.outputs, edit.old_inputs);
         self.register_secrets(&[edit.inputs]);
 
         let stored = self.prior_state(edit.outputs, edit.old_inputs).await?;

@@ -9,7 +9,7 @@ use tokio_util::sync::CancellationToken;
 use super::InstanceState;
 use super::subjects::HasSubject as _;
 use crate::errors::RequestError;
-use crate::lifecycle::{diff_config, track_changed_settings};
+use crate::lifecycle::configure::{diff_config, track_changed_settings};
 use crate::property_value::wire;
 use crate::proto::pulumirpc::{
     CheckRequest, CheckResponse, ConfigureRequest, ConfigureResponse, DiffRequest, DiffResponse,

@@ -7,9 +7,10 @@ use tokio_util::sync::CancellationToken;
 
 use super::InstanceState;
 use crate::errors::RequestError;
-use crate::lifecycle::{EngineRequest, InvokeOutcome};
+use crate::lifecycle::invoke::InvokeOutcome;
 use crate::property_value::wire;
 use crate::proto::pulumirpc::{InvokeRequest, InvokeResponse};
+use crate::request::EngineRequest;
 
 pub(super) async fn invoke(
     shared: Arc<InstanceState>,

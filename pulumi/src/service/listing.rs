@@ -7,10 +7,10 @@ use tokio_util::sync::CancellationToken;
 
 use super::InstanceState;
 use crate::errors::RequestError;
-use crate::lifecycle::EngineRequest;
 use crate::property_value::wire;
 use crate::proto::pulumirpc::list_response::{self, Computed, Continuation, Response};
 use crate::proto::pulumirpc::{ListRequest, ListResponse};
+use crate::request::EngineRequest;
 
 /// The messages of one response stream.
 pub(crate) struct ListPage(pub(crate) Vec<ListResponse>);

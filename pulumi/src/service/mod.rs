@@ -31,13 +31,13 @@ use crate::engine::EngineLog;
 use crate::errors::{RequestError, format_seconds};
 use crate::instances::InstanceHandle;
 use crate::lease::LeaseManager;
-use crate::lifecycle::replacement::cascade::CascadeTracker;
-use crate::lifecycle::{OperationContext, Timeouts};
 use crate::package::{PackageSource, Parameter};
 use crate::proto::pulumirpc::parameterize_request::Parameters;
 use crate::proto::pulumirpc::resource_provider_server::ResourceProvider;
 use crate::proto::pulumirpc::*;
 use crate::recording::{RecordedCall, RecordedResponse};
+use crate::replacement::cascade::CascadeTracker;
+use crate::request::{OperationContext, Timeouts};
 use crate::server::Options;
 
 pub(crate) use listing::ListPage;

@@ -8,12 +8,14 @@ use tokio_util::sync::CancellationToken;
 
 use super::InstanceState;
 use crate::errors::RequestError;
-use crate::lifecycle::{AutonamingOptions, ResourceEdit};
+use crate::naming::autoname::AutonamingOptions;
+use crate::naming::legacy_names;
 use crate::property_value::wire;
 use crate::proto::pulumirpc::{
     CheckRequest, CheckResponse, CreateRequest, CreateResponse, DeleteRequest, DiffRequest, DiffResponse, ReadRequest,
     ReadResponse, UpdateRequest, UpdateResponse,
 };
+use crate::request::ResourceEdit;
 
 fn parse_paths(texts: &[String]) -> Result<Vec<PropertyPath>, RequestError> {
     let path =
@@ -42,10 +44,10 @@ pub(super) async fn diff(
     request: DiffRequest,
 ) -> Result<DiffResponse, RequestError> {
     let operation = shared.engine_request(PulumiMethod::Diff, token, &request, 0.0).await?.with_preview(true);
-    let ignored = operation.migrate_paths(&parse_paths(&request.ignore_changes)?);
+    let ignored = legacy_names::migrate_paths(operation.fields(), &parse_paths(&request.ignore_changes)?);
     let outputs = wire::decode(request.olds)?;
-    let old_inputs = operation.migrate_input_names(wire::decode(request.old_inputs)?);
-    let inputs = operation.migrate_input_names(wire::decode(request.news)?);
+    let old_inputs = legacy_names::migrate_input_names(operation.fields(), wire::decode(request.old_inputs)?);
+    let inputs = legacy_names::migrate_input_names(operation.fields(), wire::decode(request.news)?);
     operation
         .diff(&ResourceEdit { outputs: &outputs, old_inputs: &old_inputs, inputs: &inputs, ignored: &ignored })
         .await
@@ -77,10 +79,10 @@ pub(super) async fn update(
         .engine_request(PulumiMethod::Update, token, &request, request.timeout)
         .await?
         .with_preview(request.preview);
-    let ignored = operation.migrate_paths(&parse_paths(&request.ignore_changes)?);
+    let ignored = legacy_names::migrate_paths(operation.fields(), &parse_paths(&request.ignore_changes)?);
     let outputs = wire::decode(request.olds)?;
-    let old_inputs = operation.migrate_input_names(wire::decode(request.old_inputs)?);
-    let inputs = operation.migrate_input_names(wire::decode(request.news)?);
+    let old_inputs = legacy_names::migrate_input_names(operation.fields(), wire::decode(request.old_inputs)?);
+    let inputs = legacy_names::migrate_input_names(operation.fields(), wire::decode(request.news)?);
     let edit = ResourceEdit { outputs: &outputs, old_inputs: &old_inputs, inputs: &inputs, ignored: &ignored };
     let outputs = operation.update(&edit).await?;
     let refresh_before_update = operation.package.options.refresh_before_update;

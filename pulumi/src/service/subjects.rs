@@ -5,8 +5,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::InstanceState;
 use crate::errors::RequestError;
-use crate::lifecycle::{EngineRequest, Subject};
 use crate::proto::pulumirpc::*;
+use crate::request::{EngineRequest, Subject};
 
 /// A request about a resource or a provider.
 pub(super) trait HasSubject {

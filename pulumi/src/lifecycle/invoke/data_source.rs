@@ -7,8 +7,8 @@ use denobridge_core::planning::rules;
 use denobridge_core::provider::ReadDataSourceRequest;
 
 use crate::errors::RequestError;
-use crate::lifecycle::{CAPABILITIES, EngineRequest};
 use crate::property_value::PropertyMap;
+use crate::request::{CAPABILITIES, EngineRequest};
 
 impl EngineRequest {
     pub(super) async fn read_data_source(&self, config: Value) -> Result<PropertyMap, RequestError> {

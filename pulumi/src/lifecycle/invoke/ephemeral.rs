@@ -8,8 +8,8 @@ use denobridge_core::provider::OpenEphemeralResourceRequest;
 
 use crate::errors::RequestError;
 use crate::lease::{Lease, LeaseManager};
-use crate::lifecycle::{CAPABILITIES, EngineRequest};
 use crate::property_value::{PropertyMap, PropertyValue};
+use crate::request::{CAPABILITIES, EngineRequest};
 
 impl EngineRequest {
     /// Opens the resource. All results except the program's own inputs are secret, to keep them out of plaintext state.

@@ -9,10 +9,10 @@ use denobridge_sdk_gen::{Field, ObjectNames, ReturnKind, Shape, native};
 use futures::StreamExt as _;
 
 use crate::errors::RequestError;
-use crate::lifecycle::EngineRequest;
 use crate::lifecycle::check::CheckedInputs;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::{CheckFailure, list_response};
+use crate::request::EngineRequest;
 use crate::translate::outputs;
 
 impl EngineRequest {
@@ -53,7 +53,7 @@ impl EngineRequest {
     }
 
     /// Reads the provider's stream until it has `limit` results.
-    pub(in crate::lifecycle) async fn list_events(
+    pub(crate) async fn list_events(
         &self,
         config: Value,
         include_resource: bool,
@@ -138,7 +138,7 @@ pub(super) fn result_limit(own: &Value) -> Result<i64, CheckFailure> {
 }
 
 /// Whether the event contains a result, rather than only diagnostics.
-pub(in crate::lifecycle) fn has_result(event: &ListResourceEvent) -> bool {
+pub(crate) fn has_result(event: &ListResourceEvent) -> bool {
     !event.diagnostics.has_errors()
         && (!event.identity.is_null() || event.resource_object.is_some() || !event.display_name.is_empty())
 }

@@ -8,14 +8,14 @@ mod list;
 use denobridge_core::cty::Value;
 use denobridge_sdk_gen::{ComponentKind, Field, ObjectNames, ReturnKind};
 
-use super::EngineRequest;
 use crate::errors::RequestError;
 use crate::lease::LeaseManager;
 use crate::property_value::{PropertyMap, PropertyValue, wire};
 use crate::proto::pulumirpc::CheckFailure;
+use crate::request::EngineRequest;
 use crate::translate::outputs;
 
-pub(super) use list::has_result;
+pub(crate) use list::has_result;
 
 #[derive(Debug)]
 pub(crate) enum InvokeOutcome {
@@ -87,7 +87,7 @@ impl EngineRequest {
 
     /// Converts a result to properties, copying secret marks from the configuration.
     fn result_properties(&self, value: &Value, config: &Value) -> PropertyMap {
-        let marked = self.copy_secret_marks(value, config, &Value::null(config.ty()));
+        let marked = self.secrets().copy_marks(value, config, &Value::null(config.ty()));
         outputs::root(&marked, self.fields())
     }
 }

@@ -1,0 +1,203 @@
+//! Matches the elements of lists and sets across the prior state, the plan and the inputs.
+//!
+//! Equality is not enough: providers fill in defaults, normalise values, and mix up null and empty.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use denobridge_sdk_gen::{ObjectNames, Shape};
+
+use super::differ::ValueVersions;
+use super::pairing::Pairing;
+use super::subsequence;
+use crate::property_value::PropertyValue;
+use crate::translate::outputs::element_shape;
+
+/// Elements by the index at which a preview displays them.
+type IndexedElements<'v> = BTreeMap<usize, &'v PropertyValue>;
+
+pub(super) fn array_items(value: Option<&PropertyValue>) -> &[PropertyValue] {
+    match value.map(PropertyValue::plain) {
+        Some(PropertyValue::Array(items)) => items,
+        _ => &[],
+    }
+}
+
+pub(super) fn object_entry<'v>(value: Option<&'v PropertyValue>, key: &str) -> Option<&'v PropertyValue> {
+    match value.map(PropertyValue::plain) {
+        Some(PropertyValue::Object(entries)) => entries.get(key),
+        _ => None,
+    }
+}
+
+/// The fields of an object of this shape, which may be a flattened list or set. Maps and dynamic values have none.
+pub(crate) fn object_names(shape: &Shape) -> Option<&ObjectNames> {
+    match shape {
+        Shape::Object(names) => Some(names),
+        Shape::List(element) | Shape::Set(element) => object_names(element),
+        _ => None,
+    }
+}
+
+/// Whether SDKv2 uses this value for an unset attribute. An empty block is not zero: its presence can matter.
+pub(crate) fn is_zero(value: &PropertyValue, shape: &Shape) -> bool {
+    match value.plain() {
+        PropertyValue::Null => true,
+        _ if *shape == Shape::Dynamic => false,
+        PropertyValue::Bool(value) => !value,
+        PropertyValue::Number(number) => *number == 0.0,
+        PropertyValue::String(string) => string.is_empty(),
+        PropertyValue::Array(items) => items.is_empty(),
+        PropertyValue::Object(entries) => entries.is_empty() && object_names(shape).is_none(),
+        _ => false,
+    }
+}
+
+/// Whether a state contains everything that an input sets.
+pub(crate) fn state_matches_input(state: Option<&PropertyValue>, input: Option<&PropertyValue>, shape: &Shape) -> bool {
+    use PropertyValue::{Array, Asset, Null, Object};
+    #[cfg(test)]
+    super::tests::count_comparison();
+    match (state.map(PropertyValue::plain), input.map(PropertyValue::plain)) {
+        (_, None | Some(Null | Asset(_))) => true,
+        (None, Some(input)) => is_zero(input, shape),
+        (Some(Object(state)), Some(Object(input))) => match object_names(shape) {
+            Some(names) => names
+                .fields()
+                .filter(|field| !field.write_only)
+                .all(|field| state_matches_input(state.get(&*field.pulumi), input.get(&*field.pulumi), &field.shape)),
+            None => {
+                state.keys().all(|key| input.contains_key(key))
+                    && input
+                        .iter()
+                        .all(|(key, value)| state_matches_input(state.get(key), Some(value), element_shape(shape, 0)))
+            }
+        },
+        (Some(Array(state)), Some(Array(input))) if state.len() == input.len() => match shape {
+            Shape::Set(element) => Pairing::with_inputs(state, input, element).unpaired.is_empty(),
+            _ => (0..input.len()).all(|at| state_matches_input(state.get(at), input.get(at), element_shape(shape, at))),
+        },
+        (Some(state), Some(input)) => {
+            state == input || scalar_to_string(state).is_some_and(|state| Some(state) == scalar_to_string(input))
+        }
+    }
+}
+
+/// The indexes of the removed and added elements of a list. An index in both is an element that changes.
+pub(super) fn list_edits(
+    before: &[PropertyValue],
+    after: &[PropertyValue],
+    inputs: &[PropertyValue],
+    shape: &Shape,
+) -> (BTreeSet<usize>, BTreeSet<usize>) {
+    let stays = |old: usize, new: usize| match (before.get(old), after.get(new)) {
+        (Some(before), Some(after)) => is_unchanged(before, after, inputs.get(new), element_shape(shape, new)),
+        _ => false,
+    };
+    let positional: BTreeSet<_> =
+        (0..before.len().max(after.len())).filter(|at| before.get(*at) != after.get(*at)).collect();
+    let keys = |list: &[PropertyValue]| -> Vec<_> {
+        list.iter().enumerate().map(|(index, item)| element_key(item, element_shape(shape, index))).collect()
+    };
+    let (mut removed, mut added): (BTreeSet<_>, BTreeSet<_>) =
+        ((0..before.len()).collect(), (0..after.len()).collect());
+    for (old, new) in subsequence::common_subsequence(&keys(before), &keys(after)) {
+        if stays(old, new) {
+            removed.remove(&old);
+            added.remove(&new);
+        }
+    }
+    let changed_in_place = positional.iter().filter(|at| !stays(**at, **at)).count();
+    if changed_in_place > 1 && removed.union(&added).count() <= changed_in_place {
+        (removed, added)
+    } else {
+        (positional.clone(), positional)
+    }
+}
+
+/// The removed and added elements of a set. Returns `None` if one of them has no index to be displayed at.
+pub(super) fn set_edits<'v>(
+    sides: ValueVersions<'v>,
+    element: &Shape,
+) -> Option<(IndexedElements<'v>, IndexedElements<'v>)> {
+    let [before, after, stored, inputs] = [sides.before, sides.after, sides.stored, sides.input].map(array_items);
+    let sources = Pairing::with_similar_inputs(after, inputs, element);
+    let planned_inputs: Vec<_> = sources.partners.iter().map(|source| source.map(|index| &inputs[index])).collect();
+    let survivors = Pairing::with_prior(after, &planned_inputs, before, element);
+    let outputs = Pairing::with_inputs(before, stored, element);
+    let removed = survivors.unpaired.iter().map(|&old| Some((outputs.partners[old]?, &before[old])));
+    // SDKv2 can plan a blank element in place of a removed one.
+    let is_phantom = |new: usize| sources.partners[new].is_none() && is_blank_block(&after[new], element);
+    let added = (0..after.len()).filter(|&new| survivors.partners[new].is_none() && !is_phantom(new));
+    let added = added.map(|new| Some((sources.partners[new]?, &after[new])));
+    Some((removed.collect::<Option<_>>()?, added.collect::<Option<_>>()?))
+}
+
+pub(super) fn is_blank_block(value: &PropertyValue, shape: &Shape) -> bool {
+    matches!(shape, Shape::Object(_)) && is_unchanged(&PropertyValue::Object(BTreeMap::new()), value, None, shape)
+}
+
+/// Whether a planned value equals the prior one, apart from unset attributes that are computed again or stay blank.
+pub(super) fn is_unchanged(
+    before: &PropertyValue,
+    after: &PropertyValue,
+    input: Option<&PropertyValue>,
+    shape: &Shape,
+) -> bool {
+    use PropertyValue::{Array, Object, Unknown};
+    #[cfg(test)]
+    super::tests::count_comparison();
+    match (before, after, object_names(shape)) {
+        (Object(before), Object(after), Some(names)) => {
+            names.fields().filter(|field| field.is_input()).all(|field| {
+                let input = object_entry(input, &field.pulumi).filter(|input| !input.is_null());
+                match (before.get(&*field.pulumi), after.get(&*field.pulumi)) {
+                    (_, Some(Unknown)) => input.is_none(),
+                    (Some(before), Some(after)) => is_unchanged(before, after, input, &field.shape),
+                    (before, after) => before.or(after).is_none_or(|value| is_zero(value, &field.shape)),
+                }
+            }) && !matches!(input, Some(Unknown))
+        }
+        (Array(old), Array(new), Some(_)) if old.len() == new.len() => {
+            let element = element_shape(shape, 0);
+            if matches!(shape, Shape::Set(_)) {
+                let (before, after) = (Some(before), Some(after));
+                let sides = ValueVersions { before, after, stored: before, old_input: None, input };
+                return set_edits(sides, element)
+                    .is_some_and(|(removed, added)| removed.is_empty() && added.is_empty());
+            }
+            (0..new.len()).all(|index| is_unchanged(&old[index], &new[index], array_items(input).get(index), element))
+        }
+        _ => before == after,
+    }
+}
+
+/// A string that is equal for elements that differ only in computed attributes, blank attributes or the order of sets.
+pub(super) fn element_key(value: &PropertyValue, shape: &Shape) -> String {
+    let mut parts: Vec<String> = match value.plain() {
+        PropertyValue::Object(entries) => {
+            let parts = entries.iter().filter_map(|(name, value)| {
+                let shape = match object_names(shape).and_then(|names| names.by_pulumi(name)) {
+                    Some(field) if field.computed || is_zero(value, &field.shape) => return None,
+                    Some(field) => &field.shape,
+                    None => element_shape(shape, 0),
+                };
+                Some(format!("{name}={}", element_key(value, shape)))
+            });
+            parts.collect()
+        }
+        PropertyValue::Array(items) => items.iter().map(|item| element_key(item, element_shape(shape, 0))).collect(),
+        leaf => return scalar_to_string(leaf).unwrap_or_default(),
+    };
+    parts.sort();
+    format!("({})", parts.join(","))
+}
+
+/// A primitive as a string. Programs may pass numbers and booleans as strings.
+pub(super) fn scalar_to_string(value: &PropertyValue) -> Option<String> {
+    match value {
+        PropertyValue::String(string) => Some(string.clone()),
+        PropertyValue::Number(number) => Some(number.to_string()),
+        PropertyValue::Bool(value) => Some(value.to_string()),
+        _ => None,
+    }
+}

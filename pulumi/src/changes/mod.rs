@@ -1,0 +1,118 @@
+//! Turns a plan into the detailed diff that a preview displays.
+//!
+//! A detailed diff holds only paths. The engine takes old values from the stored outputs and new values from the inputs
+//! (`TranslateDetailedDiff`), and never sees the plan. Each path must therefore be truthful about those two.
+
+pub(crate) mod detailed_diff;
+mod differ;
+mod features;
+mod matching;
+mod pairing;
+mod subsequence;
+#[cfg(test)]
+pub(crate) mod tests;
+
+use std::cell::LazyCell;
+use std::sync::Arc;
+
+use denobridge_core::matching::PathSet;
+use denobridge_core::planning::{Action, same_value};
+use denobridge_sdk_gen::{Field, FieldSource, ObjectNames, PropertyPath, PropertyStep};
+
+use self::detailed_diff::{ChangeKind, DetailedDiff};
+use self::differ::{DiffCause, DiffEntry, Differ, ValueVersions};
+pub(crate) use self::features::element_position;
+pub(crate) use self::matching::{is_zero, object_names, state_matches_input};
+use crate::conventions::Conventions;
+use crate::property_value::{PropertyMap, PropertyValue};
+use crate::request::ResourceEdit;
+use crate::request::plan::ResourcePlan;
+use crate::translate::outputs;
+
+pub(crate) fn detailed_diff(
+    fields: &ObjectNames,
+    conventions: Conventions,
+    plan: &ResourcePlan,
+    edit: &ResourceEdit<'_>,
+) -> DetailedDiff {
+    let mut found: Vec<_> = fields.fields().flat_map(|field| diff_property(field, plan, edit)).collect();
+    let is_ignored = |path: &PropertyPath| edit.ignored.iter().any(|ignored| ignored.contains(path));
+    let causes = plan.requires_replace.iter().map(|path| fields.to_pulumi(path));
+    let causes: Vec<_> = causes.filter(|path| !is_ignored(path)).collect();
+
+    // Side effects are only listed when nothing else explains the change.
+    let shown = if conventions.shows_planned_defaults() { DiffCause::Provider } else { DiffCause::Program };
+    if found.iter().any(|difference| difference.cause <= shown) {
+        found.retain(|difference| difference.cause <= shown);
+    }
+    let mut replacing: Vec<&[PropertyStep]> = Vec::new();
+    let mut unexplained = Vec::new();
+    let listed = LazyCell::new(|| found.iter().map(|found| found.path.steps()).collect::<PathSet<'_, _>>());
+    for cause in &causes {
+        // An insertion shifts list elements, so the provider may blame an index that is not displayed.
+        let list = cause.steps().split(|step| matches!(step, PropertyStep::Index(_))).next().unwrap_or_default();
+        match [cause.steps(), list].into_iter().find(|steps| listed.overlaps(steps)) {
+            Some(steps) => replacing.push(steps),
+            None => unexplained.push(cause),
+        }
+    }
+    let mut detailed = DetailedDiff::default();
+    let replaced: PathSet<'_, _> = replacing.iter().copied().collect();
+    for DiffEntry { path, change, input_diff, .. } in &found {
+        detailed.add(path.clone(), *change, replaced.overlaps(path.steps()), *input_diff);
+    }
+    if replacing.is_empty() {
+        unexplained.into_iter().for_each(|path| detailed.add(path.clone(), ChangeKind::Update, true, true));
+    }
+    detailed
+}
+
+/// The differences in one top-level property.
+fn diff_property(field: &Field, plan: &ResourcePlan, edit: &ResourceEdit<'_>) -> Vec<DiffEntry> {
+    let path: PropertyPath = [PropertyStep::Name(Arc::clone(&field.pulumi))].into_iter().collect();
+    if edit.ignored.iter().any(|ignored| ignored.contains(&path)) {
+        return Vec::new();
+    }
+    let property = |map: &PropertyMap| map.get(&*field.pulumi).map(PropertyValue::without_secrets);
+    let (stored, old_input, input) = (property(edit.outputs), property(edit.old_inputs), property(edit.inputs));
+    let whole = |change, cause, input_diff| vec![DiffEntry { path: path.clone(), change, cause, input_diff }];
+    if field.write_only {
+        // A write-only value only reaches the provider along with another change.
+        let changed = plan.action != Action::NoOp && old_input != input;
+        let change = ChangeKind::between(old_input.is_some(), input.is_some());
+        return if changed { whole(change, DiffCause::Program, true) } else { Vec::new() };
+    }
+    let [before, after] = [&plan.prior.value, &plan.planned]
+        .map(|state| outputs::field_property(field, state).map(|value| value.without_secrets()));
+    // The plan keeps a computed value that the program no longer sets, but a new object does not inherit it.
+    if plan.action == Action::Replace && before == after && field.computed && old_input.is_some() && input.is_none() {
+        return whole(ChangeKind::Delete, DiffCause::Program, true);
+    }
+    let mut differ = Differ::new(path.clone(), edit.ignored);
+    let sides = ValueVersions {
+        before: before.as_ref(),
+        after: after.as_ref(),
+        stored: stored.as_ref(),
+        old_input: old_input.as_ref(),
+        input: input.as_ref(),
+    };
+    differ.diff_field(field, sides);
+    let found = differ.into_entries();
+
+    // SDKv2 can plan an unknown block as unchanged.
+    let is_unknown_block = matches!(field.source, FieldSource::Block(_))
+        && plan.config.attribute(&field.terraform).is_some_and(|block| !block.is_wholly_known());
+    if is_unknown_block && !found.iter().any(|difference| difference.cause == DiffCause::Program) {
+        return whole(ChangeKind::between(old_input.is_some(), true), DiffCause::Program, true);
+    }
+    // Property values lose types and the digits beyond a double.
+    let exact = plan.prior.value.attribute(&field.terraform).zip(plan.planned.attribute(&field.terraform));
+    if before == after && before.is_some() && exact.is_some_and(|(before, after)| !same_value(before, after)) {
+        return whole(
+            ChangeKind::Update,
+            if old_input == input { DiffCause::SideEffect } else { DiffCause::Program },
+            true,
+        );
+    }
+    found
+}

@@ -1,0 +1,244 @@
+//! Finds existing objects and derives their configuration, with a configured provider. No call changes an object.
+
+use std::sync::Arc;
+
+use denobridge_core::call::PulumiMethod;
+use denobridge_core::cty::Value;
+use denobridge_core::planning::{Action, same_value};
+use denobridge_core::schema::{IdentitySchema, SchemaKind};
+use denobridge_core::{Diagnostics, Severity};
+use denobridge_sdk_gen::{ComponentKind, Field, ObjectNames};
+use serde_json::Value as Json;
+
+use super::{ConversionError, Converter, ResourceConverter, TerraformObject};
+use crate::changes::is_zero;
+use crate::errors::{RequestError, format_diagnostic, join_messages};
+use crate::inputs::search::search_minimal_inputs;
+use crate::lifecycle::invoke::has_result;
+use crate::property_value::PropertyMap;
+use crate::proto::pulumirpc::CheckFailure;
+use crate::request::plan::ResourcePlan;
+use crate::request::prior_state::PriorState;
+use crate::request::{EngineRequest, Subject};
+use crate::state::StateMetadata;
+
+/// Identifies the object to import.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ImportKey {
+    /// An import ID.
+    Id(String),
+    /// A resource identity.
+    Identity(serde_json::Map<String, Json>),
+}
+
+/// The result of a list resource. It is incomplete if there is an error.
+#[non_exhaustive]
+pub struct Listing {
+    /// The key and the display name of each object.
+    pub objects: Vec<(ImportKey, String)>,
+    /// The provider's errors.
+    pub error: Option<String>,
+    /// The provider's warnings.
+    pub warnings: Vec<String>,
+}
+
+/// A valid configuration for an existing object, and its plan. Attributes have their Terraform names.
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct Verification {
+    /// The configuration.
+    pub config: Value,
+    /// The planned state.
+    pub planned: Value,
+    /// Whether the plan replaces the object.
+    pub replaces: bool,
+    /// The attributes that the plan changes, or that force the replacement.
+    pub changes: Vec<String>,
+    /// The attributes that the configuration omits, because the provider rejects their values.
+    pub rejected: Vec<String>,
+}
+
+impl Converter {
+    /// The Terraform names of the package's managed resources.
+    #[doc(hidden)]
+    pub fn resource_types(&self) -> impl Iterator<Item = &Arc<str>> {
+        let names = &self.package().package.names;
+        self.package.schema.names(SchemaKind::Resource).filter(|it| names.token(ComponentKind::Resource, it).is_some())
+    }
+
+    /// The identity schema of a resource type, if it has one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn identity_schema(&self, type_name: &str) -> Option<&IdentitySchema> {
+        self.package.schema.identities().get(type_name)
+    }
+
+    /// The converter for a Terraform resource type. Its errors use Terraform's names.
+    #[doc(hidden)]
+    pub fn resource_type(&self, type_name: &str) -> Result<ResourceConverter, ConversionError> {
+        let token = self.package().package.names.token(ComponentKind::Resource, type_name);
+        let converter = token.map(|token| self.resource(token, type_name)).transpose()?.flatten();
+        let missing = || ConversionError(format!("the provider has no resource type {type_name}"));
+        Ok(ResourceConverter(converter.ok_or_else(missing)?.0.with_plain_messages()))
+    }
+
+    /// The arguments of a type's list resource, or `None` if the type cannot be listed.
+    #[doc(hidden)]
+    pub fn list_arguments(&self, type_name: &str) -> Result<Option<Arc<ObjectNames>>, ConversionError> {
+        let request = self.list_request(type_name)?;
+        Ok(request.and_then(|request| Some(Arc::clone(&request.component()?.fields))))
+    }
+
+    /// Lists up to `limit` objects of a type.
+    #[doc(hidden)]
+    pub async fn list(&self, type_name: &str, arguments: &PropertyMap, limit: i64) -> Result<Listing, ConversionError> {
+        let missing = || ConversionError(format!("the provider cannot list {type_name}"));
+        let request = self.list_request(type_name)?.ok_or_else(missing)?;
+        let checked = request.check_inputs(arguments).await?.map_err(|failures| describe_failures(&request, &failures));
+        let events = request.list_events(checked.map_err(ConversionError)?.config, false, limit).await?;
+        let diagnostics: Diagnostics = events.iter().flat_map(|event| event.diagnostics.iter().cloned()).collect();
+        let (mut objects, mut errors) = (Vec::new(), request.format_errors(&diagnostics));
+        for event in events.iter().filter(|event| has_result(event)) {
+            match request.listed_identity(event) {
+                Ok(identity) => objects.push((ImportKey::Identity(identity), event.display_name.clone())),
+                Err(error) => errors.push(error.to_string()),
+            }
+        }
+        let warnings = diagnostics.iter().filter(|it| it.severity == Severity::Warning);
+        let warnings = warnings.map(|it| request.translate_message(&format_diagnostic(it, &ObjectNames::default())));
+        let error = (!errors.is_empty()).then(|| request.translate_message(&join_messages(&errors)));
+        Ok(Listing { objects, error, warnings: warnings.collect() })
+    }
+
+    /// Whether the provider still responds to requests.
+    #[doc(hidden)]
+    pub async fn is_responding(&self, settings: PropertyMap) -> bool {
+        let (package, context) = (Arc::clone(&self.package), self.context.clone());
+        let request = EngineRequest::for_provider(PulumiMethod::CheckConfig, package, Subject::default(), context);
+        request.speculative().check_config(settings).await.is_ok()
+    }
+
+    fn list_request(&self, type_name: &str) -> Result<Option<EngineRequest>, RequestError> {
+        let request = EngineRequest::for_list(Arc::clone(&self.package), type_name, self.context.clone())?;
+        Ok(request.map(|request| request.speculative().with_plain_messages()))
+    }
+}
+
+impl ResourceConverter {
+    /// Imports and reads an object. Returns `None` if it does not exist.
+    #[doc(hidden)]
+    pub async fn import(&self, key: &ImportKey) -> Result<Option<TerraformObject>, ConversionError> {
+        let request = &self.0;
+        let imported = match key {
+            ImportKey::Id(id) => request.import_state(id, None).await?,
+            ImportKey::Identity(fields) => {
+                request.import_state("", Some(request.parse_identity(fields.clone())?)).await?
+            }
+        };
+        let Some(imported) = imported else { return Ok(None) };
+        let Some(PriorState { value, private, identity, .. }) = request.read_state(&imported).await? else {
+            return Ok(None);
+        };
+        request.register_value_secrets(&value);
+        let (schema_version, identity) = (request.schema()?.version, request.encode_identity(identity.as_ref()));
+        let kept = StateMetadata { schema_version, private, private_is_secret: false, identity };
+        Ok(Some(TerraformObject { value, kept, tainted: false }))
+    }
+
+    /// The values that the provider plans for the unset attributes of a new object like `example`. The schema has no
+    /// defaults. Returns `None` if the provider cannot plan such an object.
+    #[doc(hidden)]
+    pub async fn defaults(&self, example: &Value) -> Option<Value> {
+        let (request, names, all) = (&self.0, self.names(), self.settable(example));
+        let has_value = |it: &&Field| all.get(&*it.pulumi).is_some_and(|value| !is_zero(value, &it.shape));
+        let optional: Vec<_> = names.fields().filter(|field| !field.required).filter(has_value).collect();
+        let configured: Vec<_> = optional.iter().copied().filter(|field| !field.computed).collect();
+        // Some types need one of several optional attributes.
+        for added in [&[][..]].into_iter().chain(optional.chunks(1)).chain([&configured[..]]) {
+            let mut inputs = all.clone();
+            inputs.retain(|name, _| names.by_pulumi(name).is_some_and(|it| it.required || added.contains(&it)));
+            if request.check_inputs(&inputs).await.is_ok_and(|checked| checked.is_ok())
+                && let Ok(plan) = request.speculative_plan(&request.null_state().ok()?, inputs.clone(), &[]).await
+            {
+                let unset = names.fields().filter(|field| !inputs.contains_key(&*field.pulumi));
+                let default =
+                    |it: &Field| Some((Arc::clone(&it.terraform), plan.planned.attribute(&it.terraform)?.clone()));
+                return Some(Value::object(unset.filter_map(default)));
+            }
+        }
+        None
+    }
+
+    /// Finds a minimal, valid configuration for an object, and plans it. The configuration never sets the `omitted`
+    /// attributes, and only repeats the [`defaults`](Self::defaults) if the plan needs them.
+    #[doc(hidden)]
+    pub async fn verify(
+        &self,
+        object: &TerraformObject,
+        defaults: Option<&Value>,
+        omitted: &[Arc<str>],
+    ) -> Result<Verification, ConversionError> {
+        let (request, names) = (&self.0, self.names());
+        let identity = request.load_identity(object.kept.identity.clone()).await?;
+        let prior = PriorState { identity, ..PriorState::new(object.value.clone(), object.kept.private.clone()) };
+        let mut all = self.settable(&object.value);
+        all.retain(|name, _| names.by_pulumi(name).is_none_or(|field| !omitted.contains(&field.terraform)));
+        let is_default = |field: &Field| {
+            let values =
+                defaults.and_then(|it| it.attribute(&field.terraform)).zip(object.value.attribute(&field.terraform));
+            // Like `id`, an object's own `arn` is optional in some schemas.
+            values.is_some_and(|(default, value)| same_value(default, value))
+                || (field.computed && &*field.terraform == "arn")
+        };
+        let found = search_minimal_inputs(request, &prior, &all, &is_default).await?;
+        let missing = names.fields().filter(|field| field.required && !found.inputs.contains_key(&*field.pulumi));
+        let missing: Vec<_> = missing.map(|field| format!("`{}`", field.terraform)).collect();
+        if !missing.is_empty() {
+            return Err(ConversionError(format!("the provider cannot read the required {}", missing.join(", "))));
+        }
+        if !found.trial.errors.is_empty() {
+            let reasons = describe_failures(request, &found.trial.errors);
+            return Err(ConversionError(format!(
+                "the values that the provider read are not valid arguments: {reasons}"
+            )));
+        }
+        let plan = match found.trial.plan {
+            Some(plan) => plan,
+            // The search does not keep the error.
+            None => request.speculative_plan(&prior, found.inputs, &[]).await?,
+        };
+        let rejected = found.rejected.iter().filter_map(|(path, _)| names.by_pulumi(path.first_property()?));
+        Ok(Verification {
+            replaces: !matches!(plan.action, Action::NoOp | Action::Update),
+            changes: changed_attributes(&plan),
+            rejected: rejected.map(|field| field.terraform.to_string()).collect(),
+            config: plan.config,
+            planned: plan.planned,
+        })
+    }
+}
+
+fn describe_failures(request: &EngineRequest, failures: &[CheckFailure]) -> String {
+    let describe = |CheckFailure { property, reason }: &CheckFailure| match request.fields().by_pulumi(property) {
+        Some(field) => format!("`{}`: {reason}", field.terraform),
+        None => reason.clone(),
+    };
+    join_messages(&failures.iter().map(describe).collect::<Vec<_>>())
+}
+
+fn changed_attributes(plan: &ResourcePlan) -> Vec<String> {
+    if plan.action == Action::NoOp {
+        return Vec::new();
+    }
+    let is_changed = |name: &str, new| plan.prior.value.attribute(name).is_none_or(|old| !same_value(old, new));
+    let mut changed: Vec<_> = plan.planned.as_entries().into_iter().flatten().collect();
+    changed.retain(|(name, new)| is_changed(name, new));
+    let forces_replacement = |name: &str| plan.requires_replace.iter().any(|it| it.first_attribute() == Some(name));
+    // Unknown values usually follow from another change.
+    if changed.iter().any(|(name, _)| forces_replacement(name)) {
+        changed.retain(|(name, _)| forces_replacement(name));
+    } else if changed.iter().any(|(_, new)| new.is_known()) {
+        changed.retain(|(_, new)| new.is_known());
+    }
+    changed.into_iter().map(|(name, _)| name.to_string()).collect()
+}

@@ -1,0 +1,41 @@
+//! Finds the inputs that only repeat a bridged provider's defaults. The schema has no defaults, but a plan shows them.
+
+use denobridge_core::planning::{Action, same_value};
+use denobridge_sdk_gen::Field;
+
+use crate::changes::is_zero;
+use crate::errors::RequestError;
+use crate::property_value::PropertyMap;
+use crate::request::EngineRequest;
+use crate::request::prior_state::PriorState;
+
+/// The `candidates` that `inputs` can omit without a change to `stored`, or to an object that replaces it.
+pub(crate) async fn default_inputs<'f>(
+    request: &EngineRequest,
+    stored: &PriorState,
+    inputs: &PropertyMap,
+    mut candidates: Vec<&'f Field>,
+) -> Result<Vec<&'f Field>, RequestError> {
+    let without = |omitted: &[&Field]| {
+        let mut rest = inputs.clone();
+        rest.retain(|name, _| !omitted.iter().any(|field| *field.pulumi == **name));
+        rest
+    };
+    let is_blank = |field: &&Field| inputs.get(&*field.pulumi).is_some_and(|value| is_zero(value, &field.shape));
+    let mut created = request.speculative_plan(&request.null_state()?, without(&candidates), &[]).await;
+    if created.is_err() {
+        // The provider needs one of the values.
+        candidates.retain(is_blank);
+        created = request.speculative_plan(&request.null_state()?, without(&candidates), &[]).await;
+    }
+    let created = created?.planned;
+    candidates.retain(|field| match (created.attribute(&field.terraform), stored.value.attribute(&field.terraform)) {
+        (Some(default), Some(value)) => same_value(default, value) || (default.is_null() && is_blank(field)),
+        _ => false,
+    });
+    if candidates.is_empty() || request.speculative().check_inputs(&without(&candidates)).await?.is_err() {
+        return Ok(Vec::new());
+    }
+    let is_unchanged = request.speculative_plan(stored, without(&candidates), &[]).await?.action == Action::NoOp;
+    Ok(if is_unchanged { candidates } else { Vec::new() })
+}

@@ -1,0 +1,113 @@
+//! Derives inputs from a state after a refresh or an import.
+
+use std::sync::Arc;
+
+use denobridge_core::cty::Value;
+use denobridge_core::planning::same_value;
+use denobridge_core::schema::Nesting;
+use denobridge_sdk_gen::{Field, FieldSource, ObjectNames, Shape};
+
+use crate::property_value::{PropertyMap, PropertyValue};
+use crate::translate::{align, inputs, outputs};
+
+/// Returns the inputs after a refresh. Where an input that the program sets has drifted, it takes the actual value.
+pub(crate) fn refreshed_inputs(old: &PropertyMap, prior: &Value, found: &Value, names: &ObjectNames) -> PropertyMap {
+    let (configured, _) = inputs::root(old, names, inputs::Origin::State);
+    old.iter()
+        .filter_map(|(name, input)| {
+            let kept = Some((name.clone(), input.clone()));
+            let Some(field) = names.by_pulumi(name).filter(|field| !field.write_only) else { return kept };
+            let (Some(before), Some(after)) = (prior.attribute(&field.terraform), found.attribute(&field.terraform))
+            else {
+                return kept;
+            };
+            let as_given = configured.attribute(&field.terraform).is_some_and(|value| same_value(value, after));
+            if as_given || same_value(before, after) {
+                return kept;
+            }
+            // Inputs can have nested secrets, whereas state only marks whole properties.
+            let marked = match configured.attribute(&field.terraform) {
+                Some(configured) => align::with_marks_of(&after.clone().without_marks_deep(), configured),
+                None => after.clone(),
+            };
+            let changed =
+                outputs::field_property(field, &found.clone().with_attribute(Arc::clone(&field.terraform), marked))?;
+            Some((name.clone(), merge_input(input, changed, &field.shape)))
+        })
+        .collect()
+}
+
+/// Returns the actual value, limited to the parts that the program sets and with the same secret marks.
+fn merge_input(input: &PropertyValue, found: PropertyValue, shape: &Shape) -> PropertyValue {
+    if input.is_secret() {
+        let found = if let PropertyValue::Secret(inner) = found { *inner } else { found };
+        return merge_input(input.plain(), found, shape).into_secret();
+    }
+    match (input, found, shape) {
+        (input, PropertyValue::Secret(found), shape) => merge_input(input, *found, shape).into_secret(),
+        (PropertyValue::Object(given), PropertyValue::Object(found), Shape::Object(names)) => PropertyValue::Object(
+            found
+                .into_iter()
+                .filter_map(|(name, found)| {
+                    let field = names.by_pulumi(&name)?;
+                    let input = inputs::find_property(given, names, field)?;
+                    Some((name, merge_input(input, found, &field.shape)))
+                })
+                .collect(),
+        ),
+        (PropertyValue::Array(given), PropertyValue::Array(found), Shape::List(element)) => PropertyValue::Array(
+            found
+                .into_iter()
+                .enumerate()
+                .map(|(index, found)| match given.get(index) {
+                    Some(input) => merge_input(input, found, element),
+                    None => configurable_parts(found, element),
+                })
+                .collect(),
+        ),
+        (_, found, shape) => configurable_parts(found, shape),
+    }
+}
+
+/// Returns the configurable attributes that have a value.
+pub(crate) fn derived_inputs(value: &Value, names: &ObjectNames) -> PropertyMap {
+    names.fields().filter_map(|field| Some((field.pulumi.to_string(), derived_input(field, value)?))).collect()
+}
+
+fn derived_input(field: &Field, object: &Value) -> Option<PropertyValue> {
+    if !field.is_input() {
+        return None;
+    }
+    let property = outputs::field_property(field, object)?;
+    let property = configurable_parts(property, &field.shape);
+    // A group block exists even when all its attributes are unset.
+    let empty = matches!(&property, PropertyValue::Object(entries) if entries.is_empty());
+    if empty && field.source == FieldSource::Block(Nesting::Group) { None } else { Some(property) }
+}
+
+/// Returns the configurable parts of a value.
+fn configurable_parts(value: PropertyValue, shape: &Shape) -> PropertyValue {
+    match (value, shape) {
+        (PropertyValue::Secret(inner), shape) => configurable_parts(*inner, shape).into_secret(),
+        (PropertyValue::Object(entries), Shape::Object(names)) => PropertyValue::Object(
+            entries
+                .into_iter()
+                .filter_map(|(name, value)| {
+                    let field = names.by_pulumi(&name).filter(|field| field.is_input())?;
+                    let value = configurable_parts(value, &field.shape);
+                    Some((name, value))
+                })
+                .collect(),
+        ),
+        (PropertyValue::Object(entries), Shape::Map(element)) => PropertyValue::Object(
+            entries.into_iter().map(|(key, value)| (key, configurable_parts(value, element))).collect(),
+        ),
+        (PropertyValue::Array(items), Shape::List(element) | Shape::Set(element)) => {
+            PropertyValue::Array(items.into_iter().map(|item| configurable_parts(item, element)).collect())
+        }
+        (value @ PropertyValue::Object(_), Shape::List(element) | Shape::Set(element)) => {
+            configurable_parts(value, element)
+        }
+        (value, _) => value,
+    }
+}

@@ -1,0 +1,61 @@
+//! Describes set elements to [`denobridge_core::matching`]. A stored element has all features of an input that
+//! [`matches_stored`](super::matches_stored) with it.
+
+use denobridge_core::matching::{Features, Position};
+use denobridge_sdk_gen::Shape;
+
+use super::{
+    EntrySchema, PathSteps, entry_schema, is_empty, paths_under_index, paths_under_key, primitive_to_string,
+    selects_all,
+};
+use crate::changes::element_position;
+use crate::property_value::PropertyValue;
+use crate::translate::outputs::element_shape;
+
+/// The features of an input outside the ignored `paths`.
+pub(super) fn input_features(value: &PropertyValue, paths: &[PathSteps<'_>], shape: &Shape) -> Features {
+    Features::of(|features| FeatureCollector { is_input: true, features }.add(value, paths, shape, Position::ROOT))
+}
+
+pub(super) fn stored_features(value: &PropertyValue, shape: &Shape) -> Features {
+    Features::of(|features| FeatureCollector { is_input: false, features }.add(value, &[], shape, Position::ROOT))
+}
+
+struct FeatureCollector<'f> {
+    is_input: bool,
+    features: &'f mut Features,
+}
+
+impl FeatureCollector<'_> {
+    fn add(&mut self, value: &PropertyValue, paths: &[PathSteps<'_>], shape: &Shape, at: Position) {
+        match (value.plain(), shape) {
+            _ if self.is_input && (selects_all(paths) || value.is_null()) => {}
+            (PropertyValue::Object(_), Shape::List(element) | Shape::Set(element)) => {
+                self.add(value, paths, element, at);
+            }
+            (PropertyValue::Object(entries), _) => {
+                let known = entry_schema(shape);
+                for (name, value) in entries {
+                    let is_optional = matches!(known, EntrySchema::All(_)) && is_empty(value);
+                    if let Some(shape) = known.shape(name).filter(|_| !(self.is_input && is_optional)) {
+                        self.add(value, &paths_under_key(paths, name), shape, at.child(name.as_str()));
+                    }
+                }
+                // A field that the state omits agrees with an empty input.
+                if let (EntrySchema::Fields(names), false) = (known, self.is_input) {
+                    for field in names.fields().filter(|field| !entries.contains_key(&*field.pulumi)) {
+                        self.features.add(at.child(&*field.pulumi), None::<String>);
+                    }
+                }
+            }
+            (PropertyValue::Array(items), _) if !items.is_empty() => {
+                self.features.add(at, ("length", items.len()));
+                for (index, item) in items.iter().enumerate() {
+                    let at = element_position(at, shape, index);
+                    self.add(item, &paths_under_index(paths, index), element_shape(shape, index), at);
+                }
+            }
+            _ => self.features.add(at, primitive_to_string(value)),
+        }
+    }
+}

@@ -1,0 +1,351 @@
+//! Chooses the inputs of an imported bridged resource, from which Pulumi generates code.
+//!
+//! The protocol's schema has no defaults, conflicts or value constraints, and SDKv2 stores a zero value for every unset
+//! attribute. The search therefore starts from the non-zero attributes, then adds or removes one attribute at a time until
+//! the provider validates the inputs and plans no change. It only ever uses values that were read.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
+
+use denobridge_core::matching::PathSet;
+use denobridge_core::planning::Action;
+use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
+
+use crate::changes::{is_zero, object_names};
+use crate::errors::RequestError;
+use crate::property_value::{PropertyMap, PropertyValue};
+use crate::proto::pulumirpc::CheckFailure;
+use crate::request::EngineRequest;
+use crate::request::plan::ResourcePlan;
+use crate::request::prior_state::PriorState;
+use crate::translate::outputs::{self, element_shape};
+
+/// The most candidates that one import sends to the provider.
+const MAX_TRIALS: usize = 500;
+
+/// An optional attribute, at any depth, that the inputs may include or omit.
+struct OptionalInput {
+    path: PropertyPath,
+    computed: bool,
+    is_zero: bool,
+    is_empty_string: bool,
+    included: bool,
+}
+
+/// A value that the inputs omit because the provider rejects it, and the provider's reason.
+pub(crate) type RejectedInput = (PropertyPath, String);
+
+/// The result of a search.
+pub(crate) struct SearchResult {
+    pub(crate) inputs: PropertyMap,
+    pub(crate) trial: TrialResult,
+    pub(crate) rejected: Vec<RejectedInput>,
+}
+
+/// The result of validating and planning a candidate.
+pub(crate) struct TrialResult {
+    pub(crate) errors: Vec<CheckFailure>,
+    pub(crate) plan: Option<ResourcePlan>,
+    /// For each value that the plan changes, its top-level property. `None` if there is no plan.
+    changes: Option<Vec<String>>,
+}
+
+impl TrialResult {
+    /// Lower is better, and validity comes first.
+    fn cost(&self) -> (usize, usize) {
+        (self.errors.len(), self.changes.as_ref().map_or(usize::MAX, Vec::len))
+    }
+
+    /// The top-level properties that have an error or a change.
+    fn failing_properties(&self) -> HashSet<&str> {
+        let names = self.errors.iter().map(|error| &error.property).chain(self.changes.iter().flatten());
+        names.map(String::as_str).collect()
+    }
+}
+
+/// Reduces `all` configurable values of an object to inputs that are valid and plan no change.
+pub(crate) async fn minimize_inputs(
+    request: &EngineRequest,
+    found: &PriorState,
+    all: &PropertyMap,
+) -> Result<PropertyMap, RequestError> {
+    let outcome = search_minimal_inputs(request, found, all, &|_| false).await?;
+    warn_unreadable_inputs(request, &outcome);
+    Ok(outcome.inputs)
+}
+
+/// Like [`minimize_inputs`], but starts without the top-level inputs that have their default value.
+pub(crate) async fn search_minimal_inputs(
+    request: &EngineRequest,
+    found: &PriorState,
+    all: &PropertyMap,
+    is_default: &(dyn Fn(&Field) -> bool + Sync),
+) -> Result<SearchResult, RequestError> {
+    let mut choices = initial_choices(request, all)?;
+    for choice in choices.iter_mut().filter(|choice| choice.path.steps().len() == 1) {
+        let field = choice.path.first_property().and_then(|name| request.fields().by_pulumi(name));
+        choice.included &= !field.is_some_and(is_default);
+    }
+    search_inputs(request, Some(found), all, choices).await
+}
+
+/// Reduces `all` to valid inputs without planning, so the provider need not be configured. If the values are known to
+/// be `configured`, only those that cause an error are removed.
+pub(crate) async fn find_valid_inputs(
+    request: &EngineRequest,
+    all: &PropertyMap,
+    configured: bool,
+) -> Result<(PropertyMap, Vec<RejectedInput>), RequestError> {
+    let mut choices = initial_choices(request, all)?;
+    if configured {
+        // Zero values often stand for an expression that returned null, so they are removed first.
+        choices.sort_by_key(|choice| choice.included);
+        choices.iter_mut().for_each(|choice| choice.included = true);
+    }
+    let SearchResult { inputs, rejected, .. } = search_inputs(request, None, all, choices).await?;
+    Ok((inputs, rejected))
+}
+
+async fn search_inputs(
+    request: &EngineRequest,
+    found: Option<&PriorState>,
+    all: &PropertyMap,
+    mut choices: Vec<OptionalInput>,
+) -> Result<SearchResult, RequestError> {
+    let mut best = try_inputs(request, found, apply_choices(request.fields(), all, &choices), usize::MAX).await?;
+    let (mut trials, mut rejected) = (0..MAX_TRIALS, Vec::new());
+    let toggle =
+        |choices: &mut [OptionalInput], group: &[usize]| group.iter().for_each(|at| choices[*at].included ^= true);
+    while best.cost() != (0, 0) {
+        let ((errors, changes), before) = (best.cost(), best.errors.clone());
+        let mut improvement = None;
+        for (group, _) in candidate_toggles(&choices, &best).into_iter().zip(&mut trials) {
+            toggle(&mut choices, &group);
+            let trial = try_inputs(request, found, apply_choices(request.fields(), all, &choices), errors).await?;
+            toggle(&mut choices, &group);
+            // An empty string can satisfy "exactly one of" and hide that the real input cannot be read.
+            let first = &choices[group[0]];
+            let is_placeholder = first.is_empty_string && !first.included && trial.cost().1 >= changes;
+            if trial.cost() < best.cost() && !is_placeholder {
+                (best, improvement) = (trial, Some(group));
+                // A fix that causes a change is a last resort: the other side of a conflict may be the one to drop.
+                if best.cost().1 <= changes {
+                    break;
+                }
+            }
+        }
+        let Some(group) = improvement else { break };
+        let choice = &choices[group[0]];
+        if choice.included && !choice.is_zero {
+            let mut resolved = before.into_iter().filter(|error| !best.errors.contains(error));
+            let lost = resolved.find(|error| !(choice.computed && is_conflict_error(&error.reason)));
+            rejected.extend(lost.map(|error| (choice.path.clone(), error.reason)));
+        }
+        toggle(&mut choices, &group);
+    }
+    Ok(SearchResult { inputs: apply_choices(request.fields(), all, &choices), trial: best, rejected })
+}
+
+fn initial_choices(request: &EngineRequest, all: &PropertyMap) -> Result<Vec<OptionalInput>, RequestError> {
+    let block = &request.schema()?.block;
+    // These repeat other attributes or other resources, and would override them.
+    let is_redundant = |field: &Field| {
+        let deprecated = block.attribute(&field.terraform).is_some_and(|it| it.deprecation.is_some())
+            || block.nested_block(&field.terraform).is_some_and(|it| it.block.deprecation.is_some());
+        deprecated || (field.computed && matches!(&*field.terraform, "id" | "tags_all"))
+    };
+    let mut choices = Vec::new();
+    filter_fields(all, request.fields(), &mut PropertyPath::root(), &mut |path, field, value| {
+        if !field.required {
+            let is_zero = is_zero(value, &field.shape);
+            let omitted = is_zero || (path.steps().len() == 1 && is_redundant(field));
+            let is_empty_string = *value.plain() == "".into();
+            choices.push(OptionalInput {
+                path: path.clone(),
+                computed: field.computed,
+                is_zero,
+                is_empty_string,
+                included: !omitted,
+            });
+        }
+        true
+    });
+    // Of two conflicting attributes, drop the computed one, then the longer name: `name_prefix` before `name`.
+    choices.sort_by_cached_key(|choice| (!choice.computed, Reverse(choice.path.to_string().len())));
+    Ok(choices)
+}
+
+fn apply_choices(fields: &ObjectNames, all: &PropertyMap, choices: &[OptionalInput]) -> PropertyMap {
+    let omitted: HashSet<_> = choices.iter().filter(|choice| !choice.included).map(|choice| &choice.path).collect();
+    filter_fields(all, fields, &mut PropertyPath::root(), &mut |path, _, _| !omitted.contains(path))
+}
+
+/// Validates a candidate, and plans it against `found` unless it has more than `max_errors` errors.
+async fn try_inputs(
+    request: &EngineRequest,
+    found: Option<&PriorState>,
+    mut inputs: PropertyMap,
+    max_errors: usize,
+) -> Result<TrialResult, RequestError> {
+    // Placeholders let the provider assess the rest. They are not part of the result.
+    inputs.extend(missing_inputs(request.fields(), &inputs).into_iter().map(|name| (name, PropertyValue::Unknown)));
+    let errors = match request.speculative().check_inputs(&inputs).await {
+        Ok(checked) => checked.err().unwrap_or_default(),
+        // The object has been read, so a provider that cannot validate does not fail the import.
+        Err(RequestError::Provider(_)) => Vec::new(),
+        Err(failure) => return Err(failure),
+    };
+    let Some(found) = found else { return Ok(TrialResult { errors, plan: None, changes: Some(Vec::new()) }) };
+    let plan = if errors.len() <= max_errors { request.speculative_plan(found, inputs, &[]).await.ok() } else { None };
+    let changes = plan.as_ref().map(|plan| {
+        let (mut changes, mut recomputed) = (Vec::new(), Vec::new());
+        for field in request.fields().fields().filter(|field| field.is_input() && plan.action != Action::NoOp) {
+            let [before, after] = [&found.value, &plan.planned].map(|state| outputs::field_property(field, state));
+            let count = count_changes(before.as_ref(), after.as_ref(), &field.shape);
+            changes.extend(std::iter::repeat_n(field.pulumi.to_string(), count));
+            if before != after {
+                recomputed.push(field.pulumi.to_string());
+            }
+        }
+        // Recomputed values usually follow from another change. Without one, they are the change.
+        if changes.is_empty() { recomputed } else { changes }
+    });
+    Ok(TrialResult { errors, plan, changes })
+}
+
+fn missing_inputs(fields: &ObjectNames, inputs: &PropertyMap) -> Vec<String> {
+    let required = fields.fields().filter(|field| field.required).map(|field| field.pulumi.to_string());
+    required.filter(|name| !inputs.contains_key(name)).collect()
+}
+
+fn warn_unreadable_inputs(request: &EngineRequest, SearchResult { inputs, trial, rejected }: &SearchResult) {
+    let mut names: BTreeSet<_> = missing_inputs(request.fields(), inputs).into_iter().collect();
+    names.extend(rejected.iter().map(|(path, _)| path.to_string()));
+    names.extend(trial.errors.iter().map(|error| error.property.clone()).filter(|name| !name.is_empty()));
+    names.extend(trial.changes.iter().flatten().cloned());
+    let names: Vec<_> = names.iter().map(|name| format!("`{name}`")).collect();
+    let problem = match trial.cost() {
+        _ if !names.is_empty() => format!("cannot read back these inputs: {}", names.join(", ")),
+        (0, 0) => return,
+        _ => "rejected the imported inputs".to_owned(),
+    };
+    let reasons = trial.errors.iter().map(|error| &error.reason).chain(rejected.iter().map(|(_, reason)| reason));
+    let errors: String = reasons.map(|reason| format!("\n- {reason}")).collect();
+    request.warn_once(&format!(
+        "the provider for resource {:?} {problem}{errors}\n\
+         hint: to manage the resource, set the affected inputs in the program or list them in `ignoreChanges`",
+        request.subject.name
+    ));
+}
+
+/// The groups of choices to try changing, in order. Zero values go before any value that has information.
+fn candidate_toggles(choices: &[OptionalInput], best: &TrialResult) -> Vec<Vec<usize>> {
+    let names = best.failing_properties();
+    let (blamed, others): (Vec<_>, Vec<_>) =
+        (0..choices.len()).partition(|at| choices[*at].path.first_property().is_some_and(|name| names.contains(name)));
+    // An error need not name the attribute that causes it.
+    if best.errors.is_empty() && best.changes.is_some() {
+        return blamed.into_iter().map(|index| vec![index]).collect();
+    }
+    let is_removable = |index: &usize| choices[*index].is_zero && choices[*index].included;
+    // The schema does not tell which fields of an object type are required, such as a rule's port 0.
+    let is_missing = |OptionalInput { path, is_zero, is_empty_string, included, .. }: &OptionalInput| {
+        *is_zero && !is_empty_string && !included && path.steps().len() > 1
+    };
+    let missing: Vec<_> = blamed.iter().copied().filter(|index| is_missing(&choices[*index])).collect();
+    let (mut moves, mut later) = (Vec::new(), Vec::from_iter(missing.iter().map(|index| vec![*index])));
+    later.extend((missing.len() > 1).then_some(missing));
+    for candidates in [blamed, others] {
+        let (zeros, rest): (Vec<_>, Vec<_>) = candidates.into_iter().partition(is_removable);
+        moves.extend(zeros.iter().map(|index| vec![*index]));
+        // The elements of a set can have the same error, which stays until all of them are valid.
+        let empty_strings = zeros.iter().copied().filter(|index| choices[*index].is_empty_string).collect();
+        moves.extend([empty_strings, zeros].into_iter().filter(|group| group.len() > 1));
+        later.extend(rest.into_iter().map(|index| vec![index]));
+    }
+    moves.extend(later);
+    moves
+}
+
+/// Whether an error is about two attributes that exclude each other. The provider then derives one from the other.
+fn is_conflict_error(reason: &str) -> bool {
+    let reason = reason.to_lowercase();
+    reason.contains("conflict") || reason.contains("combination")
+}
+
+/// The number of primitive values, objects and empty collections that a plan changes. A value that is computed again is no change.
+fn count_changes(before: Option<&PropertyValue>, after: Option<&PropertyValue>, shape: &Shape) -> usize {
+    let mut balance = HashMap::new();
+    let mut recomputed = Vec::new();
+    for (value, weight) in [(before, 1_isize), (after, -1)] {
+        let mut pending: Vec<_> = value.map(|value| (String::new(), value)).into_iter().collect();
+        while let Some((path, value)) = pending.pop() {
+            match value.plain() {
+                PropertyValue::Unknown => recomputed.push(path),
+                PropertyValue::Object(entries) => {
+                    *balance.entry((path.clone(), String::new())).or_insert(0) += weight;
+                    pending.extend(entries.iter().map(|(key, value)| (format!("{path}{key}."), value)));
+                }
+                // Indexes are left out, because the order of a set depends on its values.
+                PropertyValue::Array(items) => pending.extend(items.iter().map(|item| (path.clone(), item))),
+                leaf => *balance.entry((path, format!("{leaf:?}"))).or_insert(0) += weight,
+            }
+        }
+    }
+    let recomputed: PathSet<'_, u8> = recomputed.iter().map(String::as_bytes).collect();
+    balance.retain(|(path, _), _| !recomputed.covers(path.as_bytes()));
+    let is_blank = |value: Option<&PropertyValue>| value.is_none_or(|value| is_zero(value, shape));
+    // An empty collection that becomes null has no primitive values to count.
+    let loses_empty = before.is_some() && after.is_none() && is_blank(before);
+    balance.values().map(|count| count.unsigned_abs()).sum::<usize>().max(usize::from(loses_empty))
+}
+
+type FieldFilter<'k> = dyn FnMut(&PropertyPath, &Field, &PropertyValue) -> bool + 'k;
+
+/// Copies an object with only the attributes, at any depth, for which `keep` returns true.
+fn filter_fields(
+    object: &PropertyMap,
+    names: &ObjectNames,
+    path: &mut PropertyPath,
+    keep: &mut FieldFilter<'_>,
+) -> PropertyMap {
+    let kept = object.iter().filter_map(|(name, value)| {
+        let field = names.by_pulumi(name)?;
+        path.push(PropertyStep::Name(Arc::clone(&field.pulumi)));
+        let kept = keep(path, field, value).then(|| (name.clone(), filter_value(value, &field.shape, path, keep)));
+        path.pop();
+        kept
+    });
+    kept.collect()
+}
+
+fn filter_value(
+    value: &PropertyValue,
+    shape: &Shape,
+    path: &mut PropertyPath,
+    keep: &mut FieldFilter<'_>,
+) -> PropertyValue {
+    let mut element = |step: PropertyStep, index: usize, value: &PropertyValue| {
+        path.push(step);
+        let kept = filter_value(value, element_shape(shape, index), path, keep);
+        path.pop();
+        kept
+    };
+    match (value, object_names(shape)) {
+        (PropertyValue::Array(items), _) => PropertyValue::Array(
+            items.iter().enumerate().map(|(index, item)| element(PropertyStep::Index(index), index, item)).collect(),
+        ),
+        (PropertyValue::Object(entries), None) => PropertyValue::Object(
+            entries
+                .iter()
+                .map(|(key, item)| (key.clone(), element(PropertyStep::Name(key.as_str().into()), 0, item)))
+                .collect(),
+        ),
+        (PropertyValue::Object(entries), Some(names)) => {
+            PropertyValue::Object(filter_fields(entries, names, path, keep))
+        }
+        (PropertyValue::Secret(inner), _) => filter_value(inner, shape, path, keep).into_secret(),
+        (leaf, _) => leaf.clone(),
+    }
+}

@@ -1,0 +1,119 @@
+//! Gives unknown values the forms that providers receive from Terraform.
+//!
+//! In Pulumi any value can be unknown, and an unknown has no type. In Terraform a block is never unknown inside a known
+//! collection, and most unknowns have a type.
+
+use std::sync::Arc;
+
+use denobridge_core::Diagnostic;
+use denobridge_core::cty::{Type, Value, ValueKind};
+use denobridge_core::schema::{Block, NestedBlock, Nesting};
+
+/// Replaces each unknown block with a known block whose arguments are unknown, as a `dynamic` block produces.
+pub(crate) fn expand_unknown_blocks(block: &Block, value: &Value) -> Value {
+    if value.is_wholly_known() {
+        return value.clone();
+    }
+    if !value.is_known() {
+        let attributes = block.attributes.iter().map(|attribute| {
+            let placeholder = if attribute.required || attribute.optional { Value::unknown } else { Value::null };
+            (Arc::clone(&attribute.name), placeholder(attribute.implied_type()))
+        });
+        let blocks =
+            block.blocks.iter().map(|nested| (Arc::clone(&nested.name), Value::unknown(nested.implied_type())));
+        return expand_unknown_blocks(block, &Value::object(attributes.chain(blocks)).with_marks(value.marks()));
+    }
+    block.blocks.iter().fold(value.clone(), |object, nested| match value.attribute(&nested.name) {
+        Some(blocks) => object.with_attribute(Arc::clone(&nested.name), expand_nested_block(nested, blocks)),
+        None => object,
+    })
+}
+
+fn expand_nested_block(nested: &NestedBlock, value: &Value) -> Value {
+    match nested.nesting {
+        // SDKv2 accepts an unknown `timeouts` block, but not unknown durations inside it.
+        Nesting::Single if &*nested.name == "timeouts" => value.clone(),
+        Nesting::Single | Nesting::Group => expand_unknown_blocks(&nested.block, value),
+        _ => map_children(value, |element| expand_unknown_blocks(&nested.block, element)),
+    }
+}
+
+/// Whether a diagnostic is about a block whose presence or number is unknown. Some providers cannot process that.
+pub(crate) fn refers_to_unknown_blocks(block: &Block, config: &Value, diagnostic: &Diagnostic) -> bool {
+    let nested = diagnostic.attribute.first_attribute().and_then(|name| block.nested_block(name));
+    nested.is_some_and(|nested| has_unknown_blocks(nested, config))
+}
+
+/// The top-level blocks whose number is unknown.
+pub(crate) fn blocks_with_unknown_count<'b>(block: &'b Block, config: &Value) -> impl Iterator<Item = &'b NestedBlock> {
+    let repeated = block.blocks.iter().filter(|nested| nested.nesting != Nesting::Single);
+    repeated.filter(|nested| config.attribute(&nested.name).is_some_and(|blocks| !blocks.is_known()))
+}
+
+fn has_unknown_blocks(nested: &NestedBlock, parent: &Value) -> bool {
+    let Some(value) = parent.attribute(&nested.name) else { return false };
+    let is_affected = |object: &Value| {
+        let is_expanded =
+            !object.is_wholly_known() && object.children().all(|part| part.is_null() || !part.is_wholly_known());
+        is_expanded || nested.block.blocks.iter().any(|inner| has_unknown_blocks(inner, object))
+    };
+    match nested.nesting {
+        Nesting::Single | Nesting::Group => is_affected(value),
+        _ => !value.is_known() || value.children().any(is_affected),
+    }
+}
+
+/// Other forms of a configuration, to try in order if the provider rejects an untyped unknown inside a dynamic value.
+///
+/// The first assumes that the unknown has the type of its siblings. The second makes the enclosing value unknown.
+pub(crate) fn fallback_configs(block: &Block, config: &Value) -> Vec<Value> {
+    let ty = block.implied_type();
+    let forms = [infer_types_from_siblings, widen_unknowns].map(|rewrite| rewrite_dynamic_values(config, &ty, rewrite));
+    forms.into_iter().filter(|form| form != config).collect()
+}
+
+fn rewrite_dynamic_values(value: &Value, ty: &Type, rewrite: fn(&Value) -> Value) -> Value {
+    match ty {
+        Type::Dynamic => rewrite(value),
+        Type::Object(object) => {
+            object.attributes.iter().fold(value.clone(), |result, (name, ty)| match value.attribute(name) {
+                Some(part) => result.with_attribute(Arc::clone(name), rewrite_dynamic_values(part, ty, rewrite)),
+                None => result,
+            })
+        }
+        _ => value.clone(),
+    }
+}
+
+fn is_untyped_unknown(value: &Value) -> bool {
+    matches!(value.kind(), ValueKind::Unknown(Type::Dynamic, _))
+}
+
+fn infer_types_from_siblings(value: &Value) -> Value {
+    let mut types = value.children().filter(|part| part.is_wholly_known() && !part.is_null()).map(Value::ty);
+    let common = types.next().filter(|first| types.all(|ty| ty == *first));
+    map_children(value, |part| match &common {
+        Some(ty) if is_untyped_unknown(part) => Value::unknown(ty.clone()).with_marks(part.marks()),
+        _ => infer_types_from_siblings(part),
+    })
+}
+
+fn widen_unknowns(value: &Value) -> Value {
+    if value.children().any(is_untyped_unknown) {
+        Value::unknown(Type::Dynamic).with_marks(value.marks_deep())
+    } else {
+        map_children(value, widen_unknowns)
+    }
+}
+
+fn map_children(value: &Value, map: impl Fn(&Value) -> Value) -> Value {
+    let mapped = match value.kind() {
+        ValueKind::List(ty, items) => Value::list(ty.clone(), items.iter().map(map)),
+        ValueKind::Set(ty, items) => Value::set(ty.clone(), items.iter().map(map)),
+        ValueKind::Tuple(items) => Value::tuple(items.iter().map(map)),
+        ValueKind::Map(ty, entries) => Value::map(ty.clone(), entries.iter().map(|(key, part)| (key, map(part)))),
+        ValueKind::Object(entries) => Value::object(entries.iter().map(|(key, part)| (Arc::clone(key), map(part)))),
+        _ => return value.clone(),
+    };
+    mapped.with_marks(value.marks())
+}

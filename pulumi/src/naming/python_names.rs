@@ -1,0 +1,50 @@
+//! Converts the Python names in provider settings to Pulumi names.
+//!
+//! A generated Python SDK types nested settings as `TypedDict`s with snake_case keys. It translates such keys for
+//! resources, but serialises provider settings to JSON unchanged.
+
+use denobridge_sdk_gen::{Field, ObjectNames, Shape};
+
+use crate::property_value::{PropertyMap, PropertyValue};
+
+/// Renames object fields at any depth. Map keys and the contents of dynamic values are unchanged.
+pub(crate) fn translate(value: &mut PropertyValue, shape: &Shape) {
+    match (value, shape) {
+        (PropertyValue::Secret(inner), _) => translate(inner, shape),
+        (PropertyValue::Object(entries), Shape::Object(names)) => translate_object(entries, names),
+        (PropertyValue::Object(entries), Shape::Map(element)) => {
+            entries.values_mut().for_each(|entry| translate(entry, element));
+        }
+        (PropertyValue::Array(items), Shape::List(element) | Shape::Set(element)) => {
+            items.iter_mut().for_each(|item| translate(item, element));
+        }
+        (PropertyValue::Array(items), Shape::Tuple(elements)) => {
+            items.iter_mut().zip(elements.iter()).for_each(|(item, element)| translate(item, element));
+        }
+        // A list of at most one element is flattened to that element.
+        (single, Shape::List(element) | Shape::Set(element)) => translate(single, element),
+        _ => {}
+    }
+}
+
+fn translate_object(entries: &mut PropertyMap, names: &ObjectNames) {
+    for key in entries.keys().cloned().collect::<Vec<_>>() {
+        let Some(field) = names.by_pulumi(&key).or_else(|| find_by_python_name(names, &key)) else { continue };
+        let Some(mut value) = entries.remove(&key) else { continue };
+        translate(&mut value, &field.shape);
+        // If both spellings are set, both stay, and validation rejects the Python one.
+        let key = if entries.contains_key(&*field.pulumi) { key } else { field.pulumi.to_string() };
+        entries.insert(key, value);
+    }
+}
+
+/// Ignores separators, because Python has its own rules for acronyms, digits and keywords (`from_`).
+fn find_by_python_name<'n>(names: &'n ObjectNames, key: &str) -> Option<&'n Field> {
+    let letters = |name: &str| name.replace(|character: char| !character.is_alphanumeric(), "");
+    let matches: Vec<_> =
+        names.fields().filter(|field| letters(&field.pulumi).to_lowercase() == letters(key)).collect();
+    match matches[..] {
+        [field] => Some(field),
+        _ => matches.into_iter().find(|field| *field.terraform == *key),
+    }
+}

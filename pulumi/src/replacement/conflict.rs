@@ -1,0 +1,230 @@
+//! Finds evidence that the old and new objects of a replacement cannot exist at once.
+//!
+//! Every doubt resolves to "no evidence". Creating first can then fail, but it deletes nothing.
+
+use std::cmp::Reverse;
+
+use denobridge_core::cty::{Path, Value, ValueKind};
+use denobridge_core::schema::IdentitySchema;
+use denobridge_sdk_gen::{Field, ObjectNames};
+
+use crate::deployment::forecast::{ReplacedOutputs, find_word};
+use crate::request::plan::ResourcePlan;
+
+/// A shorter ID, such as a serial number, can equal a constant by coincidence.
+const MIN_GENERATED_ID_LENGTH: usize = 12;
+
+/// Attributes that select where a name or ID is unique, and that often appear in neither.
+const SCOPE_ATTRIBUTES: [&str; 3] = ["namespace", "project", "region"];
+
+/// Suffixes of attributes that can refer to the object within which a name is unique, such as `vpc_id`.
+const REFERENCE_SUFFIXES: [&str; 2] = ["_id", "_arn"];
+
+/// The property that the old and new objects have in common.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Conflict {
+    /// The name at this path.
+    Name(Path),
+    Identity,
+    Id,
+}
+
+/// The composition of the old object's ID.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum IdOrigin {
+    /// The ID contains an input that changes.
+    ChangingInput,
+    /// The ID consists of inputs that stay, so the new object gets the same one.
+    StableInputs,
+    /// The ID contains both attributes that stay and other parts, as an ARN does.
+    Mixed,
+    /// The ID contains no attribute.
+    Generated,
+}
+
+/// What a replacement does with an attribute.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum AttributeChange {
+    Changed,
+    Unchanged,
+    /// The provider chooses the value.
+    Computed,
+}
+
+/// An object and the plan of its replacement.
+pub(crate) struct ConflictDetector<'a> {
+    pub(super) fields: &'a ObjectNames,
+    pub(super) id: Option<&'a str>,
+    pub(super) old: &'a Value,
+    pub(super) config: &'a Value,
+    pub(super) planned: &'a Value,
+    /// The paths that force the replacement.
+    pub(super) forced: &'a [Path],
+}
+
+impl<'a> ConflictDetector<'a> {
+    pub(crate) fn new(fields: &'a ObjectNames, old: &'a Value, id: Option<&'a str>, plan: &'a ResourcePlan) -> Self {
+        Self { fields, id, old, config: &plan.config, planned: &plan.planned, forced: &plan.requires_replace }
+    }
+
+    /// Separates the old outputs that the new object has too from those that certainly change.
+    pub(crate) fn replaced_outputs(&self) -> ReplacedOutputs {
+        let origin = self.id_origin();
+        let mut staying = leaf_strings(self.planned);
+        if origin == IdOrigin::StableInputs {
+            staying.extend(self.id.map(str::to_owned));
+        }
+
+        // A program can build an output such as an ARN from one that stays. Only an ID is assumed to be used as it is.
+        let is_proof = |output: &String| {
+            self.id == Some(output.as_str()) || !staying.iter().any(|part| find_word(output, part).is_some())
+        };
+        let changing = self.old.children().filter_map(scalar_to_string).filter(is_proof).collect();
+
+        let generated_id = self.id.map(str::to_owned).filter(|id| {
+            origin == IdOrigin::Generated
+                && id.len() >= MIN_GENERATED_ID_LENGTH
+                && id.contains(|character: char| character.is_ascii_digit())
+                && !staying.iter().any(|part| part.contains(id) || id.ends_with(&format!("/{part}")))
+        });
+        ReplacedOutputs { changing, staying, generated_id }
+    }
+
+    pub(super) fn find_conflict(&self, identity: Option<&IdentitySchema>) -> Option<Conflict> {
+        let origin = self.id_origin();
+        let identity = identity.map_or(&[][..], |schema| &schema.attributes);
+        let change_for = |name: &str| self.fields.by_terraform(name).map(|field| self.attribute_change(field));
+        if origin == IdOrigin::ChangingInput
+            || self.changes_scope()
+            || identity.iter().any(|attribute| change_for(&attribute.name) == Some(AttributeChange::Changed))
+        {
+            return None;
+        }
+        let required = identity.iter().filter(|attribute| attribute.required_for_import);
+        let required: Vec<_> = required.map(|attribute| (&*attribute.name, change_for(&attribute.name))).collect();
+        let same_identity =
+            !required.is_empty() && required.iter().all(|(_, change)| *change == Some(AttributeChange::Unchanged));
+        // An identity can show that objects with one ID differ in something else, such as a revision.
+        let has_other_key =
+            |(name, change): &(&str, _)| *change == Some(AttributeChange::Computed) && !matches!(*name, "id" | "arn");
+        let same_id = origin == IdOrigin::StableInputs && !required.iter().any(has_other_key);
+        match self.unchanged_name() {
+            Some(name) if same_identity || same_id || !self.changes_container() => Some(Conflict::Name(name)),
+            _ if same_identity => Some(Conflict::Identity),
+            _ => same_id.then_some(Conflict::Id),
+        }
+    }
+
+    /// Removes the old attributes from the ID, longest first, and classifies the rest.
+    pub(super) fn id_origin(&self) -> IdOrigin {
+        let Some(id) = self.id else { return IdOrigin::Generated };
+        let mut parts: Vec<_> = self
+            .scalar_attributes()
+            .filter(|(_, change, old)| *change != AttributeChange::Computed || old != id)
+            .collect();
+        // Of two attributes with one value, the ID may hold the one that changes, unless the other is the name.
+        parts.sort_by_key(|(field, change, old)| (Reverse(old.len()), &*field.terraform != "name", *change));
+        let (mut rest, mut has_input, mut has_computed) = (id.to_owned(), false, false);
+        for (field, change, old) in parts {
+            let Some(start) = find_word(&rest, &old) else { continue };
+            rest.replace_range(start..start + old.len(), " ");
+            match change {
+                AttributeChange::Changed => return IdOrigin::ChangingInput,
+                // A number can equal a serial ID by coincidence.
+                AttributeChange::Unchanged => {
+                    has_input |= self.old.attribute(&field.terraform).and_then(Value::as_str).is_some()
+                }
+                AttributeChange::Computed => has_computed = true,
+            }
+        }
+        // A path has fixed words between its inputs, as in `auth/BACKEND/role/NAME`.
+        let is_fixed =
+            |character: char| !character.is_alphanumeric() || (id.contains('/') && character.is_alphabetic());
+        match (has_input, has_computed) {
+            (true, false) if rest.chars().all(is_fixed) => IdOrigin::StableInputs,
+            (false, false) => IdOrigin::Generated,
+            _ => IdOrigin::Mixed,
+        }
+    }
+
+    /// The top-level strings, numbers and booleans of the old object.
+    fn scalar_attributes(&self) -> impl Iterator<Item = (&Field, AttributeChange, String)> {
+        self.fields.fields().filter_map(|field| {
+            let old = scalar_to_string(self.old.attribute(&field.terraform)?)?;
+            Some((field, self.attribute_change(field), old))
+        })
+    }
+
+    fn attribute_change(&self, field: &Field) -> AttributeChange {
+        let path = Path::root().attribute(&*field.terraform);
+        if field.computed && !self.is_configured(&path) {
+            AttributeChange::Computed
+        } else if self.is_unchanged(&path) {
+            AttributeChange::Unchanged
+        } else {
+            AttributeChange::Changed
+        }
+    }
+
+    fn is_configured(&self, path: &Path) -> bool {
+        path.find(self.config).is_some_and(|value| !value.is_null())
+    }
+
+    /// Whether a scalar keeps its value. Null and the empty string both mean that it is unset.
+    fn is_unchanged(&self, path: &Path) -> bool {
+        let [old, new] = [self.old, self.planned].map(|object| path.find(object));
+        let is_known = new.is_none_or(|new| new.is_known() && new.children().next().is_none());
+        is_known && old.and_then(scalar_to_string) == new.and_then(scalar_to_string)
+    }
+
+    fn unchanged_name(&self) -> Option<Path> {
+        let mut names = name_parent_paths().into_iter().map(|owner| owner.attribute("name"));
+        names.find(|name| self.is_configured(name) && self.is_unchanged(name))
+    }
+
+    fn changes_scope(&self) -> bool {
+        let mut scopes = name_parent_paths()
+            .into_iter()
+            .flat_map(|owner| SCOPE_ATTRIBUTES.map(|scope| owner.clone().attribute(scope)));
+        // The provider's default for an unset scope can be unknown in the plan of a new object.
+        let is_default =
+            |scope: &Path| !self.is_configured(scope) && scope.find(self.planned).is_some_and(|new| !new.is_known());
+        scopes.any(|scope| !self.is_unchanged(&scope) && !is_default(&scope))
+    }
+
+    /// Whether the replacement may move the object into another one, where its name is free.
+    fn changes_container(&self) -> bool {
+        let computed: Vec<_> =
+            self.scalar_attributes().filter(|(_, change, _)| *change == AttributeChange::Computed).collect();
+        self.forced.iter().filter_map(Path::first_attribute).any(|name| {
+            let old = self.old.attribute(name).and_then(Value::as_str).unwrap_or_default();
+            REFERENCE_SUFFIXES.iter().any(|suffix| name.ends_with(suffix))
+                || computed
+                    .iter()
+                    .any(|(_, _, output)| output.split(['/', ':']).skip(1).any(|part| !old.is_empty() && part == old))
+        })
+    }
+}
+
+/// The objects that can hold a resource's `name`: the resource itself, and Kubernetes metadata.
+fn name_parent_paths() -> [Path; 3] {
+    let root = Path::root;
+    [root(), root().attribute("metadata").index(0), root().attribute("manifest").attribute("metadata")]
+}
+
+/// A string, number or boolean as it would appear in an ID.
+pub(super) fn scalar_to_string(value: &Value) -> Option<String> {
+    match value.kind() {
+        ValueKind::String(string) if !string.is_empty() => Some(string.to_string()),
+        ValueKind::Number(number) => Some(number.to_string()),
+        ValueKind::Bool(value) => Some(value.to_string()),
+        _ => None,
+    }
+}
+
+fn leaf_strings(value: &Value) -> Vec<String> {
+    scalar_to_string(value).into_iter().chain(value.children().flat_map(leaf_strings)).collect()
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,89 @@
+//! Identifies the resources that may have been lost with a replaced dependency, and whether the preview named them.
+
+use super::keys::ResourceKeys;
+use crate::deployment::Deployment;
+use crate::deployment::digest::ResourceKey;
+use crate::deployment::records::DependentRecords;
+use crate::deployment::shared_state::{Cascade, DependentRisk};
+use crate::request::ResourceEdit;
+
+/// The reason to check whether a resource's object still exists.
+pub(crate) struct Exposure {
+    /// The preview found the same result as this request will, because the loss would predate the deployment.
+    pub(crate) is_earlier: bool,
+    /// The resource only depends on the replaced one through its provider instance.
+    pub(crate) is_through_provider: bool,
+    /// The URN of a dependency that this update created again, if nothing shows that the preview named the resource.
+    pub(crate) unpreviewed_parent: Option<String>,
+    /// The record to remove if the object exists. `None` while a dependency has yet to be deleted.
+    record: Option<(DependentRecords, ResourceKey)>,
+}
+
+impl Exposure {
+    /// Returns `None` unless a probe in this deployment or a record of an earlier one names the resource.
+    pub(crate) fn find(deployment: &Deployment, keys: ResourceKeys<'_>, edit: &ResourceEdit<'_>) -> Option<Self> {
+        let record = find_record(deployment, keys, edit);
+        let state = deployment.journal.state();
+        if record.is_none() && !state.has_kept_dependents() {
+            return None;
+        }
+
+        let probes = state.probes_of(&keys.stored(edit.outputs));
+        let mut cascades: Vec<&Cascade> = probes.iter().map(|(cascade, _)| *cascade).collect();
+        cascades.extend(state.probe_of_provider(keys.provider));
+        if record.is_none() && cascades.is_empty() {
+            return None;
+        }
+
+        let was_recorded = probes.first().map_or(record.is_some(), |(_, dependent)| dependent.was_recorded);
+        let is_earlier = was_recorded || cascades.iter().all(|cascade| cascade.parent.risk == DependentRisk::Past);
+
+        // The preview has a step for a resource whose other inputs change.
+        let is_probed = |name: &String| probes.iter().any(|(_, dependent)| dependent.properties.contains(name));
+        let is_unpreviewed = !was_recorded
+            && cascades.iter().all(|cascade| cascade.has_started && cascade.parent.risk == DependentRisk::Unpreviewed)
+            && edit.changed_inputs().all(is_probed);
+        let unpreviewed_parent = if is_unpreviewed { cascades.first()?.parent.urn.clone() } else { None };
+
+        let is_settled = cascades.iter().all(|cascade| cascade.has_finished);
+        Some(Self {
+            is_earlier,
+            is_through_provider: probes.is_empty() && !was_recorded,
+            unpreviewed_parent,
+            record: if is_settled { record } else { None },
+        })
+    }
+
+    /// Spares later updates the check, because the object exists.
+    pub(crate) fn resolve(&self) {
+        if let Some((records, key)) = &self.record {
+            records.remove(key);
+        }
+    }
+}
+
+/// Whether a resource has an on-disk record.
+pub(crate) fn is_recorded(deployment: &Deployment, keys: ResourceKeys<'_>, edit: &ResourceEdit<'_>) -> bool {
+    find_record(deployment, keys, edit).is_some()
+}
+
+/// Removes the record of a resource that has been created or deleted.
+pub(crate) fn remove_record(deployment: &Deployment, keys: ResourceKeys<'_>, edit: &ResourceEdit<'_>) {
+    if let Some((records, key)) = find_record(deployment, keys, edit) {
+        records.remove(&key);
+    }
+}
+
+fn find_record(
+    deployment: &Deployment,
+    keys: ResourceKeys<'_>,
+    edit: &ResourceEdit<'_>,
+) -> Option<(DependentRecords, ResourceKey)> {
+    let records = deployment.records(keys.urn)?;
+    if records.is_empty() {
+        return None;
+    }
+
+    let key = keys.record(edit.outputs, edit.old_inputs);
+    records.contains(&key).then_some((records, key))
+}

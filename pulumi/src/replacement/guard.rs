@@ -1,0 +1,339 @@
+//! Keeps a deletion from undoing the object that replaces the deleted one.
+//!
+//! The guard writes only to the replacement, and to a resource with the same type and ID that this update created. The
+//! preview has a step for both. Damage to any other resource causes at most a warning.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use denobridge_core::call::PulumiMethod;
+use denobridge_core::cty::{Value, json};
+use denobridge_core::planning::{Action, same_value};
+use denobridge_sdk_gen::PropertyPath;
+use futures::FutureExt as _;
+use tokio::sync::Mutex;
+
+use crate::assets;
+use crate::deployment::digest::Digest;
+use crate::deployment::live_objects::{
+    DeletionOutcome, Fingerprint, FinishFn, LiveObject, ObjectSnapshot, Observation, PendingDeletion, RelatedResource,
+};
+use crate::errors::RequestError;
+use crate::property_value::PropertyMap;
+use crate::request::plan::ResourcePlan;
+use crate::request::prior_state::PriorState;
+use crate::request::{EngineRequest, ResourceEdit};
+
+/// How long to wait before confirming that an object is missing. A server can briefly fail to find a new object.
+const CONFIRMATION_DELAY: Duration = Duration::from_secs(1);
+
+const REFRESH_HINT: &str = "hint: run `pulumi up --refresh`";
+
+/// Where a guarded object comes from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ObjectOrigin {
+    /// An earlier update.
+    Existing,
+    /// This update. `is_forced` is true if an old object may remain that the provider saw no reason to replace.
+    Created { is_forced: bool },
+}
+
+/// Protects the object with the outputs and old inputs of `edit` from later deletions in this deployment.
+pub(crate) fn protect(request: &EngineRequest, edit: &ResourceEdit<'_>, origin: ObjectOrigin) {
+    if request.is_state_only() {
+        return;
+    }
+
+    // With parallel diffs, a probe can condemn the object before the resource's own Diff ends.
+    let replacement = request.cascades().replacement();
+    let is_created = origin != ObjectOrigin::Existing;
+    if replacement.is_some() && !is_created {
+        return;
+    }
+
+    let keys = request.keys();
+    let fingerprint = keys.fingerprint(edit.outputs, edit.old_inputs);
+    let replaces = replacement.and_then(|replacement| replacement.old).map(|old| old.state);
+    let guarded = Arc::new(GuardedResource {
+        request: request.follow_up(PulumiMethod::Update),
+        outputs: edit.outputs.clone(),
+        inputs: edit.old_inputs.clone(),
+        ignored: edit.ignored.to_vec(),
+        origin,
+        fingerprint,
+        replaces,
+        baseline: Mutex::default(),
+    });
+    let observe = Box::new(move |deletion| Arc::clone(&guarded).observe(deletion).boxed());
+
+    request.deployment.objects.insert(keys.urn, LiveObject { fingerprint, is_created, replaces, observe });
+    publish(request);
+}
+
+/// Lets the deletions of other provider instances find this instance's objects and running creations.
+pub(crate) fn publish(request: &EngineRequest) {
+    let deployment = &request.deployment;
+    let published = deployment.peers.publish(request.keys().type_prefix(), &deployment.journal, &deployment.objects);
+    if let Err(error) = published {
+        let message = format!(
+            "failed to open a loopback port, so deletions by other provider instances are not checked: {error}"
+        );
+        request.engine_log().warn_once("", message);
+    }
+}
+
+/// Describes the result of a read, for comparison with an object that another process has read.
+pub(crate) fn snapshot(request: &EngineRequest, found: &PriorState) -> Result<ObjectSnapshot, RequestError> {
+    let identity = found.identity.as_ref().filter(|identity| identity.children().any(|part| !part.is_null()));
+    let identity = identity.and_then(|value| json::to_json(&value.clone().without_marks_deep(), &value.ty()).ok());
+
+    Ok(ObjectSnapshot {
+        identity: identity.map(|json| Digest::from_parts([json.to_string()])),
+        attributes: request.keys().attributes(&request.encode_state(found)?.outputs),
+    })
+}
+
+/// A resource whose object must survive the deployment's deletions.
+struct GuardedResource {
+    request: EngineRequest,
+    outputs: PropertyMap,
+    /// The inputs that produced `outputs`.
+    inputs: PropertyMap,
+    ignored: Vec<PropertyPath>,
+    origin: ObjectOrigin,
+    fingerprint: Fingerprint,
+    replaces: Option<Digest>,
+    /// The object before the first deletion. A later read may show damage that is about to be repaired.
+    baseline: Mutex<Option<PriorState>>,
+}
+
+impl GuardedResource {
+    async fn observe(self: Arc<Self>, deletion: PendingDeletion) -> Observation {
+        let request = &self.request;
+        let urn = request.subject.urn.clone();
+        let is_replacement = urn == deletion.urn || self.replaces == Some(deletion.key.state);
+        let has_same_id = self.fingerprint.id == deletion.fingerprint.id;
+        let may_be_same = has_same_id && self.fingerprint.settings == deletion.fingerprint.settings;
+        let may_write = is_replacement || (has_same_id && self.origin != ObjectOrigin::Existing);
+
+        let snapshot = if may_be_same && self.fingerprint.attributes == deletion.fingerprint.attributes {
+            ObjectSnapshot { identity: None, attributes: self.fingerprint.attributes }
+        } else {
+            match self.read_baseline(is_replacement).await {
+                Ok(snapshot) => snapshot,
+                Err(BaselineError::Damaged(problem)) => {
+                    return Err(self.damage_message(&format!("{problem}, so nothing was deleted")));
+                }
+                Err(BaselineError::Unreadable(error)) if may_be_same => {
+                    let name = &request.subject.name;
+                    return Err(format!(
+                        "{name:?} has the same ID and could not be read, so nothing was deleted: {error}"
+                    ));
+                }
+                Err(error) => {
+                    if may_write {
+                        self.warn_unchecked(&error);
+                    }
+                    return Ok(None);
+                }
+            }
+        };
+
+        // A change of the `provider` option also replaces without a Diff, but does not ask for another object.
+        let is_forced = self.origin == ObjectOrigin::Created { is_forced: true }
+            && (request.deployment.command.replaces(&urn)
+                || (is_replacement && deletion.key.provider == request.keys().provider));
+        let related = RelatedResource { urn: urn.clone(), snapshot: may_be_same.then_some(snapshot), is_forced };
+
+        let finish: FinishFn = Box::new(move |outcome| match outcome {
+            DeletionOutcome::Attempted => self.check_after_deletion(may_write).boxed(),
+            DeletionOutcome::KeptFor(owner) if owner == urn && may_write => self.reconcile().boxed(),
+            DeletionOutcome::KeptFor(_) => std::future::ready(Ok(())).boxed(),
+        });
+        Ok(Some((related, finish)))
+    }
+
+    /// Reads the object before a deletion, unless an earlier deletion has done so.
+    async fn read_baseline(&self, is_replacement: bool) -> Result<ObjectSnapshot, BaselineError> {
+        let request = &self.request;
+        let mut baseline = self.baseline.lock().await;
+        let before = match &mut *baseline {
+            Some(before) => before,
+            empty => empty.insert(self.read_undamaged(is_replacement).await?),
+        };
+
+        let mut snapshot = snapshot(request, before)?;
+        if !request.is_bridged() && !is_replacement {
+            // A script's identity is its ID, which need not be unique among its resources.
+            snapshot.identity = None;
+        }
+        Ok(snapshot)
+    }
+
+    async fn read_undamaged(&self, is_replacement: bool) -> Result<PriorState, BaselineError> {
+        let stored = self.request.prior_state(&self.outputs, &self.inputs).await?;
+        let found = self.request.read_state(&stored).await?;
+        if !is_replacement || self.origin != ObjectOrigin::Existing {
+            return found.ok_or(BaselineError::NotFound);
+        }
+
+        // An earlier update created the replacement and then failed, perhaps because the deletion damaged it.
+        let found = found.ok_or(BaselineError::Damaged("no longer exists"))?;
+        match self.repair_plan(&stored, &found).await {
+            Ok(None) => Ok(found),
+            _ => Err(BaselineError::Damaged("differs from its stored state")),
+        }
+    }
+
+    /// Makes a kept object match the inputs. A creation that finds an existing object may leave parts of it unchanged.
+    async fn reconcile(self: Arc<Self>) -> Result<(), String> {
+        let _baseline = self.baseline.lock().await;
+        let plan = match self.read_undamaged(false).await {
+            Ok(found) => self.plan_inputs(&found).await.map_err(BaselineError::from),
+            Err(error) => Err(error),
+        };
+
+        match plan {
+            Ok(None) => {}
+            Ok(Some(_)) if self.origin == ObjectOrigin::Existing => {
+                self.request.warn_once(&self.damage_message("differs from its inputs"));
+            }
+            Ok(Some(plan)) => {
+                self.apply_update(plan).await.map_err(|error| {
+                    format!(
+                        "creating {:?} returned the old object, which could not be updated to match the inputs: {error}\n\
+                         hint: set `deleteBeforeReplace: true` and run `pulumi up --refresh`. That may delete the object \
+                         and its data",
+                        self.request.subject.name
+                    )
+                })?;
+            }
+            Err(error) => self.warn_unchecked(&error),
+        }
+        Ok(())
+    }
+
+    async fn check_after_deletion(self: Arc<Self>, may_write: bool) -> Result<(), String> {
+        let baseline = self.baseline.lock().await;
+        let Some(before) = baseline.as_ref() else { return Ok(()) };
+
+        let mut after = self.request.read_state(before).await;
+        if matches!(after, Ok(None)) {
+            tokio::time::sleep(CONFIRMATION_DELAY).await;
+            after = self.request.read_state(before).await;
+        }
+
+        let repair = match after {
+            Ok(None) => None,
+            Ok(Some(after)) => match self.repair_plan(before, &after).await.transpose() {
+                None => return Ok(()),
+                plan => plan,
+            },
+            Err(error) => {
+                self.warn_unchecked(&error.into());
+                return Ok(());
+            }
+        };
+        let damage = if repair.is_some() { "modified" } else { "removed" };
+        if !may_write {
+            self.request.warn_once(&self.damage_message(&format!("was {damage} while another resource was deleted")));
+            return Ok(());
+        }
+
+        let repaired = match repair {
+            Some(Ok(plan)) => self.apply_update(plan).await.map(|()| "updated it again"),
+            Some(Err(error)) => Err(error),
+            None => self.recreate(before).await.map(
+                |()| "created it again\nhint: if other resources were inside the object, run `pulumi up --refresh`",
+            ),
+        };
+        let action = repaired.map_err(|error| {
+            self.damage_message(&format!("was {damage} by the deletion, and was not restored: {error}"))
+        })?;
+
+        let name = &self.request.subject.name;
+        self.request
+            .warn_once(&format!("deleting an old object also {damage} the object of {name:?}, so denobridge {action}"));
+        Ok(())
+    }
+
+    async fn apply_update(&self, plan: ResourcePlan) -> Result<(), RequestError> {
+        if plan.action != Action::Update {
+            return Err(RequestError::Provider("the provider requires a replacement".to_owned()));
+        }
+        self.request.apply(plan, &self.inputs).await.map(drop)
+    }
+
+    /// Creates the object again. Delete returns no state, so the stored state must lead to the new object.
+    async fn recreate(&self, before: &PriorState) -> Result<(), RequestError> {
+        let request = &self.request;
+        let plan = request.plan_creation(self.inputs.clone()).await?;
+
+        let (outputs, problem) = match request.apply(plan, &self.inputs).await {
+            Ok(created) => {
+                let has_same_id = request.keys().id(&created.outputs) == self.fingerprint.id;
+                if has_same_id || matches!(request.read_state(before).await, Ok(Some(_))) {
+                    return Ok(());
+                }
+                (created.outputs, "it would get another ID".to_owned())
+            }
+            Err(RequestError::Incomplete(partial)) => (partial.properties, partial.reasons.join("\n")),
+            Err(error) => return Err(error),
+        };
+
+        let untracked = request.prior_state(&outputs, &self.inputs).await?;
+        request.destroy(untracked).await?;
+        Err(RequestError::Provider(problem))
+    }
+
+    /// The plan that restores the object, if its inputs differ from `expected` and the provider considers that a change.
+    async fn repair_plan(
+        &self,
+        expected: &PriorState,
+        found: &PriorState,
+    ) -> Result<Option<ResourcePlan>, RequestError> {
+        if self.differ_in_inputs(&expected.value, &found.value) { self.plan_inputs(found).await } else { Ok(None) }
+    }
+
+    /// Plans the inputs for the `found` object, whose ignored properties stay. Returns `None` if they already match.
+    async fn plan_inputs(&self, found: &PriorState) -> Result<Option<ResourcePlan>, RequestError> {
+        let mut inputs = self.inputs.clone();
+        assets::load(&mut inputs).await?;
+
+        let config = self.request.config_with_prior(inputs, &found.value, &self.ignored)?;
+        let plan = self.request.plan(found.clone(), config).await?;
+        Ok((plan.action == Action::Replace || self.differ_in_inputs(&found.value, &plan.planned)).then_some(plan))
+    }
+
+    /// Compares the attributes that the program sets. Other resources may manage the rest, such as a role's members.
+    fn differ_in_inputs(&self, one: &Value, other: &Value) -> bool {
+        let configured = self.inputs.iter().filter(|(_, value)| !value.is_null());
+        configured
+            .filter_map(|(name, _)| self.request.fields().by_pulumi(name))
+            .filter_map(|field| one.attribute(&field.terraform).zip(other.attribute(&field.terraform)))
+            .any(|(one, other)| !same_value(one, other))
+    }
+
+    fn warn_unchecked(&self, error: &BaselineError) {
+        let name = &self.request.subject.name;
+        self.request.warn_once(&format!(
+            "could not check whether deleting an old object affects {name:?}: {error}\n{REFRESH_HINT}"
+        ));
+    }
+
+    fn damage_message(&self, problem: &str) -> String {
+        format!("the object of {:?} {problem}\n{REFRESH_HINT} to restore it", self.request.subject.name)
+    }
+}
+
+/// The reason why a guarded object cannot be compared.
+#[derive(Debug, thiserror::Error)]
+enum BaselineError {
+    #[error(transparent)]
+    Unreadable(#[from] RequestError),
+    /// The server may not list a new object yet.
+    #[error("the provider did not find the object")]
+    NotFound,
+    #[error("the object {0}")]
+    Damaged(&'static str),
+}

@@ -1,0 +1,161 @@
+//! Applies a plan, validates the result as Terraform does, and decides what to store after a failure.
+
+use std::sync::Arc;
+
+use denobridge_core::cty::Value;
+use denobridge_core::planning::{self, Action, rules};
+use denobridge_core::provider::{ApplyResourceChangeRequest, ApplyResourceChangeResponse};
+use denobridge_core::schema::{Block, Schema};
+
+use super::plan::{AppliedResource, ResourcePlan};
+use super::prior_state::PriorState;
+use super::{EngineRequest, timeouts};
+use crate::errors::{PartialState, RequestError};
+use crate::property_value::PropertyMap;
+use crate::state::{AttemptedChanges, ResourceStatus};
+
+impl EngineRequest {
+    /// Applies a plan. If the object exists after a failure, the error carries the state to store.
+    pub(crate) async fn apply(
+        &self,
+        plan: ResourcePlan,
+        inputs: &PropertyMap,
+    ) -> Result<AppliedResource, RequestError> {
+        let request = ApplyResourceChangeRequest {
+            planned_identity: plan.identity.clone().map(Into::into),
+            ..self.apply_request(&plan.prior, plan.planned.clone(), plan.config.clone(), plan.private.clone())
+        };
+        let is_bridged_update = self.is_bridged() && plan.action != Action::Create;
+        let response = match self.call_provider(|provider, call| provider.apply_resource_change(call, request)).await {
+            Ok(response) => response,
+            // A provider that crashed may have made part of the change.
+            Err(failure) if is_bridged_update => {
+                let Some((state, status)) = self.state_after_failed_update(&plan, None).await else {
+                    return Err(failure);
+                };
+                return Err(self.partial_state_error(
+                    self.encode_state(&state)?,
+                    &status,
+                    inputs,
+                    vec![failure.to_string()],
+                ));
+            }
+            Err(failure) => return Err(failure),
+        };
+        let provider_failed = response.diagnostics.has_errors();
+        let mut reasons = self.format_errors(&response.diagnostics);
+        let returned = self.decode_new_state(self.schema()?, &plan, &response, &mut reasons);
+        self.log_warnings(&response.diagnostics);
+        let outcome = match returned {
+            Some(state) if reasons.is_empty() => Some((state, ResourceStatus::Ready)),
+            returned if is_bridged_update && (provider_failed || returned.is_none()) => {
+                self.state_after_failed_update(&plan, returned).await
+            }
+            None => None,
+            Some(state) if state.is_same_state(&plan.prior) => None,
+            Some(state) if !self.is_bridged() && state.is_repairable() => Some((state, ResourceStatus::Ready)),
+            Some(state) if provider_failed => Some((state, ResourceStatus::Tainted)),
+            Some(state) => Some((state, ResourceStatus::Unconfirmed(AttemptedChanges::new()))),
+        };
+        let Some((state, status)) = outcome else { return Err(self.provider_error(&reasons)) };
+        let applied = self.encode_state(&state)?;
+        reasons.extend(applied.output_errors.iter().cloned());
+        if reasons.is_empty() {
+            return Ok(applied);
+        }
+        Err(self.partial_state_error(
+            applied,
+            &status,
+            inputs,
+            reasons.iter().map(|reason| self.format_reason(reason)).collect(),
+        ))
+    }
+
+    /// An error that makes the engine store `applied` with the given mark.
+    pub(crate) fn partial_state_error(
+        &self,
+        applied: AppliedResource,
+        status: &ResourceStatus,
+        inputs: &PropertyMap,
+        reasons: Vec<String>,
+    ) -> RequestError {
+        let AppliedResource { id, outputs: mut properties, .. } = applied;
+        let (inputs, refresh_before_update) = (inputs.clone(), self.package.options.refresh_before_update);
+        match status.write_to(&mut properties) {
+            Ok(()) => RequestError::Incomplete(Box::new(PartialState {
+                id,
+                properties,
+                inputs,
+                reasons,
+                refresh_before_update,
+            })),
+            Err(error) => error.into(),
+        }
+    }
+
+    /// The state in a response, or `None` if it has no object. Adds each violation to `reasons`.
+    fn decode_new_state(
+        &self,
+        schema: &Schema,
+        plan: &ResourcePlan,
+        response: &ApplyResourceChangeResponse,
+        reasons: &mut Vec<String>,
+    ) -> Option<PriorState> {
+        let (block, ty) = (&schema.block, self.state_type(schema));
+        // An apply without changes must still return an object.
+        let expected = if plan.action == Action::NoOp { Action::Update } else { plan.action };
+        let mut actual = response.new_state.decode(&ty).unwrap_or_else(|error| {
+            reasons.push(format!("the provider returned an invalid object: {error}"));
+            let valid = response.new_state.decode_valid_attributes(&ty).into_iter();
+            valid.fold(planning::unknowns_as_null(&plan.planned), |state, (name, value)| {
+                state.with_attribute(name, value)
+            })
+        });
+        self.register_value_secrets(&actual);
+        if actual.is_null() {
+            if reasons.is_empty() {
+                *reasons = self.format_violations(&rules::known_after_apply(expected, &actual));
+            }
+            return None;
+        }
+        let nonconforming = rules::object_conforms(block, &actual);
+        if !nonconforming.is_empty() {
+            reasons.extend(self.format_violations(&nonconforming));
+            actual = self.salvage_state(&actual, &nonconforming)?;
+        }
+        let mut violations = rules::known_after_apply(expected, &actual);
+        violations.extend(rules::write_only_null(block, &actual));
+        let (identity, invalid_identity) = self.decode_identity(response.new_identity.as_ref(), false);
+        // A partial result need not match the plan or have a complete identity.
+        if reasons.is_empty() {
+            if !plan.legacy {
+                violations.extend(rules::apply_result(block, &plan.planned, &actual));
+            }
+            violations.extend(invalid_identity);
+        }
+        reasons.extend(self.format_violations(&violations));
+        let actual = planning::unknowns_as_null(&planning::write_only_nulled(block, &actual));
+        let actual = timeouts::restore_timeouts(actual, plan.timeouts.as_ref());
+        let value = self.secrets().copy_marks(&actual, &plan.config, &plan.prior.value);
+        let private = response.private.clone();
+        let private_is_secret =
+            has_write_only(block, &plan.config) || (plan.prior.private_is_secret && plan.prior.private == private);
+        Some(PriorState { value, private, private_is_secret, identity })
+    }
+
+    /// Replaces the attributes that violate the schema with null, so that the object and its ID can be stored.
+    fn salvage_state(&self, actual: &Value, violations: &[rules::Violation]) -> Option<Value> {
+        actual.as_entries()?;
+        Some(Value::object(self.fields().fields().map(|field| {
+            let invalid = violations.iter().any(|violation| violation.path.first_attribute() == Some(&field.terraform));
+            let value = actual.attribute(&field.terraform).filter(|_| !invalid).cloned();
+            (Arc::clone(&field.terraform), value.unwrap_or_else(|| Value::null(field.ty.clone())))
+        })))
+    }
+}
+
+/// Whether the configuration sets a write-only attribute.
+pub(crate) fn has_write_only(block: &Block, config: &Value) -> bool {
+    let paths = planning::write_only_paths(block, config);
+    paths.iter().any(|path| path.find(config).is_some_and(|value| !value.is_null()))
+}

@@ -1,0 +1,90 @@
+//! Migrates resources that an alias moved from a type in another package. The engine sends the old type's outputs under
+//! the new URN.
+//!
+//! Requests do not include the old type, so it is inferred from the output names. The provider converts the state as
+//! for a Terraform `moved` block. An update always follows, even without changes, so that programs can read the new
+//! outputs.
+
+use std::sync::Arc;
+
+use denobridge_core::cty::Value;
+use denobridge_core::planning::{rules, same_value};
+use denobridge_core::provider::{MoveResourceStateRequest, RawState};
+
+use super::EngineRequest;
+use super::prior_state::PriorState;
+use crate::conventions::Conventions;
+use crate::errors::RequestError;
+use crate::naming::legacy_names;
+use crate::package::FormerType;
+use crate::property_value::PropertyMap;
+use crate::state;
+
+impl EngineRequest {
+    /// Returns the type that wrote these outputs, if it differs from the resource's type.
+    pub(crate) fn former_type(&self, outputs: &PropertyMap) -> Option<&FormerType> {
+        let is_of = |names: &denobridge_sdk_gen::ObjectNames| {
+            outputs.keys().all(|name| name.starts_with("__") || names.by_pulumi(name).is_some())
+        };
+        let mut others = self.package.served.takes_over.iter();
+        others.find(|other| !is_of(self.fields()) && is_of(&other.names.fields))
+    }
+
+    /// Whether an update must rewrite the outputs: they have another type or old property names, or a native provider has
+    /// migrated them to `upgraded`. Until then, the engine passes the old outputs to dependent resources.
+    pub(crate) fn needs_rewrite(&self, outputs: &PropertyMap, upgraded: &Value) -> bool {
+        let was_migrated = || {
+            let stored = state::read(Conventions::Own, outputs, self.fields());
+            stored.is_ok_and(|stored| {
+                let is_older = self.schema().is_ok_and(|schema| stored.kept.schema_version < schema.version);
+                (is_older || !stored.problems.is_empty()) && !same_value(&stored.value, upgraded)
+            })
+        };
+        self.former_type(outputs).is_some()
+            || legacy_names::has_legacy_names(self.fields(), outputs)
+            || (!self.is_bridged() && was_migrated())
+    }
+
+    /// Calls the provider to convert the state that `former` stored.
+    pub(crate) async fn migrate_state(
+        &self,
+        former: &FormerType,
+        outputs: &PropertyMap,
+    ) -> Result<PriorState, RequestError> {
+        let stored = state::read(Conventions::Own, outputs, &former.names.fields)?;
+        let identity = stored.kept.identity.unwrap_or_default();
+        let raw_identity = match &identity.raw {
+            serde_json::Value::Null => RawState::default(),
+            raw => RawState { json: raw.to_string().into(), ..RawState::default() },
+        };
+        let request = MoveResourceStateRequest {
+            source_provider_address: former.provider_address.clone(),
+            source_type_name: former.names.type_name.to_string(),
+            source_schema_version: stored.kept.schema_version,
+            source_state: RawState { json: stored.raw, ..RawState::default() },
+            target_type_name: Arc::clone(&self.type_name),
+            source_private: stored.kept.private,
+            source_identity: raw_identity,
+            source_identity_schema_version: identity.schema_version,
+        };
+        let response = self.call_provider(|provider, call| provider.move_resource_state(call, request)).await?;
+        self.check_diagnostics(&response.diagnostics)?;
+        let schema = self.schema()?;
+        let value = self.decode(&response.target_state, &schema.implied_type())?;
+        self.ensure_no_violations(&rules::moved_state(&schema.block, &value))?;
+        let identity = self.decode_valid_identity(response.target_identity.as_ref(), false)?;
+        let private_is_secret = stored.kept.private_is_secret;
+        Ok(PriorState { value, private: response.target_private, private_is_secret, identity })
+    }
+
+    /// Writes the state of a no-op plan without calling the provider.
+    pub(crate) fn rewrite_outputs(&self, prior: &PriorState, config: &Value) -> Result<PropertyMap, RequestError> {
+        let value = self.secrets().copy_marks(&prior.value, config, &prior.value);
+        let applied = self.encode_state(&PriorState { value, ..prior.clone() })?;
+        if applied.output_errors.is_empty() {
+            Ok(applied.outputs)
+        } else {
+            Err(self.provider_error(&applied.output_errors))
+        }
+    }
+}

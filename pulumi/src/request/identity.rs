@@ -1,0 +1,168 @@
+//! Resource identities: the attributes that uniquely identify an object. They are stored with the state, sent back to
+//! the provider with it, and can be used for imports.
+//!
+//! A Pulumi import only has an ID. If a bridged resource has an identity schema, a JSON object ID is parsed as its
+//! identity: `pulumi import aws:index/bucket:Bucket name '{"account": "1", "bucket": "b"}'`. Keys can use Terraform
+//! names or camel case. The ID of a native resource can be a JSON object itself, so its identity needs a wrapper:
+//! `{"identity": {"name": "a"}}`.
+
+use std::sync::Arc;
+
+use denobridge_core::DynamicValue;
+use denobridge_core::cty::{Path, Value, convert, json};
+use denobridge_core::planning::rules::{self, Rule, Violation};
+use denobridge_core::provider::{ListResourceEvent, RawState, UpgradeResourceIdentityRequest};
+use denobridge_core::schema::IdentitySchema;
+use serde_json::{Map, Value as Json};
+
+use super::EngineRequest;
+use crate::errors::RequestError;
+use crate::state::StoredIdentity;
+use crate::translate::similar;
+
+const WRAPPER: &str = "identity";
+
+impl EngineRequest {
+    pub(crate) fn identity_schema(&self) -> Option<&IdentitySchema> {
+        self.package.schema.identities().get(&self.type_name)
+    }
+
+    /// Decodes and validates the identity in a response. Set `may_be_unknown` if the object does not exist yet.
+    pub(crate) fn decode_identity(
+        &self,
+        response: Option<&DynamicValue>,
+        may_be_unknown: bool,
+    ) -> (Option<Value>, Vec<Violation>) {
+        let (Some(schema), Some(response)) = (self.identity_schema(), response) else { return (None, Vec::new()) };
+        match response.decode(&schema.implied_type()) {
+            Ok(identity) => {
+                let violations = rules::identity_result(schema, &identity, may_be_unknown);
+                (Some(identity).filter(|identity| !identity.is_null() && violations.is_empty()), violations)
+            }
+            Err(error) => {
+                let message = format!("failed to decode the resource identity: {error}");
+                (None, vec![Violation::new(Rule::Identity, Path::root(), message)])
+            }
+        }
+    }
+
+    /// Like [`Self::decode_identity`], but fails on an invalid identity.
+    pub(crate) fn decode_valid_identity(
+        &self,
+        response: Option<&DynamicValue>,
+        may_be_unknown: bool,
+    ) -> Result<Option<Value>, RequestError> {
+        let (identity, violations) = self.decode_identity(response, may_be_unknown);
+        self.ensure_no_violations(&violations)?;
+        Ok(identity)
+    }
+
+    pub(crate) fn encode_identity(&self, identity: Option<&Value>) -> Option<StoredIdentity> {
+        let (schema, identity) = (self.identity_schema()?, identity?);
+        let raw = json::to_json(identity, &schema.implied_type()).ok()?;
+        Some(StoredIdentity { schema_version: schema.version, raw })
+    }
+
+    /// Reads the stored identity and upgrades it to the current schema.
+    pub(crate) async fn load_identity(&self, kept: Option<StoredIdentity>) -> Result<Option<Value>, RequestError> {
+        let (Some(schema), Some(kept)) = (self.identity_schema(), kept) else { return Ok(None) };
+        if kept.schema_version == schema.version {
+            let identity = json::from_json(&kept.raw, &schema.implied_type());
+            return identity.map(Some).map_err(|error| {
+                self.provider_error(&[format!(
+                    "failed to decode the resource identity in the stored state: {error}\n\
+                     hint: check the state for manual edits"
+                )])
+            });
+        }
+        self.ensure_version_supported("the identity in the stored state", kept.schema_version, schema.version)?;
+        let request = UpgradeResourceIdentityRequest {
+            type_name: Arc::clone(&self.type_name),
+            version: kept.schema_version,
+            raw_identity: RawState { json: kept.raw.to_string().into(), ..RawState::default() },
+        };
+        let response = self.call_provider(|provider, call| provider.upgrade_resource_identity(call, request)).await?;
+        self.check_diagnostics(&response.diagnostics)?;
+        self.decode_valid_identity(Some(&response.upgraded_identity), false)
+    }
+
+    /// Parses an import ID as an identity. Returns `None` for an ordinary ID.
+    pub(crate) fn parse_import_identity(&self, id: &str) -> Result<Option<DynamicValue>, RequestError> {
+        let (Some(_), Ok(Json::Object(mut given))) = (self.identity_schema(), json::parse(id.as_bytes())) else {
+            return Ok(None);
+        };
+        if !self.conventions().parses_identity_import_ids() {
+            let Some(Json::Object(inside)) = given.remove(WRAPPER).filter(|_| given.is_empty()) else {
+                return Ok(None);
+            };
+            given = inside;
+        }
+        self.parse_identity(given).map(Some)
+    }
+
+    pub(crate) fn parse_identity(&self, given: Map<String, Json>) -> Result<DynamicValue, RequestError> {
+        let schema = self.identity_schema().ok_or_else(|| "the resource type has no identity".to_owned());
+        let value = schema.and_then(|schema| identity_from_json(schema, given)).map_err(|problem| {
+            self.provider_error(&[format!("failed to parse the JSON import ID as a resource identity: {problem}")])
+        })?;
+        Ok(value.into())
+    }
+
+    /// The inverse of [`Self::parse_import_identity`]. A native identity that is only an ID stands for that ID.
+    pub(crate) fn format_import_id(&self, identity: Map<String, Json>) -> String {
+        match identity.get("id") {
+            _ if self.conventions().parses_identity_import_ids() => Json::Object(identity).to_string(),
+            Some(Json::String(id)) if identity.len() == 1 => id.clone(),
+            _ => serde_json::json!({WRAPPER: identity}).to_string(),
+        }
+    }
+
+    /// The non-null attributes of a listed object's identity.
+    pub(crate) fn listed_identity(&self, event: &ListResourceEvent) -> Result<Map<String, Json>, RequestError> {
+        let ty = self.identity_schema().map(IdentitySchema::implied_type);
+        let identity = ty.and_then(|ty| json::to_json(&event.identity.decode(&ty).ok()?, &ty).ok());
+        let Some(Json::Object(mut fields)) = identity else {
+            return Err(self.provider_error(&["the provider listed an object without a valid identity".to_owned()]));
+        };
+        fields.retain(|_, value| !value.is_null());
+        Ok(fields)
+    }
+}
+
+fn identity_from_json(schema: &IdentitySchema, mut given: Map<String, Json>) -> Result<Value, String> {
+    let mut attributes = Vec::new();
+    for attribute in &schema.attributes {
+        let camel = camel_case(&attribute.name);
+        let field = given.remove(&*attribute.name).or_else(|| given.remove(&camel));
+        let value = match field.filter(|field| !field.is_null()) {
+            Some(field) => json::from_json(&field, &attribute.ty)
+                .ok()
+                .or_else(|| convert::convert(&Value::string(field.as_str()?), &attribute.ty).ok())
+                .ok_or_else(|| format!("`{}` must be a {}", attribute.name, attribute.ty))?,
+            None if attribute.required_for_import => {
+                return Err(format!("missing required attribute `{}`", attribute.name));
+            }
+            None => Value::null(attribute.ty.clone()),
+        };
+        attributes.push((Arc::clone(&attribute.name), value));
+    }
+    match given.keys().next() {
+        None => Ok(Value::object(attributes)),
+        Some(name) => {
+            let known = schema.attributes.iter().map(|attribute| &*attribute.name);
+            let hint = similar(name, known).map(|known| format!("; did you mean `{known}`?")).unwrap_or_default();
+            Err(format!("unknown attribute `{name}`{hint}"))
+        }
+    }
+}
+
+fn camel_case(name: &str) -> String {
+    let mut words = name.split('_');
+    let first = words.next().unwrap_or_default().to_owned();
+    words.fold(first, |mut name, word| {
+        let mut letters = word.chars();
+        name.extend(letters.next().map(|letter| letter.to_ascii_uppercase()));
+        name.push_str(letters.as_str());
+        name
+    })
+}

@@ -1,0 +1,516 @@
+//! The context of one engine request: its target, timeouts, cancellation and error reporting.
+//!
+//! The submodules make the provider calls that several RPC handlers share.
+
+pub(crate) mod apply;
+mod edit;
+mod former_type;
+mod identity;
+pub(crate) mod plan;
+pub(crate) mod prior_state;
+mod provider_call;
+pub(crate) mod recovery;
+pub(crate) mod timeouts;
+
+use std::collections::HashSet;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use denobridge_core::call::{PulumiMethod, PulumiStep, Speculative};
+use denobridge_core::cty::{Type, Value};
+use denobridge_core::planning::rules::Violation;
+use denobridge_core::provider::ClientCapabilities;
+use denobridge_core::schema::Schema;
+use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
+use denobridge_core::{Call, Diagnostics, DynamicValue, Severity};
+use denobridge_sdk_gen::{ComponentKind, ComponentNames, ObjectNames};
+use tokio_util::sync::CancellationToken;
+
+pub(crate) use self::edit::ResourceEdit;
+use self::timeouts::CustomTimeout;
+use crate::conventions::Conventions;
+use crate::deployment::{Deployment, ResourceProgress};
+use crate::engine::EngineLog;
+use crate::errors::{RequestError, format_diagnostic, format_errors, format_violation, join_messages};
+use crate::name_translator::NameTranslator;
+use crate::options::ReplacementOrder;
+use crate::package::LoadedPackage;
+use crate::property_value::PropertyMap;
+use crate::proto::pulumirpc::LogSeverity;
+use crate::replacement::cascade::CascadeTracker;
+use crate::replacement::keys::ResourceKeys;
+use crate::secrets::ResourceSecrets;
+
+/// The client capabilities sent with every request.
+pub(crate) const CAPABILITIES: ClientCapabilities = ClientCapabilities {
+    deferral_allowed: false,
+    write_only_attributes_allowed: true,
+    store_planned_private: false,
+    computed_blocks_allowed: true,
+};
+
+/// The type prefixes of providers whose resources have no remote object.
+const STATE_ONLY_PREFIXES: [&str; 4] = ["null_", "random_", "time_", "tls_"];
+
+/// The resource that a request targets.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Subject {
+    pub(crate) urn: String,
+    /// Derived from the URN if the engine leaves it empty.
+    pub(crate) name: String,
+    /// Derived from the URN if the engine leaves it empty.
+    pub(crate) token: String,
+}
+
+impl Subject {
+    pub(crate) fn new(urn: String, name: String, token: String) -> Self {
+        let mut parts = urn.split("::").skip(2);
+        let from_urn = parts.next().and_then(|types| types.rsplit('$').next()).unwrap_or_default().to_owned();
+        let rest: Vec<&str> = parts.collect();
+        let name = if name.is_empty() { rest.join("::") } else { name };
+        let token = if token.is_empty() { from_urn } else { token };
+        Self { urn, name, token }
+    }
+
+    /// Whether the target is a provider. An unspecified target is assumed to be one.
+    pub(crate) fn is_provider(&self) -> bool {
+        self.token.is_empty() || self.token.starts_with(PROVIDER_TOKEN_PREFIX)
+    }
+
+    /// Whether the target is the default provider, which uses the stack configuration.
+    pub(crate) fn is_default_provider(&self) -> bool {
+        self.name == "default" || self.name.starts_with("default_")
+    }
+
+    /// The package of the token: `acme` of `acme:index:Server`, and of the provider token `pulumi:providers:acme`.
+    pub(crate) fn package(&self) -> &str {
+        let provider = self.token.strip_prefix(PROVIDER_TOKEN_PREFIX);
+        provider.unwrap_or_else(|| self.token.split(':').next().unwrap_or_default())
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Timeouts {
+    /// The `customTimeouts` value, or `None` for no timeout.
+    pub(crate) timeout: Option<Duration>,
+    /// The grace period after cancellation.
+    pub(crate) grace: Duration,
+}
+
+/// The timeouts, cancellation tokens and log of an operation.
+#[derive(Clone)]
+pub(crate) struct OperationContext {
+    pub(crate) engine: EngineLog,
+    pub(crate) deployment: Arc<Deployment>,
+    /// Cancelled by Ctrl-C, and when the engine abandons this request.
+    pub(crate) cancellation: CancellationToken,
+    /// Cancelled by Ctrl-C only.
+    pub(crate) interrupt: CancellationToken,
+    pub(crate) limits: Timeouts,
+}
+
+/// One engine request for a resource, a function or the provider itself.
+#[derive(Clone)]
+pub(crate) struct EngineRequest {
+    pub(crate) deployment: Arc<Deployment>,
+    pub(crate) package: Arc<LoadedPackage>,
+    pub(crate) subject: Subject,
+    /// Terraform's name of the component; empty for the provider itself.
+    pub(crate) type_name: Arc<str>,
+    /// The target component, or `None` for the provider itself.
+    component: Option<Arc<ComponentNames>>,
+    /// The operation name in messages and in `customTimeouts`, such as `create` or `read`.
+    verb: &'static str,
+    engine: EngineLog,
+    pub(crate) call: Call,
+    pub(crate) limits: Timeouts,
+    pub(crate) cancellation: CancellationToken,
+    pub(crate) deadline: Option<Instant>,
+    /// Errors have only the provider's message, with Terraform's names.
+    has_plain_messages: bool,
+}
+
+/// The method's name in messages.
+fn method_verb(method: PulumiMethod) -> &'static str {
+    match method {
+        PulumiMethod::CheckConfig => "configuration check",
+        PulumiMethod::Configure => "configure",
+        PulumiMethod::Check => "check",
+        PulumiMethod::Diff => "diff",
+        PulumiMethod::Create => "create",
+        PulumiMethod::Read => "read",
+        PulumiMethod::Update => "update",
+        PulumiMethod::Delete => "delete",
+        _ => "call",
+    }
+}
+
+impl EngineRequest {
+    /// An operation on a resource, which may be an action.
+    pub(crate) fn for_resource(
+        method: PulumiMethod,
+        package: Arc<LoadedPackage>,
+        subject: Subject,
+        context: OperationContext,
+    ) -> Result<Self, RequestError> {
+        match package.component(&subject.token)?.filter(|component| component.kind.is_resource()) {
+            Some(component) => Ok(Self::new(method, package, subject, Some(component), context)),
+            None => Err(unknown_resource_error(&package, &subject.token)),
+        }
+    }
+
+    pub(crate) fn for_function(
+        package: Arc<LoadedPackage>,
+        token: String,
+        context: OperationContext,
+    ) -> Result<Self, RequestError> {
+        match package.component(&token)?.filter(|component| !component.kind.is_resource()) {
+            Some(component) => {
+                let subject = Subject { token, ..Subject::default() };
+                Ok(Self::new(PulumiMethod::Invoke, package, subject, Some(component), context))
+            }
+            None => Err(RequestError::InvalidRequest(unknown_token_message(&package, "function", &token))),
+        }
+    }
+
+    /// A call of the list resource for a Terraform type, or `None` if the package cannot list the type.
+    pub(crate) fn for_list(
+        package: Arc<LoadedPackage>,
+        type_name: &str,
+        context: OperationContext,
+    ) -> Result<Option<Self>, RequestError> {
+        let token = package.served.package.names.token(ComponentKind::ListResource, type_name).map(ToString::to_string);
+        token.map(|token| Self::for_function(package, token, context)).transpose()
+    }
+
+    /// An operation on the provider itself.
+    pub(crate) fn for_provider(
+        method: PulumiMethod,
+        package: Arc<LoadedPackage>,
+        subject: Subject,
+        context: OperationContext,
+    ) -> Self {
+        Self::new(method, package, subject, None, context)
+    }
+
+    fn new(
+        method: PulumiMethod,
+        package: Arc<LoadedPackage>,
+        subject: Subject,
+        component: Option<Arc<ComponentNames>>,
+        context: OperationContext,
+    ) -> Self {
+        let verb = method_verb(method);
+        let type_name = component.as_ref().map(|names| Arc::clone(&names.type_name)).unwrap_or_default();
+        let OperationContext { engine, deployment, cancellation, interrupt, limits } = context;
+        deployment.join(&engine, &subject.urn);
+
+        let engine = engine.for_operation();
+        let log = engine.about(&subject.urn);
+        let deadline = limits.timeout.and_then(|timeout| Instant::now().checked_add(timeout));
+        // Cancelling a call to a bridged provider sends Stop, which cancels every call in its process.
+        let call = match package.served.conventions {
+            Conventions::GoBridge => Call::new().with_cancellation(interrupt),
+            Conventions::Own => Call::new().with_cancellation(cancellation.clone()).with_deadline(deadline),
+        };
+        let call = call
+            .with_subject(subject.urn.as_str())
+            .with_extension(Arc::new(method))
+            .with_extension(Arc::new(PulumiStep { verb }))
+            .with_progress(Arc::clone(&log) as _)
+            .with_log(log);
+        Self {
+            deployment,
+            package,
+            subject,
+            type_name,
+            component,
+            verb,
+            engine,
+            call,
+            limits,
+            cancellation,
+            deadline,
+            has_plain_messages: false,
+        }
+    }
+
+    /// A later operation on the same resource, which outlives this request and has no timeout.
+    pub(crate) fn follow_up(&self, method: PulumiMethod) -> Self {
+        let context = OperationContext {
+            engine: self.engine.clone(),
+            deployment: Arc::clone(&self.deployment),
+            cancellation: self.cancellation.clone(),
+            interrupt: self.call.cancellation().clone(),
+            limits: Timeouts { timeout: None, ..self.limits },
+        };
+        Self::new(method, Arc::clone(&self.package), self.subject.clone(), self.component.clone(), context)
+    }
+
+    /// The same operation for requests whose results are never applied. It logs no warnings.
+    pub(crate) fn speculative(&self) -> Self {
+        Self { call: self.call.clone().with_preview(true).with_extension(Arc::new(Speculative)), ..self.clone() }
+    }
+
+    /// The same operation for a caller that is not the engine, and adds its own context to errors.
+    pub(crate) fn with_plain_messages(self) -> Self {
+        Self { has_plain_messages: true, ..self }
+    }
+
+    /// Whether the provider is a third-party Terraform provider.
+    pub(crate) fn is_bridged(&self) -> bool {
+        self.conventions() == Conventions::GoBridge
+    }
+
+    /// Whether the resource exists only in the state, so that it cannot conflict with another or be lost.
+    pub(crate) fn is_state_only(&self) -> bool {
+        self.is_bridged() && STATE_ONLY_PREFIXES.iter().any(|prefix| self.type_name.starts_with(prefix))
+    }
+
+    pub(crate) fn replacement_order(&self) -> ReplacementOrder {
+        let default = if self.is_bridged() { ReplacementOrder::CreateFirst } else { ReplacementOrder::Terraform };
+        self.package.options.replacement_order.unwrap_or(default)
+    }
+
+    pub(crate) fn follows_go_bridge(&self) -> bool {
+        self.replacement_order() == ReplacementOrder::GoBridge
+    }
+
+    pub(crate) fn cascades(&self) -> CascadeTracker<'_> {
+        CascadeTracker { deployment: &self.deployment, log: &self.engine, urn: &self.subject.urn }
+    }
+
+    pub(crate) fn keys(&self) -> ResourceKeys<'_> {
+        let provider = self.deployment.provider_progress();
+        ResourceKeys {
+            urn: &self.subject.urn,
+            type_name: &self.type_name,
+            fields: self.fields(),
+            provider: provider.instance,
+            settings: provider.settings,
+        }
+    }
+
+    /// The requests that the current deployment has made for this resource.
+    pub(crate) fn progress(&self) -> ResourceProgress {
+        self.with_progress(|progress| progress.clone())
+    }
+
+    pub(crate) fn with_progress<T>(&self, access: impl FnOnce(&mut ResourceProgress) -> T) -> T {
+        self.deployment.with_progress(&self.subject.urn, access)
+    }
+
+    /// Sets whether the request is a preview.
+    pub(crate) fn with_preview(mut self, preview: bool) -> Self {
+        self.call = self.call.with_preview(preview);
+        self
+    }
+
+    pub(crate) fn is_preview(&self) -> bool {
+        self.call.preview()
+    }
+
+    /// The package's conventions.
+    pub(crate) fn conventions(&self) -> Conventions {
+        self.package.served.conventions
+    }
+
+    /// The operation name in messages.
+    pub(crate) fn verb(&self) -> &'static str {
+        self.verb
+    }
+
+    /// The `customTimeouts` value for the operation.
+    pub(crate) fn custom_timeout(&self) -> CustomTimeout {
+        CustomTimeout { verb: self.verb, limit: self.limits.timeout }
+    }
+
+    pub(crate) fn secrets(&self) -> ResourceSecrets<'_> {
+        ResourceSecrets {
+            fields: self.fields(),
+            block: self.schema().ok().map(|schema| &schema.block),
+            settings: &self.package.secret_settings,
+            log: &self.engine,
+        }
+    }
+
+    pub(crate) fn component(&self) -> Option<&Arc<ComponentNames>> {
+        self.component.as_ref()
+    }
+
+    /// The component kind, or `None` for the provider itself.
+    pub(crate) fn kind(&self) -> Option<ComponentKind> {
+        self.component.as_ref().map(|component| component.kind)
+    }
+
+    pub(crate) fn fields(&self) -> &ObjectNames {
+        match &self.component {
+            Some(component) => &component.fields,
+            None => &self.package.served.package.names.provider,
+        }
+    }
+
+    /// The Pulumi-only inputs, which are not sent to the provider.
+    pub(crate) fn pulumi_only_names(&self) -> Arc<ObjectNames> {
+        self.component.as_ref().map(|component| Arc::clone(&component.own)).unwrap_or_default()
+    }
+
+    /// The schema of the component, or of the provider's configuration.
+    pub(crate) fn schema(&self) -> Result<&Schema, RequestError> {
+        let schema = match &self.component {
+            Some(component) => self.package.component_schema(component)?,
+            None => Some(self.package.schema.provider()),
+        };
+        schema.ok_or_else(|| RequestError::Bridge(format!("no schema for {}", self.type_name)))
+    }
+
+    /// The implied type of [`Self::schema`].
+    pub(crate) fn state_type(&self, schema: &Schema) -> Type {
+        match &self.component {
+            Some(component) => self.package.state_type(&component.token, schema),
+            None => schema.implied_type(),
+        }
+    }
+
+    pub(crate) fn format_message(&self, what: &str) -> String {
+        if self.has_plain_messages {
+            return self.translate_message(what);
+        }
+        // Diff and Check never apply changes, so their messages do not mention the preview.
+        let looks_ahead = self.is_preview() && !matches!(self.verb, "diff" | "check");
+        let when = if looks_ahead { " during preview" } else { "" };
+        let did = match self.kind() {
+            None => self.verb.to_owned(),
+            Some(kind) if kind.is_resource() => format!("{} of {:?}", self.verb, self.subject.name),
+            Some(_) => self.function_name().to_owned(),
+        };
+        format!("provider {}: {did} failed{when}: {}", self.package.served.name, self.translate_message(what))
+    }
+
+    pub(crate) fn engine_log(&self) -> EngineLog {
+        self.engine.clone()
+    }
+
+    /// The function's Pulumi name, such as `getServer`.
+    pub(crate) fn function_name(&self) -> &str {
+        self.subject.token.rsplit(':').next().unwrap_or_default()
+    }
+
+    /// Redacts a provider message and translates its attribute names to Pulumi names.
+    pub(crate) fn translate_message(&self, text: &str) -> String {
+        if self.has_plain_messages {
+            return self.engine.masked(text).to_string();
+        }
+        let provider = &self.package.served.package.names.provider;
+        let translator = NameTranslator::from_tables(
+            &[self.fields(), provider],
+            self.conventions().translates_double_quoted_names(),
+        );
+        translator.translate(&self.engine.masked(text)).into_owned()
+    }
+
+    /// Registers the secrets in these properties for redaction.
+    pub(crate) fn register_secrets(&self, properties: &[&PropertyMap]) {
+        properties.iter().for_each(|properties| self.engine.learn(properties));
+    }
+
+    /// Stores the sensitive attributes of a value for redaction.
+    pub(crate) fn register_value_secrets(&self, value: &Value) {
+        if let Ok(schema) = self.schema() {
+            self.engine.learn_value(&schema.block, value);
+        }
+    }
+
+    /// Logs warnings, and fails if there are errors.
+    pub(crate) fn check_diagnostics(&self, diagnostics: &Diagnostics) -> Result<(), RequestError> {
+        self.log_warnings(diagnostics);
+        match self.format_errors(diagnostics) {
+            reasons if reasons.is_empty() => Ok(()),
+            reasons => Err(self.provider_error(&reasons)),
+        }
+    }
+
+    /// Logs warnings.
+    pub(crate) fn log_warnings(&self, diagnostics: &Diagnostics) {
+        for warning in diagnostics.iter().filter(|diagnostic| diagnostic.severity == Severity::Warning) {
+            self.warn_once(&self.translate_message(&format_diagnostic(warning, self.fields())));
+        }
+    }
+
+    /// Logs a warning once for the target.
+    pub(crate) fn warn_once(&self, text: &str) {
+        self.log_once(LogSeverity::Warning, text);
+    }
+
+    /// Logs an informational message once for the target.
+    pub(crate) fn info_once(&self, text: &str) {
+        self.log_once(LogSeverity::Info, text);
+    }
+
+    pub(crate) fn log_once(&self, severity: LogSeverity, text: &str) {
+        if self.call.extension::<Speculative>().is_none() {
+            self.engine.log_once(severity, &self.subject.urn, text.to_owned());
+        }
+    }
+
+    /// Waits for logged messages to be delivered, so that they appear before the result of the request.
+    pub(crate) async fn flush_log(&self) {
+        self.engine.flush(Duration::from_secs(5)).await;
+    }
+
+    /// Formats the errors. An expired timeout comes first, because the provider only sees a cancellation.
+    pub(crate) fn format_errors(&self, diagnostics: &Diagnostics) -> Vec<String> {
+        let mut reasons = dedup_messages(format_errors(diagnostics, self.fields()));
+        if !reasons.is_empty()
+            && let Some(limit) = self.timeout_message()
+        {
+            reasons.insert(0, limit);
+        }
+        reasons
+    }
+
+    /// Formats a reason that the engine displays on its own.
+    pub(crate) fn format_reason(&self, reason: &str) -> String {
+        format!("provider {}: {}", self.package.served.name, self.translate_message(reason))
+    }
+
+    pub(crate) fn provider_error(&self, reasons: &[String]) -> RequestError {
+        RequestError::Provider(self.format_message(&join_messages(reasons)))
+    }
+
+    pub(crate) fn format_violations(&self, violations: &[Violation]) -> Vec<String> {
+        dedup_messages(violations.iter().map(|violation| format_violation(violation, self.fields())))
+    }
+
+    /// Fails if there are protocol violations.
+    pub(crate) fn ensure_no_violations(&self, violations: &[Violation]) -> Result<(), RequestError> {
+        if violations.is_empty() { Ok(()) } else { Err(self.provider_error(&self.format_violations(violations))) }
+    }
+
+    /// Decodes an object that the provider returned.
+    pub(crate) fn decode(&self, value: &DynamicValue, ty: &Type) -> Result<Value, RequestError> {
+        value
+            .decode(ty)
+            .map_err(|error| self.provider_error(&[format!("the provider returned an invalid object: {error}")]))
+    }
+}
+
+/// Removes duplicate messages. Some providers repeat an error for each set element.
+fn dedup_messages(texts: impl IntoIterator<Item = String>) -> Vec<String> {
+    let mut seen = HashSet::new();
+    texts.into_iter().filter(|text| seen.insert(text.clone())).collect()
+}
+
+fn unknown_resource_error(package: &LoadedPackage, token: &str) -> RequestError {
+    RequestError::InvalidRequest(format!(
+        "{}\nhint: check the type's spelling and the package's options. If the stack has resources of this type, \
+         restore the script or provider version that defined the type, and destroy those resources first. To remove a \
+         resource from the state without deleting it, run `pulumi state delete URN`.",
+        unknown_token_message(package, "resource type", token)
+    ))
+}
+
+fn unknown_token_message(package: &LoadedPackage, what: &str, token: &str) -> String {
+    let served = &package.served;
+    format!("{what} `{token}` not found in package {} (version {})", served.name, served.version)
+}

@@ -1,0 +1,234 @@
+//! Plans a change and validates the response as Terraform does.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use denobridge_core::cty::{Path, Value, ValueKind};
+use denobridge_core::planning::{self, Action, rules};
+use denobridge_core::provider::{ApplyResourceChangeRequest, PlanResourceChangeRequest};
+use denobridge_sdk_gen::{PropertyPath, ResourceId};
+
+use super::prior_state::PriorState;
+use super::{CAPABILITIES, EngineRequest, timeouts};
+use crate::assets;
+use crate::errors::RequestError;
+use crate::inputs::unknowns;
+use crate::property_value::{PropertyMap, wire};
+use crate::state::{self, StateMetadata};
+use crate::translate::outputs;
+
+/// A plan that passed the checks.
+#[derive(Clone, Debug)]
+pub(crate) struct ResourcePlan {
+    pub(crate) prior: PriorState,
+    pub(crate) config: Value,
+    pub(crate) planned: Value,
+    pub(crate) action: Action,
+    /// The paths that force a replacement, of those the provider named.
+    pub(crate) requires_replace: Vec<Path>,
+    /// The program's original `timeouts`, if `customTimeouts` was merged into it.
+    pub(crate) timeouts: Option<Value>,
+    pub(crate) private: Bytes,
+    /// The planned identity, which may be partly unknown.
+    pub(crate) identity: Option<Value>,
+    pub(crate) legacy: bool,
+}
+
+impl EngineRequest {
+    /// Plans the change from `prior` to `config`.
+    pub(crate) async fn plan(&self, prior: PriorState, config: Value) -> Result<ResourcePlan, RequestError> {
+        let result = self.plan_once(prior.clone(), config.clone()).await;
+        if matches!(result, Err(RequestError::Provider(_))) && self.is_bridged() {
+            for alternative in unknowns::fallback_configs(&self.schema()?.block, &config) {
+                if let Ok(plan) = self.plan_once(prior.clone(), alternative).await {
+                    return Ok(plan);
+                }
+            }
+        }
+        result
+    }
+
+    async fn plan_once(&self, prior: PriorState, config: Value) -> Result<ResourcePlan, RequestError> {
+        let schema = self.schema()?;
+        let block = &schema.block;
+        let config = planning::unset_computed_blocks(block, &config);
+        if self.is_unconfigured() {
+            return self.plan_unconfigured(prior, config);
+        }
+        // A plan for a read only asks whether anything would change.
+        let limited = self.custom_timeout().add_to(block, &config).filter(|_| self.verb() != "read");
+        let timeouts = timeouts::original_timeouts(limited.is_some(), &config);
+        let config = limited.unwrap_or(config);
+        let proposed = planning::proposed_new_state(block, &prior.value, &config);
+        let request = self.plan_request(&prior, proposed, config.clone());
+        let response = self.call_provider(|provider, call| provider.plan_resource_change(call, request)).await?;
+        self.register_value_secrets(&config);
+        let is_premature = |error| unknowns::refers_to_unknown_blocks(block, &config, error);
+        if self.is_preview() && response.diagnostics.has_errors() && response.diagnostics.errors().all(is_premature) {
+            self.warn_once(
+                "the provider cannot plan this resource while a nested block is unknown, so the preview may not \
+                 show that the resource will be replaced",
+            );
+            return self.plan_unconfigured(prior, config);
+        }
+        self.check_diagnostics(&response.diagnostics)?;
+        self.ensure_no_violations(&rules::deferral(false, response.deferred))?;
+        let planned = self.decode(&response.planned_state, &self.state_type(schema))?;
+        self.ensure_no_violations(&rules::object_conforms(block, &planned))?;
+        let mut violations = rules::write_only_null(block, &planned);
+        if !response.legacy_type_system {
+            violations.extend(rules::plan_result(block, &prior.value, &config, &planned));
+        }
+        let decision = planning::decide_action(block, &prior.value, &planned, &response.requires_replace);
+        violations.extend(decision.violations);
+        // State from the Go bridge, or from before the resource had an identity schema, has no identity.
+        let is_unknown = matches!(decision.action, Action::Create | Action::Replace) || prior.identity.is_none();
+        let (identity, wrong) = self.decode_identity(response.planned_identity.as_ref(), is_unknown);
+        violations.extend(wrong);
+        // For such state, SDKv2 plans an empty identity, and then rejects the real one as a change.
+        let is_placeholder =
+            |it: &Value| !prior.value.is_null() && prior.identity.is_none() && it.children().all(Value::is_null);
+        let identity = identity.filter(|identity| !is_placeholder(identity));
+        self.ensure_no_violations(&violations)?;
+        let planned = self.secrets().copy_marks(&planned, &config, &prior.value);
+        Ok(ResourcePlan {
+            prior,
+            config,
+            planned,
+            action: decision.action,
+            requires_replace: decision.requires_replace,
+            timeouts,
+            private: response.planned_private,
+            identity,
+            legacy: response.legacy_type_system,
+        })
+    }
+
+    pub(crate) async fn plan_creation(&self, mut inputs: PropertyMap) -> Result<ResourcePlan, RequestError> {
+        assets::load(&mut inputs).await?;
+        let nothing = self.null_state()?;
+        let config = self.config_with_prior(inputs, &nothing.value, &[])?;
+        self.plan(nothing, config).await
+    }
+
+    /// Plans without the provider: inputs keep their values, and computed attributes are unknown.
+    fn plan_unconfigured(&self, prior: PriorState, config: Value) -> Result<ResourcePlan, RequestError> {
+        if !self.is_preview() {
+            self.require_configured()?;
+        }
+        let block = &self.schema()?.block;
+        let proposed = planning::proposed_new_state(block, &Value::null(config.ty()), &config);
+        let planned = planning::write_only_nulled(block, &planning::computed_unknown(block, &proposed));
+        let action = match planning::decide_action(block, &prior.value, &planned, &[]).action {
+            // A computed value may be computed again.
+            Action::Replace => Action::Update,
+            action => action,
+        };
+        let planned = self.secrets().copy_marks(&planned, &config, &prior.value);
+        Ok(ResourcePlan {
+            prior,
+            config,
+            planned,
+            action,
+            requires_replace: Vec::new(),
+            timeouts: None,
+            private: Bytes::new(),
+            identity: None,
+            legacy: true,
+        })
+    }
+
+    /// Plans inputs only to learn the provider's opinion. The plan is never applied or displayed.
+    pub(crate) async fn speculative_plan(
+        &self,
+        prior: &PriorState,
+        inputs: PropertyMap,
+        ignored: &[PropertyPath],
+    ) -> Result<ResourcePlan, RequestError> {
+        let config = self.config_with_prior(inputs, &prior.value, ignored)?;
+        self.speculative().plan(prior.clone(), config).await
+    }
+
+    pub(crate) fn plan_request(&self, prior: &PriorState, proposed: Value, config: Value) -> PlanResourceChangeRequest {
+        PlanResourceChangeRequest {
+            type_name: Arc::clone(&self.type_name),
+            prior_state: prior.value.clone().into(),
+            proposed_new_state: proposed.into(),
+            config: config.into(),
+            prior_private: prior.private.clone(),
+            prior_identity: prior.identity.clone().map(Into::into),
+            client_capabilities: CAPABILITIES,
+            ..PlanResourceChangeRequest::default()
+        }
+    }
+
+    pub(crate) fn apply_request(
+        &self,
+        prior: &PriorState,
+        planned: Value,
+        config: Value,
+        planned_private: Bytes,
+    ) -> ApplyResourceChangeRequest {
+        ApplyResourceChangeRequest {
+            type_name: Arc::clone(&self.type_name),
+            prior_state: prior.value.clone().into(),
+            planned_state: planned.into(),
+            config: config.into(),
+            planned_private,
+            ..ApplyResourceChangeRequest::default()
+        }
+    }
+
+    pub(crate) fn encode_state(&self, state: &PriorState) -> Result<AppliedResource, RequestError> {
+        let metadata = StateMetadata {
+            schema_version: self.schema()?.version,
+            private: state.private.clone(),
+            private_is_secret: state.private_is_secret,
+            identity: self.encode_identity(state.identity.as_ref()),
+        };
+        let written = state::write(self.conventions(), &state.value, self.fields(), &metadata);
+        let omitted = written.left_out.iter().map(|name| {
+            format!(
+                "output `{name}` was omitted from the state because it exceeds the maximum nesting depth of {} levels",
+                wire::MAX_NESTING
+            )
+        });
+        Ok(AppliedResource {
+            id: self.resource_id(&state.value),
+            output_errors: omitted.collect(),
+            outputs: written.outputs,
+        })
+    }
+
+    /// The planned outputs, including unknown values.
+    pub(crate) fn preview_outputs(&self, plan: &ResourcePlan) -> PropertyMap {
+        let planned = timeouts::restore_timeouts(plan.planned.clone(), plan.timeouts.as_ref());
+        outputs::for_programs(outputs::root(&planned, self.fields()))
+    }
+
+    /// Returns the resource's ID, falling back to its logical name, which is unique within its type.
+    pub(crate) fn resource_id(&self, value: &Value) -> String {
+        self.id_attribute(value).unwrap_or_else(|| self.subject.name.clone())
+    }
+
+    /// Returns the `id` attribute as a string, if it is safe to display.
+    pub(crate) fn id_attribute(&self, value: &Value) -> Option<String> {
+        let named = self.component().is_some_and(|component| component.id != ResourceId::Absent);
+        let id = value.attribute("id").filter(|_| named)?;
+        let text = match id.kind() {
+            ValueKind::String(text) => text.to_string(),
+            ValueKind::Number(number) => number.to_string(),
+            ValueKind::Bool(value) => value.to_string(),
+            _ => return None,
+        };
+        Some(text).filter(|text| !text.is_empty())
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct AppliedResource {
+    pub(crate) id: String,
+    pub(crate) outputs: PropertyMap,
+    /// An error message for each output that had to be omitted.
+    pub(crate) output_errors: Vec<String>,
+}

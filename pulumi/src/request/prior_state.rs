@@ -1,0 +1,166 @@
+//! Converts stored outputs and program inputs to the values in provider requests.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use denobridge_core::CallError;
+use denobridge_core::cty::{Value, json};
+use denobridge_core::planning::{rules, same_value};
+use denobridge_core::provider::{NO_UPDATE_KEY, RawState, UpgradeResourceStateRequest};
+use denobridge_core::recording::MarkedState;
+use denobridge_sdk_gen::{ComponentKind, PropertyPath};
+
+use super::EngineRequest;
+use crate::errors::RequestError;
+use crate::inputs::unknown_properties::{self, UnknownProperty};
+use crate::inputs::{ignore_changes, stored_assets, unknowns};
+use crate::property_value::PropertyMap;
+use crate::state::{self, StateError};
+use crate::translate::{TranslateError, align, inputs, outputs};
+
+/// A resource state with its private data and identity.
+#[derive(Clone, Debug)]
+pub(crate) struct PriorState {
+    pub(crate) value: Value,
+    pub(crate) private: Bytes,
+    /// See [`state::StateMetadata::private_is_secret`].
+    pub(crate) private_is_secret: bool,
+    /// The resource identity, if available.
+    pub(crate) identity: Option<Value>,
+}
+
+impl PriorState {
+    pub(crate) fn new(value: Value, private: Bytes) -> Self {
+        Self { value, private, private_is_secret: false, identity: None }
+    }
+
+    /// Whether an update can finish the object after its creation failed.
+    pub(crate) fn is_repairable(&self) -> bool {
+        let entries = serde_json::from_slice::<serde_json::Value>(&self.private);
+        !entries.is_ok_and(|entries| entries.get(NO_UPDATE_KEY).is_some())
+    }
+
+    /// Whether both have the same attributes and private data, ignoring secret marks.
+    pub(crate) fn is_same_state(&self, other: &Self) -> bool {
+        same_value(&self.value, &other.value) && self.private == other.private
+    }
+}
+
+impl EngineRequest {
+    /// No state: the resource does not exist.
+    pub(crate) fn null_state(&self) -> Result<PriorState, RequestError> {
+        Ok(PriorState::new(Value::null(self.state_type(self.schema()?)), Bytes::new()))
+    }
+
+    /// Rejects state written by a newer provider version, which this version cannot interpret.
+    pub(crate) fn ensure_version_supported(&self, what: &str, stored: i64, ours: i64) -> Result<(), RequestError> {
+        if stored <= ours {
+            return Ok(());
+        }
+        Err(self.provider_error(&[format!(
+            "{what} was created by a newer provider version (schema version {stored}; this provider supports up to \
+             {ours})\n\
+             hint: upgrade the provider to the version that wrote the state, or later"
+        )]))
+    }
+
+    /// Reads the state from `outputs` and upgrades it to the current schema. `old_inputs` show which parts are secret.
+    pub(crate) async fn prior_state(
+        &self,
+        outputs: &PropertyMap,
+        old_inputs: &PropertyMap,
+    ) -> Result<PriorState, RequestError> {
+        if let Some(former) = self.former_type(outputs) {
+            return self.migrate_state(former, outputs).await;
+        }
+        let stored = state::read(self.conventions(), outputs, self.fields())?;
+        let schema = self.schema()?;
+        self.ensure_version_supported("the stored state", stored.kept.schema_version, schema.version)?;
+        let current = stored.kept.schema_version == schema.version;
+        // Native providers decide for themselves: scripts tolerate a type that changed without a new version.
+        if current
+            && self.is_bridged()
+            && let Some(problem) = stored.problems.first()
+        {
+            return Err(StateError::Output(problem.clone()).into());
+        }
+        let request = UpgradeResourceStateRequest {
+            type_name: Arc::clone(&self.type_name),
+            version: stored.kept.schema_version,
+            raw_state: RawState { json: stored.raw.clone(), ..RawState::default() },
+        };
+        let call = self.call.clone().with_extension(Arc::new(MarkedState(stored.value.clone())));
+        let response = self.call_provider(|provider, _| {
+            let response = provider.upgrade_resource_state(&call, request);
+            async move {
+                match response.await {
+                    // A provider without this RPC has only one schema version.
+                    Err(CallError::Unimplemented { .. }) if current => Ok(None),
+                    other => other.map(Some),
+                }
+            }
+        });
+        let value = match response.await? {
+            None => json::decode(&stored.raw, &self.state_type(schema)).map_err(StateError::Raw)?,
+            Some(response) => {
+                self.check_diagnostics(&response.diagnostics)?;
+                let value = self.decode(&response.upgraded_state, &self.state_type(schema))?;
+                self.ensure_no_violations(&rules::upgraded_state(&schema.block, &value))?;
+                value
+            }
+        };
+        let value = self.secrets().narrow_marks(align::with_marks_of(&value, &stored.value), old_inputs);
+        let state::StateMetadata { private, private_is_secret, identity, .. } = stored.kept;
+        let identity = self.load_identity(identity).await?;
+        Ok(PriorState { value, private, private_is_secret, identity })
+    }
+
+    /// Removes and returns the unknown properties, if the conventions allow them.
+    pub(crate) fn take_unknown_properties(&self, inputs: &mut PropertyMap) -> Vec<UnknownProperty> {
+        // Function arguments and provider settings are always validated by name.
+        let is_strict = matches!(self.kind(), None | Some(ComponentKind::Function));
+        if is_strict || !self.conventions().ignores_unknown_properties() {
+            return Vec::new();
+        }
+        unknown_properties::take(inputs, self.fields())
+    }
+
+    /// Converts inputs to a configuration, with an error for each invalid property.
+    pub(crate) fn inputs_to_config(&self, properties: &PropertyMap) -> (Value, Vec<TranslateError>) {
+        let (config, errors) = inputs::root(properties, self.fields(), inputs::Origin::Program);
+        match self.schema() {
+            Ok(schema) if self.is_bridged() => (unknowns::expand_unknown_blocks(&schema.block, &config), errors),
+            _ => (config, errors),
+        }
+    }
+
+    /// Converts checked inputs to a configuration. The prior state supplies ignored properties and the details that
+    /// Pulumi values cannot represent.
+    pub(crate) fn config_with_prior(
+        &self,
+        mut properties: PropertyMap,
+        prior: &Value,
+        ignored: &[PropertyPath],
+    ) -> Result<Value, RequestError> {
+        self.take_unknown_properties(&mut properties);
+        if !ignored.is_empty() || properties.values().any(stored_assets::lacks_content) {
+            let known = outputs::root(prior, self.fields());
+            ignore_changes::reset_ignored(&mut properties, &known, ignored, self.fields());
+            stored_assets::restore(&mut properties, &known);
+        }
+        let (config, errors) = self.inputs_to_config(&properties);
+        if !errors.is_empty() {
+            let reasons: Vec<_> = errors.iter().map(|error| format!("property `{}`: {error}", error.path())).collect();
+            return Err(self.provider_error(&reasons));
+        }
+        Ok(self.fields().fields().fold(config, |config, field| {
+            match (config.attribute(&field.terraform), prior.attribute(&field.terraform)) {
+                (Some(value), Some(prior)) if !value.is_null() => {
+                    let aligned = align::with_prior(value, prior);
+                    config.with_attribute(Arc::clone(&field.terraform), aligned)
+                }
+                _ => config,
+            }
+        }))
+    }
+}

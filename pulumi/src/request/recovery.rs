@@ -1,0 +1,243 @@
+//! Finds the real state of a bridged resource after a failed operation.
+//!
+//! A provider built on SDKv2 returns the planned values along with an error, and relies on Terraform to refresh before
+//! the next plan. Pulumi does not refresh, so denobridge does. The refresh starts from the values before the update: a
+//! provider echoes attributes that it cannot read, and may look the object up by a name that it never received.
+//!
+//! Recovery does not use the engine's `refreshBeforeUpdate` flag. That refreshes with the stored provider settings, which
+//! may be the cause of the failure.
+
+use std::sync::Arc;
+
+use denobridge_core::cty::Value;
+use denobridge_core::planning::{Action, same_value, unknowns_as_null};
+use denobridge_sdk_gen::Field;
+
+use super::plan::ResourcePlan;
+use super::prior_state::PriorState;
+use super::{EngineRequest, ResourceEdit};
+use crate::changes::state_matches_input;
+use crate::deployment::RefreshStatus;
+use crate::errors::RequestError;
+use crate::property_value::PropertyMap;
+use crate::state::{self, AttemptedChanges, ResourceStatus};
+use crate::translate::outputs;
+
+/// Lists the resources whose taint is cleared, by name or URN, separated by commas.
+pub(crate) const UNTAINT_ENV_VAR: &str = "DENOBRIDGE_UNTAINT";
+
+/// The state that an operation starts from.
+pub(crate) enum CurrentState {
+    /// The stored state, which there is no reason to doubt.
+    Stored(PriorState),
+    /// The result of a refresh after a failure, or of one that was requested.
+    Refreshed(PriorState),
+    /// The result of a routine read; see [`EngineRequest::refresh_if_due`].
+    Verified(PriorState),
+    /// A refresh found that the object no longer exists.
+    Gone,
+}
+
+impl EngineRequest {
+    /// The mark on stored outputs, taking [`UNTAINT_ENV_VAR`] into account.
+    pub(crate) fn stored_status(&self, outputs: &PropertyMap) -> Result<ResourceStatus, RequestError> {
+        let is_listed = |list: String| {
+            list.split(',').map(str::trim).any(|entry| entry == self.subject.name || entry == self.subject.urn)
+        };
+        Ok(match ResourceStatus::from_outputs(outputs)? {
+            ResourceStatus::Tainted if std::env::var(UNTAINT_ENV_VAR).is_ok_and(is_listed) => {
+                ResourceStatus::Unconfirmed(AttemptedChanges::new())
+            }
+            status => status,
+        })
+    }
+
+    /// Refreshes the `stored` state if `force` is set or the state may be wrong.
+    pub(crate) async fn current_state(
+        &self,
+        stored: &PriorState,
+        edit: &ResourceEdit<'_>,
+        force: bool,
+    ) -> Result<CurrentState, RequestError> {
+        if self.is_unconfigured() {
+            return Ok(CurrentState::Stored(stored.clone()));
+        }
+        let found = match self.stored_status(edit.outputs)? {
+            ResourceStatus::Unconfirmed(attempted) => self.find_object(stored, &attempted).await?,
+            ResourceStatus::Tainted => self.read_state(stored).await?,
+            ResourceStatus::Ready => match self.state_before_unmarked_failure(stored, edit, force).await {
+                Some(before) => {
+                    self.find_object(&before, &self.attempted_changes(&before.value, &stored.value)).await?
+                }
+                None if force => self.read_state(stored).await?,
+                None => return self.refresh_if_due(stored).await,
+            },
+        };
+        Ok(found.map_or(CurrentState::Gone, CurrentState::Refreshed))
+    }
+
+    /// Reads the object if the package asks for that, or if this deployment changes the provider's settings. The preview
+    /// makes the same read.
+    async fn refresh_if_due(&self, stored: &PriorState) -> Result<CurrentState, RequestError> {
+        // The engine only refreshes resources that were written with the option, and only with the stored settings.
+        let progress = self.progress();
+        if self.package.options.refresh_before_update && progress.checked && progress.refresh != RefreshStatus::Done {
+            return Ok(self.read_state(stored).await?.map_or(CurrentState::Gone, CurrentState::Verified));
+        }
+
+        if self.is_state_only() || !self.deployment.provider_progress().has_changed_settings() {
+            return Ok(CurrentState::Stored(stored.clone()));
+        }
+        self.read_or_warn(stored).await
+    }
+
+    /// Reads the object, or falls back to the `stored` state.
+    ///
+    /// A read can fail while a dependency is missing. That must not block the update that creates the dependency.
+    pub(crate) async fn read_or_warn(&self, stored: &PriorState) -> Result<CurrentState, RequestError> {
+        match self.read_state(stored).await {
+            Ok(found) => Ok(found.map_or(CurrentState::Gone, CurrentState::Verified)),
+            Err(RequestError::Provider(error)) => {
+                if self.progress().checked {
+                    let name = &self.subject.name;
+                    self.warn_once(&format!("could not check whether {name:?} still matches its state: {error}"));
+                    self.flush_log().await;
+                }
+                Ok(CurrentState::Stored(stored.clone()))
+            }
+            Err(failure) => Err(failure),
+        }
+    }
+
+    /// The configurable attributes whose stored value a refresh contradicts.
+    pub(crate) fn outdated_inputs(&self, stored: &PriorState, found: &PriorState) -> impl Iterator<Item = &Field> {
+        self.fields().fields().filter(move |field| {
+            let [stored, found] = [stored, found].map(|state| outputs::field_property(field, &state.value));
+            field.is_input() && !state_matches_input(found.as_ref(), stored.as_ref(), &field.shape)
+        })
+    }
+
+    /// The state and mark to store after a failed update. Returns `None` if the stored state is still accurate.
+    pub(crate) async fn state_after_failed_update(
+        &self,
+        plan: &ResourcePlan,
+        returned: Option<PriorState>,
+    ) -> Option<(PriorState, ResourceStatus)> {
+        let prior = &plan.prior;
+        let returned = returned.unwrap_or_else(|| prior.clone());
+        let untouched = returned.is_same_state(prior);
+        let confirmed = self.without_planned_values(plan, returned);
+        // If the provider returned a new ID, this includes the old one: the server may have rolled the rename back.
+        let attempted = self.attempted_changes(&confirmed.value, &plan.planned);
+        match self.find_object(&confirmed, &attempted).await {
+            Ok(Some(found)) if untouched && same_value(&found.value, &prior.value) => None,
+            Ok(Some(found)) => {
+                let value = self.secrets().copy_marks(&found.value, &plan.config, &prior.value);
+                // The mark stays after a successful read, because the server may still be working on the change.
+                Some((PriorState { value, ..found }, ResourceStatus::Unconfirmed(AttemptedChanges::new())))
+            }
+            Ok(None) | Err(_) => Some((confirmed, ResourceStatus::Unconfirmed(attempted))),
+        }
+    }
+
+    /// The prior state, plus the values that the provider computed during the update, such as a new ID.
+    fn without_planned_values(&self, plan: &ResourcePlan, returned: PriorState) -> PriorState {
+        let mut value = plan.prior.value.clone();
+        for field in self.fields().fields().filter(|field| field.computed) {
+            let name = &field.terraform;
+            let Some(new) = returned.value.attribute(name).filter(|new| !new.is_null()) else { continue };
+            let is_planned = plan.planned.attribute(name).is_some_and(|planned| same_value(planned, new));
+            if !is_planned && plan.config.attribute(name).is_none_or(Value::is_null) {
+                value = value.with_attribute(Arc::clone(name), new.clone());
+            }
+        }
+        let moved = self.id_attribute(&value) != self.id_attribute(&plan.prior.value);
+        let identity = if moved { returned.identity } else { plan.prior.identity.clone() };
+        let private = if returned.private.is_empty() { plan.prior.private.clone() } else { returned.private };
+        PriorState { value, identity, private, private_is_secret: returned.private_is_secret }
+    }
+
+    fn attempted_changes(&self, before: &Value, desired: &Value) -> AttemptedChanges {
+        let changed = self.fields().fields().filter(|field| !field.sensitive).filter_map(|field| {
+            let new = desired.attribute(&field.terraform).filter(|new| new.marks().is_empty())?.as_str()?;
+            let old = before.attribute(&field.terraform)?.as_str();
+            (field.is_input() && old != Some(new)).then(|| (field.terraform.to_string(), new.to_owned()))
+        });
+        changed.collect()
+    }
+
+    /// Reads the object. If it is missing, tries each attempted value and then all of them, in case it was renamed.
+    async fn find_object(
+        &self,
+        state: &PriorState,
+        attempted: &AttemptedChanges,
+    ) -> Result<Option<PriorState>, RequestError> {
+        let all: Vec<_> = attempted.iter().filter(|(name, _)| state.value.attribute(name).is_some()).collect();
+        let mut candidates = vec![&all[..0]];
+        candidates.extend(all.chunks(1).chain((all.len() > 1).then_some(&all[..])));
+        for changes in candidates {
+            let value = changes.iter().fold(state.value.clone(), |value, (name, new)| {
+                value.with_attribute(name.as_str(), Value::string(new))
+            });
+            if let Some(found) = self.read_state(&PriorState { value, ..state.clone() }).await? {
+                return Ok(Some(found));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Recognises a failed update that version 0.1.0 stored without a mark, and returns the state before that update.
+    ///
+    /// The engine stored the old inputs with the planned outputs. Such outputs contradict the old inputs, or already
+    /// contain a value that only the new inputs set. That value can also be a default that the program now spells out,
+    /// so it only counts if the old inputs would remove it, or if the engine retries an update (`is_retry`).
+    async fn state_before_unmarked_failure(
+        &self,
+        stored: &PriorState,
+        edit: &ResourceEdit<'_>,
+        is_retry: bool,
+    ) -> Option<PriorState> {
+        if !self.is_bridged() || edit.old_inputs.is_empty() {
+            return None;
+        }
+        let outputs = outputs::root(&stored.value, self.fields());
+        let holds = |field: &Field, inputs: &PropertyMap| {
+            state_matches_input(outputs.get(&*field.pulumi), inputs.get(&*field.pulumi), &field.shape)
+        };
+        let is_premature = |field: &Field| {
+            let new = edit.inputs.get(&*field.pulumi);
+            let is_new = !state_matches_input(edit.old_inputs.get(&*field.pulumi), new, &field.shape);
+            is_new && holds(field, edit.inputs)
+        };
+        let inputs = self.fields().fields().filter(|field| field.is_input() && !field.write_only);
+        let suspects: Vec<_> = inputs.filter(|field| !holds(field, edit.old_inputs) || is_premature(field)).collect();
+        if suspects.is_empty() {
+            return None;
+        }
+        // Only the provider can tell a contradiction from a value that it normalised.
+        let plan = self.speculative_plan(stored, edit.old_inputs.clone(), edit.ignored).await;
+        let Ok(plan) = plan else { return Some(stored.clone()) };
+        if plan.action == Action::NoOp && !(is_retry && suspects.iter().any(|field| is_premature(field))) {
+            return None;
+        }
+        // A failed update cannot explain a difference that needs a replacement, and a schema upgrade explains any.
+        if plan.action == Action::Replace || !self.has_current_schema(edit) {
+            return Some(stored.clone());
+        }
+        let mut before = stored.clone();
+        for field in suspects {
+            if let Some(old) = plan.planned.attribute(&field.terraform).filter(|old| old.is_known()) {
+                before.value = before.value.with_attribute(Arc::clone(&field.terraform), unknowns_as_null(old));
+            }
+        }
+        before.value = self.secrets().copy_marks(&before.value, &stored.value, &stored.value);
+        Some(before)
+    }
+
+    /// Whether the stored inputs and outputs were written for the provider's current schema.
+    fn has_current_schema(&self, edit: &ResourceEdit<'_>) -> bool {
+        let stored = state::read(self.conventions(), edit.outputs, self.fields());
+        stored.ok().zip(self.schema().ok()).is_some_and(|(stored, schema)| stored.kept.schema_version == schema.version)
+            && self.take_unknown_properties(&mut edit.old_inputs.clone()).is_empty()
+    }
+}

@@ -1,0 +1,106 @@
+//! Merges `customTimeouts` into the unset fields of a resource's `timeouts`.
+//!
+//! Otherwise a provider's default timeout can expire long before the user's. The merged value applies to one plan and
+//! its apply. It is excluded from previews and state, where the next plan would treat it as a change.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use denobridge_core::cty::{Type, Value};
+use denobridge_core::schema::{AttributeType, Block, Nesting};
+
+/// The conventional name of the block or attribute.
+const TIMEOUTS: &str = "timeouts";
+
+/// The fallback field for operations without their own timeout.
+const DEFAULT_FIELD: &str = "default";
+
+/// The key under which SDKv2 stores timeouts in private data.
+const SDK_TIMEOUTS_KEY: &str = "e2bfb730-ecaa-11e6-8f88-34363bc7c4c0";
+
+/// The `customTimeouts` value of one operation.
+pub(crate) struct CustomTimeout {
+    /// The operation name, such as `create`.
+    pub(crate) verb: &'static str,
+    pub(crate) limit: Option<Duration>,
+}
+
+impl CustomTimeout {
+    /// Private data with this operation's timeout. SDKv2 reads the timeout of a deletion from there, not from the state.
+    pub(crate) fn add_to_private_data(&self, private: &Bytes) -> Bytes {
+        let updated = || {
+            let mut json: serde_json::Value = serde_json::from_slice(private).ok()?;
+            let nanoseconds = i64::try_from(self.limit?.as_nanos()).ok()?;
+            json.get_mut(SDK_TIMEOUTS_KEY)?.as_object_mut()?.insert(self.verb.to_owned(), nanoseconds.into());
+            Some(json.to_string().into())
+        };
+        updated().unwrap_or_else(|| private.clone())
+    }
+
+    /// Adds this operation's timeout to a configuration or state. Returns `None` if there is nothing to add.
+    pub(crate) fn add_to(&self, block: &Block, value: &Value) -> Option<Value> {
+        let limit = self.limit.filter(|_| !value.is_null())?;
+        let Type::Object(members) = timeouts_type(block)? else { return None };
+        let name =
+            [self.verb, DEFAULT_FIELD].into_iter().find(|name| members.attributes.get(*name) == Some(&Type::String))?;
+        let given = value.attribute(TIMEOUTS).filter(|given| !given.is_null());
+        let given = match given {
+            Some(given) if !given.is_known() => return None,
+            Some(given) => given.clone(),
+            None => {
+                Value::object(members.attributes.iter().map(|(name, ty)| (Arc::clone(name), Value::null(ty.clone()))))
+            }
+        };
+        given.attribute(name).is_none_or(Value::is_null).then(|| {
+            let filled = given.with_attribute(name, Value::string(format_go_duration(limit)));
+            value.clone().with_attribute(TIMEOUTS, filled)
+        })
+    }
+}
+
+/// Returns the program's original `timeouts` if a value was merged into it.
+pub(crate) fn original_timeouts(filled: bool, value: &Value) -> Option<Value> {
+    value.attribute(TIMEOUTS).filter(|_| filled).cloned()
+}
+
+/// Restores the program's original `timeouts` in a state.
+pub(crate) fn restore_timeouts(value: Value, original: Option<&Value>) -> Value {
+    match original {
+        Some(original) if value.attribute(TIMEOUTS).is_some() => value.with_attribute(TIMEOUTS, original.clone()),
+        _ => value,
+    }
+}
+
+/// The type of `timeouts`, if it is a single block or an object attribute.
+fn timeouts_type(block: &Block) -> Option<Type> {
+    if let Some(nested) = block.nested_block(TIMEOUTS) {
+        return (nested.nesting == Nesting::Single).then(|| nested.block.implied_type());
+    }
+    let attribute = block.attribute(TIMEOUTS)?;
+    let settable = attribute.optional || attribute.required;
+    match &attribute.ty {
+        AttributeType::Nested(nested) if nested.nesting == Nesting::Single => Some(attribute.implied_type()),
+        AttributeType::Plain(ty @ Type::Object(_)) => Some(ty.without_optional()),
+        _ => None,
+    }
+    .filter(|_| settable)
+}
+
+/// Formats a duration for Go's `time.ParseDuration`.
+fn format_go_duration(limit: Duration) -> String {
+    let milliseconds = limit.as_millis().max(1);
+    if milliseconds.is_multiple_of(1000) { format!("{}s", milliseconds / 1000) } else { format!("{milliseconds}ms") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn formats_go_durations() {
+        assert_eq!(format_go_duration(Duration::from_secs(5400)), "5400s");
+        assert_eq!(format_go_duration(Duration::from_millis(1500)), "1500ms");
+        assert_eq!(format_go_duration(Duration::from_micros(10)), "1ms");
+    }
+}

@@ -1,0 +1,21 @@
+//! Keeps values secret on their way through a provider, whose protocol has no secret marks.
+
+pub(crate) mod copies;
+mod stored;
+
+use denobridge_core::schema::Block;
+use denobridge_sdk_gen::ObjectNames;
+use parking_lot::RwLock;
+
+use self::copies::SecretInputs;
+use crate::engine::EngineLog;
+
+/// Marks and redacts the secrets of one resource or function.
+pub(crate) struct ResourceSecrets<'a> {
+    pub(crate) fields: &'a ObjectNames,
+    /// `None` for a provider function, which has no schema.
+    pub(crate) block: Option<&'a Block>,
+    /// The secrets in the provider's settings.
+    pub(crate) settings: &'a RwLock<SecretInputs>,
+    pub(crate) log: &'a EngineLog,
+}

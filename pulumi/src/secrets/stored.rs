@@ -1,0 +1,179 @@
+//! Separates the secrets in a stored output from their neighbours.
+//!
+//! An output that contains a secret is stored as one secret. The stored inputs still have the program's own marks, so a
+//! value that they hold in plaintext is not a secret. A value that they do not explain stays hidden.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use denobridge_core::cty::{Marks, Value};
+use denobridge_core::mask::carry_marks;
+use denobridge_core::planning::{mark_sensitive, with_elements};
+
+use super::ResourceSecrets;
+use super::copies::{SecretInputs, named_children, scalar_to_string};
+use crate::property_value::{PropertyMap, PropertyValue};
+use crate::translate::inputs;
+
+/// The parts of a configuration that are stored in plaintext.
+#[derive(Default)]
+struct PlaintextInputs {
+    keys: HashSet<Arc<str>>,
+    strings: HashSet<String>,
+    /// Numbers and booleans are often equal by chance, so they are paired with the name of their field.
+    named: HashSet<(String, String)>,
+}
+
+impl PlaintextInputs {
+    fn from_config(config: &Value) -> Self {
+        let mut plain = Self::default();
+        plain.collect("", config);
+        plain
+    }
+
+    fn collect(&mut self, name: &str, value: &Value) {
+        if !value.marks().is_empty() {
+            return;
+        }
+        match scalar_to_string(value) {
+            Some(text) if value.as_str().is_some() => self.strings.extend([text]),
+            text => self.named.extend(text.map(|text| (name.to_owned(), text))),
+        }
+        self.keys.extend(value.as_entries().into_iter().flat_map(|entries| entries.keys().cloned()));
+        named_children(name, value).for_each(|(name, child)| self.collect(name, child));
+    }
+
+    /// Adds `marks` to the unmarked scalars that are not plaintext inputs, and withholds maps that have other keys.
+    fn mark_non_inputs(&self, name: &str, value: &Value, marks: Marks) -> Value {
+        if value.marks().contains(Marks::SECRET) {
+            return value.clone();
+        }
+        if let Some(text) = scalar_to_string(value) {
+            let is_plain = self.strings.contains(&text) || self.named.contains(&(name.to_owned(), text));
+            return if is_plain { value.clone() } else { value.clone().with_marks(marks) };
+        }
+        let marked = with_elements(
+            value,
+            named_children(name, value).map(|(name, child)| self.mark_non_inputs(name, child, marks)).collect(),
+        );
+        let has_other_keys =
+            value.as_entries().is_some_and(|entries| entries.keys().any(|key| !self.keys.contains(key)));
+        if has_other_keys { marked.with_marks(Marks::WITHHELD) } else { marked }
+    }
+
+    /// Replaces the strings that are plaintext inputs with null.
+    fn strip_inputs(&self, property: &mut PropertyValue) {
+        match property {
+            PropertyValue::String(text) if self.strings.contains(text) => *property = PropertyValue::Null,
+            PropertyValue::Secret(inner) => self.strip_inputs(inner),
+            PropertyValue::Array(items) => items.iter_mut().for_each(|item| self.strip_inputs(item)),
+            PropertyValue::Object(entries) => entries.values_mut().for_each(|entry| self.strip_inputs(entry)),
+            _ => {}
+        }
+    }
+
+    /// Marks an output whose known secrets are marked already. `is_explained` is true if it contains any.
+    fn mark_output(&self, name: &str, output: &Value, is_explained: bool) -> Value {
+        if is_explained {
+            self.mark_non_inputs(name, output, Marks::WITHHELD)
+        } else {
+            // The program may have marked the output with `additionalSecretOutputs`, which providers do not see.
+            self.mark_non_inputs(name, output, Marks::SECRET).with_marks(Marks::WITHHELD)
+        }
+    }
+}
+
+fn is_secret_collection(property: &PropertyValue) -> bool {
+    property.is_secret() && matches!(property.plain(), PropertyValue::Array(_) | PropertyValue::Object(_))
+}
+
+impl ResourceSecrets<'_> {
+    /// Registers the secrets of a stored resource for redaction.
+    pub(crate) fn register(&self, outputs: &PropertyMap, old_inputs: &PropertyMap) {
+        self.log.learn(old_inputs);
+        if !outputs.values().any(is_secret_collection) {
+            return self.log.learn(outputs);
+        }
+
+        let (config, _) = inputs::root(old_inputs, self.fields, inputs::Origin::State);
+        let plain = PlaintextInputs::from_config(&config);
+        let mut outputs = outputs.clone();
+        outputs
+            .values_mut()
+            .filter(|output| is_secret_collection(output))
+            .for_each(|output| plain.strip_inputs(output));
+        self.log.learn(&outputs);
+
+        // The schema can declare a plaintext input sensitive.
+        if let Some(block) = self.block {
+            self.log.learn_value(block, &config);
+        }
+    }
+
+    /// Moves the mark of each secret collection in a stored state to the secrets inside it.
+    pub(crate) fn narrow_marks(&self, state: Value, old_inputs: &PropertyMap) -> Value {
+        let is_marked_collection = |value: &Value| !value.marks().is_empty() && value.children().next().is_some();
+        // Pulumi stores a list of at most one block as that block, which then has the mark.
+        let is_candidate = |output: &Value| {
+            is_marked_collection(output) || matches!(output.as_elements(), Some([block]) if is_marked_collection(block))
+        };
+        let Some(block) = self.block.filter(|_| state.children().any(is_candidate)) else { return state };
+
+        let (config, _) = inputs::root(old_inputs, self.fields, inputs::Origin::State);
+        let plain = PlaintextInputs::from_config(&config);
+        let own = SecretInputs::from_resource_config(&config);
+        let settings = self.settings.read();
+        let declared = mark_sensitive(block, &state.clone().without_marks_deep());
+
+        self.fields.fields().filter(|field| !field.sensitive).fold(state, |state, field| {
+            let name = &field.terraform;
+            let Some(output) = state.attribute(name).filter(|output| is_candidate(output)) else { return state };
+            let mut output = output.clone().without_marks_deep();
+            if let Some(input) = config.attribute(name) {
+                output = carry_marks(input, output);
+            }
+            let output = settings.mark_copies(name, &own.mark_copies(name, &output));
+            let has_marks = |value: &Value| !value.marks_deep().is_empty();
+            let is_explained = has_marks(&output) || declared.attribute(name).is_some_and(has_marks);
+            state.with_attribute(Arc::clone(name), plain.mark_output(name, &output, is_explained))
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn output_marks(output: &[(&str, &str)]) -> (Marks, Vec<Marks>) {
+        let tags = [("key", Value::string("canary").with_marks(Marks::SECRET)), ("subnet", Value::string("public"))];
+        let config = Value::object([("tags", Value::object(tags))]);
+        let output = Value::object(output.iter().map(|(key, text)| (*key, Value::string(*text))));
+        let output = SecretInputs::from_resource_config(&config).mark_copies("all", &output);
+        let marked = PlaintextInputs::from_config(&config).mark_output("all", &output, !output.marks_deep().is_empty());
+        (marked.marks(), marked.children().map(Value::marks).collect())
+    }
+
+    #[test]
+    fn plaintext_inputs_are_unmarked() {
+        let marks = output_marks(&[("key", "canary"), ("subnet", "public")]);
+        assert_eq!(marks, (Marks::NONE, vec![Marks::SECRET, Marks::NONE]));
+    }
+
+    #[test]
+    fn server_values_are_withheld() {
+        let marks = output_marks(&[("key", "a canary"), ("region", "north"), ("subnet", "public")]);
+        assert_eq!(marks, (Marks::WITHHELD, vec![Marks::SECRET, Marks::WITHHELD, Marks::NONE]));
+    }
+
+    #[test]
+    fn withholds_document_containing_secret() {
+        let marks = output_marks(&[("key", r#"{"key":"canary","subnet":"public"}"#)]);
+        assert_eq!(marks, (Marks::NONE, vec![Marks::WITHHELD]));
+    }
+
+    #[test]
+    fn unexplained_outputs_stay_secret() {
+        let marks = output_marks(&[("key", "generated"), ("subnet", "public")]);
+        assert_eq!(marks, (Marks::WITHHELD, vec![Marks::SECRET, Marks::NONE]));
+    }
+}

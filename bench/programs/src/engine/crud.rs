@@ -119,7 +119,12 @@ impl OffsetResource {
 
     async fn delete(&self, mut client: Client) -> Result<()> {
         let (id, outputs) = self.created_state()?;
-        let request = request!(self, DeleteRequest { id, properties: Some(outputs), old_inputs: offset_inputs(7) });
+        // Without a token, the plugin would treat the request as one outside a deployment.
+        let resource_status_token = self.name.clone();
+        let request = request!(
+            self,
+            DeleteRequest { id, properties: Some(outputs), old_inputs: offset_inputs(7), resource_status_token }
+        );
         client.delete(request).await?;
         Ok(())
     }

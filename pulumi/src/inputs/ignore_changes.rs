@@ -172,7 +172,7 @@ fn pair_set_elements<'s>(
 /// Whether every non-ignored part that the program sets matches the stored value. Unknown values never match.
 fn matches_stored(value: &PropertyValue, stored: &PropertyValue, paths: &[PathSteps<'_>], shape: &Shape) -> bool {
     #[cfg(test)]
-    super::changes::tests::count_comparison();
+    crate::changes::tests::count_comparison();
     if selects_all(paths) || value.is_null() {
         return true;
     }

@@ -73,8 +73,11 @@ impl Journal {
         self.0.lock().error.clone()
     }
 
+    /// Closes the file. The state remains for the requests that are still running after a cancellation.
     pub(super) fn leave(&self) {
-        *self.0.lock() = Inner::default();
+        let mut inner = self.0.lock();
+        inner.read_new_events();
+        inner.file = None;
     }
 }
 

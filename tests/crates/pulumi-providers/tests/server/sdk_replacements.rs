@@ -248,3 +248,25 @@ async fn explicit_default_skips_refresh() {
     let diff = sdk.start_instance().await.register(&stored, &json!({"name": "a", "inherit": true})).await;
     assert_eq!(diff.changes(), DiffChanges::DiffNone);
 }
+
+#[tokio::test]
+async fn interrupted_replacement_returns_new_object() {
+    let sdk = SdkProvider::default();
+    let old = sdk.deploy("t", json!({"name": "a", "zone": "west"})).await;
+    let new = StoredResource::new("t", json!({"name": "b", "zone": "east"}));
+    let mut plugin = sdk.start_instance().await;
+    plugin.register(&old, &new.inputs).await;
+
+    let gate = sdk.backend().gate.clone().try_lock_owned().unwrap();
+    let mut engine = plugin.0.client.clone();
+    let interrupt = async {
+        while sdk.backend().applies < 2 {
+            tokio::task::yield_now().await;
+        }
+        engine.cancel(()).await.unwrap();
+        drop(gate);
+    };
+
+    let (created, ()) = tokio::join!(plugin.create(&new, 0.0), interrupt);
+    assert_eq!(created.unwrap().output("name"), "b");
+}

@@ -10,8 +10,12 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::digest::{Digest, ResourceKey};
 
-/// If more new objects have one ID, the ID is only a label, and reading them after each deletion takes quadratic time.
-const MAX_CREATED_WITH_ONE_ID: usize = 2;
+/// Every deletion may check this many new objects with its ID.
+const CHECKS_PER_DELETION: usize = 2;
+
+/// Some types give all objects one ID, so checking each after each deletion would take quadratic time. The deletions
+/// share a budget instead: this many checks, and one more for each new object with the ID.
+const SHARED_CHECKS: usize = 24;
 
 /// The hashes that relate one object to another. All but `settings` include the type.
 #[derive(Clone, Copy, Debug, Deserialize, Serialize)]
@@ -125,6 +129,8 @@ enum IndexKey {
 struct ObjectIndex {
     by_urn: HashMap<String, Arc<LiveObject>>,
     urns: HashMap<IndexKey, BTreeSet<String>>,
+    /// The part of each budget that deletions have used. See [`SHARED_CHECKS`].
+    checks: HashMap<IndexKey, usize>,
 }
 
 impl ObjectIndex {
@@ -140,28 +146,50 @@ impl ObjectIndex {
         self.urns.get(&key).unwrap_or(&EMPTY)
     }
 
-    /// Returns the objects to watch, and [`DeletionReport::is_ambiguous`].
-    fn related_to(&self, deletion: &PendingDeletion) -> (Vec<Arc<LiveObject>>, bool) {
-        let Fingerprint { settings, id, attributes, required_inputs } = deletion.fingerprint;
+    /// Whether one more deletion may check all objects with this key.
+    fn reserve_checks(&mut self, key: IndexKey) -> bool {
+        let count = self.find(key).len();
+        let (free, budget) = match key {
+            IndexKey::CreatedId(_) => (CHECKS_PER_DELETION, SHARED_CHECKS + count),
+            _ => (1, SHARED_CHECKS),
+        };
+        if count <= free {
+            return true;
+        }
 
-        let mut urns = BTreeSet::new();
+        let used = self.checks.entry(key).or_default();
+        let is_affordable = *used + count <= budget;
+        if is_affordable {
+            *used += count;
+        }
+        is_affordable
+    }
+
+    /// Returns the objects to watch, and [`DeletionReport::is_ambiguous`].
+    fn related_to(&mut self, deletion: &PendingDeletion) -> (Vec<Arc<LiveObject>>, bool) {
+        let Fingerprint { settings, id, attributes, required_inputs } = deletion.fingerprint;
+        let identical = IndexKey::Attributes(settings, attributes);
+        let created = IndexKey::CreatedId(id);
+
+        // An identical object is kept, so the others with its ID need no check.
+        let mut groups = Vec::new();
+        let mut is_ambiguous = false;
+        if self.find(identical).is_empty() {
+            groups = vec![created, IndexKey::ExistingId(settings, id)];
+            groups.retain(|key| self.reserve_checks(*key));
+            is_ambiguous = !groups.contains(&created);
+        }
+
+        let mut urns: BTreeSet<_> = groups.into_iter().flat_map(|key| self.find(key)).collect();
+        urns.extend(self.find(identical).first());
+        urns.extend(self.find(IndexKey::Replaces(deletion.key.state)).first());
         if self.by_urn.contains_key(&deletion.urn) {
             urns.insert(&deletion.urn);
         }
-        urns.extend(self.find(IndexKey::Replaces(deletion.key.state)).first());
 
-        let mut is_ambiguous = false;
-        let created = self.find(IndexKey::CreatedId(id));
-        match self.find(IndexKey::Attributes(settings, attributes)).first() {
-            Some(identical) => urns.extend([identical]),
-            None if created.len() <= MAX_CREATED_WITH_ONE_ID => urns.extend(created),
-            None => is_ambiguous = true,
-        }
-
-        let only = |key| Some(self.find(key)).filter(|urns| urns.len() == 1).and_then(BTreeSet::first);
-        urns.extend(only(IndexKey::ExistingId(settings, id)));
-        if urns.is_empty() {
-            urns.extend(only(IndexKey::RequiredInputs(settings, required_inputs)));
+        let overlapping = self.find(IndexKey::RequiredInputs(settings, required_inputs));
+        if urns.is_empty() && overlapping.len() == 1 {
+            urns.extend(overlapping);
         }
 
         let objects = urns.into_iter().filter_map(|urn| self.by_urn.get(urn).cloned());

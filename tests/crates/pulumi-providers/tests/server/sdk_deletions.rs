@@ -85,31 +85,35 @@ async fn reads_stay_linear_with_one_id() {
         }
 
         let reads = sdk.backend().reads;
-        assert!(reads <= COUNT, "{reads} reads for {new_owner:?}");
+        assert!(reads <= 2 * COUNT, "{reads} reads for {new_owner:?}");
         assert_eq!(sdk.object_names().len(), if new_owner.is_some() { COUNT } else { COUNT / 2 });
     }
 }
 
 #[tokio::test]
-async fn restores_new_resource_with_same_id() {
+async fn restores_new_resources_with_same_id() {
     let sdk = provider_with_ids(|_| "constant".to_owned());
     let old = sdk.deploy("old", json!({"name": "a"})).await;
     let mut plugin = sdk.start_instance().await;
-    plugin.create(&StoredResource::new("new", json!({"name": "b"})), 0.0).await.unwrap();
+    for name in ["b", "c", "d"] {
+        plugin.create(&StoredResource::new(name, json!({"name": name})), 0.0).await.unwrap();
+    }
 
     sdk.backend().side_effect = Some(|objects| objects.clear());
     plugin.delete(&old).await.unwrap();
 
-    assert_eq!(sdk.object_names(), ["b"]);
+    assert_eq!(sdk.object_names(), ["b", "c", "d"]);
 }
 
 #[tokio::test]
 async fn only_warns_about_unchanged_resource() {
     let sdk = provider_with_ids(|_| "constant".to_owned());
     let old = sdk.deploy("old", json!({"name": "a"})).await;
-    let other = sdk.deploy("other", json!({"name": "b"})).await;
     let mut plugin = sdk.start_instance().await;
-    plugin.register(&other, &other.inputs).await;
+    for name in ["other", "another"] {
+        let other = sdk.deploy(name, json!({"name": name})).await;
+        plugin.register(&other, &other.inputs).await;
+    }
 
     sdk.backend().side_effect = Some(|objects| objects.clear());
     plugin.delete(&old).await.unwrap();

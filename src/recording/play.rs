@@ -17,7 +17,7 @@ use serde_json::{Value as Json, json};
 
 use super::missing_reads;
 use super::read::Process;
-use crate::bridged::{AnyProvider, PluginIdentity, RecordedPackage};
+use crate::bridged::{AnyProvider, PluginIdentity, RecordedPackage, options_from_parameter};
 use crate::identity::RELEASES;
 use crate::packages::{VERSION, lifecycle_options, scripts_package};
 use crate::script_package::RecordedScripts;
@@ -234,7 +234,14 @@ impl PackageSource for ReplaySource {
     }
 
     fn lifecycle_options(&self, parameter: &Parameter) -> LifecycleOptions {
-        let mut options = lifecycle_options(&self.plugin, parameter);
+        // The parameter in a recorded request may be redacted.
+        let mut options = match (parameter, &self.package) {
+            (Parameter::Value { .. }, Some(package)) => {
+                options_from_parameter(&self.plugin, package.parameter.as_bytes())
+            }
+            _ => lifecycle_options(&self.plugin, parameter),
+        };
+
         if !self.creates_first {
             options.fallback_order = Some(ReplacementOrder::Terraform);
         }

@@ -2,6 +2,8 @@
 
 import base64
 import json
+import re
+import subprocess
 from dataclasses import replace
 
 import pytest
@@ -85,7 +87,9 @@ def test_variable_selects_the_order_unless_one_is_stored(project, plugin, stored
 
     assert outcome.deleted_first("mount") == deletes_first
     assert ("path is already in use" in outcome.diagnostics) != deletes_first
-    assert "Diff" in pulumi.workspace.session.run([denobridge_binary(), "replay", recording])
+
+    replay = subprocess.run([denobridge_binary(), "replay", recording], capture_output=True, text=True, check=False)
+    assert re.findall(r"(\w+) +Diff ", replay.stdout) == ["same"]
 
 
 def test_invalid_order_variable_is_rejected(project):

@@ -20,6 +20,8 @@ class Pair:
     step: Step
     go_bridge: Record
     denobridge: Record
+    # The outcomes of the earlier steps under denobridge.
+    earlier: tuple[Outcome, ...] = ()
 
 
 def differences(pair: Pair) -> Iterator[Difference]:
@@ -67,7 +69,31 @@ def same_object_kept(difference: Difference, pair: Pair) -> bool:
     return bool(pair.denobridge.objects.keys() - pair.go_bridge.objects.keys())
 
 
-RULES = (same_object_kept,)
+def _operations(outcome: Outcome, name: str) -> set[str]:
+    return {operation for other, operation in outcome.previewed + _attempted(outcome) if other == name}
+
+
+def replacement_already_restored(difference: Difference, pair: Pair) -> bool:
+    """A refresh makes the Go bridge repair a replacement that denobridge restored right after the deletion."""
+    name = difference.resource
+    return (
+        pair.step.refresh
+        and any(f'the object of "{name}", so denobridge' in outcome.diagnostics for outcome in pair.earlier)
+        and not _operations(pair.denobridge.outcome, name)
+    )
+
+
+def update_after_failure(difference: Difference, pair: Pair) -> bool:
+    """Only denobridge marks a failed update in the state, and another update removes the mark."""
+    name = difference.resource
+    return (
+        any((name, "update") in outcome.failed for outcome in pair.earlier[-1:])
+        and _operations(pair.denobridge.outcome, name) == {"update"}
+        and not _operations(pair.go_bridge.outcome, name)
+    )
+
+
+RULES = (same_object_kept, replacement_already_restored, update_after_failure)
 
 
 def explain(difference: Difference, pair: Pair) -> str | None:

@@ -85,7 +85,8 @@ def _compare_steps(session: Session, sequence: Sequence, *, use_cache: bool) -> 
 
     for index, (step, reference, record) in enumerate(zip(sequence.steps, expected, actual, strict=False)):
         verdict.records.append({"Go bridge": reference, "denobridge": record})
-        pair = same_steps.Pair(step, reference, record)
+        earlier = tuple(records["denobridge"].outcome for records in verdict.records[:index])
+        pair = same_steps.Pair(step, reference, record, earlier)
         found = list(same_steps.differences(pair))
         for difference in found:
             if rule := same_steps.explain(difference, pair):

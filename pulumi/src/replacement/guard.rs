@@ -116,6 +116,11 @@ impl GuardedResource {
         let may_be_same = has_same_id && self.fingerprint.settings == deletion.fingerprint.settings;
         let may_write = is_replacement || (has_same_id && self.origin != ObjectOrigin::Existing);
 
+        // Equal required inputs suggest no overlap here: all resources of one script have the same `path`.
+        if !request.is_bridged() && !is_replacement && !has_same_id {
+            return Ok(None);
+        }
+
         let snapshot = if may_be_same && self.fingerprint.attributes == deletion.fingerprint.attributes {
             ObjectSnapshot { identity: None, attributes: self.fingerprint.attributes }
         } else {

@@ -20,8 +20,8 @@ class Pair:
     step: Step
     go_bridge: Record
     denobridge: Record
-    # The outcomes of the earlier steps under denobridge.
-    earlier: tuple[Outcome, ...] = ()
+    # The earlier steps of the sequence.
+    earlier: tuple["Pair", ...] = ()
 
 
 def differences(pair: Pair) -> Iterator[Difference]:
@@ -74,20 +74,25 @@ def _operations(outcome: Outcome, name: str) -> set[str]:
 
 
 def replacement_already_restored(difference: Difference, pair: Pair) -> bool:
-    """A refresh makes the Go bridge repair a replacement that denobridge restored right after the deletion."""
+    """A refresh makes the Go bridge repair a replacement that denobridge kept or restored during the deletion."""
     name = difference.resource
-    return (
-        pair.step.refresh
-        and any(f'the object of "{name}", so denobridge' in outcome.diagnostics for outcome in pair.earlier)
-        and not _operations(pair.denobridge.outcome, name)
-    )
+    if not pair.step.refresh or _operations(pair.denobridge.outcome, name):
+        return False
+
+    for earlier in pair.earlier:
+        outcome = earlier.denobridge.outcome
+        was_restored = f'the object of "{name}", so denobridge' in outcome.diagnostics
+        was_kept = bool(earlier.denobridge.objects.keys() - earlier.go_bridge.objects.keys())
+        if outcome.applied.get(name) == "replace" and (was_restored or was_kept):
+            return True
+    return False
 
 
 def update_after_failure(difference: Difference, pair: Pair) -> bool:
     """Only denobridge marks a failed update in the state, and another update removes the mark."""
     name = difference.resource
     return (
-        any((name, "update") in outcome.failed for outcome in pair.earlier[-1:])
+        any((name, "update") in earlier.denobridge.outcome.failed for earlier in pair.earlier[-1:])
         and _operations(pair.denobridge.outcome, name) == {"update"}
         and not _operations(pair.go_bridge.outcome, name)
     )

@@ -83,10 +83,12 @@ def _compare_steps(session: Session, sequence: Sequence, *, use_cache: bool) -> 
     expected = go_bridge.run_sequence(session, sequence, reuse=use_cache)
     actual = execute(session, sequence, GoBridgeOrder)
 
+    pairs: list[same_steps.Pair] = []
     for index, (step, reference, record) in enumerate(zip(sequence.steps, expected, actual, strict=False)):
         verdict.records.append({"Go bridge": reference, "denobridge": record})
-        earlier = tuple(records["denobridge"].outcome for records in verdict.records[:index])
-        pair = same_steps.Pair(step, reference, record, earlier)
+        pair = same_steps.Pair(step, reference, record, tuple(pairs))
+        pairs.append(pair)
+
         found = list(same_steps.differences(pair))
         for difference in found:
             if rule := same_steps.explain(difference, pair):

@@ -17,6 +17,8 @@ from harness.workspace import Workspace
 class Project:
     def __init__(self, workspace, program):
         self.workspace, self.program, self.directory = workspace, program, workspace.directory
+        # Pulumi resource options, by resource name.
+        self.options = {}
         self.temporary = workspace.session.mkdir("tmp")
         workspace.env["TMPDIR"] = str(self.temporary)
 
@@ -105,7 +107,8 @@ class PulumiProject(Project):
 
     def write(self, **contents):
         def file(name, content):
-            return {"type": "local:File", "properties": {"filename": f"{name}.object", "content": content}}
+            properties = {"filename": f"{name}.object", "content": content}
+            return {"type": "local:File", "properties": properties, "options": self.options.get(name, {})}
 
         self.pulumi.write(resources={name: file(name, content) for name, content in contents.items()})
 

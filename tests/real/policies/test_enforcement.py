@@ -66,6 +66,8 @@ def test_each_change_is_reported_once(open_project, host, sends_events):
 
     project.write(a="1", b="1", c="1")
     assert changes(*project.apply) == [("a", "create"), ("b", "create"), ("c", "create")]
+    # A forced replacement must not yield the old file.
+    project.options = {"b": {"deleteBeforeReplace": True}}
     project.write(a="1", b="1")
     forced = project.replace.replace("database", "b")
     assert changes(*project.apply, forced) == [("a", "no-op"), ("b", "replace"), ("c", "delete")]
@@ -166,6 +168,7 @@ def test_update_cannot_exceed_the_checked_preview(open_project):
 def test_update_may_skip_a_previewed_replacement(open_project):
     project = open_project("pulumi")
     project.use_policy("test", hook="post-plan")
+    project.options = {"a": {"deleteBeforeReplace": True}}
     # The ID depends only on the content, but it is unknown in the preview of a replacement.
     project.write(a="same", b="${a.id}")
     assert project.run("pulumi", *project.apply).returncode == 0

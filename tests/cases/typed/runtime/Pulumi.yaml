@@ -4,6 +4,7 @@ resources:
   typed:
     type: demo:Thing
     properties: { serial: 0 }
+    options: { deleteBeforeReplace: true }
   generic:
     type: denobridge:Script
     properties:

@@ -88,6 +88,8 @@ async fn distinguishes_updates_from_replacements() {
     let again = server.diff(&updated, news.clone(), news, &[]).await;
     assert_eq!(again.changes(), DiffChanges::DiffNone);
 
+    // A replacement is planned from a read, so the object must match `outputs` again.
+    server.update(&updated, inputs(), false).await.expect("reverts");
     let diff = server.diff(&outputs, inputs(), inputs_with("thingName", json!("b")), &[]).await;
     assert_eq!(diff_kinds(&diff), [("thingName", Kind::UpdateReplace)]);
     assert_eq!(diff.replaces, ["thingName"]);

@@ -237,7 +237,7 @@ def test_package_options_take_effect(box):
     assert resources(box)["life"]["type"] == "everything:life/life:Life"
     box.run("pulumi preview --expect-no-changes")
 
-    box.edit("Life.json", '"size":2', '"size":9')
+    (box.work / "Life.json").write_text(json.dumps(json.loads(box.read("Life.json")) | {"size": 9}))
     box.up()
     assert json.loads(box.read("Life.json"))["size"] == 2
 

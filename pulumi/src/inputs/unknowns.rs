@@ -8,6 +8,9 @@ use std::sync::Arc;
 use denobridge_core::Diagnostic;
 use denobridge_core::cty::{Type, Value, ValueKind};
 use denobridge_core::schema::{Block, NestedBlock, Nesting};
+use denobridge_sdk_gen::ObjectNames;
+
+use crate::property_value::{PropertyMap, PropertyValue};
 
 /// Replaces each unknown block with a known block whose arguments are unknown, as a `dynamic` block produces.
 pub(crate) fn expand_unknown_blocks(block: &Block, value: &Value) -> Value {
@@ -27,6 +30,19 @@ pub(crate) fn expand_unknown_blocks(block: &Block, value: &Value) -> Value {
         Some(blocks) => object.with_attribute(Arc::clone(&nested.name), expand_nested_block(nested, blocks)),
         None => object,
     })
+}
+
+/// Makes a list of at most one block wholly unknown if its input is. SDKv2 then plans no replacement for the arguments
+/// in the block, as under the Go bridge.
+pub(crate) fn collapse_unknown_blocks(mut config: Value, inputs: &PropertyMap, fields: &ObjectNames) -> Value {
+    for field in fields.fields().filter(|field| field.flattened) {
+        let is_unknown = matches!(inputs.get(&*field.pulumi), Some(PropertyValue::Unknown));
+        let is_ignored = config.attribute(&field.terraform).is_some_and(Value::is_wholly_known);
+        if is_unknown && !is_ignored {
+            config = config.with_attribute(Arc::clone(&field.terraform), Value::unknown(field.ty.clone()));
+        }
+    }
+    config
 }
 
 fn expand_nested_block(nested: &NestedBlock, value: &Value) -> Value {

@@ -371,7 +371,10 @@ impl EngineRequest {
             [] => Vec::new(),
             paths => ignore_changes::resolvable_paths(paths, &outputs::root(&prior.value, self.fields())),
         };
-        let config = self.config_with_prior(edit.inputs.clone(), &prior.value, &ignored)?;
+        let mut config = self.config_with_prior(edit.inputs.clone(), &prior.value, &ignored)?;
+        if self.follows_go_bridge() {
+            config = unknowns::collapse_unknown_blocks(config, edit.inputs, self.fields());
+        }
         let plan = self.plan(prior, config).await?;
 
         let deletes_first = self.delete_first_reason(&plan.prior.value, &plan, edit.inputs);

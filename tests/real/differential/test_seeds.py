@@ -13,7 +13,7 @@ from harness.config import UNKNOWN_SOURCE, provider_of
 SEEDS = {
     Suite.EDITS: [88, 3, 24, 25, 29, 32, 35, 41, 46, 76, 110, 139, 917],
     Suite.MAINTENANCE: [11, 14, 17, 157],
-    Suite.GO_BRIDGE: [1, 3, 24, 26],
+    Suite.GO_BRIDGE: [1, 3, 24, 26, 215],
 }
 CASES = {
     str(seed) if suite is Suite.EDITS else f"{suite}-{seed}": generate(seed, suite)

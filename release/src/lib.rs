@@ -5,6 +5,7 @@
 
 mod archive;
 mod command_line;
+mod platform;
 mod target;
 
 use std::path::{Path, PathBuf};
@@ -14,6 +15,8 @@ use std::{fs, io};
 use sha2::{Digest as _, Sha256};
 
 pub use archive::{Content, Entry};
+#[doc(hidden)]
+pub use platform::Platform;
 pub use target::Target;
 
 /// The notice to print after packaging without a signing command.

@@ -219,9 +219,11 @@ impl FrameDecoder {
                 }
             },
             ScanStatus::Invalid => self.state = DecoderState::Malformed(self.seen, None),
-            ScanStatus::Incomplete if let Some(end) = line_end => _ = self.split_before_response(end, frames),
-            ScanStatus::Incomplete if ended => self.state = DecoderState::Malformed(self.seen, None),
-            ScanStatus::Incomplete => return false,
+            ScanStatus::Incomplete => match line_end {
+                Some(end) => _ = self.split_before_response(end, frames),
+                None if ended => self.state = DecoderState::Malformed(self.seen, None),
+                None => return false,
+            },
         }
         true
     }

@@ -169,6 +169,11 @@ impl ObjectNames {
                 translated.push(PathStep::Index(0));
                 cursor = SchemaCursor::from_shape(element);
             }
+            let no_such_part = || {
+                let part = [step.clone()].into_iter().collect::<PropertyPath>().to_string();
+                TranslateError::NoSuchPart { at: at(), is: cursor.describe(), part }
+            };
+
             let (step, inside) = match (cursor, step) {
                 (
                     SchemaCursor::Value(Shape::List(_) | Shape::Set(_) | Shape::Tuple(_) | Shape::Map(_)),
@@ -188,16 +193,12 @@ impl ObjectNames {
                 (SchemaCursor::Value(Shape::Dynamic), PropertyStep::Name(name)) => {
                     (PathStep::Attribute(name.clone()), cursor)
                 }
-                (SchemaCursor::Value(shape), PropertyStep::Index(index))
-                    if let Some(element) = element_at(shape, *index) =>
-                {
+                (SchemaCursor::Value(shape), PropertyStep::Index(index)) => {
+                    let element = element_at(shape, *index).ok_or_else(no_such_part)?;
                     let index = i64::try_from(*index).unwrap_or(i64::MAX);
                     (PathStep::Index(index), SchemaCursor::from_shape(element))
                 }
-                (cursor, step) => {
-                    let part = [step.clone()].into_iter().collect::<PropertyPath>().to_string();
-                    return Err(TranslateError::NoSuchPart { at: at(), is: cursor.describe(), part });
-                }
+                _ => return Err(no_such_part()),
             };
             translated.push(step);
             cursor = inside;

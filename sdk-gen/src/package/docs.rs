@@ -39,13 +39,13 @@ impl<'s> DocSource<'s> {
             let description = Cow::Borrowed(&attribute.description);
             return FieldDocs { description, deprecation: attribute.deprecation.as_deref(), inside };
         }
-        match self {
-            Self::Block(block) if let Some(nested) = block.nested_block(name) => FieldDocs {
-                description: Cow::Borrowed(&nested.block.description),
-                deprecation: nested.block.deprecation.as_deref(),
-                inside: Self::Block(&nested.block),
-            },
-            _ => FieldDocs::empty(),
+
+        let Self::Block(block) = self else { return FieldDocs::empty() };
+        let Some(nested) = block.nested_block(name) else { return FieldDocs::empty() };
+        FieldDocs {
+            description: Cow::Borrowed(&nested.block.description),
+            deprecation: nested.block.deprecation.as_deref(),
+            inside: Self::Block(&nested.block),
         }
     }
 }

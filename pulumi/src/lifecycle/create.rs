@@ -27,8 +27,7 @@ impl EngineRequest {
             return Ok(AppliedResource { id, outputs: self.preview_outputs(&plan), output_errors: Vec::new() });
         }
 
-        guard::publish(self);
-        let _turn = self.deployment.objects.begin_creation(self.keys().required_inputs(&inputs)).await;
+        let _turn = guard::begin_creation(self, &inputs).await;
         let applied =
             self.apply(plan, &inputs).await.map_err(|failure| self.with_conflict_hint(failure, replacement))?;
         if let Some(replacement) = replacement {

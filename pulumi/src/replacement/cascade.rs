@@ -112,7 +112,7 @@ impl CascadeTracker<'_> {
         self.deployment.journal.append(Event::DependentsAnnounced(id));
     }
 
-    /// Names and records the kept dependents before the old object is deleted. Returns whether there are any.
+    /// Names and records the kept dependents before the old object is deleted. Returns whether any has a remote object.
     ///
     /// A preview sends no Delete, so it leaves no record.
     pub(crate) fn begin_deletion(&self, replacement: Replacement) -> bool {
@@ -124,7 +124,7 @@ impl CascadeTracker<'_> {
             if !cascade.has_started {
                 self.record(&cascade.kept.iter().filter_map(|dependent| dependent.record).collect::<Vec<_>>());
             }
-            !cascade.kept.is_empty() || !cascade.providers.is_empty()
+            cascade.kept.iter().any(|dependent| dependent.record.is_some()) || !cascade.providers.is_empty()
         };
 
         self.deployment.journal.append(Event::DeletionBegan(replacement.id));

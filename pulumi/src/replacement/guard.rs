@@ -12,6 +12,7 @@ use denobridge_core::planning::{Action, same_value};
 use denobridge_sdk_gen::PropertyPath;
 use futures::FutureExt as _;
 use tokio::sync::Mutex;
+use tokio_util::sync::DropGuard;
 
 use crate::assets;
 use crate::deployment::digest::Digest;
@@ -36,6 +37,17 @@ pub(crate) enum ObjectOrigin {
     Existing,
     /// This update. `is_forced` is true if an old object may remain that the provider saw no reason to replace.
     Created { is_forced: bool },
+}
+
+/// Waits for running deletions with the same required inputs, and delays later ones until the result is dropped.
+pub(crate) async fn begin_creation(request: &EngineRequest, inputs: &PropertyMap) -> Option<DropGuard> {
+    if request.is_state_only() {
+        return None;
+    }
+
+    publish(request);
+    let required_inputs = request.keys().required_inputs(inputs);
+    Some(request.deployment.objects.begin_creation(required_inputs).await)
 }
 
 /// Protects the object with the outputs and old inputs of `edit` from later deletions in this deployment.
@@ -71,7 +83,7 @@ pub(crate) fn protect(request: &EngineRequest, edit: &ResourceEdit<'_>, origin: 
 }
 
 /// Lets the deletions of other provider instances find this instance's objects and running creations.
-pub(crate) fn publish(request: &EngineRequest) {
+fn publish(request: &EngineRequest) {
     let deployment = &request.deployment;
     let published = deployment.peers.publish(request.keys().type_prefix(), &deployment.journal, &deployment.objects);
     if let Err(error) = published {

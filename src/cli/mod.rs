@@ -85,7 +85,11 @@ enum Command {
 /// Exits with 0 on success, 1 on failure and 2 on a usage error. `denobridge run` forwards its child's exit code, so it
 /// uses different codes for its own errors.
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
-    let arguments: Vec<OsString> = arguments.into_iter().collect();
+    run_command(arguments.into_iter().collect())
+}
+
+/// Separate from the generic [`run`], so that the commands are not compiled again in the caller's crate.
+fn run_command(arguments: Vec<OsString>) -> ExitCode {
     if let Some((program, rest)) = arguments.split_first()
         && let Some(shim) = run::Shim::detect(program.as_ref())
     {

@@ -33,7 +33,7 @@ fn top_level_modules_have_no_import_cycle() {
             .or_default()
             .extend(collect_imports(&path, 1).into_iter().filter(|name| name != module));
     }
-    assert!(graph["cli"].contains("plugins"), "the scan missed a known import");
+    assert!(graph["entry"].contains("plugins"), "the scan missed a known import");
 
     // Removing leaves repeatedly empties the graph unless it has a cycle.
     while let Some(leaf) = graph.keys().find(|&module| !graph[module].iter().any(|name| graph.contains_key(name))) {

@@ -25,7 +25,8 @@ use crate::sidecar::SidecarError;
 use crate::wrapped::{self, WrapError, WrappedProvider};
 
 pub use crate::identity::TERRAFORM_ADDRESS;
-pub(crate) use records::PackageRecord;
+#[doc(hidden)]
+pub use records::PackageRecord;
 use records::RecordingSource;
 
 /// The names of Pulumi's Go plugin for Terraform providers, which denobridge can replace.
@@ -129,7 +130,8 @@ pub async fn serve_terraform_debug() -> Result<(), PluginError> {
 }
 
 /// Like [`serve_terraform_debug`], for projects that require the provider under the address `source`.
-pub(crate) async fn serve_terraform_debug_at(source: Option<String>) -> Result<(), PluginError> {
+#[doc(hidden)]
+pub async fn serve_terraform_debug_at(source: Option<String>) -> Result<(), PluginError> {
     let runtime = Runtime::default();
     let layers = Layers::of_process(HostKind::Terraform, None)?;
     let (provider, address) = terraform_provider(runtime.clone(), &layers).await?;

@@ -26,7 +26,8 @@ const SCRIPT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A package installed by `denobridge dev`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct DevPackage {
+#[doc(hidden)]
+pub struct DevPackage {
     /// The provider's source address.
     pub address: String,
     /// The package name at the time of installation.
@@ -53,14 +54,14 @@ impl DevPackage {
     }
 
     /// The live package that the provider in `dir` serves, if any.
-    pub(crate) fn from_dir(dir: &Path, name: &str) -> Result<Option<Self>, SidecarError> {
+    pub fn from_dir(dir: &Path, name: &str) -> Result<Option<Self>, SidecarError> {
         let executable = dir.join(format!("{EXECUTABLE_PREFIX}{name}"));
         let Some(sidecar) = Sidecar::locate(Some(&executable), None)? else { return Ok(None) };
         Ok(sidecar.read::<SidecarContent>()?.live)
     }
 
     /// The content of the sidecar file.
-    pub(crate) fn to_sidecar_json(&self) -> std::io::Result<Vec<u8>> {
+    pub fn to_sidecar_json(&self) -> std::io::Result<Vec<u8>> {
         Ok(serde_json::to_vec_pretty(&SidecarContent { form: FORMAT_VERSION, live: Some(self.clone()) })?)
     }
 
@@ -103,7 +104,7 @@ impl DevPackage {
     }
 
     /// Stores the current schemas, and returns the earlier scripts that are now unavailable.
-    pub(crate) fn update_snapshot(&self, package: &ScriptPackage, skipped: &SkippedFiles) -> Vec<PackageScript> {
+    pub fn update_snapshot(&self, package: &ScriptPackage, skipped: &SkippedFiles) -> Vec<PackageScript> {
         let earlier = self.read_snapshot().map(|snapshot| snapshot.scripts).unwrap_or_default();
         let placeholders = placeholder_scripts(package, earlier, skipped);
         if let Ok(json) = serde_json::to_vec(&package.with_scripts(placeholders.iter().chain(&package.scripts))) {

@@ -23,7 +23,8 @@ const RECORD_KIND: &str = "package";
 
 /// A package that a plugin has served, and how to load it again.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct PackageRecord {
+#[doc(hidden)]
+pub struct PackageRecord {
     pub name: String,
     /// The provider's address, as integrations see it.
     pub address: String,
@@ -36,7 +37,7 @@ pub(crate) struct PackageRecord {
 
 impl PackageRecord {
     /// The distinct packages of a command. Each provider instance writes its own record.
-    pub(crate) fn read_all(dir: &CommandDir) -> io::Result<Vec<Self>> {
+    pub fn read_all(dir: &CommandDir) -> io::Result<Vec<Self>> {
         let mut records: Vec<Self> = dir.records(RECORD_KIND)?;
         let key = |record: &Self| (record.name.clone(), record.plugin.clone(), record.parameter.clone());
         records.sort_by_cached_key(key);
@@ -44,7 +45,8 @@ impl PackageRecord {
         Ok(records)
     }
 
-    pub(crate) async fn load(&self) -> Result<Package, String> {
+    /// Loads the package as its plugin did.
+    pub async fn load(&self) -> Result<Package, String> {
         let failed = |reason: String| format!("failed to load the package {}: {reason}", self.name);
         let parameter = match self.parameter.clone() {
             Some([version, value]) => {

@@ -19,7 +19,7 @@ const PROGRAM_PREFIXES: [&str; 2] = ["terraform-provider-", "pulumi-resource-"];
 
 /// A loaded sidecar file.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Sidecar {
+pub struct Sidecar {
     pub path: PathBuf,
     /// The folder that contains the file.
     pub dir: PathBuf,
@@ -38,7 +38,7 @@ pub struct SidecarError {
 
 impl Sidecar {
     /// The sidecar file name for the provider `name`.
-    pub(crate) fn file_name(name: &str) -> String {
+    pub fn file_name(name: &str) -> String {
         format!("{name}.denobridge.json")
     }
 

@@ -131,7 +131,8 @@ fn path_hint(plugin: &str, word: &str, environment: &Environment) -> Option<Stri
     })
 }
 
-pub(crate) fn command(plugin: &str, takes_scripts: bool, environment: &Environment) -> clap::Command {
+/// The arguments of `pulumi package add`, for parsing and for help.
+pub fn command(plugin: &str, takes_scripts: bool, environment: &Environment) -> clap::Command {
     let shows_all = environment.variable(DEV_MODE_ENV).is_some_and(|value| matches!(value, "1" | "true"));
     let mut usage = format!(
         "pulumi package add {plugin} -- [OPTIONS] PROVIDER [VERSION]\n       pulumi package add {plugin} -- [OPTIONS] PATH"

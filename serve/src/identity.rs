@@ -1,6 +1,6 @@
 //! The names and versions under which denobridge runs as a plugin.
 
-pub(crate) use denobridge_core::well_known::{LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST};
+pub use denobridge_core::well_known::{LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST};
 use denobridge_pulumi::PackageError;
 use denobridge_scripts::generic::PROVIDER_NAME;
 
@@ -8,13 +8,13 @@ use denobridge_scripts::generic::PROVIDER_NAME;
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// The plugin's download URL, set by `cargo xtask dist --download-url`.
-pub(crate) const DOWNLOAD_URL: Option<&str> = option_env!("DENOBRIDGE_PLUGIN_DOWNLOAD_URL");
+pub const DOWNLOAD_URL: Option<&str> = option_env!("DENOBRIDGE_PLUGIN_DOWNLOAD_URL");
 
 /// Every released version, in ascending order. Pulumi projects pin a plugin version, so later releases serve them all.
-pub(crate) const RELEASES: &[&str] = &["0.1.0", "0.2.0", "0.3.0"];
+pub const RELEASES: &[&str] = &["0.1.0", "0.2.0", "0.3.0"];
 
 /// The namespace of the Go provider in the public registries.
-pub(crate) const GO_PROVIDER_NAMESPACE: &str = "brad-jones";
+pub const GO_PROVIDER_NAMESPACE: &str = "brad-jones";
 
 /// The source address of the Go provider. Serving the same address keeps its configurations and states working.
 pub const TERRAFORM_ADDRESS: &str = "registry.terraform.io/brad-jones/denobridge";

@@ -43,7 +43,8 @@ fn parse_heartbeat_timeout(variable: Option<&str>) -> Result<Duration, String> {
 }
 
 /// The options for an engine that starts its own integrations.
-pub(crate) fn engine_options(configuration: Configuration, run: RunFolder) -> EngineOptions {
+#[doc(hidden)]
+pub fn engine_options(configuration: Configuration, run: RunFolder) -> EngineOptions {
     EngineOptions {
         configuration,
         launcher: Arc::new(ProcessLauncher::new(Watcher::shared())),

@@ -37,8 +37,8 @@ use crate::lifecycle_flags::LifecycleFlags;
 
 pub use crate::identity::PluginIdentity;
 pub use any_provider::AnyProvider;
-#[cfg(test)]
-pub(crate) use arguments::command as parameters_command;
+#[doc(hidden)]
+pub use arguments::command as parameters_command;
 pub(crate) use arguments::{AddRequest, ProviderRequest};
 pub use recorded_package::RecordedPackage;
 pub(crate) use resolve::stored_path;

@@ -29,14 +29,14 @@ pub(crate) const CHECKSUMS_DIR: &str = "checksums";
 const DESCRIPTIONS_DIR: &str = "descriptions";
 
 /// The user's cache folder, which may not exist yet.
-pub(crate) fn root(environment: &Environment) -> Option<PathBuf> {
+pub fn root(environment: &Environment) -> Option<PathBuf> {
     cache_folder_of(std::env::consts::OS, &|name| environment.variable(name).map(Into::into))
 }
 
 /// Removes cached schemas and checksums, and returns the size of each removed file.
 ///
 /// Deno and the script library stay: running scripts use them, and restoring Deno needs the network.
-pub(crate) fn clean(root: &Path) -> io::Result<Vec<u64>> {
+pub fn clean(root: &Path) -> io::Result<Vec<u64>> {
     let mut sizes = Vec::new();
     for name in [SCHEMAS_DIR, CHECKSUMS_DIR, DESCRIPTIONS_DIR] {
         for file in CacheDir(root.join(name)).files()? {

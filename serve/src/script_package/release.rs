@@ -53,7 +53,8 @@ impl Release {
     }
 
     /// Records the resources that `previous` had and this release lacks.
-    pub(crate) fn record_removed(&mut self, previous: Self) {
+    #[doc(hidden)]
+    pub fn record_removed(&mut self, previous: Self) {
         let earlier = [previous.package.scripts, previous.removed].concat();
         self.removed = placeholder_scripts(&self.package, earlier, &SkippedFiles::new());
     }
@@ -63,7 +64,8 @@ impl Release {
     }
 
     /// Generates the Pulumi package from the provider's schema.
-    pub(crate) fn pulumi_package(&self, schema: &ProviderSchema) -> Result<Package, String> {
+    #[doc(hidden)]
+    pub fn pulumi_package(&self, schema: &ProviderSchema) -> Result<Package, String> {
         let options = self.package_options().map_err(|error| error.to_string())?;
         sdk::generate(&self.package, schema, &options, sdk::SdkTarget::Portable).map_err(|error| error.to_string())
     }

@@ -12,7 +12,8 @@ pub use denobridge_scripts::package::{
     LIMIT_VARIABLE, Outcome, PackageScript, ParameterDescription, ProviderError, SchemaErrorKind, ScriptPackage,
     ScriptsRequest, component_names, folder, is_url, provider, type_prefix,
 };
-pub(crate) use dev::DevPackage;
+#[doc(hidden)]
+pub use dev::DevPackage;
 pub use packages::{ScriptPackages, told_permissions};
 pub use parameter::ScriptParameter;
 pub use recorded::RecordedScripts;

@@ -272,6 +272,7 @@ fn build_command(options: &LaunchOptions, client_certificate: &str) -> Command {
         .env_remove("PLUGIN_UNIX_SOCKET_DIR")
         .env_remove("PLUGIN_UNIX_SOCKET_GROUP")
         .env_remove("PLUGIN_MULTIPLEX_GRPC")
+        .envs(fallback_socket_dir().map(|dir| ("PLUGIN_UNIX_SOCKET_DIR", dir)))
         .envs(announced)
         .envs(options.environment.iter().map(|(name, value)| (name, value)))
         .stdin(Stdio::null())
@@ -281,6 +282,15 @@ fn build_command(options: &LaunchOptions, client_certificate: &str) -> Command {
         command.current_dir(dir);
     }
     command
+}
+
+/// The folder for the provider's socket, if a path in the temporary folder would be too long for one.
+fn fallback_socket_dir() -> Option<&'static str> {
+    // macOS allows 103 bytes, and go-plugin appends `/plugin` and up to ten digits.
+    const MAX_DIR_BYTES: usize = 103 - 17;
+
+    let is_too_long = std::env::temp_dir().as_os_str().len() > MAX_DIR_BYTES;
+    (cfg!(unix) && is_too_long).then_some("/tmp")
 }
 
 /// Waits for the handshake line.

@@ -12,7 +12,9 @@ use std::time::{Duration, SystemTime};
 use pgp::composed::{Deserializable as _, DetachedSignature, SignedPublicKey, SignedPublicSubKey};
 use pgp::crypto::hash::HashAlgorithm;
 use pgp::packet::{Signature, SignatureType};
-use pgp::types::{KeyDetails as _, Tag, Timestamp, VerifyingKey};
+use pgp::types::{EcdsaPublicParams, KeyDetails as _, PublicParams, Tag, Timestamp, VerifyingKey};
+
+const UNSUPPORTED_ALGORITHM: &str = "uses an algorithm or curve that denobridge does not support";
 
 /// The result of checking a signature against a key.
 #[derive(Debug, PartialEq, Eq)]
@@ -54,6 +56,11 @@ pub enum KeyError {
 }
 
 impl KeyError {
+    /// Whether the signature could not be checked, as with a Brainpool key.
+    pub(crate) fn is_unsupported(&self) -> bool {
+        matches!(self, Self::UnfitKey { why: UNSUPPORTED_ALGORITHM, .. })
+    }
+
     /// Whether the signature was rejected for using SHA-1.
     pub(crate) fn is_sha1(&self) -> bool {
         matches!(self, Self::WeakHash(hash) if *hash == HashAlgorithm::Sha1.to_string())
@@ -163,12 +170,23 @@ fn is_issuer(signature: &Signature, key: &impl pgp::types::KeyDetails) -> bool {
 }
 
 fn verify_with_key(key: &impl VerifyingKey, document: &[u8], signature: &Signature) -> Result<(), KeyError> {
-    signature.verify(key, document).map_err(|_| KeyError::Mismatch { key: format_key_id(key) })
+    signature.verify(key, document).map_err(|error| match error {
+        pgp::errors::Error::Unsupported { .. } => unsupported_key(key),
+        _ => KeyError::Mismatch { key: format_key_id(key) },
+    })
+}
+
+fn unsupported_key(key: &impl pgp::types::KeyDetails) -> KeyError {
+    KeyError::UnfitKey { key: format_key_id(key), why: UNSUPPORTED_ALGORITHM }
 }
 
 /// Validates a primary key against its latest self-signature, and returns its expiry.
 fn primary_key_expiry(key: &SignedPublicKey, must_sign: bool) -> Result<Option<SystemTime>, KeyError> {
     let (primary, details) = (&key.primary_key, &key.details);
+    if matches!(primary.public_params(), PublicParams::ECDSA(EcdsaPublicParams::Unsupported { .. })) {
+        return Err(unsupported_key(primary));
+    }
+
     let unfit = |why| KeyError::UnfitKey { key: format_key_id(primary), why };
     if details.revocation_signatures.iter().any(|revocation| revocation.verify_key(primary).is_ok()) {
         return Err(unfit("was revoked"));
@@ -293,6 +311,12 @@ mod tests {
         another key: none of 86A9BC8D97CEA46D
         another document: the signature from key D80D233C07ACBA2F does not match the checksum file
         ");
+    }
+
+    #[test]
+    fn reports_brainpool_key_as_unsupported() {
+        let outcome = checked!("brainpool" by "brainpool");
+        assert!(outcome.ends_with(UNSUPPORTED_ALGORITHM), "{outcome}");
     }
 
     #[test]

@@ -135,6 +135,11 @@ impl VerificationError {
             Self::Key(error) if error.is_sha1() => {
                 format!("ask the author to sign with SHA-256, or set {ALLOW_SHA1}=true to accept SHA-1 signatures")
             }
+            Self::Key(error) if error.is_unsupported() => {
+                "download and verify the provider with `terraform providers mirror`, and use that folder as a \
+                 `filesystem_mirror`"
+                    .into()
+            }
             Self::WrongArchive { .. } => {
                 "retry the download; if the mismatch persists, the package may have been tampered with".into()
             }

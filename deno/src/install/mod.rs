@@ -169,7 +169,7 @@ impl InstallError {
     /// Returns a suggested fix.
     pub fn advice(&self) -> &'static str {
         match self {
-            Self::Status { limited: true, .. } => "set GITHUB_TOKEN to raise the rate limit, or install Deno on PATH",
+            Self::Status { limited: true, .. } => "set GITHUB_TOKEN to raise the rate limit, set `deno_version` to an exact version, or install Deno on PATH",
             Self::Checksum { .. } => {
                 "the download was discarded; if a retry fails too, check that `deno_mirror` and your proxy serve \
                  unmodified Deno releases"

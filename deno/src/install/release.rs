@@ -2,10 +2,14 @@
 
 use super::super::version::{MINIMUM, VersionRequest};
 use super::client::ReleaseClient;
-use super::{InstallError, ReleaseSource};
+use super::{GITHUB_API_URL, InstallError, ReleaseSource};
 use semver::Version;
 use serde::Deserialize;
 
+/// The files of Deno's releases, which have the layout of a mirror and do not count against the API's rate limit.
+const GITHUB_DOWNLOAD_URL: &str = "https://github.com/denoland/deno/releases/download";
+/// The file that names a mirror's latest release.
+const LATEST_FILE: &str = "release-latest.txt";
 /// GitHub's maximum page size.
 const PAGE_SIZE: usize = 100;
 /// The number of pages to search for a range, which covers all Deno 2 releases.
@@ -62,6 +66,9 @@ impl ReleaseResolver<'_> {
         match (self.source, request.exact()) {
             (ReleaseSource::Mirror { base }, Some(version)) => Ok(self.mirror_release(base, version)),
             (ReleaseSource::Mirror { base }, None) => self.newest_mirror_release(base, request).await,
+            (ReleaseSource::GitHub { api, .. }, Some(version)) if api == GITHUB_API_URL => {
+                Ok(self.mirror_release(GITHUB_DOWNLOAD_URL, version))
+            }
             (ReleaseSource::GitHub { .. }, Some(version)) => {
                 let described: GitHubRelease = self.get_json(&format!("tags/v{version}")).await?;
                 self.github_release(&described)
@@ -119,8 +126,19 @@ impl ReleaseResolver<'_> {
 
     /// A mirror has no index, so only its latest release is known.
     async fn newest_mirror_release(&self, base: &str, request: &VersionRequest) -> Result<Release, InstallError> {
-        let address = format!("{}/release-latest.txt", base.trim_end_matches('/'));
-        let tag = self.client.get_text(&address, None).await?;
+        let base = base.trim_end_matches('/');
+        let mut address = format!("{base}/{LATEST_FILE}");
+        let mut response = self.client.get_text(&address, None).await;
+
+        // Deno's own server has the file beside its `release` folder. Object stores return 403 for a missing file.
+        if matches!(response, Err(InstallError::NotThere { .. } | InstallError::Status { status: 403, .. }))
+            && let Some(parent) = base.strip_suffix("/release").filter(|parent| !parent.ends_with('/'))
+        {
+            address = format!("{parent}/{LATEST_FILE}");
+            response = self.client.get_text(&address, None).await;
+        }
+
+        let tag = response?;
         let newest = parse_version_tag(tag.trim()).ok_or_else(|| InstallError::Answer {
             address,
             reason: "expected a release tag such as v2.1.4".to_owned(),
@@ -142,7 +160,14 @@ impl ReleaseResolver<'_> {
         };
         let separator = if what.starts_with('?') { "" } else { "/" };
         let address = format!("{}/repos/denoland/deno/releases{separator}{what}", api.trim_end_matches('/'));
-        let text = self.client.get_text(&address, token.as_deref()).await?;
+
+        let text = match self.client.get_text(&address, token.as_deref()).await {
+            // The releases are public, and the token may have expired or belong to another GitHub server.
+            Err(InstallError::Status { status: 401 | 403, .. }) if token.is_some() => {
+                self.client.get_text(&address, None).await?
+            }
+            response => response?,
+        };
         serde_json::from_str(&text).map_err(|error| InstallError::Answer { address, reason: error.to_string() })
     }
 }
@@ -161,6 +186,21 @@ pub(super) fn parse_checksum(text: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn exact_version_needs_no_request() {
+        let downloader = denobridge_download::Downloader::system().unwrap();
+        let client = ReleaseClient { downloader: &downloader, timeout: std::time::Duration::ZERO };
+        let source = ReleaseSource::GitHub { api: GITHUB_API_URL.to_owned(), token: None };
+        let resolver = ReleaseResolver { client, source: &source, target: "TARGET" };
+
+        // Without an async runtime, a request would panic before it connects.
+        let request = VersionRequest::parse(Some("2.1.4")).unwrap();
+        let release = futures::FutureExt::now_or_never(resolver.find(&request)).unwrap().unwrap();
+
+        assert_eq!(release.archive, "https://github.com/denoland/deno/releases/download/v2.1.4/deno-TARGET.zip");
+        assert_eq!(release.checksum, ChecksumSource::File(format!("{}.sha256sum", release.archive)));
+    }
 
     #[test]
     fn parses_unix_and_windows_checksums() {

@@ -260,6 +260,44 @@ async fn sends_token_only_to_github() {
 }
 
 #[tokio::test]
+async fn retries_without_rejected_token() {
+    let (files, cache) = temp_dirs();
+    let mirror = start_mirror(files.path(), &["2.9.0"]).await;
+    let assets = [archive_name(), format!("{}.sha256sum", archive_name())]
+        .map(|name| json!({ "name": name, "browser_download_url": format!("{}/v2.9.0/{name}", mirror.address) }));
+    let api = MockServer::start(move |request| match request.authorization {
+        Some(_) => MockResponse::Text(401, String::new()),
+        None => MockResponse::Text(200, json!({ "tag_name": "v2.9.0", "assets": assets }).to_string()),
+    })
+    .await;
+
+    let source = ReleaseSource::GitHub { api: api.address.clone(), token: Some("expired".into()) };
+    let installer = Installer::new(source, Cache::new(cache.path())).unwrap();
+    let installed = installer.install(&VersionRequest::Any, TIMEOUT).await.unwrap();
+
+    assert_eq!(installed.version, Version::new(2, 9, 0));
+}
+
+#[tokio::test]
+async fn accepts_layout_of_deno_server() {
+    let (files, cache) = temp_dirs();
+    let (archive, checksum) = build_archive(files.path(), &fake_deno("2.9.0"));
+    let server = MockServer::start(move |request| match request.path.as_str() {
+        "/release-latest.txt" => MockResponse::Text(200, "v2.9.0".to_owned()),
+        path if !path.starts_with("/release/v2.9.0/") => MockResponse::Text(404, String::new()),
+        path if path.ends_with(".sha256sum") => MockResponse::Text(200, checksum.clone()),
+        _ => MockResponse::File(archive.clone()),
+    })
+    .await;
+
+    let source = ReleaseSource::Mirror { base: format!("{}/release/", server.address) };
+    let installer = Installer::new(source, Cache::new(cache.path())).unwrap();
+    let installed = installer.install(&VersionRequest::Latest, TIMEOUT).await.unwrap();
+
+    assert_eq!(installed.version, Version::new(2, 9, 0));
+}
+
+#[tokio::test]
 async fn prunes_old_unused_versions() {
     let (files, cache) = temp_dirs();
     let server = start_mirror(files.path(), &["2.9.0", "2.8.0", "2.7.0", "2.6.0", "2.1.0", "2.0.0"]).await;

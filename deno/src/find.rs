@@ -3,6 +3,7 @@
 //! The search order is the configured path, [`ENVIRONMENT_VARIABLE`], then `deno` on PATH. This module runs nothing;
 //! [`Deno`](super::Deno) checks the version.
 
+use super::packaged::PackagedDeno;
 use super::version::{MINIMUM, MINIMUM_REASON};
 use semver::Version;
 use std::env;
@@ -19,7 +20,7 @@ pub struct DenoSource {
     pub configured: Option<String>,
     /// The value of [`ENVIRONMENT_VARIABLE`], with the same meaning.
     pub variable: Option<OsString>,
-    /// The value of PATH.
+    /// The folders to search: PATH, followed by those of a Deno that was installed with denobridge.
     pub search_path: Option<OsString>,
 }
 
@@ -168,7 +169,7 @@ impl DenoSource {
         Self {
             configured: configured.filter(|path| !path.is_empty()).map(str::to_owned),
             variable: env::var_os(ENVIRONMENT_VARIABLE).filter(|value| !value.is_empty()),
-            search_path: env::var_os("PATH"),
+            search_path: PackagedDeno::from_environment().append_to(env::var_os("PATH")),
         }
     }
 
@@ -201,9 +202,14 @@ impl DenoSource {
     }
 
     fn find_on_path(&self, name: &OsStr) -> Option<PathBuf> {
+        self.all_on_path(name).next()
+    }
+
+    /// Every executable called `name`, in search order.
+    pub(super) fn all_on_path(&self, name: &OsStr) -> impl Iterator<Item = PathBuf> {
         // `absolute` rejects empty entries, which would otherwise mean the working directory.
-        let mut dirs = env::split_paths(self.search_path.as_deref()?).flat_map(std::path::absolute);
-        dirs.find_map(|dir| which::which(dir.join(name)).ok())
+        let dirs = self.search_path.iter().flat_map(env::split_paths).flat_map(std::path::absolute);
+        dirs.filter_map(move |dir| which::which(dir.join(name)).ok())
     }
 }
 

@@ -33,6 +33,8 @@ pub mod log;
 pub mod message;
 #[doc(hidden)]
 pub mod object_id;
+#[doc(hidden)]
+pub mod packaged;
 pub mod permission;
 pub mod pool;
 pub mod process;

@@ -153,17 +153,20 @@ impl DenoSearch {
         if self.source.explicit_path().is_some() {
             return self.find_explicit().await;
         }
+
+        let mut on_path = None;
         let mut rejected = None;
-        let on_path = match self.source.find() {
-            Ok(program) => match self.check_version(&program).await {
-                Ok(version) => Some((program, version)),
-                Err(reason) => {
-                    rejected = Some(reason);
-                    None
+        let candidates: Vec<PathBuf> = self.source.all_on_path("deno".as_ref()).collect();
+        for program in candidates {
+            match self.check_version(&program).await {
+                Ok(version) => {
+                    on_path = Some((program, version));
+                    break;
                 }
-            },
-            Err(_) => None,
-        };
+                Err(reason) => rejected = rejected.or(Some(reason)),
+            }
+        }
+
         let asks_latest = matches!(self.version, VersionRequest::Latest) && self.download.is_some();
         match (on_path, asks_latest) {
             (Some((program, _)), false) => Ok(ResolvedDeno { program, _in_use: None }),

@@ -3,20 +3,22 @@
 use std::fs::File;
 use std::io::{self, Write};
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use backon::{ExponentialBuilder, Retryable as _};
 use denobridge_core::url::{redact_url, redact_urls};
 use reqwest::header::{ACCEPT, ACCEPT_ENCODING, AUTHORIZATION, HeaderMap, WWW_AUTHENTICATE};
 use reqwest::{Method, Response, StatusCode, Url};
 
-use crate::progress::TransferProgress;
+use crate::progress::{self, TransferProgress};
 use crate::{Client, FetchError, FetchErrorKind, OriginTokens, body};
 
 const MAX_REDIRECTS: usize = 10;
 const MAX_ERROR_BYTES: u64 = 8 << 10;
 /// A request fails instead of waiting longer than this for a retry.
 const MAX_RETRY_DELAY: Duration = Duration::from_secs(30);
+/// The same limit for a delay that the server requests with `Retry-After`.
+const MAX_REQUESTED_DELAY: Duration = Duration::from_secs(300);
 
 /// The limits of one request. The default has no size limit, timeout or retries.
 #[derive(Clone, Copy, Debug, Default)]
@@ -129,6 +131,7 @@ impl Downloader {
         let backoff = ExponentialBuilder::new().with_min_delay(limits.first_delay).with_jitter();
         attempt
             .retry(backoff.with_max_times(limits.retries as usize))
+            .sleep(wait_before_retry)
             .when(|(error, is_unreachable)| error.is_transient() && (self.retry_unreachable || !is_unreachable))
             .adjust(|(error, _), delay| retry_delay(&error.failure, delay?, limits))
             .notify(|_, _| transfer.into_iter().for_each(TransferProgress::record_retry))
@@ -173,12 +176,36 @@ impl Downloader {
 
 /// The delay before the next attempt, or `None` if there is no next attempt.
 fn retry_delay(failure: &FetchErrorKind, backoff: Duration, limits: Limits) -> Option<Duration> {
-    let delay = match failure {
-        _ if failure.is_timeout() && !limits.retry_timeouts => return None,
-        FetchErrorKind::Status { retry_after: Some(requested), .. } => backoff.max(*requested),
-        _ => backoff,
-    };
-    (delay <= MAX_RETRY_DELAY).then_some(delay)
+    if (failure.is_timeout() && !limits.retry_timeouts) || backoff > MAX_RETRY_DELAY {
+        return None;
+    }
+
+    match failure {
+        FetchErrorKind::Status { retry_after: Some(requested), .. } => {
+            (*requested <= MAX_REQUESTED_DELAY).then_some(backoff.max(*requested))
+        }
+        _ => Some(backoff),
+    }
+}
+
+/// Waits, and reports a delay that is long enough to look like a hang.
+async fn wait_before_retry(delay: Duration) {
+    let sleep = tokio::time::sleep(delay);
+    if delay < Duration::from_secs(5) {
+        return sleep.await;
+    }
+
+    progress::waiting(&format!("Waiting {}s before retrying the request", delay.as_secs()), sleep).await;
+}
+
+/// Parses `Retry-After`, which is a number of seconds or a date.
+fn parse_retry_after(value: &str, now: SystemTime) -> Option<Duration> {
+    if let Ok(seconds) = value.trim().parse() {
+        return Some(Duration::from_secs(seconds));
+    }
+
+    let date = httpdate::parse_http_date(value).ok()?;
+    Some(date.duration_since(now).unwrap_or_default())
 }
 
 fn header_str<'r>(response: &'r Response, name: &str) -> Option<&'r str> {
@@ -204,7 +231,7 @@ fn redirect_target(url: &Url, location: Option<&str>) -> Result<Url, FetchErrorK
 async fn status_error(response: Response, url: &Url, limits: Limits) -> FetchErrorKind {
     let status = response.status();
     let retry_after =
-        header_str(&response, "retry-after").and_then(|wait| wait.trim().parse().ok()).map(Duration::from_secs);
+        header_str(&response, "retry-after").and_then(|value| parse_retry_after(value, SystemTime::now()));
     let rate_limited = header_str(&response, "x-ratelimit-remaining") == Some("0");
     let limits = Limits { max_bytes: Some(MAX_ERROR_BYTES), ..limits };
     let body = body::copy(response, Vec::new(), limits, |_, _| {}).await;
@@ -234,6 +261,27 @@ fn error_message(body: &[u8]) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn honours_retry_after() {
+        let backoff = Duration::from_secs(1);
+        let url = Url::parse("https://example.com").unwrap();
+
+        for (value, expected) in
+            [("60", Some(60)), ("Thu, 01 Jan 1970 00:02:00 GMT", Some(120)), ("0", Some(1)), ("3600", None)]
+        {
+            let retry_after = parse_retry_after(value, SystemTime::UNIX_EPOCH);
+            let failure = FetchErrorKind::Status {
+                status: StatusCode::FORBIDDEN,
+                message: None,
+                retry_after,
+                rate_limited: false,
+            };
+
+            assert_eq!(retry_delay(&failure, backoff, Limits::default()), expected.map(Duration::from_secs), "{value}");
+            assert!(FetchError::new(&url, &OriginTokens::default(), failure).is_transient());
+        }
+    }
 
     #[test]
     fn basic_auth_stays_within_origin() {

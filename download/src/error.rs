@@ -102,6 +102,8 @@ impl FetchError {
         matches!(self.failure, FetchErrorKind::Connection(_) | FetchErrorKind::Interrupted { .. })
             || self.failure.is_timeout()
             || matches!(self.status(), Some(429 | 500..=599))
+            // GitHub reports its secondary rate limit in this way.
+            || matches!(self.failure, FetchErrorKind::Status { status: StatusCode::FORBIDDEN, retry_after: Some(_), .. })
     }
 }
 

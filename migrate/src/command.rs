@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use anstream::adapter::strip_str;
 use denobridge_process::children::{SpawnedProcess, Watcher, WatcherProgram, spawn_without_terminal};
+use denobridge_process::program;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 
 use crate::{Error, Result};
@@ -34,7 +35,7 @@ pub(crate) struct CommandOutput {
 
 impl Command {
     pub(crate) fn new(program: &'static str, dir: &Path, subcommand: &str) -> Self {
-        let mut process = std::process::Command::new(program);
+        let mut process = std::process::Command::new(program::resolve(program));
         process.args(subcommand.split(' ')).current_dir(dir);
         process.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         Self { process, program, title: format!("{program} {subcommand}"), input: Vec::new() }

@@ -1,7 +1,5 @@
 //! The `package` command, which writes the same layout as `denobridge build`.
 
-use std::fs::File;
-use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -63,7 +61,7 @@ async fn write_release(plugin: &Plugin, provider: Arc<dyn Provider>, arguments: 
 
     let own = std::env::current_exe().context("failed to locate the provider's executable")?;
     let targets = if binary.is_empty() { &[Target::for_current_platform(own)][..] } else { binary };
-    targets.iter().try_for_each(check_executable)?;
+    targets.iter().try_for_each(Target::verify_platform)?;
     let packager = Packager { name, version: &plugin.version, targets, files: &license_entries(root)? };
     let mut files = packager.terraform(&out.join("terraform"), sign.as_deref())?;
     let archives: Vec<PathBuf> =
@@ -81,22 +79,6 @@ async fn write_release(plugin: &Plugin, provider: Arc<dyn Provider>, arguments: 
         }
     }
     Ok(files)
-}
-
-/// Rejects a missing executable, and one in the format of another operating system.
-fn check_executable(Target { system, program, .. }: &Target) -> Result<()> {
-    ensure!(program.is_file(), "the executable {} does not exist", program.display());
-    let mut start = Vec::new();
-    let read = File::open(program).and_then(|file| file.take(4).read_to_end(&mut start));
-    read.with_context(|| format!("failed to read {}", program.display()))?;
-    let matches = match start[..] {
-        [b'M', b'Z', ..] => system == "windows",
-        [0xcf, 0xfa, 0xed, 0xfe] | [0xca, 0xfe, 0xba, 0xbe] => system == "darwin",
-        [0x7f, b'E', b'L', b'F'] => system != "windows" && system != "darwin",
-        _ => true,
-    };
-    ensure!(matches, "{} is not an executable for {system}", program.display());
-    Ok(())
 }
 
 /// The address with each default host that applies to it.
@@ -126,19 +108,22 @@ mod tests {
     use super::*;
 
     async fn package(plugin: Plugin, root: &Path, sign: Option<&str>) -> Result<String> {
-        std::fs::write(root.join("program"), "program").unwrap();
+        std::fs::write(root.join("program"), "#!/bin/sh").unwrap();
         let binary = vec![format!("linux_arm64={}", root.join("program").display()).parse().unwrap()];
         let (out, mirror, sign) = (root.join("dist"), Some(root.join("mirror")), sign.map(str::to_owned));
         run(&plugin, ProviderBuilder::new("demo"), &PackageArgs { out, binary, root: root.into(), mirror, sign }).await
     }
 
-    #[test]
-    fn rejects_executable_for_other_os() {
-        let file = tempfile::NamedTempFile::new().unwrap();
-        std::fs::write(&file, "\x7fELF").unwrap();
-        let check = |platform| check_executable(&format!("{platform}={}", file.path().display()).parse().unwrap());
-        assert!(check("linux_arm64").is_ok());
-        assert!(check("darwin_arm64").unwrap_err().to_string().ends_with("is not an executable for darwin"));
+    #[tokio::test]
+    async fn rejects_executable_for_other_platform() {
+        let root = tempfile::tempdir().unwrap();
+        let binary = vec![format!("linux_386={}", std::env::current_exe().unwrap().display()).parse().unwrap()];
+        let out = root.path().join("dist");
+        let arguments = PackageArgs { out, binary, root: root.path().into(), mirror: None, sign: None };
+
+        let error =
+            run(&Plugin::new("acme/demo", "1.0.0"), ProviderBuilder::new("demo"), &arguments).await.unwrap_err();
+        assert!(error.to_string().ends_with("not for linux_386"), "{error}");
     }
 
     #[tokio::test]

@@ -12,6 +12,8 @@ pub mod children;
 pub mod files;
 pub mod inspect;
 #[doc(hidden)]
+pub mod program;
+#[doc(hidden)]
 pub mod pulumi_project;
 pub mod rpc;
 #[doc(hidden)]

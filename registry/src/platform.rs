@@ -1,7 +1,5 @@
 //! Platforms, as registries name them: Go's `GOOS` and `GOARCH`.
 
-mod header;
-
 use std::fmt;
 
 /// An operating system and a processor architecture.

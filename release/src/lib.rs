@@ -5,6 +5,7 @@
 
 mod archive;
 mod command_line;
+mod header;
 mod platform;
 mod target;
 
@@ -15,6 +16,8 @@ use std::{fs, io};
 use sha2::{Digest as _, Sha256};
 
 pub use archive::{Content, Entry};
+#[doc(hidden)]
+pub use header::ExecutableHeader;
 #[doc(hidden)]
 pub use platform::Platform;
 pub use target::Target;
@@ -179,7 +182,13 @@ impl<'a> SignCommand<'a> {
 
     fn sign(&self, checksums: &Path) -> Result<PathBuf, Error> {
         let failed = |reason: String| Error::Sign(self.command.to_owned(), reason);
-        let status = Command::new(&self.program).args(&self.arguments).arg(checksums).status();
+
+        let program = PathBuf::from(&self.program);
+        // `Command` would find only an `.exe` file.
+        #[cfg(windows)]
+        let program = which::which(&program).unwrap_or(program);
+
+        let status = Command::new(program).args(&self.arguments).arg(checksums).status();
         let status = status.map_err(|error| failed(format!("failed to run {}: {error}", self.program)))?;
         if !status.success() {
             return Err(failed(status.to_string()));

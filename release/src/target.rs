@@ -1,8 +1,11 @@
 //! The value of `--binary`.
 
 use std::env::consts::{ARCH, OS};
+use std::io;
 use std::path::PathBuf;
 use std::str::FromStr;
+
+use crate::{ExecutableHeader, Platform};
 
 /// An executable for one platform.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,6 +32,31 @@ impl Target {
             other => other,
         };
         Self { system: go_name(OS).to_owned(), architecture: go_name(ARCH).to_owned(), program }
+    }
+
+    /// The name of the platform, such as `linux_amd64`.
+    #[doc(hidden)]
+    pub fn platform_name(&self) -> String {
+        format!("{}_{}", self.system, self.architecture)
+    }
+
+    /// Fails unless the file is an executable for the platform. Except on Windows, a launcher script is one too.
+    #[doc(hidden)]
+    pub fn verify_platform(&self) -> io::Result<()> {
+        let file = self.program.display();
+        let header = ExecutableHeader::read(&self.program)
+            .map_err(|error| io::Error::new(error.kind(), format!("failed to read {file}: {error}")))?;
+
+        if header.matches(&self.system, &self.architecture) || (header.is_script() && self.system != "windows") {
+            return Ok(());
+        }
+
+        let expected = self.platform_name();
+        let found = Platform::ALL.into_iter().find(|other| header.matches(other.system(), other.architecture()));
+        Err(io::Error::other(match found {
+            Some(found) => format!("{file} is an executable for {found}, not for {expected}"),
+            None => format!("{file} is not an executable for {expected}"),
+        }))
     }
 }
 

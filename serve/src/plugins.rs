@@ -75,10 +75,18 @@ pub fn embedded(runtime: Runtime) -> Result<Arc<dyn Provider>, BuildError> {
 
 /// The layered provider and its address: a live package, a release, or the generic provider.
 async fn terraform_provider(runtime: Runtime, layers: &Layers) -> Result<(Arc<dyn Provider>, String), PluginError> {
-    if let Some(live) = DevPackage::for_current_process()? {
-        let provider = with_reencoding(live.provider(runtime, layers).await);
-        return Ok((layers.around(provider, &live.address), live.address));
+    match DevPackage::for_current_process() {
+        Ok(Some(live)) => {
+            let provider = with_reencoding(live.provider(runtime, layers).await);
+            return Ok((layers.around(provider, &live.address), live.address));
+        }
+        Ok(None) => {}
+        Err(error) => {
+            let provider = script_package::failing_provider("Cannot find the package".to_owned(), error.to_string());
+            return Ok((provider, TERRAFORM_ADDRESS.to_owned()));
+        }
     }
+
     Ok(match Release::of_process()? {
         Some(release) => {
             record_release(&release, layers);
@@ -260,7 +268,7 @@ async fn serve_source(
 /// The plugin version to report: that of the installation folder, or else denobridge's version.
 ///
 /// Projects pin the version of the folder. Reporting another one would change their SDKs and stacks, and break them for
-/// team members who have not upgraded. The invoked path comes first, because the executable is usually a link.
+/// team members who have not upgraded. The invoked path comes first, because the executable may be a link.
 fn plugin_version(name: &str) -> String {
     let mut programs = std::env::args_os().next().map(PathBuf::from).into_iter().chain(std::env::current_exe().ok());
     programs.find_map(|program| installed_version(name, &program)).unwrap_or_else(|| VERSION.to_owned())

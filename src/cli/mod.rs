@@ -9,10 +9,10 @@ mod doctor;
 mod hosts;
 mod install;
 mod integrations;
-mod link;
 mod local;
 mod migrate;
 mod new;
+mod plugin_files;
 #[cfg(test)]
 mod reference;
 mod replay;
@@ -49,6 +49,8 @@ enum Command {
     /// Build a standalone Terraform provider or Pulumi plugin from scripts.
     Build(Box<build::BuildArgs>),
     /// Let Terraform and OpenTofu run a package's scripts without a build.
+    ///
+    /// If .terraform.lock.hcl lists the provider, this adds the installation's checksum to that entry.
     Dev(build::dev::DevArgs),
     /// Install denobridge as a Terraform, OpenTofu or Pulumi plugin.
     Install(install::InstallArgs),

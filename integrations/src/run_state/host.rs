@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use denobridge_process::inspect::{arguments, parent_id, start_time};
+use denobridge_process::program;
 
 /// The process that started this one.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,11 +43,11 @@ impl HostProcess {
         format!("{}-{}", self.id, self.started)
     }
 
-    /// The name of its program, without the path.
+    /// The name of its program, in lowercase and without the path.
     #[must_use]
     pub fn program(&self) -> Option<String> {
         let path = Path::new(self.arguments.first()?);
-        path.file_stem().map(|name| name.to_string_lossy().into_owned())
+        program::normalized_name(path)
     }
 
     /// Its arguments, without the program.

@@ -5,6 +5,7 @@ use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
+use denobridge_process::program;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -59,7 +60,7 @@ impl From<&std::process::Command> for Invocation {
 /// Whether a program is Terraform or OpenTofu, judging by its name. The name may end in a version.
 #[must_use]
 pub fn is_terraform(program: &Path) -> bool {
-    let name = program.file_stem().unwrap_or_default().to_string_lossy();
+    let name = program::normalized_name(program).unwrap_or_default();
     let unversioned = name.trim_end_matches(|c: char| c.is_ascii_digit() || "-_.v".contains(c));
     matches!(unversioned, "terraform" | "tofu" | "opentofu")
 }
@@ -165,7 +166,7 @@ impl PlanCommand {
 pub(crate) fn query_command(program: &Path, environment: &Environment) -> tokio::process::Command {
     let is_inherited =
         |name: &OsStr| !EXCLUDED_ENV_PREFIXES.iter().any(|prefix| name.to_string_lossy().starts_with(prefix));
-    let mut command = tokio::process::Command::new(program);
+    let mut command = tokio::process::Command::new(program::resolve(program));
     command.env_clear().envs(environment.iter().filter(|(name, _)| is_inherited(name)));
     // Providers that start for a schema or to read the state need no integrations.
     command.env(VARIABLE, "").stdin(Stdio::null()).kill_on_drop(true);

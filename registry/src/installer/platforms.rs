@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
+use denobridge_release::ExecutableHeader;
 use semver::Version;
 
 use super::{InstalledProvider, Installer, Requirement, matches_recorded_hashes, run_blocking};
@@ -179,7 +180,8 @@ impl Installer {
             }
         };
         let program = executable::find_required(dir, &address.provider_type, &package.content.describe())?;
-        let is_native = self.platform.matches_executable(&program).map_err(InstallError::io(&program))?;
+        let header = ExecutableHeader::read(&program).map_err(InstallError::io(&program))?;
+        let is_native = header.matches(&self.platform.system, &self.platform.architecture);
         Ok(matches_recorded_hashes(requirement, &hashes) && !is_native)
     }
 

@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use denobridge_integrations::configuration::{Integration, Program};
 use denobridge_integrations::process::{LaunchedProcess, Launcher};
+use denobridge_process::program;
 use futures::future::BoxFuture;
 use serde_json::Value as Json;
 
@@ -82,7 +83,9 @@ fn program_command(words: &[String], dir: &Path) -> io::Result<Command> {
     let path = Path::new(program);
     // A bare name is looked up on PATH.
     let is_path = path.components().nth(1).is_some() || matches!(path.components().next(), Some(Component::CurDir));
-    let mut command = Command::new(if is_path { dir.join(path) } else { path.to_owned() });
+    let path = if is_path { dir.join(path) } else { path.to_owned() };
+
+    let mut command = Command::new(program::resolve(path));
     command.args(arguments);
     Ok(command)
 }

@@ -1,6 +1,6 @@
 //! A Terraform provider that loads a package's scripts from their source folder each time it starts.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,7 +8,6 @@ use async_trait::async_trait;
 use denobridge_core::provider::{GetProviderSchemaRequest, GetProviderSchemaResponse};
 use denobridge_core::{Call, CallError, Diagnostic, Provider};
 use denobridge_process::files::write_atomically;
-use denobridge_registry::EXECUTABLE_PREFIX;
 use denobridge_scripts::generic::Runtime;
 use denobridge_scripts::package::unavailable::{guarded_provider, placeholder_scripts};
 use serde::{Deserialize, Serialize};
@@ -16,7 +15,6 @@ use serde::{Deserialize, Serialize};
 use super::folder::{HostTool, LoadOptions, LoadedPackage, ScriptIndex, SkippedFiles, open_lenient};
 use super::{CollectorOptions, PackageScript, RecordedScripts, Release, ScriptPackage};
 use crate::layers::Layers;
-use crate::sidecar::{FORMAT_VERSION, Sidecar, SidecarError};
 
 /// Terraform waits 60 seconds for a provider to start.
 const START_TIMEOUT: Duration = Duration::from_secs(55);
@@ -40,31 +38,7 @@ pub struct DevPackage {
     pub snapshot: PathBuf,
 }
 
-#[derive(Serialize, Deserialize)]
-struct SidecarContent {
-    form: u32,
-    live: Option<DevPackage>,
-}
-
 impl DevPackage {
-    /// The live package that this process serves, if any.
-    pub(crate) fn for_current_process() -> Result<Option<Self>, SidecarError> {
-        let Some(sidecar) = Sidecar::for_current_process()? else { return Ok(None) };
-        Ok(sidecar.read::<SidecarContent>()?.live)
-    }
-
-    /// The live package that the provider in `dir` serves, if any.
-    pub fn from_dir(dir: &Path, name: &str) -> Result<Option<Self>, SidecarError> {
-        let executable = dir.join(format!("{EXECUTABLE_PREFIX}{name}"));
-        let Some(sidecar) = Sidecar::locate(Some(&executable), None)? else { return Ok(None) };
-        Ok(sidecar.read::<SidecarContent>()?.live)
-    }
-
-    /// The content of the sidecar file.
-    pub fn to_sidecar_json(&self) -> std::io::Result<Vec<u8>> {
-        Ok(serde_json::to_vec_pretty(&SidecarContent { form: FORMAT_VERSION, live: Some(self.clone()) })?)
-    }
-
     /// Loads the scripts. If the whole package is unusable, the returned provider reports why.
     pub(crate) async fn provider(&self, runtime: Runtime, layers: &Layers) -> Arc<dyn Provider> {
         let reason = match tokio::time::timeout(START_TIMEOUT, self.load(runtime, layers)).await {
@@ -73,10 +47,7 @@ impl DevPackage {
             Err(_) => format!("the scripts did not load within {START_TIMEOUT:?}"),
         };
         let detail = format!("{reason}\n\nhint: fix or restore the package, then check it with `denobridge dev PATH`");
-        Arc::new(LoadErrorProvider(Diagnostic::error(
-            format!("Cannot load the package {}", self.source.display()),
-            detail,
-        )))
+        failing_provider(format!("Cannot load the package {}", self.source.display()), detail)
     }
 
     async fn load(
@@ -116,6 +87,10 @@ impl DevPackage {
 }
 
 /// Reports a load error as a diagnostic. Terraform would show an early exit as a failed handshake.
+pub(crate) fn failing_provider(summary: String, detail: String) -> Arc<dyn Provider> {
+    Arc::new(LoadErrorProvider(Diagnostic::error(summary, detail)))
+}
+
 struct LoadErrorProvider(Diagnostic);
 
 #[async_trait]

@@ -1,20 +1,25 @@
 //! `denobridge dev`: installs a provider that runs a package's scripts from their source folder.
 
+use std::io;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
 use clap::Args;
 use denobridge_core::Call;
+use denobridge_process::files::write_if_changed;
 use denobridge_registry::Platform;
 use denobridge_release::writing;
 
 use super::mirror::{SourceAddress, ensure_no_conflicts, installable_version};
 use super::{BuildError, PackageArgs, StderrLogger, load_package, load_schema};
-use crate::cli::link::{link_or_copy, provider_path};
+use crate::cli::hosts::HostError;
+use crate::cli::hosts::lock_file::LockFile;
+use crate::cli::hosts::terraform::{package_dir, package_hash, provider_dir};
+use crate::cli::plugin_files::{copy_packaged_deno, copy_program, provider_path};
 use crate::cli::print_result;
 use crate::script_package::folder::SkippedFiles;
-use crate::script_package::{Collector, CollectorOptions, DevPackage, told_permissions};
+use crate::script_package::{Collector, CollectorOptions, DevLink, DevPackage, told_permissions};
 use crate::sidecar::Sidecar;
 
 const DEFAULT_MIRROR: &str = "terraform.d/plugins";
@@ -31,24 +36,28 @@ pub(crate) struct DevArgs {
 
 /// Installs the provider and prints the next steps.
 pub(crate) async fn run(arguments: DevArgs) -> ExitCode {
-    print_result(install(&arguments).await)
+    print_result(install(&arguments, Path::new("")).await)
 }
 
 /// Installs the package at `path` into the default mirror of the project in `dir`.
 pub(in crate::cli) async fn install_in_project(path: &Path, dir: &Path) -> Result<(), String> {
     let package = PackageArgs { path: path.to_owned(), version: None, address: None, allow: Vec::new() };
-    install(&DevArgs { package, mirror: dir.join(DEFAULT_MIRROR) }).await.map(drop).map_err(|error| error.to_string())
+    let arguments = DevArgs { package, mirror: DEFAULT_MIRROR.into() };
+    install(&arguments, dir).await.map(drop).map_err(|error| error.to_string())
 }
 
-async fn install(DevArgs { package, mirror }: &DevArgs) -> Result<String, BuildError> {
+async fn install(arguments: &DevArgs, project: &Path) -> Result<String, BuildError> {
+    let package = &arguments.package;
     let call = Call::new().with_log(Arc::new(StderrLogger));
     let opened = load_package(&call, package, Collector::new(CollectorOptions::from_environment()?)).await?;
     load_schema(&call, &opened).await?;
-    let (name, version) = (&opened.package.name, installable_version(&opened.package.version));
+
+    let name = &opened.package.name;
+    let version = installable_version(&opened.package.version);
     let address = SourceAddress::parse(package.address.as_deref(), name)?;
-    let dirs = address.mirror_dirs(mirror);
-    let platform = Platform::current().to_string();
-    let archive = format!("terraform-provider-{name}_{version}_{platform}.zip");
+    let mirror = project.join(&arguments.mirror);
+    let dirs = address.mirror_dirs(&mirror);
+    let archive = format!("terraform-provider-{name}_{version}_{}.zip", Platform::current());
     ensure_no_conflicts(dirs.iter().map(|dir| dir.join(&archive)))?;
 
     let absolute = |path: &Path| std::path::absolute(path).map_err(writing(path));
@@ -59,24 +68,80 @@ async fn install(DevArgs { package, mirror }: &DevArgs) -> Result<String, BuildE
         allow: package.allow.clone(),
         snapshot: absolute(&mirror.join(address.qualified()).join("schemas.json"))?,
     };
-    let executable = std::env::current_exe().map_err(BuildError::CurrentExe)?;
-    for dir in dirs {
-        let provider = provider_path(&dir, name, version);
-        // With a link, upgrading denobridge would invalidate the checksum in the lock file.
-        link_or_copy(&executable, &provider, true).map_err(writing(&provider))?;
-        let sidecar = provider.with_file_name(Sidecar::file_name(name));
-        live.to_sidecar_json().and_then(|content| std::fs::write(&sidecar, content)).map_err(writing(&sidecar))?;
-    }
+    let link = DevLink { mirror: arguments.mirror.clone(), file: format!("{}/dev-{version}.json", live.address) };
+    write_json(&mirror.join(&link.file), serde_json::to_vec_pretty(&live).map_err(io::Error::from))?;
     live.update_snapshot(&opened.package, &SkippedFiles::new());
+
+    let executable = std::env::current_exe().map_err(BuildError::CurrentExe)?;
+    for dir in &dirs {
+        let provider = provider_path(dir, name, version);
+        copy_program(&executable, &provider).map_err(writing(&provider))?;
+        write_json(&provider.with_file_name(Sidecar::file_name(name)), link.to_sidecar_json())?;
+    }
+    let deno_report = copy_packaged_deno();
+
+    let installation = Installation { mirror: &mirror, dirs: &dirs, name, version };
+    let lock_report = installation
+        .add_to_lock_file(project)
+        .unwrap_or_else(|error| format!("warning: {error}\nhint: fix the lock file, and run this command again\n"));
 
     let permissions = told_permissions(&opened.package).map(|text| format!("\n{text}\n")).unwrap_or_default();
     Ok(format!(
-        "Installed {source} {version} in {mirror}. Every run loads the current scripts from {path}.\n\n  \
+        "{deno_report}Installed {source} {version} in {mirror}. Every run loads the current scripts from {path}.\n\n  \
          terraform {{\n    required_providers {{\n      {name} = {{ source = \"{source}\" }}\n    }}\n  }}\n\n\
-         Next, run `terraform init` or `tofu init`. If .terraform.lock.hcl already lists {source}, delete that entry first.\n\
-         {permissions}",
+         {lock_report}Next, run `terraform init` or `tofu init`.\n{permissions}",
         source = address.recommended(),
         mirror = mirror.display(),
         path = package.path.display(),
     ))
+}
+
+fn write_json(file: &Path, json: io::Result<Vec<u8>>) -> Result<(), BuildError> {
+    json.and_then(|json| write_if_changed(file, &json)).map_err(writing(file))?;
+    Ok(())
+}
+
+/// A provider that this command has installed.
+struct Installation<'a> {
+    mirror: &'a Path,
+    /// The provider's folder in the mirror, for each of its addresses.
+    dirs: &'a [PathBuf],
+    name: &'a str,
+    version: &'a str,
+}
+
+impl Installation<'_> {
+    /// Adds the installation's checksum to the provider's entries in the lock file. Returns lines for the report.
+    ///
+    /// The other checksums stay, because they belong to the executables of other team members.
+    fn add_to_lock_file(&self, project: &Path) -> Result<String, HostError> {
+        let mut report = String::new();
+
+        for mut locked in LockFile::read(project, self.name)?.providers {
+            let address = &locked.address;
+            if !self.dirs.contains(&provider_dir(self.mirror, address)) {
+                continue;
+            }
+            if locked.version.to_string() != self.version {
+                report += &format!(
+                    "warning: .terraform.lock.hcl selects version {} of {address}\n\
+                     hint: to use version {}, delete that entry\n",
+                    locked.version, self.version
+                );
+                continue;
+            }
+
+            // An entry without checksums accepts every package.
+            let hash = package_hash(&package_dir(self.mirror, &locked))?;
+            if locked.hashes.is_empty() || locked.hashes.contains(&hash) {
+                continue;
+            }
+
+            locked.hashes.push(hash);
+            locked.hashes.sort();
+            LockFile::read(project, self.name)?.set_hashes(address, &locked.hashes)?;
+            report += &format!("Added this installation's checksum to {address} in .terraform.lock.hcl.\n");
+        }
+        Ok(report)
+    }
 }

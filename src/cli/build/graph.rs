@@ -72,8 +72,8 @@ impl ModuleGraph {
     /// Runs the `deno info` command `info` once for all scripts. One run per script would be dominated by startup time.
     pub(super) async fn resolve(mut info: Command, scripts: &[PathBuf]) -> Result<Self, BuildError> {
         const TASK: &str = "resolve the scripts' imports with `deno info`";
-        let entry_point = write_entry_point(scripts)?;
-        let json = capture_stdout(info.arg("--json").arg(entry_point.path())).await.map_err(failed_to(TASK))?;
+        let entry_point = EntryPoint::write(scripts)?;
+        let json = capture_stdout(info.arg("--json").arg(entry_point.specifier())).await.map_err(failed_to(TASK))?;
         let mut graph: Self = serde_json::from_slice(&json).map_err(failed_to(TASK))?;
         graph.modules.retain(|module| !graph.roots.contains(&module.specifier));
         let Some((module, reason)) = graph.modules.iter().find_map(|module| Some((module, module.error.clone()?)))
@@ -146,13 +146,30 @@ pub(super) async fn capture_stdout(command: &mut Command) -> Result<Vec<u8>, Str
     }
 }
 
-/// A temporary module that only imports `scripts`.
-pub(super) fn write_entry_point(scripts: &[PathBuf]) -> Result<NamedTempFile, BuildError> {
-    let urls = scripts.iter().filter_map(|script| Url::from_file_path(script).ok());
-    let imports: Vec<String> = urls.map(|url| format!("import {:?};", url.as_str())).collect();
-    let file = tempfile::Builder::new().suffix(".ts").tempfile();
-    let file = file.and_then(|mut file| file.write_all(imports.join("\n").as_bytes()).map(|()| file));
-    file.map_err(failed_to("create a temporary file"))
+/// A temporary module that only imports scripts.
+pub(super) struct EntryPoint {
+    url: Url,
+    _file: NamedTempFile,
+}
+
+impl EntryPoint {
+    pub(super) fn write(scripts: &[PathBuf]) -> Result<Self, BuildError> {
+        const TASK: &str = "create a temporary file";
+
+        let urls = scripts.iter().filter_map(|script| Url::from_file_path(script).ok());
+        let imports: Vec<String> = urls.map(|url| format!("import {:?};", url.as_str())).collect();
+
+        let mut file = tempfile::Builder::new().suffix(".ts").tempfile().map_err(failed_to(TASK))?;
+        file.write_all(imports.join("\n").as_bytes()).map_err(failed_to(TASK))?;
+
+        let url = Url::from_file_path(file.path()).map_err(|()| failed_to(TASK)("its path is not absolute"))?;
+        Ok(Self { url, _file: file })
+    }
+
+    /// The argument for Deno, which would misread a path with a drive letter, `#` or `%` as a URL.
+    pub(super) fn specifier(&self) -> &str {
+        self.url.as_str()
+    }
 }
 
 #[cfg(test)]

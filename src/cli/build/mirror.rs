@@ -8,7 +8,7 @@ use denobridge_release::writing;
 use semver::Version;
 
 use super::BuildError;
-use crate::cli::link::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
+use crate::cli::plugin_files::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
 use crate::identity::{LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST};
 use crate::script_package::Release;
 

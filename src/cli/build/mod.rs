@@ -10,10 +10,12 @@
 //! folder ([`staging`], [`standalone`]), and its scripts must load from there ([`verify`]) before any archive is written.
 
 pub(super) mod dev;
+mod executables;
 mod graph;
 mod licenses;
 mod lock;
 mod mirror;
+mod prebuilt;
 mod staging;
 mod standalone;
 mod verify;
@@ -35,6 +37,7 @@ use denobridge_scripts::generic::{GenericOptions, Runtime};
 use denobridge_scripts::package::schema_warnings;
 use thiserror::Error;
 
+use self::executables::{ExecutableArgs, verify_given};
 use self::mirror::{SourceAddress, copy_archives, ensure_no_conflicts, installable_version, previous_release};
 use self::staging::StagingDir;
 use self::standalone::StandaloneBundle;
@@ -68,10 +71,8 @@ pub(super) struct BuildArgs {
     /// The output folder. Must be empty or not exist.
     #[arg(long, value_name = "FOLDER", default_value = "dist")]
     out: PathBuf,
-    /// Package this denobridge executable for a Go-style platform, such as linux_arm64=PATH. May be repeated. Defaults
-    /// to the running executable.
-    #[arg(long, value_name = "PLATFORM=PATH")]
-    binary: Vec<Target>,
+    #[command(flatten)]
+    executables: ExecutableArgs,
     /// Include Deno and all dependencies, so that the provider runs without network access.
     #[arg(long)]
     standalone: bool,
@@ -163,7 +164,10 @@ async fn build(arguments: &BuildArgs) -> Result<String, BuildError> {
     let address = SourceAddress::parse(arguments.package.address.as_deref(), name)?;
     let mirrors = arguments.mirror.as_deref().map(|mirror| address.mirror_dirs(mirror)).unwrap_or_default();
     ensure_no_conflicts(mirrors.iter().map(|dir| dir.join(version)))?;
-    let targets = resolve_targets(arguments)?;
+
+    verify_given("deno-binary", &arguments.deno_binary)?;
+    let scratch = tempfile::tempdir().map_err(failed_to("create a temporary folder"))?;
+    let targets = arguments.executables.resolve(scratch.path()).await?;
 
     let deno = options.deno.locate().await?;
     let staging = StagingDir::create(&opened.package, &folder::root(&arguments.package.path), &deno).await?;
@@ -203,14 +207,6 @@ async fn build(arguments: &BuildArgs) -> Result<String, BuildError> {
         created.extend(copy_archives(&terraform, mirror)?);
     }
     Ok(format_summary(&opened, &created, arguments))
-}
-
-/// The platforms to build for.
-fn resolve_targets(arguments: &BuildArgs) -> Result<Vec<Target>, BuildError> {
-    if !arguments.binary.is_empty() {
-        return Ok(arguments.binary.clone());
-    }
-    Ok(vec![Target::for_current_platform(std::env::current_exe().map_err(BuildError::CurrentExe)?)])
 }
 
 async fn load_package(call: &Call, arguments: &PackageArgs, collector: Collector) -> Result<LoadedPackage, BuildError> {

@@ -17,7 +17,7 @@ use denobridge_release::{Content, Entry, writing};
 use tempfile::TempDir;
 use tokio::process::Command;
 
-use super::graph::{ModuleGraph, capture_stdout, deno_command, write_entry_point};
+use super::graph::{EntryPoint, ModuleGraph, capture_stdout, deno_command};
 use super::lock::Lockfile;
 use super::{BuildError, failed_to, licenses};
 use crate::script_package::{Release, ScriptPackage};
@@ -40,12 +40,14 @@ pub(super) struct StagingDir {
 impl StagingDir {
     /// Stages the package in `dir`.
     pub(super) async fn create(package: &ScriptPackage, dir: &Path, deno: &Path) -> Result<Self, BuildError> {
-        let dir = &without_dots(dir);
+        let (package, dir) = resolve_links(package, dir)?;
+        let dir = dir.as_path();
+
         let temporary = create_private_dir().map_err(failed_to("create a temporary folder"))?;
         let root = without_dots(&temporary.path().join(Release::folder_name(&package.name)));
-        let mut staging = Self { package: package.clone(), root, deno: deno.to_owned(), temporary };
+        let mut staging = Self { package, root, deno: deno.to_owned(), temporary };
         // The sidecar file marks the folder as a release. Its content is not needed until the archives are written.
-        write(&staging.temporary.path().join(Release::file_name(&package.name)), "")?;
+        write(&staging.temporary.path().join(Release::file_name(&staging.package.name)), "")?;
 
         let project = Project::find(&ConfigurationFile::Discovered, Some(dir));
         let graphs = staging.source_graphs(dir).await?;
@@ -120,8 +122,8 @@ impl StagingDir {
         lock.prune(&graph);
         self.write(LOCK_FILE, lock.to_json())?;
         // In older versions, `deno info` does not add npm packages to the lock file.
-        let entry_point = write_entry_point(&self.script_paths())?;
-        capture_stdout(self.deno_command("cache").arg(entry_point.path()))
+        let entry_point = EntryPoint::write(&self.script_paths())?;
+        capture_stdout(self.deno_command("cache").arg(entry_point.specifier()))
             .await
             .map(drop)
             .map_err(failed_to("lock the dependencies"))
@@ -184,6 +186,23 @@ impl StagingDir {
             is_program,
         }
     }
+}
+
+/// Returns the package as seen from the real path of `dir`, and that path.
+///
+/// On Unix, Deno resolves import maps and `node_modules` from the real path. With two paths to one folder, the release
+/// would contain the folder names of both.
+fn resolve_links(package: &ScriptPackage, dir: &Path) -> Result<(ScriptPackage, PathBuf), BuildError> {
+    let given = without_dots(dir);
+    let real = if cfg!(unix) { dir.canonicalize().map_err(read_error(dir))? } else { given.clone() };
+
+    let mut package = package.clone();
+    for script in &mut package.scripts {
+        if let Ok(file) = without_dots(Path::new(&script.location)).strip_prefix(&given) {
+            script.location = real.join(file).display().to_string();
+        }
+    }
+    Ok((package, real))
 }
 
 /// The deepest folder that contains `dir` and all `files`, except those of the script library.

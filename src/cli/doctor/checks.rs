@@ -134,7 +134,7 @@ mod tests {
 
     use super::*;
     use crate::cli::hosts::terraform::{go_provider_address, provider_dir, user_mirror_dir};
-    use crate::cli::link::provider_path;
+    use crate::cli::plugin_files::provider_path;
 
     struct Fixture {
         dir: tempfile::TempDir,

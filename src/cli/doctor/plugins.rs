@@ -10,7 +10,7 @@ use crate::cli::hosts::terraform::{
     go_provider_address, hidden_mirror_hint, load_provider_search, local_address, provider_dir, user_mirror_dir,
 };
 use crate::cli::hosts::{BinaryKind, HostError, SystemEnv, Tool, file_name, sorted_entries};
-use crate::cli::link::provider_path;
+use crate::cli::plugin_files::provider_path;
 
 const LABEL: &str = "  plugin";
 

@@ -6,6 +6,7 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 use denobridge_deno::install::cache_folder_of;
+use denobridge_deno::packaged::PackagedDeno;
 use denobridge_deno::{DenoSearch, DenoSource, VersionRequest};
 
 use crate::cli::hosts::SystemEnv;
@@ -16,10 +17,11 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 impl SystemEnv {
     /// A provider's default search for Deno, with downloads disabled.
     pub(super) fn deno_search(&self) -> DenoSearch {
+        let packaged = PackagedDeno::new(self.program.as_deref(), &|name| self.var(name).cloned());
         let source = DenoSource {
             configured: None,
             variable: self.var(denobridge_deno::find::ENVIRONMENT_VARIABLE).cloned(),
-            search_path: self.var("PATH").cloned(),
+            search_path: packaged.append_to(self.var("PATH").cloned()),
         };
         let cache = cache_folder_of(std::env::consts::OS, &|name| self.var(name).cloned());
         DenoSearch { source, version: VersionRequest::Any, download: None, cache, download_limit: TIMEOUT }

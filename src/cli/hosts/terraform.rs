@@ -12,7 +12,7 @@ use denobridge_scripts::generic::PROVIDER_NAME;
 
 use super::lock_file::{LockFile, LockedProvider};
 use super::{HostError, PluginStatus, ResolvedPlugin, SystemEnv, Tool, file_name, read_error, sorted_entries};
-use crate::cli::link::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
+use crate::cli::plugin_files::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
 use crate::identity::{GO_PROVIDER_NAMESPACE, LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST};
 
 /// The address that only a local installation can provide.

@@ -12,7 +12,7 @@ use semver::Version;
 use thiserror::Error;
 
 use super::hosts::{HostError, SystemEnv, Tool, write_error};
-use super::link::{LinkOutcome, link_or_copy};
+use super::plugin_files::{copy_packaged_deno, copy_program};
 use super::print_result;
 use crate::identity::VERSION;
 
@@ -21,7 +21,7 @@ use crate::identity::VERSION;
 pub(super) struct InstallArgs {
     /// The tool to install the plugin for.
     tool: Tool,
-    /// Copy the executable instead of linking to it. Always enabled for Terraform and OpenTofu, and on Windows.
+    /// Has no effect: the executable is always copied.
     #[arg(long)]
     copy: bool,
     /// Install under this version, for projects that pin another version.
@@ -43,7 +43,7 @@ enum InstallError {
 
 /// Installs the plugin and prints the next steps. Exits with 1 on failure.
 pub(super) fn run(arguments: &InstallArgs) -> ExitCode {
-    print_result(install(arguments, &SystemEnv::current()))
+    print_result(install(arguments, &SystemEnv::current()).map(|report| copy_packaged_deno() + &report))
 }
 
 fn install(arguments: &InstallArgs, system: &SystemEnv) -> Result<String, InstallError> {
@@ -62,15 +62,14 @@ pub(super) fn parse_version(text: &str) -> Result<Version, &'static str> {
 }
 
 /// Installs the executable at `file`. Returns a line for the report.
-fn install_binary(system: &SystemEnv, file: &Path, copy: bool) -> Result<String, HostError> {
+fn install_binary(system: &SystemEnv, file: &Path) -> Result<String, HostError> {
     let program = system.current_exe()?;
-    let placed = link_or_copy(program, file, copy).map_err(write_error(file))?;
-    let (file, program) = (file.display(), program.display());
-    Ok(match placed {
-        LinkOutcome::Linked => format!("linked {file}\n    to {program}\n"),
-        LinkOutcome::Copied => format!("copied {program}\n    to {file}\n"),
-        LinkOutcome::Unchanged => format!("{file} is already installed\n"),
-    })
+
+    if copy_program(program, file).map_err(write_error(file))? {
+        Ok(format!("copied {}\n    to {}\n", program.display(), file.display()))
+    } else {
+        Ok(format!("{} is already installed\n", file.display()))
+    }
 }
 
 /// The line that tells the user how to remove `dirs`. The tools treat even an empty folder as an installed plugin.

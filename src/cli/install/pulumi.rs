@@ -39,7 +39,7 @@ pub(super) fn install(
     for version in versions.iter().rev() {
         let plugin = Plugin { plugins: &plugins, name: PROVIDER_NAME, version };
         plugin.remove_if_partial()?;
-        report += &install_binary(system, &plugin.executable(), arguments.copy)?;
+        report += &install_binary(system, &plugin.executable())?;
         plugin.clear_schema_cache()?;
         dirs.push(plugin.dir());
     }

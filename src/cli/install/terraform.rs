@@ -8,7 +8,7 @@ use crate::cli::hosts::terraform::{
     go_provider_address, hidden_mirror_hint, load_provider_search, local_address, provider_dir, user_mirror_dir,
 };
 use crate::cli::hosts::{HostError, SystemEnv};
-use crate::cli::link::provider_path;
+use crate::cli::plugin_files::provider_path;
 
 pub(super) fn install(arguments: &InstallArgs, system: &SystemEnv, version: &Version) -> Result<String, HostError> {
     let tool = arguments.tool;
@@ -17,8 +17,7 @@ pub(super) fn install(arguments: &InstallArgs, system: &SystemEnv, version: &Ver
         .map(|address| provider_path(&provider_dir(&mirror, &address), PROVIDER_NAME, &version.to_string()));
     let mut report = String::new();
     for file in &files {
-        // With a link, upgrading denobridge would invalidate the checksum in every project's lock file.
-        report += &install_binary(system, file, true)?;
+        report += &install_binary(system, file)?;
     }
     report += &uninstall_hint(files.iter().filter_map(|file| file.parent()));
     report += &format!(

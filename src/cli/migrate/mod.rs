@@ -13,7 +13,7 @@ use denobridge_process::signals::Signals;
 
 use self::host::MigrationHost;
 use super::hosts::SystemEnv;
-use super::link::OPENTOFU_REGISTRY;
+use super::plugin_files::OPENTOFU_REGISTRY;
 use super::print_result;
 
 /// Arguments of `denobridge migrate`.

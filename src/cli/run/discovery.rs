@@ -4,6 +4,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use denobridge_integrations::configuration::{AmbiguousConfigError, ConfigSearch, Discovery, GATE, VARIABLE};
+use denobridge_process::program;
 use thiserror::Error;
 
 /// The reason no configuration file can be used.
@@ -63,7 +64,7 @@ fn find_config_from(
 /// The tool that a command line calls.
 fn tool_name(words: &[String]) -> Option<String> {
     let program = Path::new(words.first()?);
-    program.file_stem().map(|name| name.to_string_lossy().into_owned())
+    program::normalized_name(program)
 }
 
 /// The directory from Terraform's `-chdir=DIR`, or Pulumi's `-C DIR` or `--cwd DIR`.

@@ -9,6 +9,7 @@ use std::process::Command;
 use denobridge_integrations::configuration::VARIABLE;
 use denobridge_integrations::run_state::{COMMAND_ENV_VAR, CommandDir, RUN_VARIABLE, RunFolder};
 use denobridge_integrations::supervisor::{CheckResult, CheckSubject, CheckedCommand, is_terraform};
+use denobridge_process::program;
 use serde::{Deserialize, Serialize};
 
 use super::child::{self, SignalListener, Termination};
@@ -36,8 +37,8 @@ pub(super) enum Tool {
 impl Tool {
     /// Recognizes a program by its name, or by the name of the file that it links to.
     pub(super) fn detect(program: &Path) -> Option<Self> {
-        let by_name = |program: &Path| match program.file_stem()? {
-            name if name == "pulumi" => Some(Self::Pulumi),
+        let by_name = |program: &Path| match program::normalized_name(program)?.as_str() {
+            "pulumi" => Some(Self::Pulumi),
             _ => is_terraform(program).then_some(Self::Terraform),
         };
         by_name(program).or_else(|| by_name(&which::which(program).ok()?.canonicalize().ok()?))
@@ -107,7 +108,7 @@ impl CommandRunner<'_> {
 
     /// The program with the run's environment, but without arguments.
     pub(super) fn command(&self, session: Option<&Session>) -> Command {
-        let mut command = Command::new(self.program);
+        let mut command = Command::new(shim::resolve_program(self.program));
         shim::uninstall(&mut command);
         // Pass the file explicitly, so that providers do not depend on discovery.
         command.env(RUN_VARIABLE, self.run.path()).env(VARIABLE, &self.rules.file);

@@ -10,6 +10,7 @@ use std::process::Command;
 
 use denobridge_integrations::configuration::VARIABLE;
 use denobridge_integrations::run_state::{COMMAND_ENV_VAR, RUN_VARIABLE, RunFolder, UNCHECKED};
+use denobridge_process::program;
 
 use super::child::{self, SignalListener, Termination};
 use super::pipe::Pipe;
@@ -89,9 +90,9 @@ impl Shim {
     /// Returns the shim if this process was started as one.
     #[must_use]
     pub(crate) fn detect(program: &Path) -> Option<Self> {
-        let name = program.file_stem().filter(|name| PROGRAMS.iter().any(|known| name == known))?;
+        let name = program::normalized_name(program).filter(|name| PROGRAMS.contains(&name.as_str()))?;
         let mut dirs = program.parent().map(Path::to_owned).into_iter().chain(path_dirs());
-        Some(Self { dir: dirs.find(|dir| dir.ends_with(SHIM_DIR))?, name: name.to_owned() })
+        Some(Self { dir: dirs.find(|dir| dir.ends_with(SHIM_DIR))?, name: name.into() })
     }
 
     pub(super) async fn run(&self, arguments: &[OsString]) -> Result<Termination, RunError> {
@@ -129,6 +130,16 @@ fn original_path_dirs() -> impl Iterator<Item = PathBuf> {
     path_dirs().into_iter().filter(|dir| !dir.ends_with(SHIM_DIR))
 }
 
+/// Like [`program::resolve`], but never returns a shim.
+pub(super) fn resolve_program(name: &Path) -> PathBuf {
+    if cfg!(windows)
+        && let Ok(program) = find_real_program(name.as_os_str())
+    {
+        return program;
+    }
+    name.to_owned()
+}
+
 fn find_real_program(name: &OsStr) -> io::Result<PathBuf> {
     let path = std::env::join_paths(original_path_dirs()).map_err(io::Error::other)?;
     which::which_in(name, Some(path), std::env::current_dir()?).map_err(|_| io::ErrorKind::NotFound.into())
@@ -142,4 +153,18 @@ fn link(executable: &Path, name: &Path) -> io::Result<()> {
 #[cfg(not(unix))]
 fn link(executable: &Path, name: &Path) -> io::Result<()> {
     std::fs::hard_link(executable, name).or_else(|_| std::fs::copy(executable, name).map(drop))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tool_names_ignore_case() {
+        for (name, tool) in [("Tofu", Tool::Terraform), ("TERRAFORM.EXE", Tool::Terraform), ("Pulumi", Tool::Pulumi)] {
+            let program = Path::new(SHIM_DIR).join(name);
+            assert!(Shim::detect(&program).is_some(), "{name}");
+            assert_eq!(Tool::detect(&program), Some(tool));
+        }
+    }
 }

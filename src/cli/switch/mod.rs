@@ -19,6 +19,7 @@ use thiserror::Error;
 
 use super::hosts::{HostError, ResolvedPlugin, SystemEnv, Tool};
 use super::install::parse_version;
+use super::plugin_files::copy_packaged_deno;
 use super::print_result;
 
 /// Arguments of `denobridge switch`.
@@ -63,7 +64,8 @@ enum SwitchError {
 
 /// Switches the project and prints the executables that it now runs. Exits with 1 on failure.
 pub(super) fn run(arguments: &SwitchArgs) -> ExitCode {
-    print_result(switch(arguments, &SystemEnv::current()))
+    let result = switch(arguments, &SystemEnv::current());
+    print_result(result.map(|report| if arguments.undo { report } else { copy_packaged_deno() + &report }))
 }
 
 fn switch(SwitchArgs { tool, undo, as_version }: &SwitchArgs, system: &SystemEnv) -> Result<String, SwitchError> {

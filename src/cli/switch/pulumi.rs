@@ -32,7 +32,7 @@ pub(super) fn switch(system: &SystemEnv, more: &[Version]) -> Result<String, Swi
     for (name, version) in &versions {
         let plugin = Plugin { plugins: &plugins, name, version };
         plugin.remove_if_partial()?;
-        plugin_slot(system, &plugin)?.install(system.current_exe()?, file_name(&plugin.executable()), false)?;
+        plugin_slot(system, &plugin)?.install(system.current_exe()?, file_name(&plugin.executable()))?;
         plugin.clear_schema_cache()?;
         report += &ensure_switched(resolve_plugin(system, project.as_ref(), name, Some(version))?)?;
     }

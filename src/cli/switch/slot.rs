@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::cli::hosts::{BinaryKind, HostError, file_name, remove_path, write_error};
-use crate::cli::link::link_or_copy;
+use crate::cli::plugin_files::copy_program;
 
 /// A folder from which a tool runs a plugin.
 ///
@@ -20,10 +20,10 @@ pub(super) struct PluginSlot {
 
 impl PluginSlot {
     /// Installs `program` under the file name `name`.
-    pub(super) fn install(&self, program: &Path, name: &str, copy: bool) -> Result<(), HostError> {
+    pub(super) fn install(&self, program: &Path, name: &str) -> Result<(), HostError> {
         let staged = self.temp_path("new");
         remove_path(&staged)?;
-        link_or_copy(program, &staged.join(name), copy).map_err(write_error(&staged))?;
+        copy_program(program, &staged.join(name)).map_err(write_error(&staged))?;
         let is_original = match self.occupant {
             Some(build) => build == BinaryKind::ThirdParty,
             None => exists(&self.dir) && !exists(&self.backup),

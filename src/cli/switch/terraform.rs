@@ -18,7 +18,7 @@ use crate::cli::hosts::terraform::{
 use crate::cli::hosts::{
     BinaryKind, HostError, PluginStatus, SystemEnv, Tool, file_name, read_error, remove_path, write_error,
 };
-use crate::cli::link::provider_path;
+use crate::cli::plugin_files::provider_path;
 
 /// The folder for backups, in both the data folder and `terraform.d`.
 const BACKUP_DIR: &str = "denobridge-switch";
@@ -115,8 +115,7 @@ impl ProviderSwitcher<'_> {
             files::write_if_changed(&saved, hashes.join("\n").as_bytes()).map_err(write_error(&saved))?;
         }
         let file = provider_path(Path::new(""), PROVIDER_NAME, &version.to_string());
-        // With a link, upgrading denobridge would invalidate the checksum.
-        let occupy = |slot: &PluginSlot| slot.install(self.system.current_exe()?, file_name(&file), true);
+        let occupy = |slot: &PluginSlot| slot.install(self.system.current_exe()?, file_name(&file));
         let installed = self.installed_slot()?;
         occupy(&installed)?;
 

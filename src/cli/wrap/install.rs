@@ -7,7 +7,7 @@ use denobridge_process::files;
 use denobridge_process::shell::Shell;
 
 use super::{WrapArgs, WrapError};
-use crate::cli::link::{self, LinkOutcome, provider_path};
+use crate::cli::plugin_files::{copy_program, provider_path};
 use crate::sidecar::Sidecar;
 use crate::wrapped::WrappedProvider;
 
@@ -16,7 +16,7 @@ pub(super) struct InstalledWrapper {
     /// The root of the mirror.
     mirror: PathBuf,
     program: PathBuf,
-    placed: LinkOutcome,
+    is_new: bool,
 }
 
 /// Installs denobridge and its sidecar file in the mirror.
@@ -27,19 +27,15 @@ pub(super) fn install_wrapper(arguments: &WrapArgs, wrapped: &WrappedProvider) -
     let name = wrapped.provider_type();
     let program = provider_path(&dir, name, &wrapped.version);
     let ours = std::env::current_exe().map_err(failed(program.clone()))?;
-    let placed = link::link_or_copy(&ours, &program, arguments.copy).map_err(failed(program.clone()))?;
+    let is_new = copy_program(&ours, &program).map_err(failed(program.clone()))?;
     let sidecar = program.with_file_name(Sidecar::file_name(name));
     files::write_atomically(&sidecar, wrapped.sidecar().as_bytes()).map_err(failed(sidecar))?;
-    Ok(InstalledWrapper { mirror, program, placed })
+    Ok(InstalledWrapper { mirror, program, is_new })
 }
 
 /// Formats the report and the next steps.
 pub(super) fn format_report(arguments: &WrapArgs, wrapped: &WrappedProvider, wrapper: &InstalledWrapper) -> String {
-    let done = match wrapper.placed {
-        LinkOutcome::Linked => "linked to denobridge",
-        LinkOutcome::Copied => "a copy of denobridge",
-        LinkOutcome::Unchanged => "already installed",
-    };
+    let done = if wrapper.is_new { "a copy of denobridge" } else { "already installed" };
     let (address, mirror) = (&wrapped.address, wrapper.mirror.to_string_lossy());
     let source = quote_for_cli_config(address);
     let (configuration, next) = if arguments.dev {

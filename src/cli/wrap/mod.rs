@@ -12,7 +12,7 @@ use denobridge_registry::{
 };
 use thiserror::Error;
 
-use super::link::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
+use super::plugin_files::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY, copy_packaged_deno};
 use super::print_result;
 use crate::sidecar::SidecarError;
 use crate::wrapped::WrappedProvider;
@@ -34,7 +34,7 @@ pub(super) struct WrapArgs {
     /// The filesystem mirror to install the wrapper into.
     #[arg(long, value_name = "FOLDER", default_value = DEFAULT_MIRROR_DIR)]
     dir: PathBuf,
-    /// Copy the executable instead of linking to it. Always enabled on Windows.
+    /// Has no effect: the executable is always copied.
     #[arg(long)]
     copy: bool,
     /// Resolve addresses without a hostname in the OpenTofu registry instead of the Terraform Registry.
@@ -74,7 +74,7 @@ impl From<InstallError> for WrapError {
 
 /// Wraps the provider and prints the next steps. Exits with 1 on failure.
 pub(super) async fn run(arguments: &WrapArgs) -> ExitCode {
-    print_result(wrap(arguments, &Environment::of_process()).await)
+    print_result(wrap(arguments, &Environment::of_process()).await.map(|report| copy_packaged_deno() + &report))
 }
 
 async fn wrap(arguments: &WrapArgs, environment: &Environment) -> Result<String, WrapError> {

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use denobridge_process::program;
 use denobridge_process::user_file;
 use serde::Deserialize;
 use tokio::io::AsyncWriteExt as _;
@@ -99,7 +100,7 @@ pub(super) async fn run_helper(
 }
 
 async fn run_get_command(program: &str, host: &str, environment: &Environment) -> io::Result<Output> {
-    let mut command = Command::new(program);
+    let mut command = Command::new(program::resolve(program));
     command.arg("get").envs(environment.variables()).kill_on_drop(true);
     let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
     if let Some(mut stdin) = child.stdin.take() {

@@ -9,10 +9,9 @@ use denobridge_process::user_file;
 use denobridge_release::{Content, Entry, Target, writing};
 use serde_json::{Value as Json, json};
 
-use super::super::graph::{capture_stdout, write_entry_point};
+use super::super::graph::{EntryPoint, capture_stdout};
 use super::super::staging::{StagingDir, list_relative_files, read_error, write};
 use super::super::{BuildError, failed_to};
-use super::platform_name;
 
 /// Precedes the response metadata that Deno appends to a cached module.
 const METADATA_PREFIX: &[u8] = b"\n// denoCacheMetadata=";
@@ -131,9 +130,10 @@ impl DependencyCache {
 }
 
 async fn populate_cache(staging: &StagingDir, target: Option<&Target>, cache: &Path) -> Result<(), BuildError> {
-    let entry_point = write_entry_point(&staging.script_paths())?;
+    let entry_point = EntryPoint::write(&staging.script_paths())?;
     let Some(target) = target else {
-        let result = capture_stdout(staging.deno_command("cache").env("DENO_DIR", cache).arg(entry_point.path())).await;
+        let result =
+            capture_stdout(staging.deno_command("cache").env("DENO_DIR", cache).arg(entry_point.specifier())).await;
         return result.map(drop).map_err(failed_to("download the dependencies"));
     };
     // npm uses the platform names of Node.js.
@@ -143,7 +143,7 @@ async fn populate_cache(staging: &StagingDir, target: Option<&Target>, cache: &P
     install
         .env("DENO_DIR", cache)
         .args(["--os", system, "--arch", architecture, "--entrypoint"])
-        .arg(entry_point.path());
+        .arg(entry_point.specifier());
     let failed = |reason: String| {
         let is_unsupported = reason.contains("'--os'");
         let reason = if is_unsupported {
@@ -151,7 +151,7 @@ async fn populate_cache(staging: &StagingDir, target: Option<&Target>, cache: &P
         } else {
             reason
         };
-        failed_to(format!("download the dependencies for {}", platform_name(target)))(reason)
+        failed_to(format!("download the dependencies for {}", target.platform_name()))(reason)
     };
     capture_stdout(&mut install).await.map(drop).map_err(failed)
 }

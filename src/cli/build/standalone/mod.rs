@@ -28,10 +28,11 @@ impl StandaloneBundle {
     ) -> Result<Self, BuildError> {
         if let Some(unused) = given_denos
             .iter()
-            .map(platform_name)
-            .find(|given| !targets.iter().any(|target| platform_name(target) == *given))
+            .map(Target::platform_name)
+            .find(|given| !targets.iter().any(|target| target.platform_name() == *given))
         {
-            let problem = "the release is not built for this platform\nhint: add the platform with --binary".to_owned();
+            let problem =
+                "the release is not built for this platform\nhint: add the platform with --platform".to_owned();
             return Err(BuildError::Argument { option: "deno-binary", given: unused, problem });
         }
         let jsr_url = jsr_url()?;
@@ -41,8 +42,8 @@ impl StandaloneBundle {
             licenses::add_bundled_licenses(staging, &deno.version, &staging.read_lock()?, &jsr_url).await?;
         let mut platforms = BTreeMap::new();
         for target in targets {
-            let scratch = staging.temporary.path().join(platform_name(target));
-            let program = match given_denos.iter().find(|given| platform_name(given) == platform_name(target)) {
+            let scratch = staging.temporary.path().join(target.platform_name());
+            let program = match given_denos.iter().find(|given| given.platform_name() == target.platform_name()) {
                 Some(given) => given.program.clone(),
                 None => deno.executable_for(target, &scratch).await?,
             };
@@ -62,7 +63,7 @@ impl StandaloneBundle {
                 text("licenses/THIRD-PARTY.txt", licenses::render_index(&license_index, &dependencies.packages)),
             ];
             entries.extend(dependencies.archive_entries(staging)?);
-            platforms.insert(platform_name(target), entries);
+            platforms.insert(target.platform_name(), entries);
         }
         // The downloads are complete, so the release no longer refers to the builder's registries.
         let mut lock = staging.read_lock()?;
@@ -77,13 +78,8 @@ impl StandaloneBundle {
 
     /// The entries for one platform's archive.
     pub(super) fn entries(&self, target: &Target) -> Vec<Entry> {
-        self.0.get(&platform_name(target)).cloned().unwrap_or_default()
+        self.0.get(&target.platform_name()).cloned().unwrap_or_default()
     }
-}
-
-/// The name of a target's platform, such as `linux_amd64`.
-fn platform_name(target: &Target) -> String {
-    format!("{}_{}", target.system, target.architecture)
 }
 
 /// The JSR registry that Deno uses.

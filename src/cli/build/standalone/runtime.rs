@@ -12,7 +12,6 @@ use serde::Deserialize;
 use super::super::graph::{capture_stdout, deno_command};
 use super::super::staging::StagingDir;
 use super::super::{BuildError, failed_to};
-use super::platform_name;
 
 /// Prints a [`LocalDeno`]. The `deno` on PATH may be a version manager's script, so Deno reports its own path.
 const PROBE_SCRIPT: &str =
@@ -54,7 +53,7 @@ impl LocalDeno {
         let source = DenoSearch::from_environment().download.unwrap_or_else(|| ReleaseSource::new(None));
         let system = if target.system == "darwin" { "macos" } else { &target.system };
         let (version, path) = (VersionRequest::parse(Some(&self.version))?, dir.join("deno"));
-        let platform = platform_name(target);
+        let platform = target.platform_name();
         download_for_platform(&source, &version, (system, deno_arch(target)), &path).await.map_err(|error| {
             failed_to(format!("download Deno {version} for {platform}"))(format!(
                 "{error}\nhint: pass the executable with --deno-binary {platform}=PATH, or set DENOBRIDGE_DENO_MIRROR"

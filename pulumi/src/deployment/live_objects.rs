@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::digest::{Digest, ResourceKey};
+use super::snapshot::ObjectSnapshot;
 
 /// Every deletion may check this many new objects with its ID.
 const CHECKS_PER_DELETION: usize = 2;
@@ -35,23 +36,6 @@ pub(crate) struct PendingDeletion {
     pub(crate) urn: String,
     pub(crate) key: ResourceKey,
     pub(crate) fingerprint: Fingerprint,
-}
-
-/// An object as the server describes it.
-#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
-pub(crate) struct ObjectSnapshot {
-    pub(crate) identity: Option<Digest>,
-    pub(crate) attributes: Digest,
-}
-
-impl ObjectSnapshot {
-    /// Compares two objects with one ID. That is no proof by itself: a file's ID is a hash of its content.
-    pub(crate) fn is_same_object(&self, other: &Self) -> bool {
-        match (self.identity, other.identity) {
-            (Some(identity), Some(other)) => identity == other,
-            _ => self.attributes == other.attributes,
-        }
-    }
 }
 
 /// A resource that a deletion could affect.

@@ -19,6 +19,7 @@ pub(crate) mod live_objects;
 mod peers;
 pub(crate) mod records;
 pub(crate) mod shared_state;
+pub(crate) mod snapshot;
 
 use std::collections::{BTreeSet, HashMap};
 use std::path::PathBuf;

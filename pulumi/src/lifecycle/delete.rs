@@ -5,11 +5,10 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning::{self, Action, rules};
 use denobridge_core::provider::ApplyResourceChangeRequest;
 
-use crate::deployment::live_objects::{
-    DeletionOutcome, DeletionWatch, ObjectSnapshot, PendingDeletion, RelatedResource,
-};
+use crate::deployment::live_objects::{DeletionOutcome, DeletionWatch, PendingDeletion, RelatedResource};
 use crate::deployment::resource_name;
 use crate::deployment::shared_state::Replacement;
+use crate::deployment::snapshot::ObjectSnapshot;
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
 use crate::replacement::exposure::{self, Exposure};
@@ -59,7 +58,8 @@ impl EngineRequest {
                 self.destroy(prior).await
             } else {
                 let fingerprint = keys.fingerprint(outputs, old_inputs);
-                self.destroy_guarded(prior, PendingDeletion { urn: keys.urn.to_owned(), key, fingerprint }).await
+                let deletion = PendingDeletion { urn: keys.urn.to_owned(), key, fingerprint };
+                self.destroy_guarded(prior, old_inputs, deletion).await
             };
 
             let is_first = replacement.is_some_and(|replacement| !replacement.is_created);
@@ -117,10 +117,15 @@ impl EngineRequest {
     }
 
     /// Deletes the object unless another resource manages it, then checks the related resources.
-    async fn destroy_guarded(&self, prior: PriorState, mut deletion: PendingDeletion) -> Result<(), RequestError> {
+    async fn destroy_guarded(
+        &self,
+        prior: PriorState,
+        inputs: &PropertyMap,
+        mut deletion: PendingDeletion,
+    ) -> Result<(), RequestError> {
         let is_ambiguous = |watches: &[DeletionWatch]| watches.iter().any(|watch| watch.report.is_ambiguous);
         let mut watches = self.watch_related(&deletion).await?;
-        let stored = ObjectSnapshot { identity: None, attributes: deletion.fingerprint.attributes };
+        let stored = ObjectSnapshot::stored(deletion.fingerprint.attributes);
         let mut owner = find_owner(&watches, &stored);
 
         // A creation may have overwritten the object, which then differs from its stored state.
@@ -129,7 +134,7 @@ impl EngineRequest {
             match self.read_state(&prior).await {
                 Ok(None) => return Ok(()),
                 Ok(Some(found)) => {
-                    let found = guard::snapshot(self, &found)?;
+                    let found = guard::snapshot(self, &found, inputs)?;
                     if is_ambiguous(&watches) {
                         drop(watches);
                         deletion.fingerprint.attributes = found.attributes;
@@ -246,7 +251,7 @@ fn find_owner(watches: &[DeletionWatch], object: &ObjectSnapshot) -> Option<Rela
     watches
         .iter()
         .flat_map(|watch| &watch.report.related)
-        .filter(|related| related.snapshot.is_some_and(|snapshot| snapshot.is_same_object(object)))
+        .filter(|related| related.snapshot.as_ref().is_some_and(|snapshot| snapshot.is_same_object(object)))
         .max_by_key(|related| related.is_forced)
         .cloned()
 }

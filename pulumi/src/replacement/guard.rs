@@ -17,8 +17,9 @@ use tokio_util::sync::DropGuard;
 use crate::assets;
 use crate::deployment::digest::Digest;
 use crate::deployment::live_objects::{
-    DeletionOutcome, Fingerprint, FinishFn, LiveObject, ObjectSnapshot, Observation, PendingDeletion, RelatedResource,
+    DeletionOutcome, Fingerprint, FinishFn, LiveObject, Observation, PendingDeletion, RelatedResource,
 };
+use crate::deployment::snapshot::{AttributeSnapshot, ObjectSnapshot};
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
 use crate::request::plan::ResourcePlan;
@@ -95,13 +96,25 @@ fn publish(request: &EngineRequest) {
 }
 
 /// Describes the result of a read, for comparison with an object that another process has read.
-pub(crate) fn snapshot(request: &EngineRequest, found: &PriorState) -> Result<ObjectSnapshot, RequestError> {
+pub(crate) fn snapshot(
+    request: &EngineRequest,
+    found: &PriorState,
+    inputs: &PropertyMap,
+) -> Result<ObjectSnapshot, RequestError> {
     let identity = found.identity.as_ref().filter(|identity| identity.children().any(|part| !part.is_null()));
     let identity = identity.and_then(|value| json::to_json(&value.clone().without_marks_deep(), &value.ty()).ok());
 
+    let outputs = request.encode_state(found)?.outputs;
+    let by_name = request.fields().fields().map(|field| {
+        let value = Digest::from_properties(outputs.get_key_value(&*field.pulumi));
+        let is_configured = inputs.get(&*field.pulumi).is_some_and(|input| !input.is_null());
+        (field.terraform.to_string(), AttributeSnapshot { value, is_configured })
+    });
+
     Ok(ObjectSnapshot {
         identity: identity.map(|json| Digest::from_parts([json.to_string()])),
-        attributes: request.keys().attributes(&request.encode_state(found)?.outputs),
+        attributes: request.keys().attributes(&outputs),
+        by_name: by_name.collect(),
     })
 }
 
@@ -134,7 +147,7 @@ impl GuardedResource {
         }
 
         let snapshot = if may_be_same && self.fingerprint.attributes == deletion.fingerprint.attributes {
-            ObjectSnapshot { identity: None, attributes: self.fingerprint.attributes }
+            ObjectSnapshot::stored(self.fingerprint.attributes)
         } else {
             match self.read_baseline(is_replacement).await {
                 Ok(snapshot) => snapshot,
@@ -179,7 +192,7 @@ impl GuardedResource {
             empty => empty.insert(self.read_undamaged(is_replacement).await?),
         };
 
-        let mut snapshot = snapshot(request, before)?;
+        let mut snapshot = snapshot(request, before, &self.inputs)?;
         if !request.is_bridged() && !is_replacement {
             // A script's identity is its ID, which need not be unique among its resources.
             snapshot.identity = None;

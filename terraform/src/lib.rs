@@ -16,6 +16,7 @@
 //! does so for the client, and `wire5` handles the differences in protocol 5.
 
 mod client;
+mod codec;
 mod cookie;
 pub mod install;
 pub mod launch;

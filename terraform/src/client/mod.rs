@@ -5,7 +5,6 @@
 //! values are decoded lazily.
 
 mod capture;
-mod raw;
 mod response;
 mod rpc;
 mod schema;
@@ -26,7 +25,6 @@ use crate::proto::tfplugin6 as pb;
 use crate::wire6::host::RequestTypes;
 use crate::wire6::{ComponentCache, ComponentKind, ComponentTypes};
 pub(crate) use capture::SchemaCapture;
-use raw::RawSchemaClient;
 pub use schema::SchemaStore;
 pub(crate) use transport::Transport;
 
@@ -38,7 +36,6 @@ pub struct ExternalProvider {
     /// The display name in messages, such as `hashicorp/random 3.6.3`.
     name: String,
     transport: Transport,
-    encoded: RawSchemaClient,
     /// The child process, or `None` for a reattached provider.
     process: Option<ProviderProcess>,
     stop_grace: Duration,
@@ -76,10 +73,9 @@ impl ExternalProvider {
         process: Option<ProviderProcess>,
         stop_grace: Duration,
     ) -> Self {
-        let encoded = RawSchemaClient::new(protocol, channel.clone());
         let transport = Transport::new(protocol, channel);
         let (schema, capture, stopped) = (OnceCell::new(), Arc::default(), OnceCell::new());
-        Self { name, transport, encoded, process, stop_grace, schema, schema_store: None, capture, stopped }
+        Self { name, transport, process, stop_grace, schema, schema_store: None, capture, stopped }
     }
 
     /// Sets how long a cancelled call is awaited before it is abandoned.

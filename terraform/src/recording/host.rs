@@ -12,10 +12,10 @@ use tonic::client::Grpc;
 use tonic::transport::Channel;
 use tonic::{Request, Status};
 
-use super::codec::PassthroughCodec;
 use super::messages::unreadable_placeholder;
 use super::replay::in_memory_channel;
 use super::tape::{RecordedCall, RecordedResponse, Tape};
+use crate::codec::PassthroughCodec;
 use crate::serve;
 
 /// RPCs that the protocol server handles without the provider.

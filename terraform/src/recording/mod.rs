@@ -4,7 +4,6 @@
 //! All three reuse the protocol 6 conversions and store messages in the JSON format of [`denobridge_core::recording`].
 //! [`go_log`] reads the same messages from Go bridge logs.
 
-mod codec;
 pub mod go_log;
 mod host;
 mod layer;

@@ -21,9 +21,9 @@ use tonic::transport::{Channel, Endpoint, Server};
 use tonic::{Request, Response, async_trait};
 use tower::service_fn;
 
-use super::codec::PassthroughCodec;
 use super::tape::{RECORDED_ERROR_PREFIX, Tape};
 use crate::client::{DEFAULT_STOP_GRACE, ExternalProvider};
+use crate::codec::PassthroughCodec;
 
 /// The buffer size of the in-process connection.
 const BUFFER_BYTES: usize = 1 << 20;

@@ -50,12 +50,12 @@ impl ExternalProvider {
     async fn request_schema(&self, call: &Call) -> Result<SchemaResponses, CallError> {
         let schema = match self.capture.take_schema() {
             Some(response) => response,
-            None => self.await_response(call, "GetProviderSchema", self.encoded.get_provider_schema()).await?,
+            None => self.await_response(call, "GetProviderSchema", self.transport.get_provider_schema()).await?,
         };
         let identities = match self.capture.take_identities() {
             Some(response) => Ok(response),
             None => {
-                self.await_response(call, "GetResourceIdentitySchemas", self.encoded.get_resource_identity_schemas())
+                self.await_response(call, "GetResourceIdentitySchemas", self.transport.get_resource_identity_schemas())
                     .await
             }
         };

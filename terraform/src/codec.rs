@@ -6,7 +6,7 @@ use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 
 /// Leaves messages encoded.
 #[derive(Clone, Copy, Default)]
-pub(super) struct PassthroughCodec;
+pub(crate) struct PassthroughCodec;
 
 impl Codec for PassthroughCodec {
     type Encode = Bytes;

@@ -24,8 +24,8 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
     let plugins = [engine.denobridge.as_path(), &baseline];
     let starts = bench.rounds() * bench.scaled(STARTS_PER_ROUND);
     let [start, baseline_start] = Samples::collect(starts, &plugins, |plugin| engine.measure(plugin, &[&"start"]))?;
-    let [crud, baseline_crud] =
-        bench.measure_cases(&plugins, |plugin| engine.measure(plugin, &[&"crud", &provider, &count]))?;
+    let [crud, baseline_crud] = bench
+        .measure_cases(&plugins, |plugin| engine.measure(plugin, &[&"crud", &provider, &"time-offset", &count]))?;
 
     let columns = [("time to handshake, ms", "elapsed_ms"), ("idle memory, MiB", "resident_mib")];
     let mut table = Table::new("The Pulumi plugin, compared with another build", &columns);

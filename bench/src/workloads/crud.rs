@@ -8,16 +8,22 @@ use crate::engine::EngineRunner;
 use crate::table::Table;
 
 pub(super) fn run(bench: &BenchContext) -> Result<Table> {
-    let tools = bench.install_tools(&[Tool::GoBridge, Tool::TimeProvider])?;
-    let (provider, count) = (tools.get(Tool::TimeProvider)?, bench.scaled(1000).to_string());
+    let tools = bench.install_tools(&[Tool::GoBridge, Tool::TimeProvider, Tool::EverythingProvider])?;
+    let count = bench.scaled(1000).to_string();
     let engine = EngineRunner::new(bench, &tools)?;
     let plugins = [engine.denobridge.as_path(), tools.get(Tool::GoBridge)?];
-    let [ours, go] = bench.measure_cases(&plugins, |plugin| engine.measure(plugin, &[&"crud", &provider, &count]))?;
 
     let columns = ["check", "create", "diff", "read", "update", "delete", "cycle"].map(|call| (call, call));
-    let mut table = Table::new(&format!("{count} time_offset resources: plugin CPU per call, µs"), &columns);
-    table.add_row("denobridge", &ours)?;
-    table.add_row("Go bridge", &go)?;
-    table.add_target("whole cycle: CPU / Go bridge", ours.ratio(&go, "cycle")?, 0.2);
+    let mut table = Table::new(&format!("{count} resources in one deployment: plugin CPU per call, µs"), &columns);
+
+    for (provider, kind) in [(Tool::TimeProvider, "time-offset"), (Tool::EverythingProvider, "everything-life")] {
+        let provider = tools.get(provider)?;
+        let [ours, go] =
+            bench.measure_cases(&plugins, |plugin| engine.measure(plugin, &[&"crud", &provider, &kind, &count]))?;
+
+        table.add_row(&format!("{kind}, denobridge"), &ours)?;
+        table.add_row(&format!("{kind}, Go bridge"), &go)?;
+        table.add_target(&format!("{kind} cycle: CPU / Go bridge"), ours.ratio(&go, "cycle")?, 0.2);
+    }
     Ok(table)
 }

@@ -1,8 +1,9 @@
-//! The lifecycle of a `time_offset` resource, which needs no network.
+//! The lifecycle of bridged resources that need no network.
 
 use std::sync::{Arc, OnceLock};
 
 use anyhow::{Context, Result, ensure};
+use clap::ValueEnum;
 use denobridge_bench_programs::load;
 use prost_types::Struct;
 use serde_json::{Value, json};
@@ -12,23 +13,47 @@ use crate::properties::to_property_map;
 use crate::wire::diff_response::DiffChanges;
 use crate::wire::{CheckRequest, CreateRequest, DeleteRequest, DiffRequest, ReadRequest, UpdateRequest};
 
-const TOKEN: &str = "time:index/offset:Offset";
+/// The resource type to measure.
+#[derive(Clone, Copy, ValueEnum)]
+pub(crate) enum ResourceType {
+    /// Exists only in the state, so denobridge does not guard it against deletions.
+    TimeOffset,
+    /// Stands for a remote object.
+    EverythingLife,
+}
+
+impl ResourceType {
+    fn token(self) -> &'static str {
+        match self {
+            Self::TimeOffset => "time:index/offset:Offset",
+            Self::EverythingLife => "everything:index/life:Life",
+        }
+    }
+
+    /// A number that can be updated in place.
+    fn updated_property(self) -> &'static str {
+        match self {
+            Self::TimeOffset => "offsetDays",
+            Self::EverythingLife => "size",
+        }
+    }
+}
 
 /// The number of concurrent calls.
 const PARALLEL: usize = 10;
 
 /// Returns the plugin's CPU microseconds for each kind of call, and their sum as `cycle`.
-pub(crate) async fn measure(plugin: &mut Plugin, provider: &str, count: usize) -> Result<Value> {
+pub(crate) async fn measure(plugin: &mut Plugin, provider: &str, kind: ResourceType, count: usize) -> Result<Value> {
     plugin.load_provider(provider).await?;
     plugin.configure().await?;
-    let _warm_up = measure_lifecycle(plugin, count.div_ceil(10)).await?;
-    let calls = measure_lifecycle(plugin, count).await?;
+    let _warm_up = measure_lifecycle(plugin, kind, count.div_ceil(10)).await?;
+    let calls = measure_lifecycle(plugin, kind, count).await?;
     let cycle: f64 = calls.iter().map(|(_, cpu)| cpu).sum();
     Ok(calls.into_iter().chain([("cycle", cycle)]).collect())
 }
 
-async fn measure_lifecycle(plugin: &Plugin, count: usize) -> Result<[(&'static str, f64); 6]> {
-    let resources: Arc<[OffsetResource]> = (0..count).map(OffsetResource::new).collect();
+async fn measure_lifecycle(plugin: &Plugin, kind: ResourceType, count: usize) -> Result<[(&'static str, f64); 6]> {
+    let resources: Arc<[Resource]> = (0..count).map(|number| Resource::new(kind, format!("r{number}"))).collect();
     let shared = (plugin.client.clone(), resources);
     macro_rules! run {
         ($method:ident) => {{
@@ -42,7 +67,8 @@ async fn measure_lifecycle(plugin: &Plugin, count: usize) -> Result<[(&'static s
     Ok([run!(check), run!(create), run!(diff), run!(read), run!(update), run!(delete)])
 }
 
-struct OffsetResource {
+struct Resource {
+    kind: ResourceType,
     name: String,
     urn: String,
     /// The ID and outputs that Create returned.
@@ -55,18 +81,34 @@ macro_rules! request {
         $request {
             urn: $resource.urn.clone(),
             name: $resource.name.clone(),
-            r#type: TOKEN.to_owned(),
+            r#type: $resource.kind.token().to_owned(),
             $($field $(: $value)?,)*
             ..$request::default()
         }
     };
 }
 
-impl OffsetResource {
-    fn new(number: usize) -> Self {
-        let name = format!("r{number}");
-        let urn = format!("urn:pulumi:dev::bench::{TOKEN}::{name}");
-        Self { name, urn, created: OnceLock::new() }
+impl Resource {
+    fn new(kind: ResourceType, name: String) -> Self {
+        let urn = format!("urn:pulumi:dev::bench::{}::{name}", kind.token());
+        Self { kind, name, urn, created: OnceLock::new() }
+    }
+
+    fn inputs(&self, number: u32) -> Option<Struct> {
+        let mut inputs = match self.kind {
+            ResourceType::TimeOffset => {
+                json!({ "baseRfc3339": "2026-01-01T00:00:00Z", "triggers": { "release": "a" } })
+            }
+            ResourceType::EverythingLife => json!({ "name": self.name }),
+        };
+        inputs[self.kind.updated_property()] = number.into();
+        to_property_map(&inputs)
+    }
+
+    fn ensure_applied(&self, outputs: &Struct, number: u32) -> Result<()> {
+        let found = outputs.fields.get(self.kind.updated_property());
+        ensure!(found == Some(&f64::from(number).into()), "the inputs were not applied: {outputs:?}");
+        Ok(())
     }
 
     fn created_state(&self) -> Result<(String, Struct)> {
@@ -74,17 +116,17 @@ impl OffsetResource {
     }
 
     async fn check(&self, mut client: Client) -> Result<()> {
-        let request = request!(self, CheckRequest { news: offset_inputs(7), random_seed: vec![7; 32] });
+        let request = request!(self, CheckRequest { news: self.inputs(7), random_seed: vec![7; 32] });
         let response = client.check(request).await?.into_inner();
         ensure!(response.failures.is_empty(), "{:?}", response.failures);
         Ok(())
     }
 
     async fn create(&self, mut client: Client) -> Result<()> {
-        let request = request!(self, CreateRequest { properties: offset_inputs(7) });
+        let request = request!(self, CreateRequest { properties: self.inputs(7) });
         let response = client.create(request).await?.into_inner();
         let outputs = response.properties.context("Create returned no outputs")?;
-        ensure!(outputs.fields.contains_key("rfc3339"), "rfc3339 is missing from {outputs:?}");
+        self.ensure_applied(&outputs, 7)?;
         let _ = self.created.set((response.id, outputs));
         Ok(())
     }
@@ -92,7 +134,7 @@ impl OffsetResource {
     async fn diff(&self, mut client: Client) -> Result<()> {
         let (id, olds) = self.created_state()?;
         let request =
-            request!(self, DiffRequest { id, olds: Some(olds), news: offset_inputs(8), old_inputs: offset_inputs(7) });
+            request!(self, DiffRequest { id, olds: Some(olds), news: self.inputs(8), old_inputs: self.inputs(7) });
         let response = client.diff(request).await?.into_inner();
         ensure!(response.changes() == DiffChanges::DiffSome, "Diff reported no changes");
         Ok(())
@@ -100,7 +142,7 @@ impl OffsetResource {
 
     async fn read(&self, mut client: Client) -> Result<()> {
         let (id, outputs) = self.created_state()?;
-        let request = request!(self, ReadRequest { id, properties: Some(outputs), inputs: offset_inputs(7) });
+        let request = request!(self, ReadRequest { id, properties: Some(outputs), inputs: self.inputs(7) });
         let response = client.read(request).await?.into_inner();
         ensure!(!response.id.is_empty(), "the resource was not found");
         Ok(())
@@ -108,31 +150,28 @@ impl OffsetResource {
 
     async fn update(&self, mut client: Client) -> Result<()> {
         let (id, olds) = self.created_state()?;
-        let request = request!(
-            self,
-            UpdateRequest { id, olds: Some(olds), news: offset_inputs(8), old_inputs: offset_inputs(7) }
-        );
+        let request =
+            request!(self, UpdateRequest { id, olds: Some(olds), news: self.inputs(8), old_inputs: self.inputs(7) });
         let outputs = client.update(request).await?.into_inner().properties.unwrap_or_default();
-        ensure!(outputs.fields.get("day") == Some(&9.0_f64.into()), "the offset was not updated: {outputs:?}");
-        Ok(())
+        self.ensure_applied(&outputs, 8)
     }
 
+    /// Deletes a similar object from an earlier deployment. denobridge would keep one that this deployment created.
     async fn delete(&self, mut client: Client) -> Result<()> {
-        let (id, outputs) = self.created_state()?;
+        let removed = Self::new(self.kind, format!("removed-{}", self.name));
+        let (mut id, mut outputs) = self.created_state()?;
+        if let ResourceType::EverythingLife = self.kind {
+            id = format!("life/{}", removed.name);
+            outputs.fields.insert("id".to_owned(), id.clone().into());
+            outputs.fields.insert("name".to_owned(), removed.name.clone().into());
+        }
+
         // Without a token, the plugin would treat the request as one outside a deployment.
-        let resource_status_token = self.name.clone();
-        let request = request!(
-            self,
-            DeleteRequest { id, properties: Some(outputs), old_inputs: offset_inputs(7), resource_status_token }
-        );
+        let resource_status_token = removed.name.clone();
+        let old_inputs = removed.inputs(7);
+        let request =
+            request!(removed, DeleteRequest { id, properties: Some(outputs), old_inputs, resource_status_token });
         client.delete(request).await?;
         Ok(())
     }
-}
-
-/// Changing `days` updates the resource in place.
-fn offset_inputs(days: u32) -> Option<Struct> {
-    to_property_map(
-        &json!({ "baseRfc3339": "2026-01-01T00:00:00Z", "offsetDays": days, "triggers": { "release": "a" } }),
-    )
 }

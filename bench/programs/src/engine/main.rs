@@ -36,8 +36,8 @@ enum Workload {
     Parameterize { provider: String },
     /// Call Parameterize and GetSchema as `pulumi package add` does.
     GetSchema { provider: String },
-    /// Run the lifecycle of resources of the `time` provider.
-    Crud { provider: String, count: usize },
+    /// Run the lifecycle of resources of one type.
+    Crud { provider: String, kind: crud::ResourceType, count: usize },
     /// Diff a set of changed objects with the `archive` provider.
     SetDiff { provider: String, count: usize },
     /// Create scripted resources that each have a secret.
@@ -52,7 +52,7 @@ async fn main() -> Result<()> {
         Workload::Start => startup::measure_idle(plugin).await,
         Workload::Parameterize { provider } => startup::measure_parameterize(plugin, &provider).await,
         Workload::GetSchema { provider } => startup::measure_get_schema(plugin, &provider).await,
-        Workload::Crud { provider, count } => crud::measure(plugin, &provider, count).await,
+        Workload::Crud { provider, kind, count } => crud::measure(plugin, &provider, kind, count).await,
         Workload::SetDiff { provider, count } => scaling::measure_set_diff(plugin, &provider, count).await,
         Workload::Secrets { script, count } => scaling::measure_secrets(plugin, &script, count).await,
     };

@@ -20,6 +20,6 @@ plugin
 pulumi plugin ls --json | pick '[(one["name"], one["kind"]) for one in it]'
 run pu_up
 
-step "a copy in its place"
+step "--copy changes nothing"
 run denobridge install pulumi --copy | sed -n 2p | same_everywhere
 run pu_preview --expect-no-changes

@@ -20,7 +20,8 @@ step "build"
 put never "#!/bin/sh
 touch '$PWD/executed'"
 chmod +x never
-quiet build ./demo --standalone --pulumi --binary windows_amd64=never --binary darwin_arm64=never --deno-binary darwin_arm64=never
+python3 "$SUPPORT/fake_executable.py" windows_amd64 > never.exe
+quiet build ./demo --standalone --pulumi --binary windows_amd64=never.exe --binary darwin_arm64=never --deno-binary darwin_arm64=never
 [ ! -e executed ] || fail "the build ran a file for another platform"
 nowhere canary-token dist
 for target in "$platform" windows_amd64 darwin_arm64; do python3 -m zipfile -e dist/terraform/*"$target.zip" "unpacked/$target"; done

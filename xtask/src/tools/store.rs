@@ -33,7 +33,14 @@ pub(super) struct ToolStore {
 impl ToolStore {
     /// Opens the folder, creating it when absent.
     pub(super) fn open(project: &Project) -> Result<Self> {
-        let store = Self { root: project.path(".tools") };
+        let mut root = project.path(".tools");
+
+        // Worktrees may share the folder through a link. Its path is part of each environment's fingerprint.
+        if root.is_symlink() {
+            root = root.canonicalize().with_context(|| format!("failed to resolve {}", root.display()))?;
+        }
+
+        let store = Self { root };
         for dir in [store.bin_dir(), store.stamps_dir(), store.staging_dir()] {
             std::fs::create_dir_all(&dir).with_context(|| format!("failed to create {}", dir.display()))?;
         }

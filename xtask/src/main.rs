@@ -9,12 +9,14 @@ mod differential;
 mod dist;
 mod installation;
 mod languages;
+mod msrv;
 mod opentofu;
 mod package;
 mod peers;
 mod released;
 mod suite;
 mod test;
+mod toolchain;
 
 use std::process::ExitCode;
 
@@ -68,6 +70,8 @@ enum Task {
     Installation,
     /// Type-check the code for Windows and macOS. The first run installs a Rust toolchain.
     Cross,
+    /// Type-check the published crates with the minimum supported Rust version. The first run installs it.
+    Msrv,
     /// Run benchmarks against the Go implementations.
     #[command(disable_help_flag = true)]
     Bench {
@@ -105,6 +109,7 @@ fn run_task(arguments: Cli) -> Result<()> {
         Task::Package(options) => package::run(&project, &options),
         Task::Installation => installation::run(&project),
         Task::Cross => cross::run(&project),
+        Task::Msrv => msrv::run(&project),
         Task::Bench { arguments } => process::run(
             project.cargo().args(["run", "--quiet", "--package", "denobridge-bench", "--"]).args(arguments),
         ),

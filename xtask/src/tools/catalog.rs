@@ -41,8 +41,19 @@ const PYTHON_HOST_ENV: CondaEnvironment =
 /// Rust with the standard libraries of other platforms.
 const CROSS_TOOLCHAIN: CondaEnvironment = CondaEnvironment {
     dir: "cross",
-    packages: &["rust==1.96.0", "rust-std-aarch64-apple-darwin==1.96.0", "rust-std-x86_64-pc-windows-msvc==1.96.0"],
+    packages: &[
+        "rust==1.94.0",
+        "rust-src==1.94.0",
+        "rust-std-aarch64-apple-darwin==1.94.0",
+        "rust-std-aarch64-unknown-linux-gnu==1.94.0",
+        "rust-std-x86_64-apple-darwin==1.94.0",
+        "rust-std-x86_64-pc-windows-msvc==1.94.0",
+    ],
 };
+
+/// Exactly the workspace's `rust-version`. For conda, `==1.90` means 1.90.0.
+const OLDEST_RUST: CondaEnvironment =
+    CondaEnvironment { dir: "rust-oldest", packages: &[concat!("rust==", env!("CARGO_PKG_RUST_VERSION"))] };
 
 /// A program that the tests, the demo or the benchmarks need.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -97,8 +108,12 @@ pub enum Tool {
     AwsProviderV2,
     /// The `bin` directory of the servers and ShellCheck.
     CondaEnvironment,
-    /// The `bin` directory of a Rust toolchain that can check code for Windows and macOS.
+    /// The `bin` directory of a Rust toolchain that can compile for the other release platforms.
     CrossToolchain,
+    /// The `bin` directory of the minimum supported Rust version.
+    OldestRust,
+    /// The interpreter of a virtual environment with Zig and cargo-zigbuild.
+    Zig,
     /// Checks GitHub Actions workflows.
     Actionlint,
     /// The interpreter of a virtual environment with moto, pytest, Ruff and mypy.
@@ -183,6 +198,8 @@ impl Tool {
             Self::AwsProviderV2 => "terraform-provider-aws-2",
             Self::CondaEnvironment => "conda-environment",
             Self::CrossToolchain => "cross-environment",
+            Self::OldestRust => "rust-oldest-environment",
+            Self::Zig => "zig-environment",
             Self::Actionlint => "actionlint",
             Self::Python => "python-environment",
         };
@@ -214,6 +231,8 @@ impl Tool {
             Self::OldestDeno => ToolSource::OldestDeno,
             Self::CondaEnvironment => ToolSource::CondaEnvironment(SERVERS_ENV),
             Self::CrossToolchain => ToolSource::CondaEnvironment(CROSS_TOOLCHAIN),
+            Self::OldestRust => ToolSource::CondaEnvironment(OLDEST_RUST),
+            Self::Zig => ToolSource::Python(python::ZIG_ENV),
             Self::PulumiPython => ToolSource::CondaEnvironment(PYTHON_HOST_ENV),
             Self::Gitea => ToolSource::CondaEnvironment(GITEA_ENV),
             Self::LanguagePackages => ToolSource::LanguagePackages,

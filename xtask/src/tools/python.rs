@@ -23,6 +23,9 @@ pub(super) const TEST_ENV: VirtualEnv =
 pub(super) const INSTALLER_ENV: VirtualEnv =
     VirtualEnv { dir: "installer", requirements: "tests/tools/conda/requirements.txt" };
 
+/// Zig and cargo-zigbuild, which link for other platforms.
+pub(super) const ZIG_ENV: VirtualEnv = VirtualEnv { dir: "zig", requirements: "tests/tools/zig/requirements.txt" };
+
 impl VirtualEnv {
     pub(super) fn install_spec(&self, project: &Project, store: &ToolStore) -> Result<InstallSpec> {
         let file = project.path(self.requirements);

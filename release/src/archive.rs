@@ -47,7 +47,8 @@ impl Entry {
     }
 }
 
-pub(super) fn write_zip(archive: &Path, entries: &[Entry]) -> io::Result<()> {
+/// Creates a zip archive and its parent folders.
+pub fn write_zip(archive: &Path, entries: &[Entry]) -> io::Result<()> {
     let mut zip = zip::ZipWriter::new(create_file(archive)?);
     for entry in entries {
         // A fixed timestamp, the earliest that zip supports, keeps the archive reproducible.
@@ -61,8 +62,9 @@ pub(super) fn write_zip(archive: &Path, entries: &[Entry]) -> io::Result<()> {
     zip.finish()?.flush()
 }
 
-pub(super) fn write_tar_gz(archive: &Path, entries: &[Entry]) -> io::Result<()> {
-    let mut tar = tar::Builder::new(GzEncoder::new(create_file(archive)?, Compression::best()));
+/// Creates a gzipped tar archive and its parent folders.
+pub fn write_tar_gz(archive: &Path, entries: &[Entry]) -> io::Result<()> {
+    let mut tar = tar::Builder::new(GzEncoder::new(create_file(archive)?, Compression::default()));
     for entry in entries {
         let (size, content) = entry.open()?;
         let mut header = tar::Header::new_gnu();

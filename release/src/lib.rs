@@ -17,6 +17,8 @@ use sha2::{Digest as _, Sha256};
 
 pub use archive::{Content, Entry};
 #[doc(hidden)]
+pub use archive::{write_tar_gz, write_zip};
+#[doc(hidden)]
 pub use header::ExecutableHeader;
 #[doc(hidden)]
 pub use platform::Platform;

@@ -5,26 +5,30 @@
 //! | `terraform` | the Terraform and OpenTofu registries | a zip for each platform, the manifest, `SHA256SUMS` and its signature |
 //! | `pulumi` | Pulumi's plugin downloads | a tar.gz for each platform, and checksums |
 //! | `cli` | direct downloads | the same, with the executable named `denobridge`, and shell completions |
+//! | `pypi` | pip and uv | a wheel for each platform |
+//! | `npm` | npm and pnpm | a tarball for each platform |
 //!
-//! Only the host platform is built; pass executables for other platforms with `--binary`. The output is reproducible.
+//! The same executables always produce the same files.
 
+mod executables;
 mod notices;
+mod npm;
+mod package;
+mod wheel;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use clap::Args;
-use denobridge_release::{Content, Entry, Packager, Target, UNSIGNED_NOTICE, require_empty};
+use denobridge_release::{Content, Entry, Packager, Platform, Target, UNSIGNED_NOTICE, require_empty};
 
+use self::executables::Executables;
 use crate::process;
 use crate::project::{Profile, Project};
 
 /// The workspace version.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
-
-/// The build-time variable that sets the plugin download URL in the Pulumi schema.
-const DOWNLOAD_URL_ENV_VAR: &str = "DENOBRIDGE_PLUGIN_DOWNLOAD_URL";
 
 /// Each shell and the file name under which it looks for the completion script.
 const COMPLETIONS: [(&str, &str); 4] = [
@@ -40,22 +44,21 @@ pub(crate) struct Options {
     /// The output folder. Must be empty or not exist.
     #[arg(long, value_name = "FOLDER", default_value = "dist")]
     out: PathBuf,
-    /// Package this executable for a Go-style platform, such as linux_arm64=PATH, instead of building. May be repeated.
-    #[arg(long, value_name = "PLATFORM=PATH")]
-    binary: Vec<Target>,
+    #[command(flatten)]
+    executables: Executables,
     /// Sign the checksums with this command, such as a gpg wrapper. It receives the checksum file as its last argument
     /// and must write a detached signature to FILE.sig.
     #[arg(long, value_name = "COMMAND")]
     sign: Option<String>,
-    /// The URL from which Pulumi downloads the plugin, such as github://api.github.com/OWNER/REPOSITORY.
-    #[arg(long, value_name = "URL")]
-    download_url: Option<String>,
+    /// Also write the npm package `denobridge`, which installs a platform package from the registry. Only for publication.
+    #[arg(long)]
+    npm_umbrella: bool,
 }
 
 impl Options {
     /// Builds for this platform, without a signature.
     pub(crate) fn unsigned(out: &Path) -> Self {
-        Self { out: out.to_owned(), binary: Vec::new(), sign: None, download_url: None }
+        Self { out: out.to_owned(), executables: Executables::default(), sign: None, npm_umbrella: false }
     }
 }
 
@@ -71,59 +74,75 @@ struct ExtraFiles {
 /// Builds and packages the release.
 pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     require_empty(&options.out)?;
-    let mut binaries = options.binary.clone();
-    if binaries.is_empty() {
-        binaries.push(build(project, options.download_url.as_deref())?);
+    ensure!(
+        !options.npm_umbrella || options.executables.cover_all_platforms(),
+        "the npm umbrella package needs a package for every platform\nhint: pass --target all, or --binary for each platform"
+    );
+
+    let binaries = options.executables.collect(project)?;
+    let extras = collect_extra_files(project, &binaries)?;
+    let release = Packager { name: "denobridge", version: VERSION, targets: &binaries, files: &extras.licences };
+
+    let mut files = write_artifacts(&options.out, &binaries, &extras, options.sign.as_deref())?;
+    files.extend(write_packages(&release, &options.out)?);
+    if options.npm_umbrella {
+        files.push(npm::write_umbrella(&release, &options.out.join("npm/umbrella"))?);
     }
-    for file in
-        write_artifacts(&options.out, &binaries, &collect_extra_files(project, &binaries)?, options.sign.as_deref())?
-    {
+
+    for file in files {
         println!("{}", file.display());
     }
     if options.sign.is_none() {
         println!("{UNSIGNED_NOTICE}");
     }
+
     Ok(())
 }
 
-fn build(project: &Project, download_url: Option<&str>) -> Result<Target> {
-    let mut cargo = project.cargo();
-    // Cargo passes its environment to the compiler, where `option_env!` reads the variable.
-    cargo.envs(download_url.map(|url| (DOWNLOAD_URL_ENV_VAR, url)));
-    let program = project.build_with(cargo, "denobridge", "denobridge", Profile::Dist)?;
-    let (system, architecture) = current_platform();
-    Ok(Target { system: system.to_owned(), architecture: architecture.to_owned(), program })
+/// Writes the wheel and the npm package of each platform, and returns their paths.
+pub(crate) fn write_packages(release: &Packager<'_>, out: &Path) -> Result<Vec<PathBuf>> {
+    let mut files = Vec::new();
+    for target in release.targets {
+        let Some(platform) = Platform::from_target(target) else {
+            println!("no wheel or npm package: {}_{} is not a release platform", target.system, target.architecture);
+            continue;
+        };
+
+        files.push(wheel::write(release, platform, &target.program, &out.join("pypi"))?);
+        files.push(npm::write(release, platform, &target.program, &out.join("npm"))?);
+    }
+
+    Ok(files)
 }
 
-/// Go's names for this operating system and architecture.
-fn current_platform() -> (&'static str, &'static str) {
-    let system = if std::env::consts::OS == "macos" { "darwin" } else { std::env::consts::OS };
-    let architecture = match std::env::consts::ARCH {
-        "x86_64" => "amd64",
-        "aarch64" => "arm64",
-        other => other,
-    };
-    (system, architecture)
+/// The licence files that every archive and package includes.
+pub(crate) fn licence_files(project: &Project) -> Result<Vec<Entry>> {
+    let third_party = package::text_entry("THIRD-PARTY-LICENSES", &notices::third_party_licences(project)?);
+
+    Ok(vec![project_file(project, "LICENSE-APACHE"), project_file(project, "LICENSE-MIT"), third_party])
+}
+
+fn project_file(project: &Project, name: &str) -> Entry {
+    Entry { name: name.to_owned(), content: Content::File(project.path(name)), is_program: false }
 }
 
 fn collect_extra_files(project: &Project, binaries: &[Target]) -> Result<ExtraFiles> {
-    let entry = |name: &str, content| Entry { name: name.to_owned(), content, is_program: false };
-    let copied = |name: &str| entry(name, Content::File(project.path(name)));
-    let third_party = entry("THIRD-PARTY-LICENSES", Content::Bytes(notices::third_party_licences(project)?.into()));
-    let runnable = binaries.iter().find(|target| (&*target.system, &*target.architecture) == current_platform());
+    let runnable = binaries.iter().find(|target| **target == Target::for_current_platform(target.program.clone()));
     let program = match runnable {
         Some(target) => std::path::absolute(&target.program)?,
         None => project.build_binary(Profile::Dev)?,
     };
-    let mut manual = vec![copied("README.md"), copied("CHANGELOG.md")];
+
+    let mut manual = vec![project_file(project, "README.md"), project_file(project, "CHANGELOG.md")];
     for (shell, file) in COMPLETIONS {
         let script = process::capture(Command::new(&program).args(["completions", shell]))?.into_stdout()?;
-        manual.push(entry(&format!("completions/{file}"), Content::Bytes(script.into())));
+        manual.push(package::text_entry(format!("completions/{file}"), &script));
     }
-    Ok(ExtraFiles { licences: vec![copied("LICENSE-APACHE"), copied("LICENSE-MIT"), third_party], manual })
+
+    Ok(ExtraFiles { licences: licence_files(project)?, manual })
 }
 
-/// Writes all files and returns them in order.
+/// Writes the archives and their checksums, and returns them in order.
 fn write_artifacts(out: &Path, binaries: &[Target], extras: &ExtraFiles, sign: Option<&str>) -> Result<Vec<PathBuf>> {
     let plugins = Packager { name: "denobridge", version: VERSION, targets: binaries, files: &extras.licences };
     let mut files = plugins.terraform(&out.join("terraform"), sign)?;

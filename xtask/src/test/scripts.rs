@@ -1,4 +1,4 @@
-//! Checks the formatting, lints and types of the project's TypeScript with Deno.
+//! Checks the formatting, lints and types of the project's TypeScript and JavaScript modules with Deno.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -24,8 +24,8 @@ const INVALID_SCRIPT_SUFFIX: &str = ".wrong.ts";
 
 /// Formatting, lints and types of every script.
 pub(super) fn check(project: &Project, deno: &Path) -> Result<()> {
-    let mut scripts =
-        files::find(project.root(), &|name| name.ends_with(".ts") && !name.ends_with(INVALID_SCRIPT_SUFFIX))?;
+    let is_script = |name: &str| name.ends_with(".ts") || name.ends_with(".mjs");
+    let mut scripts = files::find(project.root(), &|name| is_script(name) && !name.ends_with(INVALID_SCRIPT_SUFFIX))?;
     scripts.retain(|script| DENO_PROJECTS.iter().all(|dir| !script.starts_with(project.path(dir))));
     for check in [&["fmt", "--check"][..], &["lint"], &["check"]] {
         let for_deno = |script: &&PathBuf| {

@@ -1,9 +1,12 @@
 //! `cargo xtask installation`: installs denobridge in each documented way and runs the README's example with the result.
 
+mod packages;
+
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
+use clap::Args;
 
 use crate::project::Project;
 use crate::tools::{self, Tool};
@@ -12,12 +15,28 @@ use crate::{dist, files, process, test};
 /// The end-to-end cases that run with each installed executable. They include a download of Deno.
 const CASES: [&str; 2] = ["install/readme", "install/cold_start"];
 
+/// Arguments of `cargo xtask installation`.
+#[derive(Args)]
+pub(crate) struct Options {
+    /// Build nothing, and test only the wheel and the npm package of this executable.
+    #[arg(long, value_name = "PATH")]
+    binary: Option<PathBuf>,
+}
+
 /// Builds two optimized executables and tests them. `cargo install` uses the last commit, not the working tree.
-pub(crate) fn run(project: &Project) -> Result<()> {
+pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
+    if let Some(binary) = &options.binary {
+        packages::check(project, binary)?;
+        println!("not run: the release archive and `cargo install`\nhint: omit --binary to test them");
+        return Ok(());
+    }
+
     let tools = tools::install(project, &Tool::for_tests().collect::<Vec<_>>())?;
     let outside = tempfile::tempdir().context("failed to create a temporary folder")?;
     let archived = install_from_archive(project, &outside.path().join("archive"))?;
     ensure_statically_linked(&archived)?;
+    packages::check(project, &archived)?;
+
     for binary in [archived, install_from_git(project, outside.path())?] {
         for case in CASES {
             test::run_end_to_end(project, &tools, case, ("DENOBRIDGE_TEST_EXECUTABLE", &binary))?;

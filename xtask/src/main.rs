@@ -67,7 +67,7 @@ enum Task {
     /// Package the public crates, and build each one from its package.
     Package(package::Options),
     /// Run the README's example with the executables from `cargo install` and `dist`. This needs two release builds.
-    Installation,
+    Installation(installation::Options),
     /// Type-check the code for Windows and macOS. The first run installs a Rust toolchain.
     Cross,
     /// Type-check the published crates with the minimum supported Rust version. The first run installs it.
@@ -107,7 +107,7 @@ fn run_task(arguments: Cli) -> Result<()> {
         Task::Languages(options) => languages::run(&project, &options),
         Task::Dist(options) => dist::run(&project, &options),
         Task::Package(options) => package::run(&project, &options),
-        Task::Installation => installation::run(&project),
+        Task::Installation(options) => installation::run(&project, &options),
         Task::Cross => cross::run(&project),
         Task::Msrv => msrv::run(&project),
         Task::Bench { arguments } => process::run(

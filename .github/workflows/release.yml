@@ -10,6 +10,8 @@ permissions:
 
 env:
   CARGO_INCREMENTAL: 0
+  # The tags of the macOS wheels promise this version.
+  MACOSX_DEPLOYMENT_TARGET: "11.0"
 
 defaults:
   run:
@@ -60,13 +62,13 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - name: Build and run the executable
+      - name: Build the executable
         run: |
           rustup toolchain install
           cargo xtask dist --download-url "github://api.github.com/$GITHUB_REPOSITORY"
           mkdir unpacked
           tar -xzf dist/cli/*.tar.gz -C unpacked
-          unpacked/denobridge --version
+      - uses: ./.github/actions/smoke
       - uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.platform }}
@@ -85,6 +87,7 @@ jobs:
           persist-credentials: false
       - uses: actions/download-artifact@v5
         with:
+          pattern: "{darwin,linux,windows}_*"
           path: binaries
       - name: Import the signing key
         env:
@@ -98,12 +101,59 @@ jobs:
           for folder in binaries/*; do
             arguments+=(--binary "${folder#binaries/}=$(echo "$folder"/denobridge*)")
           done
-          cargo xtask dist "${arguments[@]}" --sign 'gpg --batch --detach-sign'
+          cargo xtask dist "${arguments[@]}" --npm-umbrella --sign 'gpg --batch --detach-sign'
           cat dist/cli/SHA256SUMS dist/pulumi/SHA256SUMS > dist/SHA256SUMS
+          (cd dist/pypi && sha256sum -- *.whl) >> dist/SHA256SUMS
+          (cd dist/npm && sha256sum -- *.tgz) >> dist/SHA256SUMS
       - name: Create a draft release
         env:
           GH_TOKEN: ${{ github.token }}
         run: |
           awk '/^## / { section++; next } section == 1' CHANGELOG.md > notes.md
           gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file notes.md \
-            dist/terraform/* dist/pulumi/*.tar.gz dist/cli/*.tar.gz dist/SHA256SUMS
+            dist/terraform/* dist/pulumi/*.tar.gz dist/cli/*.tar.gz dist/pypi/*.whl dist/npm/*.tgz dist/SHA256SUMS
+      - uses: actions/upload-artifact@v4
+        with:
+          name: packages
+          path: |
+            dist/pypi
+            dist/npm
+          if-no-files-found: error
+
+  pypi:
+    if: vars.PUBLISH_PYPI == 'true'
+    needs: publish
+    runs-on: ubuntu-24.04
+    environment: pypi
+    permissions:
+      id-token: write
+    steps:
+      - uses: actions/download-artifact@v5
+        with:
+          name: packages
+      - uses: pypa/gh-action-pypi-publish@release/v1
+        with:
+          packages-dir: pypi
+          skip-existing: true
+
+  npm:
+    if: vars.PUBLISH_NPM == 'true'
+    needs: publish
+    runs-on: ubuntu-24.04
+    environment: npm
+    steps:
+      - uses: actions/download-artifact@v5
+        with:
+          name: packages
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+          registry-url: https://registry.npmjs.org
+      - name: Publish the platform packages, then the umbrella package that depends on them
+        env:
+          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
+          TAG: ${{ contains(github.ref_name, '-') && 'next' || 'latest' }}
+        run: |
+          for package in ./npm/*.tgz ./npm/umbrella/*.tgz; do
+            npm publish "$package" --access public --tag "$TAG"
+          done

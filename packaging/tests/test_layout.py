@@ -86,7 +86,7 @@ class LayoutTest(unittest.TestCase):
         cases = {
             "needs a package for every platform": ["--npm-umbrella"],
             "lists linux_amd64 twice": ["--binary", "linux_amd64=/bin/echo"],
-            "darwin_arm64": ["--binary", "darwin_arm64=/bin/echo"],
+            "not for darwin_arm64": ["--binary", "darwin_arm64=/bin/echo"],
         }
 
         for message, options in cases.items():

@@ -104,7 +104,7 @@ pub(crate) fn write_packages(release: &Packager<'_>, out: &Path) -> Result<Vec<P
     let mut files = Vec::new();
     for target in release.targets {
         let Some(platform) = Platform::from_target(target) else {
-            println!("no wheel or npm package: {}_{} is not a release platform", target.system, target.architecture);
+            println!("no wheel or npm package: {} is not a release platform", target.platform_name());
             continue;
         };
 

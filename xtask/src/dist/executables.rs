@@ -47,8 +47,10 @@ impl Executables {
 
         let mut seen = BTreeSet::new();
         for binary in &self.binary {
-            let name = format!("{}_{}", binary.system, binary.architecture);
+            let name = binary.platform_name();
             ensure!(seen.insert(name.clone()), "--binary lists {name} twice\nhint: pass one executable per platform");
+
+            binary.verify_platform()?;
         }
 
         let mut executables = self.binary.clone();

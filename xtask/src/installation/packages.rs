@@ -17,9 +17,12 @@ const HOST_TOOLS: [Tool; 3] = [Tool::Terraform, Tool::Pulumi, Tool::PulumiYaml];
 
 /// Runs the README's example after each package manager installs, upgrades and removes denobridge.
 pub(super) fn check(project: &Project, binary: &Path) -> Result<()> {
+    let target = Target::for_current_platform(binary.to_owned());
+    target.verify_platform()?;
+
+    let targets = [target];
     let tools = tools::install(project, &HOST_TOOLS)?;
     let licences = dist::licence_files(project)?;
-    let targets = [Target::for_current_platform(binary.to_owned())];
 
     let packages = tempfile::tempdir().context("failed to create a temporary folder")?;
     for (folder, version) in VERSIONS {

@@ -172,7 +172,7 @@ impl ObjectIndex {
         }
 
         let overlapping = self.find(IndexKey::RequiredInputs(settings, required_inputs));
-        if urns.is_empty() && overlapping.len() == 1 {
+        if overlapping.len() == 1 {
             urns.extend(overlapping);
         }
 
@@ -272,5 +272,34 @@ impl ObjectRegistry {
             })
         });
         Ok(DeletionWatch { report: DeletionReport { related, is_ambiguous }, finish })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn file(path: &str, content: &str) -> Fingerprint {
+        Fingerprint {
+            settings: None,
+            id: Digest::from_parts([content]),
+            attributes: Digest::from_parts([path, content]),
+            required_inputs: Digest::from_parts([path]),
+        }
+    }
+
+    #[test]
+    fn equal_id_does_not_hide_overlap() {
+        let registry = ObjectRegistry::default();
+        for (urn, fingerprint) in [("unrelated", file("b", "old")), ("renamed", file("a", "new"))] {
+            let observe = Box::new(|_| futures::FutureExt::boxed(async { Ok(None) }));
+            registry.insert(urn, LiveObject { fingerprint, is_created: urn == "renamed", replaces: None, observe });
+        }
+
+        let key = ResourceKey { state: Digest::default(), urn: Digest::default(), provider: Digest::default() };
+        let deletion = PendingDeletion { urn: "removed".to_owned(), key, fingerprint: file("a", "old") };
+        let (related, _) = registry.index.lock().related_to(&deletion);
+
+        assert!(related.iter().any(|object| object.is_created));
     }
 }

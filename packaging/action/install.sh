@@ -42,7 +42,9 @@ select_version() {
 
 # select_release VERSION
 select_release() {
-  if [[ -n $INPUT_RELEASE ]]; then
+  if [[ -n $INPUT_RELEASE && -f $INPUT_RELEASE/cli/SHA256SUMS ]]; then
+    printf '%s\n' "${INPUT_RELEASE%/}/cli"
+  elif [[ -n $INPUT_RELEASE ]]; then
     printf '%s\n' "${INPUT_RELEASE%/}"
   elif [[ -n $ACTION_REPOSITORY ]]; then
     echo "$GITHUB_SERVER_URL/$ACTION_REPOSITORY/releases/download/v$1"
@@ -80,7 +82,7 @@ sha256() {
 
 # verify RELEASE NAME DIR: compares DIR/NAME with its expected checksum.
 verify() {
-  local expected=$INPUT_SHA256
+  local expected=${INPUT_SHA256#sha256:}
   if [[ -z $expected ]]; then
     fetch "$1" SHA256SUMS "$3/SHA256SUMS"
     expected=$(awk -v name="$2" '{ sub(/\r$/, "") } $2 == name || $2 == "*" name { print $1; exit }' < "$3/SHA256SUMS")

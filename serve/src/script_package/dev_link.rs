@@ -1,13 +1,15 @@
 //! Leads from a provider that `denobridge dev` installed to its [`DevPackage`].
 //!
 //! Terraform locks a checksum of the provider's folder. The folder therefore holds only a link that is equal in every
-//! checkout, and the checkout's own paths are in a file elsewhere in the mirror.
+//! checkout. Each project's own paths are in a record elsewhere in the mirror.
 
-use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
+use denobridge_process::files::write_if_changed;
 use denobridge_registry::EXECUTABLE_PREFIX;
 use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
 
 use super::DevPackage;
 use crate::sidecar::{FORMAT_VERSION, Sidecar, SidecarError};
@@ -24,13 +26,23 @@ struct SidecarContent {
     live: Option<DevPackage>,
 }
 
-/// The location of a stored [`DevPackage`].
+/// The package that one project has installed.
+#[derive(Serialize, Deserialize)]
+struct ProjectRecord {
+    /// The real path of the folder in which `denobridge dev` ran.
+    project: PathBuf,
+    package: DevPackage,
+}
+
+/// The location of a provider's records.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct DevLink {
     /// The mirror as the user specified it. A relative path starts at the project.
     pub mirror: PathBuf,
-    /// The file's path in the mirror.
-    pub file: String,
+    /// The provider's qualified source address.
+    pub address: String,
+    /// The provider's version.
+    pub version: String,
 }
 
 impl DevLink {
@@ -40,26 +52,64 @@ impl DevLink {
         Ok(serde_json::to_vec_pretty(&content)?)
     }
 
-    /// Reads the package from the project's mirror, or else from the mirror that `init` linked the provider to.
-    fn follow(&self, sidecar: &Sidecar, project: &Path) -> Result<DevPackage, SidecarError> {
-        // Only one link is followed. A second one would lead through a plugin cache, perhaps into another checkout.
-        let installed_from = sidecar.dir.read_link().unwrap_or_else(|_| sidecar.dir.clone());
-        let linked_mirror = installed_from.ancestors().nth(PROVIDER_DIR_DEPTH).map(Path::to_owned);
+    /// Makes the link lead to `package` for `project` and its subfolders.
+    pub fn record(&self, project: &Path, package: &DevPackage) -> io::Result<()> {
+        let record = ProjectRecord { project: real_path(project)?, package: package.clone() };
+        let hash = Sha256::digest(record.project.as_os_str().as_encoded_bytes());
+        let name = format!("{}{hash:.16x}.json", self.record_prefix());
 
-        for mirror in [project.join(&self.mirror)].into_iter().chain(linked_mirror) {
-            let path = mirror.join(&self.file);
-            match std::fs::read(&path).and_then(|json| Ok(serde_json::from_slice(&json)?)) {
-                Ok(package) => return Ok(package),
-                Err(error) if error.kind() == ErrorKind::NotFound => {}
-                Err(error) => return Err(SidecarError { path, reason: error.to_string() }),
-            }
+        let file = project.join(&self.mirror).join(&self.address).join(name);
+        write_if_changed(&file, &serde_json::to_vec_pretty(&record)?).map(drop)
+    }
+
+    /// Finds the package for the project in `dir`, whose installed provider is in `provider_dir`.
+    fn follow(&self, provider_dir: &Path, dir: &Path) -> io::Result<Option<DevPackage>> {
+        let mut records = self.read_records(&dir.join(&self.mirror))?;
+        let is_own_mirror = !records.is_empty() && self.mirror.is_relative() && !self.mirror.starts_with("..");
+
+        // Only the link from `init` is followed. A second one would lead through a plugin cache into another checkout.
+        let installed_from = provider_dir.read_link().unwrap_or_else(|_| provider_dir.to_owned());
+        if records.is_empty()
+            && let Some(mirror) = installed_from.ancestors().nth(PROVIDER_DIR_DEPTH)
+        {
+            records = self.read_records(mirror)?;
         }
 
-        let reason = "the file does not exist\n\
-            hint: run `denobridge dev` in this project. To share one mirror between projects, pass its absolute path to \
-            `denobridge dev --mirror`";
-        Err(SidecarError { path: self.mirror.join(&self.file), reason: reason.to_owned() })
+        let dir = real_path(dir)?;
+        if let Some(nearest) = dir.ancestors().find_map(|dir| records.iter().find(|record| record.project == dir)) {
+            return Ok(Some(nearest.package.clone()));
+        }
+
+        // A project's own mirror has another project's record only if it was copied from there.
+        records.retain(|record| !is_own_mirror && record.package.source.exists());
+        records.dedup_by(|one, other| one.package.source == other.package.source);
+        Ok(if records.len() == 1 { records.pop().map(|record| record.package) } else { None })
     }
+
+    fn read_records(&self, mirror: &Path) -> io::Result<Vec<ProjectRecord>> {
+        let entries = match fs::read_dir(mirror.join(&self.address)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
+            entries => entries?,
+        };
+
+        let mut records = Vec::new();
+        for entry in entries {
+            let entry = entry?;
+            if entry.file_name().to_string_lossy().starts_with(&self.record_prefix()) {
+                records.push(serde_json::from_slice(&fs::read(entry.path())?)?);
+            }
+        }
+        Ok(records)
+    }
+
+    fn record_prefix(&self) -> String {
+        format!("dev_{}_", self.version)
+    }
+}
+
+/// An empty path is the working directory.
+fn real_path(dir: &Path) -> io::Result<PathBuf> {
+    Path::new(".").join(dir).canonicalize()
 }
 
 impl DevPackage {
@@ -78,10 +128,17 @@ impl DevPackage {
         let Some(sidecar) = sidecar else { return Ok(None) };
 
         let content: SidecarContent = sidecar.read()?;
-        match content.dev {
-            Some(link) => link.follow(&sidecar, project).map(Some),
-            None => Ok(content.live),
-        }
+        let Some(link) = content.dev else { return Ok(content.live) };
+
+        let reason = match link.follow(&sidecar.dir, project) {
+            Ok(Some(package)) => return Ok(Some(package)),
+            Ok(None) => "the package was not installed for this project\n\
+                hint: run `denobridge dev` in this project. If the mirror is in another folder, pass its absolute path \
+                with --mirror"
+                .to_owned(),
+            Err(error) => error.to_string(),
+        };
+        Err(SidecarError { path: link.mirror.join(link.address), reason })
     }
 }
 

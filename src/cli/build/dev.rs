@@ -1,6 +1,5 @@
 //! `denobridge dev`: installs a provider that runs a package's scripts from their source folder.
 
-use std::io;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -68,15 +67,17 @@ async fn install(arguments: &DevArgs, project: &Path) -> Result<String, BuildErr
         allow: package.allow.clone(),
         snapshot: absolute(&mirror.join(address.qualified()).join("schemas.json"))?,
     };
-    let link = DevLink { mirror: arguments.mirror.clone(), file: format!("{}/dev-{version}.json", live.address) };
-    write_json(&mirror.join(&link.file), serde_json::to_vec_pretty(&live).map_err(io::Error::from))?;
+    let link = DevLink { mirror: arguments.mirror.clone(), address: address.qualified(), version: version.to_owned() };
+    link.record(project, &live).map_err(writing(&mirror))?;
     live.update_snapshot(&opened.package, &SkippedFiles::new());
 
     let executable = std::env::current_exe().map_err(BuildError::CurrentExe)?;
     for dir in &dirs {
         let provider = provider_path(dir, name, version);
         copy_program(&executable, &provider).map_err(writing(&provider))?;
-        write_json(&provider.with_file_name(Sidecar::file_name(name)), link.to_sidecar_json())?;
+
+        let sidecar = provider.with_file_name(Sidecar::file_name(name));
+        link.to_sidecar_json().and_then(|json| write_if_changed(&sidecar, &json)).map_err(writing(&sidecar))?;
     }
     let deno_report = copy_packaged_deno();
 
@@ -94,11 +95,6 @@ async fn install(arguments: &DevArgs, project: &Path) -> Result<String, BuildErr
         mirror = mirror.display(),
         path = package.path.display(),
     ))
-}
-
-fn write_json(file: &Path, json: io::Result<Vec<u8>>) -> Result<(), BuildError> {
-    json.and_then(|json| write_if_changed(file, &json)).map_err(writing(file))?;
-    Ok(())
 }
 
 /// A provider that this command has installed.

@@ -89,7 +89,7 @@ impl PrebuiltRelease {
     pub(super) async fn open(location: ReleaseLocation) -> Result<Self, BuildError> {
         let checksums = location.read(CHECKSUMS_FILE).await.map_err(|reason| {
             failed_to("read the denobridge release")(format!(
-                "{reason}\nhint: set --release to the folder or URL that has {CHECKSUMS_FILE} and the archives"
+                "{reason}\nhint: check that --release is available and has {CHECKSUMS_FILE} and the archives"
             ))
         })?;
 

@@ -33,3 +33,15 @@ quiet terraform init -lockfile=readonly
 cp .terraform.lock.hcl ..
 cd .. || exit
 tf plan | grep '^Plan'
+
+step "a copy of the project does not run the original's scripts"
+mkdir ../copy
+cp -a notes main.tf terraform.d .terraform .terraform.lock.hcl ../copy
+refused tf -chdir=../copy plan | tr '\n' ' ' | grep -o 'Cannot find the package'
+
+step "checkouts that share a mirror run their own scripts"
+sed -i "s|terraform.d/plugins|$SANDBOX/mirror|" "$TF_CLI_CONFIG_FILE"
+rm -r second/{.terraform,terraform.d}
+(cd second && quiet denobridge dev ./notes --mirror "$SANDBOX/mirror" && quiet terraform init)
+quiet denobridge dev ./notes --mirror "$SANDBOX/mirror"
+tf -chdir=second plan | grep 'size\|^Plan'

@@ -9,7 +9,7 @@ use crate::project::Project;
 use crate::{files, process};
 
 /// The Deno projects that have their own import maps.
-const DENO_PROJECTS: [&str; 2] = ["script-sdk", "examples"];
+const DENO_PROJECTS: [&str; 3] = ["script-sdk", "examples", "tests/smoke/fixtures"];
 
 /// Node programs. Deno checks only their formatting; the tests that run them also compile them.
 const NODE_PROGRAMS: [&str; 4] = [

@@ -1,0 +1,152 @@
+"""The temporary folders and the environment in which the steps run, isolated from the user's settings."""
+
+import json
+import os
+import shutil
+import sys
+from pathlib import Path
+
+from commands import Command, Failure, expect
+
+FIXTURES = Path(__file__).resolve().parent / "fixtures"
+
+# Other variables could hold credentials, or change the behavior of a tool.
+INHERITED_VARIABLES = [
+    "COMSPEC",
+    "PATH",
+    "PATHEXT",
+    "QEMU_LD_PREFIX",
+    "SYSTEMDRIVE",
+    "SYSTEMROOT",
+    "TEMP",
+    "TMP",
+    "TMPDIR",
+    "WINDIR",
+]
+
+FIXED_VARIABLES = {
+    "AWS_EC2_METADATA_DISABLED": "true",
+    "CHECKPOINT_DISABLE": "1",
+    "DENO_NO_UPDATE_CHECK": "1",
+    "NO_COLOR": "1",
+    "PULUMI_CONFIG_PASSPHRASE": "smoke",
+    "PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION": "1",
+    "PULUMI_DISABLE_REGISTRY_RESOLVE": "1",
+    "PULUMI_SKIP_UPDATE_CHECK": "1",
+    "USER": "smoke",
+}
+
+WINE_VARIABLES = {
+    # Wine decodes file names with the locale's encoding.
+    "LC_ALL": "C.UTF-8",
+    "WINEDEBUG": "-all",
+    # Otherwise Wine offers to download Mono and Gecko.
+    "WINEDLLOVERRIDES": "mscoree,mshtml=",
+}
+
+
+def find_program(name: str) -> Path:
+    path = shutil.which(name)
+    if path is None:
+        raise Failure(f"{name} is not on PATH\nhint: install Deno, OpenTofu and Pulumi")
+
+    return Path(path).absolute()
+
+
+def copy_fixture(name: str, folder: Path) -> None:
+    """Copy a file with CRLF line endings, as Git checks it out on Windows."""
+    text = (FIXTURES / name).read_text(encoding="utf-8")
+    (folder / name).write_text(text, encoding="utf-8", newline="\r\n")
+
+
+class Workspace:
+    """The files and programs that all steps share."""
+
+    def __init__(self, root: Path, denobridge: Path, *, is_wine: bool) -> None:
+        expect(denobridge.is_file(), f"{denobridge} is not a file")
+
+        self.is_wine = is_wine
+        self.is_windows = is_wine or sys.platform == "win32"
+
+        self.root = root
+        self.package = root / "demo"
+        self.mirror = root / "mirror"
+        self.home = root / "home"
+        self.logs = root / "logs"
+        self.bin = root / "bin"
+        for folder in [self.mirror, self.home, self.logs, self.bin]:
+            folder.mkdir()
+
+        # Under Wine, Pulumi is the Linux program.
+        suffix = ".exe" if is_wine else ""
+        self.programs = {
+            "denobridge": denobridge.absolute(),
+            "deno": find_program(f"deno{suffix}"),
+            "tofu": find_program(f"tofu{suffix}"),
+            "pulumi": find_program("pulumi"),
+        }
+
+    def native(self, path: Path) -> str:
+        """Format an absolute path for the platform under test. Wine maps the Linux root to drive Z."""
+        return "Z:" + str(path).replace("/", "\\") if self.is_wine else str(path)
+
+    def environment(self) -> dict[str, str]:
+        env = {name: os.environ[name] for name in INHERITED_VARIABLES if name in os.environ}
+        env |= FIXED_VARIABLES
+        env["PATH"] = os.pathsep.join([str(self.bin), env["PATH"]])
+        env["HOME"] = str(self.home)
+        env["PULUMI_HOME"] = str(self.home / ".pulumi")
+
+        if self.is_windows:
+            for name in ["APPDATA", "LOCALAPPDATA", "USERPROFILE"]:
+                env[name] = self.native(self.home)
+
+        if self.is_wine:
+            folders = [self.bin, self.programs["deno"].parent, self.programs["tofu"].parent]
+            env |= WINE_VARIABLES
+            env["WINEPATH"] = ";".join(self.native(folder) for folder in folders)
+
+        return env
+
+
+class Project:
+    """The working folder of one step. It installs providers only from the workspace's mirror."""
+
+    def __init__(self, workspace: Workspace, name: str, *fixtures: str) -> None:
+        self.workspace = workspace
+        self.dir = workspace.root / name
+        self.dir.mkdir()
+
+        for fixture in fixtures:
+            copy_fixture(fixture, self.dir)
+
+        self.cli_config = workspace.home / f"{name}.tfrc"
+        self.use_mirror(workspace.mirror)
+
+    def use_mirror(self, mirror: Path) -> None:
+        self._set_installation_method("filesystem_mirror", "path", mirror)
+
+    def use_override(self, address: str, folder: Path) -> None:
+        self._set_installation_method("dev_overrides", f'"{address}"', folder)
+
+    def _set_installation_method(self, method: str, key: str, folder: Path) -> None:
+        value = json.dumps(self.workspace.native(folder), ensure_ascii=False)
+        text = f"provider_installation {{\n  {method} {{\n    {key} = {value}\n  }}\n}}\n"
+        self.cli_config.write_text(text, encoding="utf-8")
+
+    def start(self, program: str, *arguments: str | Path) -> Command:
+        workspace = self.workspace
+        words = [workspace.native(word) if isinstance(word, Path) else word for word in arguments]
+
+        env = workspace.environment()
+        env["TF_CLI_CONFIG_FILE"] = workspace.native(self.cli_config)
+
+        return Command([str(workspace.programs[program]), *words], self.dir, env, workspace.logs)
+
+    def run(self, program: str, *arguments: str | Path, code: int = 0, prints: str = "") -> None:
+        self.start(program, *arguments).finish(codes=(code,), prints=prints)
+
+    def expect_notes(self, expected: dict[str, str]) -> None:
+        """Check the objects that `fixtures/note.ts` manages."""
+        found = {file.name: file.read_text(encoding="utf-8") for file in self.dir.glob("notes/*")}
+        expect(found == expected, f"expected the notes {expected}, but found {found}")

@@ -13,6 +13,7 @@ mod msrv;
 mod opentofu;
 mod package;
 mod peers;
+mod platforms;
 mod released;
 mod suite;
 mod test;
@@ -72,6 +73,8 @@ enum Task {
     Cross,
     /// Type-check the published crates with the minimum supported Rust version. The first run installs it.
     Msrv,
+    /// Run the smoke suite natively, under Wine and under qemu. The first run installs the emulators and cross-builds.
+    Platforms(platforms::Options),
     /// Run benchmarks against the Go implementations.
     #[command(disable_help_flag = true)]
     Bench {
@@ -110,6 +113,7 @@ fn run_task(arguments: Cli) -> Result<()> {
         Task::Installation(options) => installation::run(&project, &options),
         Task::Cross => cross::run(&project),
         Task::Msrv => msrv::run(&project),
+        Task::Platforms(options) => platforms::run(&project, &options),
         Task::Bench { arguments } => process::run(
             project.cargo().args(["run", "--quiet", "--package", "denobridge-bench", "--"]).args(arguments),
         ),

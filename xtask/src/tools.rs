@@ -6,6 +6,7 @@
 mod catalog;
 mod conda;
 mod deno;
+mod emulation;
 mod go;
 mod languages;
 mod python;
@@ -23,6 +24,7 @@ use crate::process;
 use crate::project::Project;
 pub use catalog::Tool;
 use catalog::ToolSource;
+pub use python::system_interpreter;
 use store::{InstallSpec, ToolStore};
 
 /// The paths of the requested tools.
@@ -134,6 +136,9 @@ fn install_spec(project: &Project, store: &ToolStore, tool: Tool) -> Result<Inst
     match tool.source()? {
         ToolSource::Deno => Ok(deno::install_spec()),
         ToolSource::OldestDeno => Ok(deno::oldest_install_spec()),
+        ToolSource::DenoFor(platform) => Ok(deno::foreign_install_spec(platform)),
+        ToolSource::Emulators => emulation::emulators_spec(project, store),
+        ToolSource::WindowsOpenTofu => emulation::windows_tofu_spec(project),
         ToolSource::Go => go::install_spec(project, tool),
         ToolSource::CondaProgram(program) => Ok(program.install_spec(tool)),
         ToolSource::CondaEnvironment(environment) => Ok(environment.install_spec(store)),
@@ -148,6 +153,9 @@ fn install_tool(project: &Project, store: &ToolStore, tool: Tool) -> Result<Reso
     let (source, path) = match tool.source()? {
         ToolSource::Deno => deno::download(store, &spec)?,
         ToolSource::OldestDeno => ("downloaded from npm", deno::download_oldest(store, &spec)?),
+        ToolSource::DenoFor(platform) => ("downloaded from PyPI", deno::download_foreign(store, &spec, platform)?),
+        ToolSource::Emulators => ("unpacked from Debian", emulation::install_emulators(project, store, &spec)?),
+        ToolSource::WindowsOpenTofu => ("built", emulation::build_windows_tofu(project, store, &spec)?),
         ToolSource::Go => ("built", go::build(project, store, tool, &spec)?),
         ToolSource::CondaProgram(program) => ("installed from conda-forge", program.install(project, store, &spec)?),
         ToolSource::CondaEnvironment(environment) => {

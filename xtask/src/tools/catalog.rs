@@ -1,6 +1,7 @@
 //! The tools, their sources, and the pinned versions of conda-forge packages.
 
 use anyhow::{Context, Result};
+use denobridge_release::Platform;
 
 use super::python;
 
@@ -54,6 +55,9 @@ const CROSS_TOOLCHAIN: CondaEnvironment = CondaEnvironment {
 /// Exactly the workspace's `rust-version`. For conda, `==1.90` means 1.90.0.
 const OLDEST_RUST: CondaEnvironment =
     CondaEnvironment { dir: "rust-oldest", packages: &[concat!("rust==", env!("CARGO_PKG_RUST_VERSION"))] };
+
+/// Relocates Wine during its installation.
+pub(super) const PATCHELF: &str = "patchelf==0.19.2";
 
 /// A program that the tests, the demo or the benchmarks need.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -114,6 +118,12 @@ pub enum Tool {
     OldestRust,
     /// The interpreter of a virtual environment with Zig and cargo-zigbuild.
     Zig,
+    /// The directory of Wine, qemu and the C library for ARM64.
+    Emulators,
+    /// Deno for an emulated platform.
+    DenoFor(Platform),
+    /// OpenTofu for Wine, which takes minutes to build.
+    WindowsOpenTofu,
     /// Checks GitHub Actions workflows.
     Actionlint,
     /// The interpreter of a virtual environment with moto, pytest, Ruff and mypy.
@@ -124,6 +134,9 @@ pub enum Tool {
 pub(super) enum ToolSource {
     Deno,
     OldestDeno,
+    DenoFor(Platform),
+    Emulators,
+    WindowsOpenTofu,
     Go,
     CondaProgram(CondaProgram),
     CondaEnvironment(CondaEnvironment),
@@ -200,6 +213,9 @@ impl Tool {
             Self::CrossToolchain => "cross-environment",
             Self::OldestRust => "rust-oldest-environment",
             Self::Zig => "zig-environment",
+            Self::Emulators => "emulators-environment",
+            Self::DenoFor(platform) => return format!("deno-{platform}"),
+            Self::WindowsOpenTofu => "tofu-windows_amd64",
             Self::Actionlint => "actionlint",
             Self::Python => "python-environment",
         };
@@ -233,6 +249,9 @@ impl Tool {
             Self::CrossToolchain => ToolSource::CondaEnvironment(CROSS_TOOLCHAIN),
             Self::OldestRust => ToolSource::CondaEnvironment(OLDEST_RUST),
             Self::Zig => ToolSource::Python(python::ZIG_ENV),
+            Self::Emulators => ToolSource::Emulators,
+            Self::DenoFor(platform) => ToolSource::DenoFor(platform),
+            Self::WindowsOpenTofu => ToolSource::WindowsOpenTofu,
             Self::PulumiPython => ToolSource::CondaEnvironment(PYTHON_HOST_ENV),
             Self::Gitea => ToolSource::CondaEnvironment(GITEA_ENV),
             Self::LanguagePackages => ToolSource::LanguagePackages,

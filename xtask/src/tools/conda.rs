@@ -48,7 +48,7 @@ impl CondaEnvironment {
     }
 }
 
-fn install_packages(project: &Project, store: &ToolStore, prefix: &Path, specs: &[&str]) -> Result<()> {
+pub(super) fn install_packages(project: &Project, store: &ToolStore, prefix: &Path, specs: &[&str]) -> Result<()> {
     let mut install = Command::new(python::INSTALLER_ENV.install(project, store)?);
     install.arg(project.path("tests/tools/conda/install.py")).arg(prefix).args(specs);
     process::capture(&mut install)?.into_stdout().map(drop)

@@ -152,9 +152,7 @@ fn read_sources(dir: &Path) -> Result<Vec<String>> {
 
 /// Builds the tool in a temporary directory and installs it atomically.
 pub(super) fn build(project: &Project, store: &ToolStore, tool: Tool, spec: &InstallSpec) -> Result<PathBuf> {
-    if process::find_on_path("go").is_none() {
-        bail!("go is not on PATH\nhint: install Go 1.26.8 or newer from https://go.dev/dl/");
-    }
+    ensure_installed()?;
     let program = go_program(tool)?;
     println!("{:<36} {:<10} building from Go modules …", tool.name(), spec.version);
     let work = store.temp_dir()?;
@@ -175,6 +173,14 @@ pub(super) fn build(project: &Project, store: &ToolStore, tool: Tool, spec: &Ins
     // A user's go.work would add other modules.
     process::run(build.env("GOWORK", "off"))?;
     store.commit(spec, &binary)
+}
+
+pub(super) fn ensure_installed() -> Result<()> {
+    if process::find_on_path("go").is_none() {
+        bail!("go is not on PATH\nhint: install Go 1.26.8 or newer from https://go.dev/dl/");
+    }
+
+    Ok(())
 }
 
 /// The version in a `require` line, within a block or alone.

@@ -51,6 +51,6 @@ impl VirtualEnv {
 }
 
 /// The user's interpreter.
-pub(super) fn system_interpreter() -> Result<PathBuf> {
+pub fn system_interpreter() -> Result<PathBuf> {
     ["python3", "python"].into_iter().find_map(process::find_on_path).context("Python is not on PATH")
 }

@@ -53,6 +53,11 @@ pub(crate) fn build(
         Platform::WindowsAmd64 => {
             // conda-forge has a standard library only for MSVC, which needs Microsoft's SDK to link.
             cargo.args(["--target", target, "-Zbuild-std=std,panic_unwind"]);
+
+            // When it strips, the linker also merges identical functions, which takes minutes for unoptimized code.
+            if matches!(profile, Profile::Dev) {
+                cargo.args(["--", "-Cstrip=none"]);
+            }
         }
         Platform::DarwinAmd64 | Platform::DarwinArm64 => {
             let stubs = target_dir.join("frameworks");
@@ -96,6 +101,9 @@ fn zigbuild(project: &Project) -> Result<Command> {
     command.env("CARGO_ZIGBUILD_PYTHON_PATH", python);
     command.env("CARGO_ZIGBUILD_CACHE_DIR", &cache);
     command.env("ZIG_GLOBAL_CACHE_DIR", &cache);
+
+    // Incremental data would take gigabytes for each target, and slow down the first build.
+    command.env("CARGO_INCREMENTAL", "0");
 
     // Only `-Zbuild-std` needs this variable, but changing it between targets would rebuild every procedural macro.
     command.env("RUSTC_BOOTSTRAP", "1");

@@ -15,6 +15,7 @@ pub(crate) fn run(project: &Project) -> Result<()> {
 
     let mut check = toolchain::cargo(project, tools.get(Tool::OldestRust)?)?;
     check.args(["check", "--locked", "--keep-going", "--workspace", "--target-dir", "target/msrv"]);
+    check.env("CARGO_INCREMENTAL", "0");
     for name in dependencies::private_crates(project)? {
         check.args(["--exclude", &name]);
     }

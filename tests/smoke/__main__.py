@@ -18,7 +18,7 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python tests/smoke", description=__doc__)
     parser.add_argument("--denobridge", type=Path, required=True, metavar="PATH", help="the executable to test")
     parser.add_argument("--keep", action="store_true", help="keep the temporary folder, which has each command's log")
-    parser.add_argument("--wine", action="store_true", help="set by `cargo xtask platforms` for a Windows executable")
+    parser.add_argument("--emulator", choices=["qemu", "wine"], help="set by `cargo xtask platforms`")
     parser.add_argument(
         "--step",
         action="append",
@@ -86,7 +86,7 @@ def main() -> int:
 
     root = Path(tempfile.mkdtemp(prefix="smoke é ")).resolve()
     try:
-        workspace = Workspace(root, arguments.denobridge, is_wine=arguments.wine)
+        workspace = Workspace(root, arguments.denobridge, arguments.emulator)
         return 0 if run_steps(select_steps(arguments.step), workspace) else 1
     except Failure as error:
         print(f"error: {error}", file=sys.stderr)

@@ -88,7 +88,10 @@ def dev_with_init(workspace: Workspace) -> None:
     project = Project(workspace, "dev-init", "main.tf")
     project.run("denobridge", "dev", "../demo")
 
-    project.use_mirror(project.dir / "terraform.d/plugins")
+    mirror = project.dir / "terraform.d/plugins"
+    workspace.expose_to_host(mirror)
+    project.use_mirror(mirror)
+
     project.run("tofu", "init")
     tofu_lifecycle(project)
 
@@ -104,6 +107,7 @@ def dev_with_override(workspace: Workspace) -> None:
 def build_release(workspace: Workspace) -> None:
     project = Project(workspace, "build")
     project.run("denobridge", "build", workspace.package, "--pulumi", "--mirror", workspace.mirror)
+    workspace.expose_to_host(workspace.mirror)
 
     find_one(project.dir, "dist/terraform/*.zip")
     find_one(project.dir, "dist/pulumi/*.tar.gz")

@@ -62,11 +62,12 @@ def copy_fixture(name: str, folder: Path) -> None:
 class Workspace:
     """The files and programs that all steps share."""
 
-    def __init__(self, root: Path, denobridge: Path, *, is_wine: bool) -> None:
+    def __init__(self, root: Path, denobridge: Path, emulator: str | None) -> None:
         expect(denobridge.is_file(), f"{denobridge} is not a file")
 
-        self.is_wine = is_wine
-        self.is_windows = is_wine or sys.platform == "win32"
+        self.is_qemu = emulator == "qemu"
+        self.is_wine = emulator == "wine"
+        self.is_windows = self.is_wine or sys.platform == "win32"
 
         self.root = root
         self.package = root / "demo"
@@ -78,7 +79,7 @@ class Workspace:
             folder.mkdir()
 
         # Under Wine, Pulumi is the Linux program.
-        suffix = ".exe" if is_wine else ""
+        suffix = ".exe" if self.is_wine else ""
         self.programs = {
             "denobridge": denobridge.absolute(),
             "deno": find_program(f"deno{suffix}"),
@@ -89,6 +90,18 @@ class Workspace:
     def native(self, path: Path) -> str:
         """Format an absolute path for the platform under test. Wine maps the Linux root to drive Z."""
         return "Z:" + str(path).replace("/", "\\") if self.is_wine else str(path)
+
+    def expose_to_host(self, mirror: Path) -> None:
+        """Under qemu, OpenTofu is the x86-64 program, so offer it each ARM64 package under that platform's name."""
+        if not self.is_qemu:
+            return
+
+        for package in list(mirror.rglob("*linux_arm64*")):
+            alias = package.with_name(package.name.replace("linux_arm64", "linux_amd64"))
+            if package.is_dir():
+                shutil.copytree(package, alias, copy_function=os.link)
+            else:
+                alias.hardlink_to(package)
 
     def environment(self) -> dict[str, str]:
         env = {name: os.environ[name] for name in INHERITED_VARIABLES if name in os.environ}

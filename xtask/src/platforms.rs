@@ -58,6 +58,14 @@ enum Runner {
 }
 
 impl Runner {
+    fn suite_option(self) -> Option<&'static str> {
+        match self {
+            Self::Native => None,
+            Self::Qemu => Some("--emulator=qemu"),
+            Self::Wine => Some("--emulator=wine"),
+        }
+    }
+
     /// The tools that differ between runners.
     fn tools(self) -> &'static [Tool] {
         match self {
@@ -146,9 +154,7 @@ fn suite_command(project: &Project, runner: Runner, executable: &Path) -> Result
     }
 
     command.arg("--").arg(python).arg(project.path("tests/smoke")).arg("--denobridge").arg(executable);
-    if matches!(runner, Runner::Wine) {
-        command.arg("--wine");
-    }
+    command.args(runner.suite_option());
 
     Ok(command)
 }

@@ -22,6 +22,9 @@ const TARGET_DIR: &str = "target/cross";
 /// The oldest glibc that a Linux executable runs with, as in the `manylinux2014` wheel tag.
 const GLIBC_VERSION: &str = "2.17";
 
+/// The oldest macOS that an executable runs on, as in the wheel tags. Zig would default to 13.0.
+const MACOS_VERSION: &str = "11.0";
+
 /// Installs the cross-compilation tools, builds denobridge with the variables in `cargo_env`, and returns the executable.
 pub(crate) fn build(
     project: &Project,
@@ -63,6 +66,7 @@ pub(crate) fn build(
             let stubs = target_dir.join("frameworks");
             frameworks::write_stubs(&stubs)?;
 
+            cargo.env("MACOSX_DEPLOYMENT_TARGET", MACOS_VERSION);
             cargo.args(["--target", target, "--", "-L", &format!("framework={}", stubs.display())]);
         }
     }

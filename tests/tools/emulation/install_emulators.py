@@ -58,8 +58,11 @@ def relocate_wine(prefix: Path, patchelf: Path) -> None:
         subprocess.run([patchelf, "--set-interpreter", libraries / "ld-linux-x86-64.so.2", program], check=True)
         subprocess.run([patchelf, "--force-rpath", "--set-rpath", libraries, program], check=True)
 
-    # Outside /usr, Wine looks for its data one level deeper.
-    (prefix / "usr/share/wine/wine").symlink_to(".")
+    # Outside /usr, Wine looks for its data one level deeper. Cargo would warn about a link to the folder itself.
+    data = prefix / "usr/share/wine"
+    (data / "wine").mkdir()
+    for name in ["fonts", "nls", "wine.inf"]:
+        (data / "wine" / name).symlink_to(f"../{name}")
 
 
 def register_zlib(prefix: Path) -> None:

@@ -4,6 +4,7 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use hyper_util::rt::TokioIo;
 use rustls::ClientConfig;
 use rustls::pki_types::ServerName;
@@ -38,11 +39,22 @@ pub(super) async fn connect(address: Address, tls: Option<Arc<ClientConfig>>) ->
     let endpoint = Endpoint::from_static("http://localhost")
         .initial_stream_window_size(STREAM_WINDOW_BYTES)
         .initial_connection_window_size(CONNECTION_WINDOW_BYTES);
+
+    connect_endpoint(&endpoint, address, tls).await.map_err(|error| format_error_chain(&error))
+}
+
+/// Boxes the future outside any `async` body. Inside one, Rust 1.90 cannot prove that the future is `Send`.
+fn connect_endpoint(
+    endpoint: &Endpoint,
+    address: Address,
+    tls: Option<Arc<ClientConfig>>,
+) -> BoxFuture<'_, Result<Channel, tonic::transport::Error>> {
     let connector = tower::service_fn(move |_| {
         let (address, tls) = (address.clone(), tls.clone());
         async move { open_stream(&address, tls).await.map(TokioIo::new) }
     });
-    endpoint.connect_with_connector(connector).await.map_err(|error| format_error_chain(&error))
+
+    Box::pin(endpoint.connect_with_connector(connector))
 }
 
 async fn open_stream(address: &Address, tls: Option<Arc<ClientConfig>>) -> io::Result<Box<dyn Stream>> {

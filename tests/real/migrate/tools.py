@@ -87,7 +87,14 @@ class Tools:
             "TF_DISABLE_PLUGIN_TLS": "1",
             "TMPDIR": str(self.root / "tmp"),
         }
-        self.run(denobridge_binary(), "install", "pulumi")
+        self._link_plugin()
+
+    def _link_plugin(self) -> None:
+        """Install the Pulumi plugin as a link. Copies of a debug build for each test would fill the disk."""
+        version = subprocess.check_output([denobridge_binary(), "--version"], text=True).split()[-1]
+        folder = self.root / "home/plugins" / f"resource-denobridge-v{version}"
+        folder.mkdir(parents=True)
+        (folder / "pulumi-resource-denobridge").symlink_to(denobridge_binary())
 
     def offer(self, address: str, executable: Path) -> None:
         """Add a provider to the mirror. A launcher is quicker to hash than the executable."""

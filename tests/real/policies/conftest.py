@@ -84,7 +84,12 @@ class TerraformProject(Project):
                 mirror,
             ]
             workspace.session.run([denobridge_binary(), *wrap])
-            folder = next(mirror.rglob("terraform-provider-local*")).parent
+
+            # A copy of a debug build for each test would fill the disk.
+            wrapper = next(mirror.rglob("terraform-provider-local*"))
+            wrapper.unlink()
+            wrapper.symlink_to(denobridge_binary())
+            folder = wrapper.parent
         config = self.directory / "terraformrc"
         config.write_text(f'provider_installation {{\ndev_overrides {{\n"hashicorp/local" = "{folder}"\n}}\n}}\n')
         workspace.env |= {"TF_CLI_CONFIG_FILE": str(config), "TF_DISABLE_PLUGIN_TLS": "1"}

@@ -40,14 +40,12 @@ pub(super) struct StagingDir {
 impl StagingDir {
     /// Stages the package in `dir`.
     pub(super) async fn create(package: &ScriptPackage, dir: &Path, deno: &Path) -> Result<Self, BuildError> {
-        let (package, dir) = resolve_links(package, dir)?;
-        let dir = dir.as_path();
-
+        let dir = &without_dots(dir);
         let temporary = create_private_dir().map_err(failed_to("create a temporary folder"))?;
         let root = without_dots(&temporary.path().join(Release::folder_name(&package.name)));
-        let mut staging = Self { package, root, deno: deno.to_owned(), temporary };
+        let mut staging = Self { package: package.clone(), root, deno: deno.to_owned(), temporary };
         // The sidecar file marks the folder as a release. Its content is not needed until the archives are written.
-        write(&staging.temporary.path().join(Release::file_name(&staging.package.name)), "")?;
+        write(&staging.temporary.path().join(Release::file_name(&package.name)), "")?;
 
         let project = Project::find(&ConfigurationFile::Discovered, Some(dir));
         let graphs = staging.source_graphs(dir).await?;
@@ -81,6 +79,14 @@ impl StagingDir {
             let locations: Vec<_> = scripts.iter().cloned().map(Location::File).collect();
             let imports = ScriptImports::new(&ConfigurationFile::Discovered, Some(&dir), &locations);
             let mut info = deno_command(&self.deno, "info", &dir);
+
+            // Deno would discover the configuration under the real path, and the release would contain both paths.
+            if let Some(config) = &imports.project().config
+                && dir.ancestors().any(Path::is_symlink)
+            {
+                info.arg("--config").arg(config);
+            }
+
             info.args(self.import_flag()).args(imports.flags().map_err(failed_to("resolve the scripts' imports"))?);
             graphs.push((imports, ModuleGraph::resolve(info, &scripts).await?));
         }
@@ -186,23 +192,6 @@ impl StagingDir {
             is_program,
         }
     }
-}
-
-/// Returns the package as seen from the real path of `dir`, and that path.
-///
-/// On Unix, Deno resolves import maps and `node_modules` from the real path. With two paths to one folder, the release
-/// would contain the folder names of both.
-fn resolve_links(package: &ScriptPackage, dir: &Path) -> Result<(ScriptPackage, PathBuf), BuildError> {
-    let given = without_dots(dir);
-    let real = if cfg!(unix) { dir.canonicalize().map_err(read_error(dir))? } else { given.clone() };
-
-    let mut package = package.clone();
-    for script in &mut package.scripts {
-        if let Ok(file) = without_dots(Path::new(&script.location)).strip_prefix(&given) {
-            script.location = real.join(file).display().to_string();
-        }
-    }
-    Ok((package, real))
 }
 
 /// The deepest folder that contains `dir` and all `files`, except those of the script library.

@@ -33,6 +33,16 @@ mkdir 'temp #1%20é'
 TMPDIR="$PWD/temp #1%20é" quiet denobridge build link/notes --platform darwin_arm64,linux_arm64 --release site --out linked
 cmp {dist,linked}/terraform/*darwin_arm64.zip || fail "the archive depends on the path"
 
+step "imports resolve from the path of a linked package, as in development mode"
+mkdir project
+ln -s ../notes project/notes
+echo 'import "../shared.ts";' >> notes/note.ts
+echo '// beside the link' > project/shared.ts
+echo '// beside the target' > shared.ts
+quiet denobridge build project/notes --platform linux_arm64 --release site --out project/dist
+python3 -m zipfile -e project/dist/terraform/*.zip project/unpacked
+cat project/unpacked/notes.denobridge/src/shared.ts
+
 step "invalid executables"
 build() { denobridge build ./notes --out refused "$@"; }
 refused build --platform darwin_arm64

@@ -75,18 +75,10 @@ pub fn embedded(runtime: Runtime) -> Result<Arc<dyn Provider>, BuildError> {
 
 /// The layered provider and its address: a live package, a release, or the generic provider.
 async fn terraform_provider(runtime: Runtime, layers: &Layers) -> Result<(Arc<dyn Provider>, String), PluginError> {
-    match DevPackage::for_current_process() {
-        Ok(Some(live)) => {
-            let provider = with_reencoding(live.provider(runtime, layers).await);
-            return Ok((layers.around(provider, &live.address), live.address));
-        }
-        Ok(None) => {}
-        Err(error) => {
-            let provider = script_package::failing_provider("Cannot find the package".to_owned(), error.to_string());
-            return Ok((provider, TERRAFORM_ADDRESS.to_owned()));
-        }
+    if let Some(live) = DevPackage::for_current_process()? {
+        let provider = with_reencoding(live.provider(runtime, layers).await);
+        return Ok((layers.around(provider, &live.address), live.address));
     }
-
     Ok(match Release::of_process()? {
         Some(release) => {
             record_release(&release, layers);

@@ -50,7 +50,7 @@ enum Command {
     Build(Box<build::BuildArgs>),
     /// Let Terraform and OpenTofu run a package's scripts without a build.
     ///
-    /// If .terraform.lock.hcl lists the provider, this adds the installation's checksum to that entry.
+    /// If .terraform.lock.hcl lists the provider, this records the installation's checksum in that entry.
     Dev(build::dev::DevArgs),
     /// Install denobridge as a Terraform, OpenTofu or Pulumi plugin.
     Install(install::InstallArgs),

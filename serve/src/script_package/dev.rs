@@ -1,13 +1,14 @@
 //! A Terraform provider that loads a package's scripts from their source folder each time it starts.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use denobridge_core::provider::{GetProviderSchemaRequest, GetProviderSchemaResponse};
 use denobridge_core::{Call, CallError, Diagnostic, Provider};
-use denobridge_process::files::write_atomically;
+use denobridge_process::files::{without_dots, write_atomically};
+use denobridge_registry::EXECUTABLE_PREFIX;
 use denobridge_scripts::generic::Runtime;
 use denobridge_scripts::package::unavailable::{guarded_provider, placeholder_scripts};
 use serde::{Deserialize, Serialize};
@@ -15,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use super::folder::{HostTool, LoadOptions, LoadedPackage, ScriptIndex, SkippedFiles, open_lenient};
 use super::{CollectorOptions, PackageScript, RecordedScripts, Release, ScriptPackage};
 use crate::layers::Layers;
+use crate::sidecar::{FORMAT_VERSION, Sidecar, SidecarError};
 
 /// Terraform waits 60 seconds for a provider to start.
 const START_TIMEOUT: Duration = Duration::from_secs(55);
@@ -23,6 +25,9 @@ const START_TIMEOUT: Duration = Duration::from_secs(55);
 const SCRIPT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A package installed by `denobridge dev`.
+///
+/// The sidecar file is part of the checksum that Terraform locks. Its paths can be relative to the project, which makes
+/// that checksum equal in every checkout.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[doc(hidden)]
 pub struct DevPackage {
@@ -30,7 +35,7 @@ pub struct DevPackage {
     pub address: String,
     /// The package name at the time of installation.
     pub name: String,
-    /// The absolute path of the package's folder or only script.
+    /// The package's folder or only script.
     pub source: PathBuf,
     /// Permissions requested in addition to those in the manifest.
     pub allow: Vec<String>,
@@ -38,16 +43,67 @@ pub struct DevPackage {
     pub snapshot: PathBuf,
 }
 
+#[derive(Serialize, Deserialize)]
+struct SidecarContent {
+    form: u32,
+    live: Option<DevPackage>,
+}
+
 impl DevPackage {
+    /// The live package that this process serves, if any.
+    pub(crate) fn for_current_process() -> Result<Option<Self>, SidecarError> {
+        let Some(sidecar) = Sidecar::for_current_process()? else { return Ok(None) };
+        Ok(sidecar.read::<SidecarContent>()?.live)
+    }
+
+    /// The live package that the provider in `dir` serves, if any.
+    pub fn from_dir(dir: &Path, name: &str) -> Result<Option<Self>, SidecarError> {
+        let executable = dir.join(format!("{EXECUTABLE_PREFIX}{name}"));
+        let Some(sidecar) = Sidecar::locate(Some(&executable), None)? else { return Ok(None) };
+        Ok(sidecar.read::<SidecarContent>()?.live)
+    }
+
+    /// The content of the sidecar file.
+    pub fn to_sidecar_json(&self) -> std::io::Result<Vec<u8>> {
+        Ok(serde_json::to_vec_pretty(&SidecarContent { form: FORMAT_VERSION, live: Some(self.clone()) })?)
+    }
+
+    /// Resolves the paths for a command that runs in `dir`. The project is the nearest folder that has the mirror.
+    pub fn locate(&self, dir: &Path) -> std::io::Result<Self> {
+        if self.source.is_absolute() {
+            return Ok(self.clone());
+        }
+
+        // A provider sees the real path of its working directory, except on Windows.
+        let dir = if cfg!(windows) { std::path::absolute(dir)? } else { dir.canonicalize()? };
+        let installation = self.snapshot.with_file_name("");
+        let project = dir.ancestors().find(|project| project.join(&installation).is_dir());
+        let project = project.ok_or_else(|| std::io::Error::other("`denobridge dev` has not run in this project"))?;
+
+        Ok(Self {
+            source: without_dots(&project.join(&self.source)),
+            snapshot: without_dots(&project.join(&self.snapshot)),
+            ..self.clone()
+        })
+    }
+
     /// Loads the scripts. If the whole package is unusable, the returned provider reports why.
     pub(crate) async fn provider(&self, runtime: Runtime, layers: &Layers) -> Arc<dyn Provider> {
-        let reason = match tokio::time::timeout(START_TIMEOUT, self.load(runtime, layers)).await {
+        let load = async { self.locate(Path::new("."))?.load(runtime, layers).await };
+        let reason = match tokio::time::timeout(START_TIMEOUT, load).await {
             Ok(Ok(provider)) => return provider,
             Ok(Err(reason)) => reason.to_string(),
             Err(_) => format!("the scripts did not load within {START_TIMEOUT:?}"),
         };
-        let detail = format!("{reason}\n\nhint: fix or restore the package, then check it with `denobridge dev PATH`");
-        failing_provider(format!("Cannot load the package {}", self.source.display()), detail)
+
+        let detail = format!(
+            "{reason}\n\nhint: fix or restore the package, then check it with `denobridge dev PATH`. \
+             If Terraform runs outside the project, as in a Terragrunt cache, pass an absolute PATH"
+        );
+        Arc::new(LoadErrorProvider(Diagnostic::error(
+            format!("Cannot load the package {}", self.source.display()),
+            detail,
+        )))
     }
 
     async fn load(
@@ -87,10 +143,6 @@ impl DevPackage {
 }
 
 /// Reports a load error as a diagnostic. Terraform would show an early exit as a failed handshake.
-pub(crate) fn failing_provider(summary: String, detail: String) -> Arc<dyn Provider> {
-    Arc::new(LoadErrorProvider(Diagnostic::error(summary, detail)))
-}
-
 struct LoadErrorProvider(Diagnostic);
 
 #[async_trait]
@@ -101,5 +153,17 @@ impl Provider for LoadErrorProvider {
         _: GetProviderSchemaRequest,
     ) -> Result<GetProviderSchemaResponse, CallError> {
         Ok(GetProviderSchemaResponse { diagnostics: self.0.clone().into(), ..Default::default() })
+    }
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reads_sidecar_of_version_0_2() {
+        let dir = Path::new("src/script_package/testdata/dev-0.2.0");
+        let package = DevPackage::from_dir(dir, "infra").unwrap().unwrap();
+        assert_eq!(package.locate(dir).unwrap().source, Path::new("/project/infra"));
     }
 }

@@ -2,7 +2,6 @@
 
 mod api_summary;
 mod dev;
-mod dev_link;
 mod packages;
 mod parameter;
 mod recorded;
@@ -15,9 +14,6 @@ pub use denobridge_scripts::package::{
 };
 #[doc(hidden)]
 pub use dev::DevPackage;
-pub(crate) use dev::failing_provider;
-#[doc(hidden)]
-pub use dev_link::DevLink;
 pub use packages::{ScriptPackages, told_permissions};
 pub use parameter::ScriptParameter;
 pub use recorded::RecordedScripts;

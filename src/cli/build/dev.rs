@@ -1,12 +1,13 @@
 //! `denobridge dev`: installs a provider that runs a package's scripts from their source folder.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
 use clap::Args;
 use denobridge_core::Call;
-use denobridge_process::files::write_if_changed;
+use denobridge_process::files::{relative, write_if_changed};
 use denobridge_registry::Platform;
 use denobridge_release::writing;
 
@@ -18,7 +19,7 @@ use crate::cli::hosts::terraform::{package_dir, package_hash, provider_dir};
 use crate::cli::plugin_files::{copy_packaged_deno, copy_program, provider_path};
 use crate::cli::print_result;
 use crate::script_package::folder::SkippedFiles;
-use crate::script_package::{Collector, CollectorOptions, DevLink, DevPackage, told_permissions};
+use crate::script_package::{Collector, CollectorOptions, DevPackage, told_permissions};
 use crate::sidecar::Sidecar;
 
 const DEFAULT_MIRROR: &str = "terraform.d/plugins";
@@ -67,9 +68,13 @@ async fn install(arguments: &DevArgs, project: &Path) -> Result<String, BuildErr
         allow: package.allow.clone(),
         snapshot: absolute(&mirror.join(address.qualified()).join("schemas.json"))?,
     };
-    let link = DevLink { mirror: arguments.mirror.clone(), address: address.qualified(), version: version.to_owned() };
-    link.record(project, &live).map_err(writing(&mirror))?;
     live.update_snapshot(&opened.package, &SkippedFiles::new());
+
+    let has_relative_arguments = package.path.is_relative() && arguments.mirror.is_relative();
+    let portable =
+        if has_relative_arguments { relative_to_project(&live, &absolute(&project.join("."))?) } else { None };
+    let is_portable = portable.is_some();
+    let stored = portable.unwrap_or(live);
 
     let executable = std::env::current_exe().map_err(BuildError::CurrentExe)?;
     for dir in &dirs {
@@ -77,13 +82,13 @@ async fn install(arguments: &DevArgs, project: &Path) -> Result<String, BuildErr
         copy_program(&executable, &provider).map_err(writing(&provider))?;
 
         let sidecar = provider.with_file_name(Sidecar::file_name(name));
-        link.to_sidecar_json().and_then(|json| write_if_changed(&sidecar, &json)).map_err(writing(&sidecar))?;
+        stored.to_sidecar_json().and_then(|json| write_if_changed(&sidecar, &json)).map_err(writing(&sidecar))?;
     }
     let deno_report = copy_packaged_deno();
 
-    let installation = Installation { mirror: &mirror, dirs: &dirs, name, version };
+    let installation = Installation { mirror: &mirror, dirs: &dirs, name, version, is_portable };
     let lock_report = installation
-        .add_to_lock_file(project)
+        .update_lock_file(project)
         .unwrap_or_else(|error| format!("warning: {error}\nhint: fix the lock file, and run this command again\n"));
 
     let permissions = told_permissions(&opened.package).map(|text| format!("\n{text}\n")).unwrap_or_default();
@@ -97,6 +102,14 @@ async fn install(arguments: &DevArgs, project: &Path) -> Result<String, BuildErr
     ))
 }
 
+/// The package with paths that are valid in every checkout, or `None` if the mirror is outside `project`.
+fn relative_to_project(package: &DevPackage, project: &Path) -> Option<DevPackage> {
+    let source = relative(&package.source, project)?;
+    let snapshot = relative(&package.snapshot, project).filter(|path| path.starts_with("./"))?;
+
+    Some(DevPackage { source: source.into(), snapshot: snapshot.into(), ..package.clone() })
+}
+
 /// A provider that this command has installed.
 struct Installation<'a> {
     mirror: &'a Path,
@@ -104,16 +117,16 @@ struct Installation<'a> {
     dirs: &'a [PathBuf],
     name: &'a str,
     version: &'a str,
+    /// Whether the installation contains no path of this checkout.
+    is_portable: bool,
 }
 
 impl Installation<'_> {
-    /// Adds the installation's checksum to the provider's entries in the lock file. Returns lines for the report.
-    ///
-    /// The other checksums stay, because they belong to the executables of other team members.
-    fn add_to_lock_file(&self, project: &Path) -> Result<String, HostError> {
+    /// Records the installation's checksum in the provider's entries in the lock file. Returns lines for the report.
+    fn update_lock_file(&self, project: &Path) -> Result<String, HostError> {
         let mut report = String::new();
 
-        for mut locked in LockFile::read(project, self.name)?.providers {
+        for locked in LockFile::read(project, self.name)?.providers {
             let address = &locked.address;
             if !self.dirs.contains(&provider_dir(self.mirror, address)) {
                 continue;
@@ -127,16 +140,18 @@ impl Installation<'_> {
                 continue;
             }
 
-            // An entry without checksums accepts every package.
-            let hash = package_hash(&package_dir(self.mirror, &locked))?;
-            if locked.hashes.is_empty() || locked.hashes.contains(&hash) {
-                continue;
-            }
+            // Other checksums belong to the executables of colleagues. With absolute paths, they would also let this
+            // project run the scripts of another checkout.
+            let mut hashes: BTreeSet<String> = locked.hashes.iter().cloned().collect();
+            hashes.retain(|hash| self.is_portable || !hash.starts_with("h1:"));
+            hashes.insert(package_hash(&package_dir(self.mirror, &locked))?);
 
-            locked.hashes.push(hash);
-            locked.hashes.sort();
-            LockFile::read(project, self.name)?.set_hashes(address, &locked.hashes)?;
-            report += &format!("Added this installation's checksum to {address} in .terraform.lock.hcl.\n");
+            let hashes = Vec::from_iter(hashes);
+            if hashes != locked.hashes {
+                LockFile::read(project, self.name)?.set_hashes(address, &hashes)?;
+                let action = if self.is_portable { "Added a checksum for" } else { "Replaced the checksum of" };
+                report += &format!("{action} {address} in .terraform.lock.hcl.\n");
+            }
         }
         Ok(report)
     }

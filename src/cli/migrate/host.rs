@@ -58,8 +58,9 @@ impl Host for MigrationHost {
             return Ok(None);
         };
         let installed = package_dir(&data_dir(&env_for_dir(dir)).join("providers"), locked);
-        Ok(Some(match DevPackage::from_dir(&installed, name, dir).map_err(Error::new)? {
-            Some(DevPackage { source, allow, .. }) => {
+        Ok(Some(match DevPackage::from_dir(&installed, name).map_err(Error::new)? {
+            Some(package) => {
+                let DevPackage { source, allow, .. } = package.locate(dir).map_err(Error::new)?;
                 let allow = allow.into_iter().flat_map(|permission| ["--allow".to_owned(), permission]);
                 [source.display().to_string()].into_iter().chain(allow).collect()
             }

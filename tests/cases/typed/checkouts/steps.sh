@@ -3,25 +3,26 @@
 . "$SUPPORT/note.sh"
 export TF_CLI_CONFIG_FILE=$SANDBOX/mirror.rc TF_PLUGIN_CACHE_DIR=$SANDBOX/plugin-cache
 printf 'provider_installation {\n  filesystem_mirror { path = "terraform.d/plugins" }\n}\n' > "$TF_CLI_CONFIG_FILE"
+first=$PWD
 mkdir "$TF_PLUGIN_CACHE_DIR"
 note "$title" '"title"'
 quiet denobridge dev ./notes
 quiet terraform init
 
 step "the same executable needs no change to the lock file"
-mkdir second
-cp -R notes main.tf .terraform.lock.hcl second
-cd second || exit
+mkdir ../second
+cp -R notes main.tf .terraform.lock.hcl ../second
+cd ../second || exit
 note "$title, $size" '"title"'
 sed -i 's/title = "First"/&\n  size  = 1/' main.tf
 quiet denobridge dev ./notes
-cmp {.,..}/.terraform.lock.hcl || fail "the lock file changed"
+cmp {.,"$first"}/.terraform.lock.hcl || fail "the lock file changed"
 quiet terraform init -lockfile=readonly
 tf plan | grep 'size\|^Plan'
 
 step "the plugin cache does not lead to the scripts of another checkout"
 rm -r terraform.d
-refused tf plan | tr '\n' ' ' | grep -o 'Cannot find the package'
+refused tf plan | tr '\n' ' ' | grep -o 'Cannot load the package'
 
 step "another executable adds its checksum"
 unset TF_PLUGIN_CACHE_DIR
@@ -30,18 +31,21 @@ cp -L "$PROGRAMS/denobridge" other-build
 echo >> other-build
 ./other-build dev ./notes | grep lock
 quiet terraform init -lockfile=readonly
-cp .terraform.lock.hcl ..
-cd .. || exit
+cp .terraform.lock.hcl "$first"
+cd "$first" || exit
 tf plan | grep '^Plan'
 
-step "a copy of the project does not run the original's scripts"
-mkdir ../copy
-cp -a notes main.tf terraform.d .terraform .terraform.lock.hcl ../copy
-refused tf -chdir=../copy plan | tr '\n' ' ' | grep -o 'Cannot find the package'
+step "a root module in a copy of the project runs the copy's scripts"
+mkdir -p ../copy/module
+cp -a ../second/notes terraform.d ../copy
+cp -a ../second/main.tf .terraform .terraform.lock.hcl ../copy/module
+tf -chdir=../copy/module plan | grep 'size\|^Plan'
 
-step "checkouts that share a mirror run their own scripts"
+step "the lock file rejects another checkout's installation in a shared mirror"
 sed -i "s|terraform.d/plugins|$SANDBOX/mirror|" "$TF_CLI_CONFIG_FILE"
-rm -r second/{.terraform,terraform.d}
-(cd second && quiet denobridge dev ./notes --mirror "$SANDBOX/mirror" && quiet terraform init)
+rm -r ../second/{.terraform,terraform.d}
 quiet denobridge dev ./notes --mirror "$SANDBOX/mirror"
-tf -chdir=second plan | grep 'size\|^Plan'
+cp .terraform.lock.hcl ../second
+(cd ../second && denobridge dev ./notes --mirror "$SANDBOX/mirror" | grep lock && quiet terraform init)
+quiet denobridge dev ./notes --mirror "$SANDBOX/mirror"
+refused tf -chdir=../second plan | grep -om1 checksums

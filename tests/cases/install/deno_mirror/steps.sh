@@ -14,14 +14,15 @@ site=$(cat "$SANDBOX/address")
 # The site rejects proxy requests, so a command that ignores the mirror fails without contacting GitHub.
 export DENOBRIDGE_DENO_MIRROR=$site HTTPS_PROXY=$site
 unset DENOBRIDGE_DENO NO_PROXY no_proxy
-# An unsupported version hides every other Deno on PATH.
+# The only Deno on PATH has an unsupported version.
 printf '#!/bin/sh\necho deno 1.0.0\n' > "$SANDBOX/bin/deno"
 chmod +x "$SANDBOX/bin/deno"
-export PATH=$SANDBOX/bin:$PATH
+for name in denobridge pulumi pulumi-language-yaml; do ln -s "$(readlink -f "$PROGRAMS/$name")" "$SANDBOX/bin"; done
 
 # downloads LABEL COMMAND...
 downloads() {
-  DENOBRIDGE_CACHE=$SANDBOX/cache/$1 "${@:2}" > output 2>&1 || fail "$1 failed: $(cat output)"
+  env PATH="$SANDBOX/bin" XDG_DATA_HOME="$SANDBOX/data" DENOBRIDGE_CACHE="$SANDBOX/cache/$1" "${@:2}" > output 2>&1 ||
+    fail "$1 failed: $(cat output)"
   [ -x "$SANDBOX/cache/$1/deno/v2.99.0/deno" ] || fail "$1 did not download Deno"
   echo "$1: downloaded from the mirror"
 }

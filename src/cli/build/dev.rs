@@ -13,9 +13,9 @@ use denobridge_release::writing;
 
 use super::mirror::{SourceAddress, ensure_no_conflicts, installable_version};
 use super::{BuildError, PackageArgs, StderrLogger, load_package, load_schema};
-use crate::cli::hosts::HostError;
-use crate::cli::hosts::lock_file::LockFile;
-use crate::cli::hosts::terraform::{package_dir, package_hash, provider_dir};
+use crate::cli::hosts::lock_file::{LockFile, LockedProvider};
+use crate::cli::hosts::terraform::{data_dir, load_provider_search, package_dir, package_hash, provider_dir};
+use crate::cli::hosts::{HostError, SystemEnv, Tool};
 use crate::cli::plugin_files::{copy_packaged_deno, copy_program, provider_path};
 use crate::cli::print_result;
 use crate::script_package::folder::SkippedFiles;
@@ -73,23 +73,26 @@ async fn install(arguments: &DevArgs, project: &Path) -> Result<String, BuildErr
     let has_relative_arguments = package.path.is_relative() && arguments.mirror.is_relative();
     let portable =
         if has_relative_arguments { relative_to_project(&live, &absolute(&project.join("."))?) } else { None };
-    let is_portable = portable.is_some();
     let stored = portable.unwrap_or(live);
 
-    let executable = std::env::current_exe().map_err(BuildError::CurrentExe)?;
-    for dir in &dirs {
-        let provider = provider_path(dir, name, version);
-        copy_program(&executable, &provider).map_err(writing(&provider))?;
+    let installation = Installation {
+        project,
+        mirror: &mirror,
+        dirs: &dirs,
+        name,
+        version,
+        sidecar: stored.to_sidecar_json().map_err(writing(&mirror))?,
+        is_portable: stored.source.is_relative(),
+    };
 
-        let sidecar = provider.with_file_name(Sidecar::file_name(name));
-        stored.to_sidecar_json().and_then(|json| write_if_changed(&sidecar, &json)).map_err(writing(&sidecar))?;
-    }
+    // The mirror's previous installation must be examined before it is overwritten.
+    let superseded = installation.superseded_hashes();
+    installation.write()?;
     let deno_report = copy_packaged_deno();
 
-    let installation = Installation { mirror: &mirror, dirs: &dirs, name, version, is_portable };
-    let lock_report = installation
-        .update_lock_file(project)
-        .unwrap_or_else(|error| format!("warning: {error}\nhint: fix the lock file, and run this command again\n"));
+    let lock_report = superseded
+        .and_then(|superseded| installation.update_lock_file(&superseded))
+        .unwrap_or_else(|error| format!("warning: {error}\nhint: fix that file, and run this command again\n"));
 
     let permissions = told_permissions(&opened.package).map(|text| format!("\n{text}\n")).unwrap_or_default();
     Ok(format!(
@@ -110,27 +113,77 @@ fn relative_to_project(package: &DevPackage, project: &Path) -> Option<DevPackag
     Some(DevPackage { source: source.into(), snapshot: snapshot.into(), ..package.clone() })
 }
 
-/// A provider that this command has installed.
+/// The provider that this command installs.
 struct Installation<'a> {
+    project: &'a Path,
     mirror: &'a Path,
     /// The provider's folder in the mirror, for each of its addresses.
     dirs: &'a [PathBuf],
     name: &'a str,
     version: &'a str,
+    /// The content of the sidecar file, which selects the scripts.
+    sidecar: Vec<u8>,
     /// Whether the installation contains no path of this checkout.
     is_portable: bool,
 }
 
 impl Installation<'_> {
+    fn write(&self) -> Result<(), BuildError> {
+        let executable = std::env::current_exe().map_err(BuildError::CurrentExe)?;
+
+        for dir in self.dirs {
+            let provider = provider_path(dir, self.name, self.version);
+            copy_program(&executable, &provider).map_err(writing(&provider))?;
+
+            let sidecar = provider.with_file_name(Sidecar::file_name(self.name));
+            write_if_changed(&sidecar, &self.sidecar).map_err(writing(&sidecar))?;
+        }
+        Ok(())
+    }
+
+    /// The entries in the lock file that have one of the provider's addresses.
+    fn locked_providers(&self) -> Result<Vec<LockedProvider>, HostError> {
+        let mut providers = LockFile::read(self.project, self.name)?.providers;
+        providers.retain(|locked| self.dirs.contains(&provider_dir(self.mirror, &locked.address)));
+        Ok(providers)
+    }
+
+    /// The folders from which Terraform and OpenTofu take a package whose checksum is locked.
+    fn package_sources(&self) -> Result<BTreeSet<PathBuf>, HostError> {
+        let mut system = SystemEnv::current();
+        system.working_dir.push(self.project);
+
+        let mut sources = BTreeSet::from([self.mirror.to_owned(), data_dir(&system).join("providers")]);
+        for tool in [Tool::Terraform, Tool::Opentofu] {
+            let search = load_provider_search(&system, tool)?;
+            sources.extend(search.plugin_cache().map(Path::to_owned));
+        }
+        Ok(sources)
+    }
+
+    /// The checksums of the provider's packages on this machine that run other scripts, or have other permissions.
+    fn superseded_hashes(&self) -> Result<BTreeSet<String>, HostError> {
+        let mut hashes = BTreeSet::new();
+
+        for locked in self.locked_providers()? {
+            for source in self.package_sources()? {
+                let dir = package_dir(&source, &locked);
+                let sidecar = std::fs::read(dir.join(Sidecar::file_name(self.name))).ok();
+                if sidecar.as_ref() != Some(&self.sidecar) {
+                    // The tools cannot use a package that is missing or unreadable.
+                    hashes.extend(package_hash(&dir).ok());
+                }
+            }
+        }
+        Ok(hashes)
+    }
+
     /// Records the installation's checksum in the provider's entries in the lock file. Returns lines for the report.
-    fn update_lock_file(&self, project: &Path) -> Result<String, HostError> {
+    fn update_lock_file(&self, superseded: &BTreeSet<String>) -> Result<String, HostError> {
         let mut report = String::new();
 
-        for locked in LockFile::read(project, self.name)?.providers {
+        for locked in self.locked_providers()? {
             let address = &locked.address;
-            if !self.dirs.contains(&provider_dir(self.mirror, address)) {
-                continue;
-            }
             if locked.version.to_string() != self.version {
                 report += &format!(
                     "warning: .terraform.lock.hcl selects version {} of {address}\n\
@@ -140,16 +193,18 @@ impl Installation<'_> {
                 continue;
             }
 
-            // Other checksums belong to the executables of colleagues. With absolute paths, they would also let this
-            // project run the scripts of another checkout.
+            // The remaining checksums belong to the executables of colleagues. With absolute paths, they would also let
+            // this project run the scripts of another checkout.
             let mut hashes: BTreeSet<String> = locked.hashes.iter().cloned().collect();
+            hashes.retain(|hash| !superseded.contains(hash));
             hashes.retain(|hash| self.is_portable || !hash.starts_with("h1:"));
             hashes.insert(package_hash(&package_dir(self.mirror, &locked))?);
 
+            let keeps_all = locked.hashes.iter().all(|hash| hashes.contains(hash));
             let hashes = Vec::from_iter(hashes);
             if hashes != locked.hashes {
-                LockFile::read(project, self.name)?.set_hashes(address, &hashes)?;
-                let action = if self.is_portable { "Added a checksum for" } else { "Replaced the checksum of" };
+                LockFile::read(self.project, self.name)?.set_hashes(address, &hashes)?;
+                let action = if keeps_all { "Added a checksum for" } else { "Replaced the checksum of" };
                 report += &format!("{action} {address} in .terraform.lock.hcl.\n");
             }
         }

@@ -24,6 +24,28 @@ step "the plugin cache does not lead to the scripts of another checkout"
 rm -r terraform.d
 refused tf plan | tr '\n' ' ' | grep -o 'Cannot load the package'
 
+step "the plugin cache does not serve the previous package path"
+mkdir ../moved
+cp -R notes main.tf .terraform.lock.hcl ../moved
+(
+  cd ../moved || exit
+  mkdir current && cp -R notes current
+  cp -R "$first"/notes .
+  denobridge dev ./current/notes | grep lock
+  TF_PLUGIN_CACHE_DIR=$SANDBOX/moved-cache
+  cp -a "$SANDBOX/plugin-cache" "$TF_PLUGIN_CACHE_DIR"
+  quiet terraform init
+  tf plan | grep 'size\|^Plan'
+
+  step "a data folder does not serve the previous package path"
+  unset TF_PLUGIN_CACHE_DIR
+  cp -aL .terraform restored
+  rm -r .terraform terraform.d
+  mv restored .terraform
+  denobridge dev ./notes | grep lock
+  refused tf plan | grep -om1 checksums
+)
+
 step "another executable adds its checksum"
 unset TF_PLUGIN_CACHE_DIR
 rm -r .terraform

@@ -1,9 +1,16 @@
-//! Finds Pulumi project files. Not a stable API.
+//! Finds and reads Pulumi project files. Not a stable API.
 
 use std::path::{Path, PathBuf};
 
+use serde_yaml_ng::Value as Yaml;
+
+use crate::user_file;
+
 /// The names of a project file, in the order that they are searched.
 pub const FILE_NAMES: [&str; 3] = ["Pulumi.yaml", "Pulumi.yml", "Pulumi.json"];
+
+/// The project file of a component package or another plugin.
+const PLUGIN_FILE_NAMES: [&str; 3] = ["PulumiPlugin.yaml", "PulumiPlugin.yml", "PulumiPlugin.json"];
 
 /// The project file in `dir`.
 #[must_use]
@@ -15,4 +22,77 @@ pub fn find_in_dir(dir: &Path) -> Option<PathBuf> {
 #[must_use]
 pub fn find_nearest(dir: &Path) -> Option<(&Path, PathBuf)> {
     dir.ancestors().find_map(|dir| Some((dir, find_in_dir(dir)?)))
+}
+
+/// The file in which `pulumi package add` records packages: that of a program or of a plugin.
+pub struct ProjectFile {
+    pub path: PathBuf,
+    document: Yaml,
+}
+
+impl ProjectFile {
+    /// Reads the file of the nearest program or plugin that contains `dir`.
+    #[must_use]
+    pub fn find(dir: &Path) -> Option<Self> {
+        let names = || FILE_NAMES.iter().chain(&PLUGIN_FILE_NAMES);
+        let mut candidates = dir.ancestors().flat_map(|dir| names().map(move |name| dir.join(name)));
+
+        candidates.find(|file| file.is_file()).map(Self::read)
+    }
+
+    /// Reads a file. An invalid file counts as empty, because Pulumi reports it before it starts a plugin.
+    #[must_use]
+    pub fn read(path: PathBuf) -> Self {
+        let text = user_file::read_text(&path).unwrap_or_default();
+        let document = serde_yaml_ng::from_str(&text).unwrap_or_default();
+
+        Self { path, document }
+    }
+
+    /// Whether the file belongs to a plugin, whose code runs in other people's projects.
+    #[must_use]
+    pub fn is_plugin(&self) -> bool {
+        PLUGIN_FILE_NAMES.iter().any(|name| self.path.ends_with(name))
+    }
+
+    /// The name of the language runtime, such as `nodejs`.
+    #[must_use]
+    pub fn runtime(&self) -> Option<&str> {
+        let runtime = &self.document["runtime"];
+        runtime.as_str().or(runtime["name"].as_str())
+    }
+
+    /// The name and the source of each entry in `packages`. The source has no version.
+    pub fn packages(&self) -> impl Iterator<Item = (&str, &str)> {
+        let entries = self.document["packages"].as_mapping().into_iter().flatten();
+
+        entries.filter_map(|(name, package)| {
+            let source = package.as_str().or(package["source"].as_str())?;
+            Some((name.as_str()?, source.split('@').next()?))
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reads_runtime_in_every_notation() {
+        let utf16: Vec<u8> = "\u{feff}runtime: java".encode_utf16().flat_map(u16::to_le_bytes).collect();
+
+        for (name, content) in [
+            ("Pulumi.yaml", b"name: go\nruntime: java # was nodejs".as_slice()),
+            ("Pulumi.yml", b"runtime:\n  options: { binary: go }\n  name: \"java\""),
+            ("Pulumi.json", br#"{"runtime": {"name": "java"}}"#),
+            ("PulumiPlugin.yaml", &utf16),
+        ] {
+            let dir = tempfile::tempdir().unwrap();
+            std::fs::write(dir.path().join(name), content).unwrap();
+
+            let file = ProjectFile::find(&dir.path().join("nested")).unwrap();
+            assert_eq!(file.runtime(), Some("java"), "{name}");
+            assert_eq!(file.is_plugin(), name == "PulumiPlugin.yaml");
+        }
+    }
 }

@@ -1,7 +1,8 @@
 //! Generates the Pulumi package of a script package, including the types that its Terraform schema cannot express.
 
 use denobridge_core::schema::ProviderSchema;
-use denobridge_registry::{Environment, local_candidates};
+use denobridge_process::pulumi_project::{self, ProjectFile};
+use denobridge_registry::Environment;
 use denobridge_sdk_gen::{
     Collection, ElementStyle, Package, PackageOptions, Refinements, SchemaError, generate_refined,
 };
@@ -58,22 +59,14 @@ pub enum SdkTarget {
 impl SdkTarget {
     /// The target for the Pulumi project in the working directory.
     pub fn from_project(environment: &Environment) -> Self {
-        let mut files = ["Pulumi.yaml", "Pulumi.yml"].into_iter().flat_map(|name| local_candidates(name, environment));
-        Self::from_project_file(&files.find_map(|file| std::fs::read_to_string(file).ok()).unwrap_or_default())
-    }
+        let project = pulumi_project::find_nearest(&environment.resolve("")).map(|(_, path)| ProjectFile::read(path));
 
-    /// Searches the `runtime` entry, which is a name or a mapping that contains the name.
-    fn from_project_file(yaml: &str) -> Self {
-        let mut lines = yaml.lines().skip_while(|line| !line.starts_with("runtime:"));
-        let entry = lines.next().into_iter().chain(lines.take_while(|line| !line.starts_with(char::is_alphabetic)));
-        let code = entry.filter_map(|line| line.split('#').next());
-        let target = code.flat_map(|line| line.split([' ', ',', '{', '}', '"', '\''])).find_map(|word| match word {
-            "dotnet" | "java" => Some(Self::Portable),
-            "go" | "python" => Some(Self::GoOrPython),
-            "nodejs" | "bun" => Some(Self::Nodejs),
-            _ => None,
-        });
-        target.unwrap_or(Self::Standard)
+        match project.as_ref().and_then(ProjectFile::runtime) {
+            Some("dotnet" | "java") => Self::Portable,
+            Some("go" | "python") => Self::GoOrPython,
+            Some("nodejs" | "bun") => Self::Nodejs,
+            _ => Self::Standard,
+        }
     }
 }
 

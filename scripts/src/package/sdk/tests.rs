@@ -88,7 +88,9 @@ fn detects_language_from_runtime() {
         ("name: java\nruntime: { name: nodejs }\n", SdkTarget::Nodejs),
         ("runtime: go # was nodejs\ndescription: dotnet\n", SdkTarget::GoOrPython),
     ] {
-        assert_eq!(SdkTarget::from_project_file(yaml), target, "{yaml}");
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join("Pulumi.yaml"), yaml).unwrap();
+        assert_eq!(SdkTarget::from_project(&Environment::new([], dir.path())), target, "{yaml}");
     }
 }
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use denobridge_sdk_gen::{catalog_mapped_provider, catalog_mapping};
+use tokio_util::sync::CancellationToken;
 
 use super::InstanceState;
 use crate::conventions::Conventions;
@@ -13,14 +14,22 @@ use crate::proto::pulumirpc::{GetMappingRequest, GetMappingResponse, GetMappings
 /// The mapping keys that Terraform converters use.
 const MAPPING_KEYS: [&str; 2] = ["terraform", "tf"];
 
-pub(super) fn list(shared: &InstanceState, request: &GetMappingsRequest) -> Result<GetMappingsResponse, RequestError> {
-    let package = bridged_package(shared, "GetMappings")?;
+pub(super) async fn list(
+    shared: Arc<InstanceState>,
+    token: CancellationToken,
+    request: GetMappingsRequest,
+) -> Result<GetMappingsResponse, RequestError> {
+    let package = mapped_package(&shared, token, "GetMappings").await?;
     let known = MAPPING_KEYS.contains(&request.key.as_str()).then(|| provider_name(&package));
     Ok(GetMappingsResponse { providers: known.into_iter().collect() })
 }
 
-pub(super) fn get(shared: &InstanceState, request: &GetMappingRequest) -> Result<GetMappingResponse, RequestError> {
-    let package = bridged_package(shared, "GetMapping")?;
+pub(super) async fn get(
+    shared: Arc<InstanceState>,
+    token: CancellationToken,
+    request: GetMappingRequest,
+) -> Result<GetMappingResponse, RequestError> {
+    let package = mapped_package(&shared, token, "GetMapping").await?;
     if !MAPPING_KEYS.contains(&request.key.as_str()) {
         return Ok(GetMappingResponse::default());
     }
@@ -36,14 +45,26 @@ pub(super) fn get(shared: &InstanceState, request: &GetMappingRequest) -> Result
     Ok(GetMappingResponse { provider, data: mapping.to_string().into_bytes() })
 }
 
-/// Returns the package if it is bridged. Script packages are not conversion targets.
-fn bridged_package(shared: &InstanceState, procedure: &'static str) -> Result<Arc<LoadedPackage>, RequestError> {
-    match shared.packages.latest_parameterized() {
-        Some(package) if package.served.conventions == Conventions::GoBridge => Ok(package),
-        _ => Err(RequestError::Unimplemented(procedure)),
+/// The package that a mapping describes. An unparameterized bridge has no provider to map.
+async fn mapped_package(
+    shared: &InstanceState,
+    token: CancellationToken,
+    procedure: &'static str,
+) -> Result<Arc<LoadedPackage>, RequestError> {
+    let package = shared.packages.latest(&shared.provider_call(token)).await?;
+
+    let is_bridge = package.served.conventions == Conventions::GoBridge;
+    if is_bridge && shared.packages.latest_parameterized().is_none() {
+        return Err(RequestError::Unimplemented(procedure));
     }
+    Ok(package)
 }
 
+/// The provider's name in Terraform configurations.
 fn provider_name(package: &LoadedPackage) -> String {
-    catalog_mapped_provider(&package.schema, &package.served.package.names)
+    if package.served.conventions == Conventions::GoBridge {
+        catalog_mapped_provider(&package.schema, &package.served.package.names)
+    } else {
+        package.served.name.clone()
+    }
 }

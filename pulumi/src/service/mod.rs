@@ -378,20 +378,14 @@ impl ResourceProvider for Service {
     }
 
     async fn get_mapping(&self, request: Request<GetMappingRequest>) -> Result<Response<GetMappingResponse>, Status> {
-        self.spawn_request("GetMapping", request, |shared, _, request| async move { mappings::get(&shared, &request) })
-            .await
+        self.spawn_request("GetMapping", request, mappings::get).await
     }
 
     async fn get_mappings(
         &self,
         request: Request<GetMappingsRequest>,
     ) -> Result<Response<GetMappingsResponse>, Status> {
-        self.spawn_request(
-            "GetMappings",
-            request,
-            |shared, _, request| async move { mappings::list(&shared, &request) },
-        )
-        .await
+        self.spawn_request("GetMappings", request, mappings::list).await
     }
 
     type ListStream = Pin<Box<dyn Stream<Item = Result<ListResponse, Status>> + Send>>;

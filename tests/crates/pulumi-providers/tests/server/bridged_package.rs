@@ -11,7 +11,7 @@ use serde_json::{Value as Json, json};
 use tonic::Code;
 
 use crate::bridged::BridgedServer;
-use crate::support::{UNKNOWN_SENTINEL, json_to_struct, secret, struct_to_json};
+use crate::support::{TestServer, UNKNOWN_SENTINEL, json_to_struct, secret, struct_to_json};
 
 fn terraform_config_request(package: &str) -> CallRequest {
     CallRequest { tok: format!("pulumi:providers:{package}/terraformConfig"), ..CallRequest::default() }
@@ -49,6 +49,19 @@ async fn withholds_unknown_config() {
     let expected =
         "cannot call terraformConfig on provider acme: some configuration values are unknown until `pulumi up`";
     assert_eq!(error.message(), expected);
+}
+
+#[tokio::test]
+async fn native_package_provides_mappings() {
+    let server = TestServer::start().await;
+    let mut client = server.client.clone();
+
+    let request = GetMappingsRequest { key: "terraform".to_owned() };
+    assert_eq!(client.get_mappings(request).await.unwrap().into_inner().providers, ["demo"]);
+
+    let request = GetMappingRequest { key: "terraform".to_owned(), provider: "demo".to_owned() };
+    let mapping: Json = serde_json::from_slice(&client.get_mapping(request).await.unwrap().into_inner().data).unwrap();
+    assert_eq!(mapping["resources"]["demo_thing"]["tok"], "demo:index:Thing");
 }
 
 #[tokio::test]

@@ -3,8 +3,7 @@
 use std::time::Instant;
 
 use denobridge_pulumi::proto::pulumirpc::{
-    CallRequest, ConstructRequest, DeleteRequest, ErrorResourceInitFailed, GetMappingRequest, GetMappingsRequest,
-    InvokeRequest, LogSeverity,
+    CallRequest, ConstructRequest, DeleteRequest, ErrorResourceInitFailed, InvokeRequest, LogSeverity,
 };
 use serde_json::json;
 use tonic::Code;
@@ -164,8 +163,6 @@ async fn reports_unimplemented_methods_and_unknown_types() {
     let mut client = server.client.clone();
     assert_eq!(client.call(CallRequest::default()).await.expect_err("no methods").code(), Code::Unimplemented);
     assert_eq!(client.construct(ConstructRequest::default()).await.expect_err("none").code(), Code::Unimplemented);
-    assert_eq!(client.get_mapping(GetMappingRequest::default()).await.expect_err("none").code(), Code::Unimplemented);
-    assert_eq!(client.get_mappings(GetMappingsRequest::default()).await.expect_err("none").code(), Code::Unimplemented);
     let request = InvokeRequest { tok: "demo:index:getThing".to_owned(), ..InvokeRequest::default() };
     let failure = client.invoke(request).await.expect_err("no functions");
     assert_eq!(failure.message(), "function `demo:index:getThing` not found in package demo (version 1.2.3)");

@@ -49,9 +49,9 @@ pub mod translate;
 pub use conventions::Conventions;
 pub use denobridge_sdk_gen::{ComponentKind, PackageOptions, SdkNames};
 pub use invocation::{Invocation, plugin_name, started_as_plugin};
-#[doc(hidden)]
-pub use options::REPLACEMENT_ORDER_ENV_VAR;
 pub use options::{LifecycleOptions, ReplacementOrder};
+#[doc(hidden)]
+pub use options::{PLAIN_RESULTS_ENV_VAR, REPLACEMENT_ORDER_ENV_VAR};
 pub use package::{FormerType, PackageError, PackageSource, Parameter, ServedPackage};
 pub use plugin::{Plugin, StaticPackage, plugin};
 pub use recording::Player;

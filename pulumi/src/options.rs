@@ -1,4 +1,4 @@
-//! Package options that change how resources are replaced and refreshed.
+//! Package options that change how resources are replaced and refreshed, and how functions return secrets.
 
 use crate::package::PackageError;
 
@@ -6,7 +6,11 @@ use crate::package::PackageError;
 #[doc(hidden)]
 pub const REPLACEMENT_ORDER_ENV_VAR: &str = "DENOBRIDGE_REPLACEMENT_ORDER";
 
-/// How the resources of one package are replaced and refreshed.
+/// The environment variable that enables [`LifecycleOptions::plain_results`] for every package.
+#[doc(hidden)]
+pub const PLAIN_RESULTS_ENV_VAR: &str = "DENOBRIDGE_PLAIN_RESULTS";
+
+/// The run-time options of one package.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct LifecycleOptions {
@@ -15,6 +19,9 @@ pub struct LifecycleOptions {
     pub replacement_order: Option<ReplacementOrder>,
     /// Refresh each resource before every preview and update, as Terraform does.
     pub refresh_before_update: bool,
+    /// Return the secrets in function results as plain values, as Pulumi's Go bridge does. Go programs need this to
+    /// call such a function without its `Output` form.
+    pub plain_results: bool,
     /// The order if neither the SDK nor the environment selects one, for SDKs that predate the current default.
     #[doc(hidden)]
     pub fallback_order: Option<ReplacementOrder>,
@@ -39,6 +46,21 @@ impl LifecycleOptions {
             }
         };
         Ok(Self { replacement_order: self.replacement_order.or(default), ..self })
+    }
+
+    /// Applies the value of [`PLAIN_RESULTS_ENV_VAR`].
+    ///
+    /// # Errors
+    /// The value is not a boolean.
+    #[doc(hidden)]
+    pub fn with_environment_plain_results(self, variable: Option<&str>) -> Result<Self, PackageError> {
+        match variable.unwrap_or_default() {
+            "" | "false" | "0" => Ok(self),
+            "true" | "1" => Ok(Self { plain_results: true, ..self }),
+            other => Err(PackageError::InvalidParameter(format!(
+                "invalid {PLAIN_RESULTS_ENV_VAR}: expected `true` or `false`, found {other:?}"
+            ))),
+        }
     }
 }
 

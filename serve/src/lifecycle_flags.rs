@@ -1,4 +1,4 @@
-//! The package options for replacements and refreshes, as flags of `pulumi package add` and as fields in an SDK.
+//! The package options that apply at run time, as flags of `pulumi package add` and as fields in an SDK.
 
 use clap::{Args, ValueEnum};
 use denobridge_pulumi::{LifecycleOptions, ReplacementOrder};
@@ -16,6 +16,10 @@ pub(crate) struct LifecycleFlags {
     #[arg(long)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) refresh_before_update: bool,
+    /// Return the secrets in function results as plain values, as the Go bridge does. Plain calls in Go need this.
+    #[arg(long)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) plain_results: bool,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ValueEnum)]
@@ -35,8 +39,15 @@ impl LifecycleFlags {
     /// The flags as they appear in a command, each preceded by a space.
     pub(crate) fn to_cli_args(self) -> String {
         let order = self.replacement_order.and_then(|order| order.to_possible_value());
-        let order = order.map(|order| format!(" --replacement-order {}", order.get_name())).unwrap_or_default();
-        order + if self.refresh_before_update { " --refresh-before-update" } else { "" }
+        let mut flags = order.map(|order| format!(" --replacement-order {}", order.get_name())).unwrap_or_default();
+
+        if self.refresh_before_update {
+            flags.push_str(" --refresh-before-update");
+        }
+        if self.plain_results {
+            flags.push_str(" --plain-results");
+        }
+        flags
     }
 }
 
@@ -49,6 +60,7 @@ impl From<LifecycleFlags> for LifecycleOptions {
             OrderArg::GoBridge => ReplacementOrder::GoBridge,
         });
         options.refresh_before_update = flags.refresh_before_update;
+        options.plain_results = flags.plain_results;
         options
     }
 }

@@ -35,7 +35,8 @@ use self::live_objects::ObjectRegistry;
 use self::peers::PeerGroup;
 use self::records::DependentRecords;
 use crate::engine::EngineLog;
-use crate::options::REPLACEMENT_ORDER_ENV_VAR;
+use crate::options::{LifecycleOptions, PLAIN_RESULTS_ENV_VAR, REPLACEMENT_ORDER_ENV_VAR};
+use crate::package::PackageError;
 use crate::property_value::PropertyMap;
 
 /// The engine's command and environment. The default value isolates an instance from both, for replays and tests.
@@ -44,7 +45,9 @@ pub(crate) struct EngineEnvironment {
     command: EngineCommand,
     home: Option<PathBuf>,
     /// The value of [`REPLACEMENT_ORDER_ENV_VAR`].
-    pub(crate) replacement_order: Option<String>,
+    replacement_order: Option<String>,
+    /// The value of [`PLAIN_RESULTS_ENV_VAR`].
+    plain_results: Option<String>,
 }
 
 impl EngineEnvironment {
@@ -55,7 +58,15 @@ impl EngineEnvironment {
             command: if attached { EngineCommand::default() } else { EngineCommand::from_parent_process() },
             home: home.or_else(|| Some(std::env::home_dir()?.join(".pulumi"))),
             replacement_order: std::env::var_os(REPLACEMENT_ORDER_ENV_VAR).map(|order| order.display().to_string()),
+            plain_results: std::env::var_os(PLAIN_RESULTS_ENV_VAR).map(|value| value.display().to_string()),
         }
+    }
+
+    /// Adds the options that environment variables set to those of an SDK.
+    pub(crate) fn apply_variables(&self, options: LifecycleOptions) -> Result<LifecycleOptions, PackageError> {
+        options
+            .with_environment_order(self.replacement_order.as_deref())?
+            .with_environment_plain_results(self.plain_results.as_deref())
     }
 }
 

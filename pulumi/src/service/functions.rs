@@ -17,8 +17,7 @@ pub(super) async fn invoke(
     token: CancellationToken,
     request: InvokeRequest,
 ) -> Result<InvokeResponse, RequestError> {
-    let package = request.tok.split(':').next().unwrap_or_default();
-    let package = shared.packages.get(&shared.provider_call(token.clone()), Some(package)).await?;
+    let package = shared.packages.get(&shared.provider_call(token.clone()), Some(package_name(&request.tok))).await?;
     let operation = EngineRequest::for_function(package, request.tok, shared.operation_context(token, 0.0))?;
     let operation = operation.with_preview(request.preview);
     // A provider's functions work without its settings.
@@ -31,4 +30,26 @@ pub(super) async fn invoke(
         }
         InvokeOutcome::InvalidArguments(failures) => InvokeResponse { r#return: None, failures },
     })
+}
+
+/// Removes the secret marks from the result of `function` if its package has the option `plain_results`.
+pub(super) fn apply_plain_results(
+    shared: &InstanceState,
+    function: &str,
+    response: &mut InvokeResponse,
+) -> Result<(), RequestError> {
+    let packages = shared.packages.loaded_packages();
+    let package = packages.iter().find(|package| package.served.name == package_name(function));
+    if !package.is_some_and(|package| package.options.plain_results) || response.r#return.is_none() {
+        return Ok(());
+    }
+
+    let result = wire::decode(response.r#return.take())?;
+    let plain = result.into_iter().map(|(name, value)| (name, value.without_secrets())).collect();
+    response.r#return = Some(wire::encode(&plain));
+    Ok(())
+}
+
+fn package_name(token: &str) -> &str {
+    token.split(':').next().unwrap_or_default()
 }

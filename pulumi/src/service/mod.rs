@@ -64,7 +64,7 @@ pub(crate) struct InstanceState {
 impl InstanceState {
     pub(crate) fn new(host: EngineEnvironment, options: Options, source: Arc<dyn PackageSource>) -> Self {
         let engine = EngineLog::new(options.engine_address.clone());
-        let packages = PackageRegistry::new(source, options.recorder.is_some(), host.replacement_order.clone());
+        let packages = PackageRegistry::new(source, options.recorder.is_some(), host.clone());
         let (leases, running) = (LeaseManager::default(), Mutex::default());
         let (tasks, is_configured) = (TaskTracker::new(), AtomicBool::new(false));
         Self {
@@ -357,7 +357,13 @@ impl ResourceProvider for Service {
     }
 
     async fn invoke(&self, request: Request<InvokeRequest>) -> Result<Response<InvokeResponse>, Status> {
-        self.spawn_request("Invoke", request, functions::invoke).await
+        let shared = instance_state(&request)?;
+        let function = request.get_ref().tok.clone();
+
+        // A recording needs the secret marks, so they are removed only after the response is recorded.
+        let mut response = self.spawn_request("Invoke", request, functions::invoke).await?;
+        functions::apply_plain_results(&shared, &function, response.get_mut())?;
+        Ok(response)
     }
 
     /// Can arrive twice, before any other request, or concurrently with requests.

@@ -9,14 +9,14 @@ use denobridge_core::Call;
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
+use crate::deployment::EngineEnvironment;
 use crate::errors::RequestError;
 use crate::package::{LoadedPackage, PackageSource, Parameter};
 
 pub(crate) struct PackageRegistry {
     source: Arc<dyn PackageSource>,
     is_recorded: bool,
-    /// The replacement order that the environment selects.
-    environment_order: Option<String>,
+    host: EngineEnvironment,
     parameterized: Mutex<ParameterizedPackages>,
     /// The base package, which needs no parameter.
     base: OnceCell<Arc<LoadedPackage>>,
@@ -29,8 +29,8 @@ struct ParameterizedPackages {
 }
 
 impl PackageRegistry {
-    pub(crate) fn new(source: Arc<dyn PackageSource>, is_recorded: bool, environment_order: Option<String>) -> Self {
-        Self { source, is_recorded, environment_order, parameterized: Mutex::default(), base: OnceCell::new() }
+    pub(crate) fn new(source: Arc<dyn PackageSource>, is_recorded: bool, host: EngineEnvironment) -> Self {
+        Self { source, is_recorded, host, parameterized: Mutex::default(), base: OnceCell::new() }
     }
 
     /// Loads and registers the package for a parameter.
@@ -102,8 +102,7 @@ impl PackageRegistry {
     async fn load(&self, call: &Call, parameter: Parameter) -> Result<Arc<LoadedPackage>, RequestError> {
         let served = self.source.resolve(call, parameter.clone()).await?;
         let mut package = LoadedPackage::load(call, served, self.is_recorded).await?;
-        package.options =
-            self.source.lifecycle_options(&parameter).with_environment_order(self.environment_order.as_deref())?;
+        package.options = self.host.apply_variables(self.source.lifecycle_options(&parameter))?;
         Ok(Arc::new(package))
     }
 

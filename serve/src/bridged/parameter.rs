@@ -5,8 +5,8 @@
 //! {"local":{"path":"./terraform-provider-mine"}}
 //! ```
 //!
-//! `hashes`, `platforms`, `modules`, `repairs`, `replacementOrder` and `refreshBeforeUpdate` are denobridge extensions,
-//! which the Go plugin ignores.
+//! `hashes`, `platforms`, `modules`, `repairs`, `replacementOrder`, `refreshBeforeUpdate` and `plainResults` are
+//! denobridge extensions, which the Go plugin ignores.
 
 use denobridge_registry::{PackageHash, Platform};
 use denobridge_sdk_gen::{Repair, Repairs};

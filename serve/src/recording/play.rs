@@ -242,6 +242,9 @@ impl PackageSource for ReplaySource {
             _ => lifecycle_options(&self.plugin, parameter),
         };
 
+        // Results are recorded with their secret marks.
+        options.plain_results = false;
+
         if !self.creates_first {
             options.fallback_order = Some(ReplacementOrder::Terraform);
         }

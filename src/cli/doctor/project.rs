@@ -34,7 +34,15 @@ fn check_terraform(system: &SystemEnv, tool: Tool) -> Result<Vec<CheckResult>, H
 
 fn check_pulumi(system: &SystemEnv) -> Result<Vec<CheckResult>, HostError> {
     let Some(project) = pulumi_project::Project::find(system)? else { return Ok(Vec::new()) };
-    let findings = project.requirements(system).into_iter().map(|(name, version)| {
+    let requirements = project.requirements(system);
+
+    let needs_advice = !requirements.is_empty() && project.needs_plain_results_advice(system);
+    let advice = needs_advice.then(|| {
+        let finding = CheckResult::new(CheckStatus::Limited, LABEL, "a Go program");
+        Ok(finding.with_hint(pulumi_project::PLAIN_RESULTS_ADVICE))
+    });
+
+    let findings = requirements.into_iter().map(|(name, version)| {
         let selection = pulumi::resolve_plugin(system, Some(&project), name, version.as_ref())?;
         let (verdict, hint) = match (name == PROVIDER_NAME, &selection.outcome) {
             (true, PluginStatus::NotInstalled) => {
@@ -49,7 +57,7 @@ fn check_pulumi(system: &SystemEnv) -> Result<Vec<CheckResult>, HostError> {
         Ok(check_selection(&selection, verdict, hint))
     });
     let conflict = project.check_package_names().err().map(|error| Ok(CheckResult::from_error(LABEL, &error)));
-    findings.chain(conflict).collect()
+    findings.chain(conflict).chain(advice).collect()
 }
 
 /// `verdict` and `hint` apply unless the project runs this build.

@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
-use denobridge_process::{pulumi_project, user_file};
+use denobridge_process::pulumi_project::{self, ProjectFile};
+use denobridge_process::user_file;
+use denobridge_pulumi::{LifecycleOptions, PLAIN_RESULTS_ENV_VAR};
 use denobridge_scripts::generic::PROVIDER_NAME;
 use semver::Version;
 use serde_json::Value as Json;
@@ -15,6 +17,12 @@ use crate::plugins::GO_PLUGIN_NAMES;
 
 /// The search depth for SDKs. It reaches packages in a Python virtual environment and in pnpm's store.
 const MAX_SDK_DEPTH: usize = 6;
+
+/// Explains the choice that a Go program has after a switch from the Go bridge.
+pub(in crate::cli) const PLAIN_RESULTS_ADVICE: &str = "\
+    denobridge keeps sensitive function results secret, and Go rejects secrets in a plain call such as LookupX.\n\
+    Use the Output form, such as LookupXOutput, or set DENOBRIDGE_PLAIN_RESULTS=true to get plain values as with the\n\
+    Go bridge. Pulumi stores a plain value unencrypted if the program exports it or passes it to a resource.";
 
 /// A plugin that denobridge can serve, and its version if one is specified.
 pub(in crate::cli) type Requirement = (&'static str, Option<Version>);
@@ -43,6 +51,15 @@ impl Project {
                 && version.as_ref().zip(wanted).is_none_or(|(one, other)| one == other)
         })?;
         Some(self.dir.join(provider["path"].as_str()?))
+    }
+
+    /// Whether the program is written in Go and receives secrets from its functions.
+    pub(crate) fn needs_plain_results_advice(&self, system: &SystemEnv) -> bool {
+        let variable = system.var(PLAIN_RESULTS_ENV_VAR).and_then(|value| value.to_str());
+        let options = LifecycleOptions::default().with_environment_plain_results(variable);
+        let is_plain = options.is_ok_and(|options| options.plain_results);
+
+        !is_plain && ProjectFile::read(self.file.clone()).runtime() == Some("go")
     }
 
     /// Detects a `packages` entry named `denobridge` next to packages that denobridge serves. `pulumi install` substitutes

@@ -8,7 +8,7 @@ use semver::Version;
 use super::slot::{PluginSlot, remove_empty_parents};
 use super::{SwitchError, ensure_switched, lock_dir, reject_override};
 use crate::cli::hosts::pulumi::{Plugin, installed_versions, plugins_dir, resolve_plugin};
-use crate::cli::hosts::pulumi_project::Project;
+use crate::cli::hosts::pulumi_project::{PLAIN_RESULTS_ADVICE, Project};
 use crate::cli::hosts::{BinaryKind, HostError, SystemEnv, file_name, write_error};
 use crate::plugins::GO_PLUGIN_NAMES;
 
@@ -36,11 +36,14 @@ pub(super) fn switch(system: &SystemEnv, more: &[Version]) -> Result<String, Swi
         plugin.clear_schema_cache()?;
         report += &ensure_switched(resolve_plugin(system, project.as_ref(), name, Some(version))?)?;
     }
-    Ok(report
-        + "\nThis applies to all of your Pulumi projects. For any other version, Pulumi downloads the Go bridge.\n\
-           By default, denobridge deletes a replaced object first if the new one has the same name or ID, and keeps more of\n\
-           its dependents. To take exactly the Go bridge's steps, set DENOBRIDGE_REPLACEMENT_ORDER=go-bridge.\n\
-           To undo: denobridge switch pulumi --undo\n")
+
+    report += "\nThis applies to all of your Pulumi projects. For any other version, Pulumi downloads the Go bridge.\n\
+               By default, denobridge deletes a replaced object first if the new one has the same name or ID, and keeps more of\n\
+               its dependents. To take exactly the Go bridge's steps, set DENOBRIDGE_REPLACEMENT_ORDER=go-bridge.\n";
+    if project.is_some_and(|project| project.needs_plain_results_advice(system)) {
+        report += &format!("\n{PLAIN_RESULTS_ADVICE}\n\n");
+    }
+    Ok(report + "To undo: denobridge switch pulumi --undo\n")
 }
 
 /// Restores the Go bridge. Versions without a backup are uninstalled, so that Pulumi downloads them.

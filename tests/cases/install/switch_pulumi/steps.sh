@@ -40,3 +40,9 @@ run denobridge switch pulumi
 quiet pu install
 quiet pu destroy --yes --skip-preview --stack dev
 run denobridge switch pulumi --undo
+
+step "a Go project"
+printf 'name: app\nruntime: go\n' > Pulumi.yaml
+denobridge switch pulumi | sed -n '/^denobridge keeps/,/^$/p'
+doctor_about Pulumi project | grep 'Go program'
+same "$(DENOBRIDGE_PLAIN_RESULTS=true denobridge doctor | grep -c PLAIN_RESULTS)" 0

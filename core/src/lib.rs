@@ -11,6 +11,8 @@ pub mod cty;
 pub mod diagnostics;
 pub mod dynamic_value;
 #[doc(hidden)]
+pub mod guarantees;
+#[doc(hidden)]
 pub mod hcl;
 pub mod limits;
 pub mod mask;

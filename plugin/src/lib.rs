@@ -20,7 +20,9 @@ use std::process::ExitCode;
 use anyhow::{Context as _, Result};
 use clap::{CommandFactory as _, Parser, Subcommand};
 use denobridge_framework::{ProviderBuilder, explained};
-pub use denobridge_pulumi::{PackageOptions, SdkNames};
+pub use denobridge_pulumi::{Edition, PackageOptions, SdkNames};
+
+const EDITION_HINT: &str = "call `Plugin::edition(Edition::V2)` in the provider, and regenerate the SDK";
 
 /// The identity of a provider in the registries.
 #[derive(Clone, Debug)]
@@ -36,7 +38,14 @@ impl Plugin {
     #[must_use]
     pub fn new(address: impl Into<String>, version: impl Into<String>) -> Self {
         let (address, version) = (address.into(), version.into());
-        Self { pulumi: denobridge_pulumi::plugin(name_from_address(&address), &version), address, version }
+        let pulumi = denobridge_pulumi::plugin(name_from_address(&address), &version).edition_hint(EDITION_HINT);
+        Self { address, version, pulumi }
+    }
+
+    /// Selects the rules for the types in Pulumi SDKs. New providers should use [`Edition::V2`].
+    #[must_use]
+    pub fn edition(self, edition: Edition) -> Self {
+        Self { pulumi: self.pulumi.edition(edition), ..self }
     }
 
     /// Sets the metadata of the Pulumi package, such as its description, licence and download URL.

@@ -40,6 +40,7 @@ mod recording;
 mod redactor;
 mod replacement;
 mod request;
+mod sdk_context;
 mod secrets;
 pub mod server;
 mod service;
@@ -47,7 +48,7 @@ pub mod state;
 pub mod translate;
 
 pub use conventions::Conventions;
-pub use denobridge_sdk_gen::{ComponentKind, PackageOptions, SdkNames};
+pub use denobridge_sdk_gen::{ComponentKind, Edition, PackageOptions, SdkNames};
 pub use invocation::{Invocation, plugin_name, started_as_plugin};
 pub use options::{LifecycleOptions, ReplacementOrder};
 #[doc(hidden)]
@@ -55,6 +56,8 @@ pub use options::{PLAIN_RESULTS_ENV_VAR, REPLACEMENT_ORDER_ENV_VAR};
 pub use package::{FormerType, PackageError, PackageSource, Parameter, ServedPackage};
 pub use plugin::{Plugin, StaticPackage, plugin};
 pub use recording::Player;
+#[doc(hidden)]
+pub use sdk_context::SdkContext;
 pub use server::{Options, PulumiServer, ServeError, StopReason, serve_packages};
 pub use translate::similar;
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use denobridge_core::provider::GetProviderSchemaRequest;
 use denobridge_core::{Call, Provider};
-use denobridge_sdk_gen::{PackageOptions, Refinements, SdkNames, generate_refined};
+use denobridge_sdk_gen::{Edition, PackageOptions, Refinements, SdkNames, generate_refined};
 
 use crate::conventions::Conventions;
 use crate::invocation::Invocation;
@@ -56,6 +56,21 @@ impl Plugin {
     #[must_use]
     pub fn sdk_names(mut self, names: SdkNames) -> Self {
         self.refinements.sdk_names = names;
+        self
+    }
+
+    /// Selects the rules for the types in generated SDKs.
+    #[must_use]
+    pub fn edition(mut self, edition: Edition) -> Self {
+        self.refinements.edition = edition;
+        self
+    }
+
+    /// Warns about values that an SDK of edition 1 cannot hold, with a hint for the package's author.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn edition_hint(mut self, hint: &'static str) -> Self {
+        self.refinements.edition_hint = Some(hint);
         self
     }
 
@@ -150,8 +165,14 @@ impl StaticPackage {
         if let Some(error) = response.diagnostics.errors().next() {
             return Err(unavailable(&format!("{}: {}", error.summary, error.detail)));
         }
-        let package = generate_refined(&response.schema, &self.options, &self.refinements)
-            .map_err(|error| unavailable(&error))?;
+
+        let mut refinements = self.refinements.clone();
+        if refinements.edition >= Edition::V2 {
+            refinements.guarantees = provider.value_guarantees();
+        }
+
+        let package =
+            generate_refined(&response.schema, &self.options, &refinements).map_err(|error| unavailable(&error))?;
         let (name, version) = (name.clone(), self.options.version.clone());
         let takes_over = self.takes_over.clone();
         Ok(ServedPackage { provider, package, name, version, conventions: Conventions::Own, takes_over })

@@ -30,10 +30,12 @@ pub use bridged::{
 };
 pub use error::{GenerateError, SchemaError};
 #[doc(hidden)]
+pub use languages::SdkLanguage;
+#[doc(hidden)]
 pub use languages::python::identifier as python_name;
 pub use names::{ComponentNames, Field, FieldSource, ObjectNames, PackageNames, ResourceId, ReturnKind, Shape};
 pub use native::ComponentKind;
-pub use options::{BasePlugin, PackageOptions, Refinements, SdkNames};
+pub use options::{BasePlugin, Edition, PackageOptions, Refinements, SdkNames};
 pub use package::{Collection, ElementStyle, ElementType, Package, PackageSchema, generate, generate_refined};
 pub use path::{PropertyPath, PropertyPathError, PropertyStep};
 pub use translate::TranslateError;

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use denobridge_core::guarantees::ProviderGuarantees;
+
 use crate::native::ComponentKind;
 use crate::package::{Collection, ElementStyle};
 
@@ -59,6 +61,25 @@ pub struct Refinements {
     pub create_first: BTreeSet<String>,
     /// The names of the generated SDK packages.
     pub sdk_names: SdkNames,
+    /// The rules for the types in SDKs.
+    pub edition: Edition,
+    /// The facts from which edition 2 derives exact types.
+    #[doc(hidden)]
+    pub guarantees: ProviderGuarantees,
+    /// Tells the package's author how to select edition 2. Without it, inexact types cause no warning.
+    #[doc(hidden)]
+    pub edition_hint: Option<&'static str>,
+}
+
+/// A version of the rules for the types in generated SDKs. Programs may need changes when a package changes its edition.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Edition {
+    /// Every integer has 32 bits in Java and .NET, and every computed output is declared as always present.
+    #[default]
+    V1,
+    /// Each integer has a type that holds its range, and an output that can be null is optional.
+    V2,
 }
 
 /// The names of the generated SDK packages. Pulumi chooses those that are not set.

@@ -14,6 +14,7 @@ use async_trait::async_trait;
 
 use crate::call::{Call, CallError};
 use crate::diagnostics::Diagnostics;
+use crate::guarantees::ProviderGuarantees;
 use crate::schema::{ProviderSchema, SchemaCatalog};
 
 pub use messages::*;
@@ -109,6 +110,12 @@ macro_rules! procedures {
                 Ok(self.get_provider_schema(call, GetProviderSchemaRequest {}).await?.into())
             }
 
+            /// What the provider guarantees beyond its schema.
+            #[doc(hidden)]
+            fn value_guarantees(&self) -> ProviderGuarantees {
+                ProviderGuarantees::default()
+            }
+
             $(
                 $(#[$doc])*
                 async fn $method(&self, call: &Call, request: $request) -> Result<$response, CallError> {
@@ -150,6 +157,10 @@ macro_rules! procedures {
                 self.0.schema_catalog(call).await
             }
 
+            fn value_guarantees(&self) -> ProviderGuarantees {
+                self.0.inner().value_guarantees()
+            }
+
             $(
                 async fn $method(&self, call: &Call, request: $request) -> Result<$response, CallError> {
                     self.0.$method(call, request).await
@@ -167,6 +178,10 @@ macro_rules! procedures {
         impl<A: Around> Provider for Surrounded<A> {
             async fn schema_catalog(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
                 self.0.around("GetProviderSchema", call, self.0.inner().schema_catalog(call)).await
+            }
+
+            fn value_guarantees(&self) -> ProviderGuarantees {
+                self.0.inner().value_guarantees()
             }
 
             $(

@@ -97,7 +97,8 @@ macro_rules! integers {
                 }
 
                 fn rules() -> FieldRules {
-                    FieldRules::from_kind(FieldKind::Integer)
+                    let fits_in_32_bits = i128::from(Self::MAX) <= i128::from(i32::MAX);
+                    FieldRules { fits_in_32_bits, ..FieldRules::from_kind(FieldKind::Integer) }
                 }
 
                 fn from_value(value: &Value) -> Result<Self, ModelError> {

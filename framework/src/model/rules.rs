@@ -5,6 +5,7 @@ use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use denobridge_core::cty::{PathStep, Type, Value};
+use denobridge_core::guarantees::Guarantees;
 use denobridge_core::schema::{Attribute, AttributeType, Block, NestedBlock, Nesting};
 
 use super::{Checks, ModelValue};
@@ -52,6 +53,10 @@ pub struct FieldRules {
     pub(crate) environment: Option<EnvFallback>,
     pub(crate) default: Option<Value>,
     pub(crate) is_sensitive: bool,
+    /// The field's Rust type cannot hold null.
+    pub(crate) is_never_null: bool,
+    /// The Rust type is an integer whose values all fit in an `i32`.
+    pub(crate) fits_in_32_bits: bool,
     /// An option that has no effect unless the schema has this attribute, which it lacks inside a plain object.
     pub(crate) schema_option: Option<&'static str>,
     /// Errors in the declaration.
@@ -102,7 +107,7 @@ impl FieldRules {
     /// The rules of a block field.
     #[must_use]
     pub fn block<F: ModelValue>(replaces: bool) -> Self {
-        Self { replacement: replaces.then_some(ReplacePolicy::Always), ..F::rules() }
+        Self { replacement: replaces.then_some(ReplacePolicy::Always), is_never_null: !F::HOLDS_NULL, ..F::rules() }
     }
 
     /// The rules of an attribute field.
@@ -180,6 +185,20 @@ impl FieldRules {
     /// The kind of the value inside any collections.
     pub(crate) fn innermost_kind(&self) -> FieldKind {
         self.element.as_deref().map_or(self.kind, Self::innermost_kind)
+    }
+
+    /// What the Rust types guarantee.
+    pub(crate) fn guarantees(&self) -> Guarantees {
+        if let Some(element) = &self.element {
+            return Guarantees { is_never_null: self.is_never_null, ..element.guarantees() };
+        }
+
+        let fields = self.fields.iter().map(|(name, field)| (Arc::clone(name), field.guarantees()));
+        Guarantees {
+            is_never_null: self.is_never_null,
+            fits_in_32_bits: self.fits_in_32_bits,
+            fields: fields.collect(),
+        }
     }
 
     pub(crate) fn contains_sensitive(&self) -> bool {

@@ -5,6 +5,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use denobridge_core::cty::{Type, Value};
+use denobridge_core::guarantees::ProviderGuarantees;
 use denobridge_core::planning::empty_block;
 use denobridge_core::provider::ServerCapabilities;
 use denobridge_core::schema::{FunctionSignature, IdentitySchema, ProviderSchema, Schema};
@@ -259,6 +260,23 @@ fn merge_config_rules(
 }
 
 impl Catalog {
+    /// What the models of the components guarantee.
+    pub(super) fn guarantees(&self) -> ProviderGuarantees {
+        use denobridge_core::schema::SchemaKind as Kind;
+
+        let mut components = BTreeMap::new();
+        let mut add = |kind, name: &Arc<str>, rules: &FieldRules| {
+            components.insert((kind, Arc::clone(name)), rules.guarantees());
+        };
+        self.resources.iter().for_each(|(name, entry)| add(Kind::Resource, name, &entry.rules.fields));
+        self.data_sources.iter().for_each(|(name, entry)| add(Kind::DataSource, name, &entry.rules));
+        self.ephemeral_resources.iter().for_each(|(name, entry)| add(Kind::EphemeralResource, name, &entry.rules));
+        self.actions.iter().for_each(|(name, entry)| add(Kind::Action, name, &entry.rules));
+        self.list_resources.iter().for_each(|(name, entry)| add(Kind::ListResource, name, &entry.rules));
+
+        ProviderGuarantees { config: self.config_rules.guarantees(), components }
+    }
+
     fn contains(&self, kind: ComponentKind, name: &str) -> bool {
         match kind {
             ComponentKind::Resource => self.resources.contains_key(name),

@@ -22,6 +22,7 @@ use std::sync::{Arc, OnceLock};
 
 use async_trait::async_trait;
 use denobridge_core::cty::{Type, Value};
+use denobridge_core::guarantees::ProviderGuarantees;
 use denobridge_core::provider::*;
 use denobridge_core::schema::Block;
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, DynamicValue, Provider};
@@ -316,6 +317,10 @@ macro_rules! procedures {
     ($($method:ident($request:ident) -> $response:ident = $answer:path;)*) => {
         #[async_trait]
         impl Provider for Server {
+            fn value_guarantees(&self) -> ProviderGuarantees {
+                self.catalog().guarantees()
+            }
+
             $(
                 async fn $method(&self, call: &Call, request: $request) -> Result<$response, CallError> {
                     Ok($answer(self, call, request).await)

@@ -38,11 +38,13 @@ use crate::engine::EngineLog;
 use crate::options::{LifecycleOptions, PLAIN_RESULTS_ENV_VAR, REPLACEMENT_ORDER_ENV_VAR};
 use crate::package::PackageError;
 use crate::property_value::PropertyMap;
+use crate::sdk_context::SdkContext;
 
 /// The engine's command and environment. The default value isolates an instance from both, for replays and tests.
 #[derive(Clone, Default)]
 pub(crate) struct EngineEnvironment {
     command: EngineCommand,
+    sdk: SdkContext,
     home: Option<PathBuf>,
     /// The value of [`REPLACEMENT_ORDER_ENV_VAR`].
     replacement_order: Option<String>,
@@ -56,6 +58,7 @@ impl EngineEnvironment {
         let home = std::env::var_os("PULUMI_HOME").filter(|home| !home.is_empty()).map(PathBuf::from);
         Self {
             command: if attached { EngineCommand::default() } else { EngineCommand::from_parent_process() },
+            sdk: if attached { SdkContext::default() } else { SdkContext::from_process() },
             home: home.or_else(|| Some(std::env::home_dir()?.join(".pulumi"))),
             replacement_order: std::env::var_os(REPLACEMENT_ORDER_ENV_VAR).map(|order| order.display().to_string()),
             plain_results: std::env::var_os(PLAIN_RESULTS_ENV_VAR).map(|value| value.display().to_string()),
@@ -76,6 +79,7 @@ pub(crate) struct Deployment {
     resources: Mutex<HashMap<String, ResourceProgress>>,
     provider: Mutex<ProviderProgress>,
     pub(crate) command: EngineCommand,
+    pub(crate) sdk: SdkContext,
     pub(crate) journal: Journal,
     pub(crate) objects: Arc<ObjectRegistry>,
     pub(crate) peers: PeerGroup,
@@ -164,7 +168,7 @@ pub(crate) enum DeleteFirstReason {
 
 impl Deployment {
     pub(crate) fn new(host: EngineEnvironment) -> Self {
-        Self { command: host.command, home: host.home, ..Self::default() }
+        Self { command: host.command, sdk: host.sdk, home: host.home, ..Self::default() }
     }
 
     /// Connects to the other plugin processes that serve this engine and the stack of `urn`.

@@ -6,6 +6,7 @@ pub(crate) mod apply;
 mod edit;
 mod former_type;
 mod identity;
+mod inexact_types;
 pub(crate) mod plan;
 pub(crate) mod prior_state;
 mod provider_call;

@@ -186,6 +186,8 @@ impl EngineRequest {
             private_is_secret: state.private_is_secret,
             identity: self.encode_identity(state.identity.as_ref()),
         };
+        self.warn_about_inexact_types(&state.value);
+
         let written = state::write(self.conventions(), &state.value, self.fields(), &metadata);
         let omitted = written.left_out.iter().map(|name| {
             format!(

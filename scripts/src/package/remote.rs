@@ -21,7 +21,7 @@ use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
 use super::collect::Collector;
-use super::folder::{FolderError, LoadOptions, LoadedPackage, MANIFEST, Manifest, PackageBuilder, is_glob};
+use super::folder::{FolderError, LoadOptions, LoadedPackage, MANIFEST, ManifestFile, PackageBuilder, is_glob};
 use denobridge_deno::Deno;
 use denobridge_deno::command::{ConfigurationFile, Location};
 use denobridge_deno::imports::ScriptImports;
@@ -62,7 +62,7 @@ pub struct RemoteLoader<'a> {
 
 /// A resolved URL, before any code is loaded.
 struct ResolvedPackage {
-    manifest: Manifest,
+    file: ManifestFile,
     /// The manifest's digest, if there is a manifest.
     digest: Option<String>,
     /// The fallback for the package name.
@@ -112,7 +112,8 @@ impl RemoteLoader<'_> {
         let config_file = Some(config_file.display().to_string());
         let assembly = PackageBuilder {
             location: url,
-            manifest: named.manifest,
+            manifest: named.file.manifest,
+            edition: named.file.edition,
             stem: &named.stem,
             locations,
             config_file,
@@ -173,14 +174,14 @@ async fn resolve_url(url: &str) -> Result<ResolvedPackage, FolderError> {
         // The name of `@acme/infra@1.2.0` is infra, that of `bucket.ts` is bucket.
         let stem = last.split(['@', '.']).next().unwrap_or_default().to_owned();
         let scripts = vec![(last, url.to_owned())];
-        return Ok(ResolvedPackage { manifest: Manifest::default(), digest: None, stem, scripts });
+        return Ok(ResolvedPackage { file: ManifestFile::default(), digest: None, stem, scripts });
     }
     let bytes = fetch_manifest(&parsed).await.map_err(|reason| remote_error(url, &reason))?;
     let digest = Some(sha256_hex(&bytes));
     let text = user_file::decode(bytes).map_err(|error| remote_error(url, &error.to_string()))?;
-    let manifest = Manifest::parse(url, &text)?;
+    let file = ManifestFile::parse(url, &text)?;
     let mut scripts = Vec::new();
-    for name in manifest.scripts.as_deref().unwrap_or_default() {
+    for name in file.manifest.scripts.as_deref().unwrap_or_default() {
         let plain = name.strip_prefix("./").unwrap_or(name);
         let inside = !plain.starts_with('/') && !plain.split('/').any(|part| part == "..") && !plain.contains("://");
         let address = parsed.join(plain).ok().filter(|_| inside && !is_glob(plain));
@@ -198,7 +199,7 @@ async fn resolve_url(url: &str) -> Result<ResolvedPackage, FolderError> {
         return Err(FolderError::Manifest { place: url.to_owned(), member: Some("scripts".to_owned()), problem });
     }
     let stem = path.rsplit('/').nth(1).unwrap_or_default().to_owned();
-    Ok(ResolvedPackage { manifest, digest, stem, scripts })
+    Ok(ResolvedPackage { file, digest, stem, scripts })
 }
 
 async fn fetch_manifest(url: &Url) -> Result<Vec<u8>, String> {

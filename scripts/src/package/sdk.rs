@@ -4,7 +4,7 @@ use denobridge_core::schema::ProviderSchema;
 use denobridge_process::pulumi_project::{self, ProjectFile};
 use denobridge_registry::Environment;
 use denobridge_sdk_gen::{
-    Collection, ElementStyle, Package, PackageOptions, Refinements, SchemaError, generate_refined,
+    Collection, Edition, ElementStyle, Package, PackageOptions, Refinements, SchemaError, generate_refined,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
@@ -13,7 +13,7 @@ use super::component::ComponentName;
 use super::folder::Manifest;
 use super::rules::CREATE_FIRST;
 use super::schema::{Property, SchemaLocation, read_object};
-use super::{ProviderError, ScriptPackage, component_names, type_prefix};
+use super::{ProviderError, ScriptPackage, component_names, edition, guarantees, type_prefix};
 
 /// The schema keyword that opts in to exact element types. Nested properties inherit it.
 pub(super) const EXACT_TYPES: &str = "x-exact-types";
@@ -86,6 +86,11 @@ pub fn generate(
         SdkTarget::GoOrPython | SdkTarget::Nodejs => ElementStyle::Open,
     };
     refinements.named_object_arguments = target == SdkTarget::Nodejs;
+    refinements.edition = edition::of_package(package);
+    refinements.edition_hint = Some(edition::HINT);
+    if refinements.edition >= Edition::V2 {
+        refinements.guarantees = guarantees::of_package(package, schema, prefix);
+    }
     refinements.provider = schema_collections(&[&package.config]);
     for script in &package.scripts {
         let description = &script.description;

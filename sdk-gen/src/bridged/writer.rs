@@ -83,6 +83,7 @@ impl WriterContext<'_> {
             secret: field.sensitive,
             will_replace_on_changes: false,
             default: None,
+            is_wide_integer: false,
             language: None,
         }
     }

@@ -20,12 +20,14 @@
 
 pub(crate) mod dotnet;
 mod helper_classes;
+mod language;
 pub(crate) mod python;
 pub(crate) mod unions;
 
 use serde_json::{Value, json};
 
 pub(crate) use helper_classes::HelperClasses;
+pub use language::SdkLanguage;
 
 /// Whether every JavaScript object has this member. If a property redeclares it with another type, TypeScript rejects
 /// `{}`.

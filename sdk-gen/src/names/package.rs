@@ -24,6 +24,7 @@ pub struct PackageNames {
     indexes: BTreeMap<Arc<str>, usize>,
     tokens: BTreeMap<ComponentKind, BTreeMap<Arc<str>, Arc<str>>>,
     pub(crate) create_first: BTreeSet<String>,
+    pub(crate) edition_hint: Option<&'static str>,
 }
 
 /// A list of components' tables, which may be built on demand.
@@ -65,7 +66,14 @@ impl PackageNames {
         for (token, (_, kind, type_name)) in by_token {
             tokens.entry(kind).or_default().insert(Arc::clone(type_name), Arc::clone(token));
         }
-        Self { package, provider, source, indexes, tokens, create_first: BTreeSet::new() }
+        Self { package, provider, source, indexes, tokens, create_first: BTreeSet::new(), edition_hint: None }
+    }
+
+    /// How the author can select exact types, if the package lacks them.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn edition_hint(&self) -> Option<&'static str> {
+        self.edition_hint
     }
 
     /// Whether a resource type declares that its replacements create the new object first.

@@ -4,6 +4,7 @@ use denobridge_core::schema::{Description, FunctionParameter, FunctionSignature,
 
 use super::defaults;
 use super::docs::{self, DocSource};
+use super::precision::Precision;
 use super::spec::{FunctionSpec, ObjectTypeSpec, Properties, PropertySpec, ReturnSpec, TypeSpec};
 use super::types::{Direction, TypeWriter};
 use super::{describe_component, filter_properties, pulumi_names, pulumi_only_properties};
@@ -17,6 +18,7 @@ pub(super) fn from_schema(
     name: &str,
     names: &ComponentNames,
     schema: &Schema,
+    precision: Precision<'_>,
     types: &mut TypeWriter<'_>,
 ) -> Result<FunctionSpec, SchemaError> {
     let fields = &names.fields;
@@ -26,6 +28,7 @@ pub(super) fn from_schema(
         fields,
         DocSource::Block(&schema.block),
         Direction::Input,
+        precision,
     )?;
     let mut inputs = filter_properties(fields, &all, Field::is_input);
     inputs.extend(pulumi_only_properties(names, types)?);
@@ -40,10 +43,10 @@ pub(super) fn from_schema(
                     properties.entry(field.pulumi.to_string()).and_modify(|property| property.secret = true);
                 });
             }
-            let required = pulumi_names(fields, |field| field.is_output() && (field.required || field.computed));
+            let required = pulumi_names(fields, |field| field.is_output() && precision.is_always_present(field));
             Some(ReturnSpec::Object(object_spec(properties, required)))
         }
-        returns => Some(return_spec(name, names, returns, types)?),
+        returns => Some(return_spec(name, names, returns, precision.of_list_result(), types)?),
     };
     Ok(FunctionSpec {
         description: docs::description_text(&schema.block.description),
@@ -62,8 +65,14 @@ pub(super) fn from_signature(
     types: &mut TypeWriter<'_>,
 ) -> Result<FunctionSpec, SchemaError> {
     let fields = &names.fields;
-    let mut inputs =
-        types.root_properties(name, &describe_component(names), fields, DocSource::None, Direction::Input)?;
+    let mut inputs = types.root_properties(
+        name,
+        &describe_component(names),
+        fields,
+        DocSource::None,
+        Direction::Input,
+        Precision::PLAIN,
+    )?;
     for parameter in parameters(signature) {
         if let Some(property) = fields.by_terraform(&parameter.name).and_then(|field| inputs.get_mut(&*field.pulumi)) {
             property.description = docs::description_text(&parameter.description);
@@ -74,7 +83,7 @@ pub(super) fn from_signature(
         description: function_description(signature),
         inputs: Some(inputs).filter(|inputs| !inputs.properties.is_empty()),
         multi_argument_inputs: positional_inputs(signature, fields),
-        outputs: Some(return_spec(name, names, &names.returns, types)?),
+        outputs: Some(return_spec(name, names, &names.returns, Precision::PLAIN, types)?),
         deprecation_message: docs::deprecation_message(signature.deprecation.as_deref()),
     })
 }
@@ -131,6 +140,7 @@ fn return_spec(
     name: &str,
     names: &ComponentNames,
     returns: &ReturnKind,
+    precision: Precision<'_>,
     types: &mut TypeWriter<'_>,
 ) -> Result<ReturnSpec, SchemaError> {
     // The suffix separates result types from parameter types. List result types already have it.
@@ -142,13 +152,14 @@ fn return_spec(
         ReturnKind::Value(field) => {
             let field = ObjectNames::new(vec![(**field).clone()]);
             let mut properties =
-                types.root_properties(&name, &location, &field, DocSource::None, Direction::OutputOnly)?;
+                types.root_properties(&name, &location, &field, DocSource::None, Direction::OutputOnly, precision)?;
             let ty = properties.pop_first().map(|(_, PropertySpec { ty, .. })| ty);
             return Ok(ReturnSpec::Value(ty.unwrap_or_default()));
         }
     };
-    let properties = types.root_properties(&name, &location, fields, DocSource::None, Direction::OutputOnly)?;
-    Ok(ReturnSpec::Object(object_spec(properties, pulumi_names(fields, |field| field.required || field.computed))))
+    let properties =
+        types.root_properties(&name, &location, fields, DocSource::None, Direction::OutputOnly, precision)?;
+    Ok(ReturnSpec::Object(object_spec(properties, pulumi_names(fields, |field| precision.is_always_present(field)))))
 }
 
 fn object_spec(properties: Properties, required: Vec<String>) -> ObjectTypeSpec {

@@ -5,6 +5,7 @@ mod defaults;
 pub(crate) mod docs;
 mod elements;
 mod functions;
+mod precision;
 mod schema_json;
 pub(crate) mod spec;
 mod types;
@@ -18,6 +19,7 @@ use denobridge_core::schema::{ProviderSchema, Schema};
 use serde_json::{Value, json};
 
 use self::docs::DocSource;
+use self::precision::Precision;
 use self::spec::{
     BaseProviderSpec, ConfigSpec, MetadataSpec, PackageSpec, ParameterizationSpec, Properties, ResourceSpec, TypeSpec,
 };
@@ -26,7 +28,7 @@ use crate::error::SchemaError;
 use crate::languages::{self, HelperClasses};
 use crate::names::{ComponentNames, Field, ObjectNames, PackageNames, build_component, build_function, build_provider};
 use crate::native::{self, ComponentKind};
-use crate::options::{BasePlugin, PackageOptions, Refinements};
+use crate::options::{BasePlugin, Edition, PackageOptions, Refinements};
 
 pub use self::elements::{Collection, ElementStyle, ElementType};
 pub use self::schema_json::PackageSchema;
@@ -63,13 +65,13 @@ pub fn generate_refined(
     refinements.sdk_names.apply_to(&mut spec.language);
 
     let provider = build_provider(&schema.provider)?;
-    spec.provider = provider_spec(&provider, &schema.provider, &mut types)?;
+    spec.provider = provider_spec(&provider, &schema.provider, Precision::of_config(refinements), &mut types)?;
     spec.config = ConfigSpec {
         variables: spec.provider.input_properties.clone(),
         required: spec.provider.required_inputs.clone(),
     };
 
-    let components = add_components(schema, options, &mut spec, &mut types)?;
+    let components = add_components(schema, options, refinements, &mut spec, &mut types)?;
     ensure_unique_tokens(&components)?;
     ensure_unique_classes(&components)?;
     spec.types = types.finish();
@@ -78,6 +80,7 @@ pub fn generate_refined(
 
     let mut names = PackageNames::new(options.name.as_str().into(), provider, components);
     names.create_first.clone_from(&refinements.create_first);
+    names.edition_hint = refinements.edition_hint.filter(|_| refinements.edition == Edition::V1);
     if refinements.named_object_arguments {
         spec.functions.values_mut().for_each(functions::use_named_arguments);
     }
@@ -100,6 +103,7 @@ fn add_list_inputs(spec: &mut PackageSpec, names: &PackageNames) {
 fn add_components(
     schema: &ProviderSchema,
     options: &PackageOptions,
+    refinements: &Refinements,
     spec: &mut PackageSpec,
     types: &mut TypeWriter<'_>,
 ) -> Result<Vec<Arc<ComponentNames>>, SchemaError> {
@@ -116,10 +120,11 @@ fn add_components(
             let name = component_name(kind, type_name, options)?;
             let token = native::token(&options.name, &name);
             let names = build_component(kind, type_name, token.as_str().into(), component, schema)?;
+            let precision = Precision::of_component(refinements, &names);
             if kind.is_resource() {
-                spec.resources.insert(token, resource_spec(&name, &names, component, types)?);
+                spec.resources.insert(token, resource_spec(&name, &names, component, precision, types)?);
             } else {
-                spec.functions.insert(token, functions::from_schema(&name, &names, component, types)?);
+                spec.functions.insert(token, functions::from_schema(&name, &names, component, precision, types)?);
             }
             components.push(names);
         }
@@ -204,6 +209,7 @@ pub(crate) fn parameterization_spec(base: &BasePlugin) -> ParameterizationSpec {
 fn provider_spec(
     names: &ObjectNames,
     schema: &Schema,
+    precision: Precision<'_>,
     types: &mut TypeWriter<'_>,
 ) -> Result<ResourceSpec, SchemaError> {
     let inputs = types.root_properties(
@@ -212,6 +218,7 @@ fn provider_spec(
         names,
         DocSource::Block(&schema.block),
         Direction::Input,
+        precision,
     )?;
     let required_inputs = pulumi_names(names, |field| field.required);
     // Provider resources only support string outputs.
@@ -231,6 +238,7 @@ fn resource_spec(
     name: &str,
     names: &ComponentNames,
     schema: &Schema,
+    precision: Precision<'_>,
     types: &mut TypeWriter<'_>,
 ) -> Result<ResourceSpec, SchemaError> {
     let fields = &names.fields;
@@ -240,6 +248,7 @@ fn resource_spec(
         fields,
         DocSource::Block(&schema.block),
         Direction::Input,
+        precision,
     )?;
     let own = pulumi_only_properties(names, types)?;
     let with_own = |keep| {
@@ -252,7 +261,7 @@ fn resource_spec(
     Ok(ResourceSpec {
         description: docs::description_text(&schema.block.description),
         properties: with_own(Field::is_output),
-        required: pulumi_names(fields, |field| field.is_output() && (field.required || field.computed)),
+        required: pulumi_names(fields, |field| field.is_output() && precision.is_always_present(field)),
         input_properties,
         required_inputs: pulumi_names(fields, |field| field.required && !field.is_autonamed()),
         deprecation_message: docs::deprecation_message(schema.block.deprecation.as_deref()),
@@ -273,7 +282,14 @@ fn filter_properties(fields: &ObjectNames, all: &Properties, keep: fn(&Field) ->
 /// A component's Pulumi-only inputs.
 fn pulumi_only_properties(names: &ComponentNames, types: &mut TypeWriter<'_>) -> Result<Properties, SchemaError> {
     types
-        .root_properties("", &describe_component(names), &names.own, DocSource::None, Direction::Input)
+        .root_properties(
+            "",
+            &describe_component(names),
+            &names.own,
+            DocSource::None,
+            Direction::Input,
+            Precision::PLAIN,
+        )
         .map(describe_pulumi_only)
 }
 

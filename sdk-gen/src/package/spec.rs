@@ -156,6 +156,9 @@ pub(crate) struct PropertySpec {
     /// The value that SDKs send if the property is unset.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) default: Option<Box<serde_json::Value>>,
+    /// The numbers are integers that need more than 32 bits. Pulumi ignores this field.
+    #[serde(rename = "x-wide-integer", skip_serializing_if = "is_false")]
+    pub(crate) is_wide_integer: bool,
     /// Language-specific overrides.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) language: Option<Box<serde_json::Value>>,
@@ -196,6 +199,12 @@ impl TypeSpec {
 
     pub(crate) fn is_primitive(&self) -> bool {
         [Self::string(), Self::number(), Self::integer(), Self::boolean()].contains(self)
+    }
+
+    /// Whether the type is `integer`, possibly inside arrays and maps.
+    pub(crate) fn is_integer_or_collection(&self) -> bool {
+        let element = self.items.as_ref().or(self.additional_properties.as_ref());
+        element.map_or(self.ty == Some("integer"), |element| element.is_integer_or_collection())
     }
 
     pub(crate) fn any() -> Self {

@@ -6,6 +6,7 @@ use denobridge_core::cty::{Type, Value, ValueKind};
 use serde_json::json;
 
 use super::docs::{self, DocSource};
+use super::precision::Precision;
 use super::spec::{ComplexTypeSpec, EnumTypeSpec, EnumValueSpec, ObjectTypeSpec, Properties, PropertySpec, TypeSpec};
 use crate::case::pascal_case;
 use crate::error::SchemaError;
@@ -36,6 +37,7 @@ struct TypeLocation<'s> {
     path: String,
     docs: DocSource<'s>,
     side: Direction,
+    precision: Precision<'s>,
 }
 
 impl<'p> TypeWriter<'p> {
@@ -55,9 +57,10 @@ impl<'p> TypeWriter<'p> {
         fields: &ObjectNames,
         docs: DocSource<'_>,
         side: Direction,
+        precision: Precision<'_>,
     ) -> Result<Properties, SchemaError> {
         // Function names start in lowercase, but type names do not.
-        let parent = TypeLocation { type_name: pascal_case(name), path: format!("{path}, "), docs, side };
+        let parent = TypeLocation { type_name: pascal_case(name), path: format!("{path}, "), docs, side, precision };
         fields.properties().map(|field| Ok((field.pulumi.to_string(), self.property_spec(field, &parent)?))).collect()
     }
 
@@ -68,14 +71,23 @@ impl<'p> TypeWriter<'p> {
             path: format!("{}{}", parent.path, field.terraform),
             docs: entry.inside,
             side: if field.is_input() { parent.side } else { Direction::OutputOnly },
+            precision: parent.precision.field(field),
         };
+
+        let mut ty = self.field_type(field, &location)?;
+        let is_wide = location.precision.is_wide() && ty.is_integer_or_collection();
+        if is_wide {
+            ty = self.shape_type(&field.shape, &location)?;
+        }
+
         Ok(PropertySpec {
-            ty: self.field_type(field, &location)?,
+            ty,
             description: docs::description_text(&entry.description),
             deprecation_message: docs::deprecation_message(entry.deprecation),
             secret: field.sensitive,
             will_replace_on_changes: field.replaces(),
             default: None,
+            is_wide_integer: is_wide,
             language: None,
         })
     }
@@ -131,7 +143,7 @@ impl<'p> TypeWriter<'p> {
             if field.required {
                 for_inputs.push(field.pulumi.to_string());
             }
-            if (field.required || field.computed) && !field.write_only {
+            if location.precision.is_always_present(field) && !field.write_only {
                 for_outputs.push(field.pulumi.to_string());
             }
         }

@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
 use denobridge_core::well_known::DEFAULT_VERSION;
+use denobridge_sdk_gen::Edition;
 
 use super::{FolderError, LoadOptions, LoadedPackage, Manifest, check_name, name_of};
 use crate::package::collect::{CollectedScript, Outcome};
-use crate::package::{Description, Kind, PackageScript, ScriptPackage, env_fallback};
+use crate::package::{Description, Kind, PackageScript, ScriptPackage, edition, env_fallback};
 
 /// The module name in log lines.
 const LOG_MODULE: &str = "package";
@@ -18,6 +19,7 @@ pub(crate) struct PackageBuilder<'a> {
     /// The package's location, for messages.
     pub location: &'a str,
     pub manifest: Manifest,
+    pub edition: Edition,
     /// The fallback for the package name.
     pub stem: &'a str,
     /// Where Deno finds each script.
@@ -46,7 +48,7 @@ impl PackageBuilder<'_> {
         scripts: Vec<PackageScript>,
         options: &LoadOptions,
     ) -> Result<LoadedPackage, FolderError> {
-        let package = ScriptPackage {
+        let mut package = ScriptPackage {
             name: self.resolve_name(options.name.as_deref())?,
             version: self.manifest.version.clone().unwrap_or_else(|| DEFAULT_VERSION.to_owned()),
             description: self.manifest.description.clone(),
@@ -54,6 +56,8 @@ impl PackageBuilder<'_> {
             config_file: self.config_file,
             scripts,
         };
+        edition::store(&mut package, self.edition);
+
         Ok(LoadedPackage { package, manifest: self.manifest })
     }
 

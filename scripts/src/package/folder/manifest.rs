@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use denobridge_process::user_file;
+use denobridge_sdk_gen::Edition;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::FolderError;
 use crate::generic::permission::check_permission;
+use crate::package::edition;
 
 /// The manifest's file name.
 pub const MANIFEST: &str = "denobridge.json";
@@ -56,12 +58,55 @@ pub struct Manifest {
     pub permissions: BTreeMap<String, Vec<String>>,
 }
 
-impl Manifest {
-    /// Reads the manifest in `dir`. A missing file yields the default manifest.
-    ///
-    /// # Errors
-    /// The file is unreadable or invalid.
-    pub fn of_folder(dir: &Path) -> Result<Self, FolderError> {
+/// The whole of `denobridge.json`. [`Manifest`] cannot gain a field, because programs construct it.
+#[derive(Default)]
+pub(crate) struct ManifestFile {
+    pub manifest: Manifest,
+    pub edition: Edition,
+}
+
+/// The fields of a [`ManifestFile`]. With `flatten`, errors would lose their field and position.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct Fields {
+    #[serde(rename = "$schema")]
+    schema: Option<String>,
+    #[serde(deserialize_with = "edition::deserialize")]
+    edition: Edition,
+    name: Option<String>,
+    version: Option<String>,
+    description: Option<String>,
+    homepage: Option<String>,
+    license: Option<String>,
+    repository: Option<String>,
+    publisher: Option<String>,
+    scripts: Option<Vec<String>>,
+    config: Option<Json>,
+    permissions: BTreeMap<String, Vec<String>>,
+}
+
+impl From<Fields> for ManifestFile {
+    fn from(fields: Fields) -> Self {
+        let manifest = Manifest {
+            schema: fields.schema,
+            name: fields.name,
+            version: fields.version,
+            description: fields.description,
+            homepage: fields.homepage,
+            license: fields.license,
+            repository: fields.repository,
+            publisher: fields.publisher,
+            scripts: fields.scripts,
+            config: fields.config,
+            permissions: fields.permissions,
+        };
+        Self { manifest, edition: fields.edition }
+    }
+}
+
+impl ManifestFile {
+    /// See [`Manifest::of_folder`].
+    pub(crate) fn of_folder(dir: &Path) -> Result<Self, FolderError> {
         let file = dir.join(MANIFEST);
         match user_file::read_text(&file) {
             Ok(text) => Self::parse(&file.display().to_string(), &text),
@@ -70,28 +115,47 @@ impl Manifest {
         }
     }
 
-    /// Parses a manifest. `location` is its path or URL, for messages.
-    ///
-    /// # Errors
-    /// The text is not a valid manifest.
-    pub fn parse(location: &str, text: &str) -> Result<Self, FolderError> {
-        let wrong = |field: String, problem: String| FolderError::Manifest {
+    /// See [`Manifest::parse`].
+    pub(crate) fn parse(location: &str, text: &str) -> Result<Self, FolderError> {
+        let invalid = |field: String, problem: String| FolderError::Manifest {
             place: location.to_owned(),
             // These are serde's paths for the root and for an unknown location.
             member: Some(field).filter(|field| !["", ".", "?"].contains(&field.as_str())),
             problem,
         };
+
         let text = &user_file::standard_json(text.trim_start_matches('\u{feff}'));
         // serde would also accept an array for a struct.
         if !text.trim_start().starts_with('{') {
-            return Err(wrong(String::new(), "must be a JSON object".to_owned()));
+            return Err(invalid(String::new(), "must be a JSON object".to_owned()));
         }
+
         let mut reader = serde_json::Deserializer::from_str(text);
-        let manifest: Self = serde_path_to_error::deserialize(&mut reader)
-            .map_err(|error| wrong(error.path().to_string(), error.inner().to_string()))?;
-        reader.end().map_err(|error| wrong(String::new(), error.to_string()))?;
-        manifest.validate().map_err(|(field, problem)| wrong(field, problem))?;
-        Ok(manifest)
+        let fields: Fields = serde_path_to_error::deserialize(&mut reader)
+            .map_err(|error| invalid(error.path().to_string(), error.inner().to_string()))?;
+        reader.end().map_err(|error| invalid(String::new(), error.to_string()))?;
+
+        let file = Self::from(fields);
+        file.manifest.validate().map_err(|(field, problem)| invalid(field, problem))?;
+        Ok(file)
+    }
+}
+
+impl Manifest {
+    /// Reads the manifest in `dir`. A missing file yields the default manifest.
+    ///
+    /// # Errors
+    /// The file is unreadable or invalid.
+    pub fn of_folder(dir: &Path) -> Result<Self, FolderError> {
+        Ok(ManifestFile::of_folder(dir)?.manifest)
+    }
+
+    /// Parses a manifest. `location` is its path or URL, for messages.
+    ///
+    /// # Errors
+    /// The text is not a valid manifest.
+    pub fn parse(location: &str, text: &str) -> Result<Self, FolderError> {
+        Ok(ManifestFile::parse(location, text)?.manifest)
     }
 
     /// Validates field values. An error holds the field and the message.
@@ -188,6 +252,8 @@ mod tests {
             ("// Ours.\n{\n  name }", "line 3 column 3"),
             ("{} {}", "trailing characters"),
             ("{\n  \"nmae\": \"infra\"\n}", "infra/denobridge.json, `nmae`: unknown field `nmae`"),
+            (r#"{"edition": 3}"#, "`edition`: unknown edition 3, expected 1 or 2"),
+            (r#"{"edition": "2"}"#, "`edition`: invalid type"),
             (r#"{"version": 1}"#, "`version`: invalid type"),
             (r#"{"name": "Infra"}"#, "`name`: invalid package name \"Infra\""),
             (r#"{"version": "v1.0.0"}"#, "`version`: invalid version \"v1.0.0\""),

@@ -11,6 +11,7 @@ mod manifest;
 use std::path::{Path, PathBuf};
 
 use denobridge_core::Call;
+use denobridge_sdk_gen::Edition;
 
 pub use crate::generic::permission::check_permission;
 pub(crate) use builder::PackageBuilder;
@@ -19,6 +20,7 @@ pub use error::FolderError;
 pub use isolation::{HostTool, ScriptIndex};
 #[doc(hidden)]
 pub use lenient::{SkippedFiles, open_lenient};
+pub(crate) use manifest::ManifestFile;
 pub use manifest::{MANIFEST, Manifest, check_name, name_of};
 
 pub(crate) use self::discovery::is_glob;
@@ -54,6 +56,7 @@ pub struct LoadedPackage {
 struct PackageDir {
     root: PathBuf,
     manifest: Manifest,
+    edition: Edition,
     /// The fallback for the package name.
     stem: String,
     candidates: Vec<ScriptCandidate>,
@@ -95,6 +98,7 @@ impl PackageDir {
         PackageBuilder {
             location: place,
             manifest: self.manifest.clone(),
+            edition: self.edition,
             stem: &self.stem,
             locations: self.files().into_iter().map(location).collect(),
             // Deno discovers it from the script's directory.
@@ -113,17 +117,18 @@ impl PackageDir {
         let path = std::path::absolute(&path).map_err(unreadable)?;
         let stem = |stem: Option<&std::ffi::OsStr>| stem.unwrap_or_default().to_string_lossy().into_owned();
         if path.is_dir() {
-            let manifest = Manifest::of_folder(&path)?;
+            let ManifestFile { manifest, edition } = ManifestFile::of_folder(&path)?;
             let candidates = discovery::find_candidates(&path, manifest.scripts.as_deref(), missing)?;
             // A path that ends in `..` has no file name until it is resolved.
             let resolved = path.canonicalize().unwrap_or_else(|_| path.clone());
-            return Ok(Self { stem: stem(resolved.file_name()), root: path, manifest, candidates });
+            return Ok(Self { stem: stem(resolved.file_name()), root: path, manifest, edition, candidates });
         }
         let file = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         Ok(Self {
             stem: stem(path.file_stem()),
             root: root(&path),
             manifest: Manifest::default(),
+            edition: Edition::default(),
             candidates: vec![ScriptCandidate { file, is_named: true }],
         })
     }

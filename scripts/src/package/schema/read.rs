@@ -150,6 +150,8 @@ impl SchemaReader<'_> {
                 let shape = if first.ty() == Type::Number { Shape::Number { integer } } else { Shape::String };
                 metadata.allowed = values.iter().filter_map(|value| values::from_json(value).ok()).collect();
                 metadata.allowed.dedup();
+                metadata.fits_in_32_bits =
+                    values.iter().all(|value| value.as_i64().is_some_and(|integer| i32::try_from(integer).is_ok()));
                 Some(shape)
             }
             Shape::Bool if is_one(&Shape::Bool) => Some(Shape::Bool),
@@ -205,6 +207,7 @@ impl SchemaReader<'_> {
             .map(|branch| self.read_schema(branch, &flat.followed, location))
             .collect::<Result<Vec<_>, _>>()?;
         metadata.sensitive |= parts.iter().any(|part| part.metadata.sensitive || part.shape.contains_sensitive());
+        metadata.fits_in_32_bits |= parts.iter().all(|part| part.metadata.fits_in_32_bits);
         let closed = parts.iter().all(|part| !part.metadata.allowed.is_empty());
         let allowed: Vec<_> = parts.iter().flat_map(|part| part.metadata.allowed.clone()).collect();
         let shape = union_shape(parts.into_iter().map(|part| part.shape).collect());
@@ -345,7 +348,17 @@ fn read_metadata(keywords: &Map<String, Json>) -> SchemaMetadata {
         allowed: Vec::new(),
         element: None,
         exact_types: flag(EXACT_TYPES),
+        fits_in_32_bits: fits_in_32_bits(keywords),
     }
+}
+
+fn fits_in_32_bits(keywords: &Map<String, Json>) -> bool {
+    let bound = |name: &str| keywords.get(name).and_then(Json::as_f64);
+    let lowest = [bound("minimum"), bound("exclusiveMinimum").map(|bound| bound + 1.0)];
+    let highest = [bound("maximum"), bound("exclusiveMaximum").map(|bound| bound - 1.0)];
+
+    lowest.into_iter().flatten().any(|lowest| lowest >= f64::from(i32::MIN))
+        && highest.into_iter().flatten().any(|highest| highest <= f64::from(i32::MAX))
 }
 
 /// The Pulumi name of a nested property. The component decides top-level names.

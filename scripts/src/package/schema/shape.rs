@@ -72,6 +72,8 @@ pub(in crate::package) struct SchemaMetadata {
     pub element: Option<ElementType>,
     /// Whether SDKs use exact element types here and in nested properties.
     pub exact_types: bool,
+    /// Whether the schema limits a number to the range of a signed 32-bit integer.
+    pub fits_in_32_bits: bool,
 }
 
 impl Property {

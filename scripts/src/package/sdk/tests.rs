@@ -108,3 +108,52 @@ async fn only_typescript_uses_named_object_arguments() {
         assert_eq!(package["functions"]["infra:index:area"]["multiArgumentInputs"].is_array(), is_positional);
     }
 }
+
+/// The resource `User` of a package of edition 2, and the package's types.
+async fn exact_schema(props: Json, mut state: Json) -> (Json, Json) {
+    state["x-edition"] = 2.into();
+    let description = json!({ "kind": "resource", "props": props, "state": state });
+
+    let schema = script_schema(description, SdkTarget::Portable).await;
+    (schema["resources"][USER_TOKEN].clone(), schema["types"].clone())
+}
+
+#[tokio::test]
+async fn second_edition_holds_declared_range() {
+    for (bounds, expected) in [
+        (json!({}), "number"),
+        (json!({ "minimum": 0 }), "number"),
+        (json!({ "minimum": 0, "maximum": 2_147_483_648_u32 }), "number"),
+        (json!({ "minimum": i32::MIN, "maximum": i32::MAX }), "integer"),
+        (json!({ "exclusiveMinimum": 0, "exclusiveMaximum": 2_147_483_648_u32 }), "integer"),
+        (json!({ "enum": [1, 2] }), "integer"),
+    ] {
+        let mut size = bounds.clone();
+        size["type"] = "integer".into();
+        let nullable = json!({ "anyOf": [size, { "type": "null" }] });
+        let state =
+            json!({ "properties": { "size": size, "disks": array(&json!({ "properties": { "size": nullable } })) } });
+
+        let (user, types) = exact_schema(json!({}), state).await;
+        assert_eq!(user["properties"]["size"]["type"], expected, "{bounds}");
+        assert_eq!(types[format!("{USER_TOKEN}Disks")]["properties"]["size"]["type"], expected, "{bounds}");
+    }
+}
+
+#[tokio::test]
+async fn second_edition_keeps_outputs_optional() {
+    let string = json!({ "type": "string" });
+    let props = json!({
+        "properties": { "name": string, "plan": { "type": "string", "default": "free" }, "zone": string, "rack": string },
+        "required": ["name"],
+    });
+    let owner = json!({ "properties": { "login": string, "email": string }, "required": ["login"] });
+    let state = json!({
+        "properties": { "zone": string, "rack": string, "note": string, "host": { "type": ["string", "null"] }, "owner": owner },
+        "required": ["zone", "host", "owner"],
+    });
+
+    let (user, types) = exact_schema(props, state).await;
+    assert_eq!(user["required"], json!(["name", "owner", "plan", "zone"]));
+    assert_eq!(types[format!("{USER_TOKEN}Owner")]["required"], json!(["login"]));
+}

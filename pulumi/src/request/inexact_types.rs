@@ -1,0 +1,89 @@
+//! Warns about outputs that an SDK of edition 1 changes on their way to the program.
+
+use denobridge_core::cty::{Value, ValueKind};
+use denobridge_sdk_gen::{Field, ObjectNames, SdkLanguage, Shape};
+
+use super::EngineRequest;
+
+/// Why an SDK cannot hold a value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Loss {
+    /// The integer needs more than 32 bits.
+    Range,
+    /// The output is null, but the SDK declares it as always present.
+    Absence,
+}
+
+impl Loss {
+    fn affects(self, language: SdkLanguage) -> bool {
+        language.has_32_bit_integers() || (self == Self::Absence && language == SdkLanguage::Go)
+    }
+
+    fn describe(self) -> &'static str {
+        match self {
+            Self::Range => "does not fit in the SDK's 32-bit integer, so the program receives a wrong value",
+            Self::Absence => {
+                "is null, but the SDK declares it as always present, so the program may receive an empty value"
+            }
+        }
+    }
+}
+
+impl EngineRequest {
+    /// Checks a resource's state or a function's result.
+    pub(crate) fn warn_about_inexact_types(&self, value: &Value) {
+        let Some(hint) = self.package.served.package.names.edition_hint() else { return };
+
+        let mut losses = Vec::new();
+        find_losses(value, self.fields(), "", true, &mut losses);
+
+        for (path, loss) in losses {
+            if self.deployment.sdk.project_language().is_some_and(|language| loss.affects(language)) {
+                let token = &self.subject.token;
+                self.warn_once(&format!("the output `{path}` of {token} {}\nhint: {hint}", loss.describe()));
+            }
+        }
+    }
+}
+
+/// `requires_computed` is false for an object whose type also serves as an input, where computed fields are optional.
+fn find_losses(
+    object: &Value,
+    names: &ObjectNames,
+    parent: &str,
+    requires_computed: bool,
+    found: &mut Vec<(String, Loss)>,
+) {
+    for field in names.properties().filter(|field| field.is_output()) {
+        let Some(value) = object.attribute(&field.terraform) else { continue };
+        let path = || format!("{parent}{}", field.pulumi);
+
+        if value.is_null() && requires_computed && field.computed && is_primitive(field) {
+            found.push((path(), Loss::Absence));
+        }
+
+        for_each_element(value, &field.shape, &mut |element, shape| match (element.kind(), shape) {
+            (ValueKind::Object(_), Shape::Object(nested)) => {
+                let is_output_only = !field.is_input() || (requires_computed && !parent.is_empty());
+                find_losses(element, nested, &format!("{}.", path()), is_output_only, found);
+            }
+            (ValueKind::Number(number), Shape::Number) if field.is_whole() => {
+                let is_too_large = number.to_i64().is_none_or(|integer| i32::try_from(integer).is_err());
+                found.extend(is_too_large.then(|| (path(), Loss::Range)));
+            }
+            _ => {}
+        });
+    }
+}
+
+fn is_primitive(field: &Field) -> bool {
+    matches!(field.shape, Shape::String | Shape::Number | Shape::Bool)
+}
+
+/// Visits the values inside any collections.
+fn for_each_element(value: &Value, shape: &Shape, visit: &mut dyn FnMut(&Value, &Shape)) {
+    match shape.element() {
+        Some(element) => value.children().for_each(|child| for_each_element(child, element, visit)),
+        None => visit(value, shape),
+    }
+}

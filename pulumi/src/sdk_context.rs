@@ -1,0 +1,111 @@
+//! Finds the language of the SDK that the engine generates or runs. The provider protocol does not carry it.
+
+use std::path::PathBuf;
+use std::sync::{Arc, OnceLock};
+
+use denobridge_process::inspect;
+use denobridge_process::pulumi_project::ProjectFile;
+use denobridge_sdk_gen::SdkLanguage;
+
+/// The commands that generate an SDK or a program.
+const GENERATING_COMMANDS: [&str; 4] = ["package", "install", "convert", "new"];
+
+/// The commands that load a schema for another purpose. Pulumi caches it for all projects, whatever their language.
+const DEPLOYING_COMMANDS: [&str; 9] =
+    ["up", "update", "preview", "pre", "watch", "refresh", "destroy", "down", "import"];
+
+/// The `pulumi` command that started the plugin, and its project. The default value has neither.
+#[derive(Clone, Debug, Default)]
+pub struct SdkContext {
+    /// The command's own arguments, without those for the plugin.
+    arguments: Vec<String>,
+    working_dir: Option<PathBuf>,
+    project_language: Arc<OnceLock<Option<SdkLanguage>>>,
+}
+
+impl SdkContext {
+    /// Reads the arguments of the parent process.
+    #[must_use]
+    pub fn from_process() -> Self {
+        let arguments = inspect::parent_id().map(inspect::arguments).unwrap_or_default();
+        Self::new(arguments.into_iter().skip(1), std::env::current_dir().ok())
+    }
+
+    fn new(arguments: impl Iterator<Item = String>, working_dir: Option<PathBuf>) -> Self {
+        let arguments = arguments.take_while(|argument| argument != "--").collect();
+        Self { arguments, working_dir, project_language: Arc::default() }
+    }
+
+    /// Whether the command generates an SDK.
+    #[must_use]
+    pub fn generates_sdk(&self) -> bool {
+        self.subcommand().is_some_and(|command| GENERATING_COMMANDS.contains(&command))
+    }
+
+    /// The language for which the command needs the schema, if it is known.
+    #[must_use]
+    pub fn schema_language(&self) -> Option<SdkLanguage> {
+        if self.subcommand().is_some() && !self.generates_sdk() {
+            return None;
+        }
+
+        let is_gen_sdk = self.arguments.iter().any(|argument| argument == "gen-sdk");
+        match self.language_flag() {
+            Some(name) => SdkLanguage::from_name(name),
+            None if is_gen_sdk => Some(SdkLanguage::All),
+            None => self.project_language(),
+        }
+    }
+
+    /// The language of the project in the working directory.
+    pub(crate) fn project_language(&self) -> Option<SdkLanguage> {
+        *self.project_language.get_or_init(|| {
+            let project = ProjectFile::find(self.working_dir.as_ref()?)?;
+            SdkLanguage::from_name(project.runtime()?)
+        })
+    }
+
+    fn subcommand(&self) -> Option<&str> {
+        let mut words = self.arguments.iter().map(String::as_str);
+        words.find(|word| GENERATING_COMMANDS.contains(word) || DEPLOYING_COMMANDS.contains(word))
+    }
+
+    /// The last value of `--language`.
+    fn language_flag(&self) -> Option<&str> {
+        let mut language = None;
+        let mut arguments = self.arguments.iter().map(String::as_str);
+
+        while let Some(argument) = arguments.next() {
+            if argument == "--language" {
+                language = arguments.next();
+            } else if let Some(value) = argument.strip_prefix("--language=") {
+                language = Some(value);
+            }
+        }
+        language
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn prefers_language_flag_to_project() {
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join("Pulumi.yaml"), "runtime: java").unwrap();
+
+        for (command, expected) in [
+            ("package add denobridge -- --language go", Some(SdkLanguage::Java)),
+            ("install", Some(SdkLanguage::Java)),
+            ("package gen-sdk plugin --language go", Some(SdkLanguage::Go)),
+            ("package gen-sdk plugin --language=typescript -- up", Some(SdkLanguage::Nodejs)),
+            ("package gen-sdk plugin", Some(SdkLanguage::All)),
+            ("convert --language other", None),
+            ("up --stack package", None),
+        ] {
+            let context = SdkContext::new(command.split(' ').map(str::to_owned), Some(dir.path().to_owned()));
+            assert_eq!(context.schema_language(), expected, "{command}");
+        }
+    }
+}

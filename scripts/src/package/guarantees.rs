@@ -1,0 +1,74 @@
+//! What the schemas of a package guarantee beyond the Terraform types that they are converted to.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use denobridge_core::guarantees::{Guarantees, ProviderGuarantees};
+use denobridge_core::schema::{Attribute, AttributeType, ProviderSchema, SchemaKind};
+use serde_json::Value as Json;
+
+use super::ScriptPackage;
+use super::component::ComponentName;
+use super::schema::{Property, SchemaLocation, read_object};
+
+/// Derives the guarantees. `schema` is the schema of the package's provider, whose types start with `prefix`.
+pub(super) fn of_package(package: &ScriptPackage, schema: &ProviderSchema, prefix: &str) -> ProviderGuarantees {
+    let mut components = BTreeMap::new();
+
+    for script in &package.scripts {
+        let description = &script.description;
+        let Ok(name) = ComponentName::new(&script.file, description, prefix) else { continue };
+        let type_name: Arc<str> = name.terraform.as_str().into();
+
+        let inputs = read_properties(&[&description.props, &description.write_only_props]);
+        let outputs = read_properties(&[&description.state, &description.sensitive_state]);
+        let criteria = read_properties(&[&description.list]);
+        let parts = [
+            (name.kind.schema_kind(), inputs, outputs),
+            (description.list.as_ref().map(|_| SchemaKind::ListResource), criteria, Vec::new()),
+        ];
+
+        for (kind, inputs, outputs) in parts {
+            let Some((kind, component)) = kind.and_then(|kind| Some((kind, schema.of_kind(kind).get(&type_name)?)))
+            else {
+                continue;
+            };
+            components
+                .insert((kind, Arc::clone(&type_name)), of_object(&component.block.attributes, &inputs, &outputs));
+        }
+    }
+
+    let settings = read_properties(&[&package.config]);
+    ProviderGuarantees { config: of_object(&schema.provider.block.attributes, &settings, &[]), components }
+}
+
+fn read_properties(schemas: &[&Option<Json>]) -> Vec<Property> {
+    let read = |schema| read_object(schema, &SchemaLocation::new("", "")).unwrap_or_default();
+    schemas.iter().copied().flatten().flat_map(read).collect()
+}
+
+/// An attribute can be both an input and an output. A guarantee must then follow from both schemas.
+fn of_object(attributes: &[Attribute], inputs: &[Property], outputs: &[Property]) -> Guarantees {
+    Guarantees::object(attributes.iter().map(|attribute| {
+        let name = attribute.annotations.as_ref().and_then(|annotations| annotations.script_name.as_ref());
+        let input = inputs.iter().find(|property| Some(&property.script) == name);
+        let output = outputs.iter().find(|property| Some(&property.script) == name);
+
+        let mut guarantees = match &attribute.ty {
+            AttributeType::Nested(nested) => of_object(&nested.attributes, children(input), children(output)),
+            AttributeType::Plain(_) => Guarantees::default(),
+        };
+        guarantees.is_never_null = match (input, output) {
+            (_, Some(output)) => output.required && !output.nullable,
+            (Some(input), None) => input.metadata.default.is_some() && !input.nullable && !input.metadata.unreadable,
+            (None, None) => &*attribute.name == "id",
+        };
+        guarantees.fits_in_32_bits = input.iter().chain(&output).all(|property| property.metadata.fits_in_32_bits);
+
+        (Arc::clone(&attribute.name), guarantees)
+    }))
+}
+
+fn children(property: Option<&Property>) -> &[Property] {
+    property.and_then(|property| property.shape.properties()).map_or(&[], |properties| properties)
+}

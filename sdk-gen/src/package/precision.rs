@@ -1,0 +1,51 @@
+//! Decides which integers have 32 bits and which outputs are always present. This depends on the package's edition.
+
+use std::sync::LazyLock;
+
+use denobridge_core::guarantees::Guarantees;
+
+use crate::names::{ComponentNames, Field};
+use crate::options::{Edition, Refinements};
+
+/// The type rules at one position in a schema. Edition 1 has no guarantees to consult.
+#[derive(Clone, Copy)]
+pub(super) struct Precision<'g>(Option<&'g Guarantees>);
+
+impl<'g> Precision<'g> {
+    /// The rules of edition 1, for values that neither edition types differently.
+    pub(super) const PLAIN: Self = Self(None);
+
+    pub(super) fn of_config(refinements: &'g Refinements) -> Self {
+        Self((refinements.edition >= Edition::V2).then_some(&refinements.guarantees.config))
+    }
+
+    pub(super) fn of_component(refinements: &'g Refinements, names: &ComponentNames) -> Self {
+        let kind = names.kind.schema_kind().filter(|_| refinements.edition >= Edition::V2);
+        Self(kind.map(|kind| refinements.guarantees.component(kind, &names.type_name)))
+    }
+
+    /// The rules for the result of a list resource. A listing can omit any part of an object.
+    pub(super) fn of_list_result(self) -> Self {
+        static RESULT: LazyLock<Guarantees> = LazyLock::new(|| {
+            let present = |name: &str| (name.into(), Guarantees::object([]));
+            let item = Guarantees::object([present("display_name"), present("identity")]);
+            Guarantees::object([("results".into(), item)])
+        });
+        Self(self.0.map(|_| &*RESULT))
+    }
+
+    /// The rules for a field of the current object.
+    pub(super) fn field(self, field: &Field) -> Self {
+        Self(self.0.map(|guarantees| guarantees.field(&field.terraform)))
+    }
+
+    /// Whether SDKs declare a field of the current object as always present in outputs.
+    pub(super) fn is_always_present(self, field: &Field) -> bool {
+        field.required || (field.computed && self.field(field).0.is_none_or(|guarantees| guarantees.is_never_null))
+    }
+
+    /// Whether the current value, if it is an integer, needs more than 32 bits.
+    pub(super) fn is_wide(self) -> bool {
+        self.0.is_some_and(|guarantees| !guarantees.fits_in_32_bits)
+    }
+}

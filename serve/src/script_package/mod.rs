@@ -6,6 +6,8 @@ mod packages;
 mod parameter;
 mod recorded;
 mod release;
+#[doc(hidden)]
+pub mod staging;
 
 pub use denobridge_scripts::package::{
     CollectError, CollectedScript, Collector, CollectorOptions, Deprecation, Description, FunctionDescription, Kind,

@@ -12,7 +12,7 @@ use denobridge_process::user_file;
 use reqwest::Url;
 use serde_json::Value as Json;
 
-use super::lock::{self, Lockfile};
+use super::staging::lock::{self, Lockfile};
 use super::staging::{StagingDir, copy_file, read_error, to_slash_path};
 use super::standalone::NpmPackage;
 use super::{BuildError, failed_to};

@@ -7,18 +7,15 @@
 //! | `pulumi` | Pulumi's plugin downloads, with `--pulumi` | a tar.gz for each platform, the package's schema, and checksums |
 //!
 //! Schemas are collected at build time, so the provider runs no scripts at startup. The release is assembled in a temporary
-//! folder ([`staging`], [`standalone`]), and its scripts must load from there ([`verify`]) before any archive is written.
+//! folder ([`staging`], [`standalone`]), and its scripts must load from there before any archive is written.
 
 pub(super) mod dev;
+mod entries;
 mod executables;
-mod graph;
 mod licenses;
-mod lock;
 mod mirror;
 mod prebuilt;
-mod staging;
 mod standalone;
-mod verify;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -39,10 +36,10 @@ use thiserror::Error;
 
 use self::executables::{ExecutableArgs, verify_given};
 use self::mirror::{SourceAddress, copy_archives, ensure_no_conflicts, installable_version, previous_release};
-use self::staging::StagingDir;
 use self::standalone::StandaloneBundle;
 use super::print_result;
 use crate::script_package::folder::{self, FolderError, LoadOptions, LoadedPackage};
+use crate::script_package::staging::{self, StagingDir, StagingError};
 use crate::script_package::{self, CollectError, Collector, CollectorOptions, ProviderError, Release};
 
 /// Arguments shared by `denobridge build` and `denobridge dev`.
@@ -104,15 +101,8 @@ enum BuildError {
     Collect(#[from] CollectError),
     #[error(transparent)]
     Typed(#[from] ProviderError),
-    #[error("failed to {task}: {reason}")]
-    Failed { task: String, reason: String },
-    #[error("failed to load {module}, imported by {script}: {reason}")]
-    MissingModule { script: String, module: String, reason: String },
-    #[error(
-        "the scripts do not load from the release:\n{0}\n\
-         hint: a release includes only modules that are imported by a literal name, and npm packages from a registry"
-    )]
-    Verification(String),
+    #[error(transparent)]
+    Staging(#[from] StagingError),
     #[error("{0}")]
     Deno(#[from] FindError),
     #[error("invalid value {given:?} for --{option}: {problem}")]
@@ -131,9 +121,9 @@ enum BuildError {
     CurrentExe(std::io::Error),
 }
 
-/// Converts an error to [`BuildError::Failed`]. `task` follows "failed to".
+/// Converts an error to a [`BuildError`]. `task` follows "failed to".
 fn failed_to<E: ToString>(task: impl Into<String>) -> impl FnOnce(E) -> BuildError {
-    move |error| BuildError::Failed { task: task.into(), reason: error.to_string() }
+    move |error| staging::failed_to(task)(error).into()
 }
 
 /// Builds the release and lists the generated files.
@@ -170,7 +160,10 @@ async fn build(arguments: &BuildArgs) -> Result<String, BuildError> {
     let targets = arguments.executables.resolve(scratch.path()).await?;
 
     let deno = options.deno.locate().await?;
-    let staging = StagingDir::create(&opened.package, &folder::root(&arguments.package.path), &deno).await?;
+    let package_dir = folder::root(&arguments.package.path);
+    let staging = StagingDir::create(&opened.package, &package_dir, &deno).await?;
+    licenses::add_project_licenses(&staging, &package_dir)?;
+
     let bundle = if arguments.standalone {
         Some(StandaloneBundle::create(&staging, &targets, &arguments.deno_binary).await?)
     } else {
@@ -178,7 +171,7 @@ async fn build(arguments: &BuildArgs) -> Result<String, BuildError> {
         None
     };
     staging.freeze_lockfile()?;
-    verify::ensure_scripts_load(&staging, options).await?;
+    staging::ensure_scripts_load(&staging, options).await?;
 
     let mut release = Release::new(address.qualified(), opened.manifest.clone(), staging.package.clone());
     release.download_url.clone_from(&arguments.download_url);
@@ -188,7 +181,7 @@ async fn build(arguments: &BuildArgs) -> Result<String, BuildError> {
     // Serializing strings and string maps cannot fail.
     let sidecar = Content::Bytes(serde_json::to_vec_pretty(&release).unwrap_or_default());
     let mut entries = vec![Entry { name: Release::file_name(name), content: sidecar, is_program: false }];
-    entries.extend(staging.archive_entries()?);
+    entries.extend(entries::shared_entries(&staging)?);
     let platform_files = |target: &Target| bundle.as_ref().map(|bundle| bundle.entries(target)).unwrap_or_default();
     let packager = Packager { name, version, targets: &targets, files: &entries };
     let terraform =

@@ -9,7 +9,8 @@ use denobridge_process::user_file;
 use denobridge_release::{Content, Entry, Target, writing};
 use serde_json::{Value as Json, json};
 
-use super::super::graph::{EntryPoint, capture_stdout};
+use super::super::entries::archive_entry;
+use super::super::staging::graph::{EntryPoint, capture_stdout};
 use super::super::staging::{StagingDir, list_relative_files, read_error, write};
 use super::super::{BuildError, failed_to};
 
@@ -119,7 +120,8 @@ impl DependencyCache {
     pub(super) fn archive_entries(&self, staging: &StagingDir) -> Result<Vec<Entry>, BuildError> {
         let entry = |file: PathBuf| {
             let path = self.dir.join(&file);
-            staging.archive_entry(
+            archive_entry(
+                staging,
                 &Path::new(BUNDLED_CACHE_DIR).join(file),
                 Content::File(path.clone()),
                 is_executable(&path),

@@ -13,6 +13,7 @@ use reqwest::Url;
 use self::dependencies::DependencyCache;
 pub(super) use self::dependencies::NpmPackage;
 use self::runtime::LocalDeno;
+use super::entries::archive_entry;
 use super::staging::{NPMRC, StagingDir};
 use super::{BuildError, failed_to, licenses};
 
@@ -55,10 +56,10 @@ impl StandaloneBundle {
             let dependencies = foreign.as_ref().unwrap_or(&local);
             let name = Path::new(BUNDLED_DENO_PATH).with_extension(if target.system == "windows" { "exe" } else { "" });
             let text = |name: &str, text: String| {
-                staging.archive_entry(Path::new(name), Content::Bytes(text.into_bytes()), false)
+                archive_entry(staging, Path::new(name), Content::Bytes(text.into_bytes()), false)
             };
             let mut entries = vec![
-                staging.archive_entry(&name, Content::File(program), true),
+                archive_entry(staging, &name, Content::File(program), true),
                 text(NPMRC, dependencies.npmrc()),
                 text("licenses/THIRD-PARTY.txt", licenses::render_index(&license_index, &dependencies.packages)),
             ];

@@ -9,8 +9,8 @@ use denobridge_deno::{DenoSearch, VersionRequest};
 use denobridge_release::{Target, writing};
 use serde::Deserialize;
 
-use super::super::graph::{capture_stdout, deno_command};
 use super::super::staging::StagingDir;
+use super::super::staging::graph::{capture_stdout, deno_command};
 use super::super::{BuildError, failed_to};
 
 /// Prints a [`LocalDeno`]. The `deno` on PATH may be a version manager's script, so Deno reports its own path.

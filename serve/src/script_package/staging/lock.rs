@@ -15,7 +15,7 @@ const PORTABLE_VERSION: &str = "4";
 
 /// A `deno.lock` in format 4 or 5. Fields of other formats are preserved.
 #[derive(Serialize, Deserialize)]
-pub(super) struct Lockfile {
+pub struct Lockfile {
     version: String,
     /// Resolved versions, by requirement such as `npm:zod@4`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -37,7 +37,7 @@ pub(super) struct Lockfile {
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct LockedPackage {
+pub struct LockedPackage {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     dependencies: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -48,7 +48,7 @@ pub(super) struct LockedPackage {
 
 impl Lockfile {
     /// Reads a lock file. Deno writes none if there is nothing to lock, so a missing file counts as empty.
-    pub(super) fn read(path: &Path) -> io::Result<Self> {
+    pub fn read(path: &Path) -> io::Result<Self> {
         let text = match user_file::read_text(path) {
             Ok(text) if !text.trim().is_empty() => text,
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -68,13 +68,13 @@ impl Lockfile {
         Ok(lock)
     }
 
-    pub(super) fn to_json(&self) -> String {
+    pub fn to_json(&self) -> String {
         // Serializing strings and string maps cannot fail.
         serde_json::to_string_pretty(self).unwrap_or_default() + "\n"
     }
 
     /// Combines the lock files of a package's projects. Earlier ones take precedence.
-    pub(super) fn merge(locks: Vec<Self>) -> Option<Self> {
+    pub fn merge(locks: Vec<Self>) -> Option<Self> {
         let mut combined = locks.into_iter().reduce(|mut earlier, mut later| {
             if earlier.version != later.version {
                 earlier.make_portable();
@@ -93,7 +93,7 @@ impl Lockfile {
     }
 
     /// Removes the entries that `graph` does not need. Deno downloads every locked npm package, even an unused test tool.
-    pub(super) fn prune(&mut self, graph: &ModuleGraph) {
+    pub fn prune(&mut self, graph: &ModuleGraph) {
         let mut pending: Vec<&str> = graph.modules.iter().filter_map(|module| module.npm_package.as_deref()).collect();
         let mut used = BTreeSet::new();
         while let Some(id) = pending.pop() {
@@ -121,14 +121,14 @@ impl Lockfile {
     }
 
     /// Removes the URLs of the builder's npm registry, which Deno rejects on a machine that uses another one.
-    pub(super) fn remove_tarball_urls(&mut self) {
+    pub fn remove_tarball_urls(&mut self) {
         for package in self.npm.values_mut() {
             package.other.shift_remove("tarball");
         }
     }
 
     /// Converts format 5, which needs Deno 2.3, to format 4. Deno reads the removed metadata from the consumer's registry.
-    pub(super) fn make_portable(&mut self) {
+    pub fn make_portable(&mut self) {
         if self.includes_npm_metadata() {
             PORTABLE_VERSION.clone_into(&mut self.version);
             for package in self.npm.values_mut() {
@@ -139,13 +139,13 @@ impl Lockfile {
     }
 
     /// Whether Deno can load the npm packages without the registry's metadata.
-    pub(super) fn includes_npm_metadata(&self) -> bool {
+    pub fn includes_npm_metadata(&self) -> bool {
         self.version == "5"
     }
 }
 
 /// The package name in `NAME@VERSION`.
-pub(super) fn package_name(id: &str) -> &str {
+pub fn package_name(id: &str) -> &str {
     id.match_indices('@').find(|(start, _)| *start > 0).map_or(id, |(end, _)| &id[..end])
 }
 

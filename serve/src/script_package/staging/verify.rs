@@ -5,24 +5,23 @@
 use denobridge_core::Call;
 use denobridge_deno::release::{CONFIG_FILE, ReleaseDir};
 
-use super::BuildError;
-use super::staging::StagingDir;
+use super::{StagingDir, StagingError};
 use crate::script_package::{Collector, CollectorOptions, Outcome};
 
 /// Fails unless every staged script loads and declares a schema.
-pub(super) async fn ensure_scripts_load(staging: &StagingDir, options: CollectorOptions) -> Result<(), BuildError> {
+pub async fn ensure_scripts_load(staging: &StagingDir, options: CollectorOptions) -> Result<(), StagingError> {
     let bundled = ReleaseDir::containing(&staging.root).and_then(|release| release.bundled_deno());
     let deno = bundled.map_or_else(|| staging.deno.clone(), |(program, _)| program);
     let collector = Collector::new(CollectorOptions { deno: deno.into(), cache: None, ..options });
     let scripts = &staging.package.scripts;
     let files: Vec<String> = scripts.iter().map(|script| script.location.clone()).collect();
     let collected = collector.collect(&Call::new(), &staging.root, Some(CONFIG_FILE), &files).await;
-    let collected = collected.map_err(|error| BuildError::Verification(error.to_string()))?;
+    let collected = collected.map_err(|error| StagingError::Verification(error.to_string()))?;
     let problems = scripts.iter().zip(collected).filter_map(|(script, collected)| match collected.outcome {
         Outcome::Described(_) => None,
         Outcome::Failed(reason) => Some(format!("{}: {reason}", script.file)),
         Outcome::Undescribed | Outcome::NotAScript => Some(format!("{}: the script declares no schema", script.file)),
     });
     let problems: Vec<String> = problems.collect();
-    if problems.is_empty() { Ok(()) } else { Err(BuildError::Verification(problems.join("\n"))) }
+    if problems.is_empty() { Ok(()) } else { Err(StagingError::Verification(problems.join("\n"))) }
 }

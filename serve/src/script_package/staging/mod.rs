@@ -1,6 +1,10 @@
-//! Assembles a release's folder in a temporary location: local modules, Deno configuration, lock file and licenses.
+//! Assembles a release's folder in a temporary location: local modules, Deno configuration and lock file.
 //!
 //! [`denobridge_deno::release`] describes the layout.
+
+pub mod graph;
+pub mod lock;
+mod verify;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -10,23 +14,42 @@ use denobridge_deno::command::{ConfigurationFile, Location};
 use denobridge_deno::imports::{ModuleRelocator, Project, ScriptImports};
 use denobridge_deno::library;
 use denobridge_deno::release::{
-    BUNDLED_DENO_PATH, CONFIG_FILE, DESCRIPTOR_FILE, LOCK_FILE, ReleaseDescriptor, create_private_dir, list_files,
+    CONFIG_FILE, DESCRIPTOR_FILE, LOCK_FILE, ReleaseDescriptor, create_private_dir, list_files,
 };
 use denobridge_process::files::{without_dots, write_if_changed};
-use denobridge_release::{Content, Entry, writing};
 use tempfile::TempDir;
+use thiserror::Error;
 use tokio::process::Command;
 
-use super::graph::{EntryPoint, ModuleGraph, capture_stdout, deno_command};
-use super::lock::Lockfile;
-use super::{BuildError, failed_to, licenses};
-use crate::script_package::{Release, ScriptPackage};
+use self::graph::{EntryPoint, ModuleGraph, capture_stdout, deno_command};
+use self::lock::Lockfile;
+pub use self::verify::ensure_scripts_load;
+use super::{Release, ScriptPackage};
 
 /// The file that selects npm registries. The project's own may hold tokens, so it is used but never packaged.
-pub(super) const NPMRC: &str = ".npmrc";
+pub const NPMRC: &str = ".npmrc";
+
+/// An error assembling a release folder.
+#[derive(Debug, Error)]
+pub enum StagingError {
+    #[error("failed to {task}: {reason}")]
+    Failed { task: String, reason: String },
+    #[error("failed to load {module}, imported by {script}: {reason}")]
+    MissingModule { script: String, module: String, reason: String },
+    #[error(
+        "the scripts do not load from the release:\n{0}\n\
+         hint: a release includes only modules that are imported by a literal name, and npm packages from a registry"
+    )]
+    Verification(String),
+}
+
+/// Converts an error to [`StagingError::Failed`]. `task` follows "failed to".
+pub fn failed_to<E: ToString>(task: impl Into<String>) -> impl FnOnce(E) -> StagingError {
+    move |error| StagingError::Failed { task: task.into(), reason: error.to_string() }
+}
 
 /// A release folder that is deleted on drop.
-pub(super) struct StagingDir {
+pub struct StagingDir {
     /// The package, with locations relative to [`root`](Self::root).
     pub package: ScriptPackage,
     /// The release folder, `NAME.denobridge`.
@@ -39,7 +62,7 @@ pub(super) struct StagingDir {
 
 impl StagingDir {
     /// Stages the package in `dir`.
-    pub(super) async fn create(package: &ScriptPackage, dir: &Path, deno: &Path) -> Result<Self, BuildError> {
+    pub async fn create(package: &ScriptPackage, dir: &Path, deno: &Path) -> Result<Self, StagingError> {
         let dir = &without_dots(dir);
         let temporary = create_private_dir().map_err(failed_to("create a temporary folder"))?;
         let root = without_dots(&temporary.path().join(Release::folder_name(&package.name)));
@@ -58,12 +81,11 @@ impl StagingDir {
         staging.write_descriptor(&ReleaseDescriptor::default())?;
         let projects = [&project].into_iter().chain(graphs.iter().map(|(imports, _)| imports.project()));
         staging.lock_dependencies(&projects.collect::<Vec<_>>()).await?;
-        licenses::add_project_licenses(&staging, dir)?;
         Ok(staging)
     }
 
     /// Resolves each script with the configuration that applies to it during development.
-    async fn source_graphs(&self, dir: &Path) -> Result<Vec<(ScriptImports, ModuleGraph)>, BuildError> {
+    async fn source_graphs(&self, dir: &Path) -> Result<Vec<(ScriptImports, ModuleGraph)>, StagingError> {
         let mut groups: BTreeMap<_, Vec<PathBuf>> = BTreeMap::new();
         for script in &self.package.scripts {
             let path = without_dots(Path::new(&script.location));
@@ -99,7 +121,7 @@ impl StagingDir {
         requests.any(|request| matches!(request.split('=').next(), Some("import" | "all"))).then_some("--allow-import")
     }
 
-    fn copy_modules(&mut self, files: &BTreeSet<PathBuf>, relocation: &ModuleRelocator) -> Result<(), BuildError> {
+    fn copy_modules(&mut self, files: &BTreeSet<PathBuf>, relocation: &ModuleRelocator) -> Result<(), StagingError> {
         let relocated = |file: &Path| relocation.relocate_path(file).ok_or_else(|| outside_package_error(file));
         for file in files {
             copy_file(file, &relocated(file)?)?;
@@ -113,7 +135,7 @@ impl StagingDir {
     }
 
     /// Locks the dependencies, at the versions that `projects` have locked.
-    async fn lock_dependencies(&self, projects: &[&Project]) -> Result<(), BuildError> {
+    async fn lock_dependencies(&self, projects: &[&Project]) -> Result<(), StagingError> {
         let mut seen = BTreeSet::new();
         let files = projects.iter().filter_map(|project| project.active_lock_file());
         let locks = files.filter(|file| seen.insert(file.clone())).map(|file| read_lock(&file));
@@ -136,21 +158,21 @@ impl StagingDir {
     }
 
     /// A Deno subcommand with the release's configuration. It may update the lock file.
-    pub(super) fn deno_command(&self, subcommand: &str) -> Command {
+    pub fn deno_command(&self, subcommand: &str) -> Command {
         let mut command = deno_command(&self.deno, subcommand, &self.root);
         command.arg("--config").arg(self.root.join(CONFIG_FILE)).args(self.import_flag());
         command
     }
 
     /// Makes the lock file usable with any supported Deno and npm registry.
-    pub(super) fn make_lockfile_portable(&self) -> Result<(), BuildError> {
+    pub fn make_lockfile_portable(&self) -> Result<(), StagingError> {
         let mut lock = self.read_lock()?;
         lock.make_portable();
         self.write(LOCK_FILE, lock.to_json())
     }
 
     /// Freezes the lock file, so that it also stays unchanged when a `--binary` of denobridge 0.1.0 runs the release.
-    pub(super) fn freeze_lockfile(&self) -> Result<(), BuildError> {
+    pub fn freeze_lockfile(&self) -> Result<(), StagingError> {
         let path = self.root.join(CONFIG_FILE);
         let config = fs::read(&path).and_then(|json| Ok(serde_json::from_slice(&json)?));
         let mut config: serde_json::Value = config.map_err(read_error(&path))?;
@@ -159,43 +181,26 @@ impl StagingDir {
     }
 
     /// The staged scripts.
-    pub(super) fn script_paths(&self) -> Vec<PathBuf> {
+    pub fn script_paths(&self) -> Vec<PathBuf> {
         self.package.scripts.iter().map(|script| self.root.join(&script.location)).collect()
     }
 
-    pub(super) fn read_lock(&self) -> Result<Lockfile, BuildError> {
+    pub fn read_lock(&self) -> Result<Lockfile, StagingError> {
         read_lock(&self.root.join(LOCK_FILE))
     }
 
-    pub(super) fn write_descriptor(&self, descriptor: &ReleaseDescriptor) -> Result<(), BuildError> {
+    pub fn write_descriptor(&self, descriptor: &ReleaseDescriptor) -> Result<(), StagingError> {
         self.write(DESCRIPTOR_FILE, format!("{:#}\n", serde_json::json!(descriptor)))
     }
 
     /// Writes a file in the release folder.
-    pub(super) fn write(&self, name: &str, content: impl AsRef<[u8]>) -> Result<(), BuildError> {
+    pub fn write(&self, name: &str, content: impl AsRef<[u8]>) -> Result<(), StagingError> {
         write(&self.root.join(name), content)
-    }
-
-    /// The archive entries that all platforms share.
-    pub(super) fn archive_entries(&self) -> Result<Vec<Entry>, BuildError> {
-        let runtime = Path::new(BUNDLED_DENO_PATH).parent().unwrap_or(Path::new(BUNDLED_DENO_PATH));
-        let mut files = list_relative_files(&self.root)?;
-        files.retain(|file| !file.starts_with(runtime) && file != Path::new(NPMRC));
-        Ok(files.iter().map(|file| self.archive_entry(file, Content::File(self.root.join(file)), false)).collect())
-    }
-
-    /// The archive entry for a path in the release folder.
-    pub(super) fn archive_entry(&self, path: &Path, content: Content, is_program: bool) -> Entry {
-        Entry {
-            name: format!("{}/{}", Release::folder_name(&self.package.name), to_slash_path(path)),
-            content,
-            is_program,
-        }
     }
 }
 
 /// The deepest folder that contains `dir` and all `files`, except those of the script library.
-fn common_ancestor(dir: &Path, files: &BTreeSet<PathBuf>) -> Result<PathBuf, BuildError> {
+fn common_ancestor(dir: &Path, files: &BTreeSet<PathBuf>) -> Result<PathBuf, StagingError> {
     let library = library::extracted_dir().ok();
     let files = files.iter().filter(|file| library.as_ref().is_none_or(|library| !file.starts_with(library)));
     let mut common = dir;
@@ -205,33 +210,33 @@ fn common_ancestor(dir: &Path, files: &BTreeSet<PathBuf>) -> Result<PathBuf, Bui
     Ok(common.to_owned())
 }
 
-fn outside_package_error(file: &Path) -> BuildError {
+fn outside_package_error(file: &Path) -> StagingError {
     failed_to(format!("package {}", file.display()))("the file shares no parent folder with the package")
 }
 
-fn read_lock(path: &Path) -> Result<Lockfile, BuildError> {
+fn read_lock(path: &Path) -> Result<Lockfile, StagingError> {
     Lockfile::read(path).map_err(read_error(path))
 }
 
-pub(super) fn read_error(path: &Path) -> impl FnOnce(std::io::Error) -> BuildError {
+pub fn read_error(path: &Path) -> impl FnOnce(std::io::Error) -> StagingError {
     failed_to(format!("read {}", path.display()))
 }
 
 /// The files in `dir` and its subfolders, as relative paths.
-pub(super) fn list_relative_files(dir: &Path) -> Result<Vec<PathBuf>, BuildError> {
+pub fn list_relative_files(dir: &Path) -> Result<Vec<PathBuf>, StagingError> {
     list_files(dir).map_err(read_error(dir))
 }
 
 /// Writes a file and creates its folder.
-pub(super) fn write(path: &Path, content: impl AsRef<[u8]>) -> Result<(), BuildError> {
-    Ok(write_if_changed(path, content.as_ref()).map(drop).map_err(writing(path))?)
+pub fn write(path: &Path, content: impl AsRef<[u8]>) -> Result<(), StagingError> {
+    write_if_changed(path, content.as_ref()).map(drop).map_err(failed_to(format!("write {}", path.display())))
 }
 
-pub(super) fn copy_file(from: &Path, to: &Path) -> Result<(), BuildError> {
+pub fn copy_file(from: &Path, to: &Path) -> Result<(), StagingError> {
     write(to, fs::read(from).map_err(read_error(from))?)
 }
 
 /// A relative path with `/` separators.
-pub(super) fn to_slash_path(path: &Path) -> String {
+pub fn to_slash_path(path: &Path) -> String {
     path.iter().map(|part| part.to_string_lossy()).collect::<Vec<_>>().join("/")
 }

@@ -11,11 +11,11 @@ use serde::Deserialize;
 use tempfile::NamedTempFile;
 use tokio::process::Command;
 
-use super::{BuildError, failed_to};
+use super::{StagingError, failed_to};
 
 /// The relevant fields of `deno info --json`.
 #[derive(Deserialize)]
-pub(super) struct ModuleGraph {
+pub struct ModuleGraph {
     #[serde(default)]
     roots: Vec<String>,
     #[serde(default)]
@@ -29,7 +29,7 @@ pub(super) struct ModuleGraph {
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Module {
+pub struct Module {
     /// `external` for a file in `node_modules`, and for a file that is imported as text or bytes.
     #[serde(default)]
     kind: String,
@@ -70,7 +70,7 @@ impl Dependency {
 
 impl ModuleGraph {
     /// Runs the `deno info` command `info` once for all scripts. One run per script would be dominated by startup time.
-    pub(super) async fn resolve(mut info: Command, scripts: &[PathBuf]) -> Result<Self, BuildError> {
+    pub async fn resolve(mut info: Command, scripts: &[PathBuf]) -> Result<Self, StagingError> {
         const TASK: &str = "resolve the scripts' imports with `deno info`";
         let entry_point = EntryPoint::write(scripts)?;
         let json = capture_stdout(info.arg("--json").arg(entry_point.specifier())).await.map_err(failed_to(TASK))?;
@@ -82,18 +82,18 @@ impl ModuleGraph {
         };
         let script = scripts.iter().find(|script| graph.depends_on(script, &module.specifier));
         let script = script.map_or_else(|| "a script".to_owned(), |script| script.display().to_string());
-        Err(BuildError::MissingModule { script, module: module.specifier.clone(), reason })
+        Err(StagingError::MissingModule { script, module: module.specifier.clone(), reason })
     }
 
     /// The local modules, except those of packages in `node_modules`.
-    pub(super) fn local_files(&self) -> impl Iterator<Item = PathBuf> {
+    pub fn local_files(&self) -> impl Iterator<Item = PathBuf> {
         let urls = self.modules.iter().filter(|module| !module.is_in_node_modules());
         let urls = urls.filter_map(|module| Url::parse(&module.specifier).ok());
         urls.filter(|url| url.scheme() == "file").filter_map(|url| url.to_file_path().ok())
     }
 
     /// Every import that Deno resolved with the configuration of `project`.
-    pub(super) fn imports<'a>(&'a self, project: &'a Project) -> Vec<ResolvedImport<'a>> {
+    pub fn imports<'a>(&'a self, project: &'a Project) -> Vec<ResolvedImport<'a>> {
         let installed = self.modules.iter().filter(|module| module.is_in_node_modules());
         let installed: BTreeSet<&str> = installed.map(|module| module.specifier.as_str()).collect();
         let mut imports = Vec::new();
@@ -128,7 +128,7 @@ impl ModuleGraph {
 }
 
 /// A Deno subcommand that runs in `dir`, from which Deno discovers its configuration.
-pub(super) fn deno_command(deno: &Path, subcommand: &str, dir: &Path) -> Command {
+pub fn deno_command(deno: &Path, subcommand: &str, dir: &Path) -> Command {
     let mut command = Command::new(deno);
     command.args([subcommand, "--quiet"]).current_dir(dir).stdin(Stdio::null()).kill_on_drop(true);
     // Deno's errors are shown to users, and `RUST_BACKTRACE` is not meant for Deno.
@@ -137,7 +137,7 @@ pub(super) fn deno_command(deno: &Path, subcommand: &str, dir: &Path) -> Command
 }
 
 /// Runs a command and returns its stdout. The error is its stderr.
-pub(super) async fn capture_stdout(command: &mut Command) -> Result<Vec<u8>, String> {
+pub async fn capture_stdout(command: &mut Command) -> Result<Vec<u8>, String> {
     let output = command.output().await.map_err(|error| error.to_string())?;
     if output.status.success() {
         Ok(output.stdout)
@@ -147,13 +147,13 @@ pub(super) async fn capture_stdout(command: &mut Command) -> Result<Vec<u8>, Str
 }
 
 /// A temporary module that only imports scripts.
-pub(super) struct EntryPoint {
+pub struct EntryPoint {
     url: Url,
     _file: NamedTempFile,
 }
 
 impl EntryPoint {
-    pub(super) fn write(scripts: &[PathBuf]) -> Result<Self, BuildError> {
+    pub fn write(scripts: &[PathBuf]) -> Result<Self, StagingError> {
         const TASK: &str = "create a temporary file";
 
         let urls = scripts.iter().filter_map(|script| Url::from_file_path(script).ok());
@@ -167,7 +167,7 @@ impl EntryPoint {
     }
 
     /// The argument for Deno, which would misread a path with a drive letter, `#` or `%` as a URL.
-    pub(super) fn specifier(&self) -> &str {
+    pub fn specifier(&self) -> &str {
         self.url.as_str()
     }
 }
@@ -195,7 +195,7 @@ mod tests {
     }
 
     /// What two scripts of the package `infra` load.
-    async fn loaded_modules(path: &Path, deno: &Path, scripts: [&str; 2]) -> Result<BTreeSet<PathBuf>, BuildError> {
+    async fn loaded_modules(path: &Path, deno: &Path, scripts: [&str; 2]) -> Result<BTreeSet<PathBuf>, StagingError> {
         let scripts = scripts.map(|script| path.join(script));
         Ok(ModuleGraph::resolve(deno_command(deno, "info", &path.join("infra")), &scripts)
             .await?

@@ -1,0 +1,26 @@
+//! Lists the files of a staged release for its archives.
+
+use std::path::Path;
+
+use denobridge_deno::release::BUNDLED_DENO_PATH;
+use denobridge_release::{Content, Entry};
+
+use super::BuildError;
+use super::staging::{NPMRC, StagingDir, list_relative_files, to_slash_path};
+use crate::script_package::Release;
+
+/// The archive entries that all platforms share.
+pub(super) fn shared_entries(staging: &StagingDir) -> Result<Vec<Entry>, BuildError> {
+    let runtime = Path::new(BUNDLED_DENO_PATH).parent().unwrap_or(Path::new(BUNDLED_DENO_PATH));
+
+    let mut files = list_relative_files(&staging.root)?;
+    files.retain(|file| !file.starts_with(runtime) && file != Path::new(NPMRC));
+
+    Ok(files.iter().map(|file| archive_entry(staging, file, Content::File(staging.root.join(file)), false)).collect())
+}
+
+/// The archive entry for a path in the release folder.
+pub(super) fn archive_entry(staging: &StagingDir, path: &Path, content: Content, is_program: bool) -> Entry {
+    let name = format!("{}/{}", Release::folder_name(&staging.package.name), to_slash_path(path));
+    Entry { name, content, is_program }
+}

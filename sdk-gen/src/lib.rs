@@ -21,13 +21,13 @@ mod package;
 mod path;
 mod translate;
 
-#[doc(hidden)]
-pub use bridged::matches_filter;
 pub use bridged::{
     BridgedOptions, ExtraBridgedOptions, Repair, Repairs, catalog_mapped_provider, catalog_mapping, generate_bridged,
     generate_bridged_lazily, generate_bridged_with, mapped_provider, mapping, mapping_with_functions,
     needs_identifier_repair, unparameterized,
 };
+#[doc(hidden)]
+pub use bridged::{ProviderDocs, matches_filter};
 pub use error::{GenerateError, SchemaError};
 #[doc(hidden)]
 pub use languages::SdkLanguage;

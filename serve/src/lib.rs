@@ -12,6 +12,7 @@ pub mod cache;
 #[doc(hidden)]
 pub mod entry;
 mod generic_package;
+mod git;
 #[doc(hidden)]
 pub mod identity;
 #[cfg(test)]

@@ -29,13 +29,12 @@ impl<'c> SchemaBuilder<'c> {
         Self { context, types, resources, functions, output_types }
     }
 
-    /// Like [`Self::add_module`], but shares identical types.
-    pub(super) fn add_deduplicated(&mut self, mut module: Module) -> Result<(), SchemaError> {
+    /// Makes a module share its identical types, before it is added.
+    pub(super) fn deduplicate(&self, module: &mut Module) -> Result<(), SchemaError> {
         if let Some(types) = module.listed.as_deref().and_then(|token| self.output_types.get(token)) {
-            dedup::reuse_resource_types(&mut module, types);
+            dedup::reuse_resource_types(module, types);
         }
-        dedup::deduplicate_types(&mut module).map_err(|error| SchemaError::json(self.context.package, &error))?;
-        self.add_module(module)
+        dedup::deduplicate_types(module).map_err(|error| SchemaError::json(self.context.package, &error))
     }
 
     /// Adds a module. If two different types have the same token, the first one keeps it. The second is numbered if the

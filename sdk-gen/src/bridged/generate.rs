@@ -1,5 +1,7 @@
 //! Generates the package schema in one pass, with one component's provider schema decoded at a time.
 
+use std::sync::Arc;
+
 use super::components::{Component, ComponentRegistry};
 use super::dedup;
 use super::document::SchemaBuilder;
@@ -7,7 +9,7 @@ use super::module::{self, Module};
 use super::naming::{ROOT_MODULE, lower_first};
 use super::references::ReferenceRewriter;
 use super::writer::WriterContext;
-use super::{extra_kinds, package};
+use super::{extra_kinds, package, pages};
 use crate::error::{GenerateError, skip_invalid};
 use crate::native::ComponentKind;
 use crate::options::BasePlugin;
@@ -35,15 +37,22 @@ pub(super) fn package_schema(
     document.add_module(package::provider_module(context, &components.provider, settings, &mut spec))?;
     document.add_module(package::config_module(context, &components.provider, settings, &mut spec))?;
     for component in sort_by_precedence(components) {
-        match skip_invalid(build_module(components, component, WriterContext { module: &component.module, ..context }))
-        {
-            Ok(Some(module)) if components.refinements.modules => {
-                document.add_deduplicated(adapt_for_service(module, component))?;
-            }
-            Ok(module) => document.add_module(module.unwrap_or_default())?,
+        let context = WriterContext { module: &component.module, ..context };
+        let mut module = match skip_invalid(build_module(components, component, context)) {
+            Ok(Some(module)) => module,
+            Ok(None) => continue,
             // If several components fail, report the same one as `generate_bridged`.
             Err(error) => return components.build_all_names().and(Err(error)),
+        };
+
+        if components.refinements.modules {
+            module = adapt_for_service(module, component);
+            document.deduplicate(&mut module)?;
         }
+        if let Some(docs) = &components.refinements.docs {
+            pages::add_descriptions(&mut module, component, docs, &references);
+        }
+        document.add_module(module)?;
     }
 
     if let (Some(base), Some(parameter)) = (&options.parameterization, parameter_without_identifiers)
@@ -102,7 +111,7 @@ fn build_module(
     let schema =
         components.catalog.decode(kind, &component.type_name)?.ok_or_else(|| component.missing_schema_error())?;
     let names = components.names_for_block(component, &schema.block)?;
-    Ok(match component.kind {
+    let module = match component.kind {
         ComponentKind::Resource => module::resource_module(context, &component.name, &names, &schema.block),
         ComponentKind::DataSource => module::data_source_module(context, &component.name, &names, &schema.block),
         ComponentKind::ListResource => Module {
@@ -110,7 +119,8 @@ fn build_module(
             ..extra_kinds::component_module(context, &component.name, &names, &schema)
         },
         _ => extra_kinds::component_module(context, &component.name, &names, &schema),
-    })
+    };
+    Ok(Module { fields: Some(Arc::clone(&names.fields)), ..module })
 }
 
 fn collect_references(components: &ComponentRegistry) -> ReferenceRewriter {

@@ -2,15 +2,22 @@
 //! documentation become plain text, and identifiers get a spelling for each language.
 
 use super::references::ReferenceRewriter;
+use crate::names::ObjectNames;
 
 /// Cleans a description. Code blocks are left alone.
 pub(super) fn clean_description(text: &str, references: &ReferenceRewriter) -> String {
     clean_with(text, &|prose| references.rewrite(prose))
 }
 
-/// Like [`clean_description`], but without markup. Names have their TypeScript spelling.
-pub(super) fn clean_plain_text(text: &str, references: &ReferenceRewriter) -> String {
-    clean_with(text, &|prose| references.rewrite_plain(prose))
+/// Cleans text from a provider's documentation. Only the names of components and of fields in `scopes` are rewritten,
+/// because other words that look like names are usually values.
+pub(super) fn clean_page_text(text: &str, references: &ReferenceRewriter, scopes: &[&ObjectNames]) -> String {
+    clean_with(text, &|prose| references.rewrite_known(prose, scopes))
+}
+
+/// Like [`clean_page_text`], but without markup. Names have their TypeScript spelling.
+pub(super) fn clean_plain_text(text: &str, references: &ReferenceRewriter, scopes: &[&ObjectNames]) -> String {
+    clean_with(text, &|prose| references.rewrite_known_plain(prose, scopes))
 }
 
 fn clean_with(text: &str, rewrite: &dyn Fn(&str) -> String) -> String {

@@ -15,6 +15,7 @@
 //! | Build name tables on first use | [`components`], [`fields`], [`table_cache`], [`identifiers`] |
 //! | Describe one component | [`module`], [`extra_kinds`], [`types`], [`writer`] |
 //! | Rewrite descriptions | [`markdown`], [`references`] |
+//! | Add the provider's documentation | [`pages`] |
 //! | Merge components into the package schema | [`generate`], [`document`], [`dedup`], [`collisions`], [`template`] |
 //! | Serve `pulumi convert` | [`mod@mapping`] |
 
@@ -33,6 +34,7 @@ mod markdown;
 mod module;
 mod naming;
 mod package;
+mod pages;
 mod references;
 mod repairs;
 mod services;
@@ -51,6 +53,7 @@ use self::components::ComponentRegistry;
 pub use self::filter::matches_filter;
 pub use self::mapping::{catalog_mapped_provider, catalog_mapping, mapped_provider, mapping, mapping_with_functions};
 pub use self::package::unparameterized;
+pub use self::pages::ProviderDocs;
 pub use self::repairs::{Repair, Repairs};
 use crate::error::{GenerateError, SchemaError};
 use crate::names::PackageNames;
@@ -117,6 +120,8 @@ pub struct ExtraBridgedOptions {
     pub modules: bool,
     /// The URL from which the engine downloads the base plugin.
     pub plugin_download_url: Option<String>,
+    /// The pages that supply the descriptions that the provider's schema lacks.
+    pub docs: Option<Arc<ProviderDocs>>,
 }
 
 /// Generates the package for a bridged provider.

@@ -13,7 +13,7 @@ use super::types::Direction;
 use super::writer::{FunctionTypeWriter, ModuleWriter, PropertyLocation, WriterContext, required_properties};
 use super::{Repair, markdown};
 use crate::error::SchemaError;
-use crate::names::{ComponentNames, Field, ReturnKind};
+use crate::names::{ComponentNames, Field, ObjectNames, ReturnKind};
 use crate::package::docs::DocSource;
 use crate::package::spec::{FunctionSpec, ObjectTypeSpec, PropertySpec, ResourceSpec, ReturnSpec, TypeSpec};
 
@@ -25,6 +25,8 @@ pub(super) struct Module {
     pub(super) functions: BTreeMap<String, FunctionSpec>,
     /// For a list function, the token of the resource whose objects it returns.
     pub(super) listed: Option<Arc<str>>,
+    /// The table of the component's root block. A provider function has none.
+    pub(super) fields: Option<Arc<ObjectNames>>,
 }
 
 impl Module {
@@ -154,5 +156,5 @@ pub(super) fn component_description(context: WriterContext<'_>, text: &str) -> S
 
 pub(super) fn component_deprecation(context: WriterContext<'_>, block: &Block) -> Option<String> {
     let has_repair = context.repairs.contains(Repair::Deprecations);
-    has_repair.then(|| context.format_deprecation(block.deprecation.as_deref())).flatten()
+    has_repair.then(|| context.format_deprecation(block.deprecation.as_deref(), &[])).flatten()
 }

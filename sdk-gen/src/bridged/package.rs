@@ -153,7 +153,8 @@ pub(super) fn config_module(
     for field in fields.fields() {
         let ty =
             context.type_spec(super::types::pulumi_shape(field), &|table| writer.objects.token(&field.pulumi, table));
-        let property = context.property_spec(field, &docs.find(&field.terraform), PropertyLocation::TopLevel, ty);
+        let property =
+            context.property_spec(field, fields, &docs.find(&field.terraform), PropertyLocation::TopLevel, ty);
         variables.insert(field.pulumi.to_string(), property);
     }
     spec.config = ConfigSpec { variables, required: required_properties(fields, Direction::Output, |_| true) };

@@ -1,9 +1,11 @@
 //! Rewrites Terraform names in descriptions to their equivalents in each SDK language.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use super::naming::{to_camel_case, upper_first};
 use crate::languages::python;
+use crate::names::ObjectNames;
 
 /// The components that descriptions can refer to.
 #[derive(Debug, Default)]
@@ -28,15 +30,6 @@ impl ReferenceRewriter {
     /// Rewrites likely identifiers: snake_case names between spaces, quotes, backticks or brackets, and single
     /// lowercase alphanumeric words between backticks.
     pub(super) fn rewrite(&self, text: &str) -> String {
-        self.rewrite_with(text, |spellings| spellings.to_html_span())
-    }
-
-    /// Like [`Self::rewrite`], but with one spelling for all languages.
-    pub(super) fn rewrite_plain(&self, text: &str) -> String {
-        self.rewrite_with(text, |spellings| spellings.others)
-    }
-
-    fn rewrite_with(&self, text: &str, format: fn(LanguageNames) -> String) -> String {
         if !text.contains(['`', '_']) {
             return text.to_owned();
         }
@@ -46,7 +39,8 @@ impl ReferenceRewriter {
             let taken = match parse_reference(rest) {
                 Some((name, length)) => {
                     let whole = &rest[..length];
-                    out.push_str(&format(self.language_names(name, whole)));
+                    let names = self.component_names(name, whole, false);
+                    out.push_str(&names.unwrap_or_else(|| guessed_names(name, whole)).to_html_span());
                     length
                 }
                 None => {
@@ -59,29 +53,106 @@ impl ReferenceRewriter {
         out
     }
 
-    /// `whole` is the name with its delimiters.
-    fn language_names(&self, name: &str, whole: &str) -> LanguageNames {
-        let (open, close) = whole.split_once(name).unwrap_or_default();
-        let quoted = |text: &str| format!("{open}{text}{close}");
-        if let Some(resource) = self.resources.get(name) {
+    /// Rewrites only the names that the SDK has: components, and the fields in `scopes`.
+    pub(super) fn rewrite_known(&self, text: &str, scopes: &[&ObjectNames]) -> String {
+        self.rewrite_known_with(text, scopes, |names| names.to_html_span())
+    }
+
+    /// Like [`Self::rewrite_known`], but with one spelling for all languages.
+    pub(super) fn rewrite_known_plain(&self, text: &str, scopes: &[&ObjectNames]) -> String {
+        self.rewrite_known_with(text, scopes, |names| names.others)
+    }
+
+    fn rewrite_known_with(&self, text: &str, scopes: &[&ObjectNames], format: fn(LanguageNames) -> String) -> String {
+        let mut out = String::with_capacity(text.len());
+        let mut copied = 0;
+
+        for range in standalone_names(text) {
+            let whole = &text[range.clone()];
+            let name = whole.trim_matches('`');
+            let is_data_source = text[range.end..].starts_with(" data source");
+
+            let field = scopes.iter().find_map(|table| table.by_terraform(name));
+            let names = match field {
+                Some(field) if *field.pulumi == *name => None,
+                Some(field) => Some(property_names(&field.pulumi, name, whole)),
+                None => self.component_names(name, whole, is_data_source),
+            };
+
+            if let Some(names) = names {
+                out.push_str(&text[copied..range.start]);
+                out.push_str(&format(names));
+                copied = range.end;
+            }
+        }
+        out + &text[copied..]
+    }
+
+    /// The spellings of a resource or data source. `whole` is the name with its delimiters.
+    fn component_names(&self, name: &str, whole: &str, is_data_source: bool) -> Option<LanguageNames> {
+        let quoted = |text: &str| whole.replacen(name, text, 1);
+
+        if let Some(resource) = self.resources.get(name).filter(|_| !is_data_source) {
             let others = quoted(&format!("{}.{resource}", self.package));
-            let (go, python) = (quoted(resource), quoted(resource));
-            return LanguageNames { dotnet: others.clone(), go, python, hcl: quoted(name), others };
+            let go = quoted(resource);
+            return Some(LanguageNames { dotnet: others.clone(), python: go.clone(), go, hcl: quoted(name), others });
         }
-        if let Some(data_source) = self.data_sources.get(name) {
-            let others = quoted(&format!("{}.{data_source}", self.package));
-            let (go, python) = (quoted(data_source), quoted(&python::to_snake_case(data_source)));
-            return LanguageNames { dotnet: others.clone(), go, python, hcl: quoted(&format!("data.{name}")), others };
-        }
-        let property = to_camel_case(name);
-        LanguageNames {
-            dotnet: quoted(&upper_first(&property)),
-            go: quoted(&property),
-            python: whole.to_owned(),
-            hcl: whole.to_owned(),
-            others: quoted(&property),
+
+        let data_source = self.data_sources.get(name)?;
+        let others = quoted(&format!("{}.{data_source}", self.package));
+        Some(LanguageNames {
+            dotnet: others.clone(),
+            go: quoted(data_source),
+            python: quoted(&python::to_snake_case(data_source)),
+            hcl: quoted(&format!("data.{name}")),
+            others,
+        })
+    }
+}
+
+/// The spellings of the property that has the Terraform name `name`.
+fn property_names(property: &str, name: &str, whole: &str) -> LanguageNames {
+    let quoted = |text: &str| whole.replacen(name, text, 1);
+
+    LanguageNames {
+        dotnet: quoted(&upper_first(property)),
+        go: quoted(property),
+        python: quoted(&python::identifier(property)),
+        hcl: whole.to_owned(),
+        others: quoted(property),
+    }
+}
+
+/// The Go bridge's spellings of a word that may be a property.
+fn guessed_names(name: &str, whole: &str) -> LanguageNames {
+    LanguageNames { python: whole.to_owned(), ..property_names(&to_camel_case(name), name, whole) }
+}
+
+/// The ranges of the words that can be Terraform names: those with an underscore, and those between backticks, which
+/// the range includes. Parts of URLs, paths and expressions are skipped.
+fn standalone_names(text: &str) -> Vec<Range<usize>> {
+    let is_name_character = |character: char| character.is_ascii_alphanumeric() || character == '_';
+    let mut ranges = Vec::new();
+    let mut end = 0;
+
+    while let Some(offset) = text[end..].find(is_name_character) {
+        let start = end + offset;
+        end = text[start..].find(|character| !is_name_character(character)).map_or(text.len(), |length| start + length);
+
+        let before = text[..start].chars().next_back().unwrap_or(' ');
+        let after = text[end..].trim_start_matches(['.', ',', ';', ':', ')', '"', '\'']).chars().next().unwrap_or(' ');
+        let is_free = ranges.last().is_none_or(|last: &Range<usize>| last.end < start);
+
+        if before == '`' && text[end..].starts_with('`') && is_free {
+            ranges.push(start - 1..end + 1);
+        } else if text[start..end].contains('_')
+            && (before.is_whitespace() || matches!(before, '(' | '[' | '"' | '\''))
+            && (after.is_whitespace() || after == ']')
+        {
+            ranges.push(start..end);
         }
     }
+    ranges
 }
 
 impl LanguageNames {

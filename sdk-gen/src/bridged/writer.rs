@@ -18,6 +18,10 @@ use crate::names::{Field, ObjectNames, Shape};
 use crate::package::docs::{DocSource, FieldDocs};
 use crate::package::spec::{ObjectTypeSpec, Properties, PropertySpec, TypeSpec};
 
+/// The Go bridge starts the description of a write-only property with this line.
+pub(super) const WRITE_ONLY_NOTE: &str =
+    "**NOTE:** This field is write-only and its value will not be updated in state as part of read operations.\n";
+
 /// The settings for writing a component.
 #[derive(Clone, Copy)]
 pub(super) struct WriterContext<'c> {
@@ -52,21 +56,20 @@ impl WriterContext<'_> {
     }
 
     /// Formats a deprecation message. Pulumi prints these verbatim, so they cannot have the markup of descriptions.
-    pub(super) fn format_deprecation(self, text: Option<&str>) -> Option<String> {
+    pub(super) fn format_deprecation(self, text: Option<&str>, scopes: &[&ObjectNames]) -> Option<String> {
         let own_words = text.filter(|text| !text.is_empty() && self.repairs.contains(Repair::Deprecations));
-        text.map(|_| {
-            own_words.map_or_else(|| "Deprecated".to_owned(), |text| markdown::clean_plain_text(text, self.references))
-        })
+        let message = own_words.map(|text| markdown::clean_plain_text(text, self.references, scopes));
+        text.map(|_| message.unwrap_or_else(|| "Deprecated".to_owned()))
     }
 
     pub(super) fn property_spec(
         self,
         field: &Field,
+        siblings: &ObjectNames,
         entry: &FieldDocs<'_>,
         location: PropertyLocation,
         ty: TypeSpec,
     ) -> PropertySpec {
-        const WRITE_ONLY_NOTE: &str = "**NOTE:** This field is write-only and its value will not be updated in state as part of read operations.\n";
         let described = location != PropertyLocation::DataSource || self.repairs.contains(Repair::Descriptions);
         let mut description = if described { self.format_description(&entry.description.text) } else { String::new() };
         if field.write_only {
@@ -79,7 +82,7 @@ impl WriterContext<'_> {
             } else {
                 description
             },
-            deprecation_message: self.format_deprecation(entry.deprecation),
+            deprecation_message: self.format_deprecation(entry.deprecation, &[siblings]),
             secret: field.sensitive,
             will_replace_on_changes: false,
             default: None,
@@ -105,18 +108,19 @@ impl WriterContext<'_> {
         }
     }
 
-    fn properties<'f>(
+    fn properties(
         self,
-        fields: impl Iterator<Item = &'f Field>,
+        table: &ObjectNames,
+        keep: impl Fn(&Field) -> bool,
         docs: DocSource<'_>,
         location: PropertyLocation,
         token: impl Fn(&Field, &ObjectNames) -> Rc<str>,
     ) -> Properties {
         let property = |field: &Field| {
             let ty = self.type_spec(pulumi_shape(field), &|table| token(field, table));
-            (field.pulumi.to_string(), self.property_spec(field, &docs.find(&field.terraform), location, ty))
+            (field.pulumi.to_string(), self.property_spec(field, table, &docs.find(&field.terraform), location, ty))
         };
-        fields.map(property).collect()
+        table.fields().filter(|field| keep(field)).map(property).collect()
     }
 }
 
@@ -136,8 +140,7 @@ impl<'s> ModuleWriter<'s> {
         location: PropertyLocation,
         keep: impl Fn(&Field) -> bool,
     ) -> Properties {
-        let kept = fields.fields().filter(|field| keep(field));
-        self.context.properties(kept, docs, location, |field, table| {
+        self.context.properties(fields, keep, docs, location, |field, table| {
             self.objects.token(&nested_type_name(parent, field), table)
         })
     }
@@ -159,7 +162,8 @@ impl<'s> ModuleWriter<'s> {
     fn build_definition<'o>(&self, object: &'o ObjectEntry<'s>) -> (Rc<TypeDefinition>, Vec<&'o ChildObject<'s>>) {
         let spec = ObjectTypeSpec {
             properties: self.context.properties(
-                object.table.fields(),
+                object.table,
+                |_| true,
                 object.docs,
                 PropertyLocation::Nested,
                 |_, _| Rc::default(),

@@ -12,6 +12,7 @@ use denobridge_scripts::package::folder::check_permission;
 use denobridge_scripts::package::{ScriptsRequest, is_url};
 use denobridge_sdk_gen::Repairs;
 
+use super::docs::{DocsRequest, DocsSource};
 use super::parameter::parse_repairs;
 use super::{PackageRequest, PackageSettings, ProviderSpec};
 use crate::lifecycle_flags::{LifecycleFlags, OrderArg};
@@ -45,6 +46,7 @@ pub(crate) struct ProviderRequest {
     pub(super) notice: Option<String>,
     /// The hint to show if no provider is found.
     pub(super) lookup_hint: Option<String>,
+    pub(super) docs: Option<DocsRequest>,
 }
 
 /// Add a Terraform provider or a package of typed scripts to a Pulumi project.
@@ -77,10 +79,14 @@ struct AddArgs {
     repairs: Vec<String>,
     #[command(flatten)]
     lifecycle: LifecycleFlags,
-    /// Ignored; accepted for compatibility. Documentation comes from the provider schema.
+    /// Add the provider's Markdown documentation to the SDK. Reads the provider's repository at the matching tag, or
+    /// the given folder, archive or Git URL.
+    #[arg(long, value_name = "SOURCE", num_args = 0..=1, default_missing_value = "", conflicts_with_all = ["full_docs", "upstream_repo_path"])]
+    docs: Option<String>,
+    /// Like --docs without a source, but only warns if the documentation is unavailable.
     #[arg(long = "fullDocs", num_args = 0..=1, require_equals = true, default_missing_value = "true", action = ArgAction::Set)]
     full_docs: Option<bool>,
-    /// Ignored; accepted for compatibility. The provider's repository is not read.
+    /// Like --docs FOLDER, but only warns if the documentation is unavailable.
     #[arg(long = "upstreamRepoPath", value_name = "FOLDER")]
     upstream_repo_path: Option<String>,
     /// Ignored; accepted for compatibility. No _index.md is written.
@@ -117,6 +123,7 @@ pub(super) fn parse(
     Ok(AddRequest::Provider(ProviderRequest {
         notice: words.ignored_options_warning(plugin),
         lookup_hint,
+        docs: words.docs_request(),
         package: words.into_package_request().map_err(refuse)?,
     }))
 }
@@ -182,6 +189,7 @@ impl AddArgs {
             (!self.exclude.is_empty(), "--exclude"),
             (self.modules, "--modules"),
             (self.repairs != ["all"], "--repairs"),
+            (self.docs.is_some(), "--docs"),
             (self.full_docs.is_some(), "--fullDocs"),
             (self.upstream_repo_path.is_some(), "--upstreamRepoPath"),
             (self.index_doc_out_dir.is_some(), "--indexDocOutDir"),
@@ -201,6 +209,9 @@ impl AddArgs {
         if !self.allow.is_empty() {
             return Err("--allow only applies to scripts; Terraform providers are not sandboxed".to_owned());
         }
+        if count == 0 && self.docs.is_some() {
+            return Err("no provider was given\nhint: put --docs after the provider".to_owned());
+        }
         if !(1..=2).contains(&count) {
             return Err(format!("accepts between 1 and 2 arg(s), received {count}"));
         }
@@ -218,15 +229,17 @@ impl AddArgs {
     }
 
     fn ignored_options_warning(&self, plugin: &str) -> Option<String> {
-        let given = [
-            (self.full_docs == Some(true), "--fullDocs"),
-            (self.upstream_repo_path.is_some(), "--upstreamRepoPath"),
-            (self.index_doc_out_dir.is_some(), "--indexDocOutDir"),
-        ];
-        let given: Vec<_> = given.into_iter().filter(|(given, _)| *given).map(|(_, option)| option).collect();
-        let which = given.join(" and ");
-        (!given.is_empty())
-            .then(|| format!("ignoring {which}: {plugin} generates documentation from the provider schema"))
+        self.index_doc_out_dir.as_ref().map(|_| format!("ignoring --indexDocOutDir: {plugin} writes no index page"))
+    }
+
+    fn docs_request(&self) -> Option<DocsRequest> {
+        let source = match self.docs.as_deref().or(self.upstream_repo_path.as_deref()) {
+            Some("") => DocsSource::Repository,
+            Some(location) => DocsSource::Location(location.to_owned()),
+            None if self.full_docs == Some(true) => DocsSource::Repository,
+            None => return None,
+        };
+        Some(DocsRequest { source, is_required: self.docs.is_some() })
     }
 
     fn into_package_request(self) -> Result<PackageRequest, String> {
@@ -396,10 +409,19 @@ mod tests {
 
     #[test]
     fn accepts_go_documentation_options() {
-        let notice = |words: &[&str]| parse(words).unwrap().notice;
-        assert_eq!(notice(&["a/b", "--fullDocs=false"]), None);
-        insta::assert_snapshot!(notice(&["a/b", "--fullDocs", "--indexDocOutDir", "x"]).unwrap(), @"ignoring --fullDocs and --indexDocOutDir: terraform-provider generates documentation from the provider schema");
-        assert!(notice(&["./x", "--upstreamRepoPath=y"]).is_some());
+        let folder = || DocsSource::Location("y".to_owned());
+
+        for (words, expected) in [
+            (&["a/b", "--fullDocs=false"][..], None),
+            (&["a/b", "--fullDocs"], Some((DocsSource::Repository, false))),
+            (&["./x", "--upstreamRepoPath=y"], Some((folder(), false))),
+            (&["a/b", "1.0.0", "--docs"], Some((DocsSource::Repository, true))),
+            (&["a/b", "--docs", "y"], Some((folder(), true))),
+        ] {
+            let expected = expected.map(|(source, is_required)| DocsRequest { source, is_required });
+            assert_eq!(parse(words).unwrap().docs, expected, "{words:?}");
+        }
+        assert!(parse(&["a/b", "--indexDocOutDir", "x"]).unwrap().notice.is_some());
     }
 
     #[test]

@@ -11,6 +11,7 @@
 
 mod any_provider;
 mod arguments;
+mod docs;
 mod filter_warnings;
 mod log;
 mod parameter;
@@ -27,11 +28,12 @@ use denobridge_process::children::Watcher;
 use denobridge_pulumi::{LifecycleOptions, PackageError, ReplacementOrder, ServedPackage};
 use denobridge_registry::{Environment, PackageHash, Platform};
 use denobridge_scripts::generic::PROVIDER_NAME;
-use denobridge_sdk_gen::{Repairs, needs_identifier_repair};
+use denobridge_sdk_gen::{ProviderDocs, Repairs, needs_identifier_repair};
 use denobridge_terraform::ExternalProvider;
 use futures::future::join_all;
 use parking_lot::Mutex;
 
+use self::docs::DocsRequest;
 use crate::layers::Layers;
 use crate::lifecycle_flags::LifecycleFlags;
 
@@ -40,6 +42,8 @@ pub use any_provider::AnyProvider;
 #[doc(hidden)]
 pub use arguments::command as parameters_command;
 pub(crate) use arguments::{AddRequest, ProviderRequest};
+#[doc(hidden)]
+pub use docs::CACHE_DIR as DOCS_CACHE_DIR;
 pub use recorded_package::RecordedPackage;
 pub(crate) use resolve::stored_path;
 pub(crate) use start::{WatchedSpawner, start_timeout};
@@ -52,6 +56,14 @@ const LARGE_PACKAGE_THRESHOLD: usize = 500;
 struct PackageRequest {
     provider: ProviderSpec,
     view: PackageSettings,
+}
+
+/// The parts of a request that an SDK does not store.
+#[derive(Default)]
+struct AddOptions {
+    /// The hint to show if no provider is found.
+    lookup_hint: Option<String>,
+    docs: Option<DocsRequest>,
 }
 
 /// The source of a provider.
@@ -183,7 +195,9 @@ impl Bridge {
         if let Some(notice) = wanted.notice {
             call.log(denobridge_core::call::LogLevel::Warn, &self.plugin.name, &notice);
         }
-        self.load_package(call, wanted.package, None, wanted.lookup_hint).await
+
+        let extras = AddOptions { lookup_hint: wanted.lookup_hint, docs: wanted.docs };
+        self.load_package(call, wanted.package, None, extras).await
     }
 
     /// Recreates the package `name` from the parameter stored in its SDK.
@@ -198,7 +212,7 @@ impl Bridge {
                 self.plugin.name
             ))
         })?;
-        self.load_package(call, request, Some(parameter), None).await
+        self.load_package(call, request, Some(parameter), AddOptions::default()).await
     }
 
     /// Stops all providers that this bridge started.
@@ -213,11 +227,11 @@ impl Bridge {
         call: &Call,
         request: PackageRequest,
         parameter: Option<&[u8]>,
-        lookup_hint: Option<String>,
+        extras: AddOptions,
     ) -> Result<ServedPackage, PackageError> {
         let cancelled = call.cancellation().cancelled();
         tokio::select! {
-            package = self.build_package(call, request, parameter, lookup_hint) => package,
+            package = self.build_package(call, request, parameter, extras) => package,
             () = cancelled => Err(PackageError::Unavailable("cancelled while starting the provider".to_owned())),
         }
     }
@@ -227,14 +241,16 @@ impl Bridge {
         call: &Call,
         mut request: PackageRequest,
         parameter: Option<&[u8]>,
-        lookup_hint: Option<String>,
+        extras: AddOptions,
     ) -> Result<ServedPackage, PackageError> {
         let reason = if parameter.is_some() { StartReason::Run } else { StartReason::Add };
         let found = resolve::resolve_provider(call, &request.provider, reason, &self.environment).await;
-        let found = found.map_err(|error| with_hint(error, lookup_hint))?;
+        let found = found.map_err(|error| with_hint(error, extras.lookup_hint))?;
         if parameter.is_none() {
             self.plugin.ensure_distinct_name(request.view.package.as_ref().unwrap_or(&found.name))?;
         }
+        let docs = self.load_docs(call, extras.docs, &found).await?;
+
         let watcher = Arc::clone(&self.watcher);
         let provider = Arc::new(start::start_provider(call, &found, reason, &self.environment, watcher).await?);
         if parameter.is_none() {
@@ -262,12 +278,32 @@ impl Bridge {
             recorded_package::record_default_order(recorder);
         }
         let layered = self.layers.around(Arc::clone(&provider) as _, &found.address());
-        let served = package.create_package(call, &self.plugin, layered, &request.view, without_identifiers).await?;
+        let served =
+            package.create_package(call, &self.plugin, layered, &request.view, without_identifiers, docs).await?;
         if reason == StartReason::Add && !request.view.modules {
             suggest_modules(call, &self.plugin.name, &served);
         }
         self.track_provider(provider);
         Ok(served)
+    }
+
+    async fn load_docs(
+        &self,
+        call: &Call,
+        request: Option<DocsRequest>,
+        provider: &resolve::ResolvedProvider,
+    ) -> Result<Option<Arc<ProviderDocs>>, PackageError> {
+        let Some(request) = request else { return Ok(None) };
+
+        match docs::load(&request.source, provider, &self.environment).await {
+            Ok(docs) => Ok(Some(Arc::new(docs))),
+            Err(error) if request.is_required => Err(PackageError::Unavailable(error.to_string())),
+            Err(error) => {
+                let message = format!("the SDK has only the descriptions in the provider's schema: {error}");
+                call.log(denobridge_core::call::LogLevel::Warn, &self.plugin.name, &message);
+                Ok(None)
+            }
+        }
     }
 
     /// Whether the package needs the `identifiers` repair. Schema errors are reported when the package is generated.

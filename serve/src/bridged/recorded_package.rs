@@ -6,7 +6,9 @@ use denobridge_core::provider::catalog_of;
 use denobridge_core::recording::Recorder;
 use denobridge_core::{Call, Provider};
 use denobridge_pulumi::{Conventions, PackageError, ServedPackage};
-use denobridge_sdk_gen::{BasePlugin, BridgedOptions, ExtraBridgedOptions, SchemaError, generate_bridged_with};
+use denobridge_sdk_gen::{
+    BasePlugin, BridgedOptions, ExtraBridgedOptions, ProviderDocs, SchemaError, generate_bridged_with,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -65,7 +67,7 @@ impl RecordedPackage {
         let request = parameter::decode(self.parameter.as_bytes());
         let request =
             request.map_err(|reason| PackageError::InvalidParameter(format!("invalid package parameter: {reason}")))?;
-        let served = self.create_package(call, plugin, provider, &request.view, None).await?;
+        let served = self.create_package(call, plugin, provider, &request.view, None, None).await?;
         // A recorded run loads every type in Parameterize, so its replay must fail at the same request.
         served.package.schema.generate().map_err(|error| self.unavailable_error(&error))?;
         Ok(served)
@@ -80,11 +82,13 @@ impl RecordedPackage {
         provider: Arc<dyn Provider>,
         view: &PackageSettings,
         parameter_without_identifiers: Option<Vec<u8>>,
+        docs: Option<Arc<ProviderDocs>>,
     ) -> Result<ServedPackage, PackageError> {
         let catalog = catalog_of(call, &*provider).await.map_err(|reason| self.unavailable_error(&reason))?;
         let options = self.bridged_options(plugin, view);
         let mut refinements = ExtraBridgedOptions::default();
         refinements.modules = view.modules;
+        refinements.docs = docs;
         refinements.plugin_download_url = plugin.download_url();
         let package = generate_bridged_with(&catalog, &options, refinements, parameter_without_identifiers);
         let package = package.map_err(|error| match error {

@@ -1,0 +1,203 @@
+//! Decides which lists of a page describe an object.
+//!
+//! Pages name their lists freely, as in "Target Group Blocks (for `target_group`) support the following". A list
+//! therefore needs two kinds of evidence: its entries are the object's fields, and its label points to that object or
+//! to no other. A field stays undocumented if the evidence is missing.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::ptr;
+
+use super::parse::{Entry, List, Page};
+use crate::bridged::inflect::singularize;
+use crate::bridged::types::nested_table;
+use crate::names::{Field, ObjectNames};
+
+/// The share of a list's entries that must be fields of an object. Pages can be older or newer than the provider.
+const MAJORITY: f64 = 0.5;
+
+/// The entries that may describe the fields of one object.
+#[derive(Clone, Default)]
+pub(super) struct ObjectDocs<'p> {
+    /// The best source comes first.
+    sources: Vec<&'p [Entry]>,
+    /// The Terraform names that lead to the object.
+    path: Vec<&'p str>,
+    /// The index of the object's best list in the page.
+    position: usize,
+}
+
+/// Matches the lists of a page with the objects of one component.
+pub(super) struct Matcher<'p> {
+    lists: Vec<LabelledList<'p>>,
+}
+
+struct LabelledList<'p> {
+    list: &'p List,
+    /// The heading and the lead, [normalized](normalize).
+    heading: String,
+    lead: String,
+    /// The label names a nested object of the component that has these fields.
+    is_claimed: bool,
+    /// The list describes the component itself.
+    is_root: bool,
+}
+
+/// The evidence that a list describes a nested object. Earlier fields weigh more.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Evidence {
+    /// The object's own entry links to the list's heading.
+    is_linked: bool,
+    is_named: bool,
+    /// Every entry is a field of the object.
+    is_complete: bool,
+    names_parent: bool,
+    /// The list follows that of the parent object.
+    follows_parent: bool,
+    /// The heading is the object's name and little else.
+    has_own_heading: bool,
+    distance: Reverse<usize>,
+}
+
+impl<'p> Matcher<'p> {
+    pub(super) fn new(page: &'p Page, root: &'p ObjectNames) -> Self {
+        let objects = nested_objects(root);
+
+        let label = |list: &'p List| {
+            let heading = normalize(&list.heading);
+            let mut labelled =
+                LabelledList { list, heading, lead: normalize(&list.lead), is_claimed: false, is_root: false };
+
+            let root_share = share(&list.entries, root);
+            labelled.is_claimed = objects.iter().any(|(name, table)| {
+                labelled.mentions(name) && share(&list.entries, table) >= root_share.max(MAJORITY)
+            });
+            labelled.is_root =
+                list.is_reference && (list.opens_section || (!labelled.is_claimed && root_share > MAJORITY));
+            labelled
+        };
+        Self { lists: page.lists.iter().map(label).collect() }
+    }
+
+    /// The documentation of the component's own fields.
+    pub(super) fn root(&self) -> ObjectDocs<'p> {
+        let mut lists: Vec<_> =
+            self.lists.iter().filter(|labelled| labelled.is_root).map(|labelled| labelled.list).collect();
+        lists.sort_by_key(|list| !list.opens_section);
+
+        ObjectDocs { sources: lists.into_iter().map(|list| list.entries.as_slice()).collect(), ..ObjectDocs::default() }
+    }
+
+    /// The documentation of the object in `field`, whose table is `table`.
+    pub(super) fn nested(&self, parent: &ObjectDocs<'p>, field: &'p Field, table: &ObjectNames) -> ObjectDocs<'p> {
+        let own_entries: Vec<&'p Entry> = parent.entries_named(&field.terraform).collect();
+        let name = search_key(&field.terraform);
+        let parent_name = parent.path.last().map(|name| search_key(name));
+        let anchors: Vec<String> = own_entries.iter().flat_map(|entry| linked_anchors(&entry.source)).collect();
+
+        let mut candidates = Vec::new();
+        for (position, labelled) in self.lists.iter().enumerate().filter(|(_, labelled)| !labelled.is_root) {
+            let entries = &labelled.list.entries;
+            let share = share(entries, table);
+            if share < MAJORITY {
+                continue;
+            }
+
+            let evidence = Evidence {
+                is_linked: anchors.contains(&labelled.heading),
+                is_named: labelled.mentions(&name),
+                is_complete: share >= 1.0,
+                names_parent: parent_name.as_ref().is_some_and(|name| labelled.mentions(name)),
+                follows_parent: position > parent.position,
+                has_own_heading: labelled.heading.starts_with(&name),
+                distance: Reverse(position.abs_diff(parent.position)),
+            };
+            let is_unmistakable =
+                evidence.is_complete && !labelled.is_claimed && entries.len() * 2 > table.fields().len();
+            if evidence.is_linked || evidence.is_named || is_unmistakable {
+                candidates.push((evidence, position, entries.as_slice()));
+            }
+        }
+        candidates.sort_by(|left, right| right.0.cmp(&left.0));
+
+        let indented = own_entries.iter().map(|entry| entry.children.as_slice());
+        ObjectDocs {
+            sources: indented.chain(candidates.iter().map(|(_, _, entries)| *entries)).collect(),
+            path: [parent.path.as_slice(), &[&field.terraform]].concat(),
+            position: candidates.first().map_or(parent.position, |(_, position, _)| *position),
+        }
+    }
+
+    /// The entry for a field of the object.
+    pub(super) fn entry(&self, object: &ObjectDocs<'p>, name: &str) -> Option<&'p Entry> {
+        let has_full_path = |entry: &&Entry| {
+            let Some((path, _)) = entry.split().filter(|(path, _)| path.contains('.')) else { return false };
+            let is_name = |step: &&str| step.starts_with(|first: char| first.is_ascii_alphabetic());
+            path.split(['.', '[']).filter(is_name).eq(object.path.iter().copied().chain([name]))
+        };
+
+        let all_entries = || self.lists.iter().flat_map(|labelled| &labelled.list.entries);
+        object.entries_named(name).next().or_else(|| all_entries().find(has_full_path))
+    }
+}
+
+impl<'p> ObjectDocs<'p> {
+    fn entries_named(&self, name: &str) -> impl Iterator<Item = &'p Entry> {
+        self.sources.iter().copied().flatten().filter(move |entry| entry.name() == Some(name))
+    }
+}
+
+impl LabelledList<'_> {
+    fn mentions(&self, key: &str) -> bool {
+        self.heading.contains(key) || self.lead.contains(key)
+    }
+}
+
+/// The share of the entries that are fields in `table`.
+fn share(entries: &[Entry], table: &ObjectNames) -> f64 {
+    let mut named = 0_u32;
+    let mut known = 0_u32;
+
+    for name in entries.iter().filter_map(Entry::name) {
+        named += 1;
+        known += u32::from(table.by_terraform(name).is_some());
+    }
+    f64::from(known) / f64::from(named.max(1))
+}
+
+/// The [search key](search_key) and the table of each distinct nested object.
+fn nested_objects(root: &ObjectNames) -> Vec<(String, &ObjectNames)> {
+    let mut objects = Vec::new();
+    let mut seen = BTreeSet::new();
+    let mut pending = vec![root];
+
+    while let Some(parent) = pending.pop() {
+        for field in parent.fields() {
+            let Some(table) = nested_table(&field.shape) else { continue };
+            if seen.insert((&*field.terraform, ptr::from_ref(table))) {
+                objects.push((search_key(&field.terraform), table));
+                pending.push(table);
+            }
+        }
+    }
+    objects
+}
+
+/// The text that a label contains if it names a field, in the singular or in the plural.
+fn search_key(name: &str) -> String {
+    let singular = normalize(&singularize(name));
+    let plural = normalize(name);
+
+    let common = singular.bytes().zip(plural.bytes()).take_while(|(left, right)| left == right).count();
+    plural[..common].to_owned()
+}
+
+/// Keeps only letters and digits, so that `Target Group` equals `target_group` and `#target-group`.
+fn normalize(text: &str) -> String {
+    text.chars().filter(char::is_ascii_alphanumeric).map(|character| character.to_ascii_lowercase()).collect()
+}
+
+/// The normalized targets of the links to the same page.
+fn linked_anchors(text: &str) -> impl Iterator<Item = String> {
+    text.split("](#").skip(1).filter_map(|rest| rest.split_once(')')).map(|(anchor, _)| normalize(anchor))
+}

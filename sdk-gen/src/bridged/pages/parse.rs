@@ -1,0 +1,253 @@
+//! Splits a page into its introduction, its lists of fields and its import instructions. Examples are dropped.
+
+const MAX_LIST_DEPTH: usize = 16;
+
+/// The parts of a page that become descriptions.
+#[derive(Debug, Default)]
+pub(super) struct Page {
+    /// The paragraphs before the first section.
+    pub introduction: Vec<String>,
+    pub lists: Vec<List>,
+    /// The paragraphs of the section about imports.
+    pub import_text: Vec<String>,
+    /// The IDs in that section's `terraform import` commands, with their shell quoting.
+    pub import_ids: Vec<String>,
+}
+
+/// A bulleted list.
+#[derive(Debug)]
+pub(super) struct List {
+    /// The nearest heading.
+    pub heading: String,
+    /// The paragraph that introduces the list.
+    pub lead: String,
+    /// The list is in a section about arguments or attributes.
+    pub is_reference: bool,
+    /// The list is the first one of its section, and has no heading of its own.
+    pub opens_section: bool,
+    pub entries: Vec<Entry>,
+}
+
+/// An item of a list.
+#[derive(Debug)]
+pub(super) struct Entry {
+    /// The Markdown after the bullet.
+    pub source: String,
+    pub children: Vec<Entry>,
+    indent: usize,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Section {
+    #[default]
+    Introduction,
+    Examples,
+    Reference,
+    Import,
+    Other,
+}
+
+#[derive(Default)]
+struct Parser {
+    page: Page,
+    section: Section,
+    heading: String,
+    /// The section has a list or a subheading.
+    is_past_opening: bool,
+    paragraph: String,
+    lead: String,
+    /// Further items belong to the last list.
+    is_in_list: bool,
+    /// The previous line belongs to an item.
+    is_in_entry: bool,
+}
+
+impl Page {
+    pub(super) fn parse(text: &str) -> Self {
+        let mut parser = Parser::default();
+        let mut is_code = false;
+
+        for line in without_front_matter(text).lines() {
+            let content = line.trim();
+            if is_fence(content) {
+                is_code = !is_code;
+                parser.end_paragraph();
+            } else if is_code {
+                parser.read_code(content);
+            } else {
+                parser.read_prose(content, line.len() - line.trim_start().len());
+            }
+        }
+
+        parser.end_paragraph();
+        parser.page
+    }
+}
+
+impl Parser {
+    fn read_code(&mut self, line: &str) {
+        if self.section == Section::Import
+            && let Some((_, arguments)) = line.split_once("terraform import ")
+            && let Some((_address, id)) = arguments.trim().split_once(' ')
+        {
+            self.page.import_ids.push(id.trim().to_owned());
+        }
+    }
+
+    fn read_prose(&mut self, line: &str, indent: usize) {
+        if line.is_empty() || line.starts_with("<!--") || line.starts_with("<a ") || line.bytes().all(|it| it == b'-') {
+            self.end_paragraph();
+        } else if line.starts_with('#') {
+            self.start_heading(line);
+        } else if let Some(source) = strip_bullet(line).filter(|_| self.has_lists()) {
+            self.add_entry(source, indent);
+        } else if self.is_in_entry || (self.is_in_list && indent >= 2 && self.paragraph.is_empty()) {
+            self.continue_entry(line);
+        } else if line.contains("terraform import ") && indent >= 4 {
+            self.read_code(line);
+        } else {
+            self.paragraph.push_str(line);
+            self.paragraph.push('\n');
+        }
+    }
+
+    fn has_lists(&self) -> bool {
+        matches!(self.section, Section::Reference | Section::Other)
+    }
+
+    fn start_heading(&mut self, line: &str) {
+        self.end_paragraph();
+        self.lead.clear();
+        self.is_in_list = false;
+
+        let title = line.trim_start_matches('#');
+        let level = line.len() - title.len();
+        title.trim().clone_into(&mut self.heading);
+
+        let section = classify_section(&self.heading.to_lowercase());
+        let is_page_title = level == 1 && self.section == Section::Introduction;
+        // Some pages make their reference a subsection of the examples.
+        let starts_section = level <= 2 || (!self.has_lists() && section == Section::Reference);
+
+        self.is_past_opening = !starts_section;
+        if starts_section && !is_page_title {
+            self.section = section;
+        } else if level > 2 && self.section == Section::Introduction {
+            self.section = Section::Examples;
+        }
+    }
+
+    fn end_paragraph(&mut self) {
+        self.is_in_entry = false;
+        let paragraph = std::mem::take(&mut self.paragraph).trim_end().to_owned();
+        if paragraph.is_empty() {
+            return;
+        }
+
+        let is_note = ["->", "~>", "!>", ">"].iter().any(|marker| paragraph.starts_with(marker));
+        match self.section {
+            Section::Introduction => self.page.introduction.push(paragraph),
+            Section::Import if !self.is_past_opening => self.page.import_text.push(paragraph),
+            _ if is_note => {}
+            _ => {
+                self.lead = paragraph;
+                self.is_in_list = false;
+            }
+        }
+    }
+
+    fn add_entry(&mut self, source: &str, indent: usize) {
+        self.end_paragraph();
+        if !self.is_in_list {
+            self.page.lists.push(List {
+                heading: self.heading.clone(),
+                lead: std::mem::take(&mut self.lead),
+                is_reference: self.section == Section::Reference,
+                opens_section: !self.is_past_opening,
+                entries: Vec::new(),
+            });
+        }
+        self.is_past_opening = true;
+        self.is_in_list = true;
+        self.is_in_entry = true;
+
+        if let Some(list) = self.page.lists.last_mut() {
+            let entry = Entry { source: source.to_owned(), children: Vec::new(), indent };
+            insert_entry(&mut list.entries, entry, MAX_LIST_DEPTH);
+        }
+    }
+
+    fn continue_entry(&mut self, line: &str) {
+        let separator = if self.is_in_entry { "\n" } else { "\n\n" };
+        self.is_in_entry = true;
+
+        if let Some(entry) = self.page.lists.last_mut().and_then(|list| list.entries.last_mut()) {
+            entry.append(separator, line);
+        }
+    }
+}
+
+/// Adds an entry below the last one that is indented less.
+fn insert_entry(entries: &mut Vec<Entry>, entry: Entry, depth_left: usize) {
+    match entries.last_mut() {
+        Some(last) if entry.indent >= last.indent + 2 && depth_left > 0 => {
+            insert_entry(&mut last.children, entry, depth_left - 1);
+        }
+        _ => entries.push(entry),
+    }
+}
+
+impl Entry {
+    /// Continues the last line of the entry or of its children.
+    fn append(&mut self, separator: &str, line: &str) {
+        match self.children.last_mut() {
+            Some(child) => child.append(separator, line),
+            None => self.source.extend([separator, line]),
+        }
+    }
+
+    /// The path that the entry documents, such as `rule.0.port`, and the text about it.
+    pub(super) fn split(&self) -> Option<(&str, &str)> {
+        let source = self.source.trim_start_matches(['*', '[']);
+        let (path, rest) = source.strip_prefix('`')?.split_once('`')?;
+
+        // The name can be the label of a link.
+        let rest = rest.strip_prefix("](").and_then(|rest| rest.split_once(')')).map_or(rest, |(_, rest)| rest);
+        Some((path.trim(), rest.trim_start_matches('*')))
+    }
+
+    /// The name of the field that the entry documents, unless the entry has a longer path.
+    pub(super) fn name(&self) -> Option<&str> {
+        self.split().map(|(path, _)| path).filter(|path| !path.contains('.'))
+    }
+}
+
+fn classify_section(title: &str) -> Section {
+    let has = |word: &str| title.contains(word);
+
+    if title.starts_with("example") || title.ends_with("usage") || title.ends_with("examples") {
+        Section::Examples
+    } else if matches!(title, "import" | "imports" | "importing") {
+        Section::Import
+    } else if has("argument") || has("attribute") || title == "schema" {
+        Section::Reference
+    } else {
+        Section::Other
+    }
+}
+
+fn without_front_matter(text: &str) -> &str {
+    let text = text.trim_start_matches('\u{feff}').trim_start();
+    let body = text.strip_prefix("---").and_then(|rest| rest.split_once("\n---"));
+    body.map_or(text, |(_, body)| body)
+}
+
+/// Whether the line opens or closes a code block. Code that starts and ends on one line does neither.
+fn is_fence(line: &str) -> bool {
+    line.starts_with("~~~") || (line.starts_with("```") && !line.trim_start_matches('`').contains("```"))
+}
+
+fn strip_bullet(line: &str) -> Option<&str> {
+    let rest = line.strip_prefix(['*', '-', '+'])?;
+    rest.starts_with([' ', '\t', '`']).then(|| rest.trim_start())
+}

@@ -1,0 +1,182 @@
+//! Checks out part of a Git repository with the user's `git`, so that its credentials and URL rewrites apply.
+
+use std::path::{Component, Path};
+use std::process::Stdio;
+
+use denobridge_core::url::redact_urls;
+use thiserror::Error;
+use tokio::process::Command;
+
+/// Variables with which a Git hook would redirect every command to the repository that runs the hook.
+const REPOSITORY_VARIABLES: [&str; 5] =
+    ["GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_OBJECT_DIRECTORY", "GIT_COMMON_DIR"];
+
+/// A folder in a repository, in the syntax of Terraform's module sources: `git::URL//FOLDER?ref=REF`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct GitSource {
+    pub url: String,
+    /// A relative path. Empty for the root.
+    pub folder: String,
+    /// A branch, tag or commit. `None` selects the default branch.
+    pub reference: Option<String>,
+}
+
+#[derive(Debug, Error)]
+pub(crate) enum GitError {
+    #[error("invalid Git URL: {0}\nhint: use git::URL//FOLDER?ref=REF, in which the folder and the ref are optional")]
+    Invalid(&'static str),
+    #[error("failed to run git: {0}\nhint: install Git 2.25 or later")]
+    Start(#[source] std::io::Error),
+    #[error("`git {command}` failed: {output}")]
+    Failed { command: String, output: String },
+    #[error("the repository has no branch, tag or commit {0:?}")]
+    UnknownReference(String),
+}
+
+impl GitSource {
+    /// Whether `location` refers to a repository: it starts with `git::` or `git+`, or is a URL that ends in `.git`.
+    pub(crate) fn is_git(location: &str) -> bool {
+        let path = location.split('?').next().unwrap_or(location);
+        let has_suffix = path.contains("://") && (path.ends_with(".git") || path.contains(".git//"));
+
+        has_suffix || location.starts_with("git::") || location.starts_with("git+")
+    }
+
+    pub(crate) fn parse(location: &str) -> Result<Self, GitError> {
+        let location = location.strip_prefix("git::").or(location.strip_prefix("git+")).unwrap_or(location);
+
+        let (path, reference) = match location.split_once('?') {
+            Some((path, query)) => {
+                let reference = query.strip_prefix("ref=").filter(|reference| !reference.contains('&'));
+                (path, Some(reference.ok_or(GitError::Invalid("the only supported parameter is `ref`"))?))
+            }
+            None => (location, None),
+        };
+        if reference.is_some_and(|reference| {
+            reference.is_empty() || reference.starts_with(['-', '+']) || reference.contains(':')
+        }) {
+            return Err(GitError::Invalid("`ref` must name a branch, a tag or a commit"));
+        }
+
+        let scheme_length = path.find("://").map_or(0, |at| at + "://".len());
+        let (url, folder) = match path[scheme_length..].find("//") {
+            Some(at) => (&path[..scheme_length + at], path[scheme_length + at..].trim_matches('/')),
+            None => (path, ""),
+        };
+        if url.starts_with('-') || !url.contains(':') {
+            return Err(GitError::Invalid("expected a URL such as https://example.com/repository.git"));
+        }
+        if !Path::new(folder).components().all(|part| matches!(part, Component::Normal(_))) {
+            return Err(GitError::Invalid("the folder must be inside the repository"));
+        }
+
+        Ok(Self { url: url.to_owned(), folder: folder.to_owned(), reference: reference.map(str::to_owned) })
+    }
+
+    /// The repository's name, without `.git`.
+    pub(crate) fn repository_name(&self) -> &str {
+        let name = self.url.trim_end_matches('/').rsplit(['/', ':']).next().unwrap_or_default();
+        name.strip_suffix(".git").unwrap_or(name)
+    }
+
+    /// The same folder at `commit`.
+    pub(crate) fn pinned_location(&self, commit: &str) -> String {
+        let separator = if self.folder.is_empty() { "" } else { "//" };
+        format!("git::{}{separator}{}?ref={commit}", self.url, self.folder)
+    }
+
+    /// Writes the files that match the sparse-checkout `patterns` to the existing folder `dir`. Returns the commit.
+    pub(crate) async fn check_out(&self, dir: &Path, patterns: &[&str]) -> Result<String, GitError> {
+        run_git(dir, &["init", "--quiet"]).await?;
+        run_git(dir, &["remote", "add", "origin", &self.url]).await?;
+
+        let sparse_file = dir.join(".git/info/sparse-checkout");
+        denobridge_process::files::write_if_changed(&sparse_file, patterns.join("\n").as_bytes())
+            .map_err(GitError::Start)?;
+        run_git(dir, &["config", "core.sparseCheckout", "true"]).await?;
+        run_git(dir, &["config", "core.sparseCheckoutCone", "false"]).await?;
+
+        let commit = self.fetch(dir).await?;
+        run_git(dir, &["checkout", "--quiet", "--detach", &commit]).await?;
+        Ok(commit)
+    }
+
+    async fn fetch(&self, dir: &Path) -> Result<String, GitError> {
+        let reference = self.reference.as_deref().unwrap_or("HEAD");
+
+        let shallow = run_git(dir, &["fetch", "--quiet", "--depth=1", "--filter=blob:none", "origin", reference]).await;
+        if shallow.is_ok() {
+            return run_git(dir, &["rev-parse", "FETCH_HEAD^{commit}"]).await;
+        }
+
+        // Abbreviated commits need the history, and so do servers without shallow fetches.
+        let refspecs = ["+HEAD:refs/remotes/origin/HEAD", "+refs/heads/*:refs/remotes/origin/*"];
+        run_git(dir, &[["fetch", "--quiet", "--tags", "origin"].as_slice(), &refspecs].concat()).await?;
+
+        for candidate in [reference.to_owned(), format!("origin/{reference}")] {
+            if let Ok(commit) = run_git(dir, &["rev-parse", "--verify", &format!("{candidate}^{{commit}}")]).await {
+                return Ok(commit);
+            }
+        }
+        Err(GitError::UnknownReference(reference.to_owned()))
+    }
+}
+
+/// Runs a command without prompts, hooks or changes to line endings, and returns its output.
+async fn run_git(dir: &Path, arguments: &[&str]) -> Result<String, GitError> {
+    let mut git = Command::new("git");
+    git.args(["-c", "core.hooksPath=/dev/null", "-c", "core.autocrlf=false"]).args(arguments);
+    git.current_dir(dir).env("GIT_TERMINAL_PROMPT", "0").stdin(Stdio::null()).kill_on_drop(true);
+    for variable in REPOSITORY_VARIABLES {
+        git.env_remove(variable);
+    }
+
+    let output = git.output().await.map_err(GitError::Start)?;
+    if !output.status.success() {
+        let command = arguments.first().copied().unwrap_or_default().to_owned();
+        return Err(GitError::Failed { command, output: redact_urls(String::from_utf8_lossy(&output.stderr).trim()) });
+    }
+    Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn parses_url_folder_and_reference() {
+        for (location, url, folder, reference) in [
+            ("https://host/a/b.git", "https://host/a/b.git", "", None),
+            ("https://host/a/b.git//c/d/?ref=v1", "https://host/a/b.git", "c/d", Some("v1")),
+            ("git+ssh://git@host/b//c", "ssh://git@host/b", "c", None),
+            ("git::git@host:a/b.git//c?ref=fix/one", "git@host:a/b.git", "c", Some("fix/one")),
+            ("git::file:///srv/b//c", "file:///srv/b", "c", None),
+        ] {
+            assert!(GitSource::is_git(location), "{location}");
+
+            let source = GitSource::parse(location).unwrap();
+            assert_eq!((source.url.as_str(), source.folder.as_str()), (url, folder));
+            assert_eq!(source.reference.as_deref(), reference);
+            assert_eq!(source.repository_name(), "b");
+        }
+    }
+
+    #[test]
+    fn ignores_files_on_git_servers() {
+        assert!(!GitSource::is_git("https://host/a/b.git/raw/main/denobridge.json"));
+        assert!(!GitSource::is_git("./checkout.git"));
+    }
+
+    #[test]
+    fn rejects_invalid_locations() {
+        for location in [
+            "git::--upload-pack=a:b",
+            "git::https://h/b//../c",
+            "git::https://h/b?ref=-x",
+            "git::https://h/b?depth=1",
+            "git::b",
+        ] {
+            assert!(matches!(GitSource::parse(location), Err(GitError::Invalid(_))), "{location}");
+        }
+    }
+}

@@ -42,6 +42,12 @@ impl SdkContext {
         self.subcommand().is_some_and(|command| GENERATING_COMMANDS.contains(&command))
     }
 
+    /// Whether the command is `pulumi package add`.
+    #[must_use]
+    pub fn adds_package(&self) -> bool {
+        self.arguments.windows(2).any(|words| words == ["package", "add"])
+    }
+
     /// The language for which the command needs the schema, if it is known.
     #[must_use]
     pub fn schema_language(&self) -> Option<SdkLanguage> {

@@ -5,9 +5,11 @@ use std::path::Path;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use denobridge_core::call::LogLevel;
 use denobridge_core::{Call, Provider};
+use denobridge_process::pulumi_project::ProjectFile;
 use denobridge_pulumi::{
-    LifecycleOptions, PackageError, PackageSource, Parameter, ServedPackage, StaticPackage, plugin,
+    LifecycleOptions, PackageError, PackageSource, Parameter, SdkContext, ServedPackage, StaticPackage, plugin,
 };
 use denobridge_registry::{Environment, local_candidates};
 use denobridge_scripts::generic::PROVIDER_NAME;
@@ -104,9 +106,38 @@ fn normalize_separators(word: &str, environment: &Environment) -> String {
     if is_relative_path && (cfg!(windows) || !exists(word)) { portable } else { word.to_owned() }
 }
 
+/// Pulumi records the generic package under the plugin's name. `pulumi install` then substitutes that entry for every
+/// package with this plugin as its source, and generates none of their SDKs. A plugin cannot choose another key.
+fn warn_about_hidden_packages(call: &Call, plugin: &str, parameter: &Parameter) {
+    let context = SdkContext::from_process();
+    let Some(project) =
+        context.generates_sdk().then(|| ProjectFile::find(&Environment::of_process().resolve(""))).flatten()
+    else {
+        return;
+    };
+
+    let adds_generic = context.adds_package() && *parameter == Parameter::None;
+    let has_generic = adds_generic || project.packages().any(|(name, _)| name == plugin);
+    let has_others =
+        *parameter != Parameter::None || project.packages().any(|(name, source)| name != plugin && source == plugin);
+
+    if has_generic && has_others {
+        let warning = format!(
+            "`pulumi install` generates no SDK for the other packages of {plugin} while `packages` has an entry named {plugin}\n\
+             hint: in {}, rename that entry to {plugin}-generic; programs and stacks are not affected",
+            project.path.display()
+        );
+        call.log(LogLevel::Warn, plugin, &warning);
+    }
+}
+
 #[async_trait]
 impl PackageSource for Packages {
     async fn resolve(&self, call: &Call, parameter: Parameter) -> Result<ServedPackage, PackageError> {
+        if !matches!(parameter, Parameter::Value { .. }) {
+            warn_about_hidden_packages(call, &self.bridge.plugin().name, &parameter);
+        }
+
         match parameter {
             Parameter::Arguments(words) => self.resolve_arguments(call, &words).await,
             Parameter::Value { name, value, .. } => self.resolve_parameter(call, &name, &value).await,

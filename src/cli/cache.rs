@@ -16,7 +16,7 @@ pub(super) struct CacheArgs {
 enum CacheCommand {
     /// Print the cache directory.
     Dir,
-    /// Remove cached provider schemas, script schemas and checksums.
+    /// Remove cached provider schemas, script schemas, provider documentation and checksums.
     ///
     /// Safe while Terraform or Pulumi is running. Downloaded providers and Deno versions are not removed.
     Clean,

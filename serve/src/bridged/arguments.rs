@@ -9,12 +9,14 @@ use denobridge_pulumi::PackageError;
 use denobridge_registry::{Environment, is_local_path, local_candidates};
 use denobridge_scripts::generic::PROVIDER_NAME;
 use denobridge_scripts::package::folder::check_permission;
+use denobridge_scripts::package::location::is_local;
 use denobridge_scripts::package::{ScriptsRequest, is_url};
 use denobridge_sdk_gen::Repairs;
 
 use super::docs::{DocsRequest, DocsSource};
 use super::parameter::parse_repairs;
 use super::{PackageRequest, PackageSettings, ProviderSpec};
+use crate::git::GitSource;
 use crate::lifecycle_flags::{LifecycleFlags, OrderArg};
 
 /// If set to `1` or `true`, the help also lists the options for generating documentation.
@@ -26,14 +28,22 @@ pub(crate) enum AddRequest {
     /// A Terraform provider.
     Provider(ProviderRequest),
     /// A script, or a package of scripts.
-    Scripts(ScriptsRequest, LifecycleFlags),
+    Scripts(ScriptsRequest, ScriptFlags),
+}
+
+/// The options for a script package.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct ScriptFlags {
+    pub lifecycle: LifecycleFlags,
+    /// Whether the SDK carries the scripts, if the user chose.
+    pub embed: Option<bool>,
 }
 
 impl AddRequest {
     pub(crate) fn lifecycle(&self) -> LifecycleFlags {
         match self {
             Self::Provider(parsed) => parsed.package.view.lifecycle,
-            Self::Scripts(_, flags) => *flags,
+            Self::Scripts(_, flags) => flags.lifecycle,
         }
     }
 }
@@ -54,8 +64,8 @@ pub(crate) struct ProviderRequest {
 #[command(no_binary_name = true, disable_version_flag = true)]
 struct AddArgs {
     /// A provider address ([HOSTNAME/][NAMESPACE/]TYPE) with an optional version constraint, such as 3.6.3 or '~> 3.6',
-    /// or the path to a terraform-provider-* executable. Any other path or URL is treated as a script or a script
-    /// package.
+    /// or the path to a terraform-provider-* executable. Any other path, URL or Git URL (git::URL//FOLDER?ref=REF) is
+    /// treated as a script or a script package.
     #[arg(value_name = "PROVIDER [VERSION] | PATH | URL")]
     provider: Vec<String>,
     /// Include only these resources, data sources and functions (comma-separated Terraform names, in which `*` matches
@@ -74,6 +84,9 @@ struct AddArgs {
     /// Request a script permission in addition to those in denobridge.json, such as read=/srv. May be repeated.
     #[arg(long, value_name = "PERMISSION")]
     allow: Vec<String>,
+    /// Copy local scripts into the SDK, so that it works in other projects. This is the default outside a Pulumi program.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    embed_scripts: Option<bool>,
     /// The repairs to apply to the generated Pulumi schema: `all`, `none`, or comma-separated names.
     #[arg(long, value_name = "NAMES", value_delimiter = ',', default_value = "all")]
     repairs: Vec<String>,
@@ -110,8 +123,8 @@ pub(super) fn parse(
     let usage = command.render_usage();
     let refuse = |problem| PackageError::InvalidParameter(redact_urls(&format!("{problem}\n\n{usage}")));
     if takes_scripts && words.provider.first().is_some_and(|word| is_script_location(word)) {
-        let lifecycle = words.lifecycle;
-        return words.into_scripts_request().map(|request| AddRequest::Scripts(request, lifecycle)).map_err(refuse);
+        let flags = ScriptFlags { lifecycle: words.lifecycle, embed: words.embed_scripts };
+        return words.into_scripts_request().map(|request| AddRequest::Scripts(request, flags)).map_err(refuse);
     }
     if plugin == PROVIDER_NAME {
         // Under this name, an SDK without an order uses Terraform's.
@@ -150,6 +163,7 @@ pub fn command(plugin: &str, takes_scripts: bool, environment: &Environment) -> 
     } else {
         command = command.about("Add a Terraform provider to a Pulumi project");
         command = command.mut_arg("allow", |argument| argument.hide(true));
+        command = command.mut_arg("embed_scripts", |argument| argument.hide(true));
         command = command.mut_arg("provider", |argument| {
             argument.value_name("PROVIDER [VERSION] | PATH").help(
                 "A provider address ([HOSTNAME/][NAMESPACE/]TYPE) with an optional version constraint, such as \
@@ -197,6 +211,9 @@ impl AddArgs {
         if let Some((_, option)) = only_providers.into_iter().find(|(given, _)| *given) {
             return Err(format!("{option} only applies to Terraform providers, but {location} is a script package"));
         }
+        if self.embed_scripts.is_some() && (GitSource::is_git(location) || !is_local(location)) {
+            return Err("--embed-scripts only applies to a local path".to_owned());
+        }
         for entry in &self.allow {
             check_permission(entry).map_err(|problem| format!("--allow: {problem}"))?;
         }
@@ -208,6 +225,9 @@ impl AddArgs {
         let count = self.provider.len();
         if !self.allow.is_empty() {
             return Err("--allow only applies to scripts; Terraform providers are not sandboxed".to_owned());
+        }
+        if self.embed_scripts.is_some() {
+            return Err("--embed-scripts only applies to scripts".to_owned());
         }
         if count == 0 && self.docs.is_some() {
             return Err("no provider was given\nhint: put --docs after the provider".to_owned());
@@ -278,7 +298,7 @@ impl AddArgs {
 
 /// Whether an argument is a script location: a URL, or a path other than `terraform-provider-*`.
 fn is_script_location(word: &str) -> bool {
-    is_url(word) || (is_path(word) && !is_local_path(word))
+    is_url(word) || GitSource::is_git(word) || (is_path(word) && !is_local_path(word))
 }
 
 /// Whether an argument is a path. The Go plugin checks only the first character, but an address also cannot contain a
@@ -327,7 +347,7 @@ mod tests {
             let scripts = ScriptsRequest { location: location.to_owned(), ..ScriptsRequest::default() };
             assert_eq!(
                 parse_request("denobridge", &[location]),
-                Ok(AddRequest::Scripts(scripts, LifecycleFlags::default())),
+                Ok(AddRequest::Scripts(scripts, ScriptFlags::default())),
                 "{location}"
             );
             assert!(
@@ -341,7 +361,7 @@ mod tests {
         let all = parse_request("denobridge", &["--name", "mine", "./infra", "--allow", "read=/srv", "--allow=env"]);
         let allow = vec!["read=/srv".to_owned(), "env".to_owned()];
         let (location, name) = ("./infra".to_owned(), Some("mine".to_owned()));
-        assert_eq!(all, Ok(AddRequest::Scripts(ScriptsRequest { location, name, allow }, LifecycleFlags::default())));
+        assert_eq!(all, Ok(AddRequest::Scripts(ScriptsRequest { location, name, allow }, ScriptFlags::default())));
     }
 
     #[test]

@@ -21,10 +21,8 @@ use sha2::{Digest as _, Sha256};
 use thiserror::Error;
 
 use super::resolve::ResolvedProvider;
+use crate::cache::DOCS_DIR;
 use crate::git::GitSource;
-
-/// The subfolder of the cache for downloaded pages.
-pub const CACHE_DIR: &str = "docs";
 
 /// The providers of these registries have their source on GitHub.
 const PUBLIC_REGISTRIES: [&str; 2] = ["registry.terraform.io/", "registry.opentofu.org/"];
@@ -166,7 +164,7 @@ async fn with_cache(key: Option<&str>, download: impl Future<Output = io::Result
 }
 
 fn cache_entry(key: &str) -> Option<PathBuf> {
-    Some(cache_folder()?.join(CACHE_DIR).join(format!("{}.json", hex::encode(Sha256::digest(key)))))
+    Some(cache_folder()?.join(DOCS_DIR).join(format!("{}.json", hex::encode(Sha256::digest(key)))))
 }
 
 async fn read_repository(source: &GitSource) -> io::Result<Files> {

@@ -41,9 +41,7 @@ pub use crate::identity::PluginIdentity;
 pub use any_provider::AnyProvider;
 #[doc(hidden)]
 pub use arguments::command as parameters_command;
-pub(crate) use arguments::{AddRequest, ProviderRequest};
-#[doc(hidden)]
-pub use docs::CACHE_DIR as DOCS_CACHE_DIR;
+pub(crate) use arguments::{AddRequest, ProviderRequest, ScriptFlags};
 pub use recorded_package::RecordedPackage;
 pub(crate) use resolve::stored_path;
 pub(crate) use start::{WatchedSpawner, start_timeout};

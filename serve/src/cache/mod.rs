@@ -33,12 +33,15 @@ pub fn root(environment: &Environment) -> Option<PathBuf> {
     cache_folder_of(std::env::consts::OS, &|name| environment.variable(name).map(Into::into))
 }
 
-/// Removes cached schemas and checksums, and returns the size of each removed file.
+/// The subfolder for the downloaded documentation of providers.
+pub(crate) const DOCS_DIR: &str = "docs";
+
+/// Removes cached schemas, documentation and checksums, and returns the size of each removed file.
 ///
 /// Deno and the script library stay: running scripts use them, and restoring Deno needs the network.
 pub fn clean(root: &Path) -> io::Result<Vec<u64>> {
     let mut sizes = Vec::new();
-    for name in [SCHEMAS_DIR, CHECKSUMS_DIR, DESCRIPTIONS_DIR] {
+    for name in [SCHEMAS_DIR, CHECKSUMS_DIR, DESCRIPTIONS_DIR, DOCS_DIR] {
         for file in CacheDir(root.join(name)).files()? {
             file.remove()?;
             sizes.push(file.size);

@@ -2,6 +2,7 @@
 
 mod api_summary;
 mod dev;
+mod embedded;
 mod packages;
 mod parameter;
 mod recorded;

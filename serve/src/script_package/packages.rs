@@ -6,9 +6,10 @@
 //! ```
 //!
 //! The SDK fixes the package name and the permissions that were shown when it was generated. Schemas are reloaded on
-//! every run, so an edit that leaves the API unchanged needs no new SDK.
+//! every run, so an edit that leaves the API unchanged needs no new SDK, unless the SDK [carries](super::embedded) them.
 
 mod location;
+mod source;
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -28,14 +29,15 @@ use denobridge_scripts::package::schema_warnings;
 use denobridge_scripts::package::sdk::{self, SdkTarget, package_options};
 use denobridge_sdk_gen::BasePlugin;
 
+use self::source::NewPackage;
 use super::api_summary::{ApiChanges, ApiSummary};
+use super::embedded::{EmbeddedScripts, differs_from_folder};
 use super::folder::{self, HostTool, LoadOptions, LoadedPackage, Manifest, ScriptIndex, SkippedFiles};
 use super::parameter::{ScriptParameter, StoredMetadata};
 use super::{Collector, CollectorOptions, RecordedScripts, ScriptPackage, provider};
-use crate::bridged::PluginIdentity;
+use crate::bridged::{PluginIdentity, ScriptFlags};
 use crate::generic_package::generic_resource_type;
 use crate::layers::{Layers, with_reencoding};
-use crate::lifecycle_flags::LifecycleFlags;
 
 /// The module name in log entries.
 const LOG_MODULE: &str = "package";
@@ -73,27 +75,29 @@ impl ScriptPackages {
     /// # Errors
     /// Fails if the package is missing or invalid.
     pub async fn by_arguments(&self, call: &Call, request: &ScriptsRequest) -> Result<ServedPackage, PackageError> {
-        self.resolve_with_flags(call, request, LifecycleFlags::default()).await
+        self.resolve_with_flags(call, request, ScriptFlags::default()).await
     }
 
-    /// Like [`Self::by_arguments`], and stores `lifecycle` in the SDK.
+    /// Like [`Self::by_arguments`], with further options.
     pub(crate) async fn resolve_with_flags(
         &self,
         call: &Call,
         request: &ScriptsRequest,
-        lifecycle: LifecycleFlags,
+        flags: ScriptFlags,
     ) -> Result<ServedPackage, PackageError> {
         let options = LoadOptions { name: request.name.clone(), allow: request.allow.clone(), is_known: false };
-        let opened = self.load_cancellable(call, &request.location, &options, None).await;
-        let PinnedPackage { opened, pin, .. } = opened.map_err(PackageError::Unavailable)?;
-        self.plugin.ensure_distinct_name(&opened.package.name)?;
-        for warning in schema_warnings(&opened.package) {
+        let new = until_cancelled(call, self.load_new(call, &request.location, &options, flags.embed)).await;
+        let NewPackage { loaded, location, pin, embedded } = new.map_err(PackageError::Unavailable)?;
+
+        self.plugin.ensure_distinct_name(&loaded.package.name)?;
+        for warning in schema_warnings(&loaded.package) {
             call.log(LogLevel::Warn, LOG_MODULE, &warning);
         }
-        if let Some(permissions) = told_permissions(&opened.package) {
+        if let Some(permissions) = told_permissions(&loaded.package) {
             call.log(LogLevel::Info, LOG_MODULE, &permissions);
         }
-        let described = self.instantiate(call, opened).await?;
+
+        let described = self.instantiate(call, loaded).await?;
         let mut metadata = StoredMetadata::new(described.package.name.clone(), described.package.version.clone());
         metadata.asks = requested_permissions(&described.package);
         metadata.allow.clone_from(&request.allow);
@@ -101,12 +105,12 @@ impl ScriptPackages {
         metadata.target = SdkTarget::from_project(&self.environment);
         metadata.offer = described.api_summary(metadata.target)?;
         metadata.pin = pin;
-        metadata.lifecycle = lifecycle;
-        let script = location::stored_location(&request.location, &self.environment);
-        if let Some(warning) = location::portability_warning(&request.location, &script) {
-            call.log(LogLevel::Warn, LOG_MODULE, &warning);
+        metadata.lifecycle = flags.lifecycle;
+        if let Some(scripts) = embedded {
+            metadata.embed(scripts);
         }
-        self.record_and_serve(described, &ScriptParameter { script, denobridge: metadata }.write())
+
+        self.record_and_serve(described, &ScriptParameter { script: location, denobridge: metadata }.write())
     }
 
     /// Recreates the package `name` from the parameter stored in its SDK.
@@ -122,17 +126,12 @@ impl ScriptPackages {
             ))
         })?;
         let again = self.regenerate_command(&redact_urls(&script), &metadata);
-        let options = LoadOptions { name: Some(metadata.name.clone()), allow: metadata.allow.clone(), is_known: true };
-        let opened = self.load_cancellable(call, &script, &options, Some(&metadata)).await;
-        let PinnedPackage { mut opened, skipped, .. } = opened.map_err(|reason| {
-            let script = redact_urls(&script);
-            PackageError::Unavailable(format!(
-                "cannot load the package {name} from {script}: {reason}\nhint: restore the scripts; existing resources cannot \
-                 be refreshed or destroyed without them. If they moved or changed on purpose, regenerate the SDK from their \
-                 current location: {again}\nUntil the next `pulumi up`, pass `--run-program` to `pulumi refresh` and \
-                 `pulumi destroy` to use the new SDK."
-            ))
-        })?;
+        let loaded = match metadata.embedded() {
+            Some(scripts) => self.load_embedded(call, scripts, &script, &metadata.name),
+            None => self.load_referenced(call, &script, &metadata, &again).await,
+        };
+        let PinnedPackage { mut opened, skipped, .. } = loaded.map_err(PackageError::Unavailable)?;
+
         restrict_permissions(call, &mut opened.package, &metadata, &again);
         // Programs and stacks refer to the package by the SDK's version.
         opened.package.version.clone_from(&metadata.version);
@@ -152,20 +151,50 @@ impl ScriptPackages {
         format!("`pulumi package add {} -- {script} --provider-name {}{flags}`", self.plugin.name, metadata.name)
     }
 
-    /// Loads the package, unless the call is cancelled. For an existing SDK (`metadata`), broken local files are skipped.
-    async fn load_cancellable(
+    /// Loads the scripts that an SDK refers to. `again` is the command that regenerates the SDK.
+    async fn load_referenced(
         &self,
         call: &Call,
         location: &str,
-        options: &LoadOptions,
-        metadata: Option<&StoredMetadata>,
+        metadata: &StoredMetadata,
+        again: &str,
     ) -> Result<PinnedPackage, String> {
-        tokio::select! {
-            opened = self.load_package(call, location, options, metadata) => opened.map_err(|error| redact_urls(&error)),
-            () = call.cancellation().cancelled() => Err("cancelled while loading the scripts".to_owned()),
-        }
+        let options = LoadOptions { name: Some(metadata.name.clone()), allow: metadata.allow.clone(), is_known: true };
+
+        until_cancelled(call, self.load_package(call, location, &options, Some(metadata))).await.map_err(|reason| {
+            format!(
+                "cannot load the package {} from {}: {reason}\nhint: restore the scripts; existing resources cannot \
+                 be refreshed or destroyed without them. If they moved or changed on purpose, regenerate the SDK from their \
+                 current location: {again}\nUntil the next `pulumi up`, pass `--run-program` to `pulumi refresh` and \
+                 `pulumi destroy` to use the new SDK.",
+                metadata.name,
+                redact_urls(location)
+            )
+        })
     }
 
+    /// Loads the scripts that an SDK carries. They came from `origin`, where the user may have edited them since.
+    fn load_embedded(
+        &self,
+        call: &Call,
+        scripts: &EmbeddedScripts,
+        origin: &str,
+        name: &str,
+    ) -> Result<PinnedPackage, String> {
+        let opened = source::unpack(scripts, name)?;
+
+        let path = is_local(origin).then(|| local(origin, &self.environment).ok()).flatten();
+        if path.is_some_and(|path| differs_from_folder(&opened.package, &folder::root(&path))) {
+            let warning = format!(
+                "the package {name} runs the scripts in its SDK, which differ from those in {origin}\n\
+                 hint: if the SDK was generated from {origin}, regenerate it"
+            );
+            call.log(LogLevel::Warn, LOG_MODULE, &warning);
+        }
+        Ok(PinnedPackage { opened, pin: None, skipped: SkippedFiles::new() })
+    }
+
+    /// Loads a folder or a URL. For an existing SDK (`metadata`), broken local files are skipped.
     async fn load_package(
         &self,
         call: &Call,
@@ -219,6 +248,14 @@ impl ScriptPackages {
             RecordedScripts::new(package, manifest, parameter).note(recorder);
         }
         described.into_served(Some(parameter))
+    }
+}
+
+/// Stops loading if the call is cancelled, and redacts the credentials in errors.
+async fn until_cancelled<T>(call: &Call, load: impl Future<Output = Result<T, String>>) -> Result<T, String> {
+    tokio::select! {
+        loaded = load => loaded.map_err(|error| redact_urls(&error)),
+        () = call.cancellation().cancelled() => Err("cancelled while loading the scripts".to_owned()),
     }
 }
 

@@ -11,11 +11,16 @@ use denobridge_scripts::package::sdk::SdkTarget;
 use serde::{Deserialize, Serialize};
 
 use super::api_summary::ApiSummary;
+use super::embedded::EmbeddedScripts;
 use super::folder::ScriptIndex;
 use crate::lifecycle_flags::LifecycleFlags;
 
-/// The current format version. Later formats have higher numbers.
+/// The format of a parameter that refers to its scripts by their location.
 const FORMAT_VERSION: u32 = 1;
+
+/// The format of a parameter that contains its scripts. Earlier plugins must refuse it, because they would run whatever
+/// they find at its location.
+const EMBEDDED_FORMAT_VERSION: u32 = 2;
 
 /// An SDK's reference to a script package.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -53,6 +58,9 @@ pub struct StoredMetadata {
     /// The languages that the SDK was generated for.
     #[serde(default)]
     pub(super) target: SdkTarget,
+    /// The scripts, if the SDK carries them. The parameter's location then only records their origin.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    embedded: Option<EmbeddedScripts>,
     #[serde(flatten)]
     pub(crate) lifecycle: LifecycleFlags,
 }
@@ -61,6 +69,15 @@ impl StoredMetadata {
     /// The scripts that the SDK was generated from. Older SDKs list only the files that request permissions.
     pub(super) fn known_scripts(&self) -> ScriptIndex {
         if self.scripts.is_empty() { ScriptIndex::partial(self.asks.keys().cloned()) } else { self.scripts.clone() }
+    }
+
+    pub(super) fn embedded(&self) -> Option<&EmbeddedScripts> {
+        self.embedded.as_ref()
+    }
+
+    pub(super) fn embed(&mut self, scripts: EmbeddedScripts) {
+        self.form = EMBEDDED_FORMAT_VERSION;
+        self.embedded = Some(scripts);
     }
 
     /// Creates metadata with only a name and version.
@@ -76,6 +93,7 @@ impl StoredMetadata {
             pin: None,
             scripts: ScriptIndex::default(),
             target: SdkTarget::default(),
+            embedded: None,
             lifecycle: LifecycleFlags::default(),
         }
     }
@@ -107,7 +125,7 @@ impl ScriptParameter {
         }
         let wrong = |error: serde_json::Error| format!("failed to parse JSON: {error}");
         let Envelope { denobridge: FormatHeader { form } } = serde_json::from_slice(parameter).map_err(wrong)?;
-        if form != FORMAT_VERSION {
+        if ![FORMAT_VERSION, EMBEDDED_FORMAT_VERSION].contains(&form) {
             return Err(format!("unsupported format version {form}; a later version of the plugin is required"));
         }
         serde_json::from_slice(parameter).map_err(wrong)

@@ -8,6 +8,7 @@
 //!
 //! No script runs at startup.
 
+use std::path::Path;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -16,6 +17,7 @@ use denobridge_core::schema::ProviderSchema;
 use denobridge_core::{Call, Provider};
 use denobridge_deno::command::NO_CONFIG;
 use denobridge_pulumi::{PackageError, PackageOptions, PackageSource, Parameter, ServedPackage, StaticPackage};
+use denobridge_registry::EXECUTABLE_PREFIX;
 use denobridge_scripts::generic::Runtime;
 use denobridge_scripts::package::sdk::{self, package_options};
 use denobridge_scripts::package::unavailable::{guarded_provider, placeholder_scripts};
@@ -97,6 +99,12 @@ impl Release {
     /// Fails if the sidecar file is unreadable or invalid.
     pub fn of_process() -> Result<Option<Self>, SidecarError> {
         Sidecar::for_current_process()?.map(|sidecar| Self::read(&sidecar)).transpose()
+    }
+
+    /// The release of the package `name` in `dir`, if any.
+    pub(super) fn from_dir(dir: &Path, name: &str) -> Result<Option<Self>, SidecarError> {
+        let executable = dir.join(format!("{EXECUTABLE_PREFIX}{name}"));
+        Sidecar::locate(Some(&executable), None)?.map(|sidecar| Self::read(&sidecar)).transpose()
     }
 
     fn read(sidecar: &Sidecar) -> Result<Self, SidecarError> {

@@ -8,7 +8,7 @@ use denobridge_scripts::package::location::{is_local, local};
 use crate::bridged::stored_path;
 
 /// Whether `location` refers to a place on one machine, rather than a URL or a path relative to the project.
-fn is_machine_specific(location: &str) -> bool {
+pub(super) fn is_machine_specific(location: &str) -> bool {
     is_local(location)
         && (location.starts_with("file://") || location.starts_with('~') || Path::new(location).has_root())
 }

@@ -58,6 +58,8 @@ pub struct StagingDir {
     pub deno: PathBuf,
     /// Holds the release folder, and files that are only needed during the build.
     pub temporary: TempDir,
+    /// The original paths of the local modules.
+    sources: BTreeSet<PathBuf>,
 }
 
 impl StagingDir {
@@ -66,7 +68,8 @@ impl StagingDir {
         let dir = &without_dots(dir);
         let temporary = create_private_dir().map_err(failed_to("create a temporary folder"))?;
         let root = without_dots(&temporary.path().join(Release::folder_name(&package.name)));
-        let mut staging = Self { package: package.clone(), root, deno: deno.to_owned(), temporary };
+        let mut staging =
+            Self { package: package.clone(), root, deno: deno.to_owned(), temporary, sources: BTreeSet::new() };
         // The sidecar file marks the folder as a release. Its content is not needed until the archives are written.
         write(&staging.temporary.path().join(Release::file_name(&package.name)), "")?;
 
@@ -81,7 +84,22 @@ impl StagingDir {
         staging.write_descriptor(&ReleaseDescriptor::default())?;
         let projects = [&project].into_iter().chain(graphs.iter().map(|(imports, _)| imports.project()));
         staging.lock_dependencies(&projects.collect::<Vec<_>>()).await?;
+        staging.sources = files;
         Ok(staging)
+    }
+
+    /// Fails if the scripts import a local file that is neither in the folder `boundary` nor in the script library.
+    pub fn ensure_sources_within(&self, boundary: &Path) -> Result<(), StagingError> {
+        let allowed = [Some(boundary.to_owned()), library::extracted_dir().ok()];
+        let allowed: Vec<_> = allowed.into_iter().flatten().filter_map(|dir| dir.canonicalize().ok()).collect();
+
+        for file in &self.sources {
+            let target = file.canonicalize().map_err(read_error(file))?;
+            if !allowed.iter().any(|dir| target.starts_with(dir)) {
+                return Err(failed_to(format!("package {}", target.display()))("the file is outside the repository"));
+            }
+        }
+        Ok(())
     }
 
     /// Resolves each script with the configuration that applies to it during development.

@@ -1,0 +1,189 @@
+//! Scripts that an SDK carries in its parameter. A plugin is not told where an SDK is installed, so it cannot find the
+//! scripts of a component or a library by a path.
+//!
+//! The parameter holds a [release](super::release) without the executable. Only imported modules are included, and their
+//! dependencies are locked.
+
+use std::collections::BTreeMap;
+use std::io::{self, Read as _};
+use std::path::{Component, Path, PathBuf};
+
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use denobridge_deno::library;
+use denobridge_deno::release::list_files;
+use denobridge_process::files::write_if_changed;
+use flate2::Compression;
+use flate2::read::GzDecoder;
+use flate2::write::GzEncoder;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
+
+use super::folder::LoadedPackage;
+use super::staging::{self, NPMRC, StagingDir, StagingError, failed_to, to_slash_path};
+use super::{CollectorOptions, Release, ScriptPackage};
+
+/// The subfolder of the cache for unpacked scripts.
+const CACHE_DIR: &str = "packages";
+
+const MAX_UNPACKED_BYTES: u64 = 256 << 20;
+
+/// The content of files, by their relative path.
+type Files = BTreeMap<PathBuf, Vec<u8>>;
+
+/// A packed release.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct EmbeddedScripts {
+    /// A gzipped tar archive, in Base64.
+    archive: String,
+    /// The folders in the archive that get the plugin's script library, which is far larger than most packages.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    libraries: Vec<String>,
+}
+
+impl EmbeddedScripts {
+    /// Packs the package that was loaded from `dir`. With a `boundary`, all local modules must be inside that folder.
+    pub(super) async fn pack(
+        loaded: &LoadedPackage,
+        dir: &Path,
+        boundary: Option<&Path>,
+        options: CollectorOptions,
+    ) -> Result<Self, StagingError> {
+        let deno = options.deno.locate().await.map_err(failed_to("find Deno"))?;
+        let staging = StagingDir::create(&loaded.package, dir, &deno).await?;
+        if let Some(boundary) = boundary {
+            staging.ensure_sources_within(boundary)?;
+        }
+
+        staging.make_lockfile_portable()?;
+        staging.freeze_lockfile()?;
+        staging::ensure_scripts_load(&staging, options).await?;
+
+        let release = Release::new(String::new(), loaded.manifest.clone(), staging.package.clone());
+        Self::from_release(&release, staging.temporary.path()).map_err(failed_to("pack the scripts"))
+    }
+
+    /// `parent` contains the folder of `release`.
+    fn from_release(release: &Release, parent: &Path) -> io::Result<Self> {
+        let name = &release.package.name;
+        let folder = PathBuf::from(Release::folder_name(name));
+
+        let mut files = Files::from([(Release::file_name(name).into(), serde_json::to_vec(release)?)]);
+        for file in list_files(&parent.join(&folder))?.into_iter().filter(|file| file != Path::new(NPMRC)) {
+            let path = folder.join(file);
+            files.insert(path.clone(), std::fs::read(parent.join(path))?);
+        }
+
+        let libraries = library_copies(&files);
+        files.retain(|path, _| !libraries.iter().any(|library| path.starts_with(library)));
+
+        Ok(Self {
+            archive: BASE64_STANDARD.encode(write_archive(&files)?),
+            libraries: libraries.iter().map(|library| to_slash_path(library)).collect(),
+        })
+    }
+
+    /// Writes the scripts of the package `name` to the cache, or repairs them there, and loads the package.
+    pub(super) fn unpack(&self, name: &str, cache: &Path) -> io::Result<LoadedPackage> {
+        let digest = Sha256::new().chain_update(&self.archive).chain_update(&*library::DIGEST).finalize();
+        let dir = cache.join(CACHE_DIR).join(hex::encode(digest));
+
+        let mut files = read_archive(&BASE64_STANDARD.decode(&self.archive).map_err(io::Error::other)?)?;
+        for folder in &self.libraries {
+            files.extend(
+                library::files().into_iter().map(|(path, source)| (Path::new(folder).join(path), source.into())),
+            );
+        }
+
+        for (path, content) in &files {
+            if !path.components().all(|part| matches!(part, Component::Normal(_))) {
+                return Err(io::Error::other(format!("the path {} is outside the package", path.display())));
+            }
+            write_if_changed(&dir.join(path), content)?;
+        }
+
+        let release = Release::from_dir(&dir, name).map_err(io::Error::other)?;
+        let release = release.ok_or_else(|| io::Error::other("the SDK contains another package"))?;
+        Ok(LoadedPackage { package: release.package, manifest: release.manifest })
+    }
+}
+
+/// Whether `dir` has one of the scripts of an unpacked package, and any of the package's modules differs there.
+pub(super) fn differs_from_folder(package: &ScriptPackage, dir: &Path) -> bool {
+    let Some(script) = package.scripts.iter().find(|script| dir.join(&script.file).is_file()) else { return false };
+    let depth = Path::new(&script.file).components().count();
+    let Some(unpacked) = Path::new(&script.location).ancestors().nth(depth) else { return false };
+
+    let is_library = |file: &PathBuf| file.starts_with(library::VENDOR_DIR);
+    let mut modules = list_files(unpacked).unwrap_or_default().into_iter().filter(|file| !is_library(file));
+    modules.any(|file| std::fs::read(unpacked.join(&file)).ok() != std::fs::read(dir.join(&file)).ok())
+}
+
+/// The folders that hold an unmodified copy of the script library, or of a part of it.
+fn library_copies(files: &Files) -> Vec<PathBuf> {
+    let library: BTreeMap<_, _> = library::files().into_iter().collect();
+    let is_entry_point = |path: &&PathBuf| library::ALL_EXPORTS.iter().any(|export| path.ends_with(export.file));
+
+    let is_copy = |dir: &&Path| {
+        let mut modules = files.iter().filter_map(|(path, content)| Some((path.strip_prefix(dir).ok()?, content)));
+        // A project's copy declares its own configuration type, which has no effect at run time.
+        modules.all(|(path, content)| {
+            path == Path::new(library::CONFIG_MODULE) || library.get(path) == Some(&&content[..])
+        })
+    };
+
+    let mut dirs: Vec<_> = files.keys().filter(is_entry_point).filter_map(|path| path.parent()).collect();
+    dirs.dedup();
+    dirs.into_iter().filter(is_copy).map(Path::to_owned).collect()
+}
+
+/// The same files always give the same bytes, so that regenerating an SDK does not change the provider in a stack.
+fn write_archive(files: &Files) -> io::Result<Vec<u8>> {
+    let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::best()));
+
+    for (path, content) in files {
+        let mut header = tar::Header::new_gnu();
+        header.set_size(content.len() as u64);
+        header.set_mode(0o644);
+        archive.append_data(&mut header, to_slash_path(path), content.as_slice())?;
+    }
+    archive.into_inner()?.finish()
+}
+
+fn read_archive(bytes: &[u8]) -> io::Result<Files> {
+    let mut files = Files::new();
+
+    for entry in tar::Archive::new(GzDecoder::new(bytes).take(MAX_UNPACKED_BYTES)).entries()? {
+        let mut entry = entry?;
+        let mut content = Vec::new();
+        entry.read_to_end(&mut content)?;
+        files.insert(entry.path()?.into_owned(), content);
+    }
+    Ok(files)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn omits_only_unmodified_libraries() {
+        let copy = |dir: &'static str| {
+            library::files().into_iter().map(move |(path, source)| (Path::new(dir).join(path), source.into()))
+        };
+        let mut files: Files = copy("plain").chain(copy("typed")).chain(copy("patched")).collect();
+        files.insert(Path::new("typed").join(library::CONFIG_MODULE), b"export type Config = {};".into());
+        files.insert("patched/mod.ts".into(), b"export {};".into());
+
+        assert_eq!(library_copies(&files), [Path::new("plain"), Path::new("typed")]);
+    }
+
+    #[test]
+    fn rejects_paths_outside_the_cache() {
+        let cache = tempfile::tempdir().unwrap();
+        let archive = BASE64_STANDARD.encode(write_archive(&Files::new()).unwrap());
+        let scripts = EmbeddedScripts { archive, libraries: vec!["../../escaped".to_owned()] };
+
+        assert!(scripts.unpack("demo", cache.path()).is_err());
+        assert!(!cache.path().join("escaped").exists());
+    }
+}

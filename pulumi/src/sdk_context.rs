@@ -49,8 +49,7 @@ impl SdkContext {
     }
 
     /// The language for which the command needs the schema, if it is known.
-    #[must_use]
-    pub fn schema_language(&self) -> Option<SdkLanguage> {
+    pub(crate) fn schema_language(&self) -> Option<SdkLanguage> {
         if self.subcommand().is_some() && !self.generates_sdk() {
             return None;
         }
@@ -61,6 +60,12 @@ impl SdkContext {
             None if is_gen_sdk => Some(SdkLanguage::All),
             None => self.project_language(),
         }
+    }
+
+    /// The language of a new SDK, if it restricts the names of properties.
+    #[must_use]
+    pub fn naming_language(&self) -> Option<SdkLanguage> {
+        self.schema_language().filter(|language| language.restricts_property_names())
     }
 
     /// The language of the project in the working directory.

@@ -30,9 +30,9 @@ pub use bridged::{
 pub use bridged::{ProviderDocs, matches_filter};
 pub use error::{GenerateError, SchemaError};
 #[doc(hidden)]
-pub use languages::SdkLanguage;
-#[doc(hidden)]
 pub use languages::python::identifier as python_name;
+#[doc(hidden)]
+pub use languages::{AdaptedSchema, SdkLanguage, adapt_schema};
 pub use names::{ComponentNames, Field, FieldSource, ObjectNames, PackageNames, ResourceId, ReturnKind, Shape};
 pub use native::ComponentKind;
 pub use options::{BasePlugin, Edition, PackageOptions, Refinements, SdkNames};

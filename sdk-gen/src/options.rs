@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use denobridge_core::guarantees::ProviderGuarantees;
 
+use crate::languages::SdkLanguage;
 use crate::native::ComponentKind;
 use crate::package::{Collection, ElementStyle};
 
@@ -69,6 +70,9 @@ pub struct Refinements {
     /// Tells the package's author how to select edition 2. Without it, inexact types cause no warning.
     #[doc(hidden)]
     pub edition_hint: Option<&'static str>,
+    /// Renames the properties that this language cannot have.
+    #[doc(hidden)]
+    pub language: Option<SdkLanguage>,
 }
 
 /// A version of the rules for the types in generated SDKs. Programs may need changes when a package changes its edition.

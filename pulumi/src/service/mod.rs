@@ -10,6 +10,7 @@ mod mappings;
 mod methods;
 mod packages;
 mod resources;
+mod schemas;
 mod subjects;
 
 use std::future::Future;
@@ -311,13 +312,7 @@ impl ResourceProvider for Service {
     }
 
     async fn get_schema(&self, request: Request<GetSchemaRequest>) -> Result<Response<GetSchemaResponse>, Status> {
-        self.spawn_request("GetSchema", request, |shared, token, request| async move {
-            let name = request.subpackage_name;
-            let call = shared.provider_call(token);
-            let package = shared.packages.get(&call, Some(name.as_str()).filter(|name| !name.is_empty())).await?;
-            Ok(GetSchemaResponse { schema: package.served.generate_schema()? })
-        })
-        .await
+        self.spawn_request("GetSchema", request, schemas::get).await
     }
 
     async fn check_config(&self, request: Request<CheckRequest>) -> Result<Response<CheckResponse>, Status> {

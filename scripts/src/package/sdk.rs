@@ -4,7 +4,7 @@ use denobridge_core::schema::ProviderSchema;
 use denobridge_process::pulumi_project::{self, ProjectFile};
 use denobridge_registry::Environment;
 use denobridge_sdk_gen::{
-    Collection, Edition, ElementStyle, Package, PackageOptions, Refinements, SchemaError, generate_refined,
+    Collection, Edition, ElementStyle, Package, PackageOptions, Refinements, SchemaError, SdkLanguage, generate_refined,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
@@ -77,6 +77,17 @@ pub fn generate(
     options: &PackageOptions,
     target: SdkTarget,
 ) -> Result<Package, SchemaError> {
+    generate_for_language(package, schema, options, target, None)
+}
+
+/// Like [`generate`], and renames the properties that `language` cannot have.
+pub fn generate_for_language(
+    package: &ScriptPackage,
+    schema: &ProviderSchema,
+    options: &PackageOptions,
+    target: SdkTarget,
+    language: Option<SdkLanguage>,
+) -> Result<Package, SchemaError> {
     let prefix = options.type_prefix.as_deref().unwrap_or(&options.name);
     let mut refinements = Refinements::default();
     refinements.style = match target {
@@ -86,6 +97,7 @@ pub fn generate(
         SdkTarget::GoOrPython | SdkTarget::Nodejs => ElementStyle::Open,
     };
     refinements.named_object_arguments = target == SdkTarget::Nodejs;
+    refinements.language = language;
     refinements.edition = edition::of_package(package);
     refinements.edition_hint = Some(edition::HINT);
     if refinements.edition >= Edition::V2 {

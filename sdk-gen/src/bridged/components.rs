@@ -11,7 +11,7 @@ use super::naming::{ROOT_MODULE, component_token};
 use super::{BridgedOptions, ExtraBridgedOptions, Repair, extra_kinds, services, tokens};
 use crate::error::{GenerateError, SchemaError, skip_invalid};
 use crate::names::{ComponentNames, NameSource, ObjectNames, ResourceId, ReturnKind, pulumi_only_inputs};
-use crate::native::ComponentKind;
+use crate::native::{ComponentKind, PropertyScope};
 
 /// The provider configuration and the components that pass the package's filters.
 pub(super) struct ComponentRegistry {
@@ -73,10 +73,10 @@ impl ComponentRegistry {
             services::ensure_unique_tokens(&all)?;
         }
         let (prefix, renamed) = (tokens.prefix, AtomicBool::new(false));
-        let provider = TableBuilder::new(&options, &prefix, &renamed).block_table(
+        let provider = TableBuilder::new(&options, refinements.language, &prefix, &renamed).root_table(
             &catalog.provider().block,
             "provider configuration",
-            0,
+            PropertyScope::Provider,
         )?;
         Ok(Self { catalog, options, refinements, provider, all, equivalents: OnceLock::new(), prefix, renamed })
     }
@@ -129,14 +129,16 @@ impl ComponentRegistry {
     }
 
     pub(super) fn table_builder(&self) -> TableBuilder<'_> {
-        TableBuilder::new(&self.options, &self.prefix, &self.renamed)
+        TableBuilder::new(&self.options, self.refinements.language, &self.prefix, &self.renamed)
     }
 
     fn build_names(&self, component: &Component, block: &Block) -> Result<ComponentNames, GenerateError> {
         let (builder, location, type_name) = (self.table_builder(), component.describe(), &component.type_name);
         let (fields, id) = match component.kind {
             ComponentKind::Resource => builder.resource_table(type_name, block, &location)?,
-            ComponentKind::DataSource => (builder.block_table(block, &location, 0)?, ResourceId::Absent),
+            ComponentKind::DataSource => {
+                (builder.root_table(block, &location, PropertyScope::Function)?, ResourceId::Absent)
+            }
             kind => (builder.native_table(kind, block, &location)?, ResourceId::Absent),
         };
         let mut names = ComponentNames { id, ..component.to_names(fields) };

@@ -16,8 +16,9 @@ use super::naming::{property_name, to_camel_case, upper_first};
 use super::table_cache::{SchemaPart, TableCache};
 use super::{BridgedOptions, Repair, Repairs};
 use crate::error::SchemaError;
+use crate::languages::{SdkLanguage, property_names};
 use crate::names::{Field, FieldSource, ObjectNames, ResourceId, ReturnKind, Shape, apply_nesting};
-use crate::native::{self, ComponentKind};
+use crate::native::{self, ComponentKind, PropertyScope};
 
 /// A property name that is reserved everywhere.
 const RESERVED_NAME: &str = "pulumi";
@@ -27,6 +28,7 @@ pub(super) struct TableBuilder<'s> {
     package: &'s str,
     prefix: &'s str,
     repairs: &'s Repairs,
+    language: Option<SdkLanguage>,
     /// Set when the `identifiers` repair renames anything.
     renamed: &'s AtomicBool,
     cache: TableCache<'s>,
@@ -78,44 +80,67 @@ enum TypeOwner {
 }
 
 impl<'s> TableBuilder<'s> {
-    pub(super) fn new(options: &'s BridgedOptions, prefix: &'s str, renamed: &'s AtomicBool) -> Self {
+    pub(super) fn new(
+        options: &'s BridgedOptions,
+        language: Option<SdkLanguage>,
+        prefix: &'s str,
+        renamed: &'s AtomicBool,
+    ) -> Self {
         Self {
             package: options.package_name(),
             prefix,
             repairs: &options.repairs,
+            language,
             renamed,
             cache: TableCache::default(),
         }
     }
 
-    /// The table of a block.
-    pub(super) fn block_table(
+    /// The table of the provider's configuration or of a data source.
+    pub(super) fn root_table(
         &self,
         block: &'s Block,
         location: &str,
-        depth: usize,
+        scope: PropertyScope,
     ) -> Result<Arc<ObjectNames>, SchemaError> {
+        Ok(self.build_table(self.block_fields(block, location, 0)?, scope))
+    }
+
+    /// The table of a nested block.
+    fn block_table(&self, block: &'s Block, location: &str, depth: usize) -> Result<Arc<ObjectNames>, SchemaError> {
         self.cache.get_or_build(SchemaPart::Block(block), depth, || {
-            Ok(self.build_table(self.block_fields(block, location, depth)?))
+            Ok(self.build_table(self.block_fields(block, location, depth)?, PropertyScope::Nested))
         })
     }
 
     /// The table of these fields.
-    fn build_table(&self, mut fields: Vec<Field>) -> Arc<ObjectNames> {
+    fn build_table(&self, mut fields: Vec<Field>, scope: PropertyScope) -> Arc<ObjectNames> {
         if self.repairs.contains(Repair::PropertyNames) {
             deduplicate_names(&mut fields);
         }
-        self.finish_table(fields)
+        self.finish_table(fields, scope)
     }
 
     /// Builds the table, applying the `identifiers` repair if it is enabled.
-    fn finish_table(&self, mut fields: Vec<Field>) -> Arc<ObjectNames> {
-        let renamed = self.repair_identifiers(&mut fields, identifiers::repair_properties);
+    fn finish_table(&self, mut fields: Vec<Field>, scope: PropertyScope) -> Arc<ObjectNames> {
+        let renamed = self.repair_identifiers(&mut fields, scope, identifiers::repair_properties);
         Arc::new(ObjectNames::new(fields).with_renames(renamed))
     }
 
-    fn repair_identifiers(&self, fields: &mut [Field], repair: fn(&mut [Field]) -> Renames) -> Renames {
-        let renamed = if self.repairs.has_identifiers() { repair(fields) } else { Renames::new() };
+    fn repair_identifiers(
+        &self,
+        fields: &mut [Field],
+        scope: PropertyScope,
+        repair: fn(&mut [Field]) -> Renames,
+    ) -> Renames {
+        if !self.repairs.has_identifiers() {
+            return Renames::new();
+        }
+
+        let mut renamed = repair(fields);
+        if let Some(language) = self.language {
+            property_names::rename_unusable(fields, scope, language, &mut renamed);
+        }
         self.renamed.fetch_or(!renamed.is_empty(), Ordering::Relaxed);
         renamed
     }
@@ -150,7 +175,7 @@ impl<'s> TableBuilder<'s> {
                     let taken = nested.attributes.iter().map(|attribute| &*attribute.name).collect();
                     let fields =
                         nested.attributes.iter().map(|member| self.attribute_field(member, &taken, &inside, depth + 1));
-                    Ok(self.build_table(fields.collect::<Result<_, _>>()?))
+                    Ok(self.build_table(fields.collect::<Result<_, _>>()?, PropertyScope::Nested))
                 })?;
                 (apply_nesting(nested.nesting, Shape::Object(object)), FieldSource::NestedAttribute(nested.nesting))
             }
@@ -211,7 +236,8 @@ impl<'s> TableBuilder<'s> {
                 // Tuples are untyped in SDKs: any name compiles, and no compiler would report a rename.
                 let repairs = &self.repairs.clone().with_identifiers(false);
                 let Self { package, prefix, renamed, .. } = *self;
-                let untyped = TableBuilder { package, prefix, repairs, renamed, cache: TableCache::default() };
+                let untyped =
+                    TableBuilder { package, prefix, repairs, language: None, renamed, cache: TableCache::default() };
                 let elements = elements.iter().map(|ty| untyped.build_shape(ty, owner, location, depth + 1));
                 Shape::Tuple(elements.collect::<Result<_, _>>()?)
             }
@@ -234,7 +260,7 @@ impl<'s> TableBuilder<'s> {
             let member = build_field(name, &taken, shape, false);
             Ok(Field { optional, required: !optional, ..member })
         });
-        Ok(self.build_table(fields.collect::<Result<_, SchemaError>>()?))
+        Ok(self.build_table(fields.collect::<Result<_, SchemaError>>()?, PropertyScope::Nested))
     }
 
     /// The table of a resource, and where its Pulumi id comes from.
@@ -275,7 +301,7 @@ impl<'s> TableBuilder<'s> {
                 _ => {}
             }
         }
-        Ok((self.build_table(fields), id))
+        Ok((self.build_table(fields, PropertyScope::Resource), id))
     }
 
     /// The table of a component kind that the Go bridge does not support. Reserved names follow the native rules.
@@ -289,7 +315,7 @@ impl<'s> TableBuilder<'s> {
         for field in fields.iter_mut().filter(|field| native::is_reserved(kind.level(), &field.pulumi)) {
             field.pulumi = format!("{}Value", field.pulumi).into();
         }
-        Ok(self.finish_table(fields))
+        Ok(self.finish_table(fields, kind.level()))
     }
 
     /// The result of a list resource. Each item has a display name, an identity if the resource has one, and optionally
@@ -373,7 +399,7 @@ impl<'s> TableBuilder<'s> {
             let field = self.parameter_field(rest, Type::list(rest.ty.clone()), &fields, location)?;
             fields.push(Field { optional: true, ..field });
         }
-        self.repair_identifiers(&mut fields, identifiers::repair_parameters);
+        self.repair_identifiers(&mut fields, PropertyScope::Function, identifiers::repair_parameters);
         let returns = match self.build_shape(
             &signature.returns,
             TypeOwner::Functions,

@@ -56,6 +56,7 @@ pub use self::package::unparameterized;
 pub use self::pages::ProviderDocs;
 pub use self::repairs::{Repair, Repairs};
 use crate::error::{GenerateError, SchemaError};
+use crate::languages::SdkLanguage;
 use crate::names::PackageNames;
 use crate::options::BasePlugin;
 use crate::package::{Package, PackageSchema};
@@ -122,6 +123,8 @@ pub struct ExtraBridgedOptions {
     pub plugin_download_url: Option<String>,
     /// The pages that supply the descriptions that the provider's schema lacks.
     pub docs: Option<Arc<ProviderDocs>>,
+    /// Extends the `identifiers` repair to the properties that this language cannot have.
+    pub language: Option<SdkLanguage>,
 }
 
 /// Generates the package for a bridged provider.

@@ -1,7 +1,10 @@
 //! The languages for which Pulumi generates SDKs.
 
+use serde::{Deserialize, Serialize};
+
 /// The language of an SDK.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
 pub enum SdkLanguage {
     /// C# and the other .NET languages.
     Dotnet,
@@ -35,14 +38,29 @@ impl SdkLanguage {
         })
     }
 
+    /// The name that Pulumi's `--language` flag accepts.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Dotnet => "dotnet",
+            Self::Go => "go",
+            Self::Java => "java",
+            Self::Nodejs => "nodejs",
+            Self::Python => "python",
+            Self::Yaml => "yaml",
+            Self::All => "all",
+        }
+    }
+
     /// Whether Pulumi's `integer` has only 32 bits.
     #[must_use]
     pub fn has_32_bit_integers(self) -> bool {
-        self.includes(Self::Java) || self.includes(Self::Dotnet)
+        matches!(self, Self::Java | Self::Dotnet | Self::All)
     }
 
-    /// Whether the schema must work for `language`.
-    pub(crate) fn includes(self, language: Self) -> bool {
-        self == language || self == Self::All
+    /// Whether some property names must change for this language.
+    #[must_use]
+    pub fn restricts_property_names(self) -> bool {
+        !matches!(self, Self::Yaml | Self::All)
     }
 }

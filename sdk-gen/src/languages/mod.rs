@@ -16,16 +16,20 @@
 //! | [`dotnet_namespace_override`] | .NET: the namespace collides with a `Pulumi` class | the SDK | .NET namespace override |
 //! | [`go_import_path`] | Go: `package import` | the Go specification; `goPackage` only drops dashes | native: Go package override |
 //!
-//! This crate's tests check the .NET and Java rules without compiling the generated SDKs.
+//! These rules apply to every SDK of a package. If the language of an SDK is known, [`property_names`] and [`adapt`] make
+//! the further changes that only this language needs.
 
+mod adapt;
 pub(crate) mod dotnet;
 mod helper_classes;
 mod language;
+pub(crate) mod property_names;
 pub(crate) mod python;
 pub(crate) mod unions;
 
 use serde_json::{Value, json};
 
+pub use adapt::{AdaptedSchema, adapt_schema};
 pub(crate) use helper_classes::HelperClasses;
 pub use language::SdkLanguage;
 

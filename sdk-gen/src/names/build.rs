@@ -12,12 +12,12 @@ use denobridge_core::schema::{
 use super::{ComponentNames, Field, FieldSource, ObjectNames, ResourceId, ReturnKind, Shape};
 use crate::case::camel_case;
 use crate::error::SchemaError;
+use crate::languages::{SdkLanguage, property_names};
 use crate::native::{self, ComponentKind, PropertyScope};
 
 /// The table of the provider's configuration.
-pub(crate) fn build_provider(schema: &Schema) -> Result<Arc<ObjectNames>, SchemaError> {
-    let location =
-        SchemaLocation { text: "provider configuration".to_owned(), level: PropertyScope::Provider, depth: 0 };
+pub(crate) fn build_provider(schema: &Schema, language: Option<SdkLanguage>) -> Result<Arc<ObjectNames>, SchemaError> {
+    let location = SchemaLocation::new("provider configuration".to_owned(), PropertyScope::Provider, language);
     block_table(&schema.block, &location)
 }
 
@@ -28,8 +28,9 @@ pub(crate) fn build_component(
     token: Arc<str>,
     schema: &Schema,
     all: &ProviderSchema,
+    language: Option<SdkLanguage>,
 ) -> Result<Arc<ComponentNames>, SchemaError> {
-    let location = SchemaLocation::root(kind, type_name);
+    let location = SchemaLocation::root(kind, type_name, language);
     let fields = block_table(&schema.block, &location)?;
     let id = if kind == ComponentKind::Resource { resource_id(&fields) } else { ResourceId::Absent };
     let returns = match kind {
@@ -46,9 +47,10 @@ pub(crate) fn build_function(
     name: &Arc<str>,
     token: Arc<str>,
     signature: &FunctionSignature,
+    language: Option<SdkLanguage>,
 ) -> Result<Arc<ComponentNames>, SchemaError> {
     let kind = ComponentKind::Function;
-    let location = SchemaLocation::root(kind, name);
+    let location = SchemaLocation::root(kind, name, language);
     let mut fields = Vec::new();
     for parameter in &signature.parameters {
         let (required, optional) = (!parameter.allow_null, parameter.allow_null);
@@ -108,7 +110,8 @@ fn list_result_table(
         ));
     }
     if let Some(resource) = all.resources.get(type_name) {
-        let object = Shape::Object(block_table(&resource.block, &location.child("resource")?)?);
+        let location = SchemaLocation { is_copy: true, ..location.child("resource")? };
+        let object = Shape::Object(block_table(&resource.block, &location)?);
         // Only present with `includeResource`.
         fields.push(Field { computed: false, optional: true, ..found("resource", "resource", object) });
     }
@@ -131,11 +134,18 @@ struct SchemaLocation {
     text: String,
     level: PropertyScope,
     depth: usize,
+    language: Option<SdkLanguage>,
+    /// The object repeats a resource's root block, whose explicit names were chosen for another scope.
+    is_copy: bool,
 }
 
 impl SchemaLocation {
-    fn root(kind: ComponentKind, type_name: &str) -> Self {
-        Self { text: format!("{kind} {type_name}"), level: kind.level(), depth: 0 }
+    fn new(text: String, level: PropertyScope, language: Option<SdkLanguage>) -> Self {
+        Self { text, level, depth: 0, language, is_copy: false }
+    }
+
+    fn root(kind: ComponentKind, type_name: &str, language: Option<SdkLanguage>) -> Self {
+        Self::new(format!("{kind} {type_name}"), kind.level(), language)
     }
 
     fn child(&self, name: &str) -> Result<Self, SchemaError> {
@@ -146,7 +156,7 @@ impl SchemaLocation {
         if self.depth >= MAX_DEPTH {
             return Err(SchemaError::TooDeep { place: text });
         }
-        Ok(Self { text, level: PropertyScope::Nested, depth: self.depth + 1 })
+        Ok(Self { depth: self.depth + 1, ..Self::new(text, PropertyScope::Nested, self.language) })
     }
 }
 
@@ -262,6 +272,7 @@ fn named_field(
     let explicit = annotations.and_then(|annotations| annotations.pulumi_name.clone());
     let pulumi = match explicit {
         _ if is_id => Arc::clone(terraform),
+        Some(name) if location.is_copy => native::free_property_name(location.level, name.to_string()).into(),
         Some(name) if native::is_reserved(location.level, &name) => {
             return Err(SchemaError::ReservedName {
                 place: location.text.clone(),
@@ -301,7 +312,12 @@ fn build_table(mut fields: Vec<Field>, location: &SchemaLocation) -> Result<Arc<
     // Only explicit script names can collide: the built-in `id` can coexist with a script's renamed `id`.
     let is_scripts = |field: &&Field| field.annotations.as_ref().is_some_and(|given| given.script_name.is_some());
     ensure_unique(fields.iter().filter(is_scripts), "scripts", location, |field| field.script.to_string())?;
-    Ok(Arc::new(ObjectNames::new(fields)))
+
+    let mut renames = BTreeMap::new();
+    if let Some(language) = location.language {
+        property_names::rename_unusable(&mut fields, location.level, language, &mut renames);
+    }
+    Ok(Arc::new(ObjectNames::new(fields).with_renames(renames)))
 }
 
 fn ensure_unique<'f>(

@@ -64,7 +64,7 @@ pub fn generate_refined(
     let mut spec = package_spec(options);
     refinements.sdk_names.apply_to(&mut spec.language);
 
-    let provider = build_provider(&schema.provider)?;
+    let provider = build_provider(&schema.provider, refinements.language)?;
     spec.provider = provider_spec(&provider, &schema.provider, Precision::of_config(refinements), &mut types)?;
     spec.config = ConfigSpec {
         variables: spec.provider.input_properties.clone(),
@@ -119,7 +119,8 @@ fn add_components(
         for (type_name, component) in of_kind {
             let name = component_name(kind, type_name, options)?;
             let token = native::token(&options.name, &name);
-            let names = build_component(kind, type_name, token.as_str().into(), component, schema)?;
+            let names =
+                build_component(kind, type_name, token.as_str().into(), component, schema, refinements.language)?;
             let precision = Precision::of_component(refinements, &names);
             if kind.is_resource() {
                 spec.resources.insert(token, resource_spec(&name, &names, component, precision, types)?);
@@ -133,7 +134,7 @@ fn add_components(
         for (function, signature) in &schema.functions {
             let name = component_name(ComponentKind::Function, function, options)?;
             let token = native::token(&options.name, &name);
-            let names = build_function(function, token.as_str().into(), signature)?;
+            let names = build_function(function, token.as_str().into(), signature, refinements.language)?;
             let mut function = functions::from_signature(&name, &names, signature, types)?;
             if options.primitive_results_in_objects {
                 functions::wrap_primitive_result(&mut function);

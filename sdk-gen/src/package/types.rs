@@ -169,7 +169,14 @@ impl<'p> TypeWriter<'p> {
         values: &[Value],
         location: &TypeLocation<'_>,
     ) -> Result<TypeSpec, SchemaError> {
-        let ty = if field.is_whole() { TypeSpec::integer() } else { self.shape_type(&field.shape, location)? };
+        // Pulumi rejects an integer member that needs more than 32 bits.
+        let fits_in_32_bits = |value: &Value| match value.kind() {
+            ValueKind::Number(number) => number.to_i64().is_some_and(|integer| i32::try_from(integer).is_ok()),
+            _ => true,
+        };
+        let is_integer = field.is_whole() && values.iter().all(fits_in_32_bits);
+
+        let ty = if is_integer { TypeSpec::integer() } else { self.shape_type(&field.shape, location)? };
         let error = |problem: String| SchemaError::InvalidEnum { attribute: location.path.clone(), problem };
         let mut specs: Vec<EnumValueSpec> = Vec::new();
         for (index, value) in values.iter().enumerate() {

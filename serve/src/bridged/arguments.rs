@@ -290,6 +290,7 @@ impl AddArgs {
             package: self.provider_name.filter(|name| !name.is_empty()),
             modules: self.modules,
             repairs,
+            language: None,
             lifecycle: self.lifecycle,
         };
         Ok(PackageRequest { provider, view })

@@ -25,10 +25,10 @@ use std::sync::Arc;
 use denobridge_core::Call;
 use denobridge_core::provider::schema_of;
 use denobridge_process::children::Watcher;
-use denobridge_pulumi::{LifecycleOptions, PackageError, ReplacementOrder, ServedPackage};
+use denobridge_pulumi::{LifecycleOptions, PackageError, ReplacementOrder, SdkContext, ServedPackage};
 use denobridge_registry::{Environment, PackageHash, Platform};
 use denobridge_scripts::generic::PROVIDER_NAME;
-use denobridge_sdk_gen::{ProviderDocs, Repairs, needs_identifier_repair};
+use denobridge_sdk_gen::{ProviderDocs, Repairs, SdkLanguage, needs_identifier_repair};
 use denobridge_terraform::ExternalProvider;
 use futures::future::join_all;
 use parking_lot::Mutex;
@@ -107,6 +107,8 @@ struct PackageSettings {
     modules: bool,
     /// The enabled fixes for the Go plugin's schema mapping.
     repairs: Repairs,
+    /// The language whose restrictions the property names follow.
+    language: Option<SdkLanguage>,
     lifecycle: LifecycleFlags,
 }
 
@@ -263,9 +265,13 @@ impl Bridge {
                 repairs: request.view.repairs.clone().with_identifiers(false),
                 ..request.view.clone()
             };
+            request.view.language = SdkContext::from_process().naming_language();
+
             if self.layers.recorder().is_none() {
                 without_identifiers = Some(parameter::encode(&found.record, &plain));
-            } else if !self.has_invalid_names(call, &found, &provider, &request.view).await {
+            } else if request.view.language.is_none()
+                && !self.has_invalid_names(call, &found, &provider, &request.view).await
+            {
                 request.view = plain;
             }
         }

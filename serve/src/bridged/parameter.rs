@@ -5,11 +5,11 @@
 //! {"local":{"path":"./terraform-provider-mine"}}
 //! ```
 //!
-//! `hashes`, `platforms`, `modules`, `repairs`, `replacementOrder`, `refreshBeforeUpdate` and `plainResults` are
+//! `hashes`, `platforms`, `modules`, `repairs`, `language`, `replacementOrder`, `refreshBeforeUpdate` and `plainResults` are
 //! denobridge extensions, which the Go plugin ignores.
 
 use denobridge_registry::{PackageHash, Platform};
-use denobridge_sdk_gen::{Repair, Repairs};
+use denobridge_sdk_gen::{Repair, Repairs, SdkLanguage};
 use serde::{Deserialize, Serialize};
 
 use super::{PackageRequest, PackageSettings, ProviderSpec};
@@ -33,6 +33,9 @@ struct WireParameter {
     /// The enabled repairs. Absent means all except `identifiers`, so that existing SDKs keep their property names.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     repairs: Option<Vec<String>>,
+    /// The language for which the `identifiers` repair renamed further properties.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    language: Option<SdkLanguage>,
     #[serde(flatten)]
     lifecycle: LifecycleFlags,
 }
@@ -96,6 +99,7 @@ pub(super) fn encode(record: &ProviderRecord, view: &PackageSettings) -> Vec<u8>
         provider_name: view.package.clone().unwrap_or_default(),
         modules: view.modules,
         repairs: (view.repairs != Repairs::all()).then(|| view.repairs.names().map(str::to_owned).collect()),
+        language: view.language,
         lifecycle: view.lifecycle,
     };
     // Serializing structs of strings cannot fail.
@@ -133,6 +137,7 @@ pub(super) fn decode(parameter: &[u8]) -> Result<PackageRequest, String> {
         package: Some(value.provider_name).filter(|name| !name.is_empty()),
         modules: value.modules,
         repairs,
+        language: value.language,
         lifecycle: value.lifecycle,
     };
     Ok(PackageRequest { provider, view })

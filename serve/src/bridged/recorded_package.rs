@@ -88,6 +88,7 @@ impl RecordedPackage {
         let options = self.bridged_options(plugin, view);
         let mut refinements = ExtraBridgedOptions::default();
         refinements.modules = view.modules;
+        refinements.language = view.language;
         refinements.docs = docs;
         refinements.plugin_download_url = plugin.download_url();
         let package = generate_bridged_with(&catalog, &options, refinements, parameter_without_identifiers);

@@ -20,14 +20,14 @@ use denobridge_core::provider::schema_of;
 use denobridge_core::url::redact_urls;
 use denobridge_core::{Call, Provider};
 use denobridge_process::shell;
-use denobridge_pulumi::{Conventions, PackageError, PackageOptions, ServedPackage};
+use denobridge_pulumi::{Conventions, PackageError, PackageOptions, SdkContext, ServedPackage};
 use denobridge_registry::Environment;
 use denobridge_scripts::generic::{GenericOptions, Runtime};
 use denobridge_scripts::package::location::{ScriptsRequest, is_local, local};
 use denobridge_scripts::package::remote::{PackagePin, RemoteLoader};
 use denobridge_scripts::package::schema_warnings;
 use denobridge_scripts::package::sdk::{self, SdkTarget, package_options};
-use denobridge_sdk_gen::BasePlugin;
+use denobridge_sdk_gen::{BasePlugin, SdkLanguage};
 
 use self::source::NewPackage;
 use super::api_summary::{ApiChanges, ApiSummary};
@@ -103,7 +103,7 @@ impl ScriptPackages {
         metadata.allow.clone_from(&request.allow);
         metadata.scripts = ScriptIndex::from_package(&described.package);
         metadata.target = SdkTarget::from_project(&self.environment);
-        metadata.offer = described.api_summary(metadata.target)?;
+        described.describe_api(&mut metadata)?;
         metadata.pin = pin;
         metadata.lifecycle = flags.lifecycle;
         if let Some(scripts) = embedded {
@@ -291,14 +291,22 @@ impl PackageInstance {
         &self,
         options: &PackageOptions,
         target: SdkTarget,
+        language: Option<SdkLanguage>,
     ) -> Result<denobridge_sdk_gen::Package, PackageError> {
-        sdk::generate(&self.package, &self.schema, options, target)
+        sdk::generate_for_language(&self.package, &self.schema, options, target, language)
             .map_err(|error| generation_error(&self.package, &error))
     }
 
-    /// Summarizes the package's API.
-    fn api_summary(&self, target: SdkTarget) -> Result<ApiSummary, PackageError> {
-        Ok(ApiSummary::from_schema(&self.generate(&self.options, target)?.schema.to_value()))
+    /// Stores a summary of the API in `metadata`, and the SDK's language if that changes a name.
+    fn describe_api(&self, metadata: &mut StoredMetadata) -> Result<(), PackageError> {
+        let language = SdkContext::from_process().naming_language();
+        let package = self.generate(&self.options, metadata.target, language)?;
+
+        if language.is_some() && package.names != self.generate(&self.options, metadata.target, None)?.names {
+            metadata.language = language;
+        }
+        metadata.offer = ApiSummary::from_schema(&package.schema.to_value());
+        Ok(())
     }
 
     /// Generates the package. A standalone plugin has no `parameter`.
@@ -306,12 +314,13 @@ impl PackageInstance {
         let PluginIdentity { name, version } = self.plugin.clone();
         let parameterization = parameter.map(|bytes| BasePlugin { name, version, parameter: bytes.to_vec() });
         let stored = parameter.and_then(|bytes| ScriptParameter::read(bytes).ok());
+        let language = stored.as_ref().and_then(|stored| stored.denobridge.language);
         let target = stored.map_or(SdkTarget::Portable, |stored| stored.denobridge.target);
         let mut options = PackageOptions { parameterization, ..self.options.clone() };
         if parameter.is_some() {
             options.plugin_download_url = self.plugin.download_url();
         }
-        let package = self.generate(&options, target)?;
+        let package = self.generate(&options, target, language)?;
         Ok(ServedPackage {
             provider: self.provider,
             package,

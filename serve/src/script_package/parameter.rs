@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use denobridge_scripts::package::remote::PackagePin;
 use denobridge_scripts::package::sdk::SdkTarget;
+use denobridge_sdk_gen::SdkLanguage;
 use serde::{Deserialize, Serialize};
 
 use super::api_summary::ApiSummary;
@@ -58,6 +59,9 @@ pub struct StoredMetadata {
     /// The languages that the SDK was generated for.
     #[serde(default)]
     pub(super) target: SdkTarget,
+    /// The language for which properties were renamed, if any were.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) language: Option<SdkLanguage>,
     /// The scripts, if the SDK carries them. The parameter's location then only records their origin.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     embedded: Option<EmbeddedScripts>,
@@ -93,6 +97,7 @@ impl StoredMetadata {
             pin: None,
             scripts: ScriptIndex::default(),
             target: SdkTarget::default(),
+            language: None,
             embedded: None,
             lifecycle: LifecycleFlags::default(),
         }

@@ -1,0 +1,188 @@
+//! Renames the types whose generated classes would collide with other classes. A type's name is not on the wire.
+//!
+//! The tables follow the declarations in Pulumi's generators. TypeScript merges equal names and Python lets one hide the
+//! other, so neither has an entry.
+
+use std::collections::BTreeMap;
+
+use rustc_hash::FxHashSet;
+
+use super::inventory::{Component, Inventory, NamedType, Usage};
+use crate::languages::SdkLanguage;
+
+const RENAME_SUFFIX: &str = "Item";
+
+/// The identifiers that an SDK declares.
+#[derive(Default)]
+pub(super) struct Declarations {
+    names: FxHashSet<String>,
+    /// The suffixes with which the Go generator itself renames types, by their [qualified](qualify) names.
+    go_suffixes: BTreeMap<String, &'static str>,
+}
+
+impl Declarations {
+    /// Declares the Go constant of an enum's member. Returns `false` if the name is taken.
+    pub(super) fn declare_go_constant(&mut self, ty: &NamedType, member: &str) -> bool {
+        self.names.insert(self.go_name(ty) + member)
+    }
+
+    fn go_name(&self, ty: &NamedType) -> String {
+        let name = qualify(&ty.module, &ty.name);
+        let suffix = self.go_suffixes.get(&name).copied().unwrap_or_default();
+        name + suffix
+    }
+}
+
+/// Renames types until no two declarations collide, and returns the declarations.
+pub(super) fn rename_types(inventory: &mut Inventory, language: SdkLanguage) -> Declarations {
+    loop {
+        let mut declarations = declare_components(inventory, language);
+        let mut type_names: FxHashSet<_> = inventory.types.values().map(lowercase_name).collect();
+        let mut is_renamed = false;
+
+        for ty in inventory.types.values_mut() {
+            let names = type_declarations(ty, language, &declarations);
+            if !names.iter().any(|name| declarations.names.contains(name)) {
+                declarations.names.extend(names);
+                continue;
+            }
+
+            while !type_names.insert(lowercase_name(ty)) {
+                ty.append_to_name(RENAME_SUFFIX);
+            }
+            is_renamed = true;
+        }
+
+        if !is_renamed {
+            return declarations;
+        }
+    }
+}
+
+fn lowercase_name(ty: &NamedType) -> String {
+    qualify(&ty.module, &ty.name).to_lowercase()
+}
+
+fn qualify(scope: &str, name: &str) -> String {
+    format!("{scope}.{name}")
+}
+
+/// `name` with each of the suffixes whose condition holds.
+fn with_suffixes(name: &str, suffixes: &[(&str, bool)]) -> Vec<String> {
+    suffixes.iter().filter(|(_, is_declared)| *is_declared).map(|(suffix, _)| format!("{name}{suffix}")).collect()
+}
+
+fn declare_components(inventory: &Inventory, language: SdkLanguage) -> Declarations {
+    if language == SdkLanguage::Go {
+        return declare_go_components(inventory);
+    }
+
+    let names = inventory.components.iter().flat_map(|component| component_declarations(component, language));
+    Declarations { names: names.collect(), ..Declarations::default() }
+}
+
+fn component_declarations(component: &Component, language: SdkLanguage) -> Vec<String> {
+    let Component { module, name, is_resource, has_inputs, has_result } = component;
+    let in_folder = |folder: &str| qualify(&format!("{module}/{folder}"), name);
+
+    match (language, is_resource) {
+        (SdkLanguage::Java, true) => with_suffixes(&in_folder("inputs"), &[("State", *has_result)]),
+        (SdkLanguage::Java, false) => [
+            with_suffixes(&in_folder("inputs"), &[("Args", *has_inputs), ("PlainArgs", *has_inputs)]),
+            with_suffixes(&in_folder("outputs"), &[("Result", *has_result)]),
+        ]
+        .concat(),
+        (SdkLanguage::Dotnet, true) => {
+            with_suffixes(&qualify(module, name), &[("", true), ("Args", true), ("State", *has_result)])
+        }
+        (SdkLanguage::Dotnet, false) => with_suffixes(
+            &qualify(module, name),
+            &[("", true), ("Args", *has_inputs), ("InvokeArgs", *has_inputs), ("Result", *has_result)],
+        ),
+        _ => Vec::new(),
+    }
+}
+
+/// The Go generator resolves some collisions itself. It names resources, then types, then functions, and gives a later
+/// one another name if its main identifiers are taken. It does not check the other identifiers.
+fn declare_go_components(inventory: &Inventory) -> Declarations {
+    let mut declarations = Declarations::default();
+    let (resources, functions): (Vec<_>, Vec<_>) = inventory.components.iter().partition(|it| it.is_resource);
+
+    for Component { module, name, .. } in resources {
+        let suffixes = ["", "Input", "Output", "Args", "State"].map(|suffix| format!("{name}{suffix}"));
+        let prefixes = ["New", "Get"].map(|prefix| format!("{prefix}{name}"));
+        declarations.names.extend(suffixes.iter().chain(&prefixes).map(|name| qualify(module, name)));
+    }
+
+    let mut checked = declarations.names.clone();
+    for ty in inventory.types.values() {
+        let name = qualify(&ty.module, &ty.name);
+        let main_names = |suffix: &str| ["", "Input", "Output"].map(|end| format!("{name}{suffix}{end}"));
+
+        let suffixes: &[&str] = if ty.is_enum { &["", "Enum"] } else { &["", "Type", "Typ"] };
+        let is_free = |suffix: &&&str| !main_names(suffix).iter().any(|name| checked.contains(name));
+        let suffix = suffixes.iter().find(is_free).copied().unwrap_or_default();
+
+        checked.extend(main_names(suffix));
+        declarations.go_suffixes.insert(name, suffix);
+    }
+
+    for Component { module, name, has_inputs, has_result, .. } in functions {
+        let is_taken =
+            ["", "Args", "Result"].iter().any(|end| checked.contains(&qualify(module, &format!("{name}{end}"))));
+        let name = match name.strip_prefix("Get") {
+            Some(noun) if is_taken => format!("Lookup{noun}"),
+            _ => name.clone(),
+        };
+
+        let inputs = [("Args", *has_inputs), ("OutputArgs", *has_inputs)];
+        let results = [("", true), ("Output", true), ("Result", *has_result), ("ResultOutput", *has_result)];
+        declarations.names.extend(with_suffixes(&qualify(module, &name), &[inputs.as_slice(), &results].concat()));
+    }
+    declarations
+}
+
+fn type_declarations(ty: &NamedType, language: SdkLanguage, declarations: &Declarations) -> Vec<String> {
+    let in_folder = |folder: &str| qualify(&format!("{}/{folder}", ty.module), &ty.name);
+
+    let is_argument = ty.is_used_as(Usage::FunctionInput);
+    let is_input = ty.is_used_as(Usage::ResourceInput);
+    let is_state = ty.is_used_as(Usage::State);
+    let is_output = ty.is_used_as(Usage::ResourceOutput);
+    let is_result = ty.is_used_as(Usage::FunctionOutput);
+
+    match language {
+        SdkLanguage::Go => go_type_declarations(ty, &declarations.go_name(ty)),
+        SdkLanguage::Java if !ty.is_enum => [
+            with_suffixes(&in_folder("inputs"), &[("", is_argument), ("Args", is_argument || is_input || is_state)]),
+            with_suffixes(&in_folder("outputs"), &[("", is_output || is_result)]),
+        ]
+        .concat(),
+        SdkLanguage::Dotnet if ty.is_enum => vec![qualify(&ty.module, &ty.name)],
+        SdkLanguage::Dotnet => [
+            with_suffixes(
+                &in_folder("inputs"),
+                &[("Args", is_input || is_argument), ("GetArgs", is_state), ("InputArgs", is_argument)],
+            ),
+            with_suffixes(&in_folder("outputs"), &[("", is_output), ("Result", is_result)]),
+        ]
+        .concat(),
+        _ => Vec::new(),
+    }
+}
+
+fn go_type_declarations(ty: &NamedType, name: &str) -> Vec<String> {
+    let variants = [
+        ("", true),
+        ("Ptr", ty.is_enum || ty.is_used_as(Usage::Pointer)),
+        ("Array", ty.is_used_as(Usage::ArrayElement)),
+        ("Map", ty.is_used_as(Usage::MapElement)),
+    ];
+
+    let variants = with_suffixes(name, &variants);
+    let mut names: Vec<_> =
+        variants.iter().flat_map(|variant| ["", "Input", "Output"].map(|end| format!("{variant}{end}"))).collect();
+    names.extend((!ty.is_enum).then(|| format!("{name}Args")));
+    names
+}

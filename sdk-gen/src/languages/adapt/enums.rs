@@ -1,0 +1,84 @@
+//! Names the members of enums. Generators derive a name from the value, and do not check that it is unique.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use super::collisions::Declarations;
+use super::inventory::NamedType;
+use crate::languages::{SdkLanguage, capitalize, python};
+
+pub(super) const MEMBERS_KEY: &str = "enum";
+
+/// The methods of an enum in .NET. The generator renames `Equals` itself.
+const DOTNET_METHODS: [&str; 2] = ["GetHashCode", "ToString"];
+
+/// Whether the generator writes every value of the type correctly. It uses Go's escapes in every language, and six
+/// decimal places in Java.
+pub(super) fn is_expressible(ty: &Value, language: SdkLanguage) -> bool {
+    let is_exact = |value: &Value| match (value.as_str(), value.as_f64()) {
+        (Some(text), _) => !text.contains(|character: char| character.is_control() && !"\n\r\t".contains(character)),
+        (_, Some(number)) => format!("{number:.6}").parse() == Ok(number),
+        _ => true,
+    };
+
+    let mut members = ty[MEMBERS_KEY].as_array().into_iter().flatten();
+    language != SdkLanguage::Java || members.all(|member| is_exact(&member["value"]))
+}
+
+/// Gives an explicit name to each member whose identifier is taken.
+pub(super) fn name_members(entry: &mut Value, ty: &NamedType, language: SdkLanguage, declarations: &mut Declarations) {
+    let Some(members) = entry.get_mut(MEMBERS_KEY).and_then(Value::as_array_mut) else { return };
+
+    let mut taken = BTreeSet::new();
+    if language == SdkLanguage::Dotnet {
+        taken.extend(DOTNET_METHODS.map(str::to_owned));
+        taken.insert(ty.name.clone());
+    }
+    let mut declare = |name: &str| match language {
+        SdkLanguage::Go => declarations.declare_go_constant(ty, &identifier(name, language)),
+        _ => taken.insert(identifier(name, language)),
+    };
+
+    let colliding: Vec<usize> = (0..members.len()).filter(|index| !declare(&member_name(&members[*index]))).collect();
+    for index in colliding {
+        let mut name = format!("Value{}", index + 1);
+        while !declare(&name) {
+            name.insert_str(0, "Other");
+        }
+        members[index]["name"] = name.into();
+    }
+}
+
+fn member_name(member: &Value) -> String {
+    let name = member.get("name").unwrap_or(&member["value"]);
+    name.as_str().map_or_else(|| name.to_string(), str::to_owned)
+}
+
+/// The identifier that a generator derives from the name of a member, without the type's name.
+fn identifier(name: &str, language: SdkLanguage) -> String {
+    const DIGITS: [&str; 10] = ["Zero", "One", "Two", "Three", "Four", "Five", "Six", "Seven", "Eight", "Nine"];
+
+    let digit = name.parse::<usize>().ok().filter(|_| name.len() == 1).and_then(|digit| DIGITS.get(digit));
+    let name = digit.copied().unwrap_or(name);
+    let cased = match language {
+        SdkLanguage::Go => name.trim_start_matches('$').split('-').map(capitalize).collect::<Vec<_>>().join("_"),
+        SdkLanguage::Python => python::to_snake_case(name).to_uppercase(),
+        _ => capitalize(name),
+    };
+
+    let allows_dollar = matches!(language, SdkLanguage::Java | SdkLanguage::Nodejs);
+    let mut identifier = String::from(if cased.starts_with(|first: char| first.is_ascii_digit()) { "_" } else { "" });
+    for character in cased.chars() {
+        if character.is_alphanumeric() || (character == '$' && allows_dollar) {
+            identifier.push(character);
+        } else if !identifier.ends_with('_') {
+            identifier.push('_');
+        }
+    }
+
+    if language == SdkLanguage::Go && identifier.contains('_') && !identifier.starts_with('_') {
+        identifier.insert(0, '_');
+    }
+    identifier
+}

@@ -1,0 +1,100 @@
+//! Adapts the results and the parameters of functions.
+
+use serde_json::{Map, Value, json};
+
+use super::document::any_type;
+use super::properties::{ARRAY, MAP, collections, exists_in_go, referenced_token};
+use crate::languages::{SdkLanguage, is_reserved_in_javascript};
+use crate::native::RESULT;
+
+const POSITIONAL_KEY: &str = "multiArgumentInputs";
+
+const CSHARP_KEYWORDS: &str = "abstract as base bool break byte case catch char checked class const continue decimal \
+    default delegate do double else enum event explicit extern false finally fixed float for foreach goto if implicit \
+    in int interface internal is lock long namespace new null object operator out override params private protected \
+    public readonly ref return sbyte sealed short sizeof stackalloc static string struct switch this throw true try \
+    typeof uint ulong unchecked unsafe ushort using virtual void volatile while";
+
+pub(super) fn repair(function: &mut Value, language: SdkLanguage, is_parameterized: bool) {
+    if needs_result_object(function, language, is_parameterized) {
+        // The response already has this shape.
+        let result = function["outputs"].take();
+        function["outputs"] = json!({ "type": "object", "properties": { RESULT: result }, "required": [RESULT] });
+    }
+
+    let mut positional = function[POSITIONAL_KEY].as_array().into_iter().flatten().filter_map(Value::as_str);
+    if positional.any(|name| is_unusable_parameter(function, name, language))
+        && let Some(function) = function.as_object_mut()
+    {
+        function.remove(POSITIONAL_KEY);
+    }
+
+    let is_positional = function.get(POSITIONAL_KEY).is_some();
+    let Some(inputs) = function.pointer_mut("/inputs/properties").and_then(Value::as_object_mut) else { return };
+    match language {
+        SdkLanguage::Nodejs if is_positional => inputs.values_mut().for_each(erase_object_type),
+        SdkLanguage::Go => remove_conflicting_defaults(inputs),
+        _ => {}
+    }
+}
+
+/// Whether the function returns a bare value that the SDK cannot return.
+fn needs_result_object(function: &Value, language: SdkLanguage, is_parameterized: bool) -> bool {
+    let result = &function["outputs"];
+    let is_object = result["type"] == "object" && result.get(MAP).is_none();
+    if result.is_null() || is_object {
+        return false;
+    }
+
+    match language {
+        // The method would return `Void`.
+        SdkLanguage::Java => true,
+        SdkLanguage::Go => {
+            // The SDK reads the response as a map of results.
+            let (keys, element) = collections(result);
+            let has_response_type = exists_in_go(&[&[MAP], keys.as_slice()].concat(), element);
+
+            let returns_nil_as_primitive = is_parameterized && keys.is_empty() && result.get("type").is_some();
+            let has_unused_import = function.get("inputs").is_none();
+            !has_response_type || returns_nil_as_primitive || has_unused_import
+        }
+        _ => false,
+    }
+}
+
+/// Whether a positional parameter would be a keyword, or collide with a variable of the generated function.
+fn is_unusable_parameter(function: &Value, name: &str, language: SdkLanguage) -> bool {
+    match language {
+        SdkLanguage::Dotnet => name == "options" || CSHARP_KEYWORDS.split_ascii_whitespace().any(|word| word == name),
+        SdkLanguage::Go => match name {
+            "err" | "internal" | "options" | "rv" => true,
+            "ref" => function["inputs"]["properties"][name]["type"] != "string",
+            "result" => function["outputs"].get("properties").is_none(),
+            _ => false,
+        },
+        SdkLanguage::Java => name == "options",
+        SdkLanguage::Nodejs => matches!(name, "opts" | "utilities") || is_reserved_in_javascript(name),
+        _ => false,
+    }
+}
+
+/// For a positional object, the TypeScript generator refers to a type that it does not declare.
+fn erase_object_type(parameter: &mut Value) {
+    let (_, element) = collections(parameter);
+
+    if referenced_token(element).is_some()
+        && let Some(fields) = parameter.as_object_mut()
+    {
+        fields.retain(|key, _| !["type", ARRAY, MAP].contains(&key.as_str()));
+        parameter["$ref"] = any_type()["$ref"].take();
+    }
+}
+
+/// Go applies defaults in a method named `Defaults`. Without them in the SDK, the provider applies the same values.
+fn remove_conflicting_defaults(inputs: &mut Map<String, Value>) {
+    if inputs.contains_key("defaults") || inputs.contains_key("Defaults") {
+        for input in inputs.values_mut().filter_map(Value::as_object_mut) {
+            input.remove("default");
+        }
+    }
+}

@@ -1,0 +1,196 @@
+//! The components and types of a package, and how each type is used. Generators declare other classes for each use.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+use super::document::Section;
+use super::properties::{ARRAY, MAP, collections, referenced_token};
+use crate::languages::{capitalize, last_segment};
+
+/// One way in which a type is used.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Usage {
+    ResourceInput,
+    /// In the state for looking up a resource.
+    State,
+    ResourceOutput,
+    FunctionInput,
+    FunctionOutput,
+    /// As an optional value, or inside one.
+    Pointer,
+    ArrayElement,
+    MapElement,
+}
+
+/// A set of usages.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+struct Usages(u8);
+
+impl Usages {
+    /// The usages that an object passes on to the types of its properties.
+    const DIRECTIONS: Self = Self((1 << Usage::Pointer as u8) - 1);
+
+    fn with(self, usage: Usage) -> Self {
+        Self(self.0 | 1 << usage as u8)
+    }
+
+    fn contains(self, usage: Usage) -> bool {
+        self.with(usage) == self
+    }
+}
+
+/// A resource or a function.
+pub(super) struct Component {
+    pub module: String,
+    /// The name in Pascal case.
+    pub name: String,
+    pub is_resource: bool,
+    pub has_inputs: bool,
+    /// A resource has a class for its state, or a function has one for its result.
+    pub has_result: bool,
+}
+
+/// An object type or an enum.
+pub(super) struct NamedType {
+    pub module: String,
+    /// The name in Pascal case, including `suffix`.
+    pub name: String,
+    pub is_enum: bool,
+    /// What has been appended to the original name.
+    suffix: String,
+    usages: Usages,
+    has_elem_property: bool,
+    references: Vec<Reference>,
+}
+
+/// A use of a named type.
+struct Reference {
+    token: String,
+    usages: Usages,
+}
+
+#[derive(Default)]
+pub(super) struct Inventory {
+    pub components: Vec<Component>,
+    /// By their original tokens.
+    pub types: BTreeMap<String, NamedType>,
+    /// The uses that have not reached their types yet.
+    pending: Vec<Reference>,
+}
+
+impl NamedType {
+    pub(super) fn is_used_as(&self, usage: Usage) -> bool {
+        self.usages.contains(usage)
+    }
+
+    pub(super) fn append_to_name(&mut self, suffix: &str) {
+        self.name.push_str(suffix);
+        self.suffix.push_str(suffix);
+    }
+}
+
+impl Inventory {
+    pub(super) fn add(&mut self, section: Section, token: &str, entry: &Value) {
+        let module = token.split([':', '/']).nth(1).unwrap_or("index").to_owned();
+        let name = if token.is_empty() { "Provider".to_owned() } else { capitalize(last_segment(token)) };
+
+        if section == Section::Types {
+            let references = references(&entry["properties"], &entry["required"], Usages::default());
+            let ty = NamedType {
+                module,
+                name,
+                is_enum: entry.get("enum").is_some(),
+                suffix: String::new(),
+                usages: Usages::default(),
+                has_elem_property: ["elem", "Elem"].iter().any(|name| entry["properties"].get(name).is_some()),
+                references,
+            };
+            self.types.insert(token.to_owned(), ty);
+            return;
+        }
+
+        for (properties, required, usage) in [
+            (&entry["variables"], &Value::Null, Usage::ResourceOutput),
+            (&entry["inputProperties"], &entry["requiredInputs"], Usage::ResourceInput),
+            (&entry["stateInputs"]["properties"], &Value::Null, Usage::State),
+            (&entry["properties"], &entry["required"], Usage::ResourceOutput),
+            (&entry["inputs"]["properties"], &entry["inputs"]["required"], Usage::FunctionInput),
+            (&entry["outputs"]["properties"], &entry["outputs"]["required"], Usage::FunctionOutput),
+        ] {
+            let required = if section == Section::Provider { &Value::Null } else { required };
+            self.pending.extend(references(properties, required, Usages::default().with(usage)));
+        }
+        self.pending.extend(type_references(&entry["outputs"], Usages::default().with(Usage::FunctionOutput)));
+
+        let is_method = token.starts_with("pulumi:providers:");
+        if section != Section::Config && !is_method {
+            self.components.push(Component {
+                module,
+                name,
+                is_resource: section != Section::Functions,
+                has_inputs: entry.get("inputs").is_some(),
+                has_result: entry.get("stateInputs").is_some() || entry["outputs"].get("properties").is_some(),
+            });
+        }
+    }
+
+    /// Completes the usages, after all entries have been added.
+    pub(super) fn propagate_usage(&mut self) {
+        while let Some(Reference { token, usages }) = self.pending.pop() {
+            let Some(ty) = self.types.get_mut(&token).filter(|ty| usages.0 & !ty.usages.0 != 0) else { continue };
+            ty.usages.0 |= usages.0;
+
+            for reference in &ty.references {
+                let mut usages = Usages(reference.usages.0 | (ty.usages.0 & Usages::DIRECTIONS.0));
+                let is_element = usages.contains(Usage::ArrayElement) || usages.contains(Usage::MapElement);
+                if ty.usages.contains(Usage::Pointer) && !is_element {
+                    usages = usages.with(Usage::Pointer);
+                }
+                self.pending.push(Reference { token: reference.token.clone(), usages });
+            }
+        }
+    }
+
+    /// Removes the types whose pointer type in Go would have two methods named `Elem`, and returns their tokens.
+    pub(super) fn remove_types_with_pointer_conflict(&mut self) -> Vec<String> {
+        let conflicting = self.types.iter().filter(|(_, ty)| ty.has_elem_property && ty.is_used_as(Usage::Pointer));
+        let tokens: Vec<String> = conflicting.map(|(token, _)| token.clone()).collect();
+
+        self.types.retain(|token, _| !tokens.contains(token));
+        tokens
+    }
+
+    /// The old and the new token of each renamed type.
+    pub(super) fn renamed_tokens(&self) -> impl Iterator<Item = (String, String)> {
+        self.types.iter().filter(|(_, ty)| !ty.suffix.is_empty()).map(|(token, ty)| {
+            let (module, name) = token.rsplit_once(':').unwrap_or(("", token));
+            let file_suffix = if module.contains('/') { ty.suffix.as_str() } else { "" };
+            (token.clone(), format!("{module}{file_suffix}:{name}{}", ty.suffix))
+        })
+    }
+}
+
+fn references(properties: &Value, required: &Value, usages: Usages) -> Vec<Reference> {
+    let is_required = |name: &String| required.as_array().is_some_and(|names| names.iter().any(|other| other == name));
+
+    let of_property = |(name, property)| {
+        let is_pointer = !is_required(name) && collections(property).0.is_empty();
+        type_references(property, if is_pointer { usages.with(Usage::Pointer) } else { usages })
+    };
+    properties.as_object().into_iter().flatten().flat_map(of_property).collect()
+}
+
+fn type_references(ty: &Value, mut usages: Usages) -> Vec<Reference> {
+    let (keys, element) = collections(ty);
+    match keys.last() {
+        Some(&ARRAY) => usages = usages.with(Usage::ArrayElement),
+        Some(&MAP) => usages = usages.with(Usage::MapElement),
+        _ => {}
+    }
+
+    let alternatives = element["oneOf"].as_array().into_iter().flatten();
+    let mut found: Vec<_> = alternatives.flat_map(|alternative| type_references(alternative, usages)).collect();
+    found.extend(referenced_token(element).map(|token| Reference { token: token.to_owned(), usages }));
+    found
+}

@@ -1,0 +1,144 @@
+//! Adapts a finished package schema to one SDK language.
+//!
+//! Each step changes only what Pulumi's generator for that language, or the language's compiler, would reject. No step
+//! changes a value on the wire, so a provider serves every adapted SDK in the same way. Names on the wire are the job of
+//! [`property_names`](super::property_names).
+//!
+//! | Step | Changes |
+//! |---|---|
+//! | [`properties`] | Wide integers, and collections that Go's library lacks |
+//! | [`functions`] | Results and positional parameters |
+//! | [`collisions`] | The names of types whose classes collide |
+//! | [`enums`] | The names of members, and enums whose values a language cannot express |
+
+mod collisions;
+mod document;
+mod enums;
+mod functions;
+mod inventory;
+mod properties;
+
+use std::collections::BTreeMap;
+
+use self::document::{Document, Replacement, Section};
+use self::inventory::Inventory;
+use super::SdkLanguage;
+
+/// The languages that `pulumi package gen-sdk` generates by default.
+const ALL_LANGUAGES: [SdkLanguage; 5] =
+    [SdkLanguage::Dotnet, SdkLanguage::Go, SdkLanguage::Java, SdkLanguage::Nodejs, SdkLanguage::Python];
+
+/// A package schema for one language.
+#[derive(Debug)]
+pub struct AdaptedSchema {
+    /// The schema.
+    pub json: String,
+    /// The problems that the schema still has, each with a hint.
+    pub warnings: Vec<String>,
+    /// The import path of the Go SDK, if it is not Pulumi's default.
+    pub go_import_path: Option<String>,
+}
+
+/// Adapts the JSON of a [`PackageSchema`](crate::PackageSchema).
+///
+/// For [`SdkLanguage::All`] the schema is unchanged, because a fix for one language would break programs in the others.
+///
+/// # Errors
+/// `json` is not a JSON object.
+pub fn adapt_schema(json: String, language: SdkLanguage) -> serde_json::Result<AdaptedSchema> {
+    if language == SdkLanguage::All {
+        let warnings = Vec::from_iter(shared_schema_warning(&json)?);
+        return Ok(AdaptedSchema { json, warnings, go_import_path: None });
+    }
+
+    let mut document = Document::parse(&json)?;
+    let warnings = repair(&mut document, language)?;
+    if !language.has_32_bit_integers() {
+        document.edit_matching(properties::WIDE_INTEGER_KEY, properties::restore_integers)?;
+    }
+
+    let import_path = document.field("language")?["go"]["importBasePath"].as_str().map(str::to_owned);
+    let adapted = document.is_changed().then(|| document.to_json());
+    Ok(AdaptedSchema { json: adapted.unwrap_or(json), warnings, go_import_path: import_path })
+}
+
+/// Fixes what would not compile or run. Returns warnings about what cannot be fixed.
+fn repair(document: &mut Document<'_>, language: SdkLanguage) -> serde_json::Result<Vec<String>> {
+    let mut warnings = Vec::new();
+    if language == SdkLanguage::Yaml {
+        return Ok(warnings);
+    }
+
+    let parameterization = document.field("parameterization")?;
+    let parameter = parameterization["parameter"].as_str();
+    if language == SdkLanguage::Java {
+        warnings.extend(parameter.and_then(java_parameter_warning));
+    }
+
+    let mut inventory = Inventory::default();
+    let mut replacements = BTreeMap::new();
+    document.edit(|section, token, entry| {
+        if section == Section::Functions {
+            functions::repair(entry, language, parameter.is_some());
+        }
+        if language == SdkLanguage::Go {
+            properties::limit_go_nesting(entry);
+        }
+        if section == Section::Types && !enums::is_expressible(entry, language) {
+            replacements.insert(token.to_owned(), Replacement::Primitive(entry["type"].clone()));
+            return;
+        }
+
+        warnings.extend(properties::unusable_name_warnings(section, token, entry, language));
+        inventory.add(section, token, entry);
+    })?;
+    inventory.propagate_usage();
+
+    if language == SdkLanguage::Go {
+        let untyped = inventory.remove_types_with_pointer_conflict();
+        replacements.extend(untyped.into_iter().map(|token| (token, Replacement::UntypedMap)));
+    }
+
+    let mut declared = collisions::rename_types(&mut inventory, language);
+    document.edit_matching(enums::MEMBERS_KEY, |token, entry| {
+        if let Some(ty) = inventory.types.get(token) {
+            enums::name_members(entry, ty, language, &mut declared);
+        }
+    })?;
+
+    replacements.extend(inventory.renamed_tokens().map(|(old, new)| (old, Replacement::Token(new))));
+    document.replace_types(&replacements);
+    Ok(warnings)
+}
+
+/// The generator writes the parameter as one string literal.
+fn java_parameter_warning(base64: &str) -> Option<String> {
+    let length = base64.len();
+    let limit = usize::from(u16::MAX);
+
+    (length >= limit).then(|| {
+        format!(
+            "the Java SDK will not compile, because its parameter has {length} bytes and a string literal holds {limit}\n\
+             hint: publish the scripts as a plugin with `denobridge build --pulumi`, and add that plugin instead"
+        )
+    })
+}
+
+fn shared_schema_warning(json: &str) -> serde_json::Result<Option<String>> {
+    let mut affected = Vec::new();
+
+    for language in ALL_LANGUAGES {
+        let mut document = Document::parse(json)?;
+        if !repair(&mut document, language)?.is_empty() || document.is_changed() {
+            affected.push(language.name());
+        }
+    }
+
+    Ok((!affected.is_empty()).then(|| {
+        format!(
+            "one schema cannot serve every language, so these SDKs may not compile or run: {}\n\
+             hint: generate each of them separately with --language",
+            affected.join(", ")
+        )
+    }))
+}

@@ -1,0 +1,113 @@
+//! Adapts the types of properties.
+
+use serde_json::{Map, Value};
+
+use super::document::{Section, any_type};
+use crate::languages::{SdkLanguage, property_names};
+use crate::native::PropertyScope;
+
+/// Marks a property whose numbers are integers of more than 32 bits.
+pub(super) const WIDE_INTEGER_KEY: &str = "x-wide-integer";
+
+/// The places in an entry that hold properties.
+pub(super) const PROPERTY_MAPS: [&str; 7] = [
+    "/variables",
+    "/properties",
+    "/inputProperties",
+    "/stateInputs/properties",
+    "/listInputs/properties",
+    "/inputs/properties",
+    "/outputs/properties",
+];
+
+/// The keys of an array's and of a map's element type.
+pub(super) const ARRAY: &str = "items";
+pub(super) const MAP: &str = "additionalProperties";
+
+/// The properties at `pointer`.
+pub(super) fn properties_at<'e>(entry: &'e Value, pointer: &str) -> impl Iterator<Item = (&'e String, &'e Value)> {
+    entry.pointer(pointer).and_then(Value::as_object).into_iter().flatten()
+}
+
+fn for_each_property(entry: &mut Value, mut visit: impl FnMut(&mut Value)) {
+    for pointer in PROPERTY_MAPS {
+        let properties = entry.pointer_mut(pointer).and_then(Value::as_object_mut);
+        properties.into_iter().flat_map(Map::values_mut).for_each(&mut visit);
+    }
+}
+
+/// The collections around the innermost element, from the outside, and that element.
+pub(super) fn collections(mut ty: &Value) -> (Vec<&'static str>, &Value) {
+    let mut keys = Vec::new();
+
+    while let Some(key) = [ARRAY, MAP].into_iter().find(|key| ty.get(key).is_some()) {
+        keys.push(key);
+        ty = &ty[key];
+    }
+    (keys, ty)
+}
+
+/// The token of the package's type that `ty` names.
+pub(super) fn referenced_token(ty: &Value) -> Option<&str> {
+    ty["$ref"].as_str()?.strip_prefix("#/types/")
+}
+
+/// Declares wide integers as integers, for a language whose integers hold them.
+pub(super) fn restore_integers(_token: &str, entry: &mut Value) {
+    for_each_property(entry, |property| {
+        if property[WIDE_INTEGER_KEY] == true {
+            let (keys, _) = collections(property);
+            keys.iter().fold(property, |ty, key| &mut ty[key])["type"] = "integer".into();
+        }
+    });
+}
+
+/// Whether Go has a type for these collections of `element`. The generator declares those of named types, but the others
+/// must be in Pulumi's library.
+pub(super) fn exists_in_go(keys: &[&str], element: &Value) -> bool {
+    referenced_token(element).is_some() || (keys.len() <= 3 && keys != [ARRAY, ARRAY, MAP])
+}
+
+/// Replaces what is inside the outer two collections with `any`, where Go has no type for the whole.
+pub(super) fn limit_go_nesting(entry: &mut Value) {
+    for_each_property(entry, |property| {
+        let (keys, element) = collections(property);
+
+        if let [outer, inner, ..] = keys[..]
+            && !exists_in_go(&keys, element)
+        {
+            property[outer][inner] = any_type();
+            if let Some(is_wide) = property.get_mut(WIDE_INTEGER_KEY) {
+                *is_wide = false.into();
+            }
+        }
+    });
+}
+
+/// A plugin without a parameter cannot rename a property for one language, because it could not tell later which name an
+/// SDK expects.
+pub(super) fn unusable_name_warnings(
+    section: Section,
+    token: &str,
+    entry: &Value,
+    language: SdkLanguage,
+) -> Vec<String> {
+    let (scope, pointer) = match section {
+        Section::Config => return Vec::new(),
+        Section::Provider => (PropertyScope::Provider, "/inputProperties"),
+        Section::Resources => (PropertyScope::Resource, "/properties"),
+        Section::Functions => (PropertyScope::Function, "/outputs/properties"),
+        Section::Types => (PropertyScope::Nested, "/properties"),
+    };
+    let owner = if token.is_empty() { "the provider" } else { token };
+
+    let names = properties_at(entry, pointer).map(|(name, _)| name);
+    let warning = |name| {
+        format!(
+            "the {} SDK will not compile, because it cannot have the property `{name}` of {owner}\n\
+             hint: give the property another name, or enable the `identifiers` repair for a bridged provider",
+            language.name()
+        )
+    };
+    names.filter(|name| property_names::is_unusable(name, scope, language)).map(warning).collect()
+}

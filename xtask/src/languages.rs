@@ -1,7 +1,7 @@
 //! `cargo xtask languages`: generates SDKs with `pulumi package gen-sdk`, compiles or type-checks them, and runs programs
 //! that use them.
 //!
-//! The results must match the table in `docs/reference/languages.md`.
+//! It then runs the tests in `tests/real` that have the marker `languages`. The results must match the table in `docs/reference/languages.md`.
 
 mod checks;
 mod disk_snapshots;
@@ -19,10 +19,13 @@ use std::process::Command;
 use anyhow::{Context, Result};
 use clap::Args;
 
-use crate::process;
 use crate::project::{Profile, Project, install_binary};
 use crate::tools::{self, Tool, ToolPaths};
+use crate::{differential, process};
 use environment::Environment;
+
+/// The name that selects the tests in `tests/real/sdks`.
+const REAL_TESTS: &str = "sdks";
 
 /// Command-line options.
 #[derive(Args)]
@@ -33,7 +36,7 @@ pub(crate) struct Options {
     /// Include large packages such as AWS (about 15 minutes, high memory use). Skips the results table.
     #[arg(long)]
     large: bool,
-    /// Run only these packages or programs. Skips the results table.
+    /// Run only these packages or programs, or `sdks` for real providers and generated schemas. Skips the results table.
     names: Vec<String>,
 }
 
@@ -114,20 +117,16 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     } else {
         table::print(&results)?;
     }
-    programs::run(&workspace, &packages, options)
+    programs::run(&workspace, &packages, options)?;
+
+    if options.includes(REAL_TESTS) {
+        process::run(&mut differential::test_command(project, &workspace.tools, "languages")?)?;
+    }
+    Ok(())
 }
 
 fn prepare_workspace(project: &Project) -> Result<Workspace<'_>> {
-    let required: Vec<Tool> = [
-        Tool::Deno,
-        Tool::Terraform,
-        Tool::PulumiYaml,
-        Tool::Pulumi,
-        Tool::LanguageHosts,
-        Tool::PulumiJava,
-        Tool::LanguagePackages,
-    ]
-    .into();
+    let required: Vec<Tool> = Tool::for_languages().collect();
     let tools = tools::install(project, &required)?;
     let environment = Environment::new(&tools)?;
     let dir = environment.dir().join("work");

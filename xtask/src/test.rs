@@ -187,7 +187,7 @@ fn select_jobs(project: &Project, tools: &ToolPaths, suite: &TestSuite, options:
     let [critical_cases, other_cases] = split_cases(end_to_end.tests());
     let mut doctests = project.cargo();
     set_test_env(doctests.args(["test", "--workspace", "--doc", "--no-fail-fast"]), tools)?;
-    let other_markers = if options.all { "not critical" } else { "not critical and not slow" };
+    let other_markers = if options.all { "not (critical or languages)" } else { "not (critical or languages or slow)" };
     let first = [
         job("end-to-end cases: data loss and secrets", end_to_end, &critical_cases)?,
         Job::new("real providers: data loss and secrets", differential::test_command(project, tools, "critical")?),

@@ -8,6 +8,7 @@ mod conda;
 mod deno;
 mod emulation;
 mod go;
+mod java;
 mod languages;
 mod python;
 mod store;
@@ -144,6 +145,7 @@ fn install_spec(project: &Project, store: &ToolStore, tool: Tool) -> Result<Inst
         ToolSource::CondaEnvironment(environment) => Ok(environment.install_spec(store)),
         ToolSource::Python(environment) => environment.install_spec(project, store),
         ToolSource::LanguagePackages => languages::install_spec(project, store),
+        ToolSource::JavaLibraries => java::install_spec(project, store),
     }
 }
 
@@ -163,6 +165,7 @@ fn install_tool(project: &Project, store: &ToolStore, tool: Tool) -> Result<Reso
         }
         ToolSource::Python(environment) => ("installed from PyPI", environment.install(project, store)?),
         ToolSource::LanguagePackages => ("installed from npm and PyPI", languages::install(project, store, &spec)?),
+        ToolSource::JavaLibraries => ("installed from Maven Central", java::install(project, store, &spec)?),
     };
     Ok(ResolvedTool {
         path,

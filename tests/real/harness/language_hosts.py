@@ -1,18 +1,22 @@
-"""The Python and Node.js language hosts of `tests/tools/languages`, which install and run projects offline."""
+"""The language hosts: those of `tests/tools/languages`, which run projects offline, and Pulumi's own."""
 
 import shutil
 import subprocess
 
-from harness.sandbox import Sandbox, SetupError, tool
+from harness.sandbox import TOOLS, Sandbox, SetupError, tool
 
 
 class LanguageHosts:
-    """Provides `bin`, a folder for PATH with both hosts and Node.js."""
+    """Provides `bin`, a folder for PATH with the hosts and Node.js."""
 
     def __init__(self, sandbox: Sandbox) -> None:
         self.bin = sandbox.mkdir("language-hosts")
-        for language in ("nodejs", "python"):
+        for language in ("go", "nodejs", "python"):
             (self.bin / f"pulumi-language-{language}").symlink_to(tool("peers/pulumi-language-hosts"))
+        for language in ("dotnet", "java"):
+            # Only `cargo xtask languages` installs these hosts.
+            (self.bin / f"pulumi-language-{language}").symlink_to(TOOLS / f"peers/pulumi-language-{language}")
+
         if not shutil.which("node"):
             raise SetupError("node is not on PATH\nhint: install Node.js 20 or later")
         # A version manager's shim does not work with the sandbox's home folder.

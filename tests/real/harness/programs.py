@@ -23,7 +23,7 @@ from harness.workspace import Workspace
 _STACK = "dev"
 
 
-class _Toolchain:
+class Toolchain:
     """The language hosts, the SDK generators and the plugin name `denobridge`."""
 
     def __init__(self, session: Session) -> None:
@@ -47,7 +47,7 @@ class Program(ABC):
         self.workspace = workspace
         self.directory = workspace.directory
         self._session = workspace.session
-        self._toolchain = self._session.shared(_Toolchain)
+        self._toolchain = self._session.shared(Toolchain)
         installation = self._session.shared(Installation)
         workspace.env |= installation.env | {
             "PATH": f"{self._toolchain.bin}:{installation.env['PATH']}",

@@ -19,8 +19,7 @@ type host struct {
 	// What generated files say that they come from.
 	program  string
 	generate generator
-	// Nil for a language that only has an SDK generator.
-	runtime runtime
+	runtime  runtime
 	// The address of the CLI's Engine service.
 	engine string
 }

@@ -2,7 +2,7 @@
 // the language: pulumi-language-nodejs, -python or -go.
 //
 // Every host generates SDKs with Pulumi's generators. The Node.js and Python hosts also install and run projects. They
-// launch Pulumi's own runtimes from .tools/, and never contact a package registry.
+// launch Pulumi's own runtimes from .tools/, and never contact a package registry. The Go host runs built programs.
 package main
 
 import (

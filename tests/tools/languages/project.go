@@ -11,8 +11,6 @@ import (
 	"strconv"
 
 	pulumirpc "github.com/pulumi/pulumi/sdk/v3/proto/go"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 )
 
 // Pulumi's runtimes exit with this code after they have reported an error to the engine.
@@ -30,9 +28,7 @@ type runtime interface {
 	launcher(ctx context.Context, request *pulumirpc.RunRequest) (*exec.Cmd, error)
 }
 
-var runtimes = map[string]runtime{"nodejs": nodeRuntime{}, "python": pythonRuntime{}}
-
-var errNoRuntime = status.Error(codes.Unimplemented, "this host only generates SDKs")
+var runtimes = map[string]runtime{"go": goRuntime{}, "nodejs": nodeRuntime{}, "python": pythonRuntime{}}
 
 // sdkPlugin is the metadata in which an SDK names its plugin.
 type sdkPlugin struct {
@@ -44,9 +40,6 @@ type sdkPlugin struct {
 
 // Link adds generated SDKs to the project's dependencies.
 func (h *host) Link(_ context.Context, request *pulumirpc.LinkRequest) (*pulumirpc.LinkResponse, error) {
-	if h.runtime == nil {
-		return nil, errNoRuntime
-	}
 	for _, sdk := range request.Packages {
 		if err := h.runtime.link(request.Info, sdk.Path); err != nil {
 			return nil, err
@@ -59,9 +52,6 @@ func (h *host) Link(_ context.Context, request *pulumirpc.LinkRequest) (*pulumir
 func (h *host) InstallDependencies(
 	request *pulumirpc.InstallDependenciesRequest, stream pulumirpc.LanguageRuntime_InstallDependenciesServer,
 ) error {
-	if h.runtime == nil {
-		return errNoRuntime
-	}
 	return h.runtime.install(stream.Context(), request.Info)
 }
 
@@ -69,9 +59,6 @@ func (h *host) InstallDependencies(
 func (h *host) GetRequiredPackages(
 	_ context.Context, request *pulumirpc.GetRequiredPackagesRequest,
 ) (*pulumirpc.GetRequiredPackagesResponse, error) {
-	if h.runtime == nil {
-		return nil, errNoRuntime
-	}
 	plugins, err := h.runtime.plugins(request.Info)
 	if err != nil {
 		return nil, err
@@ -91,9 +78,6 @@ func (h *host) GetRequiredPackages(
 
 // Run launches the program and waits for it to exit.
 func (h *host) Run(ctx context.Context, request *pulumirpc.RunRequest) (*pulumirpc.RunResponse, error) {
-	if h.runtime == nil {
-		return nil, errNoRuntime
-	}
 	command, err := h.runtime.launcher(ctx, request)
 	if err != nil {
 		return nil, err
@@ -108,7 +92,7 @@ func (h *host) Run(ctx context.Context, request *pulumirpc.RunRequest) (*pulumir
 		"--pwd", request.Info.ProgramDirectory,
 		request.Info.EntryPoint,
 	)
-	command.Env = command.Environ()
+	command.Env = append(command.Environ(), "PULUMI_ENGINE="+h.engine)
 	if len(request.Config) > 0 {
 		config, err := json.Marshal(request.Config)
 		if err != nil {

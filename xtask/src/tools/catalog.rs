@@ -19,6 +19,9 @@ const PROVIDERS: [(&str, &str); 10] = [
     ("vault", "5.9.0"),
 ];
 
+/// Further providers, of which only the SDKs are tested.
+const SDK_PROVIDERS: [(&str, &str); 3] = [("helm", "3.1.2"), ("http", "3.6.0"), ("null", "3.3.0")];
+
 /// The servers and ShellCheck.
 const SERVERS_ENV: CondaEnvironment = CondaEnvironment {
     dir: "conda",
@@ -38,6 +41,8 @@ const GITEA_ENV: CondaEnvironment = CondaEnvironment { dir: "gitea", packages: &
 /// Pulumi's language host for Python. The environment also has an older CLI, so it stays off PATH.
 const PYTHON_HOST_ENV: CondaEnvironment =
     CondaEnvironment { dir: "python-host", packages: &["pulumi-sdk-python==3.125.0"] };
+
+const DOTNET_ENV: CondaEnvironment = CondaEnvironment { dir: "dotnet", packages: &["dotnet-sdk==10.0.401"] };
 
 /// Rust with the standard libraries of other platforms.
 const CROSS_TOOLCHAIN: CondaEnvironment = CondaEnvironment {
@@ -86,8 +91,14 @@ pub enum Tool {
     LanguagePackages,
     /// Pulumi's SDK generators for several languages, in one executable.
     LanguageHosts,
-    /// Pulumi's language host for Java, of which only the generator is used.
+    /// Pulumi's language host for Java.
     PulumiJava,
+    /// Pulumi's language host for .NET, of which only the generator is used.
+    PulumiDotnet,
+    /// The directory of the JAR files that Java SDKs need.
+    JavaLibraries,
+    /// The `bin` directory of the .NET SDK, for its C# compiler.
+    DotnetSdk,
     /// A small third-party provider, and the baseline of the script benchmark.
     TimeProvider,
     /// A test provider written with terraform-plugin-framework.
@@ -100,11 +111,11 @@ pub enum Tool {
     ParityProvider,
     /// Pulumi's own bridge, for the differential test, migration tests and benchmarks.
     GoBridge,
-    /// One of `PROVIDERS`.
+    /// One of `PROVIDERS` or `SDK_PROVIDERS`.
     Provider(&'static str),
-    /// A large provider that only the benchmarks use.
+    /// A large provider for the benchmarks and the SDK tests.
     GoogleProvider,
-    /// Another large provider for the benchmarks.
+    /// Another such provider.
     AzureProvider,
     /// The AWS provider version that the recorded schemas use.
     AwsProviderV3,
@@ -142,6 +153,7 @@ pub(super) enum ToolSource {
     CondaEnvironment(CondaEnvironment),
     Python(python::VirtualEnv),
     LanguagePackages,
+    JavaLibraries,
 }
 
 /// conda-forge packages that are installed together. The solver chooses the versions of their shared libraries.
@@ -182,6 +194,16 @@ impl Tool {
             .chain([Self::ParityProvider, Self::LanguageHosts, Self::GoBridge])
     }
 
+    /// The tools that `cargo xtask languages` needs.
+    pub fn for_languages() -> impl Iterator<Item = Self> {
+        let providers = SDK_PROVIDERS.map(|(name, _)| Self::Provider(name));
+
+        Self::for_all_suites()
+            .chain([Self::JavaLibraries, Self::DotnetSdk, Self::GoogleProvider, Self::AzureProvider])
+            .chain(providers)
+            .chain([Self::PulumiJava, Self::PulumiDotnet])
+    }
+
     /// A unique name, used in messages and for the tool's stamp.
     pub fn name(self) -> String {
         let name = match self {
@@ -198,6 +220,9 @@ impl Tool {
             Self::LanguagePackages => "languages-environment",
             Self::LanguageHosts => "pulumi-language-hosts",
             Self::PulumiJava => "pulumi-language-java",
+            Self::PulumiDotnet => "pulumi-language-dotnet",
+            Self::JavaLibraries => "java-environment",
+            Self::DotnetSdk => "dotnet-environment",
             Self::TimeProvider => "terraform-provider-time",
             Self::EverythingProvider => "terraform-provider-everything",
             Self::ClassicProvider => "terraform-provider-classic",
@@ -240,7 +265,8 @@ impl Tool {
             Self::AwsProviderV3 => provider("aws", "3.39.0", "peers/aws-3"),
             Self::AwsProviderV2 => provider("aws", "2.70.0", "peers/aws-2"),
             Self::Provider(name) => {
-                let version = PROVIDERS.into_iter().find_map(|(pinned, version)| (pinned == name).then_some(version));
+                let mut pins = PROVIDERS.into_iter().chain(SDK_PROVIDERS);
+                let version = pins.find_map(|(pinned, version)| (pinned == name).then_some(version));
                 provider(name, version.with_context(|| format!("provider {name} has no pinned version"))?, "providers")
             }
             Self::Deno => ToolSource::Deno,
@@ -255,12 +281,15 @@ impl Tool {
             Self::PulumiPython => ToolSource::CondaEnvironment(PYTHON_HOST_ENV),
             Self::Gitea => ToolSource::CondaEnvironment(GITEA_ENV),
             Self::LanguagePackages => ToolSource::LanguagePackages,
+            Self::JavaLibraries => ToolSource::JavaLibraries,
+            Self::DotnetSdk => ToolSource::CondaEnvironment(DOTNET_ENV),
             Self::Actionlint => conda("actionlint", "1.7.12", "actionlint", "bin"),
             Self::Python => ToolSource::Python(python::TEST_ENV),
             Self::Pulumi
             | Self::PulumiYaml
             | Self::LanguageHosts
             | Self::PulumiJava
+            | Self::PulumiDotnet
             | Self::TimeProvider
             | Self::EverythingProvider
             | Self::ClassicProvider

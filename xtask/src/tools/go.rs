@@ -57,9 +57,16 @@ fn go_program(tool: Tool) -> Result<GoProgram> {
             dir: "peers",
         },
         Tool::PulumiJava => GoProgram {
-            pin: "tests/tools/pulumi-java",
-            module: "github.com/pulumi/pulumi-java/pkg",
+            pin: "tests/tools/java-dotnet",
+            module: "github.com/pulumi/pulumi-java",
             package: "github.com/pulumi/pulumi-java/pkg/cmd/pulumi-language-java",
+            version_variable: None,
+            dir: "peers",
+        },
+        Tool::PulumiDotnet => GoProgram {
+            pin: "tests/tools/java-dotnet",
+            module: "github.com/pulumi/pulumi-dotnet/pulumi-language-dotnet/v3",
+            package: "github.com/pulumi/pulumi-dotnet/pulumi-language-dotnet/v3",
             version_variable: None,
             dir: "peers",
         },
@@ -165,7 +172,7 @@ pub(super) fn build(project: &Project, store: &ToolStore, tool: Tool, spec: &Ins
     let mut build = Command::new("go");
     build.current_dir(project.path(program.pin));
     build.arg("build").env("GOGC", "400");
-    if matches!(tool, Tool::Pulumi | Tool::PulumiYaml | Tool::LanguageHosts) {
+    if matches!(tool, Tool::Pulumi | Tool::PulumiYaml | Tool::LanguageHosts | Tool::PulumiJava | Tool::PulumiDotnet) {
         build.args(FAST_BUILD_FLAGS);
     }
     // Fail if the modules do not match the committed checksums.

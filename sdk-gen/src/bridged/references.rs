@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::naming::{to_camel_case, upper_first};
+use super::types::nested_table;
 use crate::languages::python;
 use crate::names::ObjectNames;
 
@@ -66,13 +67,19 @@ impl ReferenceRewriter {
     fn rewrite_known_with(&self, text: &str, scopes: &[&ObjectNames], format: fn(LanguageNames) -> String) -> String {
         let mut out = String::with_capacity(text.len());
         let mut copied = 0;
+        // The object of the previous name, and the end of that name.
+        let mut previous: Option<(&ObjectNames, usize)> = None;
 
         for range in standalone_names(text) {
             let whole = &text[range.clone()];
             let name = whole.trim_matches('`');
             let is_data_source = text[range.end..].starts_with(" data source");
 
-            let field = scopes.iter().find_map(|table| table.by_terraform(name));
+            // In "Use rule_set request_inspection", the second name is a field of the first.
+            let parent = previous.filter(|(_, end)| &text[*end..range.start] == " ").map(|(table, _)| table);
+            let field = parent.iter().chain(scopes).find_map(|table| table.by_terraform(name));
+            previous = field.and_then(|field| nested_table(&field.shape)).map(|table| (table, range.end));
+
             let names = match field {
                 Some(field) if *field.pulumi == *name => None,
                 Some(field) => Some(property_names(&field.pulumi, name, whole)),

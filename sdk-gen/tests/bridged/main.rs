@@ -9,5 +9,6 @@ mod identifiers;
 mod json_diff;
 mod lazy;
 mod modules;
+mod pages;
 mod repairs;
 mod repeated_blocks;

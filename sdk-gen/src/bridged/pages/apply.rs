@@ -1,13 +1,15 @@
 //! Writes the text of a page into the schema of its component. The provider's own descriptions take precedence.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
 use rustc_hash::FxHashSet;
 
 use super::ProviderDocs;
+use super::escape::escape_for_comments;
 use super::matching::{Matcher, ObjectDocs};
-use super::parse::{Entry, Page};
+use super::parse::{Entry, ImportLine, Page};
+use super::variants::Variants;
 use crate::bridged::components::Component;
 use crate::bridged::dedup::referenced_tokens;
 use crate::bridged::markdown;
@@ -16,14 +18,35 @@ use crate::bridged::references::ReferenceRewriter;
 use crate::bridged::template::TypeDefinition;
 use crate::bridged::types::nested_table;
 use crate::bridged::writer::WRITE_ONLY_NOTE;
-use crate::names::{Field, ObjectNames};
-use crate::package::spec::{Properties, ReturnSpec};
+use crate::names::{Field, ObjectNames, Shape};
+use crate::package::spec::{Properties, PropertySpec, ReturnSpec};
 
 /// Some providers unroll a recursive structure into tens of thousands of types. Only the shallowest are documented.
 const MAX_TYPES: usize = 500;
 
-/// What Terraform's documentation says about a field and an SDK already shows.
-const REDUNDANT_QUALIFIERS: [&str; 4] = ["optional", "required", "computed", "read-only"];
+/// The qualifiers of a field that an SDK already shows. tfplugindocs also lists the type.
+const REDUNDANT_QUALIFIERS: [&str; 12] = [
+    "optional",
+    "required",
+    "computed",
+    "read-only",
+    "sensitive",
+    "string",
+    "number",
+    "boolean",
+    "dynamic",
+    "object",
+    "block",
+    "attributes",
+];
+const REDUNDANT_PREFIXES: [&str; 8] =
+    ["list of ", "set of ", "map of ", "block ", "attributes ", "min: ", "max: ", "[write-only]"];
+
+/// tfplugindocs ends the entry of each object with this link.
+const NESTED_SCHEMA_LINK: &str = "(see [below for nested schema]";
+
+/// The fields of Terraform's standard `timeouts` block. Pages give only their defaults.
+const OPERATIONS: [&str; 5] = ["create", "read", "update", "delete", "default"];
 
 /// Documents the component in `module`, if it has a page.
 pub(in crate::bridged) fn add_descriptions(
@@ -76,6 +99,8 @@ struct PendingType<'p> {
     token: Rc<str>,
     field: &'p Field,
     parent: ObjectDocs<'p>,
+    /// The property that has the parent object. `None` for the component.
+    parent_field: Option<&'p Field>,
 }
 
 impl<'p> PageWriter<'p> {
@@ -83,6 +108,7 @@ impl<'p> PageWriter<'p> {
         let summary =
             if own.is_empty() { self.clean(&page.introduction.join("\n\n"), self.root) } else { own.to_owned() };
         let import = import.map(|text| self.clean(&text, self.root));
+        let attribution = escape_for_comments(&attribution);
 
         let parts = [summary.trim(), &attribution, import.as_deref().unwrap_or_default()];
         let parts: Vec<_> = parts.into_iter().filter(|part| !part.is_empty()).collect();
@@ -91,59 +117,118 @@ impl<'p> PageWriter<'p> {
 
     fn describe_root(&mut self, properties: &mut Properties, docs: &ObjectDocs<'p>) {
         let tokens: Vec<_> = properties.values().flat_map(|property| referenced_tokens(&property.ty)).collect();
-        self.describe(properties, self.root, docs, &tokens);
+        self.queue_types(properties, self.root, docs, None, &tokens);
+
+        for (name, property) in properties.iter_mut().filter(|(_, property)| is_undocumented(property)) {
+            let text = self.field_text(name, self.root, docs);
+            property.description += &markdown::terminate_lines(&text);
+        }
     }
 
     fn describe_types(&mut self, module: &mut Module) {
-        let mut seen = FxHashSet::default();
-
-        while seen.len() < MAX_TYPES
-            && let Some(PendingType { token, field, parent }) = self.pending.pop_front()
-        {
-            let Some(ty) = module.types.get_mut(&token).filter(|_| seen.insert(Rc::clone(&token))) else { continue };
-            let Some(table) = nested_table(&field.shape) else { continue };
-            let docs = self.matcher.nested(&parent, field, table);
+        for (token, texts) in self.collect_texts(module) {
+            let Some(ty) = module.types.get_mut(&token) else { continue };
 
             // Other types can share the definition.
             let mut spec = ty.definition.spec.clone();
-            self.describe(&mut spec.properties, table, &docs, &ty.references);
+            for (name, variants) in texts {
+                if let Some(property) = spec.properties.get_mut(&name) {
+                    property.description += &markdown::terminate_lines(&variants.merge());
+                }
+            }
             ty.definition = Rc::new(TypeDefinition::new(spec));
         }
     }
 
-    /// Describes the properties of one object. `tokens` has the types that they refer to, in property order.
-    fn describe(
-        &mut self,
-        properties: &mut Properties,
-        table: &'p ObjectNames,
-        docs: &ObjectDocs<'p>,
-        tokens: &[Rc<str>],
-    ) {
-        let mut tokens = tokens.iter();
+    /// The texts for each property of each type. With modules, one type serves all objects that have its shape.
+    fn collect_texts(&mut self, module: &Module) -> BTreeMap<Rc<str>, BTreeMap<String, Variants<'p>>> {
+        let mut texts = BTreeMap::<_, BTreeMap<_, Variants<'p>>>::new();
+        let mut seen = FxHashSet::default();
 
-        for (name, property) in properties {
-            let token = referenced_tokens(&property.ty).first().and_then(|_| tokens.next());
-            let Some(field) = table.by_pulumi(name) else { continue };
-            if let Some(token) = token {
-                self.pending.push_back(PendingType { token: Rc::clone(token), field, parent: docs.clone() });
+        while let Some(PendingType { token, field, parent, parent_field }) = self.pending.pop_front() {
+            let has_room = texts.len() < MAX_TYPES || texts.contains_key(&token);
+            let usage = (Rc::clone(&token), &*field.terraform, parent_field.map(|field| &*field.terraform));
+            if !has_room || !seen.insert(usage) {
+                continue;
             }
 
-            let is_undocumented = ["", WRITE_ONLY_NOTE].contains(&property.description.as_str());
-            if is_undocumented && let Some(entry) = self.matcher.entry(docs, &field.terraform) {
-                let text = self.clean(&entry_text(entry, field), table);
-                property.description += &markdown::terminate_lines(&text);
+            let Some(ty) = module.types.get(&token) else { continue };
+            let Some(table) = nested_table(&field.shape) else { continue };
+            let docs = self.matcher.nested(&parent, field, table);
+
+            let properties = &ty.definition.spec.properties;
+            self.queue_types(properties, table, &docs, Some(field), &ty.references);
+
+            let type_texts = texts.entry(token).or_default();
+            for (name, _) in properties.iter().filter(|(_, property)| is_undocumented(property)) {
+                let text = self.field_text(name, table, &docs);
+                type_texts.entry(name.clone()).or_default().add(parent_field, field, text);
+            }
+        }
+        texts
+    }
+
+    /// Queues the object types of `properties`. `tokens` has those types in property order.
+    fn queue_types(
+        &mut self,
+        properties: &Properties,
+        table: &'p ObjectNames,
+        docs: &ObjectDocs<'p>,
+        parent_field: Option<&'p Field>,
+        tokens: &[Rc<str>],
+    ) {
+        let referring = properties.iter().filter(|(_, property)| !referenced_tokens(&property.ty).is_empty());
+
+        for ((name, _), token) in referring.zip(tokens) {
+            if let Some(field) = table.by_pulumi(name) {
+                self.pending.push_back(PendingType {
+                    token: Rc::clone(token),
+                    field,
+                    parent: docs.clone(),
+                    parent_field,
+                });
             }
         }
     }
 
-    fn clean(&self, text: &str, table: &ObjectNames) -> String {
-        markdown::clean_page_text(text, self.references, &[table, self.root])
+    /// The description of the property `name`, which is empty if the page has none.
+    fn field_text(&self, name: &str, table: &ObjectNames, docs: &ObjectDocs<'p>) -> String {
+        let Some(field) = table.by_pulumi(name) else { return String::new() };
+        let entry = self.matcher.entry(docs, &field.terraform);
+        let text = entry.map(|entry| self.clean(&entry_text(entry, field), table)).unwrap_or_default();
+
+        let is_standard = field.terraform.as_ref() == "timeouts" && nested_table(&field.shape).is_some_and(is_timeouts);
+        if docs.path().is_empty() && is_standard && text.is_empty() {
+            return "How long the provider waits for each operation.".to_owned();
+        }
+
+        let is_only_default = text.is_empty() || text.starts_with("(Default");
+        if docs.path() == ["timeouts"] && is_timeouts(table) && is_only_default {
+            return format!("The `{name}` timeout, as a duration such as `30s` or `2h45m`. {text}")
+                .trim_end()
+                .to_owned();
+        }
+        text
     }
+
+    fn clean(&self, text: &str, table: &ObjectNames) -> String {
+        escape_for_comments(&markdown::clean_page_text(text, self.references, &[table, self.root]))
+    }
+}
+
+fn is_undocumented(property: &PropertySpec) -> bool {
+    ["", WRITE_ONLY_NOTE].contains(&property.description.as_str())
+}
+
+/// Whether the object has the shape of Terraform's standard `timeouts` block.
+fn is_timeouts(table: &ObjectNames) -> bool {
+    table.fields().all(|field| OPERATIONS.contains(&&*field.terraform) && matches!(field.shape, Shape::String))
 }
 
 /// The text about a field. The items below a field without an object describe its values, so they belong to the text.
 fn entry_text(entry: &Entry, field: &Field) -> String {
     let text = entry.split().map_or("", |(_, text)| text);
+    let text = text.split_once(NESTED_SCHEMA_LINK).map_or(text, |(text, _)| text);
     let mut text = without_qualifiers(text);
 
     if nested_table(&field.shape).is_none() {
@@ -157,25 +242,58 @@ fn without_qualifiers(text: &str) -> String {
     let trim = |text| str::trim_start_matches(text, [' ', '\t', '\n', '-', '–', '—', ':']);
 
     let text = trim(text);
-    let Some((qualifiers, rest)) = text.strip_prefix('(').and_then(|rest| rest.split_once(')')) else {
-        return text.to_owned();
-    };
+    let Some((qualifiers, rest)) = split_parentheses(text) else { return text.to_owned() };
 
-    let is_useful = |qualifier: &&str| !REDUNDANT_QUALIFIERS.contains(&qualifier.trim().to_lowercase().as_str());
-    let useful: Vec<_> = qualifiers.split(',').filter(is_useful).collect();
-    if useful.is_empty() { trim(rest).to_owned() } else { format!("({}){rest}", useful.join(",").trim()) }
+    let useful: Vec<_> = qualifiers.split(',').filter(|qualifier| !is_redundant(qualifier)).collect();
+    if useful.is_empty() { trim(rest).to_owned() } else { format!("({}) {}", useful.join(",").trim(), trim(rest)) }
+}
+
+fn is_redundant(qualifier: &str) -> bool {
+    let qualifier = qualifier.trim().to_lowercase();
+    REDUNDANT_QUALIFIERS.contains(&qualifier.as_str())
+        || REDUNDANT_PREFIXES.iter().any(|prefix| qualifier.starts_with(prefix))
+}
+
+/// Splits `(inside) rest`. The inside can have parentheses of its own, as a link does.
+fn split_parentheses(text: &str) -> Option<(&str, &str)> {
+    let text = text.strip_prefix('(')?;
+    let mut depth = 0_usize;
+
+    for (index, character) in text.char_indices() {
+        match character {
+            '(' => depth += 1,
+            ')' if depth == 0 => return Some((&text[..index], &text[index + 1..])),
+            ')' => depth -= 1,
+            _ => {}
+        }
+    }
+    None
 }
 
 /// Explains the import ID with Pulumi's command.
 fn import_section(page: &Page, token: &str) -> Option<String> {
-    if page.import_ids.is_empty() {
+    if page.imports.is_empty() {
         return None;
     }
 
-    // A page that also explains `import` blocks repeats their text for the command.
-    let paragraphs = page.import_text.iter().filter(|text| !text.contains("`import` block"));
-    let text: String = paragraphs.map(|text| text.replace("terraform import", "pulumi import") + "\n\n").collect();
-    let commands: String = page.import_ids.iter().map(|id| format!("$ pulumi import {token} example {id}\n")).collect();
+    let mut section = String::from("## Import");
+    for import in &page.imports {
+        for paragraph in import.lead.iter().filter(|text| !text.contains("`import` block")) {
+            section.extend(["\n\n", &paragraph.replace("terraform import", "pulumi import")]);
+        }
 
-    Some(format!("## Import\n\n{text}```sh\n{commands}```"))
+        if import.lines.is_empty() {
+            continue;
+        }
+
+        section.push_str("\n\n```sh\n");
+        for line in &import.lines {
+            match line {
+                ImportLine::Comment(text) => section.extend([text, "\n"]),
+                ImportLine::Id(id) => section.extend(["$ pulumi import ", token, " example ", id, "\n"]),
+            }
+        }
+        section.push_str("```");
+    }
+    Some(section)
 }

@@ -5,7 +5,7 @@
 //! to no other. A field stays undocumented if the evidence is missing.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ptr;
 
 use super::parse::{Entry, List, Page};
@@ -30,6 +30,8 @@ pub(super) struct ObjectDocs<'p> {
 /// Matches the lists of a page with the objects of one component.
 pub(super) struct Matcher<'p> {
     lists: Vec<LabelledList<'p>>,
+    /// The entries that need no label; see [`unique_entries`].
+    unique_entries: BTreeMap<&'p str, &'p Entry>,
 }
 
 struct LabelledList<'p> {
@@ -72,11 +74,14 @@ impl<'p> Matcher<'p> {
             labelled.is_claimed = objects.iter().any(|(name, table)| {
                 labelled.mentions(name) && share(&list.entries, table) >= root_share.max(MAJORITY)
             });
-            labelled.is_root =
-                list.is_reference && (list.opens_section || (!labelled.is_claimed && root_share > MAJORITY));
+            labelled.is_root = list.is_reference
+                && list.exact_path().is_none()
+                && (list.opens_section || (!labelled.is_claimed && root_share > MAJORITY));
             labelled
         };
-        Self { lists: page.lists.iter().map(label).collect() }
+
+        let lists = page.lists.iter().map(label).collect();
+        Self { lists, unique_entries: unique_entries(page, root, &objects) }
     }
 
     /// The documentation of the component's own fields.
@@ -91,12 +96,18 @@ impl<'p> Matcher<'p> {
     /// The documentation of the object in `field`, whose table is `table`.
     pub(super) fn nested(&self, parent: &ObjectDocs<'p>, field: &'p Field, table: &ObjectNames) -> ObjectDocs<'p> {
         let own_entries: Vec<&'p Entry> = parent.entries_named(&field.terraform).collect();
+        let path = [parent.path.as_slice(), &[&field.terraform]].concat();
         let name = search_key(&field.terraform);
+        let general_name = general_name(&field.terraform);
         let parent_name = parent.path.last().map(|name| search_key(name));
         let anchors: Vec<String> = own_entries.iter().flat_map(|entry| linked_anchors(&entry.source)).collect();
 
         let mut candidates = Vec::new();
         for (position, labelled) in self.lists.iter().enumerate().filter(|(_, labelled)| !labelled.is_root) {
+            if labelled.list.exact_path().is_some_and(|exact| !exact.split('.').eq(path.iter().copied())) {
+                continue;
+            }
+
             let entries = &labelled.list.entries;
             let share = share(entries, table);
             if share < MAJORITY {
@@ -114,7 +125,8 @@ impl<'p> Matcher<'p> {
             };
             let is_unmistakable =
                 evidence.is_complete && !labelled.is_claimed && entries.len() * 2 > table.fields().len();
-            if evidence.is_linked || evidence.is_named || is_unmistakable {
+            let is_general = general_name.as_ref().is_some_and(|name| labelled.heading.starts_with(name));
+            if evidence.is_linked || evidence.is_named || is_unmistakable || is_general {
                 candidates.push((evidence, position, entries.as_slice()));
             }
         }
@@ -123,7 +135,7 @@ impl<'p> Matcher<'p> {
         let indented = own_entries.iter().map(|entry| entry.children.as_slice());
         ObjectDocs {
             sources: indented.chain(candidates.iter().map(|(_, _, entries)| *entries)).collect(),
-            path: [parent.path.as_slice(), &[&field.terraform]].concat(),
+            path,
             position: candidates.first().map_or(parent.position, |(_, position, _)| *position),
         }
     }
@@ -137,11 +149,17 @@ impl<'p> Matcher<'p> {
         };
 
         let all_entries = || self.lists.iter().flat_map(|labelled| &labelled.list.entries);
-        object.entries_named(name).next().or_else(|| all_entries().find(has_full_path))
+        let listed = object.entries_named(name).next().or_else(|| all_entries().find(has_full_path));
+        listed.or_else(|| self.unique_entries.get(name).copied())
     }
 }
 
 impl<'p> ObjectDocs<'p> {
+    /// The Terraform names that lead to the object.
+    pub(super) fn path(&self) -> &[&'p str] {
+        &self.path
+    }
+
     fn entries_named(&self, name: &str) -> impl Iterator<Item = &'p Entry> {
         self.sources.iter().copied().flatten().filter(move |entry| entry.name() == Some(name))
     }
@@ -181,6 +199,37 @@ fn nested_objects(root: &ObjectNames) -> Vec<(String, &ObjectNames)> {
         }
     }
     objects
+}
+
+/// The entries whose name occurs once in the page and in one object of the component, by name. Single words such as
+/// `type` are excluded, because the entry could be about an object that this version of the provider lacks.
+fn unique_entries<'p>(
+    page: &'p Page,
+    root: &ObjectNames,
+    objects: &[(String, &ObjectNames)],
+) -> BTreeMap<&'p str, &'p Entry> {
+    let mut entries = BTreeMap::<&str, Vec<&Entry>>::new();
+    let mut pending: Vec<_> =
+        page.lists.iter().filter(|list| list.is_reference).flat_map(|list| &list.entries).collect();
+    while let Some(entry) = pending.pop() {
+        pending.extend(&entry.children);
+        if let Some(name) = entry.name().filter(|name| name.contains('_')) {
+            entries.entry(name).or_default().push(entry);
+        }
+    }
+
+    let tables = || objects.iter().map(|(_, table)| *table).chain([root]);
+    let has_one_owner = |name| tables().filter(|table| table.by_terraform(name).is_some()).take(2).count() == 1;
+
+    let unique = entries.into_iter().filter(|(name, entries)| entries.len() == 1 && has_one_owner(name));
+    unique.map(|(name, entries)| (name, entries[0])).collect()
+}
+
+/// The [search key](search_key) of a long name without its first word. A page describes `default_cache_behavior` and
+/// `ordered_cache_behavior` once, under the heading "Cache Behavior".
+fn general_name(name: &str) -> Option<String> {
+    let (_, rest) = name.split_once('_')?;
+    rest.contains('_').then(|| search_key(rest))
 }
 
 /// The text that a label contains if it names a field, in the singular or in the plural.

@@ -4,8 +4,10 @@
 //! decide which object a list describes. [`apply`] runs after all types have their names, so pages never change an API.
 
 mod apply;
+mod escape;
 mod matching;
 mod parse;
+mod variants;
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,7 @@
 //! Splits a page into its introduction, its lists of fields and its import instructions. Examples are dropped.
 
+use std::collections::BTreeMap;
+
 const MAX_LIST_DEPTH: usize = 16;
 
 /// The parts of a page that become descriptions.
@@ -8,10 +10,24 @@ pub(super) struct Page {
     /// The paragraphs before the first section.
     pub introduction: Vec<String>,
     pub lists: Vec<List>,
-    /// The paragraphs of the section about imports.
-    pub import_text: Vec<String>,
-    /// The IDs in that section's `terraform import` commands, with their shell quoting.
-    pub import_ids: Vec<String>,
+    pub imports: Vec<Import>,
+}
+
+/// A code block with `terraform import` commands.
+#[derive(Debug, Default)]
+pub(super) struct Import {
+    /// The paragraphs that introduce the block.
+    pub lead: Vec<String>,
+    /// Empty for the text after the last block.
+    pub lines: Vec<ImportLine>,
+}
+
+#[derive(Debug)]
+pub(super) enum ImportLine {
+    /// A shell comment, which often explains the format of the ID.
+    Comment(String),
+    /// The ID of a command, with its shell quoting.
+    Id(String),
 }
 
 /// A bulleted list.
@@ -60,37 +76,68 @@ struct Parser {
     is_in_list: bool,
     /// The previous line belongs to an item.
     is_in_entry: bool,
+    /// The text since the last code block of the section about imports.
+    import: Import,
 }
 
 impl Page {
     pub(super) fn parse(text: &str) -> Self {
         let mut parser = Parser::default();
-        let mut is_code = false;
+        let mut open_fence: Option<&str> = None;
 
-        for line in without_front_matter(text).lines() {
+        let text = inline_link_targets(without_front_matter(text));
+        for line in text.lines() {
             let content = line.trim();
-            if is_fence(content) {
-                is_code = !is_code;
-                parser.end_paragraph();
-            } else if is_code {
-                parser.read_code(content);
-            } else {
-                parser.read_prose(content, line.len() - line.trim_start().len());
+
+            match (open_fence, fence(content)) {
+                (None, Some(marker)) => {
+                    open_fence = Some(marker);
+                    parser.end_paragraph();
+                }
+                (Some(opening), Some(marker)) if marker.starts_with(opening) => {
+                    open_fence = None;
+                    parser.end_code();
+                }
+                (Some(_), _) => parser.read_code(content),
+                (None, None) => parser.read_prose(content, line.len() - line.trim_start().len()),
             }
         }
 
         parser.end_paragraph();
+        parser.end_import_notes();
+        parser.page.lists.iter_mut().for_each(List::flatten_groups);
         parser.page
     }
 }
 
 impl Parser {
     fn read_code(&mut self, line: &str) {
-        if self.section == Section::Import
-            && let Some((_, arguments)) = line.split_once("terraform import ")
+        if self.section != Section::Import {
+            return;
+        }
+
+        if line.starts_with("# ") {
+            self.import.lines.push(ImportLine::Comment(line.to_owned()));
+        } else if let Some((_, arguments)) = line.split_once("terraform import ")
             && let Some((_address, id)) = arguments.trim().split_once(' ')
         {
-            self.page.import_ids.push(id.trim().to_owned());
+            self.import.lines.push(ImportLine::Id(id.trim().to_owned()));
+        }
+    }
+
+    /// Keeps a block of commands. Other code, such as an `import` block, is dropped with the text that introduces it.
+    fn end_code(&mut self) {
+        let import = std::mem::take(&mut self.import);
+        if import.lines.iter().any(|line| matches!(line, ImportLine::Id(_))) {
+            self.page.imports.push(import);
+        }
+    }
+
+    /// Keeps the text after the last command, such as "The password cannot be imported."
+    fn end_import_notes(&mut self) {
+        let has_notes = !self.import.lead.is_empty() && !self.page.imports.is_empty();
+        if has_notes && self.section == Section::Import && !self.is_past_opening {
+            self.page.imports.push(std::mem::take(&mut self.import));
         }
     }
 
@@ -105,6 +152,7 @@ impl Parser {
             self.continue_entry(line);
         } else if line.contains("terraform import ") && indent >= 4 {
             self.read_code(line);
+            self.end_code();
         } else {
             self.paragraph.push_str(line);
             self.paragraph.push('\n');
@@ -117,6 +165,7 @@ impl Parser {
 
     fn start_heading(&mut self, line: &str) {
         self.end_paragraph();
+        self.end_import_notes();
         self.lead.clear();
         self.is_in_list = false;
 
@@ -147,7 +196,9 @@ impl Parser {
         let is_note = ["->", "~>", "!>", ">"].iter().any(|marker| paragraph.starts_with(marker));
         match self.section {
             Section::Introduction => self.page.introduction.push(paragraph),
-            Section::Import if !self.is_past_opening => self.page.import_text.push(paragraph),
+            // A subsection, such as the identity schema, has other topics before the commands.
+            Section::Import if self.is_past_opening => self.import.lead = vec![paragraph],
+            Section::Import => self.import.lead.push(paragraph),
             _ if is_note => {}
             _ => {
                 self.lead = paragraph;
@@ -183,6 +234,20 @@ impl Parser {
 
         if let Some(entry) = self.page.lists.last_mut().and_then(|list| list.entries.last_mut()) {
             entry.append(separator, line);
+        }
+    }
+}
+
+impl List {
+    /// The object's path in a heading that tfplugindocs generates, such as "Nested Schema for `rule.match`".
+    pub(super) fn exact_path(&self) -> Option<&str> {
+        self.heading.strip_prefix("Nested Schema for `")?.strip_suffix('`')
+    }
+
+    /// Replaces each item that only groups fields, such as "Importing a certificate", with those fields.
+    fn flatten_groups(&mut self) {
+        if self.opens_section && self.entries.iter().all(|entry| !entry.source.contains('`')) {
+            self.entries = std::mem::take(&mut self.entries).into_iter().flat_map(|entry| entry.children).collect();
         }
     }
 }
@@ -242,9 +307,37 @@ fn without_front_matter(text: &str) -> &str {
     body.map_or(text, |(_, body)| body)
 }
 
-/// Whether the line opens or closes a code block. Code that starts and ends on one line does neither.
-fn is_fence(line: &str) -> bool {
-    line.starts_with("~~~") || (line.starts_with("```") && !line.trim_start_matches('`').contains("```"))
+/// Turns `[label][1]` into `[label](URL)`, because a description does not include the definition `[1]: URL`.
+fn inline_link_targets(text: &str) -> String {
+    let mut targets = BTreeMap::new();
+    let mut body = String::with_capacity(text.len());
+
+    for line in text.lines() {
+        let definition = line.strip_prefix('[').and_then(|rest| rest.split_once("]: "));
+        match definition.filter(|(_, target)| !target.trim().contains(' ')) {
+            Some((name, target)) => drop(targets.insert(name, target.trim())),
+            None => body.extend([line, "\n"]),
+        }
+    }
+
+    let mut parts = body.split("][");
+    let mut inlined = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        match part.split_once(']').and_then(|(name, rest)| Some((targets.get(name)?, rest))) {
+            Some((target, rest)) => inlined.extend(["](", target, ")", rest]),
+            None => inlined.extend(["][", part]),
+        }
+    }
+    inlined
+}
+
+/// The marker of a line that opens or closes a code block. Code that starts and ends on one line does neither.
+fn fence(line: &str) -> Option<&str> {
+    let character = ['`', '~'].into_iter().find(|character| line.starts_with(*character))?;
+    let rest = line.trim_start_matches(character);
+    let marker = &line[..line.len() - rest.len()];
+
+    (marker.len() >= 3 && !rest.contains(marker)).then_some(marker)
 }
 
 fn strip_bullet(line: &str) -> Option<&str> {

@@ -1,0 +1,61 @@
+//! Describes a property of a type that several objects share. `memory { min }` and `cpu { min }` can have one type, but
+//! the text about one is wrong for the other.
+
+use crate::names::Field;
+
+/// The text about one property in each object that has its type.
+#[derive(Default)]
+pub(super) struct Variants<'p> {
+    variants: Vec<Variant<'p>>,
+}
+
+struct Variant<'p> {
+    /// The Pulumi names of the object's parent and of the object.
+    parent: Option<&'p str>,
+    object: &'p str,
+    /// Empty if the page does not describe the property in this object.
+    text: String,
+}
+
+impl<'p> Variants<'p> {
+    pub(super) fn add(&mut self, parent: Option<&'p Field>, object: &'p Field, text: String) {
+        self.variants.push(Variant { parent: parent.map(|field| &*field.pulumi), object: &object.pulumi, text });
+    }
+
+    /// The text that all objects have in common, or else each text with the objects that it applies to.
+    pub(super) fn merge(&self) -> String {
+        let documented: Vec<_> = self.variants.iter().filter(|variant| !variant.text.is_empty()).collect();
+        let Some(first) = documented.first() else { return String::new() };
+
+        let is_documented = |variant: &Variant<'_>| documented.iter().any(|other| other.object == variant.object);
+        if self.variants.iter().all(is_documented) && documented.iter().all(|variant| variant.text == first.text) {
+            return first.text.clone();
+        }
+
+        let mut groups: Vec<(&str, Vec<String>)> = Vec::new();
+        for variant in &documented {
+            let label = variant.label(&documented);
+            match groups.iter_mut().find(|(text, _)| *text == variant.text) {
+                Some((_, labels)) if labels.contains(&label) => {}
+                Some((_, labels)) => labels.push(label),
+                None => groups.push((&variant.text, vec![label])),
+            }
+        }
+
+        let paragraphs: Vec<_> =
+            groups.iter().map(|(text, labels)| format!("In {}: {text}", labels.join(", "))).collect();
+        paragraphs.join("\n\n")
+    }
+}
+
+impl Variant<'_> {
+    /// The object's name, with that of its parent if an object of the same name has another text.
+    fn label(&self, all: &[&Self]) -> String {
+        let is_ambiguous = all.iter().any(|other| other.object == self.object && other.text != self.text);
+
+        match self.parent.filter(|_| is_ambiguous) {
+            Some(parent) => format!("`{parent}.{}`", self.object),
+            None => format!("`{}`", self.object),
+        }
+    }
+}

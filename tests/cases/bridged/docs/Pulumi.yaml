@@ -1,0 +1,4 @@
+name: docs
+runtime: yaml
+resources:
+  server: { type: classic:Server, properties: { name: web } }

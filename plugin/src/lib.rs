@@ -138,3 +138,63 @@ fn parse_arguments(version: &str) -> Cli {
     let matches = Cli::command().version(&*version.to_owned().leak()).get_matches_from(arguments);
     clap::FromArgMatches::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())
 }
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use denobridge_core::Call;
+    use denobridge_framework::prelude::*;
+
+    use super::{Edition, Plugin};
+
+    #[derive(Model)]
+    struct Volume {
+        #[tf(computed)]
+        id: Tf<String>,
+        #[tf(required)]
+        replicas: i32,
+        #[tf(required)]
+        size: i64,
+        #[tf(computed)]
+        host: Tf<String>,
+    }
+
+    struct Volumes;
+
+    #[resource]
+    impl Resource for Volumes {
+        type Model = Volume;
+
+        async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Volume> {
+            Ok(request.plan)
+        }
+
+        async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Volume>, Failure> {
+            Ok(Some(request.state))
+        }
+
+        async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
+            Ok(())
+        }
+    }
+
+    #[tokio::test]
+    async fn edition_selects_exact_types() {
+        let plugin = Plugin::new("acme/demo", "1.0.0");
+
+        for (plugin, size_type, required) in [
+            (plugin.clone(), "integer", r#"["host","replicas","size"]"#),
+            (plugin.edition(Edition::V2), "number", r#"["replicas","size"]"#),
+        ] {
+            let provider = ProviderBuilder::new("demo").add_resource("demo_volume", Volumes).build().unwrap();
+            let served = plugin.pulumi.source(Arc::new(provider)).package(&Call::new()).await.unwrap();
+
+            let schema = served.package.schema.to_value();
+            let volume = &schema["resources"]["demo:index:Volume"];
+            assert_eq!(volume["properties"]["replicas"]["type"], "integer");
+            assert_eq!(volume["properties"]["size"]["type"], size_type);
+            assert_eq!(volume["required"].to_string(), required);
+        }
+    }
+}

@@ -197,6 +197,10 @@ macro_rules! procedures {
                 (**self).schema_catalog(call).await
             }
 
+            fn value_guarantees(&self) -> ProviderGuarantees {
+                (**self).value_guarantees()
+            }
+
             $(
                 async fn $method(&self, call: &Call, request: $request) -> Result<$response, CallError> {
                     (**self).$method(call, request).await

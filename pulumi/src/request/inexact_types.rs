@@ -5,6 +5,9 @@ use denobridge_sdk_gen::{Field, ObjectNames, SdkLanguage, Shape};
 
 use super::EngineRequest;
 
+/// The counter that denobridge adds to a script's resource. An import leaves it null, and programs have no use for it.
+const WRITE_ONLY_VERSION: &str = "write_only_props_version";
+
 /// Why an SDK cannot hold a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Loss {
@@ -46,6 +49,11 @@ impl EngineRequest {
     }
 }
 
+/// An enum with a large member is declared as a number.
+fn is_enum(field: &Field) -> bool {
+    field.annotations.as_ref().is_some_and(|annotations| !annotations.enum_values.is_empty())
+}
+
 /// `requires_computed` is false for an object whose type also serves as an input, where computed fields are optional.
 fn find_losses(
     object: &Value,
@@ -54,7 +62,7 @@ fn find_losses(
     requires_computed: bool,
     found: &mut Vec<(String, Loss)>,
 ) {
-    for field in names.properties().filter(|field| field.is_output()) {
+    for field in names.properties().filter(|field| field.is_output() && &*field.terraform != WRITE_ONLY_VERSION) {
         let Some(value) = object.attribute(&field.terraform) else { continue };
         let path = || format!("{parent}{}", field.pulumi);
 
@@ -67,7 +75,7 @@ fn find_losses(
                 let is_output_only = !field.is_input() || (requires_computed && !parent.is_empty());
                 find_losses(element, nested, &format!("{}.", path()), is_output_only, found);
             }
-            (ValueKind::Number(number), Shape::Number) if field.is_whole() => {
+            (ValueKind::Number(number), Shape::Number) if field.is_whole() && !is_enum(field) => {
                 let is_too_large = number.to_i64().is_none_or(|integer| i32::try_from(integer).is_err());
                 found.extend(is_too_large.then(|| (path(), Loss::Range)));
             }

@@ -1,0 +1,29 @@
+import { type Params, serve } from "./_rpc.ts";
+
+const string = { type: "string" };
+
+await serve({
+  schema: () => ({
+    kind: "resource",
+    props: { type: "object", properties: { name: string }, required: ["name"] },
+    writeOnlyProps: { type: "object", properties: { passphrase: string } },
+    state: {
+      type: "object",
+      properties: {
+        sizeBytes: { type: "integer" },
+        replicas: { type: "integer", minimum: 1, maximum: 5 },
+        attachedTo: string,
+      },
+      required: ["sizeBytes", "replicas"],
+    },
+  }),
+  create: ({ props }: Params) => ({
+    id: props.name,
+    state: { sizeBytes: 10 * 2 ** 30, replicas: 3 },
+  }),
+  read: ({ id }: Params) => ({
+    props: { name: id },
+    state: { sizeBytes: 1, replicas: 1, attachedTo: "web" },
+  }),
+  delete: () => ({}),
+});

@@ -132,6 +132,7 @@ fn library_copies(files: &Files) -> Vec<PathBuf> {
     };
 
     let mut dirs: Vec<_> = files.keys().filter(is_entry_point).filter_map(|path| path.parent()).collect();
+    dirs.sort();
     dirs.dedup();
     dirs.into_iter().filter(is_copy).map(Path::to_owned).collect()
 }

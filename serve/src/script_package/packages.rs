@@ -125,7 +125,11 @@ impl ScriptPackages {
                 self.plugin.name
             ))
         })?;
-        let again = self.regenerate_command(&redact_urls(&script), &metadata);
+
+        // The origin of embedded scripts has no credentials, and redaction would remove its commit.
+        let origin = if metadata.embedded().is_some() { script.clone() } else { redact_urls(&script) };
+        let again = self.regenerate_command(&origin, &metadata);
+
         let loaded = match metadata.embedded() {
             Some(scripts) => self.load_embedded(call, scripts, &script, &metadata.name),
             None => self.load_referenced(call, &script, &metadata, &again).await,
@@ -147,7 +151,10 @@ impl ScriptPackages {
     /// The command that regenerates the SDK.
     fn regenerate_command(&self, script: &str, metadata: &StoredMetadata) -> String {
         let allow: String = metadata.allow.iter().map(|entry| format!(" --allow {}", shell::quote(entry))).collect();
-        let (script, flags) = (shell::quote(script), allow + &metadata.lifecycle.to_cli_args());
+        let embed = if metadata.embedded().is_some() { " --embed-scripts" } else { "" };
+        let flags = allow + embed + &metadata.lifecycle.to_cli_args();
+
+        let script = shell::quote(script);
         format!("`pulumi package add {} -- {script} --provider-name {}{flags}`", self.plugin.name, metadata.name)
     }
 

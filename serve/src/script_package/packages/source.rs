@@ -85,7 +85,7 @@ async fn load_repository(call: &Call, given: &str, options: &LoadOptions) -> Res
 
     let commit = source.check_out(&checkout, &CHECKOUT_PATTERNS).await;
     let commit = commit.map_err(|error| format!("failed to fetch {}: {error}", source.url))?;
-    let location = redact_urls(&source.pinned_location(&commit));
+    let location = stored_location(&source, &commit);
 
     let path = checkout.join(&source.folder);
     if !path.exists() {
@@ -105,6 +105,15 @@ async fn load_repository(call: &Call, given: &str, options: &LoadOptions) -> Res
         call.log(LogLevel::Warn, LOG_MODULE, &warning);
     }
     embed_package(&loaded, &folder::root(&path), Some(&checkout), location).await
+}
+
+/// The location of `commit`, without credentials. The user name of an SSH URL is no secret, and the server needs it.
+fn stored_location(source: &GitSource, commit: &str) -> String {
+    let user_info = source.url.strip_prefix("ssh://").and_then(|rest| rest.rsplit_once('@'));
+    let is_ssh_user = user_info.is_some_and(|(user, _)| !user.contains(':'));
+
+    let url = if is_ssh_user { source.url.clone() } else { redact_urls(&source.url) };
+    GitSource { url, ..source.clone() }.pinned_location(commit)
 }
 
 /// Packs a package, and returns it as its SDK will run it.
@@ -132,4 +141,22 @@ pub(super) fn unpack(scripts: &EmbeddedScripts, name: &str) -> Result<LoadedPack
         }
         None => format!("invalid scripts in the SDK of the package {name}: {error}\nhint: regenerate the SDK"),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn stores_commit_without_credentials() {
+        for (given, expected) in [
+            ("https://user:token@host/a.git//b?ref=main", "git::https://host/a.git//b?ref=1234567"),
+            ("https://token@host/a.git", "git::https://host/a.git?ref=1234567"),
+            ("git::ssh://git@host/a", "git::ssh://git@host/a?ref=1234567"),
+            ("git::ssh://git:password@host/a", "git::ssh://host/a?ref=1234567"),
+            ("git::git@host:a.git", "git::git@host:a.git?ref=1234567"),
+        ] {
+            assert_eq!(stored_location(&GitSource::parse(given).unwrap(), "1234567"), expected);
+        }
+    }
 }

@@ -3,6 +3,7 @@
 # shellcheck source=tests/support/recorded.sh
 . "$SUPPORT/recorded.sh"
 cp "$SCRIPTS/rpc.ts" vault/_rpc.ts
+quiet denobridge install pulumi
 deploy() {
   quiet pu up --yes --skip-preview
   pulumi stack output --json | pick 'it["token"]'
@@ -24,5 +25,5 @@ step "with an invalid value"
 DENOBRIDGE_PLAIN_RESULTS=yes refused pu preview | grep -om1 'invalid DENOBRIDGE_PLAIN_RESULTS.*"yes"'
 
 step "with the package option"
-quiet pu package add denobridge -- ./vault --plain-results
+quiet pulumi package add denobridge --non-interactive -- ./vault --plain-results
 deploy

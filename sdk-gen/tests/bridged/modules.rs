@@ -164,6 +164,7 @@ fn deprecation_messages_have_no_markup() {
     let schema = schema_json(&generate_bridged(&provider, &bridged_options()).unwrap());
     let resource = &schema["resources"]["odd:index/oldThing:OldThing"];
     for deprecated in [resource, &resource["inputProperties"]["value"]] {
-        assert_eq!(deprecated["deprecationMessage"], "Use `odd.NewThing` and its `displayName`.");
+        // No resource has `display_name`, so the message must not invent `displayName`.
+        assert_eq!(deprecated["deprecationMessage"], "Use `odd.NewThing` and its `display_name`.");
     }
 }

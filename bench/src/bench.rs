@@ -26,6 +26,9 @@ pub(crate) struct BenchOptions {
     /// Another denobridge executable, for the `baseline` workload.
     #[arg(long, value_name = "PATH")]
     pub baseline: Option<PathBuf>,
+    /// A folder with the AWS provider's documentation, for the `docs` workload. By default, pages are generated.
+    #[arg(long, value_name = "PATH")]
+    docs: Option<PathBuf>,
     /// Multiply the numbers of resources and calls by this factor. The targets assume the default.
     #[arg(long, value_name = "FACTOR", default_value_t = 1.0)]
     scale: f64,
@@ -46,7 +49,7 @@ pub(crate) struct BenchContext {
 
 impl BenchContext {
     pub(crate) fn new(mut options: BenchOptions) -> Result<Self> {
-        for path in [&mut options.binary, &mut options.baseline].into_iter().flatten() {
+        for path in [&mut options.binary, &mut options.baseline, &mut options.docs].into_iter().flatten() {
             *path = path.canonicalize().with_context(|| format!("failed to find {}", path.display()))?;
         }
         let scratch = tempfile::tempdir().context("failed to create a temporary directory")?;
@@ -94,6 +97,11 @@ impl BenchContext {
     /// The denobridge executable to compare with.
     pub(crate) fn baseline_binary(&self) -> Result<&Path> {
         self.options.baseline.as_deref().context("this workload requires --baseline")
+    }
+
+    /// The folder from `--docs`.
+    pub(crate) fn docs_dir(&self) -> Option<&Path> {
+        self.options.docs.as_deref()
     }
 
     /// The denobridge executable to measure.

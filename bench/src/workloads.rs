@@ -2,6 +2,7 @@
 
 mod baseline;
 mod crud;
+mod docs;
 mod framework;
 mod import;
 mod integrations;
@@ -32,6 +33,8 @@ pub(crate) enum Workload {
     Aws,
     /// Parameterize for the Google provider, compared with the Go bridge.
     Google,
+    /// GetSchema and a preview's Parameterize for the AWS provider, with and without --docs.
+    Docs,
     /// The lifecycle of a bridged resource, compared with the Go bridge.
     Crud,
     /// Startup and the lifecycle of a bridged resource, compared with the executable from --baseline.
@@ -74,6 +77,7 @@ impl Workload {
             Self::Start => startup::run(bench),
             Self::Aws => schema::run_aws(bench),
             Self::Google => schema::run_google(bench),
+            Self::Docs => docs::run(bench),
             Self::Crud => crud::run(bench),
             Self::Baseline => baseline::run(bench),
             Self::Sets => scaling::run_sets(bench),

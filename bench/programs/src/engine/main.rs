@@ -36,6 +36,14 @@ enum Workload {
     Parameterize { provider: String },
     /// Call Parameterize and GetSchema as `pulumi package add` does.
     GetSchema { provider: String },
+    /// Like `get-schema`, with the arguments of `pulumi package add`. Saves the schema to a file.
+    SaveSchema {
+        file: PathBuf,
+        #[arg(allow_hyphen_values = true)]
+        arguments: Vec<String>,
+    },
+    /// Call Parameterize with the parameter that an SDK stores, as a preview does.
+    ParameterizeStored { name: String, parameter: String },
     /// Run the lifecycle of resources of one type.
     Crud { provider: String, kind: crud::ResourceType, count: usize },
     /// Diff a set of changed objects with the `archive` provider.
@@ -52,6 +60,8 @@ async fn main() -> Result<()> {
         Workload::Start => startup::measure_idle(plugin).await,
         Workload::Parameterize { provider } => startup::measure_parameterize(plugin, &provider).await,
         Workload::GetSchema { provider } => startup::measure_get_schema(plugin, &provider).await,
+        Workload::SaveSchema { file, arguments } => startup::measure_saved_schema(plugin, arguments, &file).await,
+        Workload::ParameterizeStored { name, parameter } => startup::measure_stored(plugin, &name, parameter).await,
         Workload::Crud { provider, kind, count } => crud::measure(plugin, &provider, kind, count).await,
         Workload::SetDiff { provider, count } => scaling::measure_set_diff(plugin, &provider, count).await,
         Workload::Secrets { script, count } => scaling::measure_secrets(plugin, &script, count).await,

@@ -1,5 +1,6 @@
 //! The cost of a plugin before its first resource.
 
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
@@ -8,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::plugin::Plugin;
 use crate::wire::GetSchemaRequest;
-use crate::wire::parameterize_request::{Parameters, ParametersValue};
+use crate::wire::parameterize_request::{Parameters, ParametersArgs, ParametersValue};
 
 /// The wait before a measurement, so that it includes background work such as writing a cache.
 const SETTLE_DELAY: Duration = Duration::from_millis(300);
@@ -22,7 +23,11 @@ pub(crate) async fn measure_idle(plugin: &Plugin) -> Result<Value> {
 pub(crate) async fn measure_parameterize(plugin: &mut Plugin, provider: &str) -> Result<Value> {
     let (_, name) = provider.rsplit_once("terraform-provider-").context("invalid provider file name")?;
     // Both bridges read this format. Without a `repairs` field, denobridge applies its default repairs.
-    let value = json!({ "local": { "path": provider } }).to_string().into_bytes();
+    measure_stored(plugin, name, json!({ "local": { "path": provider } }).to_string()).await
+}
+
+pub(crate) async fn measure_stored(plugin: &mut Plugin, name: &str, parameter: String) -> Result<Value> {
+    let value = parameter.into_bytes();
     let parameters = ParametersValue { name: name.to_owned(), version: "0.0.0".to_owned(), value };
     let started = Instant::now();
     let package = plugin.parameterize(Parameters::Value(parameters)).await?;
@@ -31,14 +36,28 @@ pub(crate) async fn measure_parameterize(plugin: &mut Plugin, provider: &str) ->
 }
 
 pub(crate) async fn measure_get_schema(plugin: &mut Plugin, provider: &str) -> Result<Value> {
-    let started = Instant::now();
-    let request =
-        GetSchemaRequest { subpackage_name: plugin.load_provider(provider).await?, ..GetSchemaRequest::default() };
-    let response = plugin.client.get_schema(request).await.context("GetSchema failed")?.into_inner();
-    let mut measured = sample_usage(plugin, started.elapsed()).await?;
-    let schema: Value = response.schema.parse().context("the schema is not valid JSON")?;
+    let (mut measured, schema) = get_schema(plugin, vec![provider.to_owned()]).await?;
+    let schema: Value = schema.parse().context("the schema is not valid JSON")?;
     measured["resources"] = json!(schema["resources"].as_object().context("the schema has no resources")?.len());
     Ok(measured)
+}
+
+pub(crate) async fn measure_saved_schema(plugin: &mut Plugin, arguments: Vec<String>, file: &Path) -> Result<Value> {
+    let (mut measured, schema) = get_schema(plugin, arguments).await?;
+    std::fs::write(file, &schema).with_context(|| format!("failed to write {}", file.display()))?;
+
+    measured["schema_mb"] = json!(schema.len() as f64 / 1e6);
+    Ok(measured)
+}
+
+/// The usage and the schema.
+async fn get_schema(plugin: &mut Plugin, args: Vec<String>) -> Result<(Value, String)> {
+    let started = Instant::now();
+    let subpackage_name = plugin.parameterize(Parameters::Args(ParametersArgs { args })).await?;
+
+    let request = GetSchemaRequest { subpackage_name, ..GetSchemaRequest::default() };
+    let response = plugin.client.get_schema(request).await.context("GetSchema failed")?.into_inner();
+    Ok((sample_usage(plugin, started.elapsed()).await?, response.schema))
 }
 
 /// The usage of the plugin and of its provider since they started.

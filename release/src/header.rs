@@ -30,6 +30,12 @@ impl ExecutableHeader {
         self.0.starts_with(b"#!")
     }
 
+    /// Whether the file is a script, or an ELF, Mach-O or PE executable for any platform.
+    pub fn has_known_format(&self) -> bool {
+        const SIGNATURES: [&[u8]; 5] = [b"#!", b"\x7fELF", b"\xca\xfe\xba\xbe", b"\xcf\xfa\xed\xfe", b"MZ"];
+        SIGNATURES.iter().any(|signature| self.0.starts_with(signature))
+    }
+
     /// Whether the file is an ELF, Mach-O or PE executable for the platform with these Go names.
     pub fn matches(&self, system: &str, architecture: &str) -> bool {
         let is_match = |machine: Option<u32>, [amd64, arm64]: [u32; 2]| match architecture {

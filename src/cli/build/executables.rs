@@ -5,7 +5,7 @@ use std::path::Path;
 use std::str::FromStr;
 
 use clap::Args;
-use denobridge_release::{Platform, Target};
+use denobridge_release::{ExecutableHeader, Platform, Target};
 
 use super::prebuilt::{PrebuiltRelease, ReleaseLocation};
 use super::{BuildError, failed_to};
@@ -85,12 +85,27 @@ pub(super) fn verify_given(option: &'static str, targets: &[Target]) -> Result<(
     for target in targets {
         let given = format!("{}={}", target.platform_name(), target.program.display());
         let result = if platforms.insert(target.platform_name()) {
-            target.verify_platform().map_err(|error| error.to_string())
+            verify_or_warn(target)
         } else {
             Err("the platform is specified twice".to_owned())
         };
         result.map_err(|problem| BuildError::Argument { option, given, problem })?;
     }
+    Ok(())
+}
+
+/// The header of a file in another format cannot show its platform, so that file only gets a warning.
+fn verify_or_warn(target: &Target) -> Result<(), String> {
+    let Err(error) = target.verify_platform() else { return Ok(()) };
+
+    let is_unknown = ExecutableHeader::read(&target.program).is_ok_and(|header| !header.has_known_format());
+    if !is_unknown {
+        return Err(error.to_string());
+    }
+
+    let file = target.program.display();
+    let platform = target.platform_name();
+    eprintln!("warning: {file} has no known executable format\nhint: run the {platform} package before you publish it");
     Ok(())
 }
 

@@ -48,7 +48,9 @@ build() { denobridge build ./notes --out refused "$@"; }
 refused build --platform darwin_arm64
 refused build --platform all --release notes
 refused build --binary darwin_arm64=linux_amd64/denobridge
-refused build --binary linux_arm64=notes/deno.json
 refused build --binary linux_arm64=linux_arm64/denobridge --binary linux_arm64=linux_arm64/denobridge
 refused build --standalone --deno-binary linux_amd64=linux_arm64/denobridge
 [ ! -e refused ] || fail "a refused build left files"
+
+step "a file in an unknown format"
+denobridge build ./notes --out unknown --binary linux_arm64=notes/deno.json 2>&1 | grep -A1 'warning:.*format'

@@ -13,7 +13,8 @@ use super::ScriptPackage;
 const KEYWORD: &str = "x-edition";
 
 /// Tells the author of a package how to select edition 2.
-pub(super) const HINT: &str = "add `\"edition\": 2` to the package's denobridge.json, and regenerate the SDK";
+pub(super) const HINT: &str = "add `\"edition\": 2` to the package's denobridge.json, and regenerate the SDK; \
+                               a single script must move into a package folder first";
 
 /// Reads the manifest's `edition`.
 pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Edition, D::Error> {

@@ -22,7 +22,8 @@ const MAX_SDK_DEPTH: usize = 6;
 pub(in crate::cli) const PLAIN_RESULTS_ADVICE: &str = "\
     denobridge keeps sensitive function results secret, and Go rejects secrets in a plain call such as LookupX.\n\
     Use the Output form, such as LookupXOutput, or set DENOBRIDGE_PLAIN_RESULTS=true to get plain values as with the\n\
-    Go bridge. Pulumi stores a plain value unencrypted if the program exports it or passes it to a resource.";
+    Go bridge. The package option --plain-results does the same for one package. Pulumi stores a plain value\n\
+    unencrypted if the program exports it or passes it to a resource.";
 
 /// A plugin that denobridge can serve, and its version if one is specified.
 pub(in crate::cli) type Requirement = (&'static str, Option<Version>);

@@ -1,7 +1,7 @@
-//! Converts the Python names in provider settings to Pulumi names.
+//! Converts the Python names in provider settings and function arguments to Pulumi names.
 //!
-//! A generated Python SDK types nested settings as `TypedDict`s with snake_case keys. It translates such keys for
-//! resources, but serialises provider settings to JSON unchanged.
+//! A generated Python SDK types nested inputs as `TypedDict`s with snake_case keys. It translates such keys for
+//! resources, but sends those of provider settings and function arguments unchanged.
 
 use denobridge_sdk_gen::{Field, ObjectNames, Shape};
 
@@ -27,7 +27,8 @@ pub(crate) fn translate(value: &mut PropertyValue, shape: &Shape) {
     }
 }
 
-fn translate_object(entries: &mut PropertyMap, names: &ObjectNames) {
+/// Renames the fields of one object, and those inside it.
+pub(crate) fn translate_object(entries: &mut PropertyMap, names: &ObjectNames) {
     for key in entries.keys().cloned().collect::<Vec<_>>() {
         let Some(field) = names.by_pulumi(&key).or_else(|| find_by_python_name(names, &key)) else { continue };
         let Some(mut value) = entries.remove(&key) else { continue };

@@ -5,11 +5,14 @@ mod ephemeral;
 mod function;
 mod list;
 
+use std::borrow::Cow;
+
 use denobridge_core::cty::Value;
-use denobridge_sdk_gen::{ComponentKind, Field, ObjectNames, ReturnKind};
+use denobridge_sdk_gen::{ComponentKind, Field, ObjectNames, ReturnKind, SdkLanguage};
 
 use crate::errors::RequestError;
 use crate::lease::LeaseManager;
+use crate::naming::python_names;
 use crate::property_value::{PropertyMap, PropertyValue, wire};
 use crate::proto::pulumirpc::CheckFailure;
 use crate::request::EngineRequest;
@@ -33,6 +36,8 @@ impl EngineRequest {
         leases: &LeaseManager,
     ) -> Result<InvokeOutcome, RequestError> {
         self.register_secrets(&[arguments]);
+        let arguments = &*self.with_pulumi_names(arguments);
+
         if self.kind() == Some(ComponentKind::Function) {
             return self.call_function(arguments).await;
         }
@@ -57,6 +62,16 @@ impl EngineRequest {
             _ => return Err(RequestError::Bridge(format!("`{}` is not a function", self.subject.token))),
         };
         self.build_response(result)
+    }
+
+    /// Translates the keys of a Python program's dictionaries.
+    fn with_pulumi_names<'a>(&self, arguments: &'a PropertyMap) -> Cow<'a, PropertyMap> {
+        let mut arguments = Cow::Borrowed(arguments);
+
+        if self.deployment.sdk.project_language() == Some(SdkLanguage::Python) {
+            python_names::translate_object(arguments.to_mut(), self.fields());
+        }
+        arguments
     }
 
     /// Handles unknown arguments. The engine skips such calls or drops the arguments, but other clients may send them.

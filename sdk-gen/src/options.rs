@@ -70,7 +70,7 @@ pub struct Refinements {
     /// Tells the package's author how to select edition 2. Without it, inexact types cause no warning.
     #[doc(hidden)]
     pub edition_hint: Option<&'static str>,
-    /// Renames the properties that this language cannot have.
+    /// Renames the components and properties that this language cannot have.
     #[doc(hidden)]
     pub language: Option<SdkLanguage>,
 }

@@ -10,6 +10,8 @@ use super::fields::TableBuilder;
 use super::naming::{ROOT_MODULE, component_token};
 use super::{BridgedOptions, ExtraBridgedOptions, Repair, extra_kinds, services, tokens};
 use crate::error::{GenerateError, SchemaError, skip_invalid};
+use crate::languages::SdkLanguage;
+use crate::languages::component_names::{self, ComponentUsage};
 use crate::names::{ComponentNames, NameSource, ObjectNames, ResourceId, ReturnKind, pulumi_only_inputs};
 use crate::native::{ComponentKind, PropertyScope};
 
@@ -38,6 +40,8 @@ pub(super) struct Component {
     pub(super) token: Arc<str>,
     /// For a component in a service's module: its token in a package without modules.
     pub(super) alias: Option<Arc<str>>,
+    /// For a component that was renamed for one language: its token in the other languages.
+    pub(super) usual_token: Option<Arc<str>>,
     names: OnceLock<Arc<ComponentNames>>,
 }
 
@@ -66,7 +70,8 @@ impl ComponentRegistry {
                 } else {
                     (ROOT_MODULE.to_owned(), name)
                 };
-                Component { kind, type_name, token: token(&module, &name), module, name, alias, names: OnceLock::new() }
+                let token = token(&module, &name);
+                Component { kind, type_name, token, module, name, alias, usual_token: None, names: OnceLock::new() }
             }));
         }
         if refinements.modules {
@@ -78,7 +83,53 @@ impl ComponentRegistry {
             "provider configuration",
             PropertyScope::Provider,
         )?;
-        Ok(Self { catalog, options, refinements, provider, all, equivalents: OnceLock::new(), prefix, renamed })
+
+        let mut registry =
+            Self { catalog, options, refinements, provider, all, equivalents: OnceLock::new(), prefix, renamed };
+        if let Some(language) = registry.refinements.language.filter(|_| registry.options.repairs.has_identifiers()) {
+            registry.rename_unusable_components(language);
+        }
+        Ok(registry)
+    }
+
+    /// Adds a suffix to the names that `language` cannot have.
+    fn rename_unusable_components(&mut self, language: SdkLanguage) {
+        for index in 0..self.all.len() {
+            let Some(usage) = self.unusable_usage(&self.all[index], language) else { continue };
+
+            let mut name = self.all[index].name.clone() + usage.suffix();
+            while self.all.iter().any(|other| other.name.eq_ignore_ascii_case(&name)) {
+                name.push_str(usage.suffix());
+            }
+
+            let component = &mut self.all[index];
+            let token = component_token(self.options.package_name(), &component.module, &name);
+            component.usual_token = Some(std::mem::replace(&mut component.token, token.into()));
+            component.name = name;
+            component.names = OnceLock::new();
+            self.renamed.store(true, Ordering::Relaxed);
+        }
+    }
+
+    /// The usage of a component, if `language` cannot have its name. Decodes only such a component's schema.
+    fn unusable_usage(&self, component: &Component, language: SdkLanguage) -> Option<ComponentUsage> {
+        let is_resource = |name: &str| {
+            self.all
+                .iter()
+                .any(|other| other.kind.is_resource() && other.name == name && other.module == component.module)
+        };
+        let is_unusable =
+            |usage: &ComponentUsage| component_names::is_unusable(&component.name, *usage, language, is_resource);
+
+        if component.kind.is_resource() {
+            return Some(ComponentUsage::Resource).filter(is_unusable);
+        }
+        if !is_unusable(&ComponentUsage::Function { needs_arguments: false }) {
+            return None;
+        }
+
+        let needs_arguments = self.names(component).ok()?.fields.fields().any(|field| field.required);
+        Some(ComponentUsage::Function { needs_arguments }).filter(is_unusable)
     }
 
     /// Whether the `identifiers` repair renamed anything in the tables built so far.

@@ -45,6 +45,9 @@ pub(super) fn package_schema(
             Err(error) => return components.build_all_names().and(Err(error)),
         };
 
+        for resource in module.resources.values_mut() {
+            resource.aliases.extend(component.usual_token.iter().map(|token| AliasSpec { token: token.to_string() }));
+        }
         if components.refinements.modules {
             module = adapt_for_service(module, component);
             document.deduplicate(&mut module)?;

@@ -123,7 +123,7 @@ pub struct ExtraBridgedOptions {
     pub plugin_download_url: Option<String>,
     /// The pages that supply the descriptions that the provider's schema lacks.
     pub docs: Option<Arc<ProviderDocs>>,
-    /// Extends the `identifiers` repair to the properties that this language cannot have.
+    /// Extends the `identifiers` repair to the components and properties that this language cannot have.
     pub language: Option<SdkLanguage>,
 }
 

@@ -16,10 +16,11 @@
 //! | [`dotnet_namespace_override`] | .NET: the namespace collides with a `Pulumi` class | the SDK | .NET namespace override |
 //! | [`go_import_path`] | Go: `package import` | the Go specification; `goPackage` only drops dashes | native: Go package override |
 //!
-//! These rules apply to every SDK of a package. If the language of an SDK is known, [`property_names`] and [`adapt`] make
-//! the further changes that only this language needs.
+//! These rules apply to every SDK of a package. If the language of an SDK is known, [`component_names`],
+//! [`property_names`] and [`adapt`] make the further changes that only this language needs.
 
 mod adapt;
+pub(crate) mod component_names;
 pub(crate) mod dotnet;
 mod helper_classes;
 mod language;

@@ -5,26 +5,32 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::{SdkLanguage, capitalize, is_reserved_in_javascript, is_reserved_object_member};
-use crate::case::camel_case;
 use crate::names::{Field, Shape};
-use crate::native::PropertyScope;
+use crate::native::{self, PropertyScope};
 
-/// Whether the SDK does not compile, or cannot be imported, with a property of this name.
+/// Whether the SDK does not compile or run with a property of this name.
 pub(crate) fn is_unusable(name: &str, scope: PropertyScope, language: SdkLanguage) -> bool {
     let is_resource = matches!(scope, PropertyScope::Provider | PropertyScope::Resource | PropertyScope::Action);
     let is_function = matches!(scope, PropertyScope::Function | PropertyScope::List);
     let has_punctuation = name.contains(|character: char| !character.is_alphanumeric() && !"_-$".contains(character));
+    let is_hyphenated_setting = scope == PropertyScope::Provider && name.contains('-');
 
     match language {
-        SdkLanguage::Dotnet => has_punctuation,
+        // The generator ignores a name override in the arguments of a function's output form.
+        SdkLanguage::Dotnet => has_punctuation || is_hyphenated_setting || (is_function && name == "empty"),
         SdkLanguage::Go => {
-            has_punctuation || matches!(capitalize(name).as_str(), "ApplyT" | "ApplyTWithContext" | "OutputState")
+            // Go's library cannot read or write an unexported field.
+            let is_unexported = name.starts_with('_');
+            has_punctuation
+                || is_unexported
+                || matches!(capitalize(name).as_str(), "ApplyT" | "ApplyTWithContext" | "OutputState")
         }
         SdkLanguage::Java => name == "yield" || (is_resource && name == "com"),
         SdkLanguage::Nodejs => {
             (is_resource && matches!(name, "constructor" | "getProvider"))
                 || (is_function && is_reserved_object_member(name))
                 || (scope == PropertyScope::Provider && is_reserved_in_javascript(name))
+                || is_hyphenated_setting
         }
         SdkLanguage::Python => name == "opts" && (is_resource || is_function),
         SdkLanguage::Yaml | SdkLanguage::All => false,
@@ -41,21 +47,39 @@ pub(crate) fn rename_unusable(
     let is_python_function = language == SdkLanguage::Python && scope == PropertyScope::Function;
     let builtins: BTreeSet<_> = fields.iter().filter(|_| is_python_function).map(python_type).collect();
     let is_unusable = |name: &str| is_unusable(name, scope, language) || builtins.contains(name);
+    let needs_rename = |field: &Field| {
+        is_unusable(&field.pulumi) || (language == SdkLanguage::Dotnet && has_invalid_backing_field(field))
+    };
 
-    if !fields.iter().any(|field| is_unusable(&field.pulumi)) {
+    if !fields.iter().any(needs_rename) {
         return;
     }
 
     let mut taken: BTreeSet<_> = fields.iter().map(|field| field.pulumi.to_lowercase()).collect();
-    for field in fields.iter_mut().filter(|field| is_unusable(&field.pulumi)) {
-        let mut name = camel_case(&field.pulumi.replace(|character: char| !character.is_alphanumeric(), "_"));
-        while is_unusable(&name) || !taken.insert(name.to_lowercase()) {
+    for field in fields.iter_mut().filter(|field| needs_rename(field)) {
+        let mut name = to_plain_identifier(&field.pulumi);
+        while is_unusable(&name) || native::is_reserved(scope, &name) || !taken.insert(name.to_lowercase()) {
             name.push_str("Value");
         }
 
         let old = std::mem::replace(&mut field.pulumi, name.into());
         renames.insert(old, Arc::clone(&field.pulumi));
     }
+}
+
+/// The name with only letters and digits, starting with a letter. A suffix can then make it usable in every language.
+fn to_plain_identifier(name: &str) -> String {
+    let mut words = name.split(|character: char| !character.is_alphanumeric()).filter(|word| !word.is_empty());
+    let first = words.next().unwrap_or_default().to_owned();
+    let joined = first + &words.map(capitalize).collect::<String>();
+
+    if joined.starts_with(char::is_alphabetic) { joined } else { format!("value{joined}") }
+}
+
+/// .NET stores a collection or a secret in a private field, whose name keeps any hyphen.
+fn has_invalid_backing_field(field: &Field) -> bool {
+    let may_be_collection = !matches!(field.shape, Shape::String | Shape::Number | Shape::Bool | Shape::Object(_));
+    field.pulumi.contains('-') && (may_be_collection || field.sensitive)
 }
 
 /// The builtin with which a Python function checks this field of its result. A field of that name would hide it.

@@ -25,6 +25,7 @@ use self::spec::{
 };
 use self::types::{Direction, TypeWriter};
 use crate::error::SchemaError;
+use crate::languages::component_names::{self, ComponentUsage};
 use crate::languages::{self, HelperClasses};
 use crate::names::{ComponentNames, Field, ObjectNames, PackageNames, build_component, build_function, build_provider};
 use crate::native::{self, ComponentKind};
@@ -117,13 +118,25 @@ fn add_components(
     ];
     for (kind, of_kind) in kinds.into_iter().filter(|(kind, _)| !options.without.contains(kind)) {
         for (type_name, component) in of_kind {
-            let name = component_name(kind, type_name, options)?;
+            let needs_arguments = component.block.attributes.iter().any(|attribute| attribute.required);
+            let usage = if kind.is_resource() {
+                ComponentUsage::Resource
+            } else {
+                ComponentUsage::Function { needs_arguments }
+            };
+
+            let usual_name = component_name(kind, type_name, options)?;
+            let name = usable_name(usual_name.clone(), usage, refinements, spec);
             let token = native::token(&options.name, &name);
             let names =
                 build_component(kind, type_name, token.as_str().into(), component, schema, refinements.language)?;
             let precision = Precision::of_component(refinements, &names);
             if kind.is_resource() {
-                spec.resources.insert(token, resource_spec(&name, &names, component, precision, types)?);
+                let mut resource = resource_spec(&name, &names, component, precision, types)?;
+                if name != usual_name {
+                    resource.aliases.push(spec::AliasSpec { token: native::token(&options.name, &usual_name) });
+                }
+                spec.resources.insert(token, resource);
             } else {
                 spec.functions.insert(token, functions::from_schema(&name, &names, component, precision, types)?);
             }
@@ -132,7 +145,9 @@ fn add_components(
     }
     if !options.without.contains(&ComponentKind::Function) {
         for (function, signature) in &schema.functions {
+            let needs_arguments = signature.parameters.iter().any(|parameter| !parameter.allow_null);
             let name = component_name(ComponentKind::Function, function, options)?;
+            let name = usable_name(name, ComponentUsage::Function { needs_arguments }, refinements, spec);
             let token = native::token(&options.name, &name);
             let names = build_function(function, token.as_str().into(), signature, refinements.language)?;
             let mut function = functions::from_signature(&name, &names, signature, types)?;
@@ -338,6 +353,16 @@ fn component_name(kind: ComponentKind, type_name: &str, options: &PackageOptions
             Err(SchemaError::InvalidComponentName { kind, type_name: type_name.to_owned(), name, problem })
         }
         None => Ok(name),
+    }
+}
+
+/// Returns `name`, with a suffix if the SDK's language cannot have it beside the resources in `spec`.
+fn usable_name(name: String, usage: ComponentUsage, refinements: &Refinements, spec: &PackageSpec) -> String {
+    let is_resource = |name: &str| spec.resources.contains_key(&native::token(&spec.name, name));
+
+    match refinements.language {
+        Some(language) if component_names::is_unusable(&name, usage, language, is_resource) => name + usage.suffix(),
+        _ => name,
     }
 }
 

@@ -1,5 +1,4 @@
-//! Names that languages leave to packages. What generators for TypeScript, Python and Go make of the same packages is compiled
-//! by `cargo xtask languages`; those for .NET and Java cannot be had there, so their rules are held against the schemas here.
+//! Checks the names that every SDK of a package has. `cargo xtask languages` compiles the SDKs of the same packages.
 
 use std::collections::BTreeSet;
 

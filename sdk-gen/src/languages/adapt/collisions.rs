@@ -1,7 +1,7 @@
 //! Renames the types whose generated classes would collide with other classes. A type's name is not on the wire.
 //!
-//! The tables follow the declarations in Pulumi's generators. TypeScript merges equal names and Python lets one hide the
-//! other, so neither has an entry.
+//! The tables follow the declarations in Pulumi's generators. TypeScript merges interfaces with equal names. Python
+//! keeps classes in separate modules, but a class hides an enum of the same name.
 
 use std::collections::BTreeMap;
 
@@ -18,6 +18,7 @@ pub(super) struct Declarations {
     names: FxHashSet<String>,
     /// The suffixes with which the Go generator itself renames types, by their [qualified](qualify) names.
     go_suffixes: BTreeMap<String, &'static str>,
+    has_bridge_names: bool,
 }
 
 impl Declarations {
@@ -37,12 +38,15 @@ impl Declarations {
 pub(super) fn rename_types(inventory: &mut Inventory, language: SdkLanguage) -> Declarations {
     loop {
         let mut declarations = declare_components(inventory, language);
+        declarations.has_bridge_names = inventory.has_bridge_names;
+
         let mut type_names: FxHashSet<_> = inventory.types.values().map(lowercase_name).collect();
         let mut is_renamed = false;
 
         for ty in inventory.types.values_mut() {
             let names = type_declarations(ty, language, &declarations);
-            if !names.iter().any(|name| declarations.names.contains(name)) {
+            let keeps_name = language == SdkLanguage::Python && !ty.is_enum;
+            if keeps_name || !names.iter().any(|name| declarations.names.contains(name)) {
                 declarations.names.extend(names);
                 continue;
             }
@@ -82,7 +86,7 @@ fn declare_components(inventory: &Inventory, language: SdkLanguage) -> Declarati
 }
 
 fn component_declarations(component: &Component, language: SdkLanguage) -> Vec<String> {
-    let Component { module, name, is_resource, has_inputs, has_result } = component;
+    let Component { module, name, is_resource, has_inputs, has_result, .. } = component;
     let in_folder = |folder: &str| qualify(&format!("{module}/{folder}"), name);
 
     match (language, is_resource) {
@@ -99,6 +103,8 @@ fn component_declarations(component: &Component, language: SdkLanguage) -> Vec<S
             &qualify(module, name),
             &[("", true), ("Args", *has_inputs), ("InvokeArgs", *has_inputs), ("Result", *has_result)],
         ),
+        (SdkLanguage::Python, true) => with_suffixes(&qualify(module, name), &[("", true), ("Args", true)]),
+        (SdkLanguage::Python, false) => with_suffixes(&qualify(module, name), &[("Result", *has_result)]),
         _ => Vec::new(),
     }
 }
@@ -159,12 +165,29 @@ fn type_declarations(ty: &NamedType, language: SdkLanguage, declarations: &Decla
             with_suffixes(&in_folder("outputs"), &[("", is_output || is_result)]),
         ]
         .concat(),
-        SdkLanguage::Dotnet if ty.is_enum => vec![qualify(&ty.module, &ty.name)],
+        SdkLanguage::Dotnet | SdkLanguage::Python if ty.is_enum => vec![qualify(&ty.module, &ty.name)],
+        SdkLanguage::Nodejs if !ty.is_enum && is_argument => {
+            with_suffixes(&in_folder("input"), &[("", true), ("Args", true)])
+        }
+        SdkLanguage::Python => {
+            let has_args = is_input || is_state || is_argument;
+            let suffixes = [("Args", has_args), ("ArgsDict", has_args), ("Dict", is_argument)];
+            with_suffixes(&qualify(&ty.module, &ty.name), &suffixes)
+        }
+        SdkLanguage::Dotnet if !declarations.has_bridge_names => [
+            with_suffixes(
+                &in_folder("inputs"),
+                &[("", is_argument), ("Args", is_input || is_argument), ("GetArgs", is_state)],
+            ),
+            with_suffixes(&in_folder("outputs"), &[("", is_output || is_result)]),
+        ]
+        .concat(),
         SdkLanguage::Dotnet => [
             with_suffixes(
                 &in_folder("inputs"),
                 &[("Args", is_input || is_argument), ("GetArgs", is_state), ("InputArgs", is_argument)],
             ),
+            with_suffixes(&in_folder("input files"), &[("", is_argument), ("Args", is_input || is_argument)]),
             with_suffixes(&in_folder("outputs"), &[("", is_output), ("Result", is_result)]),
         ]
         .concat(),

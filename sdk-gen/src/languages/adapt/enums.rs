@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::collisions::Declarations;
-use super::inventory::NamedType;
+use super::inventory::{NamedType, Usage};
 use crate::languages::{SdkLanguage, capitalize, python};
 
 pub(super) const MEMBERS_KEY: &str = "enum";
@@ -26,7 +26,16 @@ pub(super) fn is_expressible(ty: &Value, language: SdkLanguage) -> bool {
     language != SdkLanguage::Java || members.all(|member| is_exact(&member["value"]))
 }
 
-/// Gives an explicit name to each member whose identifier is taken.
+/// Java's library reads an enum only from a string or a double.
+pub(super) fn make_readable(entry: &mut Value, ty: &NamedType, language: SdkLanguage) {
+    let is_read = ty.is_used_as(Usage::ResourceOutput) || ty.is_used_as(Usage::FunctionOutput);
+
+    if language == SdkLanguage::Java && ty.is_enum && is_read && entry["type"] == "integer" {
+        entry["type"] = "number".into();
+    }
+}
+
+/// Gives an explicit name to each member whose identifier is taken or invalid.
 pub(super) fn name_members(entry: &mut Value, ty: &NamedType, language: SdkLanguage, declarations: &mut Declarations) {
     let Some(members) = entry.get_mut(MEMBERS_KEY).and_then(Value::as_array_mut) else { return };
 
@@ -37,6 +46,7 @@ pub(super) fn name_members(entry: &mut Value, ty: &NamedType, language: SdkLangu
     }
     let mut declare = |name: &str| match language {
         SdkLanguage::Go => declarations.declare_go_constant(ty, &identifier(name, language)),
+        SdkLanguage::Java if !is_valid_in_java(name) => false,
         _ => taken.insert(identifier(name, language)),
     };
 
@@ -48,6 +58,12 @@ pub(super) fn name_members(entry: &mut Value, ty: &NamedType, language: SdkLangu
         }
         members[index]["name"] = name.into();
     }
+}
+
+/// The generator drops hyphens after it has checked the first character, so `-1` becomes `1`.
+fn is_valid_in_java(name: &str) -> bool {
+    let rest = name.trim_start_matches('-');
+    rest == name || rest.starts_with(char::is_alphabetic)
 }
 
 fn member_name(member: &Value) -> String {
@@ -63,6 +79,7 @@ fn identifier(name: &str, language: SdkLanguage) -> String {
     let name = digit.copied().unwrap_or(name);
     let cased = match language {
         SdkLanguage::Go => name.trim_start_matches('$').split('-').map(capitalize).collect::<Vec<_>>().join("_"),
+        SdkLanguage::Java => capitalize(&name.replace('-', "")),
         SdkLanguage::Python => python::to_snake_case(name).to_uppercase(),
         _ => capitalize(name),
     };

@@ -41,8 +41,8 @@ pub(super) fn repair(function: &mut Value, language: SdkLanguage, is_parameteriz
 /// Whether the function returns a bare value that the SDK cannot return.
 fn needs_result_object(function: &Value, language: SdkLanguage, is_parameterized: bool) -> bool {
     let result = &function["outputs"];
-    let is_object = result["type"] == "object" && result.get(MAP).is_none();
-    if result.is_null() || is_object {
+    let has_properties = result["type"] == "object" && result.get(MAP).is_none();
+    if result.is_null() || has_properties {
         return false;
     }
 
@@ -72,17 +72,22 @@ fn is_unusable_parameter(function: &Value, name: &str, language: SdkLanguage) ->
             "result" => function["outputs"].get("properties").is_none(),
             _ => false,
         },
-        SdkLanguage::Java => name == "options",
+        // For a positional object, the generator writes one class twice.
+        SdkLanguage::Java => name == "options" || is_object(&function["inputs"]["properties"][name]),
         SdkLanguage::Nodejs => matches!(name, "opts" | "utilities") || is_reserved_in_javascript(name),
         _ => false,
     }
 }
 
+/// Whether the parameter is an object, or a collection of objects.
+fn is_object(parameter: &Value) -> bool {
+    let (_, element) = collections(parameter);
+    referenced_token(element).is_some()
+}
+
 /// For a positional object, the TypeScript generator refers to a type that it does not declare.
 fn erase_object_type(parameter: &mut Value) {
-    let (_, element) = collections(parameter);
-
-    if referenced_token(element).is_some()
+    if is_object(parameter)
         && let Some(fields) = parameter.as_object_mut()
     {
         fields.retain(|key, _| !["type", ARRAY, MAP].contains(&key.as_str()));

@@ -6,7 +6,8 @@ use serde_json::Value;
 
 use super::document::Section;
 use super::properties::{ARRAY, MAP, collections, referenced_token};
-use crate::languages::{capitalize, last_segment};
+use crate::languages::component_names::{self, ComponentUsage};
+use crate::languages::{SdkLanguage, capitalize, last_segment};
 
 /// One way in which a type is used.
 #[derive(Clone, Copy, Debug)]
@@ -49,6 +50,8 @@ pub(super) struct Component {
     pub has_inputs: bool,
     /// A resource has a class for its state, or a function has one for its result.
     pub has_result: bool,
+    token: String,
+    usage: ComponentUsage,
 }
 
 /// An object type or an enum.
@@ -75,6 +78,8 @@ pub(super) struct Inventory {
     pub components: Vec<Component>,
     /// By their original tokens.
     pub types: BTreeMap<String, NamedType>,
+    /// The .NET generator names classes as for Pulumi's Go bridge.
+    pub has_bridge_names: bool,
     /// The uses that have not reached their types yet.
     pending: Vec<Reference>,
 }
@@ -125,7 +130,15 @@ impl Inventory {
 
         let is_method = token.starts_with("pulumi:providers:");
         if section != Section::Config && !is_method {
+            let needs_arguments = entry["inputs"]["required"].as_array().is_some_and(|names| !names.is_empty());
+            let usage = match section {
+                Section::Functions => ComponentUsage::Function { needs_arguments },
+                _ => ComponentUsage::Resource,
+            };
+
             self.components.push(Component {
+                token: token.to_owned(),
+                usage,
                 module,
                 name,
                 is_resource: section != Section::Functions,
@@ -159,6 +172,26 @@ impl Inventory {
 
         self.types.retain(|token, _| !tokens.contains(token));
         tokens
+    }
+
+    /// Reports the components that `language` cannot have. A plugin without a parameter cannot rename them.
+    pub(super) fn unusable_component_warnings(&self, language: SdkLanguage) -> Vec<String> {
+        let is_unusable = |component: &&Component| {
+            let resources =
+                self.components.iter().filter(|other| other.is_resource && other.module == component.module);
+            let is_resource = |name: &str| resources.clone().any(|resource| resource.name == name);
+            component_names::is_unusable(last_segment(&component.token), component.usage, language, is_resource)
+        };
+
+        let warning = |component: &Component| {
+            format!(
+                "the {} SDK will not compile, because the name of {} collides with generated code\n\
+                 hint: give it another name, or enable the `identifiers` repair for a bridged provider",
+                language.name(),
+                component.token
+            )
+        };
+        self.components.iter().filter(is_unusable).map(warning).collect()
     }
 
     /// The old and the new token of each renamed type.

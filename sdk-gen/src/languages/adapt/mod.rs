@@ -6,7 +6,7 @@
 //!
 //! | Step | Changes |
 //! |---|---|
-//! | [`properties`] | Wide integers, and collections that Go's library lacks |
+//! | [`properties`] | Wide integers, large defaults, and collections that Go's library lacks |
 //! | [`functions`] | Results and positional parameters |
 //! | [`collisions`] | The names of types whose classes collide |
 //! | [`enums`] | The names of members, and enums whose values a language cannot express |
@@ -76,6 +76,8 @@ fn repair(document: &mut Document<'_>, language: SdkLanguage) -> serde_json::Res
     }
 
     let mut inventory = Inventory::default();
+    inventory.has_bridge_names = document.field("language")?["csharp"].get("compatibility").is_some();
+
     let mut replacements = BTreeMap::new();
     document.edit(|section, token, entry| {
         if section == Section::Functions {
@@ -83,6 +85,9 @@ fn repair(document: &mut Document<'_>, language: SdkLanguage) -> serde_json::Res
         }
         if language == SdkLanguage::Go {
             properties::limit_go_nesting(entry);
+        }
+        if language == SdkLanguage::Dotnet {
+            properties::remove_large_defaults(entry);
         }
         if section == Section::Types && !enums::is_expressible(entry, language) {
             replacements.insert(token.to_owned(), Replacement::Primitive(entry["type"].clone()));
@@ -93,6 +98,7 @@ fn repair(document: &mut Document<'_>, language: SdkLanguage) -> serde_json::Res
         inventory.add(section, token, entry);
     })?;
     inventory.propagate_usage();
+    warnings.extend(inventory.unusable_component_warnings(language));
 
     if language == SdkLanguage::Go {
         let untyped = inventory.remove_types_with_pointer_conflict();
@@ -102,6 +108,7 @@ fn repair(document: &mut Document<'_>, language: SdkLanguage) -> serde_json::Res
     let mut declared = collisions::rename_types(&mut inventory, language);
     document.edit_matching(enums::MEMBERS_KEY, |token, entry| {
         if let Some(ty) = inventory.types.get(token) {
+            enums::make_readable(entry, ty, language);
             enums::name_members(entry, ty, language, &mut declared);
         }
     })?;

@@ -84,6 +84,18 @@ pub(super) fn limit_go_nesting(entry: &mut Value) {
     });
 }
 
+/// The .NET generator writes a whole number as an integer literal. Without the default in the SDK, the provider applies it.
+pub(super) fn remove_large_defaults(entry: &mut Value) {
+    const LITERAL_LIMIT: f64 = 9e18;
+
+    for_each_property(entry, |property| {
+        let is_large = property["default"].as_f64().is_some_and(|number| number.abs() > LITERAL_LIMIT);
+        if is_large && let Some(fields) = property.as_object_mut() {
+            fields.remove("default");
+        }
+    });
+}
+
 /// A plugin without a parameter cannot rename a property for one language, because it could not tell later which name an
 /// SDK expects.
 pub(super) fn unusable_name_warnings(
@@ -104,7 +116,7 @@ pub(super) fn unusable_name_warnings(
     let names = properties_at(entry, pointer).map(|(name, _)| name);
     let warning = |name| {
         format!(
-            "the {} SDK will not compile, because it cannot have the property `{name}` of {owner}\n\
+            "the {} SDK will not work, because it cannot have the property `{name}` of {owner}\n\
              hint: give the property another name, or enable the `identifiers` repair for a bridged provider",
             language.name()
         )

@@ -1,0 +1,52 @@
+//! Renames the resources and functions that one language cannot have. A token is on the wire, so the SDK's parameter
+//! records the language, as for [`property_names`](super::property_names).
+
+use super::{SdkLanguage, capitalize};
+
+/// The files that every Go SDK has. A component's file has the component's name.
+const GO_FILES: [&str; 4] = ["Doc", "Init", "PulumiEnums", "PulumiTypes"];
+
+/// The methods without parameters that every Java class inherits.
+const JAVA_METHODS: [&str; 8] =
+    ["clone", "finalize", "getClass", "hashCode", "notify", "notifyAll", "toString", "wait"];
+
+/// Whether the SDK cannot be generated or compiled with a component of this name.
+///
+/// `is_resource` tells whether the package has a resource of a given name.
+pub(crate) fn is_unusable(
+    name: &str,
+    usage: ComponentUsage,
+    language: SdkLanguage,
+    is_resource: impl Fn(&str) -> bool,
+) -> bool {
+    let class = capitalize(name);
+
+    match (language, usage) {
+        (SdkLanguage::Go, _) if GO_FILES.contains(&class.as_str()) => true,
+        (SdkLanguage::Go, ComponentUsage::Function { .. }) => {
+            let owners = [class.strip_prefix("New"), class.strip_suffix("Input"), class.strip_suffix("Output")];
+            owners.into_iter().flatten().any(is_resource)
+        }
+        // The class would hide a global that its own file uses.
+        (SdkLanguage::Nodejs, ComponentUsage::Resource) => matches!(name, "Error" | "Object"),
+        (SdkLanguage::Java, ComponentUsage::Function { needs_arguments: false }) => JAVA_METHODS.contains(&name),
+        _ => false,
+    }
+}
+
+/// How a program uses a component.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ComponentUsage {
+    Resource,
+    /// A function without required arguments has an overload without parameters.
+    Function {
+        needs_arguments: bool,
+    },
+}
+
+impl ComponentUsage {
+    /// The suffix that makes a name usable.
+    pub(crate) fn suffix(self) -> &'static str {
+        if self == Self::Resource { "Resource" } else { "Function" }
+    }
+}

@@ -41,6 +41,7 @@ SLOW = (
 
 def pytest_addoption(parser):
     parser.addoption("--aws-stack", metavar="FILE", help="reuse the stack of `python3 -m regressions.aws_stack FILE`")
+    parser.addoption("--first-seed", type=int, default=0, help="the seed of the first generated package in `sdks`")
 
 
 @pytest.hookimpl(tryfirst=True)

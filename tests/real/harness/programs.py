@@ -58,13 +58,16 @@ class Program(ABC):
         (self.directory / "Pulumi.yaml").write_text(json.dumps(self._project))
         self._secrets_provider = (self.directory / f"Pulumi.{_STACK}.yaml").read_text()
         self._config: dict[str, Any] = {}
+        self.sdks: list[Path] = []
         for provider in workspace.providers:
             types = ",".join(name for name in workspace.types if provider_of(name) == provider)
             self.add_package(plugin, str(provider_binary(provider)), "--include", types)
 
     def add_package(self, plugin: str, *arguments: str) -> None:
         """Install the SDK that `pulumi package add PLUGIN ARGUMENTS` generates. The session generates each SDK once."""
-        self._install(self._session.once((self.runtime, plugin, arguments), lambda: self._generate(plugin, arguments)))
+        sdk = self._session.once((self.runtime, plugin, arguments), lambda: self._generate(plugin, arguments))
+        self.sdks.append(sdk)
+        self._install(sdk)
 
     def configure(self, values: dict[str, Any]) -> None:
         """Add to the stack's configuration. A key without a namespace belongs to the program."""
@@ -102,9 +105,10 @@ class Program(ABC):
     def _install(self, sdk: Path) -> None:
         """Add a built SDK to this project."""
 
-    @abstractmethod
     def _command(self, operation: str) -> Command:
         """The command that runs an operation and prints the engine's events."""
+        flags = [] if operation == "preview" else ["--yes", "--skip-preview"]
+        return [tool("bin/pulumi"), operation, *flags, "--stack", _STACK, "--json", "--non-interactive"]
 
     def _generate(self, plugin: str, arguments: tuple[str, ...]) -> Path:
         folder, path = self._session.mkdir("sdk"), self.workspace.env["PATH"]
@@ -145,10 +149,6 @@ class Python(Program):
     def _install(self, sdk: Path) -> None:
         env = self.workspace.env
         env["PYTHONPATH"] = ":".join(filter(None, (str(sdk), env.get("PYTHONPATH"))))
-
-    def _command(self, operation: str) -> Command:
-        flags = [] if operation == "preview" else ["--yes", "--skip-preview"]
-        return [tool("bin/pulumi"), operation, *flags, "--stack", _STACK, "--json", "--non-interactive"]
 
 
 class TypeScript(Program):

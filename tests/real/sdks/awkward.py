@@ -11,7 +11,7 @@ SCHEMAS_PER_PACKAGE = 5
 
 _ECHO_MODULE = Path(__file__).parent / "sources/echo.ts"
 _PACKAGE_NAMES = "shop my-api class import package int null go java net lambda type a1 system default".split()
-_COMPONENT_NAMES = "Thing Object String List Map Class Output Input Resource Builder Error Type Optional Any".split()
+_COMPONENT_NAMES = "Thing Object String List Map Class Output Input Resource Builder Error Type Optional Any Doc Promise".split()
 # Keywords, members of generated classes, and the suffixes of generated types.
 _PROPERTY_NAMES = """
     alpha betaValue type func range map class default import package self cls async lambda from none true object string

@@ -6,12 +6,8 @@ from sdks import awkward
 PACKAGE_COUNT = 20
 
 
-def pytest_addoption(parser):
-    parser.addoption("--first-seed", type=int, default=0, help="the seed of the first generated package")
-
-
 @pytest.fixture(scope="session")
 def awkward_packages(request, session):
-    first = request.config.getoption("--first-seed", 0)
+    first = request.config.getoption("--first-seed")
     folder = session.mkdir("awkward")
     return [awkward.write_package(seed, folder) for seed in range(first, first + PACKAGE_COUNT)]

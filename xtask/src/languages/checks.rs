@@ -55,8 +55,7 @@ fn sdk_outcome(package: &Package, language: Language, found: Option<&ErrorsByPac
     }
     match found.and_then(|found| found.get(&package.name)) {
         Some(errors) => CheckOutcome::Errors(errors.clone()),
-        // The table must not depend on whether a Java compiler is installed.
-        None if matches!(language, Language::Yaml | Language::Java) => CheckOutcome::Generated,
+        None if language == Language::Yaml => CheckOutcome::Generated,
         None => CheckOutcome::Compiles,
     }
 }

@@ -21,8 +21,8 @@ pub(super) const SCRIPT_PACKAGE: &str = "infra";
 
 /// Where a package comes from.
 struct PackageSource {
-    /// The plugin or the schema that `gen-sdk` reads.
-    file: PathBuf,
+    /// The plugin, or a folder with a schema for each language.
+    path: PathBuf,
     /// The parameterization arguments.
     parameters: Vec<String>,
 }
@@ -76,13 +76,13 @@ fn copy_scripts(workspace: &Workspace<'_>) -> Result<()> {
 
 fn package_sources(workspace: &Workspace<'_>) -> Result<Vec<(String, PackageSource)>> {
     let dir = workspace.path("schemas");
-    let generic = PackageSource { file: workspace.plugin.clone(), parameters: Vec::new() };
+    let generic = PackageSource { path: workspace.plugin.clone(), parameters: Vec::new() };
     let scripts = PackageSource::from_scripts(workspace, &workspace.path("examples").join(SCRIPT_PACKAGE));
     let mut sources = vec![(GENERIC_PACKAGE.to_owned(), generic), (SCRIPT_PACKAGE.to_owned(), scripts)];
     for entry in std::fs::read_dir(&dir).with_context(|| format!("failed to read {}", dir.display()))? {
         let path = entry?.path();
-        let name = path.file_stem().context("the schema file has no name")?.to_string_lossy().into_owned();
-        sources.push((name, PackageSource { file: path, parameters: Vec::new() }));
+        let name = path.file_name().context("the schema folder has no name")?.to_string_lossy().into_owned();
+        sources.push((name, PackageSource { path, parameters: Vec::new() }));
     }
     sources.sort_by(|(left, _), (right, _)| left.cmp(right));
     Ok(sources)
@@ -91,7 +91,12 @@ fn package_sources(workspace: &Workspace<'_>) -> Result<Vec<(String, PackageSour
 impl PackageSource {
     /// A script directory. The path is absolute, so that programs can run anywhere.
     fn from_scripts(workspace: &Workspace<'_>, dir: &Path) -> Self {
-        Self { file: workspace.plugin.clone(), parameters: vec![dir.display().to_string()] }
+        Self { path: workspace.plugin.clone(), parameters: vec![dir.display().to_string()] }
+    }
+
+    /// The plugin or the schema that `gen-sdk` reads.
+    fn file(&self, language: Language) -> PathBuf {
+        if self.path.is_dir() { self.path.join(language.name()).with_extension("json") } else { self.path.clone() }
     }
 
     /// The final command-line arguments.
@@ -123,7 +128,8 @@ impl Package {
     /// Generates the SDK for a language, or records the error.
     pub(super) fn generate_sdk(&mut self, workspace: &Workspace<'_>, language: Language) -> Result<()> {
         let mut generate = workspace.command(workspace.tools.get(crate::tools::Tool::Pulumi)?)?;
-        generate.args(["package", "gen-sdk"]).arg(&self.source.file).args(["--language", language.name(), "--local"]);
+        generate.args(["package", "gen-sdk"]).arg(self.source.file(language));
+        generate.args(["--language", language.name(), "--local"]);
         generate.arg("--out").arg(workspace.path("sdks").join(&self.name)).args(self.source.arguments());
         let output = process::capture(generate.stderr(std::process::Stdio::piped()))?;
         if !output.status.success() {
@@ -137,7 +143,7 @@ impl Package {
     fn count_components(&mut self, workspace: &Workspace<'_>) -> Result<()> {
         let mut command = workspace.command(workspace.tools.get(crate::tools::Tool::Pulumi)?)?;
         let schema = process::capture(
-            command.args(["package", "get-schema"]).arg(&self.source.file).args(self.source.arguments()),
+            command.args(["package", "get-schema"]).arg(self.source.file(Language::Yaml)).args(self.source.arguments()),
         )?;
         let schema = schema.into_stdout()?;
         let schema: Value =

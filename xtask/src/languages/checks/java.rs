@@ -1,5 +1,4 @@
-//! Parses the Java SDKs if a compiler is installed, which detects invalid identifiers. Imports are not resolved, because the
-//! libraries are not available everywhere.
+//! Compiles the Java SDKs against Pulumi's library.
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -10,16 +9,16 @@ use super::ErrorsByPackage;
 use crate::languages::packages::Package;
 use crate::languages::{Language, Workspace};
 use crate::process;
+use crate::tools::Tool;
 
 pub(super) fn check<'a>(
     workspace: &Workspace<'_>,
     packages: impl Iterator<Item = &'a Package>,
 ) -> Result<ErrorsByPackage> {
-    let Some(compiler) = process::find_on_path("javac") else {
-        println!("no Java compiler on PATH; skipping the check of the Java SDKs");
-        return Ok(ErrorsByPackage::new());
-    };
-    println!("reading Java …");
+    let compiler = process::find_on_path("javac").context("javac is not on PATH\nhint: install a JDK")?;
+    let class_path = workspace.tools.get(Tool::JavaLibraries)?.join("*");
+    println!("compiling Java …");
+
     let mut errors = ErrorsByPackage::new();
     for package in packages {
         let dir = package.sdk_dir(workspace, Language::Java);
@@ -28,9 +27,12 @@ pub(super) fn check<'a>(
         let list: String = files.iter().map(|file| format!("\"{}\"\n", file.display())).collect();
         let arguments = dir.join("files.txt");
         std::fs::write(&arguments, list).context("failed to write a list of files")?;
-        let mut read = workspace.command(&compiler)?;
-        read.args(["-proc:none", "-XDshould-stop.ifError=PARSE", "-XDshould-stop.ifNoError=PARSE"]);
-        let output = process::capture(read.arg(format!("@{}", arguments.display())).stderr(Stdio::piped()))?;
+
+        let mut compile = workspace.command(&compiler)?;
+        compile.args(["-J-XX:TieredStopAtLevel=1", "-encoding", "UTF-8", "-proc:none", "-cp"]).arg(&class_path);
+        compile.arg("-d").arg(dir.join("classes")).arg(format!("@{}", arguments.display()));
+
+        let output = process::capture(compile.stderr(Stdio::piped()))?;
         if !output.status.success() {
             let lines = output.stderr.lines().filter(|line| line.contains(": error: "));
             errors.insert(package.name.clone(), lines.map(str::to_owned).collect());

@@ -81,9 +81,12 @@ def _check_dotnet(_: Session, sdks: Sequence[Path]) -> list[str]:
     """Finds syntax errors and duplicate declarations."""
     root = tool("dotnet/lib/dotnet")
     compiler = next(root.glob("sdk/*/Roslyn/bincore/csc.dll"))
-    references = [f"-reference:{file}" for file in root.glob("shared/Microsoft.NETCore.App/*/System.Private.CoreLib.dll")]
+    references = [
+        f"-reference:{file}" for file in root.glob("shared/Microsoft.NETCore.App/*/System.Private.CoreLib.dll")
+    ]
 
-    command = [root / "dotnet", compiler, "-nologo", "-warn:0", "-target:library", "-recurse:*.cs", *references]
+    options = ["-nologo", "-warn:0", "-target:library", "-recurse:*.cs"]
+    command: Command = [root / "dotnet", compiler, *options, *references]
     environment = {"DOTNET_SYSTEM_GLOBALIZATION_INVARIANT": "1", "DOTNET_CLI_TELEMETRY_OPTOUT": "1"}
     errors = [f"{sdk}/{line}" for sdk in sdks for line in _errors(command, sdk, **environment)]
     return [error for error in errors if not _DOTNET_UNRESOLVED.search(error)]

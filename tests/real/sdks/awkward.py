@@ -1,5 +1,8 @@
 """Generates script packages with names, values and nesting that SDK generators handle badly."""
 
+# A list literal would take one line for each word.
+# ruff: noqa: SIM905
+
 import json
 import re
 from dataclasses import dataclass
@@ -11,7 +14,9 @@ SCHEMAS_PER_PACKAGE = 5
 
 _ECHO_MODULE = Path(__file__).parent / "sources/echo.ts"
 _PACKAGE_NAMES = "shop my-api class import package int null go java net lambda type a1 system default".split()
-_COMPONENT_NAMES = "Thing Object String List Map Class Output Input Resource Builder Error Type Optional Any Doc Promise".split()
+_COMPONENT_NAMES = (
+    "Thing Object String List Map Class Output Input Resource Builder Error Type Optional Any Doc Promise".split()
+)
 # Keywords, members of generated classes, and the suffixes of generated types.
 _PROPERTY_NAMES = """
     alpha betaValue type func range map class default import package self cls async lambda from none true object string
@@ -25,8 +30,16 @@ _STRING_MEMBERS = [
     *"a-b a_b A a * 1x output ptr array input é 日本 None true class name value values toString < >= $x it's".split(),
     *["", " ", 'say "hi"', "back\\slash", "two\nlines", "two words"],
 ]
-_TEXTS = ["plain", "", 'quote " and \\ and \'', "two\nlines", '{"json": [1]}', "é日本🙂", "${x} %s"]
-_DESCRIPTIONS = ["Ends */ here.", 'Has """ quotes"', r"C:\users\new", "<b>a & b</b> @param", "{{% ref x %}}", "a\n\n`b`"]
+_NUMBER_MEMBERS: list[list[float]] = [[1, -1, 2], [0.5, -0.5, 5], [80, 3_000_000_000]]
+_TEXTS = ["plain", "", "quote \" and \\ and '", "two\nlines", '{"json": [1]}', "é日本🙂", "${x} %s"]
+_DESCRIPTIONS = [
+    "Ends */ here.",
+    'Has """ quotes"',
+    r"C:\users\new",
+    "<b>a & b</b> @param",
+    "{{% ref x %}}",
+    "a\n\n`b`",
+]
 
 Schema = dict[str, Any]
 
@@ -76,7 +89,7 @@ def _write_components(folder: Path, name: str, props: Typed, generator: "_Genera
         resource["list"] = generator.object(depth=0, size=2).schema
     _write_script(folder / f"{name.lower()}.ts", resource | generator.annotations())
 
-    optional = props.schema | {"required": []}
+    optional: Schema = props.schema | {"required": []}
     echoed = optional | {"properties": props.schema["properties"] | {"received": {"type": "string"}}}
     data_source = {"kind": "datasource", "name": name, "props": optional, "state": echoed}
     _write_script(folder / f"get_{name.lower()}.ts", data_source, props.value)
@@ -121,7 +134,9 @@ class _Generator:
 
     def _property(self, depth: int) -> Typed:
         typed = self._value(depth)
-        schema = typed.schema | {f"x-{key}" if key == "deprecated" else key: text for key, text in self.annotations().items()}
+        schema = typed.schema | {
+            f"x-{key}" if key == "deprecated" else key: text for key, text in self.annotations().items()
+        }
 
         if not isinstance(typed.value, dict | list) and self.random.random() < 0.2:
             schema["default"] = typed.value
@@ -155,7 +170,7 @@ class _Generator:
             case 2:
                 return Typed({"type": "integer"}, integer)
             case 3:
-                members = self.random.choice([[1, -1, 2], [0.5, -0.5, 5], [80, 3_000_000_000]])
+                members = self.random.choice(_NUMBER_MEMBERS)
                 return Typed({"enum": members}, self.random.choice(members))
             case 4 | 5:
                 names = self.random.sample(_STRING_MEMBERS, 5)

@@ -8,7 +8,19 @@ from sdks.generation import compile_all
 
 pytestmark = [pytest.mark.languages, pytest.mark.parametrize("language", compilers.CHECKS)]
 
-SMALL_PROVIDERS = "archive cloudinit helm http local null postgresql random restapi tls vault".split()
+SMALL_PROVIDERS = [
+    "archive",
+    "cloudinit",
+    "helm",
+    "http",
+    "local",
+    "null",
+    "postgresql",
+    "random",
+    "restapi",
+    "tls",
+    "vault",
+]
 SUBSETS = {
     "providers/terraform-provider-aws": "aws_vpc*,aws_s3_bucket*,aws_lambda_*,aws_iam_role*,arn_*,trim_iam_role_path",
     "providers/terraform-provider-kubernetes": "*_deployment_v1,*_service_v1,*_manifest,*_resource*,manifest_*",

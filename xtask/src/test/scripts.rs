@@ -12,11 +12,12 @@ use crate::{files, process};
 const DENO_PROJECTS: [&str; 3] = ["script-sdk", "examples", "tests/smoke/fixtures"];
 
 /// Node programs. Deno checks only their formatting; the tests that run them also compile them.
-const NODE_PROGRAMS: [&str; 4] = [
+const NODE_PROGRAMS: [&str; 5] = [
     "tests/languages",
     "tests/real/benchmark/programs",
     "tests/real/harness/inline_host.ts",
     "tests/real/programs/sources",
+    "tests/real/sdks/sources/round_trip.ts",
 ];
 
 /// The suffix of scripts with intentional syntax errors.

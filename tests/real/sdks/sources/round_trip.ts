@@ -2,7 +2,9 @@
 import { readFileSync } from "node:fs";
 
 export default async function () {
-  const modules: Record<string, Record<string, string>> = JSON.parse(readFileSync("functions.json", "utf8"));
+  const modules: Record<string, Record<string, string>> = JSON.parse(
+    readFileSync("functions.json", "utf8"),
+  );
   const outputs: Record<string, string> = {};
 
   for (const [moduleName, functions] of Object.entries(modules)) {

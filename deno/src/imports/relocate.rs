@@ -76,6 +76,12 @@ impl ModuleRelocator {
         map.replace_targets(|target| {
             Some(format!("{}{}/{}", self.release, library::VENDOR_DIR, library::module_for_specifier(target)?))
         });
+
+        // Other unused entries stay, because a script can import a computed specifier.
+        let imports: Vec<_> = imports.collect();
+        let is_used = |url: &str| imports.iter().any(|import| import.target.starts_with(url));
+        let mut map = map.filter_map_urls(|url| (!may_hold_credentials(url) || is_used(url)).then(|| url.to_owned()));
+
         for import in imports {
             self.ensure_mapped(&mut map, &import);
         }
@@ -108,6 +114,12 @@ impl ModuleRelocator {
             map.insert_scoped(&module, &absolute_specifier(import.specifier, &module), target);
         }
     }
+}
+
+/// Whether `url` is a web address with a user name, a password or a query.
+fn may_hold_credentials(url: &str) -> bool {
+    let url = Url::parse(url).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
+    url.is_some_and(|url| !url.username().is_empty() || url.password().is_some() || url.query().is_some())
 }
 
 /// The `npm:` specifier for an import from `node_modules`, with the installed version.

@@ -10,8 +10,8 @@ use std::path::{Component, Path, PathBuf};
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use denobridge_deno::library;
-use denobridge_deno::release::list_files;
-use denobridge_process::files::write_if_changed;
+use denobridge_deno::release::{SOURCE_DIR, list_files};
+use denobridge_process::files::{without_dots, write_if_changed};
 use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
@@ -54,6 +54,7 @@ impl EmbeddedScripts {
             staging.ensure_sources_within(boundary)?;
         }
 
+        staging.ensure_no_credentials()?;
         staging.make_lockfile_portable()?;
         staging.freeze_lockfile()?;
         staging::ensure_scripts_load(&staging, options).await?;
@@ -80,6 +81,17 @@ impl EmbeddedScripts {
             archive: BASE64_STANDARD.encode(write_archive(&files)?),
             libraries: libraries.iter().map(|library| to_slash_path(library)).collect(),
         })
+    }
+
+    /// `version` with a digest of the scripts as build metadata.
+    ///
+    /// Pulumi starts one default provider for each name and version, so two packages that share both would run the
+    /// scripts of the first.
+    pub(super) fn distinguish_version(&self, version: &str) -> String {
+        let digest = hex::encode(&Sha256::digest(&self.archive)[..4]);
+        let separator = if version.contains('+') { '.' } else { '+' };
+
+        format!("{version}{separator}sha{digest}")
     }
 
     /// Writes the scripts of the package `name` to the cache, or repairs them there, and loads the package.
@@ -109,11 +121,17 @@ impl EmbeddedScripts {
 
 /// Whether `dir` has one of the scripts of an unpacked package, and any of the package's modules differs there.
 pub(super) fn differs_from_folder(package: &ScriptPackage, dir: &Path) -> bool {
+    let dir = without_dots(dir);
     let Some(script) = package.scripts.iter().find(|script| dir.join(&script.file).is_file()) else { return false };
     let depth = Path::new(&script.file).components().count();
     let Some(unpacked) = Path::new(&script.location).ancestors().nth(depth) else { return false };
 
-    let is_library = |file: &PathBuf| file.starts_with(library::VENDOR_DIR);
+    // The modules that the scripts import from outside `dir` have the same relative paths in both places.
+    let mut roots = unpacked.ancestors().zip(dir.ancestors());
+    let is_source_root = |path: &Path| path.ends_with(Path::new(&Release::folder_name(&package.name)).join(SOURCE_DIR));
+    let Some((unpacked, dir)) = roots.find(|(unpacked, _)| is_source_root(unpacked)) else { return false };
+
+    let is_library = |file: &PathBuf| file.ancestors().any(|folder| folder.ends_with(library::VENDOR_DIR));
     let mut modules = list_files(unpacked).unwrap_or_default().into_iter().filter(|file| !is_library(file));
     modules.any(|file| std::fs::read(unpacked.join(&file)).ok() != std::fs::read(dir.join(&file)).ok())
 }

@@ -193,8 +193,9 @@ impl ScriptPackages {
         let path = is_local(origin).then(|| local(origin, &self.environment).ok()).flatten();
         if path.is_some_and(|path| differs_from_folder(&opened.package, &folder::root(&path))) {
             let warning = format!(
-                "the package {name} runs the scripts in its SDK, which differ from those in {origin}\n\
-                 hint: if the SDK was generated from {origin}, regenerate it"
+                "the package {name} runs embedded scripts, which differ from those in {origin}\n\
+                 hint: if the SDK was generated from {origin}, regenerate it. Until the next `pulumi up`, pass \
+                 `--run-program` to `pulumi refresh` and `pulumi destroy` to use the new SDK."
             );
             call.log(LogLevel::Warn, LOG_MODULE, &warning);
         }

@@ -46,3 +46,15 @@ def test_script_package(program):
 
     assert project.destroy().check().deleted == ["note"]
     assert not file.exists()
+
+
+def test_embedded_scripts(program):
+    project = program("note", scripts="notes", options=["--embed-scripts"])
+    file = project.directory / "note.txt"
+    project.configure({"file": str(file), "text": "one"})
+
+    assert project.up().check().applied == {"note": "create"}
+    assert project.preview().check().planned == {}
+
+    assert project.destroy().check().deleted == ["note"]
+    assert not file.exists()

@@ -126,7 +126,8 @@ async fn embed_package(
     let options = CollectorOptions::from_environment().map_err(|error| error.to_string())?;
     let scripts = EmbeddedScripts::pack(loaded, dir, boundary, options).await.map_err(|error| error.to_string())?;
 
-    let loaded = unpack(&scripts, &loaded.package.name)?;
+    let mut loaded = unpack(&scripts, &loaded.package.name)?;
+    loaded.package.version = scripts.distinguish_version(&loaded.package.version);
     Ok(NewPackage { loaded, location, pin: None, embedded: Some(scripts) })
 }
 

@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use denobridge_core::url::redact_urls;
 use denobridge_deno::command::{ConfigurationFile, Location};
 use denobridge_deno::imports::{ModuleRelocator, Project, ScriptImports};
 use denobridge_deno::library;
@@ -17,6 +18,7 @@ use denobridge_deno::release::{
     CONFIG_FILE, DESCRIPTOR_FILE, LOCK_FILE, ReleaseDescriptor, create_private_dir, list_files,
 };
 use denobridge_process::files::{without_dots, write_if_changed};
+use reqwest::Url;
 use tempfile::TempDir;
 use thiserror::Error;
 use tokio::process::Command;
@@ -60,6 +62,8 @@ pub struct StagingDir {
     pub temporary: TempDir,
     /// The original paths of the local modules.
     sources: BTreeSet<PathBuf>,
+    /// The modules that the scripts import from web servers.
+    remote_modules: Vec<Url>,
 }
 
 impl StagingDir {
@@ -68,8 +72,14 @@ impl StagingDir {
         let dir = &without_dots(dir);
         let temporary = create_private_dir().map_err(failed_to("create a temporary folder"))?;
         let root = without_dots(&temporary.path().join(Release::folder_name(&package.name)));
-        let mut staging =
-            Self { package: package.clone(), root, deno: deno.to_owned(), temporary, sources: BTreeSet::new() };
+        let mut staging = Self {
+            package: package.clone(),
+            root,
+            deno: deno.to_owned(),
+            temporary,
+            sources: BTreeSet::new(),
+            remote_modules: Vec::new(),
+        };
         // The sidecar file marks the folder as a release. Its content is not needed until the archives are written.
         write(&staging.temporary.path().join(Release::file_name(&package.name)), "")?;
 
@@ -84,6 +94,12 @@ impl StagingDir {
         staging.write_descriptor(&ReleaseDescriptor::default())?;
         let projects = [&project].into_iter().chain(graphs.iter().map(|(imports, _)| imports.project()));
         staging.lock_dependencies(&projects.collect::<Vec<_>>()).await?;
+
+        let modules = graphs
+            .iter()
+            .flat_map(|(_, graph)| graph.redirects.keys().chain(graph.modules.iter().map(|module| &module.specifier)));
+        let urls = modules.filter_map(|specifier| Url::parse(specifier).ok());
+        staging.remote_modules = urls.filter(|url| matches!(url.scheme(), "http" | "https")).collect();
         staging.sources = files;
         Ok(staging)
     }
@@ -100,6 +116,17 @@ impl StagingDir {
             }
         }
         Ok(())
+    }
+
+    /// Fails if the scripts import a URL with credentials, which the lock file and the import map would contain.
+    pub fn ensure_no_credentials(&self) -> Result<(), StagingError> {
+        let Some(url) = self.remote_modules.iter().find(|url| has_credentials(url)) else { return Ok(()) };
+
+        Err(failed_to("embed the scripts")(format!(
+            "they import {} with credentials, which the SDK and the stack's state would store unencrypted\n\
+             hint: remove the credentials from the URL, and pass them in DENO_AUTH_TOKENS",
+            redact_urls(url.as_str())
+        )))
     }
 
     /// Resolves each script with the configuration that applies to it during development.
@@ -215,6 +242,14 @@ impl StagingDir {
     pub fn write(&self, name: &str, content: impl AsRef<[u8]>) -> Result<(), StagingError> {
         write(&self.root.join(name), content)
     }
+}
+
+/// A query is common in the URL of a module, so only a parameter with the name of a credential counts.
+fn has_credentials(url: &Url) -> bool {
+    const PARAMETER_WORDS: [&str; 6] = ["auth", "key", "password", "secret", "sig", "token"];
+
+    let is_credential = |name: &str| PARAMETER_WORDS.iter().any(|word| name.to_lowercase().contains(word));
+    !url.username().is_empty() || url.password().is_some() || url.query_pairs().any(|(name, _)| is_credential(&name))
 }
 
 /// The deepest folder that contains `dir` and all `files`, except those of the script library.

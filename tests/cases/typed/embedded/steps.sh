@@ -25,6 +25,36 @@ first=$(parameter_of sdks)
 quiet generate ./scripts
 same "$(parameter_of sdks)" "$first" "regenerating must not change the provider"
 
+step "packages with other scripts have other versions, so Pulumi starts a provider for each"
+version_in() { parameter_of "../$1/sdks" | pick 'it["denobridge"]["version"]'; }
+[ "$(version_in library)" != "$(version_in component)" ] || fail "the versions are equal"
+
+step "the SDK has no credentials from the import map"
+(
+  mkdir ../private && cd ../private || exit
+  greeter scripts private
+  echo '{ "imports": { "a/": "http://ci:canary@127.0.0.1:1/", "b": "http://127.0.0.1:1/b.ts?token=canary" } }' > scripts/deno.json
+  quiet generate ./scripts
+  parameter_of sdks | pick 'it["denobridge"]["embedded"]["archive"]' | tr -d '"' | base64 -d | tar -xzO > unpacked
+  grep -q private unpacked || fail "the archive has no scripts"
+  ! grep canary unpacked || fail "the archive has credentials"
+) || exit
+
+step "an edit outside the package's folder gives a warning"
+(
+  mkdir ../edited && cd ../edited || exit
+  greeter scripts edited
+  echo 'import "../shared.ts";' >> scripts/thing.ts
+  echo '// Before.' > shared.ts
+  printf 'name: edited\nruntime: yaml\nresources: { thing: { type: "demo:Thing" } }\n' > Pulumi.yaml
+  stack
+  quiet pulumi package add denobridge -- ./scripts --embed-scripts
+  ! pu preview 2>&1 | grep 'embedded scripts' || fail "the warning is false"
+
+  echo '// After.' > shared.ts
+  pu preview 2>&1 | grep -o 'runs embedded scripts, which differ' | sort -u
+) || exit
+
 step "a project without the scripts"
 cd ../app || exit
 rm -r ../component/scripts ../library/scripts "$XDG_CACHE_HOME"

@@ -12,16 +12,19 @@ pub struct Guarantees {
     pub is_never_null: bool,
     /// The value is a signed 32-bit integer, or a collection of them.
     pub fits_in_32_bits: bool,
+    /// The value is a collection of integers, at any depth.
+    pub has_integer_elements: bool,
     /// The attributes of an object, or of the objects in a collection, by Terraform name.
     pub fields: BTreeMap<Arc<str>, Guarantees>,
 }
 
-static NONE: Guarantees = Guarantees { is_never_null: false, fits_in_32_bits: false, fields: BTreeMap::new() };
+static NONE: Guarantees =
+    Guarantees { is_never_null: false, fits_in_32_bits: false, has_integer_elements: false, fields: BTreeMap::new() };
 
 impl Guarantees {
     /// The guarantees for an object that is always present.
     pub fn object(fields: impl IntoIterator<Item = (Arc<str>, Self)>) -> Self {
-        Self { is_never_null: true, fits_in_32_bits: false, fields: fields.into_iter().collect() }
+        Self { is_never_null: true, fields: fields.into_iter().collect(), ..Self::default() }
     }
 
     /// The guarantees for an attribute.

@@ -197,6 +197,8 @@ impl FieldRules {
         Guarantees {
             is_never_null: self.is_never_null,
             fits_in_32_bits: self.fits_in_32_bits,
+            // The schema of a model already marks a collection of integers.
+            has_integer_elements: false,
             fields: fields.collect(),
         }
     }

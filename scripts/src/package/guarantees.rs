@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 
 use super::ScriptPackage;
 use super::component::ComponentName;
-use super::schema::{Property, SchemaLocation, read_object};
+use super::schema::{Property, SchemaLocation, Shape, read_object};
 
 /// Derives the guarantees. `schema` is the schema of the package's provider, whose types start with `prefix`.
 pub(super) fn of_package(package: &ScriptPackage, schema: &ProviderSchema, prefix: &str) -> ProviderGuarantees {
@@ -65,8 +65,17 @@ fn of_object(attributes: &[Attribute], inputs: &[Property], outputs: &[Property]
         };
         guarantees.fits_in_32_bits = input.iter().chain(&output).all(|property| property.metadata.fits_in_32_bits);
 
+        let mut declarations = input.iter().chain(&output).peekable();
+        guarantees.has_integer_elements =
+            declarations.peek().is_some() && declarations.all(|property| has_integer_elements(&property.shape));
+
         (Arc::clone(&attribute.name), guarantees)
     }))
+}
+
+fn has_integer_elements(shape: &Shape) -> bool {
+    let (Shape::List(element) | Shape::Map(element)) = shape else { return false };
+    **element == Shape::Number { integer: true } || has_integer_elements(element)
 }
 
 fn children(property: Option<&Property>) -> &[Property] {

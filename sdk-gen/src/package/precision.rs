@@ -44,6 +44,11 @@ impl<'g> Precision<'g> {
         field.required || (field.computed && self.field(field).0.is_none_or(|guarantees| guarantees.is_never_null))
     }
 
+    /// Whether the current value is a collection of integers that the schema declares as numbers.
+    pub(super) fn has_integer_elements(self) -> bool {
+        self.0.is_some_and(|guarantees| guarantees.has_integer_elements)
+    }
+
     /// Whether the current value, if it is an integer, needs more than 32 bits.
     pub(super) fn is_wide(self) -> bool {
         self.0.is_some_and(|guarantees| !guarantees.fits_in_32_bits)

@@ -102,7 +102,9 @@ impl<'p> TypeWriter<'p> {
                 return self.enum_type(field, &annotations.enum_values, location);
             }
         }
-        if let Some(integers) = integer_type(&field.shape).filter(|_| field.is_whole()) {
+
+        let is_whole = field.is_whole() || location.precision.has_integer_elements();
+        if let Some(integers) = integer_type(&field.shape).filter(|_| is_whole) {
             return Ok(integers);
         }
         match field.shape.element() {

@@ -20,7 +20,7 @@ outputs() {
   use_language "$1"
   echo "outputs in $1:"
   pulumi package get-schema "$PROGRAMS/pulumi-resource-denobridge" ./disks | pick '[
-    "%s: %s%s" % (name, output["type"], "" if name in volume["required"] else ", optional")
+    "%s: %s%s" % (name, output.get("items", output)["type"], "" if name in volume["required"] else ", optional")
     for volume in [it["resources"]["disks:index:Volume"]] for name, output in sorted(volume["properties"].items())]'
 }
 warnings() {

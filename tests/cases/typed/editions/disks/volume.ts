@@ -13,17 +13,18 @@ await serve({
         sizeBytes: { type: "integer" },
         replicas: { type: "integer", minimum: 1, maximum: 5 },
         attachedTo: string,
+        ports: { type: "array", items: { type: "integer" } },
       },
       required: ["sizeBytes", "replicas"],
     },
   }),
   create: ({ props }: Params) => ({
     id: props.name,
-    state: { sizeBytes: 10 * 2 ** 30, replicas: 3 },
+    state: { sizeBytes: 10 * 2 ** 30, replicas: 3, ports: [80] },
   }),
   read: ({ id }: Params) => ({
     props: { name: id },
-    state: { sizeBytes: 1, replicas: 1, attachedTo: "web" },
+    state: { sizeBytes: 1, replicas: 1, attachedTo: "web", ports: [] },
   }),
   delete: () => ({}),
 });

@@ -292,7 +292,7 @@ fn classify_section(title: &str) -> Section {
 
     if title.starts_with("example") || title.ends_with("usage") || title.ends_with("examples") {
         Section::Examples
-    } else if matches!(title, "import" | "imports" | "importing") {
+    } else if matches!(title, "import" | "imports" | "importing" | "import example") {
         Section::Import
     } else if has("argument") || has("attribute") || title == "schema" {
         Section::Reference

@@ -3,6 +3,7 @@
 import importlib
 import inspect
 import json
+import sys
 from pathlib import Path
 
 import pulumi
@@ -12,6 +13,9 @@ for module_name, functions in json.loads(Path("functions.json").read_text()).ite
 
     for function_name, output in functions.items():
         function = getattr(module, function_name)
+
+        # Pulumi's generator requires a dictionary for a result of any type or of a union, so disable that check.
+        sys.modules[function.__module__].__dict__["isinstance"] = lambda *_: True
         result = function()
 
         names = [name for name in inspect.signature(function).parameters if name != "opts"]

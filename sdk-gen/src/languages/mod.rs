@@ -90,11 +90,16 @@ pub(crate) fn dotnet_namespace_override(package: &str) -> Option<Value> {
 /// Overrides the Go import path if the package name is invalid in Go. Only the last segment differs from the
 /// generator's default (`ExtractModulePath`).
 pub(crate) fn go_import_path(package: &str) -> Option<String> {
+    go_package_override(package).map(|name| format!("example.com/pulumi-{package}/sdk/go/{name}"))
+}
+
+/// Another name for the Go package, if Go rejects the default one.
+fn go_package_override(package: &str) -> Option<String> {
     const INVALID_NAMES: &str = "break case chan const continue default defer else fallthrough for func go goto if import init \
                            interface internal main map package range return select struct switch type var vendor";
     let name = package.replace('-', "");
     let refused = INVALID_NAMES.split_ascii_whitespace().any(|word| word == name);
-    refused.then(|| format!("example.com/pulumi-{package}/sdk/go/{name}package"))
+    refused.then(|| format!("{name}package"))
 }
 
 fn dotnet_namespace(package: &str) -> String {

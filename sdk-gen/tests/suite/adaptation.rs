@@ -104,6 +104,15 @@ fn property_is_renamed_only_for_the_language_that_rejects_it() {
 }
 
 #[test]
+fn function_named_like_a_keyword_gives_a_warning_if_it_was_not_renamed() {
+    let package = json!({ "functions": { "acme:index/new:new": {} } });
+
+    for (language, count) in [(SdkLanguage::Java, 1), (SdkLanguage::Nodejs, 1), (SdkLanguage::Python, 0)] {
+        assert_eq!(adapt_schema(package.to_string(), language).unwrap().warnings.len(), count, "{language:?}");
+    }
+}
+
+#[test]
 fn renamed_resource_has_its_usual_token_as_an_alias() {
     let resources = [("acme_doc".into(), schema(Vec::new(), Vec::new()))].into();
     let provider = ProviderSchema { resources, ..ProviderSchema::default() };

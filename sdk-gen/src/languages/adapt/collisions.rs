@@ -46,7 +46,10 @@ pub(super) fn rename_types(inventory: &mut Inventory, language: SdkLanguage) -> 
         for ty in inventory.types.values_mut() {
             let names = type_declarations(ty, language, &declarations);
             let keeps_name = language == SdkLanguage::Python && !ty.is_enum;
-            if keeps_name || !names.iter().any(|name| declarations.names.contains(name)) {
+            // Every Java class has a nested class of this name.
+            let is_reserved = language == SdkLanguage::Java && !ty.is_enum && ty.name == "Builder";
+
+            if keeps_name || !(is_reserved || names.iter().any(|name| declarations.names.contains(name))) {
                 declarations.names.extend(names);
                 continue;
             }

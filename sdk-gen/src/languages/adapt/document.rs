@@ -52,7 +52,7 @@ pub(super) enum Replacement {
 
 pub(super) struct Document<'j> {
     /// The package's other fields.
-    fields: Vec<(String, &'j str)>,
+    fields: Vec<(String, Cow<'j, str>)>,
     entries: BTreeMap<Section, BTreeMap<String, Cow<'j, str>>>,
     is_changed: bool,
 }
@@ -63,7 +63,7 @@ impl<'j> Document<'j> {
 
         for (key, text) in split_object(json)? {
             let Some(section) = Section::ALL.into_iter().find(|section| section.key() == key) else {
-                document.fields.push((key, text));
+                document.fields.push((key, text.into()));
                 continue;
             };
 
@@ -77,6 +77,13 @@ impl<'j> Document<'j> {
     pub(super) fn field(&self, name: &str) -> serde_json::Result<Value> {
         let field = self.fields.iter().find(|(key, _)| key == name);
         field.map_or(Ok(Value::Null), |(_, text)| serde_json::from_str(text))
+    }
+
+    /// Replaces a field of the package that is not a section.
+    pub(super) fn set_field(&mut self, name: &str, value: &Value) {
+        self.fields.retain(|(key, _)| key != name);
+        self.fields.push((name.to_owned(), value.to_string().into()));
+        self.is_changed = true;
     }
 
     pub(super) fn is_changed(&self) -> bool {

@@ -22,7 +22,7 @@ use std::collections::BTreeMap;
 
 use self::document::{Document, Replacement, Section};
 use self::inventory::Inventory;
-use super::SdkLanguage;
+use super::{SdkLanguage, go_package_override};
 
 /// The languages that `pulumi package gen-sdk` generates by default.
 const ALL_LANGUAGES: [SdkLanguage; 5] =
@@ -75,6 +75,10 @@ fn repair(document: &mut Document<'_>, language: SdkLanguage) -> serde_json::Res
         warnings.extend(parameter.and_then(java_parameter_warning));
     }
 
+    if language == SdkLanguage::Go {
+        rename_go_package(document)?;
+    }
+
     let mut inventory = Inventory::default();
     inventory.has_bridge_names = document.field("language")?["csharp"].get("compatibility").is_some();
 
@@ -116,6 +120,20 @@ fn repair(document: &mut Document<'_>, language: SdkLanguage) -> serde_json::Res
     replacements.extend(inventory.renamed_tokens().map(|(old, new)| (old, Replacement::Token(new))));
     document.replace_types(&replacements);
     Ok(warnings)
+}
+
+/// Renames the Go package of a bridged provider whose name Go rejects.
+fn rename_go_package(document: &mut Document<'_>) -> serde_json::Result<()> {
+    let mut settings = document.field("language")?;
+    let Some(name) = settings["go"]["rootPackageName"].as_str().and_then(go_package_override) else { return Ok(()) };
+
+    if let Some((parent, _)) = settings["go"]["importBasePath"].as_str().and_then(|path| path.rsplit_once('/')) {
+        settings["go"]["importBasePath"] = format!("{parent}/{name}").into();
+    }
+    settings["go"]["rootPackageName"] = name.into();
+
+    document.set_field("language", &settings);
+    Ok(())
 }
 
 /// The generator writes the parameter as one string literal.

@@ -79,7 +79,7 @@ impl Packages {
         let environment = Environment::of_process();
         let words: Vec<_> = words.iter().map(|word| normalize_separators(word, &environment)).collect();
         match (self.bridge.parse_request(self.scripts.is_some(), &words)?, &self.scripts) {
-            (AddRequest::Provider(wanted), _) => self.bridge.package_from_arguments(call, wanted).await,
+            (AddRequest::Provider(wanted), _) => self.bridge.package_from_arguments(call, *wanted).await,
             (AddRequest::Scripts(wanted, flags), Some(scripts)) => {
                 scripts.resolve_with_flags(call, &wanted, flags).await
             }

@@ -26,7 +26,7 @@ const DEV_MODE_ENV: &str = "PULUMI_DEV";
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum AddRequest {
     /// A Terraform provider.
-    Provider(ProviderRequest),
+    Provider(Box<ProviderRequest>),
     /// A script, or a package of scripts.
     Scripts(ScriptsRequest, ScriptFlags),
 }
@@ -133,12 +133,12 @@ pub(super) fn parse(
     words.validate().map_err(refuse)?;
     let lookup_hint =
         words.provider.first().filter(|_| takes_scripts).and_then(|word| path_hint(plugin, word, environment));
-    Ok(AddRequest::Provider(ProviderRequest {
+    Ok(AddRequest::Provider(Box::new(ProviderRequest {
         notice: words.ignored_options_warning(plugin),
         lookup_hint,
         docs: words.docs_request(),
         package: words.into_package_request().map_err(refuse)?,
-    }))
+    })))
 }
 
 /// Suggests `./word` if an argument that is read as a provider address also names a folder or script.
@@ -322,7 +322,7 @@ mod tests {
 
     fn parse(words: &[&str]) -> Result<ProviderRequest, String> {
         match parse_request("terraform-provider", words)? {
-            AddRequest::Provider(parsed) => Ok(parsed),
+            AddRequest::Provider(parsed) => Ok(*parsed),
             AddRequest::Scripts(request, _) => Err(format!("scripts: {request:?}")),
         }
     }

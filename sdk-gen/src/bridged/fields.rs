@@ -123,7 +123,9 @@ impl<'s> TableBuilder<'s> {
 
     /// Builds the table, applying the `identifiers` repair if it is enabled.
     fn finish_table(&self, mut fields: Vec<Field>, scope: PropertyScope) -> Arc<ObjectNames> {
-        let renamed = self.repair_identifiers(&mut fields, scope, identifiers::repair_properties);
+        let mut renamed = self.repair_identifiers(&mut fields, scope, identifiers::repair_properties);
+        property_names::accept_other_languages(&fields, scope, &mut renamed);
+
         Arc::new(ObjectNames::new(fields).with_renames(renamed))
     }
 

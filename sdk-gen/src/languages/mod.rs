@@ -34,6 +34,10 @@ pub use adapt::{AdaptedSchema, adapt_schema};
 pub(crate) use helper_classes::HelperClasses;
 pub use language::SdkLanguage;
 
+/// The languages that `pulumi package gen-sdk` generates by default.
+const ALL_LANGUAGES: [SdkLanguage; 5] =
+    [SdkLanguage::Dotnet, SdkLanguage::Go, SdkLanguage::Java, SdkLanguage::Nodejs, SdkLanguage::Python];
+
 /// Whether every JavaScript object has this member. If a property redeclares it with another type, TypeScript rejects
 /// `{}`.
 pub(crate) fn is_reserved_object_member(name: &str) -> bool {

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::{SdkLanguage, capitalize, is_reserved_in_javascript, is_reserved_object_member};
+use super::{ALL_LANGUAGES, SdkLanguage, capitalize, is_reserved_in_javascript, is_reserved_object_member};
 use crate::names::{Field, Shape};
 use crate::native::{self, PropertyScope};
 
@@ -21,9 +21,10 @@ pub(crate) fn is_unusable(name: &str, scope: PropertyScope, language: SdkLanguag
         SdkLanguage::Go => {
             // Go's library cannot read or write an unexported field.
             let is_unexported = name.starts_with('_');
-            has_punctuation
-                || is_unexported
-                || matches!(capitalize(name).as_str(), "ApplyT" | "ApplyTWithContext" | "OutputState")
+            let is_method = ["applyT", "applyTWithContext", "outputState"]
+                .iter()
+                .any(|method| method.eq_ignore_ascii_case(name) && method.get(1..) == name.get(1..));
+            has_punctuation || is_unexported || is_method
         }
         SdkLanguage::Java => name == "yield" || (is_resource && name == "com"),
         SdkLanguage::Nodejs => {
@@ -44,6 +45,33 @@ pub(crate) fn rename_unusable(
     language: SdkLanguage,
     renames: &mut BTreeMap<Arc<str>, Arc<str>>,
 ) {
+    for (index, name) in usable_names(fields, scope, language) {
+        let old = std::mem::replace(&mut fields[index].pulumi, Arc::clone(&name));
+        renames.insert(old, name);
+    }
+}
+
+/// Adds the names that the fields have in other languages to `renames`, so that a stack keeps its values when its program
+/// moves from one of those languages.
+pub(crate) fn accept_other_languages(
+    fields: &[Field],
+    scope: PropertyScope,
+    renames: &mut BTreeMap<Arc<str>, Arc<str>>,
+) {
+    // The arguments and results of a function are not stored.
+    if matches!(scope, PropertyScope::Function | PropertyScope::List) {
+        return;
+    }
+
+    for language in ALL_LANGUAGES {
+        for (index, name) in usable_names(fields, scope, language) {
+            renames.entry(name).or_insert_with(|| Arc::clone(&fields[index].pulumi));
+        }
+    }
+}
+
+/// The index and the new name of each field that `language` cannot have.
+fn usable_names(fields: &[Field], scope: PropertyScope, language: SdkLanguage) -> Vec<(usize, Arc<str>)> {
     let is_python_function = language == SdkLanguage::Python && scope == PropertyScope::Function;
     let builtins: BTreeSet<_> = fields.iter().filter(|_| is_python_function).map(python_type).collect();
     let is_unusable = |name: &str| is_unusable(name, scope, language) || builtins.contains(name);
@@ -52,19 +80,20 @@ pub(crate) fn rename_unusable(
     };
 
     if !fields.iter().any(needs_rename) {
-        return;
+        return Vec::new();
     }
 
     let mut taken: BTreeSet<_> = fields.iter().map(|field| field.pulumi.to_lowercase()).collect();
-    for field in fields.iter_mut().filter(|field| needs_rename(field)) {
+    let mut names = Vec::new();
+
+    for (index, field) in fields.iter().enumerate().filter(|(_, field)| needs_rename(field)) {
         let mut name = to_plain_identifier(&field.pulumi);
         while is_unusable(&name) || native::is_reserved(scope, &name) || !taken.insert(name.to_lowercase()) {
             name.push_str("Value");
         }
-
-        let old = std::mem::replace(&mut field.pulumi, name.into());
-        renames.insert(old, Arc::clone(&field.pulumi));
+        names.push((index, name.into()));
     }
+    names
 }
 
 /// The name with only letters and digits, starting with a letter. A suffix can then make it usable in every language.

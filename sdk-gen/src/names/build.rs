@@ -317,6 +317,8 @@ fn build_table(mut fields: Vec<Field>, location: &SchemaLocation) -> Result<Arc<
     if let Some(language) = location.language {
         property_names::rename_unusable(&mut fields, location.level, language, &mut renames);
     }
+    property_names::accept_other_languages(&fields, location.level, &mut renames);
+
     Ok(Arc::new(ObjectNames::new(fields).with_renames(renames)))
 }
 

@@ -22,11 +22,7 @@ use std::collections::BTreeMap;
 
 use self::document::{Document, Replacement, Section};
 use self::inventory::Inventory;
-use super::{SdkLanguage, go_package_override};
-
-/// The languages that `pulumi package gen-sdk` generates by default.
-const ALL_LANGUAGES: [SdkLanguage; 5] =
-    [SdkLanguage::Dotnet, SdkLanguage::Go, SdkLanguage::Java, SdkLanguage::Nodejs, SdkLanguage::Python];
+use super::{ALL_LANGUAGES, SdkLanguage, go_package_override};
 
 /// A package schema for one language.
 #[derive(Debug)]

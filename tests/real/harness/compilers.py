@@ -22,7 +22,11 @@ _GO_SDK_MODULES = ROOT / "tests/languages/go"
 _PYTHON_BOILERPLATE = re.compile(r'_utilities\.py|cannot be assigned to parameter "props"')
 # Only the type checker objects to these names, which hide a type or a method of `dict`, or have a hyphen in a stub.
 # The SDK runs, so the names must stay.
-_PYTHON_SHADOWING = re.compile(r'/(optional|any)\.py|overrides (method of same name|symbol of same name) in class "(dict|Mapping|MutableMapping)"|config/__init__\.pyi')
+_PYTHON_SHADOWING = re.compile(
+    r"/(optional|any)\.py"
+    r'|overrides (method|symbol) of same name in class "(dict|Mapping|MutableMapping)"'
+    r"|config/__init__\.pyi"
+)
 # Pulumi's .NET library is not installed, so its types are unresolved.
 _DOTNET_UNRESOLVED = re.compile("error CS0(246|234|616|115|308)")
 

@@ -205,17 +205,21 @@ fn check_signature(
 
         match outcome {
             Outcome::Valid => return Ok(warnings),
-            Outcome::Expired(reason) => expired = expired.or(Some(reason)),
+            Outcome::Expired(reason) => expired = expired.or(Some((reason, warnings))),
             Outcome::OtherSigner(ids) => other_signers.extend(ids),
         }
     }
 
     // No key gave a valid signature. Accept an expired one with a warning, unless the policy forbids that.
-    let Some(reason) = expired else { return Err(VerificationError::UnknownSigner { keys: other_signers }) };
+    let Some((reason, mut warnings)) = expired else {
+        return Err(VerificationError::UnknownSigner { keys: other_signers });
+    };
     if !policy.expired {
         return Err(VerificationError::Expired { what: reason });
     }
-    Ok(vec![format!("{name} is signed, but {reason}\nhint: set {ENFORCE_EXPIRATION}=true to make this an error")])
+
+    warnings.push(format!("{name} is signed, but {reason}\nhint: set {ENFORCE_EXPIRATION}=true to make this an error"));
+    Ok(warnings)
 }
 
 /// Parses `CHECKSUM NAME` lines. `sha256sum` marks binary files with an asterisk.

@@ -127,3 +127,16 @@ async fn sha1_requires_opt_in() {
     registry.publish(&package, &[&key]);
     insta::assert_snapshot!(context.install_output(&address, "").await, @"installed 1.0.0; accepting the insecure SHA-1 signature of HOST/acme/random because DENOBRIDGE_PROVIDER_ALLOW_SHA1 is set");
 }
+
+#[tokio::test]
+async fn expired_sha1_signature_warns_about_both() {
+    let (_authority, registry, mut context) = setup_registry().await;
+    let key = SigningKey::rsa().with_past_expiration().with_sha1();
+    registry.publish(&Package::new("acme/random", "1.0.0"), &[&key]);
+    context.set_env("DENOBRIDGE_PROVIDER_ALLOW_SHA1", "true");
+
+    let output = context.install_output(&format!("{}/acme/random", registry.host()), "").await;
+
+    assert!(output.contains("is signed, but the key KEY has expired"), "{output}");
+    assert!(output.contains("accepting the insecure SHA-1 signature"), "{output}");
+}

@@ -53,10 +53,16 @@ impl SigningKey {
     /// An expired key.
     #[must_use]
     pub fn expired() -> Self {
+        Self::generate(true, false).with_past_expiration()
+    }
+
+    /// Sets an expiration date that has passed.
+    #[must_use]
+    pub fn with_past_expiration(self) -> Self {
         let mut flags = KeyFlags::default();
         flags.set_sign(true);
         let end = SubpacketData::KeyExpirationTime(Duration::from_secs(SECONDS_PER_DAY));
-        Self::generate(true, false).with_self_signature(vec![SubpacketData::KeyFlags(flags), end])
+        self.with_self_signature(vec![SubpacketData::KeyFlags(flags), end])
     }
 
     /// A revoked key.

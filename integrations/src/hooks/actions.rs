@@ -5,13 +5,13 @@ use denobridge_core::provider::InvokeActionRequest;
 use denobridge_core::schema::SchemaKind;
 use denobridge_core::{Call, Diagnostics};
 
-use super::{Hooks, PendingRequest, RequestSubject};
+use super::{Hooks, PendingRequest, PostHook, RequestSubject};
 use crate::Hook;
 use crate::protocol::InstanceEvent;
 use crate::redaction::{self, View};
 
-/// An action invocation that the pre hook has allowed. Holds `None` if the post hook is to be skipped.
-pub(crate) struct PendingInvoke(Option<InvokeContext>);
+/// An action invocation that the pre hook has allowed.
+pub(crate) struct PendingInvoke(PostHook<InvokeContext>);
 
 struct InvokeContext {
     pending: PendingRequest,
@@ -29,22 +29,22 @@ impl Hooks {
         call: &Call,
         request: &InvokeActionRequest,
     ) -> Result<PendingInvoke, Diagnostics> {
-        let diagnostics = self.ensure_apply_stage(call).await?;
+        let mut diagnostics = self.ensure_apply_stage(call).await?;
 
         // A request that cannot be decoded fails if a hard integration should have checked it. Otherwise, it proceeds
-        // without hooks, as `PendingInvoke(None)`.
+        // without hooks.
         let hook = Hook::PreInvokeAction;
         let name = &request.type_name;
         let Some(component) = self.component_schema(SchemaKind::Action, name) else {
-            self.handle_missing_schema(hook, name)?;
-            return Ok(PendingInvoke(None));
+            diagnostics.extend(self.handle_missing_schema(hook, name)?);
+            return Ok(PendingInvoke(PostHook::Skip(diagnostics)));
         };
 
         let (scope, [config]) = match self.decode_request(component, [&request.config]).await {
             Ok(values) => values,
             Err(reason) => {
-                self.handle_unsendable(hook, name, &reason)?;
-                return Ok(PendingInvoke(None));
+                diagnostics.extend(self.handle_unsendable(hook, name, &reason)?);
+                return Ok(PendingInvoke(PostHook::Skip(diagnostics)));
             }
         };
 
@@ -55,7 +55,7 @@ impl Hooks {
         };
 
         let pending = self.call_pre_hook(call, hook, subject, None, diagnostics, event).await?;
-        Ok(PendingInvoke(Some(InvokeContext { pending, config })))
+        Ok(PendingInvoke(PostHook::Call(InvokeContext { pending, config })))
     }
 
     /// Runs after an action completes with `diagnostics`. Returns additional warnings, never errors.
@@ -65,7 +65,11 @@ impl Hooks {
         invocation: PendingInvoke,
         diagnostics: &Diagnostics,
     ) -> Diagnostics {
-        let PendingInvoke(Some(InvokeContext { pending, config })) = invocation else { return Diagnostics::new() };
+        let InvokeContext { pending, config } = match invocation.0 {
+            PostHook::Call(context) => context,
+            PostHook::Skip(warnings) => return warnings,
+        };
+
         let duration_ms = pending.elapsed_millis();
         let PendingRequest { subject, diagnostics: mut hook_diagnostics, .. } = pending;
 

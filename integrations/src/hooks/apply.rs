@@ -5,14 +5,14 @@ use denobridge_core::provider::{ApplyResourceChangeRequest, ApplyResourceChangeR
 use denobridge_core::schema::SchemaKind;
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics};
 
-use super::{Hooks, PendingRequest, RequestSubject};
+use super::{Hooks, PendingRequest, PostHook, RequestSubject};
 use crate::Hook;
 use crate::protocol::{Action, InstanceEvent};
 use crate::redaction::{self, View};
 use crate::run_state::PreviewedSteps;
 
-/// A resource change that the pre hook has allowed. Holds `None` if the post hook is to be skipped.
-pub(crate) struct PendingApply(Option<ApplyContext>);
+/// A resource change that the pre hook has allowed.
+pub(crate) struct PendingApply(PostHook<ApplyContext>);
 
 struct ApplyContext {
     pending: PendingRequest,
@@ -32,14 +32,14 @@ impl Hooks {
         request: &ApplyResourceChangeRequest,
     ) -> Result<PendingApply, Diagnostics> {
         self.require_checked_command()?;
-        let diagnostics = self.ensure_apply_stage(call).await?;
+        let mut diagnostics = self.ensure_apply_stage(call).await?;
 
         // A request that cannot be decoded fails if a hard integration should have checked it. Otherwise, it proceeds
-        // without hooks, as `PendingApply(None)`.
+        // without hooks.
         let name = &request.type_name;
         let Some(component) = self.component_schema(SchemaKind::Resource, name) else {
-            self.handle_missing_schema(Hook::PreApply, name)?;
-            return Ok(PendingApply(None));
+            diagnostics.extend(self.handle_missing_schema(Hook::PreApply, name)?);
+            return Ok(PendingApply(PostHook::Skip(diagnostics)));
         };
 
         // The event omits the configuration, but decoding it registers its secrets.
@@ -47,8 +47,8 @@ impl Hooks {
         let (scope, [prior, planned, _]) = match self.decode_request(component, values).await {
             Ok(values) => values,
             Err(reason) => {
-                self.handle_unsendable(Hook::PreApply, name, &reason)?;
-                return Ok(PendingApply(None));
+                diagnostics.extend(self.handle_unsendable(Hook::PreApply, name, &reason)?);
+                return Ok(PendingApply(PostHook::Skip(diagnostics)));
             }
         };
 
@@ -72,7 +72,7 @@ impl Hooks {
         };
 
         let pending = self.call_pre_hook(call, Hook::PreApply, subject, Some(action), diagnostics, event).await?;
-        Ok(PendingApply(Some(ApplyContext { pending, prior, action })))
+        Ok(PendingApply(PostHook::Call(ApplyContext { pending, prior, action })))
     }
 
     /// Fails if a Pulumi update goes beyond the preview that `denobridge run` checked.
@@ -113,8 +113,11 @@ impl Hooks {
         apply: PendingApply,
         result: Result<&ApplyResourceChangeResponse, &CallError>,
     ) -> Diagnostics {
-        // A request that skipped the pre hook also skips the post hook.
-        let PendingApply(Some(ApplyContext { pending, prior, action })) = apply else { return Diagnostics::new() };
+        let ApplyContext { pending, prior, action } = match apply.0 {
+            PostHook::Call(context) => context,
+            PostHook::Skip(warnings) => return warnings,
+        };
+
         let duration_ms = pending.elapsed_millis();
         let PendingRequest { mut subject, diagnostics: mut hook_diagnostics, .. } = pending;
 

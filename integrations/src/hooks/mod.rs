@@ -99,6 +99,14 @@ pub struct Hooks {
     stored_secrets: Mutex<Arc<StoredSecrets>>,
 }
 
+/// What to do after the provider has handled a request.
+enum PostHook<Context> {
+    /// Call the post hook.
+    Call(Context),
+    /// The pre hook was skipped, so only append these warnings to the response.
+    Skip(Diagnostics),
+}
+
 /// A request between its pre hook and its post hook.
 struct PendingRequest {
     subject: RequestSubject,

@@ -8,13 +8,13 @@ use denobridge_core::schema::{Block, SchemaKind};
 use denobridge_core::{Call, CallError, Diagnostics};
 
 use super::repeated_plans::RepeatKind;
-use super::{Hooks, PendingRequest, RequestSubject, previews};
+use super::{Hooks, PendingRequest, PostHook, RequestSubject, previews};
 use crate::Hook;
 use crate::protocol::{Action, HostKind, InstanceEvent, Phase};
 use crate::redaction::{View, scrubbed_path};
 
-/// A plan request that the pre hook has allowed. Holds `None` if the post hook is to be skipped.
-pub(crate) struct PendingPlan(Option<PlanContext>);
+/// A plan request that the pre hook has allowed.
+pub(crate) struct PendingPlan(PostHook<PlanContext>);
 
 struct PlanContext {
     pending: PendingRequest,
@@ -38,19 +38,19 @@ impl Hooks {
         let component = self.component_schema(SchemaKind::Resource, name);
 
         // Hosts plan the same change several times, so skip a plan that another event covers. For Pulumi, a hash
-        // identifies the plan across requests. `PendingPlan(None)` lets the request proceed without hooks.
+        // identifies the plan across requests.
         let plan = match (&component, self.pulumi_urn(call)) {
             (Some(component), Some(urn)) => previews::hash_plan(urn, &component.ty, request),
             _ => None,
         };
         if self.is_duplicate_plan(call, request, plan.as_ref()) {
-            return Ok(PendingPlan(None));
+            return Ok(PendingPlan(PostHook::Skip(Diagnostics::new())));
         }
 
         // A request that cannot be decoded fails only if a hard integration should have checked it.
         let Some(component) = component else {
-            self.handle_missing_schema(Hook::PrePlan, name)?;
-            return Ok(PendingPlan(None));
+            let warnings = self.handle_missing_schema(Hook::PrePlan, name)?;
+            return Ok(PendingPlan(PostHook::Skip(warnings)));
         };
 
         // The event omits the configuration, but decoding it registers its secrets.
@@ -58,8 +58,8 @@ impl Hooks {
         let (scope, [prior, proposed, _]) = match self.decode_request(component, values).await {
             Ok(values) => values,
             Err(reason) => {
-                self.handle_unsendable(Hook::PrePlan, name, &reason)?;
-                return Ok(PendingPlan(None));
+                let warnings = self.handle_unsendable(Hook::PrePlan, name, &reason)?;
+                return Ok(PendingPlan(PostHook::Skip(warnings)));
             }
         };
 
@@ -77,7 +77,7 @@ impl Hooks {
         };
 
         let pending = self.call_pre_hook(call, Hook::PrePlan, subject, None, Diagnostics::new(), event).await?;
-        Ok(PendingPlan(Some(PlanContext { pending, prior, plan })))
+        Ok(PendingPlan(PostHook::Call(PlanContext { pending, prior, plan })))
     }
 
     /// Runs after PlanResourceChange. Returns additional diagnostics.
@@ -88,7 +88,11 @@ impl Hooks {
         pending_plan: PendingPlan,
         result: Result<&PlanResourceChangeResponse, &CallError>,
     ) -> Diagnostics {
-        let PendingPlan(Some(PlanContext { pending, prior, plan })) = pending_plan else { return Diagnostics::new() };
+        let PlanContext { pending, prior, plan } = match pending_plan.0 {
+            PostHook::Call(context) => context,
+            PostHook::Skip(warnings) => return warnings,
+        };
+
         let duration_ms = pending.elapsed_millis();
         let PendingRequest { mut subject, diagnostics: mut hook_diagnostics, .. } = pending;
 

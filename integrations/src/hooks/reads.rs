@@ -9,13 +9,13 @@ use denobridge_core::provider::{
 use denobridge_core::schema::SchemaKind;
 use denobridge_core::{Call, CallError, Diagnostics, DynamicValue};
 
-use super::{Hooks, PendingRequest, RequestSubject};
+use super::{Hooks, PendingRequest, PostHook, RequestSubject};
 use crate::Hook;
 use crate::protocol::InstanceEvent;
 use crate::redaction::View;
 
-/// A read that the pre hook has allowed. Holds `None` if the post hook is to be skipped.
-pub(crate) struct PendingRead(Option<ReadContext>);
+/// A read that the pre hook has allowed.
+pub(crate) struct PendingRead(PostHook<ReadContext>);
 
 struct ReadContext {
     pending: PendingRequest,
@@ -50,8 +50,11 @@ impl Hooks {
         read: PendingRead,
         result: Result<&ReadDataSourceResponse, &CallError>,
     ) -> Diagnostics {
-        // A request that skipped the pre hook also skips the post hook.
-        let PendingRead(Some(ReadContext { pending, config })) = read else { return Diagnostics::new() };
+        let ReadContext { pending, config } = match read.0 {
+            PostHook::Call(context) => context,
+            PostHook::Skip(warnings) => return warnings,
+        };
+
         let duration_ms = pending.elapsed_millis();
         let PendingRequest { mut subject, diagnostics: mut hook_diagnostics, .. } = pending;
 
@@ -102,7 +105,11 @@ impl Hooks {
         read: PendingRead,
         response: Result<&OpenEphemeralResourceResponse, &CallError>,
     ) -> Diagnostics {
-        let PendingRead(Some(ReadContext { pending, config })) = read else { return Diagnostics::new() };
+        let ReadContext { pending, config } = match read.0 {
+            PostHook::Call(context) => context,
+            PostHook::Skip(warnings) => return warnings,
+        };
+
         let duration_ms = pending.elapsed_millis();
         let PendingRequest { subject, diagnostics: mut hook_diagnostics, .. } = pending;
 
@@ -141,17 +148,17 @@ impl Hooks {
         config: &DynamicValue,
     ) -> Result<PendingRead, Diagnostics> {
         // A request that cannot be decoded fails if a hard integration should have checked it. Otherwise, it proceeds
-        // without hooks, as `PendingRead(None)`.
+        // without hooks.
         let Some(component) = self.component_schema(kind, type_name) else {
-            self.handle_missing_schema(hook, type_name)?;
-            return Ok(PendingRead(None));
+            let warnings = self.handle_missing_schema(hook, type_name)?;
+            return Ok(PendingRead(PostHook::Skip(warnings)));
         };
 
         let (scope, [config]) = match self.decode_request(component, [config]).await {
             Ok(values) => values,
             Err(reason) => {
-                self.handle_unsendable(hook, type_name, &reason)?;
-                return Ok(PendingRead(None));
+                let warnings = self.handle_unsendable(hook, type_name, &reason)?;
+                return Ok(PendingRead(PostHook::Skip(warnings)));
             }
         };
 
@@ -162,6 +169,6 @@ impl Hooks {
         };
 
         let pending = self.call_pre_hook(call, hook, subject, None, Diagnostics::new(), event).await?;
-        Ok(PendingRead(Some(ReadContext { pending, config })))
+        Ok(PendingRead(PostHook::Call(ReadContext { pending, config })))
     }
 }

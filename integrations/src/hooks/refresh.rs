@@ -6,13 +6,13 @@ use denobridge_core::schema::SchemaKind;
 use denobridge_core::{Call, CallError, Diagnostics};
 
 use super::subject::ComponentSchema;
-use super::{Hooks, PendingRequest, RequestSubject};
+use super::{Hooks, PendingRequest, PostHook, RequestSubject};
 use crate::Hook;
 use crate::protocol::InstanceEvent;
 use crate::redaction::{self, View};
 
-/// A refresh that the pre hook has allowed. Holds `None` if the post hook is to be skipped.
-pub(crate) struct PendingRefresh(Option<RefreshContext>);
+/// A refresh that the pre hook has allowed.
+pub(crate) struct PendingRefresh(PostHook<RefreshContext>);
 
 struct RefreshContext {
     pending: PendingRequest,
@@ -53,19 +53,19 @@ impl Hooks {
         request: &ReadResourceRequest,
     ) -> Result<PendingRefresh, Diagnostics> {
         // A request that cannot be decoded fails if a hard integration should have checked it. Otherwise, it proceeds
-        // without hooks, as `PendingRefresh(None)`.
+        // without hooks.
         let hook = Hook::PreRefresh;
         let name = &request.type_name;
         let Some(component) = self.component_schema(SchemaKind::Resource, name) else {
-            self.handle_missing_schema(hook, name)?;
-            return Ok(PendingRefresh(None));
+            let warnings = self.handle_missing_schema(hook, name)?;
+            return Ok(PendingRefresh(PostHook::Skip(warnings)));
         };
 
         let (scope, [prior]) = match self.decode_request(component, [&request.current_state]).await {
             Ok(values) => values,
             Err(reason) => {
-                self.handle_unsendable(hook, name, &reason)?;
-                return Ok(PendingRefresh(None));
+                let warnings = self.handle_unsendable(hook, name, &reason)?;
+                return Ok(PendingRefresh(PostHook::Skip(warnings)));
             }
         };
 
@@ -81,7 +81,7 @@ impl Hooks {
         };
 
         let pending = self.call_pre_hook(call, hook, subject, None, Diagnostics::new(), event).await?;
-        Ok(PendingRefresh(Some(RefreshContext { pending, prior, import })))
+        Ok(PendingRefresh(PostHook::Call(RefreshContext { pending, prior, import })))
     }
 
     /// Runs after ReadResource. Returns additional diagnostics.
@@ -91,9 +91,11 @@ impl Hooks {
         refresh: PendingRefresh,
         result: Result<&ReadResourceResponse, &CallError>,
     ) -> Diagnostics {
-        let PendingRefresh(Some(RefreshContext { pending, prior, import })) = refresh else {
-            return Diagnostics::new();
+        let RefreshContext { pending, prior, import } = match refresh.0 {
+            PostHook::Call(context) => context,
+            PostHook::Skip(warnings) => return warnings,
         };
+
         let duration_ms = pending.elapsed_millis();
         let PendingRequest { mut subject, diagnostics: mut hook_diagnostics, .. } = pending;
 

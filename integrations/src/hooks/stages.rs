@@ -1,4 +1,4 @@
-//! Tracks a provider's current stage, inferred from its requests, and the stage's counts.
+//! Infers the current stage from a provider's requests, and counts the changes in each stage.
 
 use std::time::{Duration, Instant};
 

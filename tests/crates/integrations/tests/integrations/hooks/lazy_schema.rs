@@ -9,7 +9,8 @@ use denobridge_core::{Call, CallError, Provider};
 use denobridge_integrations::HookLayer;
 use serde_json::json;
 
-use super::fixture::{Fixture, StubProvider, hard_integration, new, schema};
+use super::fixture::{Fixture, StubProvider, existing_state, format_diagnostics, hard_integration, new, schema};
+use crate::support::FakeIntegration;
 
 #[derive(Clone)]
 struct RecordingDecoder {
@@ -51,5 +52,29 @@ async fn decodes_only_planned_type_and_fails_closed() {
         assert_eq!(fixture.plan(None, Some(new("a"))).await.diagnostics.has_errors(), decoder.result.is_err());
         assert_eq!(*decoder.decoded.lock().unwrap(), ["store_thing"]);
         fixture.finish().await;
+    }
+}
+
+#[tokio::test]
+async fn soft_integration_warns_about_undecodable_requests() {
+    let fake = FakeIntegration::new(json!({}));
+    let mut fixture = Fixture::new(&[&fake]);
+    let result = Err(CatalogError::Invalid("invalid".to_owned()));
+    let lazy = LazyProvider(Arc::clone(&fixture.store), RecordingDecoder { result, decoded: Arc::default() });
+    fixture.provider = Layered(HookLayer::new(Arc::new(Layered(lazy)), Arc::clone(&fixture.hooks)));
+    fixture.configure(false).await;
+
+    let responses = [
+        ("pre-refresh", fixture.read(existing_state("a")).await.diagnostics),
+        ("pre-plan", fixture.plan(None, Some(new("a"))).await.diagnostics),
+        ("pre-apply", fixture.apply(None, Some(new("a"))).await.diagnostics),
+    ];
+    fixture.finish().await;
+
+    for (hook, diagnostics) in responses {
+        let messages = format_diagnostics(&diagnostics);
+        let warning = format!("warning [fake] store_thing: failed to call the {hook} hook");
+        assert_eq!(messages.len(), 1, "{hook}: {messages:?}");
+        assert!(messages[0].starts_with(&warning), "{messages:?}");
     }
 }

@@ -159,9 +159,9 @@ impl StageProgress {
         stage.is_test && (self.is_complete || self.is_complete_for(stage))
     }
 
-    /// Returns `true` if `stage` is really the start of an apply, under a host that does not announce applies.
+    /// Returns `true` if a repeated plan stage starts an apply in a host, such as OpenTofu, that does not announce one.
     ///
-    /// Terraform does announce them, so its repeated plans come from other configurations of the same provider.
+    /// Terraform announces its applies. There, a repeated plan stage comes from another configuration of the provider.
     fn starts_implicit_apply(&self, operation: Operation, stage: &StageRequest) -> bool {
         operation == Operation::Apply
             && stage.run.host == HostKind::Terraform

@@ -84,6 +84,7 @@ impl IntegrationLayer {
         // The first call wraps the provider. Later calls must name the same file.
         let (selected, _) = self.selected.get_or_init(|| {
             let integrations = self.files.get_or_load(Path::new(file));
+            // A recorder only receives secrets under `denobridge run`, which always overrides this setting.
             let provider = integrations.wrap_provider(Arc::clone(&self.provider), &self.address, None);
             (file.to_owned(), provider)
         });

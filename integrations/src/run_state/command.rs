@@ -1,5 +1,6 @@
 //! Infers the operation from the host's command line.
 
+use crate::go_flags;
 use crate::protocol::Operation;
 
 pub(crate) fn infer_operation(arguments: &[String]) -> Operation {
@@ -18,7 +19,7 @@ fn has_flag(arguments: &[String], name: &str) -> bool {
     for argument in arguments.iter().rev() {
         let (flag, value) = argument.split_once('=').unwrap_or((argument, "true"));
         if flag.starts_with('-') && flag.trim_start_matches('-') == name {
-            return matches!(value, "1" | "t" | "T" | "true" | "True" | "TRUE");
+            return go_flags::is_true(value);
         }
     }
 
@@ -27,7 +28,7 @@ fn has_flag(arguments: &[String], name: &str) -> bool {
 
 /// Returns `true` if the command is `terraform test` or `tofu test`, which can plan and apply repeatedly.
 pub(crate) fn is_test_command(program: &str, arguments: &[String]) -> bool {
-    let is_terraform = program.starts_with("terraform") || program.starts_with("tofu");
+    let is_terraform = ["terraform", "tofu", "opentofu"].iter().any(|name| program.starts_with(name));
     let subcommand = arguments.iter().find(|argument| !argument.starts_with('-'));
 
     is_terraform && subcommand.is_some_and(|subcommand| subcommand == "test")
@@ -69,6 +70,7 @@ mod tests {
             is_test_command(program, &words.iter().map(|word| (*word).to_owned()).collect::<Vec<_>>())
         };
         assert!(tests("terraform", &["-chdir=x", "test", "-verbose"]) && tests("tofu", &["test"]));
+        assert!(tests("opentofu", &["test"]));
         assert!(!tests("terraform", &["plan", "test"]) && !tests("terraform", &[]) && !tests("cargo", &["test"]));
         assert_eq!(of(""), Operation::Unknown);
     }

@@ -1,5 +1,7 @@
 //! Parses the arguments of `terraform` or `tofu`, and finds the plan file in them.
 
+use crate::go_flags;
+
 /// Flags of `plan` and `apply` whose value may be the next argument.
 const VALUE_FLAGS: [&str; 17] = [
     "backup",
@@ -158,6 +160,6 @@ impl CommandLine {
     #[must_use]
     pub(crate) fn is_set(&self, name: &str) -> bool {
         let Some(flag) = self.flags.iter().rfind(|flag| flag.name == name) else { return false };
-        matches!(flag.value.as_deref(), None | Some("1" | "t" | "T" | "true" | "TRUE" | "True"))
+        flag.value.as_deref().is_none_or(go_flags::is_true)
     }
 }

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use crate::enforcement::shim;
+use crate::go_flags;
 
 /// The long flags whose value may be the next argument. The value of an unknown flag counts as an operand.
 const VALUE_FLAGS: [&str; 29] = [
@@ -159,7 +160,7 @@ impl PulumiArgs {
     }
 
     pub(super) fn is_set(&self, name: &str) -> bool {
-        self.option(name).is_some_and(|value| matches!(value.as_str(), "1" | "t" | "T" | "true" | "TRUE" | "True"))
+        self.option(name).is_some_and(|value| go_flags::is_true(&value))
     }
 
     pub(super) fn is_destroy(&self) -> bool {

@@ -12,7 +12,7 @@ import {
   hasError,
   isRecord,
 } from "./diagnostics.ts";
-import { addKeywords, type Fixes } from "./fixes.ts";
+import { addKeywordsWithSensitive, type Fixes } from "./fixes.ts";
 import { jsonSchema } from "./json_schema.ts";
 import { storedId } from "./object_id.ts";
 import { SchemaCursor } from "./schema_cursor.ts";
@@ -44,8 +44,7 @@ function outputCursor(
   fixes: Fixes | undefined,
 ): SchemaCursor {
   const exported = stateSchema && jsonSchema(stateSchema, "output");
-  addKeywords(exported, fixes);
-  addKeywords(childOf(exported?.properties, "sensitive"), fixes);
+  addKeywordsWithSensitive(exported, fixes);
 
   return SchemaCursor.of(exported);
 }

@@ -27,6 +27,15 @@ export function addKeywords(schema: unknown, fixes: Fixes | undefined): void {
   }
 }
 
+/** Like {@linkcode addKeywords}, but also covers the fields under `sensitive`. */
+export function addKeywordsWithSensitive(
+  schema: JsonObject | undefined,
+  fixes: Fixes | undefined,
+): void {
+  addKeywords(schema, fixes);
+  addKeywords(childOf(schema?.properties, "sensitive"), fixes);
+}
+
 function mergeKeywords(field: JsonObject, keywords: JsonObject): void {
   for (const [name, value] of Object.entries(keywords)) {
     if (name === "x-equality") {

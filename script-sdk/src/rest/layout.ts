@@ -4,7 +4,7 @@
  * @module
  */
 
-import { addKeywords, type Fixes } from "../fixes.ts";
+import { addKeywordsWithSensitive, type Fixes } from "../fixes.ts";
 import { jsonSchema } from "../json_schema.ts";
 import type { SafeParseSchema, Schema } from "../schema.ts";
 import { SchemaCursor } from "../schema_cursor.ts";
@@ -218,7 +218,6 @@ function cursorOf(
     );
   }
 
-  addKeywords(exported, fixes);
-  addKeywords(childOf(exported?.properties, "sensitive"), fixes);
+  addKeywordsWithSensitive(exported, fixes);
   return SchemaCursor.of(exported);
 }

@@ -289,8 +289,8 @@ def test_provider_defaults_are_omitted(tools_for):
     properties = declaration(yaml.safe_load(tools.read("pu/Main.yaml")), "this")["properties"]
 
     # A variable stays connected even if its current value is the provider's default.
-    assert properties.pop("forceDetachPolicies").startswith("${destroys")
-    assert properties.pop("tags").startswith("${tags")
+    assert properties.pop("forceDetachPolicies") == "${destroysValue}"
+    assert properties.pop("tags") == "${tagsValue}"
     assert sorted(properties) == ["assumeRolePolicy", "description", "name", "path"]
 
 

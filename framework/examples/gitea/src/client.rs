@@ -27,16 +27,23 @@ pub(crate) struct Client {
 pub(crate) async fn configure(request: ConfigureRequest<ProviderConfig>) -> Result<Client, Failure> {
     // This fails only if a provider instance has installed it already.
     let _ = rustls::crypto::ring::default_provider().install_default();
+
     // Gitea redirects the old path of a renamed object, which is no longer the object that the configuration names.
     let http = reqwest::Client::builder().redirect(reqwest::redirect::Policy::none()).build()?;
-    Ok(Client { http, url: request.config.url.parse()?, token: request.config.token })
+    let url = request.config.url.parse()?;
+
+    Ok(Client { http, url, token: request.config.token })
 }
 
 impl Client {
     /// Returns `None` if the object does not exist.
     pub(crate) async fn get<T: DeserializeOwned>(&self, path: &[&str]) -> Result<Option<T>, Failure> {
-        let body = self.request(Method::GET, path, None).await?;
-        Ok(body.map(|body| serde_json::from_str(&body)).transpose()?)
+        let Some(text) = self.request(Method::GET, path, None).await? else {
+            return Ok(None);
+        };
+
+        let object = serde_json::from_str(&text)?;
+        Ok(Some(object))
     }
 
     /// Creates or changes an object, and returns it.
@@ -46,30 +53,41 @@ impl Client {
         path: &[&str],
         body: Json,
     ) -> Result<T, Failure> {
-        let body = self.request(method, path, Some(body)).await?;
-        Ok(serde_json::from_str(&body.ok_or_else(|| format!("/{} does not exist", path.join("/")))?)?)
+        let Some(text) = self.request(method, path, Some(body)).await? else {
+            return Err(format!("/{} does not exist", path.join("/")).into());
+        };
+
+        Ok(serde_json::from_str(&text)?)
     }
 
     /// Deletes an object, unless it is already gone.
     pub(crate) async fn delete(&self, path: &[&str]) -> Result<(), Failure> {
-        self.request(Method::DELETE, path, None).await.map(drop)
+        self.request(Method::DELETE, path, None).await?;
+        Ok(())
     }
 
     async fn request(&self, method: Method, path: &[&str], body: Option<Json>) -> Result<Option<String>, Failure> {
         let mut url = self.url.clone();
         url.path_segments_mut().map_err(|()| "the URL has no path")?.pop_if_empty().extend(["api", "v1"]).extend(path);
+
         let mut request = self.http.request(method.clone(), url).bearer_auth(self.token.expose());
         if let Some(body) = body {
             request = request.header("content-type", "application/json").body(body.to_string());
         }
+
         let response = request.send().await?;
-        let (status, text) = (response.status(), response.text().await?);
+        let status = response.status();
+        let text = response.text().await?;
+        if status.is_success() {
+            return Ok(Some(text));
+        }
+
         // A proxy or a wrong URL also gives 404, but without Gitea's JSON error.
         let is_missing = status == StatusCode::NOT_FOUND && serde_json::from_str::<Json>(&text).is_ok();
-        match status.is_success() {
-            true => Ok(Some(text)),
-            false if is_missing => Ok(None),
-            false => Err(format!("{method} /{} returned {status}: {}", path.join("/"), text.trim()).into()),
+        if is_missing {
+            return Ok(None);
         }
+
+        Err(format!("{method} /{} returned {status}: {}", path.join("/"), text.trim()).into())
     }
 }

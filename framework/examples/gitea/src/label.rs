@@ -38,7 +38,9 @@ struct LabelResponse {
 impl Label {
     /// The path of the collection, or of one label in it.
     fn api_path<'a>(&'a self, number: Option<&'a str>) -> Vec<&'a str> {
-        ["repos", &self.owner, &self.repository, "labels"].into_iter().chain(number).collect()
+        let mut path: Vec<&str> = vec!["repos", &self.owner, &self.repository, "labels"];
+        path.extend(number);
+        path
     }
 
     fn with_response(self, response: LabelResponse) -> Self {
@@ -47,7 +49,9 @@ impl Label {
 
     async fn save(self, context: &Context, method: Method, number: Option<&str>) -> Outcome<Self> {
         let body = json!({"name": self.name, "color": self.color});
-        let response = context.data::<Client>()?.send(method, &self.api_path(number), body).await?;
+
+        let client = context.data::<Client>()?;
+        let response = client.send(method, &self.api_path(number), body).await?;
         Ok(self.with_response(response))
     }
 }
@@ -65,7 +69,9 @@ impl Resource for LabelResource {
 
     async fn read(&self, context: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Label>, Failure> {
         let number = request.state.number.require()?.to_string();
-        let response = context.data::<Client>()?.get(&request.state.api_path(Some(&number))).await?;
+
+        let client = context.data::<Client>()?;
+        let response = client.get(&request.state.api_path(Some(&number))).await?;
         Ok(response.map(|response| request.state.with_response(response)))
     }
 
@@ -76,14 +82,24 @@ impl Resource for LabelResource {
 
     async fn delete(&self, context: &Context, request: DeleteRequest<'_, Self>) -> Result<(), Failure> {
         let number = request.prior.number.require()?.to_string();
-        context.data::<Client>()?.delete(&request.prior.api_path(Some(&number))).await
+
+        let client = context.data::<Client>()?;
+        client.delete(&request.prior.api_path(Some(&number))).await
     }
 
     async fn import(&self, _: &Context, request: ImportRequest<'_, Self>) -> Result<Label, Failure> {
-        let [owner, repository, number] = request.id.split('/').collect::<Vec<_>>()[..] else {
+        let parts: Vec<&str> = request.id.split('/').collect();
+        let [owner, repository, number] = parts[..] else {
             return Err("the import ID must be OWNER/REPOSITORY/NUMBER".into());
         };
-        let (owner, repository, number) = (owner.to_owned(), repository.to_owned(), Tf::Known(number.parse()?));
-        Ok(Label { number, owner, repository, name: String::new(), color: CaseInsensitive::default() })
+
+        // The read that follows sets the name and the color.
+        Ok(Label {
+            owner: owner.to_owned(),
+            repository: repository.to_owned(),
+            number: Tf::Known(number.parse()?),
+            name: String::new(),
+            color: CaseInsensitive::default(),
+        })
     }
 }

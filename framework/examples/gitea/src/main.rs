@@ -21,5 +21,7 @@ fn provider() -> ProviderBuilder {
 fn main() -> ExitCode {
     let names =
         SdkNames::default().nodejs("@example/gitea").python("example_gitea").go("example.com/gitea/sdk/go/gitea");
-    serve(Plugin::new("example.com/demo/gitea", "1.0.0").sdk_names(names), provider)
+    let plugin = Plugin::new("example.com/demo/gitea", "1.0.0").sdk_names(names);
+
+    serve(plugin, provider)
 }

@@ -40,15 +40,21 @@ struct OrganizationResponse {
 
 impl OrganizationResponse {
     fn into_model(self) -> Result<Organization, Failure> {
-        let (name, visibility) = (Tf::from(self.username), Visibility::parse(&self.visibility)?);
+        let name = Tf::from(self.username);
+        let visibility = Visibility::parse(&self.visibility)?;
+
         Ok(Organization { id: name.clone(), name, description: self.description, visibility })
     }
 }
 
 async fn save(context: &Context, method: Method, path: &[&str], plan: &Organization) -> Outcome<Organization> {
-    let (name, visibility) = (plan.name.require()?, plan.visibility.as_str());
+    let name = plan.name.require()?;
+    let visibility = plan.visibility.as_str();
     let body = json!({"username": name, "description": plan.description, "visibility": visibility});
-    Ok(context.data::<Client>()?.send::<OrganizationResponse>(method, path, body).await?.into_model()?)
+
+    let client = context.data::<Client>()?;
+    let response: OrganizationResponse = client.send(method, path, body).await?;
+    Ok(response.into_model()?)
 }
 
 /// The resource type.
@@ -63,15 +69,22 @@ impl Resource for OrganizationResource {
     }
 
     async fn read(&self, context: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Organization>, Failure> {
-        let response = context.data::<Client>()?.get(&["orgs", request.state.id.require()?]).await?;
+        let client = context.data::<Client>()?;
+        let id = request.state.id.require()?;
+
+        let response = client.get(&["orgs", id]).await?;
         response.map(OrganizationResponse::into_model).transpose()
     }
 
     async fn update(&self, context: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Organization> {
-        save(context, Method::PATCH, &["orgs", request.prior.id.require()?], &request.plan).await
+        let id = request.prior.id.require()?;
+        save(context, Method::PATCH, &["orgs", id], &request.plan).await
     }
 
     async fn delete(&self, context: &Context, request: DeleteRequest<'_, Self>) -> Result<(), Failure> {
-        context.data::<Client>()?.delete(&["orgs", request.prior.id.require()?]).await
+        let client = context.data::<Client>()?;
+        let id = request.prior.id.require()?;
+
+        client.delete(&["orgs", id]).await
     }
 }

@@ -44,12 +44,16 @@ impl Repository {
         ["repos", &self.owner, &self.name]
     }
 
-    fn with_response(self, RepositoryResponse { private, has_wiki, clone_url }: RepositoryResponse) -> Self {
+    fn with_response(self, response: RepositoryResponse) -> Self {
+        let RepositoryResponse { private, has_wiki, clone_url } = response;
         Self { private, has_wiki, clone_url: clone_url.into(), ..self }
     }
 
     async fn save(&self, client: &Client) -> Result<RepositoryResponse, Failure> {
-        client.send(Method::PATCH, &self.api_path(), json!({"private": self.private, "has_wiki": self.has_wiki})).await
+        let path = self.api_path();
+        let body = json!({"private": self.private, "has_wiki": self.has_wiki});
+
+        client.send(Method::PATCH, &path, body).await
     }
 }
 
@@ -63,9 +67,12 @@ impl Resource for RepositoryResource {
     const TIMEOUT: Option<Duration> = Some(Duration::from_secs(300));
 
     async fn create(&self, context: &Context, request: CreateRequest<'_, Self>) -> Outcome<Repository> {
-        let (client, plan) = (context.data::<Client>()?, request.plan);
+        let client = context.data::<Client>()?;
+        let plan = request.plan;
+
         let body = json!({"name": plan.name, "private": plan.private});
         let created = client.send(Method::POST, &["orgs", &plan.owner, "repos"], body).await?;
+
         // Only an update sets `has_wiki`.
         match plan.save(&client).await {
             Ok(updated) => Ok(plan.with_response(updated)),
@@ -74,23 +81,33 @@ impl Resource for RepositoryResource {
     }
 
     async fn read(&self, context: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Repository>, Failure> {
-        let response = context.data::<Client>()?.get(&request.state.api_path()).await?;
+        let client = context.data::<Client>()?;
+        let response = client.get(&request.state.api_path()).await?;
         Ok(response.map(|response| request.state.with_response(response)))
     }
 
     async fn update(&self, context: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Repository> {
-        let response = request.plan.save(&*context.data::<Client>()?).await?;
+        let client = context.data::<Client>()?;
+        let response = request.plan.save(&client).await?;
         Ok(request.plan.with_response(response))
     }
 
     async fn delete(&self, context: &Context, request: DeleteRequest<'_, Self>) -> Result<(), Failure> {
-        context.data::<Client>()?.delete(&request.prior.api_path()).await
+        let client = context.data::<Client>()?;
+        client.delete(&request.prior.api_path()).await
     }
 
     async fn import(&self, _: &Context, request: ImportRequest<'_, Self>) -> Result<Repository, Failure> {
         let (owner, name) = request.id.split_once('/').ok_or("the import ID must be OWNER/NAME")?;
+
         // The read that follows sets the other attributes.
-        let (owner, name) = (owner.to_owned(), name.to_owned());
-        Ok(Repository { owner, name, private: true, has_wiki: true, clone_url: Tf::Null, timeouts: None })
+        Ok(Repository {
+            owner: owner.to_owned(),
+            name: name.to_owned(),
+            private: true,
+            has_wiki: true,
+            clone_url: Tf::Null,
+            timeouts: None,
+        })
     }
 }

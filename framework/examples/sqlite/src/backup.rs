@@ -26,28 +26,35 @@ impl Action for BackupAction {
     type Config = BackupConfig;
 
     async fn invoke(&self, context: &Context, request: InvokeRequest<'_, BackupConfig>) -> Result<(), Failure> {
-        let (copy, call, progress) = (request.config, context.call().clone(), request.progress.clone());
-        with_connection(context, move |database| run_backup(database, &copy, &call, &progress)).await
+        let config = request.config;
+        let call = context.call().clone();
+        let progress = request.progress.clone();
+
+        with_connection(context, move |database| run_backup(database, &config, &call, &progress)).await
     }
 }
 
 fn run_backup(
     database: &Connection,
-    copy: &BackupConfig,
+    config: &BackupConfig,
     call: &Call,
     progress: &Progress,
 ) -> Result<(), DatabaseError> {
-    let mut target = Connection::open(&copy.to)?;
+    let mut target = Connection::open(&config.to)?;
     let backup = Backup::new(database, &mut target)?;
-    let pages = copy.pages_per_step.unwrap_or(100).max(1);
-    let unfinished = |reason: &str| DatabaseError::Refused(format!("{reason} before {} was complete", copy.to));
+    let pages = config.pages_per_step.unwrap_or(100).max(1);
+    let unfinished = |reason: &str| DatabaseError::Refused(format!("{reason} before {} was complete", config.to));
+
     loop {
         if call.cancellation().is_cancelled() {
             return Err(unfinished("the backup was cancelled"));
         }
+
         let step = backup.step(pages.into())?;
         let state = backup.progress();
-        progress.report(format!("{} of {} pages copied", state.pagecount - state.remaining, state.pagecount));
+        let copied = state.pagecount - state.remaining;
+        progress.report(format!("{copied} of {} pages copied", state.pagecount));
+
         match step {
             StepResult::Done => return Ok(()),
             StepResult::More => {}

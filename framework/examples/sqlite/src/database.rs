@@ -55,6 +55,7 @@ impl From<rusqlite::Error> for DatabaseError {
 impl Database {
     fn open(&self) -> Result<Connection, DatabaseError> {
         let failed = |source| DatabaseError::Open { file: self.file.display().to_string(), source };
+
         let connection = Connection::open(&self.file).map_err(failed)?;
         connection.busy_timeout(self.busy_timeout).map_err(failed)?;
         Ok(connection)
@@ -68,16 +69,19 @@ pub(crate) async fn with_transaction<T: Send + 'static>(
 ) -> Result<T, Failure> {
     let author = context.meta::<ProviderMeta>()?.and_then(|module| module.author);
     let component = context.type_name().to_owned();
+
     with_connection(context, move |connection| {
         let transaction = Transaction::new(connection, TransactionBehavior::Immediate)?;
-        let done = work(&transaction)?;
+        let output = work(&transaction)?;
+
         if let Some(author) = author {
             transaction
                 .execute_batch("CREATE TABLE IF NOT EXISTS _changes (author TEXT, component TEXT, time TEXT)")?;
             transaction.execute("INSERT INTO _changes VALUES (?1, ?2, datetime())", (author, component))?;
         }
+
         transaction.commit()?;
-        Ok(done)
+        Ok(output)
     })
     .await
 }
@@ -88,8 +92,9 @@ pub(crate) async fn with_connection<T: Send + 'static>(
     work: impl FnOnce(&mut Connection) -> Result<T, DatabaseError> + Send + 'static,
 ) -> Result<T, Failure> {
     let database = context.data::<Database>()?;
+
     match blocking(move || work(&mut database.open()?)).await {
-        Ok(done) => Ok(done?),
+        Ok(output) => Ok(output?),
         Err(not_started) => Err(Failure::of(not_started.into())),
     }
 }

@@ -23,10 +23,17 @@ pub(crate) fn select(
     columns: &[String],
 ) -> Result<String, FunctionFailure> {
     let table = quote_argument(0, table)?;
-    let columns = columns.iter().zip(1..).map(|(column, index)| quote_argument(index, column));
-    let columns = columns.collect::<Result<Vec<_>, _>>()?;
-    let columns = if columns.is_empty() { "*".to_owned() } else { columns.join(", ") };
-    Ok(format!("SELECT {columns} FROM {table}"))
+    if columns.is_empty() {
+        return Ok(format!("SELECT * FROM {table}"));
+    }
+
+    let mut quoted_columns = Vec::new();
+    for (index, column) in columns.iter().enumerate() {
+        // The table is argument 0.
+        quoted_columns.push(quote_argument(index + 1, column)?);
+    }
+
+    Ok(format!("SELECT {} FROM {table}", quoted_columns.join(", ")))
 }
 
 /// Parses an SQL literal
@@ -36,6 +43,7 @@ pub(crate) fn parse_literal(
     literal: &str,
 ) -> Result<Value, FunctionFailure> {
     let text = literal.trim();
+
     if let Some(inner) = text.strip_prefix('\'').and_then(|rest| rest.strip_suffix('\'')) {
         // Quotes inside a literal are doubled.
         if inner.replace("''", "").contains('\'') {
@@ -43,6 +51,7 @@ pub(crate) fn parse_literal(
         }
         return Ok(Value::string(inner.replace("''", "'")));
     }
+
     match text.to_ascii_uppercase().as_str() {
         "NULL" => Ok(Value::null(Type::Dynamic)),
         "TRUE" => Ok(Value::bool(true)),
@@ -59,9 +68,12 @@ pub(crate) fn parse_literal(
 
 /// Quotes an identifier, or returns an error for the argument at `index`.
 fn quote_argument(index: usize, name: &str) -> Result<String, FunctionFailure> {
-    match name {
-        "" => Err(FunctionFailure::argument(index, "a name cannot be empty")),
-        name if name.contains('\0') => Err(FunctionFailure::argument(index, "a name cannot contain a NUL character")),
-        name => Ok(quote_name(name)),
+    if name.is_empty() {
+        return Err(FunctionFailure::argument(index, "a name cannot be empty"));
     }
+    if name.contains('\0') {
+        return Err(FunctionFailure::argument(index, "a name cannot contain a NUL character"));
+    }
+
+    Ok(quote_name(name))
 }

@@ -29,28 +29,39 @@ impl ListResource for RowListResource {
         context: &Context,
         request: ListRequest<'_, RowListConfig, RowResource>,
     ) -> Result<(), Failure> {
-        let (config, limit) = (request.config.clone(), request.limit);
-        for (number, row) in with_connection(context, move |database| list_rows(database, &config, limit)).await? {
-            let table = request.config.table.clone();
-            let result = ListResult::new(RowIdentity { table, number }, format!("{}/{number}", request.config.table));
-            let result = if request.include_object { result.with_object(row) } else { result };
+        let config = request.config.clone();
+        let limit = request.limit;
+        let rows = with_connection(context, move |database| list_rows(database, &config, limit)).await?;
+
+        for (number, row) in rows {
+            let identity = RowIdentity { table: request.config.table.clone(), number };
+            let display_name = format!("{}/{number}", request.config.table);
+            let mut result = ListResult::new(identity, display_name);
+            if request.include_object {
+                result = result.with_object(row);
+            }
+
             if !request.push(result).await {
                 break;
             }
         }
+
         Ok(())
     }
 }
 
-fn list_rows(database: &Connection, search: &RowListConfig, limit: i64) -> Result<Vec<(i64, Row)>, DatabaseError> {
-    let columns = search.columns.as_deref().unwrap_or_default();
-    let mut numbers =
-        database.prepare(&format!("SELECT id FROM {} ORDER BY id LIMIT ?1", quote_name(&search.table)))?;
-    let mut found = Vec::new();
-    for number in numbers.query_map([limit], |row| row.get(0))? {
+fn list_rows(database: &Connection, config: &RowListConfig, limit: i64) -> Result<Vec<(i64, Row)>, DatabaseError> {
+    let columns = config.columns.as_deref().unwrap_or_default();
+    let sql = format!("SELECT id FROM {} ORDER BY id LIMIT ?1", quote_name(&config.table));
+    let mut query = database.prepare(&sql)?;
+
+    let mut rows = Vec::new();
+    for number in query.query_map([limit], |row| row.get(0))? {
         let number = number?;
-        let row = Row::read_existing(database, &search.table, number, columns)?;
-        found.extend(row.map(|row| (number, row)));
+        if let Some(row) = Row::read_existing(database, &config.table, number, columns)? {
+            rows.push((number, row));
+        }
     }
-    Ok(found)
+
+    Ok(rows)
 }

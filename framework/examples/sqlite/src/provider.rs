@@ -55,6 +55,7 @@ pub(crate) fn provider() -> ProviderBuilder {
 async fn configure_database(request: ConfigureRequest<ProviderConfig>) -> Result<Database, Failure> {
     let tokens = request.settings::<TokenCapability>()?;
     let ProviderConfig { file, busy_timeout } = request.config;
+
     Ok(Database {
         file: file.into(),
         busy_timeout: Duration::from_millis(busy_timeout.unwrap_or(5000).into()),

@@ -28,9 +28,13 @@ impl DataSource for QueryDataSource {
 
     async fn read(&self, context: &Context, request: ConfigRequest<'_, Query>) -> Result<Query, Failure> {
         let query = request.config;
-        let (sql, parameters) = (query.sql.clone(), query.parameters.clone().unwrap_or_default());
-        let rows = with_connection(context, move |database| query_rows(database, &sql, parameters)).await;
-        Ok(Query { rows: rows.map_err(|failure| failure.at(Path::root().attribute("sql")))?, ..query })
+        let sql = query.sql.clone();
+        let parameters = query.parameters.clone().unwrap_or_default();
+
+        let result = with_connection(context, move |database| query_rows(database, &sql, parameters)).await;
+        let rows = result.map_err(|failure| failure.at(Path::root().attribute("sql")))?;
+
+        Ok(Query { rows, ..query })
     }
 }
 
@@ -41,15 +45,19 @@ fn query_rows(database: &Connection, sql: &str, parameters: Vec<String>) -> Resu
             "the statement modifies the database; queries must be read-only".to_owned(),
         ));
     }
+
     let columns: Vec<String> = query.column_names().map(str::to_owned).collect();
     let mut rows = query.query(params_from_iter(parameters))?;
-    let mut found = Vec::new();
+
+    let mut objects = Vec::new();
     while let Some(row) = rows.next()? {
         let mut object = Vec::new();
         for (index, column) in columns.iter().enumerate() {
-            object.push((column.clone(), cells::from_cell(&row.get(index)?, None)));
+            let cell = row.get(index)?;
+            object.push((column.clone(), cells::from_cell(&cell, None)));
         }
-        found.push(Value::object(object));
+        objects.push(Value::object(object));
     }
-    Ok(Value::tuple(found))
+
+    Ok(Value::tuple(objects))
 }

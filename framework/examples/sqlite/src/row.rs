@@ -57,82 +57,98 @@ impl Resource for RowResource {
     async fn create(&self, context: &Context, request: CreateRequest<'_, Self>) -> Outcome<Row> {
         let table = request.plan.table.require()?.clone();
         let (columns, cells): (Vec<String>, Vec<Cell>) = request.config.to_cells()?.into_iter().unzip();
+
         let statement = if columns.is_empty() {
             format!("INSERT INTO {} DEFAULT VALUES", quote_name(&table))
         } else {
             let names: Vec<String> = columns.iter().map(|column| quote_name(column)).collect();
-            let places = vec!["?"; columns.len()].join(", ");
-            format!("INSERT INTO {} ({}) VALUES ({places})", quote_name(&table), names.join(", "))
+            let placeholders = vec!["?"; columns.len()].join(", ");
+            format!("INSERT INTO {} ({}) VALUES ({placeholders})", quote_name(&table), names.join(", "))
         };
+
         let number = with_transaction(context, move |database| {
             database.execute(&statement, params_from_iter(cells))?;
             Ok(database.last_insert_rowid())
-        });
-        let number = number.await?;
+        })
+        .await?;
+
         Ok(Row { id: format!("{table}/{number}").into(), number: number.into(), ..request.plan })
     }
 
     async fn read(&self, context: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Row>, Failure> {
         let (table, number) = request.state.row_key()?;
-        let found = with_connection(context, move |database| read_cells(database, &table, number)).await?;
-        let Some(found) = found else { return Ok(None) };
-        let written = request.state.values.as_entries().into_iter().flatten();
-        let values: Vec<_> = written
-            .filter_map(|(column, written)| {
-                Some((column.to_string(), cells::from_cell(found.get(&**column)?, Some(written))))
-            })
-            .collect();
-        let sensitive_values = request.state.sensitive_values.map(|hidden| {
-            let columns = hidden.into_inner().into_keys();
-            let texts = columns.filter_map(|column| {
-                let text = cells::format_cell(found.get(&column)?)?;
-                Some((column, text))
-            });
-            Secret::new(texts.collect())
+        let stored = with_connection(context, move |database| read_cells(database, &table, number)).await?;
+        let Some(stored) = stored else { return Ok(None) };
+
+        let mut values = Vec::new();
+        for (column, written) in request.state.values.as_entries().into_iter().flatten() {
+            let column = column.to_string();
+            if let Some(cell) = stored.get(&column) {
+                values.push((column, cells::from_cell(cell, Some(written))));
+            }
+        }
+
+        let sensitive_values = request.state.sensitive_values.map(|secret| {
+            let mut refreshed = BTreeMap::new();
+            for column in secret.into_inner().into_keys() {
+                if let Some(text) = stored.get(&column).and_then(cells::format_cell) {
+                    refreshed.insert(column, text);
+                }
+            }
+            Secret::new(refreshed)
         });
+
         Ok(Some(Row { values: Value::object(values), sensitive_values, ..request.state }))
     }
 
     async fn update(&self, context: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Row> {
         let (table, number) = request.prior.row_key()?;
         let mut cells = request.config.to_cells()?;
+
         // Reset columns that were removed from the configuration.
         for column in request.prior.to_cells()?.into_keys() {
             cells.entry(column).or_insert(Cell::Null);
         }
+
         let (columns, cells): (Vec<String>, Vec<Cell>) = cells.into_iter().unzip();
         let changes: Vec<String> = columns.iter().map(|column| format!("{} = ?", quote_name(column))).collect();
-        if !changes.is_empty() {
-            let statement = format!("UPDATE {} SET {} WHERE id = {number}", quote_name(&table), changes.join(", "));
-            let changed = with_transaction(context, move |database| {
-                match database.execute(&statement, params_from_iter(cells))? {
-                    0 => Err(DatabaseError::Refused(format!(
-                        "row {number} no longer exists in {table}; refresh and plan again"
-                    ))),
-                    _ => Ok(()),
-                }
-            });
-            changed.await?;
+        if changes.is_empty() {
+            return Ok(request.plan);
         }
+
+        let statement = format!("UPDATE {} SET {} WHERE id = {number}", quote_name(&table), changes.join(", "));
+        with_transaction(context, move |database| {
+            let updated_rows = database.execute(&statement, params_from_iter(cells))?;
+            if updated_rows == 0 {
+                let message = format!("row {number} no longer exists in {table}; refresh and plan again");
+                return Err(DatabaseError::Refused(message));
+            }
+            Ok(())
+        })
+        .await?;
+
         Ok(request.plan)
     }
 
     async fn delete(&self, context: &Context, request: DeleteRequest<'_, Self>) -> Result<(), Failure> {
         let (table, number) = request.prior.row_key()?;
-        let deleted = with_transaction(context, move |database| {
+
+        with_transaction(context, move |database| {
             if has_table(database, &table)? {
-                database.execute(&format!("DELETE FROM {} WHERE id = ?1", quote_name(&table)), [number])?;
+                let statement = format!("DELETE FROM {} WHERE id = ?1", quote_name(&table));
+                database.execute(&statement, [number])?;
             }
             Ok(())
-        });
-        deleted.await
+        })
+        .await
     }
 
     async fn import(&self, context: &Context, request: ImportRequest<'_, Self>) -> Result<Row, Failure> {
         let (table, number, columns) = parse_import_id(&request.id).ok_or_else(|| {
-            let wanted = "expected TABLE/NUMBER or TABLE/NUMBER:COLUMN,COLUMN";
-            DatabaseError::Refused(format!("invalid row ID \"{}\": {wanted}", request.id))
+            let hint = "expected TABLE/NUMBER or TABLE/NUMBER:COLUMN,COLUMN";
+            DatabaseError::Refused(format!("invalid row ID \"{}\": {hint}", request.id))
         })?;
+
         import_row(context, table, number, columns).await
     }
 
@@ -153,12 +169,16 @@ impl Row {
         number: i64,
         columns: &[String],
     ) -> Result<Option<Self>, DatabaseError> {
-        let Some(found) = read_cells(database, table, number)? else { return Ok(None) };
-        let value = |column: &String| match found.get(column) {
-            Some(cell) => Ok((column.clone(), cells::from_cell(cell, None))),
-            None => Err(DatabaseError::Refused(format!("the table {table} has no column {column}"))),
-        };
-        let values = columns.iter().map(value).collect::<Result<Vec<_>, _>>()?;
+        let Some(stored) = read_cells(database, table, number)? else { return Ok(None) };
+
+        let mut values = Vec::new();
+        for column in columns {
+            let Some(cell) = stored.get(column) else {
+                return Err(DatabaseError::Refused(format!("the table {table} has no column {column}")));
+            };
+            values.push((column.clone(), cells::from_cell(cell, None)));
+        }
+
         Ok(Some(Self {
             id: format!("{table}/{number}").into(),
             table: table.into(),
@@ -171,7 +191,9 @@ impl Row {
     }
 
     fn row_key(&self) -> Result<(String, i64), Failure> {
-        Ok((self.table.require()?.clone(), *self.number.require()?))
+        let table = self.table.require()?.clone();
+        let number = *self.number.require()?;
+        Ok((table, number))
     }
 
     /// The cells to write, by column.
@@ -180,9 +202,13 @@ impl Row {
         for (column, value) in self.values.as_entries().into_iter().flatten() {
             cells.insert(column.to_string(), cells::to_cell(column, value)?);
         }
-        for hidden in [&self.sensitive_values, &self.secrets].into_iter().filter_map(Tf::known) {
-            cells.extend(hidden.expose().iter().map(|(column, text)| (column.clone(), Cell::Text(text.clone()))));
+
+        for secret in [&self.sensitive_values, &self.secrets].into_iter().filter_map(Tf::known) {
+            for (column, text) in secret.expose() {
+                cells.insert(column.clone(), Cell::Text(text.clone()));
+            }
         }
+
         Ok(cells)
     }
 }
@@ -191,16 +217,18 @@ impl Row {
 fn parse_import_id(id: &str) -> Option<(String, i64, Vec<String>)> {
     let (table, row) = id.split_once('/')?;
     let (number, columns) = row.split_once(':').unwrap_or((row, ""));
-    let columns = columns.split(',').filter(|column| !column.is_empty());
-    Some((table.to_owned(), number.parse().ok()?, columns.map(str::to_owned).collect()))
+
+    let number = number.parse().ok()?;
+    let columns = columns.split(',').filter(|column| !column.is_empty()).map(str::to_owned).collect();
+    Some((table.to_owned(), number, columns))
 }
 
 async fn import_row(context: &Context, table: String, number: i64, columns: Vec<String>) -> Result<Row, Failure> {
-    let found = with_connection(context, move |database| {
-        let gone = || DatabaseError::Refused(format!("row {number} not found in table {table}"));
-        Row::read_existing(database, &table, number, &columns)?.ok_or_else(gone)
-    });
-    found.await
+    with_connection(context, move |database| {
+        let row = Row::read_existing(database, &table, number, &columns)?;
+        row.ok_or_else(|| DatabaseError::Refused(format!("row {number} not found in table {table}")))
+    })
+    .await
 }
 
 /// Reads all cells of a row. Returns `None` if the row does not exist.
@@ -212,9 +240,18 @@ fn read_cells(
     if !has_table(database, table)? {
         return Ok(None);
     }
-    let mut query = database.prepare(&format!("SELECT * FROM {} WHERE id = ?1", quote_name(table)))?;
+
+    let sql = format!("SELECT * FROM {} WHERE id = ?1", quote_name(table));
+    let mut query = database.prepare(&sql)?;
     let columns: Vec<String> = query.column_names().map(str::to_owned).collect();
-    let cells = query
-        .query_row([number], |row| (0..columns.len()).map(|index| row.get(index)).collect::<Result<Vec<Cell>, _>>());
-    Ok(cells.optional()?.map(|cells| columns.into_iter().zip(cells).collect()))
+
+    let result = query.query_row([number], |row| {
+        let mut cells = BTreeMap::new();
+        for (index, column) in columns.into_iter().enumerate() {
+            let cell: Cell = row.get(index)?;
+            cells.insert(column, cell);
+        }
+        Ok(cells)
+    });
+    Ok(result.optional()?)
 }

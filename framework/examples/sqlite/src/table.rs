@@ -51,8 +51,11 @@ struct ProvisionedTable {
 }
 
 fn validate_table_name(name: &str) -> Result<(), &'static str> {
-    let fine = !name.is_empty() && !name.starts_with("sqlite_") && !name.contains(['/', '\0']);
-    if fine { Ok(()) } else { Err("must not be empty, begin with \"sqlite_\" or contain a slash") }
+    if name.is_empty() || name.starts_with("sqlite_") || name.contains(['/', '\0']) {
+        return Err("must not be empty, begin with \"sqlite_\" or contain a slash");
+    }
+
+    Ok(())
 }
 
 /// The resource `sqlite_table`.
@@ -65,27 +68,34 @@ impl Resource for TableResource {
     const VERSION: i64 = 1;
 
     async fn modify_plan(&self, _: &Context, request: &mut ModifyPlanRequest<'_, Table>) -> Result<(), Failure> {
-        let Some(state) = request.plan()? else { return Ok(()) };
-        if let Some(name) = state.name.known() {
+        let Some(plan) = request.plan()? else { return Ok(()) };
+        if let Some(name) = plan.name.known() {
             request.set("id", name.clone())?;
         }
+
         let prior = request.prior()?.and_then(|prior| prior.columns.into_known()).unwrap_or_default();
-        let planned = state.columns.into_known().unwrap_or_default();
-        let other = planned.iter().filter(|(name, column)| prior.get(*name).is_some_and(|before| before != *column));
-        for (name, _) in other {
-            request.require_replace(Path::root().attribute("columns").key(name.as_str()));
+        let planned = plan.columns.into_known().unwrap_or_default();
+        for (name, column) in &planned {
+            let is_changed = prior.get(name).is_some_and(|prior_column| prior_column != column);
+            if is_changed {
+                request.require_replace(Path::root().attribute("columns").key(name.as_str()));
+            }
         }
+
         Ok(())
     }
 
     async fn create(&self, context: &Context, request: CreateRequest<'_, Self>) -> Outcome<Table> {
         let name = request.plan.name.require()?.clone();
-        let mut parts = vec!["\"id\" INTEGER PRIMARY KEY".to_owned()];
+
+        let mut definitions = vec!["\"id\" INTEGER PRIMARY KEY".to_owned()];
         for (column, definition) in request.plan.columns.require()? {
-            parts.push(column_definition(column, definition)?);
+            definitions.push(column_definition(column, definition)?);
         }
-        let statement = format!("CREATE TABLE {} ({})", quote_name(&name), parts.join(", "));
+
+        let statement = format!("CREATE TABLE {} ({})", quote_name(&name), definitions.join(", "));
         with_transaction(context, move |database| Ok(database.execute_batch(&statement)?)).await?;
+
         Ok(Table { id: name.into(), ..request.plan })
     }
 
@@ -93,34 +103,48 @@ impl Resource for TableResource {
         // After an import, only the ID is set.
         let name = request.state.name.known().or(request.state.id.known()).cloned().unwrap_or_default();
         let written = request.state.columns.into_known().unwrap_or_default();
-        let sought = name.clone();
-        let found = with_connection(context, move |database| read_columns(database, &sought, &written)).await?;
-        Ok(found.map(|columns| Table { id: name.clone().into(), name: name.into(), columns: columns.into() }))
+
+        let table = name.clone();
+        let columns = with_connection(context, move |database| read_columns(database, &table, &written)).await?;
+        let Some(columns) = columns else { return Ok(None) };
+
+        Ok(Some(Table { id: name.clone().into(), name: name.into(), columns: columns.into() }))
     }
 
     async fn update(&self, context: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Table> {
-        let (before, name) = (request.prior.name.require()?.clone(), request.plan.name.require()?.clone());
-        let (old, new) = (request.prior.columns.require()?, request.plan.columns.require()?);
+        let prior_name = request.prior.name.require()?.clone();
+        let name = request.plan.name.require()?.clone();
+        let prior_columns = request.prior.columns.require()?;
+        let planned_columns = request.plan.columns.require()?;
+
+        let table = quote_name(&name);
         let mut statements = Vec::new();
-        if before != name {
-            statements.push(format!("ALTER TABLE {} RENAME TO {}", quote_name(&before), quote_name(&name)));
+        if prior_name != name {
+            statements.push(format!("ALTER TABLE {} RENAME TO {table}", quote_name(&prior_name)));
         }
-        for column in old.keys().filter(|column| !new.contains_key(*column)) {
-            statements.push(format!("ALTER TABLE {} DROP COLUMN {}", quote_name(&name), quote_name(column)));
+
+        for column in prior_columns.keys() {
+            if !planned_columns.contains_key(column) {
+                statements.push(format!("ALTER TABLE {table} DROP COLUMN {}", quote_name(column)));
+            }
         }
-        for (column, definition) in new.iter().filter(|(column, _)| !old.contains_key(*column)) {
-            statements.push(format!(
-                "ALTER TABLE {} ADD COLUMN {}",
-                quote_name(&name),
-                column_definition(column, definition)?
-            ));
+
+        for (column, definition) in planned_columns {
+            if !prior_columns.contains_key(column) {
+                let definition = column_definition(column, definition)?;
+                statements.push(format!("ALTER TABLE {table} ADD COLUMN {definition}"));
+            }
         }
+
         with_transaction(context, move |database| Ok(database.execute_batch(&statements.join(";"))?)).await?;
+
         Ok(Table { id: name.into(), ..request.plan })
     }
 
     async fn delete(&self, context: &Context, request: DeleteRequest<'_, Self>) -> Result<(), Failure> {
-        let statement = format!("DROP TABLE IF EXISTS {}", quote_name(request.prior.name.require()?));
+        let name = request.prior.name.require()?;
+        let statement = format!("DROP TABLE IF EXISTS {}", quote_name(name));
+
         with_transaction(context, move |database| Ok(database.execute_batch(&statement)?)).await
     }
 
@@ -130,6 +154,7 @@ impl Resource for TableResource {
                 let detail = "The input of the terraform_data must be the table's name.";
                 return Err(Failure::new("Unable to move the table", detail));
             };
+
             // The next read fills in the columns.
             Ok(Table { id: name.into(), name: name.into(), columns: Tf::Null })
         })
@@ -137,11 +162,13 @@ impl Resource for TableResource {
 
     fn upgrades(&self) -> Upgrades {
         Upgrades::default().step(0, |old: TableV0| {
-            let columns = old.columns.iter().filter_map(|column| column.split_once(' ')).map(|(name, kind)| {
+            let mut columns: BTreeMap<String, Column> = BTreeMap::new();
+            for definition in &old.columns {
+                let Some((name, kind)) = definition.split_once(' ') else { continue };
                 let column = Column { kind: kind.into(), required: Tf::Null, default: Tf::Null };
-                (name.to_owned(), column)
-            });
-            let columns: BTreeMap<String, Column> = columns.collect();
+                columns.insert(name.to_owned(), column);
+            }
+
             Ok(Table { id: old.name.clone().into(), name: old.name.into(), columns: columns.into() })
         })
     }
@@ -149,12 +176,15 @@ impl Resource for TableResource {
 
 fn column_definition(name: &str, column: &Column) -> Result<String, Failure> {
     let mut text = format!("{} {}", quote_name(name), column.kind.require()?.to_uppercase());
+
     if column.required.known() == Some(&true) {
         text.push_str(" NOT NULL");
     }
     if let Some(default) = column.default.known() {
-        text.push_str(&format!(" DEFAULT '{}'", default.replace('\'', "''")));
+        let escaped = default.replace('\'', "''");
+        text.push_str(&format!(" DEFAULT '{escaped}'"));
     }
+
     Ok(text)
 }
 
@@ -167,15 +197,22 @@ fn read_columns(
     if !has_table(database, table)? {
         return Ok(None);
     }
+
     let mut query = database.prepare("SELECT name, lower(type), \"notnull\", dflt_value FROM pragma_table_info(?1)")?;
     let rows = query.query_map([table], |row| {
-        let (name, kind, required): (String, String, bool) = (row.get(0)?, row.get(1)?, row.get(2)?);
+        let name: String = row.get(0)?;
+        let kind: String = row.get(1)?;
+        let required: bool = row.get(2)?;
         let default: Option<String> = row.get(3)?;
+
         // `false` and null are equivalent, so preserve the configured one.
         let configured = written.get(&name).map(|column| column.required.clone()).unwrap_or_default();
         let required = if required || configured.known() == Some(&true) { Tf::Known(required) } else { configured };
-        Ok((name, Column { kind: kind.into(), required, default: default.map(unquote_literal).into() }))
+
+        let column = Column { kind: kind.into(), required, default: default.map(unquote_literal).into() };
+        Ok((name, column))
     })?;
+
     let mut columns = rows.collect::<Result<BTreeMap<_, _>, _>>()?;
     columns.remove("id");
     Ok(Some(columns))

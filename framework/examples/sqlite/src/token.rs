@@ -29,28 +29,37 @@ impl EphemeralResource for TokenResource {
     async fn open(&self, context: &Context, request: OpenRequest<'_, Self>) -> Result<Token, Failure> {
         let lifetime = context.data::<Database>()?.token_lifetime;
         let purpose = request.config.purpose.clone();
-        let made = with_transaction(context, move |database| {
+
+        let (row, value): (i64, String) = with_transaction(context, move |database| {
             database.execute_batch(
                 "CREATE TABLE IF NOT EXISTS _tokens (id INTEGER PRIMARY KEY, value TEXT, purpose TEXT, expires INTEGER)",
             )?;
+
             let insert = "INSERT INTO _tokens (value, purpose, expires)
                           VALUES (lower(hex(randomblob(16))), ?1, unixepoch() + ?2) RETURNING id, value";
             Ok(database.query_row(insert, (purpose, lifetime), |row| Ok((row.get(0)?, row.get(1)?)))?)
-        });
-        let (row, value): (i64, String) = made.await?;
+        })
+        .await?;
+
         *request.private = row;
         *request.renew_at = Some(renewal_time(lifetime));
         Ok(Token { value: Secret::new(value).into(), ..request.config })
     }
 
     async fn renew(&self, context: &Context, request: RenewRequest<'_, Self>) -> Result<(), Failure> {
-        let (row, lifetime) = (*request.private, context.data::<Database>()?.token_lifetime);
+        let row = *request.private;
+        let lifetime = context.data::<Database>()?.token_lifetime;
+
         let update = "UPDATE _tokens SET expires = unixepoch() + ?2 WHERE id = ?1";
-        let renewed = with_transaction(context, move |database| match database.execute(update, (row, lifetime))? {
-            0 => Err(DatabaseError::Refused("the token no longer exists".to_owned())),
-            _ => Ok(()),
-        });
-        renewed.await?;
+        with_transaction(context, move |database| {
+            let updated_rows = database.execute(update, (row, lifetime))?;
+            if updated_rows == 0 {
+                return Err(DatabaseError::Refused("the token no longer exists".to_owned()));
+            }
+            Ok(())
+        })
+        .await?;
+
         *request.renew_at = Some(renewal_time(lifetime));
         Ok(())
     }
@@ -58,7 +67,12 @@ impl EphemeralResource for TokenResource {
     async fn close(&self, context: &Context, request: CloseRequest<'_, Self>) -> Result<(), Failure> {
         let row = *request.private;
         let delete = "DELETE FROM _tokens WHERE id = ?1";
-        with_transaction(context, move |database| Ok(database.execute(delete, [row]).map(drop)?)).await
+
+        with_transaction(context, move |database| {
+            database.execute(delete, [row])?;
+            Ok(())
+        })
+        .await
     }
 }
 

@@ -54,9 +54,9 @@ impl<'t> Parser<'t> {
 
             if self.rest.starts_with('#') || self.rest.starts_with("//") {
                 self.advance(self.rest.find('\n').unwrap_or(self.rest.len()));
-            } else if self.rest.starts_with("/*") {
-                let Some(end) = self.rest.find("*/") else { return self.error("unterminated comment") };
-                self.advance(end + "*/".len());
+            } else if let Some(comment) = self.rest.strip_prefix("/*") {
+                let Some(end) = comment.find("*/") else { return self.error("unterminated comment") };
+                self.advance("/*".len() + end + "*/".len());
             } else {
                 return Ok(());
             }
@@ -299,6 +299,12 @@ mod tests {
         credentials app.example = { token = "a\"bé" }
         provider_installation = { dev_overrides = { hashicorp/random = "/path"; a/b = "/other\n  deep\n" }; network_mirror = { url = "https://m/"; include = ["a/*", "b/*"]; trust_all_hashes = true; retries = 3 }; direct = {  } }
         "#);
+    }
+
+    #[test]
+    fn comment_delimiters_do_not_overlap() {
+        let body = parse("/*/ a = 1 */ b = 2").unwrap();
+        assert_eq!(body.to_string().trim(), "b = 2");
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! The `Provider` methods, each implemented as one RPC.
 
 use async_trait::async_trait;
+use denobridge_core::call::LogLevel;
 use denobridge_core::provider::{
     ApplyResourceChangeRequest, ApplyResourceChangeResponse, CallFunctionRequest, CallFunctionResponse,
     CloseEphemeralResourceRequest, CloseEphemeralResourceResponse, ConfigureProviderRequest, ConfigureProviderResponse,
@@ -341,8 +342,10 @@ impl Provider for ExternalProvider {
         let request = host::read_state_bytes(request);
         let chunks = self.await_response(call, "ReadStateBytes", self.transport.read_state_bytes(request)).await?;
 
-        let chunks = chunks.map(|chunk| match chunk {
-            Ok(chunk) => host::decode_state_chunk(chunk),
+        let call = call.clone();
+        let log_warning = move |warning: &Diagnostic| call.log(LogLevel::Warn, "state_store", &warning.to_string());
+        let chunks = chunks.map(move |chunk| match chunk {
+            Ok(chunk) => host::decode_state_chunk(chunk, &log_warning),
             Err(status) => Err(stream_error("State", &status)),
         });
         Ok(ReadStateBytesResponse { chunks: chunks.boxed() })

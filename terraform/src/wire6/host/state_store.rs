@@ -6,7 +6,7 @@ use denobridge_core::provider::{
     UnlockStateResponse, ValidateStateStoreConfigRequest, ValidateStateStoreConfigResponse, WriteStateBytesRequest,
     WriteStateBytesResponse,
 };
-use denobridge_core::{CallError, Diagnostics};
+use denobridge_core::{CallError, Diagnostic, Diagnostics};
 use futures::{Stream, StreamExt as _};
 
 use super::{RequestTypes, diagnostics};
@@ -53,11 +53,16 @@ pub(crate) fn read_state_bytes(request: ReadStateBytesRequest) -> pb::read_state
     pb::read_state_bytes::Request { type_name: request.type_name.to_string(), state_id: request.state_id }
 }
 
-/// Converts a state chunk or its error diagnostics.
-pub(crate) fn decode_state_chunk(chunk: pb::read_state_bytes::ResponseChunk) -> Result<StateChunk, Diagnostics> {
-    if !chunk.diagnostics.is_empty() {
-        return Err(diagnostics(chunk.diagnostics));
+/// Converts a state chunk or its errors. A [`StateChunk`] has no field for warnings, so they are passed to `warn`.
+pub(crate) fn decode_state_chunk(
+    chunk: pb::read_state_bytes::ResponseChunk,
+    warn: impl FnMut(&Diagnostic),
+) -> Result<StateChunk, Diagnostics> {
+    let diagnostics = diagnostics(chunk.diagnostics);
+    if diagnostics.has_errors() {
+        return Err(diagnostics);
     }
+    diagnostics.iter().for_each(warn);
 
     let range = chunk.range.unwrap_or_default();
     Ok(StateChunk { bytes: chunk.bytes, total_length: chunk.total_length, start: range.start, end: range.end })
@@ -131,5 +136,37 @@ pub(crate) fn delete_state(request: DeleteStateRequest) -> pb::delete_state::Req
 impl From<pb::delete_state::Response> for DeleteStateResponse {
     fn from(response: pb::delete_state::Response) -> Self {
         Self { diagnostics: diagnostics(response.diagnostics) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::wire6;
+
+    fn chunk_with(diagnostic: &Diagnostic) -> pb::read_state_bytes::ResponseChunk {
+        pb::read_state_bytes::ResponseChunk {
+            bytes: "{}".into(),
+            total_length: 2,
+            range: Some(pb::StateByteRange { start: 0, end: 1 }),
+            diagnostics: wire6::diagnostics(Diagnostics::from(diagnostic.clone())),
+        }
+    }
+
+    #[test]
+    fn chunk_with_warning_keeps_its_bytes() {
+        let warning = Diagnostic::warning("Bucket is not versioned", "");
+        let mut warnings = Vec::new();
+
+        let chunk = decode_state_chunk(chunk_with(&warning), |warning| warnings.push(warning.clone()));
+
+        assert_eq!(chunk, Ok(StateChunk { bytes: "{}".into(), total_length: 2, start: 0, end: 1 }));
+        assert_eq!(warnings, [warning]);
+    }
+
+    #[test]
+    fn chunk_with_error_fails() {
+        let error = Diagnostic::error("Access denied", "");
+        assert_eq!(decode_state_chunk(chunk_with(&error), |_| {}), Err(error.into()));
     }
 }

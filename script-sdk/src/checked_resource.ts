@@ -14,10 +14,11 @@ import {
 } from "./diagnostics.ts";
 import { addKeywordsWithSensitive, type Fixes } from "./fixes.ts";
 import { jsonSchema } from "./json_schema.ts";
+import { OPTIONAL_METHODS, wrapping } from "./lifecycle.ts";
 import { storedId } from "./object_id.ts";
 import { SchemaCursor } from "./schema_cursor.ts";
 import { parseLeniently, parseOutput, toInput } from "./lenient.ts";
-import type { ResourceProviderMethods } from "./resource.ts";
+import type { ResourceMethods } from "./resource.ts";
 import {
   parse,
   parseAll,
@@ -25,6 +26,7 @@ import {
   propsCheck,
   type Schema,
 } from "./schema.ts";
+import { keepingId } from "./storable.ts";
 import { childOf, isContainer, sameJson } from "./values.ts";
 import {
   joinProps,
@@ -36,7 +38,7 @@ import { definitionOf } from "./zod_structure.ts";
 
 /** The methods of a resource, after the constructor has checked their types. */
 // deno-lint-ignore no-explicit-any
-export type AnyResource = ResourceProviderMethods<any, any, any>;
+export type AnyResource = ResourceMethods<any, any, any>;
 
 /** Returns the schema of the outputs, with the keywords from `fixes`. */
 function outputCursor(
@@ -88,7 +90,7 @@ export function checkedResource(
       "id",
     );
     if (stateSchema && isOutput !== undefined) return;
-    const found = await methods.read(id, props, { ...context, state });
+    const found = await methods.read?.(id, props, { ...context, state });
     const problem =
       `"update" returned the ID "${returned}", but the ID "${id}" cannot change.`;
     if (childOf(found, "exists") !== false) {
@@ -108,14 +110,18 @@ export function checkedResource(
         `Mark the props that form the ID "x-replaces"`,
     }]);
   };
-  return {
+  const checked: AnyResource = {
     async create(props, context) {
       const [next] = await parseAll([propsCheck(propsSchema, props)]);
       const returned = await methods.create(next, context);
       const { rest, diagnostics } = takeDiagnostics(returned);
       if (!isRecord(rest)) return returned;
       // The object exists, so its ID is returned whatever its state.
-      const { value, issues } = await parseState(stateSchema, rest.state);
+      const { value, issues } = await keepingId(
+        rest,
+        context,
+        () => parseState(stateSchema, rest.state),
+      );
       const all = hasError(diagnostics)
         ? diagnostics
         : [...diagnostics, ...issues];
@@ -124,7 +130,7 @@ export function checkedResource(
     async read(id, input, context) {
       const output = await storedProps(input);
       const known = { input: input ?? undefined, output: snapshot(output) };
-      const returned = await methods.read(id, output, context);
+      const returned = await methods.read!(id, output, context);
       const { rest } = takeDiagnostics(returned);
       if (!isRecord(rest) || rest.exists === false) return returned;
       const props = await toInput(propsSchema, rest.props, known);
@@ -137,7 +143,7 @@ export function checkedResource(
     async update(id, next, current, state, context) {
       const parsed = await parse(propsCheck(propsSchema, next));
       await rejectNewIssues(propsSchema, parsed.issues, next, current);
-      const returned = await methods.update(
+      const returned = await methods.update!(
         id,
         parsed.issues.length === 0 ? parsed.value : joinProps(
           await storedProps(next),
@@ -156,7 +162,7 @@ export function checkedResource(
       return { state: await observedState(value, context), diagnostics };
     },
     delete: async (id, props, state, context) =>
-      methods.delete(
+      methods.delete!(
         id,
         await storedProps(props),
         await storedState(state),
@@ -189,6 +195,12 @@ export function checkedResource(
     migrateState: methods.migrateState?.bind(methods),
     list: methods.list?.bind(methods),
   };
+
+  // The wrapper must lack the same methods as the script.
+  for (const name of OPTIONAL_METHODS) {
+    if (!methods[name]) delete checked[name];
+  }
+  return wrapping(methods, checked);
 }
 
 /** Parses a returned state as far as possible, and returns its issues. */

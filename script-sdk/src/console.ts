@@ -22,11 +22,17 @@ export function markLevels(): void {
 function printer(level: keyof typeof priority) {
   return (...data: unknown[]): void => {
     if (!marked) return print(...data);
+
+    // The host reads one line at a time, so each line needs the prefix.
     const mark = `<${priority[level]}>`;
-    const [first, ...rest] = data;
-    // A leading string may contain format specifiers.
-    if (typeof first === "string") print(mark + first, ...rest);
-    else print(mark, ...data);
+    const [first, ...rest] = data.map((item) =>
+      typeof item === "string" ? item.replace(/\n(?=.)/g, `\n${mark}`) : item
+    );
+
+    // A command may have left its last line unfinished. The host skips empty
+    // lines. A leading string may contain format specifiers.
+    if (typeof first === "string") print(`\n${mark}${first}`, ...rest);
+    else if (data.length > 0) print(`\n${mark}`, first, ...rest);
   };
 }
 

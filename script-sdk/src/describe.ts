@@ -47,11 +47,15 @@ export interface ComponentSchemas {
   list?: DescribingSchema;
 }
 
-/** The `schema` method, and the methods that call functions in the schema. */
+/**
+ * The `schema` method, and the methods that call functions in the schema. The
+ * last argument holds further facts about the component.
+ */
 export function describing(
   kind: Kind,
   schemas: ComponentSchemas | undefined,
   options: DescriptionOptions & { stateVersion?: number; fixes?: Fixes } = {},
+  { warnings = [], ...facts }: Members & { warnings?: string[] } = {},
 ): Methods {
   if (schemas === undefined) return {};
   const describe = (functions: SchemaFunctions): Members => {
@@ -86,11 +90,12 @@ export function describing(
       "fixes",
       "schema",
       "stateVersion",
+      ...kind === "resource" ? ["alwaysPlan"] : [],
     ]);
-    if (unknown.length > 0) {
-      addFacts(described, { warnings: unknown.map(unknownOptionWarning) });
-    }
+    const allWarnings = [...unknown.map(unknownOptionWarning), ...warnings];
+    if (allWarnings.length > 0) addFacts(described, { warnings: allWarnings });
     if (options.fixes) addFacts(described, { fixes: options.fixes });
+    if (Object.keys(facts).length > 0) addFacts(described, facts);
     return described;
   };
   let functions: SchemaFunctions | undefined;

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { scriptFrames } from "./frames.ts";
 import { lines } from "./lines.ts";
 import { causesOf, messageOf, traceOf } from "./thrown.ts";
 
@@ -67,6 +68,8 @@ export interface ConnectionOptions {
   onLine?: (line: string) => Promise<void>;
   /** Sends the `data` of every error that has a code, not only of RPC errors. */
   sendsErrorData?: boolean;
+  /** Adds the script's own stack frames to the `data` of its errors. */
+  sendsFrames?: boolean;
   /** The cancellation method. Defaults to {@linkcode CANCEL}. */
   cancelMethod?: string;
 }
@@ -213,9 +216,11 @@ export class Connection {
     error: unknown,
     aborted: boolean,
   ): Promise<void> {
-    const { code: number, message, data } =
-      protocolError(error, this.#options.sendsErrorData) ??
-        errorObject(error, aborted);
+    let response = protocolError(error, this.#options.sendsErrorData) ??
+      errorObject(error, aborted);
+    if (this.#options.sendsFrames) response = withFrames(response, error);
+
+    const { code: number, message, data } = response;
     if (id !== undefined) {
       // The data may not be serializable.
       await this.#fail(id, number, message, data)
@@ -259,11 +264,27 @@ export class Connection {
   }
 }
 
+/** The `error` of a response. */
+interface ErrorObject {
+  code: number;
+  message: string;
+  data?: unknown;
+}
+
+/** Adds the location of `thrown`, unless the script chose the response. */
+function withFrames(response: ErrorObject, thrown: unknown): ErrorObject {
+  const isException = response.code === code.internalError ||
+    response.data === undefined;
+  if (!isException || thrown instanceof RpcError) return response;
+
+  const frames = scriptFrames(thrown);
+  if (frames.length === 0) return response;
+
+  return { ...response, data: { ...response.data as object, frames } };
+}
+
 /** The error object for a thrown value without a code. */
-function errorObject(
-  error: unknown,
-  aborted: boolean,
-): { code: number; message: string; data?: unknown } {
+function errorObject(error: unknown, aborted: boolean): ErrorObject {
   if (aborted) return { code: code.cancelled, message: "Cancelled" };
   // The host shows the message, so the stack trace only goes to its debug log.
   if (error instanceof Error) console.debug(traceOf(error));
@@ -276,7 +297,7 @@ function errorObject(
 function protocolError(
   error: unknown,
   sendsData = false,
-): { code: number; message: string; data?: unknown } | undefined {
+): ErrorObject | undefined {
   try {
     const { code, message, data, name } = error as RpcError;
     // An aborted `fetch` throws a DOMException, whose legacy code is unrelated.

@@ -15,6 +15,7 @@ import {
   isRecord,
 } from "./diagnostics.ts";
 import { RpcError } from "./json_rpc.ts";
+import type { Lifecycle } from "./lifecycle.ts";
 import { serveSoon } from "./server.ts";
 import { type Awaitable, joinSensitive } from "./wire.ts";
 
@@ -53,11 +54,17 @@ export type Methods = Record<string, Method>;
 /** The key of the internal dispatch method, for the testing helpers. */
 export const dispatch: unique symbol = Symbol("dispatch");
 
+/** The key of the internal description of a resource's lifecycle. */
+export const lifecycle: unique symbol = Symbol("lifecycle");
+
 /**
  * The base class of all providers. A script only needs to construct one of its
  * subclasses.
  */
 export abstract class Provider {
+  /** The fields to add to the response to `health`. */
+  [lifecycle]: Lifecycle = {};
+
   readonly #methods: Methods;
   readonly #configure: ProviderOptions["configure"];
   #config: unknown = null;

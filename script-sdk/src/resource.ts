@@ -15,7 +15,10 @@ import { type Diagnostics, hasError, isRecord } from "./diagnostics.ts";
 import type { Fixes } from "./fixes.ts";
 import { RpcError } from "./json_rpc.ts";
 import type { DescribingSchema } from "./json_schema.ts";
-import { type Members, type Methods, Provider } from "./provider.ts";
+import { lifecycleOf, lifecycleWarnings, sourceOf } from "./lifecycle.ts";
+import { lifecycle, type Members, type Methods, Provider } from "./provider.ts";
+import { keepingId, withStorableOutputs } from "./storable.ts";
+import { childOf, sameJson } from "./values.ts";
 import {
   type Awaitable,
   defined,
@@ -51,6 +54,8 @@ export type ReadResult<TProps, TState> =
 export interface PlanChanges<TProps, TState> extends Partial<Diagnostics> {
   /** Whether the change requires replacing the object. */
   requiresReplacement?: boolean;
+  /** With `alwaysPlan`: whether to update the object although no prop changed. */
+  requiresUpdate?: boolean;
   /**
    * Defaults for props that the configuration omits, or the current props to
    * plan no change. A configured value cannot be changed in any other way.
@@ -58,7 +63,8 @@ export interface PlanChanges<TProps, TState> extends Partial<Diagnostics> {
   modifiedProps?: TProps;
   /**
    * Outputs that are already certain; the others are unknown in the plan.
-   * `create` or `update` must return the same values.
+   * `create` or `update` must return the same values. With `alwaysPlan`, an
+   * output that differs from the stored one causes an update.
    */
   plannedState?: TState;
 }
@@ -183,8 +189,29 @@ export interface ResourceProviderMethods<TProps, TState = void, TID = string> {
   >;
 }
 
+/**
+ * The methods of a resource, of which only `create` is required.
+ *
+ * - Without `read`, the stored values stay.
+ * - Without `update`, an edited prop or a failed create replaces the object.
+ * - Without `delete`, the resource is only removed from the state.
+ */
+export interface ResourceMethods<TProps, TState = void, TID = string>
+  extends Partial<ResourceProviderMethods<TProps, TState, TID>> {
+  /** Creates the object and returns the ID that later calls receive. */
+  create(
+    props: TProps,
+    context: CreateContext,
+  ): Awaitable<CreateResult<TState, TID>>;
+}
+
 /** Options for a {@linkcode ResourceProvider}. */
 export interface ResourceOptions extends DescriptionOptions {
+  /**
+   * Calls `modifyPlan` in every plan, even if no prop changed, so that the
+   * script can react to outside changes such as a new file.
+   */
+  alwaysPlan?: boolean;
   /** The version of the stored props and state; see `migrateState`. */
   stateVersion?: number;
   /** The content of the script's `NAME.fixes.json`, which `denobridge check --fix` writes. */
@@ -245,31 +272,42 @@ export class ResourceProvider<TProps, TState = void, TID = string>
 
   /** Starts handling requests once the script has finished loading. */
   constructor(
-    methods: ResourceProviderMethods<TProps, TState, TID>,
+    methods: ResourceMethods<TProps, TState, TID>,
     options?: ResourceOptions,
   ) {
     const schemas = options?.schema && {
       ...options.schema,
       list: methods.list && (options.schema.list ?? { type: "object" }),
     };
+    const declared = lifecycleOf(methods, options?.alwaysPlan);
+    const warnings = lifecycleWarnings(sourceOf(methods), options?.alwaysPlan);
+
     super({
       // Only schemas, if there are any, check these types at run time.
       ...resourceMethods(methods as AnyResource),
-      ...describing("resource", schemas, options),
+      ...describing("resource", schemas, options, { ...declared, warnings }),
     }, options);
+    this[lifecycle] = declared;
   }
 }
 
 // deno-lint-ignore no-explicit-any
-type AnyResource = ResourceProviderMethods<any, any, any>;
+type AnyResource = ResourceMethods<any, any, any>;
 
 function resourceMethods(script: AnyResource): Methods {
   return {
     async create(params, context) {
       const props = joinProps(params.props, params.writeOnlyProps);
-      return answerWithState(await script.create(props, context));
+      const returned = await script.create(props, context);
+
+      return await keepingId(
+        returned,
+        context,
+        () => withStorableOutputs(answerWithState(returned)),
+      );
     },
     async read({ id, props, state, sensitiveState, revision }, context) {
+      if (!script.read) throw RpcError.methodNotFound("read");
       const known = joinSensitive(state, sensitiveState);
       const returned = await script.read(id, props ?? null, {
         ...context,
@@ -279,6 +317,7 @@ function resourceMethods(script: AnyResource): Methods {
       return answerWithState(returned);
     },
     async update(params, context) {
+      if (!script.update) throw RpcError.methodNotFound("update");
       const returned = await script.update(
         params.id,
         joinProps(params.nextProps, params.nextWriteOnlyProps),
@@ -290,6 +329,7 @@ function resourceMethods(script: AnyResource): Methods {
       return withDiagnostics(stateMembers(value), diagnostics);
     },
     async delete({ id, props, state, sensitiveState }, context) {
+      if (!script.delete) throw RpcError.methodNotFound("delete");
       const known = joinSensitive(state, sensitiveState);
       return doneMembers(await script.delete(id, props, known, context));
     },
@@ -303,7 +343,7 @@ function resourceMethods(script: AnyResource): Methods {
         joinSensitive(params.currentState, params.currentSensitiveState),
         { ...context, unknownPaths: unknownPaths(params.unknownPaths) },
       );
-      return planned(returned);
+      return planned(returned, params.currentSensitiveState);
     },
     async migrateState({ attributes, fromVersion }, context) {
       if (!script.migrateState) throw RpcError.methodNotFound("migrateState");
@@ -326,7 +366,7 @@ function resourceMethods(script: AnyResource): Methods {
       const revision = crypto.randomUUID();
       const read = async (id: unknown): Promise<Members> =>
         answerWithState(
-          await script.read(String(id), null, {
+          await script.read?.(String(id), null, {
             ...context,
             state: null,
             revision,
@@ -365,13 +405,21 @@ function answerWithState(returned: unknown): Members {
   return withDiagnostics({ ...members, ...stateMembers(state) }, diagnostics);
 }
 
-function planned(returned: unknown): Members {
+function planned(returned: unknown, storedSecrets: unknown): Members {
   if (returned === undefined || returned === null) return { noChanges: true };
   const { rest, diagnostics } = takeDiagnostics(returned);
   const { plannedState, ...members } = isRecord(rest) ? rest : {};
-  // Secrets cannot be planned, so they stay unknown until apply.
-  const [state] = splitSensitive(plannedState);
   if (hasError(diagnostics)) return { diagnostics };
+
+  // Secrets cannot be planned, so they stay unknown until apply. The host never
+  // sees a new one, and must be told that it requires an update.
+  const [state, secrets] = splitSensitive(plannedState);
+  const hasNewSecret = isRecord(storedSecrets) && isRecord(secrets) &&
+    Object.entries(secrets).some(([name, secret]) =>
+      !sameJson(secret, childOf(storedSecrets, name))
+    );
+  if (hasNewSecret) members.requiresUpdate = true;
+
   return withDiagnostics(
     { ...members, ...defined({ plannedState: state }) },
     diagnostics,

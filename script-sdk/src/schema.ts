@@ -47,6 +47,13 @@ export type Infer<TSchema> = TSchema extends
     ? Result extends { success: true; data: infer Output } ? Output : never
   : never;
 
+/** The input type of a schema, in which fields with defaults are optional. */
+export type InferInput<TSchema> = TSchema extends
+  { readonly "~standard": { readonly types?: infer Types } }
+  ? NonNullable<Types> extends { readonly input: infer Input } ? Input
+  : never
+  : never;
+
 /** A step of the path to an unknown value. */
 export type Step = string | number;
 

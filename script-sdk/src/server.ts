@@ -1,14 +1,16 @@
 /**
- * Serves the providers of a script over its standard streams.
+ * Serves the provider of a script to the host.
  *
  * @module
  */
 
+import { connectToHost } from "./channel.ts";
 import { markLevels } from "./console.ts";
 import type { Caller } from "./context.ts";
 import { Connection, type Incoming, RpcError } from "./json_rpc.ts";
 import {
   dispatch,
+  lifecycle,
   type Members,
   type Provider,
   type ProviderOptions,
@@ -27,6 +29,9 @@ const COLLECTING = Symbol.for("denobridge.collecting");
 
 /** The methods whose responses cannot have diagnostics. */
 const PLAIN_METHODS = ["configure", "evaluate", "migrateState", "schema"];
+
+/** Client libraries often fill the default of ten frames with their own. */
+const STACK_TRACE_LIMIT = 50;
 
 let concurrentByDefault = true;
 let isServing = false;
@@ -94,6 +99,7 @@ async function serve(
           exclusive: options.concurrent === false || undefined,
           configure: true,
           cancel: true,
+          ...provider[lifecycle],
         };
       case "shutdown":
         shutDown(connection);
@@ -110,14 +116,18 @@ async function serve(
       }
     }
   };
-  const { exactIntegers } = options;
-  const connection = new Connection(Deno.stdout.writable, handler, {
-    exactIntegers,
+
+  containUncaughtErrors();
+  Error.stackTraceLimit = Math.max(Error.stackTraceLimit, STACK_TRACE_LIMIT);
+
+  const { readable, writable } = await connectToHost();
+  const connection = new Connection(writable, handler, {
+    exactIntegers: options.exactIntegers,
+    sendsFrames: true,
     // The only request to the host waits for a lock.
     responseTimeoutSec: Infinity,
   });
-  containUncaughtErrors();
-  await connection.run(Deno.stdin.readable);
+  await connection.run(readable);
 }
 
 /** Exits after responding to all pending requests. */

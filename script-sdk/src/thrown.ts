@@ -5,6 +5,8 @@
  * @module
  */
 
+import { stackFrames } from "./frames.ts";
+
 const MAX_CAUSES = 8;
 
 /** Fields in which APIs and clients explain an error. */
@@ -53,9 +55,7 @@ export function causesOf(thrown: unknown): string[] {
 
 /** The message and the stack frames. */
 export function traceOf(thrown: unknown): string {
-  const stack = thrown instanceof Error ? String(thrown.stack) : "";
-  const frames = stack.split("\n").filter((line) => /^ +at /.test(line));
-  return [messageOf(thrown), ...frames].join("\n");
+  return [messageOf(thrown), ...stackFrames(thrown)].join("\n");
 }
 
 function objectMessage(thrown: Record<string, unknown>): string {

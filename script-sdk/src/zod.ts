@@ -23,14 +23,15 @@ import {
   type EphemeralResourceProviderMethods,
 } from "./ephemeral_resource.ts";
 import {
+  type ResourceMethods,
   type ResourceOptions,
   ResourceProvider,
-  type ResourceProviderMethods,
   type ResourceSchemas,
 } from "./resource.ts";
 import {
   type Check,
   type Infer,
+  type InferInput,
   parseAll,
   propsCheck,
   type Schema,
@@ -54,6 +55,9 @@ export class ZodResourceProvider<
   TState = void,
   TID = string,
 > extends ResourceProvider<Infer<TProps>, StateOf<TState>, TID> {
+  /** Type information for the testing helpers. Not set at run time. */
+  declare readonly "~input"?: InferInput<TProps>;
+
   // With overloads, a type error would list every signature.
   /**
    * Takes `(props, state, methods, options?)`, or `(props, methods, options?)`
@@ -63,9 +67,9 @@ export class ZodResourceProvider<
     propsSchema: TProps,
     stateSchemaOrMethods:
       | (TState & Schema)
-      | ResourceProviderMethods<Infer<TProps>, void, TID>,
+      | ResourceMethods<Infer<TProps>, void, TID>,
     methodsOrOptions?:
-      | ResourceProviderMethods<Infer<TProps>, NoInfer<StateOf<TState>>, TID>
+      | ResourceMethods<Infer<TProps>, NoInfer<StateOf<TState>>, TID>
       | ZodResourceOptions,
     lastOptions?: ZodResourceOptions,
   ) {

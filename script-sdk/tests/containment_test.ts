@@ -18,8 +18,9 @@ Deno.test("thrown values give only messages and causes", async () => {
   await child.call("health", { logLevels: true });
   for (
     const [name, expected] of Object.entries({
-      client: /"message":"denied"}/,
-      coded: /"code":403,"message":"denied"}/,
+      client:
+        /"message":"denied","data":{"frames":\["[^"]*failing.ts:\d+:\d+\)?"/,
+      coded: /"code":403,"message":"denied","data":{"frames":/,
       plain: /status: 403, errors: a; b/,
       opaque: /fields: request/,
       response: /status: 502/,

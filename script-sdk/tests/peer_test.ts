@@ -96,7 +96,11 @@ Deno.test("a resource with state, secrets and write-only props", async () => {
     },
     { requiresReplacement: true },
     { state: { length: 5 }, sensitiveState: { key: "k" } },
-    { code: -32603, message: "moved" },
+    {
+      code: -32603,
+      message: "moved",
+      data: { frames: ["update (resource.ts:39:53)"] },
+    },
     {
       diagnostics: [{
         severity: "warning",

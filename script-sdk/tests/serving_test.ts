@@ -25,7 +25,7 @@ Deno.test("messages say their level to a host that asks for it", async () => {
   const { errors } = await child.end();
   match(
     errors,
-    /^printed while loading\n<6>printed in a call\n[^]*<6>default: 1/,
+    /^printed while loading\n\n<6>printed in a call\n[^]*<6>default: 1/,
   );
 });
 
@@ -42,7 +42,7 @@ Deno.test("errors keep their words, causes, codes and data", async () => {
   deepEqual((await child.call("read", { props: { what: "throw" } })).error, {
     code: -32603,
     message: "TypeError: no such host",
-    data: { causes: ["Error: refused"] },
+    data: { causes: ["Error: refused"], frames: ["read (serving.ts:21:15)"] },
   });
   deepEqual((await child.call("read", { props: { what: "refuse" } })).error, {
     code: -32010,

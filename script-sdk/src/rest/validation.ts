@@ -56,6 +56,7 @@ const PAGING_OPTIONS: (keyof Paging)[] = [
 ];
 const RESOURCE_OPTIONS: (keyof AnyDefinition)[] = [
   ...COMPONENT_OPTIONS,
+  "alwaysPlan",
   "collection",
   "create",
   "createOnly",

@@ -6,8 +6,9 @@
 
 import type { Diagnostic } from "../diagnostics.ts";
 import { storedId } from "../object_id.ts";
-import type { Members } from "../provider.ts";
+import { lifecycle, type Members } from "../provider.ts";
 import type { ResourceProvider } from "../resource.ts";
+import { childOf } from "../values.ts";
 import { joinSensitive } from "../wire.ts";
 import {
   call,
@@ -40,18 +41,23 @@ interface Known {
 }
 
 /** Creates a test harness for a resource. Call `apply` to create the object. */
-export function resource<TProps, TState, TID>(
-  provider: ResourceProvider<TProps, TState, TID>,
-): ResourceUnderTest<TProps, TState, TID> {
+export function resource<TProps, TState, TID, TInput = never>(
+  provider: ResourceProvider<TProps, TState, TID> & { "~input"?: TInput },
+): ResourceUnderTest<TProps, TState, TID, TInput> {
   return new ResourceUnderTest(provider);
 }
 
 /**
  * Tracks the state of one object, as a host would. With `await using`, the
- * object is deleted at the end of the test.
+ * object is deleted at the end of the test. `TInput` is the type of the props
+ * before the schema applies its defaults.
  */
-export class ResourceUnderTest<TProps, TState = void, TID = string>
-  implements AsyncDisposable {
+export class ResourceUnderTest<
+  TProps,
+  TState = void,
+  TID = string,
+  TInput = never,
+> implements AsyncDisposable {
   /** Progress that the script reported. */
   readonly progress: string[] = [];
   /** Warnings that the script reported. */
@@ -89,10 +95,10 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
 
   /** Plans a change to `props`, or a deletion if `props` is `null`. */
   async plan(
-    props: TProps | null,
+    props: TProps | TInput | null,
     unknownPaths?: (string | number)[][],
   ): Promise<Plan> {
-    return (await this.#plan(props, unknownPaths)).plan;
+    return (await this.#plan(props as TProps | null, unknownPaths)).plan;
   }
 
   /** The plan, and the props with the defaults from `modifiedProps`. */
@@ -125,14 +131,31 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
         transmitted,
       );
       const keepsProps = modifiedProps && sameOnWire(modifiedProps, stored);
+      const isEdited = !keepsProps && rules.changed(wanted, stored);
+      const replaces = requiresReplacement === true || !this.#has("update") ||
+        isEdited && rules.replaces(wanted, stored);
+
       if (this.#tainted) action = "replace";
-      else if (keepsProps || !rules.changed(wanted, stored)) action = "none";
-      else if (requiresReplacement === true || rules.replaces(wanted, stored)) {
-        action = "replace";
-      }
+      else if (!isEdited && !this.#requestsChange(answer)) action = "none";
+      else if (replaces) action = "replace";
     }
     const warnings = warningsOf(answer ?? {});
     return { plan: { action, plannedState, warnings }, filled };
+  }
+
+  /** Whether a response to `modifyPlan` changes an object that was not edited. */
+  #requestsChange(answer: Members = {}): boolean {
+    if (!this.#provider[lifecycle].alwaysPlan) return false;
+    if (answer.requiresReplacement || answer.requiresUpdate) return true;
+
+    const state = this.#known?.state;
+    return Object.entries(answer.plannedState ?? {}).some(([name, output]) =>
+      !sameOnWire(output, childOf(state, name))
+    );
+  }
+
+  #has(method: string): boolean {
+    return !this.#provider[lifecycle].missingMethods?.includes(method);
   }
 
   /**
@@ -140,7 +163,8 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
    * then reads it back. Throws if `read` reports drift, because users would see
    * a change in every plan.
    */
-  async apply(props: TProps): Promise<Plan> {
+  async apply(given: TProps | TInput): Promise<Plan> {
+    const props = given as TProps;
     const { plan, filled } = await this.#plan(props);
     if (plan.action === "replace") {
       await this.destroy();
@@ -175,6 +199,8 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
 
   /** Imports an existing object by its ID. */
   async import(id: TID, props: TProps | null = null): Promise<void> {
+    if (!this.#has("read")) throw new Error('Cannot import without "read"');
+
     this.#tainted = false;
     this.#known = {
       id: storedId(id),
@@ -192,7 +218,9 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
     if (!this.#known) return;
     const { id, props, state, sensitiveState } = this.#known;
     const params = { id, props, state, sensitiveState };
-    const answer = await this.#call("delete", params);
+    const answer = this.#has("delete")
+      ? await this.#call("delete", params)
+      : {};
     if (answer.done === false) throw new Error('"delete" returned done: false');
     this.#known = undefined;
   }
@@ -257,6 +285,8 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
 
   async #read(): Promise<Known | undefined> {
     const known = this.#object();
+    if (!this.#has("read")) return known;
+
     const answer = await this.#call("read", { ...known });
     if (answer.exists === false) return undefined;
     const [schema, found] = [await this.#schema(), { ...known }];

@@ -1,0 +1,84 @@
+/**
+ * The streams that carry the protocol.
+ *
+ * Commands inherit a script's stdin and stdout, where they could consume
+ * requests or print responses. The host therefore gives a script that may run
+ * commands a separate channel, which Deno exposes as Node's `process.send` and
+ * which needs no permission.
+ *
+ * @module
+ */
+
+/** The two directions of a connection to the host. */
+export interface HostStreams {
+  readable: ReadableStream<Uint8Array>;
+  writable: WritableStream<Uint8Array>;
+}
+
+/** A piece of the protocol's text. Other code may use the channel too. */
+interface ChannelMessage {
+  denobridge?: string;
+}
+
+/** The part of Node's `process` that implements the channel. */
+interface Channel {
+  send(message: ChannelMessage, sent: (error?: unknown) => void): void;
+  on(event: "message", listener: (message: ChannelMessage) => void): void;
+  on(event: "disconnect", listener: () => void): void;
+}
+
+/** The most bytes to send in one message. The host limits their size. */
+const CHUNK_SIZE = 64 * 1024;
+
+/** Connects to the host's channel if there is one, or else to stdio. */
+export async function connectToHost(): Promise<HostStreams> {
+  const { process } = globalThis as { process?: Partial<Channel> };
+  if (process?.send === undefined) {
+    return { readable: Deno.stdin.readable, writable: Deno.stdout.writable };
+  }
+
+  const channel = process as Channel;
+  const readable = readableFrom(channel);
+
+  // The first message selects the channel, and the host then closes stdin.
+  // Discard the request that is already there, so that commands read nothing.
+  await send(channel, "");
+  await Deno.stdin.readable.pipeTo(new WritableStream());
+
+  return { readable, writable: writableTo(channel) };
+}
+
+function readableFrom(channel: Channel): ReadableStream<Uint8Array> {
+  const encoder = new TextEncoder();
+
+  return new ReadableStream({
+    start(controller) {
+      channel.on("message", (message) => {
+        controller.enqueue(encoder.encode(message.denobridge));
+      });
+      channel.on("disconnect", () => controller.close());
+    },
+  });
+}
+
+function writableTo(channel: Channel): WritableStream<Uint8Array> {
+  const decoder = new TextDecoder();
+
+  return new WritableStream({
+    async write(bytes) {
+      for (let start = 0; start < bytes.length; start += CHUNK_SIZE) {
+        const chunk = bytes.subarray(start, start + CHUNK_SIZE);
+        await send(channel, decoder.decode(chunk, { stream: true }));
+      }
+    },
+  });
+}
+
+function send(channel: Channel, text: string): Promise<void> {
+  return new Promise((resolve, reject) => {
+    channel.send({ denobridge: text }, (error) => {
+      if (error) reject(error);
+      else resolve();
+    });
+  });
+}

@@ -1,0 +1,40 @@
+/**
+ * Finds the script's own lines in a stack trace.
+ *
+ * @module
+ */
+
+const MAX_FRAMES = 3;
+
+/** The directory of the library's modules. */
+const LIBRARY = new URL(".", import.meta.url).href;
+
+/**
+ * Returns the innermost frames of `thrown` that are in the script's directory,
+ * such as `create (bucket.ts:12:5)`. Paths are relative to that directory.
+ */
+export function scriptFrames(thrown: unknown): string[] {
+  const directory = Deno.mainModule.replace(/[^/]*$/, "");
+
+  return stackFrames(thrown)
+    .filter((frame) => directory !== "" && frame.includes(directory))
+    .filter((frame) => !isDependency(frame, directory))
+    .slice(0, MAX_FRAMES)
+    .map((frame) => frame.replace(directory, ""))
+    .map((frame) => frame.replace(/^ +at (async )?(Object\.)?/, ""));
+}
+
+/** Returns the lines of a stack trace that name a frame. Never throws. */
+export function stackFrames(thrown: unknown): string[] {
+  try {
+    const stack = thrown instanceof Error ? String(thrown.stack) : "";
+    return stack.split("\n").filter((line) => /^ +at /.test(line));
+  } catch {
+    return [];
+  }
+}
+
+function isDependency(frame: string, directory: string): boolean {
+  const relative = frame.replace(directory, "/");
+  return frame.includes(LIBRARY) || relative.includes("/node_modules/");
+}

@@ -1,0 +1,82 @@
+/**
+ * Describes the optional parts of a resource's lifecycle to the host, which
+ * supplies the behaviour of the missing methods.
+ *
+ * @module
+ */
+
+/** The methods that a resource may omit. */
+export const OPTIONAL_METHODS = ["read", "update", "delete"] as const;
+
+/** Every method that the library calls. */
+const KNOWN_METHODS: readonly string[] = [
+  ...OPTIONAL_METHODS,
+  "create",
+  "list",
+  "migrateState",
+  "modifyPlan",
+];
+
+/** The fields that a resource adds to `health` and to its schema. */
+export interface Lifecycle {
+  missingMethods?: string[];
+  alwaysPlan?: true;
+}
+
+/** The script's own methods, for each wrapper that the library put around them. */
+const sources = new WeakMap<object, object>();
+
+/** Records that `wrapper` calls the script's `methods`, and returns it. */
+export function wrapping<T extends object>(methods: object, wrapper: T): T {
+  sources.set(wrapper, methods);
+  return wrapper;
+}
+
+/** Returns the methods as the script wrote them. */
+export function sourceOf(methods: object): object {
+  return sources.get(methods) ?? methods;
+}
+
+/** Returns the ways in which a resource differs from the full lifecycle. */
+export function lifecycleOf(methods: object, alwaysPlan?: boolean): Lifecycle {
+  const missingMethods = OPTIONAL_METHODS.filter((name) =>
+    !Reflect.get(methods, name)
+  );
+
+  const lifecycle: Lifecycle = {};
+  if (missingMethods.length > 0) lifecycle.missingMethods = missingMethods;
+  if (alwaysPlan === true) lifecycle.alwaysPlan = true;
+  return lifecycle;
+}
+
+/**
+ * Returns warnings for likely mistakes. Deno runs scripts without a type check,
+ * so a method named `destroy` would otherwise leave objects behind silently.
+ */
+export function lifecycleWarnings(
+  methods: object,
+  alwaysPlan?: boolean,
+): string[] {
+  const warnings: string[] = [];
+
+  if (alwaysPlan && !Reflect.get(methods, "modifyPlan")) {
+    warnings.push("the option `alwaysPlan` has no effect without `modifyPlan`");
+  }
+  if (Object.hasOwn(methods, "alwaysPlan")) {
+    warnings.push(
+      "`alwaysPlan` has no effect among the methods; move it to the options, which follow them",
+    );
+  }
+
+  const { missingMethods } = lifecycleOf(methods);
+  if (missingMethods === undefined) return warnings;
+
+  const missing = missingMethods.map((name) => `\`${name}\``).join(" or ");
+  for (const [name, value] of Object.entries(methods)) {
+    if (typeof value !== "function" || KNOWN_METHODS.includes(name)) continue;
+    warnings.push(
+      `denobridge never calls the method \`${name}\`, and the resource has no ${missing}; rename the method, or move a helper out of the methods`,
+    );
+  }
+  return warnings;
+}

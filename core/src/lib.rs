@@ -11,6 +11,8 @@ pub mod cty;
 pub mod diagnostics;
 pub mod dynamic_value;
 #[doc(hidden)]
+pub mod excerpt;
+#[doc(hidden)]
 pub mod guarantees;
 #[doc(hidden)]
 pub mod hcl;

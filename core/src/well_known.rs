@@ -19,6 +19,10 @@ pub const DEFAULT_VERSION: &str = "0.0.0";
 /// The prefix of the type token of a Pulumi provider resource.
 pub const PROVIDER_TOKEN_PREFIX: &str = "pulumi:providers:";
 
+/// The source type of a state move from another Pulumi provider, such as a dynamic provider. The state has the engine's
+/// `id`, and the stored outputs that match the target's attributes.
+pub const FOREIGN_PULUMI_RESOURCE: &str = "pulumi_resource";
+
 /// The text by which `denobridge run` recognizes, in Pulumi's engine events, the warning that an object no longer
 /// exists.
 #[doc(hidden)]

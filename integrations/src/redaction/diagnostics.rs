@@ -1,12 +1,12 @@
 //! Redacts provider diagnostics.
 
-use denobridge_core::{Diagnostics, Severity};
+use denobridge_core::{Diagnostics, Severity, excerpt};
 
 use super::KnownSecrets;
 use super::paths::scrubbed_path;
 use crate::protocol::{DiagnosticMessage, DiagnosticSeverity};
 
-/// Converts diagnostics to their redacted protocol form.
+/// Converts diagnostics to their redacted protocol form, without the output that they quote.
 #[must_use]
 pub fn diagnostics(diagnostics: &Diagnostics, known: &KnownSecrets) -> Vec<DiagnosticMessage> {
     diagnostics
@@ -17,7 +17,7 @@ pub fn diagnostics(diagnostics: &Diagnostics, known: &KnownSecrets) -> Vec<Diagn
                 Severity::Warning => DiagnosticSeverity::Warning,
             },
             summary: known.scrub(&diagnostic.summary).into_owned(),
-            detail: known.scrub(&diagnostic.detail).into_owned(),
+            detail: known.scrub(&excerpt::remove(&diagnostic.detail)).into_owned(),
             attribute: scrubbed_path(&diagnostic.attribute, known),
         })
         .collect()

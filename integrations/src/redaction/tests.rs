@@ -262,6 +262,16 @@ fn scrubs_diagnostics_and_paths() {
 }
 
 #[test]
+fn diagnostics_omit_quoted_output() {
+    let stderr = ["token: unmarked".to_owned()];
+    let excerpt = denobridge_core::excerpt::quote(denobridge_core::excerpt::STDERR, &stderr).unwrap();
+    let reported = Diagnostic::error("Failed", format!("The command failed.\n\n{excerpt}\n\nhint: retry"));
+
+    let sent = diagnostics(&reported.into(), &KnownSecrets::default());
+    assert_eq!(sent[0].detail, "The command failed.\n\nhint: retry");
+}
+
+#[test]
 fn drift_lists_paths_without_values() {
     let (block, prior) = users_fixture();
     let bob = |password: &str| Value::object([("name", Value::string("bob")), ("password", Value::string(password))]);

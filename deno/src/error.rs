@@ -8,9 +8,12 @@ mod hints;
 
 use super::find::FindError;
 use super::http::UnknownTransport;
-use super::message::{METHOD_NOT_FOUND, RpcError};
+use super::message::{INTERNAL_ERROR, METHOD_NOT_FOUND, RpcError};
 use super::permission::PermissionDenial;
+use denobridge_core::excerpt::{self, MAX_MESSAGE_LENGTH, shorten};
 use denobridge_core::url::redact_urls;
+use serde::Deserialize;
+use serde_json::Value;
 use std::fmt;
 use std::path::PathBuf;
 use std::process::ExitStatus;
@@ -268,16 +271,8 @@ impl RecentOutput {
     pub fn format_streams(&self) -> String {
         let stderr = strip_backtrace(&self.stderr);
 
-        let mut text = String::new();
-        if !stderr.is_empty() {
-            text.push_str("\n\nRecent stderr output:\n  ");
-            text.push_str(&stderr.join("\n  "));
-        }
-        if !self.stdout.is_empty() {
-            text.push_str("\n\nUnexpected stdout output:\n  ");
-            text.push_str(&self.stdout.join("\n  "));
-        }
-        text
+        let excerpts = [excerpt::quote(excerpt::STDERR, &stderr), excerpt::quote(excerpt::STDOUT, &self.stdout)];
+        excerpts.into_iter().flatten().flat_map(|text| ["\n\n".to_owned(), text]).collect()
     }
 }
 
@@ -446,16 +441,39 @@ fn format_partial_response(unfinished: &Option<Box<PartialResponse>>) -> String 
 
 fn format_rpc_error(method: &str, error: &RpcError, uncaught: Option<&str>) -> String {
     let message = if error.message.is_empty() { "no message" } else { &error.message };
-    let mut text = format!("\"{method}\" failed: {message} (code {})", error.code);
+    let mut text = format!("\"{method}\" failed: {}", shorten(message, MAX_MESSAGE_LENGTH));
 
+    // Every exception has the same code, which would not help the user.
+    if error.code != INTERNAL_ERROR {
+        text.push_str(&format!(" (code {})", error.code));
+    }
     if let Some(uncaught) = uncaught {
         text.push_str(&format!("\nUncaught exception: {uncaught}"));
     }
     if let Some(data) = &error.data {
-        text.push_str(&format!("\nError data: {data}"));
+        text.push_str(&shorten(&format_error_data(data), MAX_MESSAGE_LENGTH));
     }
 
     text
+}
+
+/// The `data` with which the script library describes an exception.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct ExceptionData {
+    /// The script's own stack frames, innermost first.
+    frames: Vec<String>,
+    /// The messages of the errors that led to this one.
+    causes: Vec<String>,
+}
+
+fn format_error_data(data: &Value) -> String {
+    let exception = ExceptionData::deserialize(data).ok().filter(|_| data.is_object());
+    let Some(ExceptionData { frames, causes }) = exception else { return format!("\nError data: {data}") };
+
+    let frames = frames.iter().map(|frame| format!("\n    at {frame}"));
+    let causes = causes.iter().map(|cause| format!("\nCaused by: {cause}"));
+    frames.chain(causes).collect()
 }
 
 impl fmt::Display for ScriptError {

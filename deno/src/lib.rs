@@ -12,10 +12,13 @@
 //! - Return `"cancel": true` from `health` to receive `$/cancelRequest` with the `id` of a cancelled call.
 //! - Return `"configure": true` from `health` to receive `configure` before any other call.
 //! - Return `"exclusive": true` from `health` to receive one call at a time across all processes.
+//! - Return `missingMethods` or `"alwaysPlan": true` from `health` to change the lifecycle of a resource.
 //! - Send the request `lock` during a call to exclude other calls with the same key.
 //! - Send `reportId` during `create`, so the object is stored even if the call fails.
 //! - Add `requestId` to `invokeProgress` and `reportId` to identify the call. Concurrent calls require it.
 
+#[doc(hidden)]
+pub mod call_record;
 pub mod command;
 pub mod environment;
 pub mod error;
@@ -27,6 +30,8 @@ pub mod imports;
 pub mod install;
 #[doc(hidden)]
 pub mod library;
+#[doc(hidden)]
+pub mod lifecycle;
 pub mod limits;
 mod lock;
 pub mod log;

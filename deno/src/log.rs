@@ -38,6 +38,11 @@ impl LevelParser {
         self.last = level;
         (level.unwrap_or(LogLevel::Debug), text)
     }
+
+    /// Returns `true` if the last line came from `console.log` or a lower level, which would normally write to stdout.
+    pub(crate) fn is_informational(&self) -> bool {
+        self.last.is_some_and(|level| level <= LogLevel::Info)
+    }
 }
 
 fn parse_priority(line: &str) -> Option<(LogLevel, &str)> {

@@ -19,14 +19,15 @@ mod stamp;
 #[cfg(test)]
 mod tests;
 
+use super::call_record::CallRecord;
 use super::command::Permissions;
 use super::environment::InheritedEnv;
 use super::error::{ScriptError, ScriptErrorKind};
 use super::http::{RemoteServer, Transport};
+use super::lifecycle::Lifecycle;
 use super::limits::Limits;
 use super::lock::CallLock;
 use super::log::{LogSink, NoopLogSink};
-use super::object_id::ReportedId;
 use super::process::CallOptions;
 use super::program::Deno;
 use super::provider_config::Configuration;
@@ -157,18 +158,18 @@ impl Pool {
         params: &Value,
         options: &CallOptions,
     ) -> Result<Value, ScriptError> {
-        self.call_with_reported_id(spec, method, params, options, None).await
+        self.call_with_record(spec, method, params, options, &CallRecord::default()).await
     }
 
-    /// Like [`call`](Self::call), and stores an ID that the script reports in `reported_id`.
+    /// Like [`call`](Self::call), and fills in `record`.
     #[doc(hidden)]
-    pub async fn call_with_reported_id(
+    pub async fn call_with_record(
         &self,
         spec: &ScriptSpec,
         method: &str,
         params: &Value,
         options: &CallOptions,
-        reported_id: Option<ReportedId>,
+        record: &CallRecord,
     ) -> Result<Value, ScriptError> {
         let start_error = |kind| ScriptError { script: spec.script.clone(), method: None, kind };
         let call_error = |kind| ScriptError { script: spec.script.clone(), method: Some(method.to_owned()), kind };
@@ -193,9 +194,28 @@ impl Pool {
         let (lease, _lock) = lease.map_err(start_error)?;
 
         let limit = self.shared.options.limits.call;
-        let outcome = lease.process().call_with_reported_id(method, params, options, limit, reported_id).await;
+        let outcome = lease.process().call_with_record(method, params, options, limit, record).await;
         drop(lease);
         outcome.map_err(call_error)
+    }
+
+    /// Returns the methods and options that a resource script declares. Starts the script if necessary.
+    #[doc(hidden)]
+    pub async fn lifecycle(&self, spec: &ScriptSpec, options: &CallOptions) -> Result<Lifecycle, ScriptError> {
+        if is_remote(spec) {
+            return Ok(Lifecycle::default());
+        }
+
+        let start_error = |kind| ScriptError { script: spec.script.clone(), method: None, kind };
+        let entry = self.entry(spec).map_err(start_error)?;
+
+        let lifecycle = tokio::select! {
+            biased;
+            () = options.cancel.cancelled() => Err(ScriptErrorKind::Cancelled { grace: Duration::ZERO }),
+            () = self.shared.closed.cancelled() => Err(ScriptErrorKind::ShutDown),
+            lifecycle = entry.lifecycle(options.log.as_ref()) => lifecycle,
+        };
+        lifecycle.map_err(start_error)
     }
 
     /// Returns `true` if a script requests the provider's configuration. Starts the script if necessary.
@@ -203,7 +223,7 @@ impl Pool {
     /// Returns `false` if the script fails before it can request the configuration. A later call reports that error.
     #[doc(hidden)]
     pub async fn requests_configuration(&self, spec: &ScriptSpec) -> bool {
-        if spec.remote.as_ref().is_some_and(|remote| remote.endpoint(&spec.script).is_some()) {
+        if is_remote(spec) {
             return false;
         }
 
@@ -300,6 +320,11 @@ impl Pool {
         self.shared.tasks.close();
         self.shared.tasks.wait().await;
     }
+}
+
+/// Returns `true` if a server runs the script.
+fn is_remote(spec: &ScriptSpec) -> bool {
+    spec.remote.as_ref().is_some_and(|remote| remote.endpoint(&spec.script).is_some())
 }
 
 impl Drop for Pool {

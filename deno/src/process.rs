@@ -1,19 +1,22 @@
 //! The lifecycle of one script process: startup, calls and shutdown.
 
 mod activity;
+#[cfg(unix)]
+mod channel;
 mod connection;
 mod decode;
 mod http_server;
 mod locking;
 
+use super::call_record::CallRecord;
 use super::environment::InheritedEnv;
 use super::error::{ProcessExit, ScriptErrorKind};
 use super::http::Endpoint;
+use super::lifecycle::Lifecycle;
 use super::limits::{Limits, setting};
 use super::log::{LogLevel, LogSink};
 use super::message::INTERNAL_ERROR;
 use super::message::response_secrets;
-use super::object_id::ReportedId;
 use super::permission::PermissionDenial;
 use super::provider_config::Configuration;
 use super::script_log::ScriptLog;
@@ -23,6 +26,7 @@ use denobridge_process::children::Watcher;
 use denobridge_process::rpc::{self, LaunchedProcess};
 use serde_json::{Value, json};
 use std::ffi::OsString;
+use std::io;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::sync::Arc;
@@ -42,7 +46,7 @@ pub struct CallOptions {
     /// Cancels the call and retires its process.
     pub cancel: CancellationToken,
     /// How long to wait for a response after cancellation. Without this delay, an interrupted `create` could leave an
-    /// object whose ID is never stored.
+    /// object whose ID is never stored. With [`Duration::MAX`], only the call's timeout ends the wait.
     pub grace: Duration,
     /// Overrides [`Limits::call`].
     pub time_limit: Option<Duration>,
@@ -62,7 +66,8 @@ impl CallOptions {
         self.cancel.cancelled().await;
         if !self.grace.is_zero() {
             let grace = self.grace;
-            log.write(LogLevel::Info, &format!("cancelled; waiting up to {grace:?} for \"{method}\" to finish"));
+            let limit = if grace == Duration::MAX { String::new() } else { format!(" up to {grace:?}") };
+            log.write(LogLevel::Info, &format!("cancelled; waiting{limit} for \"{method}\" to finish"));
             tokio::time::sleep(grace).await;
         }
     }
@@ -95,6 +100,7 @@ pub(crate) struct ScriptCapabilities {
     configure: bool,
     /// Whether the script requests cancellation notifications.
     cancel: bool,
+    lifecycle: Lifecycle,
 }
 
 impl ScriptCapabilities {
@@ -107,6 +113,7 @@ impl ScriptCapabilities {
             exclusive,
             configure: is_enabled("configure"),
             cancel: is_enabled("cancel"),
+            lifecycle: Lifecycle::from_json(response),
         }
     }
 }
@@ -133,6 +140,8 @@ pub(crate) struct ScriptProcess {
     pub(crate) exclusive: bool,
     /// Whether the script requested the provider's configuration.
     pub(crate) configured: bool,
+    /// The methods and options that a resource script declared.
+    pub(crate) lifecycle: Lifecycle,
     /// The number of calls, excluding `health` and `shutdown`.
     calls: AtomicU32,
 }
@@ -162,6 +171,7 @@ impl ScriptProcess {
             concurrent: capabilities.concurrent,
             exclusive: capabilities.exclusive,
             configured: capabilities.configure,
+            lifecycle: capabilities.lifecycle,
             calls: AtomicU32::new(0),
         }
     }
@@ -191,6 +201,7 @@ impl ScriptProcess {
         process.concurrent = capabilities.concurrent;
         process.exclusive = capabilities.exclusive;
         process.configured = capabilities.configure;
+        process.lifecycle = capabilities.lifecycle;
         process.shared.supports_cancel.store(capabilities.cancel, Ordering::SeqCst);
         process.start_time = started.elapsed();
 
@@ -256,27 +267,29 @@ impl ScriptProcess {
         options: &CallOptions,
         default_limit: Option<Duration>,
     ) -> Result<Value, ScriptErrorKind> {
-        self.call_with_reported_id(method, params, options, default_limit, None).await
+        self.call_with_record(method, params, options, default_limit, &CallRecord::default()).await
     }
 
-    /// Like [`call`](Self::call), and stores an ID that the script reports in `reported_id`.
-    pub(crate) async fn call_with_reported_id(
+    /// Like [`call`](Self::call), and fills in `record`.
+    pub(crate) async fn call_with_record(
         &self,
         method: &str,
         params: &Value,
         options: &CallOptions,
         default_limit: Option<Duration>,
-        reported_id: Option<ReportedId>,
+        record: &CallRecord,
     ) -> Result<Value, ScriptErrorKind> {
         // The call's short secrets are only redacted for as long as this value is held.
         let short_secrets = self.shared.log.begin_call(&options.secrets);
 
         // Mark the position in stderr, so that an earlier exception is not attributed to this call.
         let stderr_mark = self.shared.stderr.mark();
+        let call_mark = self.shared.mark_call();
 
         let (lock_sender, lock_requests) = mpsc::unbounded_channel();
         let outcome = match &self.channel {
             CallTransport::Stdio => {
+                let reported_id = record.reported_id.clone();
                 let pending = PendingCall { progress: options.progress.clone(), reported_id, locks: Some(lock_sender) };
                 let mut call = self.shared.send(method, params, pending)?;
                 self.wait_for_response(Some(call.id), call.response(), lock_requests, method, options, default_limit)
@@ -293,11 +306,20 @@ impl ScriptProcess {
             Ok(value) => {
                 // Redact the response's sensitive values from all later output of this process.
                 self.shared.log.add_secrets(&response_secrets(&value).long());
+                if value.get("diagnostics").is_some() {
+                    record.set_stderr_excerpt(self.shared.stderr_excerpt(&call_mark));
+                }
                 Ok(value)
             }
             Err(ScriptErrorKind::Refused { error, uncaught }) => {
                 let error = Box::new(self.shared.log.redact_error(*error, &short_secrets));
-                Err(self.classify_error(ScriptErrorKind::Refused { error, uncaught }, stderr_mark).await)
+                let kind = self.classify_error(ScriptErrorKind::Refused { error, uncaught }, stderr_mark).await;
+
+                // An uncaught exception is already quoted from stderr.
+                if matches!(kind, ScriptErrorKind::Refused { uncaught: None, .. }) {
+                    record.set_stderr_excerpt(self.shared.stderr_excerpt(&call_mark));
+                }
+                Err(kind)
             }
             Err(kind) => Err(self.classify_error(kind, stderr_mark).await),
         }
@@ -481,23 +503,53 @@ async fn spawn(
     command.envs(launch.environment.iter().map(|(name, value)| (name, value)));
     launch.permissions.remove_denied_env(&mut command).await;
 
-    let spawned = denobridge_process::children::spawn_without_terminal(command, watcher)
-        .await
-        .map_err(|error| ScriptErrorKind::NotStarted { program: launch.program.clone(), reason: error.to_string() })?;
+    let not_started =
+        |error: io::Error| ScriptErrorKind::NotStarted { program: launch.program.clone(), reason: error.to_string() };
+    let may_run_commands = may_run_commands(&launch.permissions);
+
+    #[cfg(unix)]
+    let channel = (uses_json_rpc && may_run_commands).then(|| channel::Channel::offer(&mut command));
+    #[cfg(unix)]
+    let channel = channel.transpose().map_err(not_started)?;
+
+    let spawned = denobridge_process::children::spawn_without_terminal(command, watcher).await.map_err(not_started)?;
     launch.activity.set_pid(spawned.child.id().unwrap_or_default());
     if let Some(error) = &spawned.unwatched {
         log.warn(&format!("failed to start the process watcher; subprocesses may outlive the provider: {error}"));
     }
 
-    let connection = Arc::new(Connection::new(log));
+    let connection = Arc::new(Connection::new(log, may_run_commands));
     let process = LaunchedProcess { child: spawned.child, group: Box::new(spawned.group) };
+    let messages = || decode::message_decoder(Arc::clone(&connection), limits.message_bytes);
+
+    #[cfg(unix)]
+    if let Some(channel) = channel {
+        let mut process = process;
+        let responses = channel.connect(&mut process.child, &connection);
+        rpc::attach_reader(Arc::clone(&connection), process, responses, messages(), decode::log_decoder());
+        return Ok(connection);
+    }
+
     if uses_json_rpc {
-        let stdout = decode::message_decoder(Arc::clone(&connection), limits.message_bytes);
-        rpc::attach(Arc::clone(&connection), process, stdout, decode::log_decoder());
+        rpc::attach(Arc::clone(&connection), process, messages(), decode::log_decoder());
+    } else if may_run_commands {
+        rpc::attach(Arc::clone(&connection), process, decode::command_output_decoder(), decode::log_decoder());
     } else {
         rpc::attach(Arc::clone(&connection), process, decode::log_decoder(), decode::log_decoder());
     }
     Ok(connection)
+}
+
+/// Returns `true` if a script can start a subprocess, directly or through a native library.
+fn may_run_commands(permissions: &super::Permissions) -> bool {
+    ["run", "ffi"].into_iter().any(|kind| {
+        let is_granted = permissions.allow.iter().any(|entry| {
+            let granted = entry.split('=').next();
+            granted == Some(kind) || granted == Some("all")
+        });
+        let is_denied = permissions.deny.iter().any(|entry| entry == kind || entry == "all");
+        (permissions.all || is_granted) && !is_denied
+    })
 }
 
 /// Sleeps for `limit` and returns it. Never completes for `None`.

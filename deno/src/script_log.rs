@@ -66,6 +66,12 @@ impl ScriptLog {
         number
     }
 
+    /// Returns the number of calls that have finished or are running, and how many of them are running.
+    pub(crate) fn call_counts(&self) -> (u64, usize) {
+        let callers = self.callers.lock();
+        (callers.last_number, callers.serving.len())
+    }
+
     /// Marks a call as finished. An `exclusive` call still receives output until the next call starts.
     pub(crate) fn release_caller(&self, number: u64, exclusive: bool) {
         let mut callers = self.callers.lock();

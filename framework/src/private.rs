@@ -106,6 +106,12 @@ impl PrivateData {
         Ok(())
     }
 
+    /// Marks a partly created object that no update can finish, so that Pulumi replaces it as Terraform does.
+    #[doc(hidden)]
+    pub fn mark_unrepairable(&mut self) {
+        self.set_flag(denobridge_core::provider::NO_UPDATE_KEY);
+    }
+
     /// Sets a reserved key to true.
     pub(crate) fn set_flag(&mut self, key: &str) {
         self.original = None;

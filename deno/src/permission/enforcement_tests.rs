@@ -12,7 +12,7 @@ use rand::seq::SliceRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 use serde_json::json;
 
-use crate::tests::{PoolFixture, deno};
+use crate::tests::{PoolFixture, deno, oldest_deno};
 use crate::version::{MINIMUM, query_version};
 use crate::{CallOptions, Limits, Permissions, ScriptSpec};
 
@@ -138,13 +138,6 @@ async fn check_random_sets(deno: PathBuf, rows: &[PermissionCase]) {
         let permitted = sandbox.permitted_probes(&permissions, matched_probes(&entries)).await;
         assert_eq!(permitted, &granted - &matched_probes(deny), "seed {seed}: {permissions:?}");
     }
-}
-
-fn oldest_deno() -> PathBuf {
-    let default = || denobridge_test_support::project_root().join(".tools/bin");
-    let path = std::env::var_os("DENOBRIDGE_TEST_TOOLS_BIN").map_or_else(default, PathBuf::from).join("deno-oldest");
-    assert!(path.is_file(), "{} is missing: run `cargo xtask tools`", path.display());
-    path
 }
 
 fn permissions(allow: &str, deny: &str) -> Permissions {

@@ -12,6 +12,7 @@ use super::stamp::ScriptStamp;
 use super::{PoolOptions, ScriptSpec};
 use crate::command::{ConfigurationFile, Location};
 use crate::error::ScriptErrorKind;
+use crate::lifecycle::Lifecycle;
 use crate::lock::CallLock;
 use crate::log::{LogLevel, LogSink};
 use crate::process::{ProcessPhase, ScriptProcess};
@@ -60,6 +61,8 @@ pub(super) struct ScriptEntry {
     fresh: Semaphore,
     /// The version of the script that turned out to be written for `deno serve`.
     served: Mutex<Option<ScriptStamp>>,
+    /// The lifecycle that a version of the script declared.
+    lifecycle: Mutex<Option<(ScriptStamp, Lifecycle)>>,
     /// The cached stamp and the time it was read.
     seen: Mutex<Option<(Instant, ScriptStamp)>>,
     /// Whether the latest process requested one call at a time.
@@ -174,6 +177,7 @@ impl ScriptEntry {
             release: OnceCell::new(),
             fresh: Semaphore::new(pool.options.limits.processes.max(1)),
             served: Mutex::default(),
+            lifecycle: Mutex::default(),
             seen: Mutex::default(),
             exclusive: AtomicBool::new(false),
             pins: Arc::default(),
@@ -236,6 +240,23 @@ impl ScriptEntry {
             reason: format!("failed to create a lock file: {error}"),
         })?;
         Ok(Some(lock))
+    }
+
+    /// Returns the lifecycle of the script's current version. Only the first request for a version needs a process.
+    pub(super) async fn lifecycle(
+        self: &Arc<Self>,
+        caller: Option<&Arc<dyn LogSink>>,
+    ) -> Result<Lifecycle, ScriptErrorKind> {
+        let current = self.current_stamp()?;
+        if let Some((stamp, lifecycle)) = &*self.lifecycle.lock()
+            && *stamp == current
+        {
+            return Ok(*lifecycle);
+        }
+
+        let lifecycle = self.acquire(caller).await?.process().lifecycle;
+        *self.lifecycle.lock() = Some((current, lifecycle));
+        Ok(lifecycle)
     }
 
     /// Waits for a free process, starting another if that is faster.

@@ -8,6 +8,7 @@ use crate::message::{self, Message, RpcError};
 use crate::object_id::{self, ReportedId};
 use crate::script_log::ScriptLog;
 use crate::stderr;
+use denobridge_core::excerpt::{self, shorten};
 use denobridge_process::rpc::{Call, OutputTail, Protocol, Session};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
@@ -20,7 +21,12 @@ use tokio::sync::mpsc::UnboundedSender;
 pub(super) struct Connection {
     pub(super) session: Session<Self>,
     pub(super) log: ScriptLog,
+    /// Recent log lines.
     pub(super) stderr: OutputTail,
+    /// The recent log lines that an error may show.
+    quotable: OutputTail,
+    /// Whether the script may run commands, whose stdout an error must not show.
+    may_run_commands: bool,
     /// Set once `shutdown` is sent. Protocol errors are then logged at debug level.
     pub(super) stopping: AtomicBool,
     /// Whether the script requested cancellation notifications.
@@ -41,12 +47,24 @@ pub(super) struct PendingCall {
     pub(super) locks: Option<UnboundedSender<LockRequest>>,
 }
 
+/// The state of a process at the start of a call.
+pub(super) struct CallMark {
+    line: u64,
+    calls: u64,
+    /// Whether another call was running.
+    overlaps: bool,
+}
+
 /// The cancellation notification, named as in the Language Server Protocol.
 const CANCEL_METHOD: &str = "$/cancelRequest";
 /// The number of stray lines that an error shows.
 const MAX_STRAY_LINES: u64 = 8;
 /// The maximum length of quoted output, in characters.
 const MAX_EXCERPT_LENGTH: usize = 200;
+/// The number of stderr lines that the error of a call shows.
+const MAX_STDERR_LINES: usize = 20;
+/// The maximum length of each of those lines, in characters.
+const MAX_STDERR_LINE_LENGTH: usize = 500;
 const UNKNOWN_EXIT: ProcessExit = ProcessExit { code: None, signal: None };
 
 impl Protocol for Connection {
@@ -74,11 +92,13 @@ impl Protocol for Connection {
 }
 
 impl Connection {
-    pub(super) fn new(log: ScriptLog) -> Self {
+    pub(super) fn new(log: ScriptLog, may_run_commands: bool) -> Self {
         Self {
             session: Session::default(),
             log,
             stderr: OutputTail::default(),
+            quotable: OutputTail::default(),
+            may_run_commands,
             stopping: AtomicBool::new(false),
             supports_cancel: AtomicBool::new(false),
             retired: AtomicBool::new(false),
@@ -147,7 +167,28 @@ impl Connection {
     }
 
     pub(super) fn recent_output(&self) -> Box<RecentOutput> {
-        Box::new(RecentOutput { stderr: self.stderr.all(), stdout: self.stray.last(MAX_STRAY_LINES) })
+        let stdout = if self.may_run_commands { Vec::new() } else { self.stray.last(MAX_STRAY_LINES) };
+        Box::new(RecentOutput { stderr: self.quotable.all(), stdout })
+    }
+
+    /// Marks the start of a call, for [`stderr_excerpt`](Self::stderr_excerpt).
+    pub(super) fn mark_call(&self) -> CallMark {
+        let (calls, running) = self.log.call_counts();
+        CallMark { line: self.quotable.mark(), calls, overlaps: running > 1 }
+    }
+
+    /// Quotes the last lines of stderr since the start of a call.
+    pub(super) fn stderr_excerpt(&self, mark: &CallMark) -> Option<String> {
+        let (calls, _) = self.log.call_counts();
+        let is_shared = mark.overlaps || calls != mark.calls;
+        let heading = if is_shared { excerpt::SHARED_STDERR } else { excerpt::STDERR };
+
+        // Redact again, because a response may have declared a secret after the line was stored.
+        let lines = self.quotable.lines_since(mark.line);
+        let recent = &lines[lines.len().saturating_sub(MAX_STDERR_LINES)..];
+        let redacted: Vec<_> =
+            recent.iter().map(|line| shorten(&self.log.redact(line), MAX_STDERR_LINE_LENGTH)).collect();
+        excerpt::quote(heading, &redacted)
     }
 
     fn partial_response(&self) -> Option<Box<PartialResponse>> {
@@ -160,20 +201,19 @@ impl Connection {
         *self.unfinished.lock() = partial;
     }
 
-    pub(super) fn handle_stderr_line(&self, level: LogLevel, line: &str) {
+    pub(super) fn handle_log_line(&self, level: LogLevel, line: &str, is_quotable: bool) {
         for piece in stderr::split_chunks(&self.log.redact(line)) {
             self.log.write(level, piece);
             self.stderr.push(piece.to_owned());
+            if is_quotable {
+                self.quotable.push(piece.to_owned());
+            }
         }
     }
 
     /// Redacts and truncates output for use in a message.
     pub(super) fn excerpt(&self, text: &str) -> String {
-        let mut text = self.log.redact(text);
-        if let Some((cut, _)) = text.char_indices().nth(MAX_EXCERPT_LENGTH) {
-            text.replace_range(cut.., "…");
-        }
-        text
+        shorten(&self.log.redact(text), MAX_EXCERPT_LENGTH)
     }
 
     /// Logs a stdout line that is not a message. No call fails, because its response can still arrive.

@@ -3,7 +3,7 @@
 use super::connection::Connection;
 use crate::error::{PartialResponse, ScriptErrorKind};
 use crate::frames::{Frame, FrameDecoder};
-use crate::log::LevelParser;
+use crate::log::{LevelParser, LogLevel};
 use crate::message;
 use crate::stderr::LineDecoder;
 use std::sync::Arc;
@@ -67,7 +67,22 @@ pub(super) fn log_decoder() -> impl FnMut(&Connection, &[u8]) {
     move |shared, bytes| {
         for line in lines.push(bytes) {
             let (level, text) = levels.parse_line(&line);
-            shared.handle_stderr_line(level, text);
+
+            // Scripts often pass a command's stdout to `console.log`, so errors do not quote that either.
+            shared.handle_log_line(level, text, !levels.is_informational());
+        }
+    }
+}
+
+/// Returns a decoder for the stdout of a script that may run commands. Errors never quote this output, because a command
+/// may print a new secret.
+pub(super) fn command_output_decoder() -> impl FnMut(&Connection, &[u8]) {
+    let mut lines = LineDecoder::default();
+
+    move |shared, bytes| {
+        for line in lines.push(bytes) {
+            let is_quotable = false;
+            shared.handle_log_line(LogLevel::Debug, &line, is_quotable);
         }
     }
 }

@@ -1,16 +1,27 @@
 //! Fault tests and shared test helpers.
 
 mod bad_scripts;
+#[cfg(unix)]
+mod commands;
 mod faults;
 pub(crate) mod server;
 
 use crate::log::{LogLevel, LogSink};
 use crate::{Limits, Pool, PoolOptions, ScriptSpec};
 use denobridge_process::children::{Watcher, WatcherProgram};
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 pub(crate) use denobridge_test_support::deno;
+
+/// Returns the oldest supported Deno.
+pub(crate) fn oldest_deno() -> PathBuf {
+    let default = || denobridge_test_support::project_root().join(".tools/bin");
+    let path = std::env::var_os("DENOBRIDGE_TEST_TOOLS_BIN").map_or_else(default, PathBuf::from).join("deno-oldest");
+    assert!(path.is_file(), "{} is missing: run `cargo xtask tools`", path.display());
+    path
+}
 
 /// Waits until a condition holds.
 pub(crate) async fn wait_until(what: &str, holds: impl Fn() -> bool) {

@@ -58,6 +58,29 @@ pub async fn spawn_without_terminal(command: Command, watcher: Arc<Watcher>) -> 
     spawn_isolated(command, watcher, Isolation::Session).await
 }
 
+/// Lets the process of `command`, and no other, inherit `file`. Returns the descriptor's number in that process.
+///
+/// # Errors
+/// The limit of open files is reached.
+// SAFETY: A `pre_exec` closure may only make async-signal-safe calls, which `fcntl` is.
+#[cfg(unix)]
+#[allow(unsafe_code)]
+#[doc(hidden)]
+pub fn pass_descriptor(command: &mut Command, file: impl std::os::fd::AsFd) -> io::Result<std::os::fd::RawFd> {
+    use rustix::io::{FdFlags, fcntl_dupfd_cloexec, fcntl_setfd};
+    use std::os::fd::AsRawFd as _;
+    use std::os::unix::process::CommandExt as _;
+
+    // Shell scripts redirect to low numbers, as in `>&3`, without checking who opened them.
+    const LOWEST_NUMBER: i32 = 100;
+
+    let descriptor = fcntl_dupfd_cloexec(file, LOWEST_NUMBER)?;
+    let number = descriptor.as_raw_fd();
+
+    unsafe { command.pre_exec(move || Ok(fcntl_setfd(&descriptor, FdFlags::empty())?)) };
+    Ok(number)
+}
+
 /// Whether a new process leads a process group or a session on Unix. A session leader also leads a process group.
 #[derive(Clone, Copy)]
 enum Isolation {

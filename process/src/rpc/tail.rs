@@ -53,7 +53,9 @@ impl OutputTail {
         self.lines_since(self.mark().saturating_sub(count))
     }
 
-    fn lines_since(&self, mark: u64) -> Vec<String> {
+    /// Returns the stored lines after a [`mark`](Self::mark).
+    #[doc(hidden)]
+    pub fn lines_since(&self, mark: u64) -> Vec<String> {
         self.0.borrow().lines.iter().filter(|(number, _)| *number >= mark).map(|(_, line)| line.clone()).collect()
     }
 

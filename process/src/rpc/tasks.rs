@@ -5,7 +5,7 @@ use std::process::ExitStatus;
 use std::sync::Arc;
 
 use tokio::io::{AsyncRead, AsyncReadExt};
-use tokio::process::{Child, ChildStderr, ChildStdout};
+use tokio::process::{Child, ChildStderr};
 use tokio::time::{sleep, timeout};
 
 use super::Protocol;
@@ -43,6 +43,19 @@ pub fn attach<P: Protocol>(
     decode_stdout: impl FnMut(&P, &[u8]) + Send + 'static,
     decode_stderr: impl FnMut(&P, &[u8]) + Send + 'static,
 ) {
+    let stdout = process.child.stdout.take();
+    attach_reader(protocol, process, stdout, decode_stdout, decode_stderr);
+}
+
+/// Like [`attach`], but reads the messages from `stdout` instead of the process's own stream.
+#[doc(hidden)]
+pub fn attach_reader<P: Protocol>(
+    protocol: Arc<P>,
+    mut process: LaunchedProcess,
+    stdout: Option<impl AsyncRead + Unpin + Send + 'static>,
+    decode_stdout: impl FnMut(&P, &[u8]) + Send + 'static,
+    decode_stderr: impl FnMut(&P, &[u8]) + Send + 'static,
+) {
     if let Some(stdin) = process.child.stdin.take() {
         #[cfg(unix)]
         protocol.session().outbox.enable_direct_writes(&stdin);
@@ -56,7 +69,7 @@ pub fn attach<P: Protocol>(
         });
     }
 
-    let streams = (process.child.stdout.take(), process.child.stderr.take());
+    let streams = (stdout, process.child.stderr.take());
     let mut reader = tokio::spawn(read_output(Arc::clone(&protocol), streams, decode_stdout, decode_stderr));
 
     tokio::spawn(async move {
@@ -80,7 +93,7 @@ pub fn attach<P: Protocol>(
 /// Reads both streams to EOF. Stderr has priority, so lines printed before a response are logged under the right call.
 async fn read_output<P: Protocol>(
     protocol: Arc<P>,
-    (mut stdout, mut stderr): (Option<ChildStdout>, Option<ChildStderr>),
+    (mut stdout, mut stderr): (Option<impl AsyncRead + Unpin>, Option<ChildStderr>),
     mut decode_stdout: impl FnMut(&P, &[u8]),
     mut decode_stderr: impl FnMut(&P, &[u8]),
 ) {

@@ -2,7 +2,7 @@
 //! converted field by field.
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::borrow::Cow;
 
 /// A free-form object.
@@ -90,8 +90,43 @@ pub struct HealthParams {
     pub log_levels: Option<bool>,
 }
 
+/// Adds properties to the schema of a released struct, which cannot gain fields.
+fn add_properties(schema: &mut Schema, properties: Value) {
+    if let Some(Value::Object(existing)) = schema.get_mut("properties")
+        && let Value::Object(properties) = properties
+    {
+        existing.extend(properties);
+    }
+}
+
+fn add_lifecycle(schema: &mut Schema) {
+    let properties = json!({
+        "missingMethods": {
+            "description": "The methods that a resource omits. denobridge does not call them.",
+            "type": ["array", "null"],
+            "items": { "enum": ["read", "update", "delete"] },
+        },
+        "alwaysPlan": {
+            "description": "Whether to call `modifyPlan` even if the configuration is unchanged.",
+            "type": ["boolean", "null"],
+        },
+    });
+    add_properties(schema, properties);
+}
+
+fn add_requires_update(schema: &mut Schema) {
+    let properties = json!({
+        "requiresUpdate": {
+            "description": "With `alwaysPlan`: whether to update the object although no prop changed.",
+            "type": ["boolean", "null"],
+        },
+    });
+    add_properties(schema, properties);
+}
+
 /// The response to `health`.
 #[derive(JsonSchema)]
+#[schemars(transform = add_lifecycle)]
 pub struct Health {
     /// Must be `true`.
     #[schemars(extend("const" = true))]
@@ -287,7 +322,7 @@ pub struct ModifyPlanParams {
 
 /// Modifications to the plan. `noChanges`, then `requiresReplacement`, take precedence. Diagnostics always apply.
 #[derive(JsonSchema)]
-#[schemars(rename_all = "camelCase")]
+#[schemars(rename_all = "camelCase", transform = add_requires_update)]
 pub struct PlanChanges {
     /// Whether to leave the plan unmodified.
     pub no_changes: Option<bool>,

@@ -5,14 +5,16 @@ use std::sync::{Arc, LazyLock};
 use denobridge_core::cty::{Path, Type, Value};
 use denobridge_core::mask::Secrets;
 use denobridge_core::url::redact_urls;
-use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_core::{Diagnostic, Diagnostics, Severity};
 use denobridge_framework::Context;
 use serde_json::{Value as Json, json};
 
-use super::diagnostics::{DiagnosticConverter, ScriptMethod};
+use super::diagnostics::{DiagnosticConverter, ScriptMethod, append_note};
 use super::response::{InvalidResponse, Response};
 use super::runtime::{ScriptRunner, parse_permissions};
 use super::values;
+use denobridge_deno::call_record::CallRecord;
+use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_deno::object_id::ReportedId;
 use denobridge_deno::{CallOptions, ProgressSink, ScriptError, ScriptErrorKind, ScriptSpec, Transport};
 
@@ -80,7 +82,7 @@ pub(super) struct ScriptCall<'c> {
     object: Value,
     secrets: Secrets,
     progress: Option<ProgressSink>,
-    reported_id: Option<ReportedId>,
+    record: CallRecord,
     /// The names of the request params, such as `props`, for which the user configured no value.
     omitted: Vec<&'static str>,
 }
@@ -129,7 +131,7 @@ impl<'c> ScriptCall<'c> {
             object: object.clone(),
             secrets,
             progress: None,
-            reported_id: None,
+            record: CallRecord::default(),
             omitted,
         })
     }
@@ -150,13 +152,18 @@ impl<'c> ScriptCall<'c> {
 
     /// Stores an ID that the script reports during the call in `reported_id`.
     pub(super) fn with_reported_id(mut self, reported_id: &ReportedId) -> Self {
-        self.reported_id = Some(reported_id.clone());
+        self.record.reported_id = Some(reported_id.clone());
         self
     }
 
     /// Returns `true` if the script depends on provider settings that are unknown until apply.
     pub(super) async fn depends_on_unknown_settings(&self) -> bool {
         self.scripts.depends_on_unknown_settings(self.context, &self.spec).await
+    }
+
+    /// Returns the methods and options of the resource script.
+    pub(super) async fn lifecycle(&self) -> Result<Lifecycle, Diagnostic> {
+        self.scripts.lifecycle(self.context, &self.spec).await.map_err(|error| self.error_diagnostic(&error))
     }
 
     /// Adds secrets to redact from logs and messages.
@@ -173,9 +180,7 @@ impl<'c> ScriptCall<'c> {
             left_out: self.omitted.clone(),
             ..CallOptions::default()
         };
-        self.scripts
-            .call(self.context, &self.spec, self.operation.name(), params, options, self.reported_id.clone())
-            .await
+        self.scripts.call(self.context, &self.spec, self.operation.name(), params, options, &self.record).await
     }
 
     /// Sends the request and parses the response.
@@ -195,8 +200,18 @@ impl<'c> ScriptCall<'c> {
             response.normalize_legacy_fields(plain_field, sensitive_field);
         }
 
-        let diagnostics = self.diagnostics(&response, unknown);
-        Ok((response, diagnostics))
+        let mut diagnostics: Vec<_> = self.diagnostics(&response, unknown).into_iter().collect();
+        if let Some(error) = diagnostics.iter_mut().rfind(|diagnostic| diagnostic.severity == Severity::Error) {
+            self.add_stderr_excerpt(error);
+        }
+        Ok((response, diagnostics.into_iter().collect()))
+    }
+
+    /// Adds the call's recent stderr output to an error, because a failed command explains itself there.
+    fn add_stderr_excerpt(&self, error: &mut Diagnostic) {
+        if let Some(excerpt) = self.record.stderr_excerpt() {
+            error.detail = append_note(&error.detail, &redact_urls(&excerpt));
+        }
     }
 
     /// Returns the diagnostics of a response or of a listed object.
@@ -260,7 +275,9 @@ impl<'c> ScriptCall<'c> {
         }
 
         let hint = self.scripts.owner.as_ref().and_then(|owner| owner.hint(error));
-        self.operation.error_diagnostic(error, hint)
+        let mut diagnostic = self.operation.error_diagnostic(error, hint);
+        self.add_stderr_excerpt(&mut diagnostic);
+        diagnostic
     }
 
     pub(super) fn invalid_response(&self, error: &InvalidResponse) -> Diagnostic {

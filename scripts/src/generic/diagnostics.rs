@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use denobridge_core::call::LogLevel;
 use denobridge_core::cty::{Path, PathStep, Value, ValueKind};
+use denobridge_core::excerpt::{MAX_MESSAGE_LENGTH, shorten};
 use denobridge_core::mask::Secrets;
 use denobridge_core::url::redact_urls;
 use denobridge_core::{Call, Diagnostic, Diagnostics, Severity};
@@ -181,9 +182,10 @@ impl DiagnosticConverter<'_> {
         }
 
         let path = self.convert_path(&prop_path);
-        let detail = self.redact(detail);
+        let detail = shorten(&self.redact(detail), MAX_MESSAGE_LENGTH);
         let (attribute, detail) = if self.whole_paths { (path, detail) } else { display_location(path, detail) };
-        Some(Diagnostic { severity, summary: self.redact(summary), detail, attribute })
+        let summary = shorten(&self.redact(summary), MAX_MESSAGE_LENGTH);
+        Some(Diagnostic { severity, summary, detail, attribute })
     }
 
     fn redact(&self, text: String) -> String {

@@ -15,7 +15,7 @@
 //!   `nextProps` is `{}` and the only path is `["nextProps"]`.
 //!
 //! `modifyPlan` may also return `plannedState`, so that dependent resources can be planned. `create` or `update` must
-//! then return that state.
+//! then return that state. `health` may declare missing methods and the option `alwaysPlan`.
 
 mod action;
 mod call;
@@ -68,7 +68,7 @@ pub(crate) use list::ScriptListResource;
 pub(crate) use package_methods::{evaluate, migrate_state};
 pub(crate) use resource::{
     PlanResponse, WRITE_ONLY_VERSION, is_imported, is_partially_created, mark_imported, plan_with_script,
-    planned_defaults,
+    planned_defaults, takeover,
 };
 pub(crate) use runtime::ScriptRunner;
 pub(crate) use schema::{permission_attributes as permissions_schema, provider as provider_schema};

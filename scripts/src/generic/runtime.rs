@@ -19,8 +19,9 @@ use super::sensitive_fields::SensitiveFields;
 use super::settings::Settings;
 use super::write_only::ChangeDetection;
 use super::{configuration, revision, traffic};
+use denobridge_deno::call_record::CallRecord;
 use denobridge_deno::command::Location;
-use denobridge_deno::object_id::ReportedId;
+use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_deno::pool::PinGuard;
 use denobridge_deno::{
     self as deno, CallOptions, Permissions, Pool, PoolOptions, ScriptError, ScriptErrorKind, ScriptSpec, Transport,
@@ -87,6 +88,7 @@ impl Runtime {
         ScriptRunner {
             pool,
             stop_limit,
+            interrupt_grace: settings.interrupt_grace,
             script,
             is_unknown: settings.is_unknown,
             config_is_unknown,
@@ -99,7 +101,7 @@ impl Runtime {
     }
 }
 
-/// How long to wait after the deadline and `stop_timeout` if the host does not cancel the call.
+/// How long to wait after the deadline and `stop_timeout`, so that a cancellation is reported before a timeout.
 const DEADLINE_GRACE_PERIOD: Duration = Duration::from_secs(1);
 
 /// Supplies hints for scripts whose path and permissions the user does not configure, such as those of a package.
@@ -113,6 +115,7 @@ pub trait HintProvider: Send + Sync + RefUnwindSafe {
 pub(crate) struct ScriptRunner {
     pool: Arc<Pool>,
     stop_limit: Duration,
+    interrupt_grace: Duration,
     /// The run settings that all scripts share.
     script: ScriptSpec,
     is_unknown: bool,
@@ -139,7 +142,7 @@ impl Drop for ScriptRunner {
     }
 }
 
-/// Methods with side effects. They get a grace period when the host is interrupted.
+/// Methods with side effects. They may finish when the host is interrupted.
 const MUTATING_METHODS: [&str; 7] = ["create", "update", "delete", "open", "renew", "close", "invoke"];
 
 /// A file's modification time and size.
@@ -196,6 +199,21 @@ impl ScriptRunner {
         self.pool.pin(spec)
     }
 
+    /// Returns the methods and options of a resource script. A package supplies them, and any other script is started.
+    pub(crate) async fn lifecycle(&self, context: &Context, spec: &ScriptSpec) -> Result<Lifecycle, ScriptError> {
+        let call = context.call();
+        if let Some(declared) = call.extension::<Lifecycle>() {
+            return Ok(*declared);
+        }
+
+        let options = CallOptions {
+            cancel: call.cancellation().clone(),
+            log: Some(Arc::new(ScriptLogSink(Arc::clone(call.log_sink())))),
+            ..CallOptions::default()
+        };
+        self.pool.lifecycle(spec, &options).await
+    }
+
     /// Calls a script. Logging, cancellation and the default progress sink come from `context`.
     pub(crate) async fn call(
         &self,
@@ -204,14 +222,14 @@ impl ScriptRunner {
         method: &str,
         params: &Json,
         options: CallOptions,
-        reported_id: Option<ReportedId>,
+        record: &CallRecord,
     ) -> Result<Json, ScriptError> {
         let call = context.call();
         let log = call.log_sink();
         let is_mutating = MUTATING_METHODS.contains(&method);
 
         // The host's deadline replaces `call_timeout`. The host cancels the call at the deadline, and a mutating method
-        // then has `stop_timeout` to finish. `time_limit` is a backstop for a host that does not cancel.
+        // then has `stop_timeout` to finish.
         let remaining = call.deadline().map(|deadline| deadline.saturating_duration_since(Instant::now()));
         let time_limit = remaining.map(|remaining| remaining + self.stop_limit + DEADLINE_GRACE_PERIOD);
 
@@ -231,7 +249,7 @@ impl ScriptRunner {
 
         let mut options = CallOptions {
             cancel: call.cancellation().clone(),
-            grace: if is_mutating { self.stop_limit } else { Duration::ZERO },
+            grace: if is_mutating { self.interrupt_grace } else { Duration::ZERO },
             time_limit,
             log: Some(Arc::new(ScriptLogSink(Arc::clone(log)))),
             progress: Some(progress),
@@ -246,7 +264,7 @@ impl ScriptRunner {
 
         // Advance the revision when a write starts and ends, which invalidates the responses that reads share.
         let _write = is_mutating.then(revision::Write::start);
-        let outcome = self.pool.call_with_reported_id(spec, method, params, &options, reported_id).await;
+        let outcome = self.pool.call_with_record(spec, method, params, &options, record).await;
         traffic::log_outcome(&**log, &spec.script, method, &outcome, started.elapsed(), redaction);
         outcome
     }

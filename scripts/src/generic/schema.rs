@@ -49,7 +49,8 @@ pub(crate) fn provider() -> Schema {
         number(setting::CALL, "The timeout in seconds for each script call. Set to 0 to disable it. Defaults to 1800."),
         number(
             setting::STOP,
-            "The time in seconds that a script has to exit after `shutdown` before it is killed. Defaults to 5.",
+            "The time in seconds that a script has to exit after `shutdown`, or to finish a change after Ctrl-C. By \
+             default, a script has 5 seconds to exit, and a change may finish.",
         ),
         number(setting::IDLE, "The time in seconds after which an idle script process is stopped. Defaults to 60."),
         number(setting::DOWNLOAD, "The time in seconds that a download of Deno may make no progress. Defaults to 300."),

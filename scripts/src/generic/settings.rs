@@ -6,6 +6,7 @@ use std::time::Duration;
 use denobridge_core::Diagnostic;
 use denobridge_core::cty::{self, Value};
 
+use super::call::attribute;
 use super::configuration;
 use super::write_only::ChangeDetection;
 use denobridge_deno::install::ReleaseSource;
@@ -22,6 +23,8 @@ pub(crate) struct Settings {
     /// Whether a run setting is unknown until apply, so that no script can run.
     pub is_unknown: bool,
     pub limits: Limits,
+    /// How long a change may continue after Ctrl-C. There is no limit unless the user set `stop_timeout`.
+    pub interrupt_grace: Duration,
     /// The params of `configure`.
     pub configuration: Configuration,
     /// The default change detection mode, for resources that do not set their own.
@@ -56,10 +59,14 @@ impl Settings {
             ..ScriptSpec::new(deno, "")
         };
 
+        let sets_stop_timeout = number_limit(attribute(config, "limits"), setting::STOP).is_some();
+        let interrupt_grace = if sets_stop_timeout { limits.stop } else { Duration::MAX };
+
         Ok(Self {
             script,
             is_unknown,
             limits,
+            interrupt_grace,
             configuration: configuration::script_configuration(config),
             detect_write_only_changes: ChangeDetection::from_config(config).unwrap_or(ChangeDetection::On),
         })

@@ -1,5 +1,6 @@
 //! Component-level metadata, which a script declares in the `x-component` keyword of its props schema.
 
+use denobridge_deno::lifecycle::Lifecycle;
 use serde::Deserialize;
 use serde_json::Value as Json;
 
@@ -50,6 +51,11 @@ impl Facts {
             .and_then(|props| props.get("x-component"))
             .and_then(|facts| Self::deserialize(facts).ok())
             .unwrap_or_default()
+    }
+
+    /// Returns the methods and options of a resource, or `None` if it has no props schema to declare them in.
+    pub fn lifecycle(description: &Description) -> Option<Lifecycle> {
+        description.props.as_ref().map(|props| Lifecycle::from_json(&props["x-component"]))
     }
 
     /// Returns `true` if the resource is labelled as not having passed `denobridge check --probe`.

@@ -184,6 +184,7 @@ impl<'p> TypedProviderBuilder<'p> {
             location: script.location.clone(),
             config_file: self.package.config_file.clone(),
             sensitive_fields: Arc::new(SensitiveFields(names.collect())),
+            lifecycle: Facts::lifecycle(&script.description),
         })
     }
 
@@ -260,11 +261,15 @@ impl<'p> TypedProviderBuilder<'p> {
     }
 }
 
-/// Returns the author's description, followed by a notice if the resource is unverified, and by its import ID format.
+/// Returns the author's description, followed by notes on the resource's lifecycle, verification and import ID.
 fn resource_description(script: &PackageScript) -> Option<String> {
     let facts = Facts::of(&script.description);
     let mut paragraphs = Vec::from_iter(script.description.description.clone());
 
+    let notes = Facts::lifecycle(&script.description).unwrap_or_default().notes();
+    if !notes.is_empty() {
+        paragraphs.push(notes.join(" "));
+    }
     if facts.is_unverified() {
         paragraphs.push("**Unverified:** this resource has not passed `denobridge check --probe`.".to_owned());
     }

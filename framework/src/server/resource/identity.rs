@@ -59,6 +59,11 @@ pub(super) async fn derive_identity(
         }
     };
 
+    // An object that is being taken over has no identity yet. A stored one could never change.
+    if constraints.before.is_none() && identity.as_entries().is_some() && identity.children().all(Value::is_null) {
+        return None;
+    }
+
     let violations = rules::identity_result(&schema.schema, &identity, constraints.planned);
     if !violations.is_empty() {
         diagnostics.extend(violations.into_iter().map(|violation| operation.violation_error(violation)));

@@ -20,6 +20,7 @@ pub(super) async fn create(context: &Context, request: Create<'_>) -> Result<Out
     let Create { config, planned, private } = request;
     let reported = ReportedId::default();
     let call = ScriptCall::new(context, ScriptMethod::Create, &planned, &[&config])?.with_reported_id(&reported);
+    let lifecycle = call.lifecycle().await?;
 
     let mut params = json!({ "props": props_json(&planned) });
     add_write_only_props(&mut params, "writeOnlyProps", &config);
@@ -50,8 +51,9 @@ pub(super) async fn create(context: &Context, request: Create<'_>) -> Result<Out
 
     // Pulumi retries a failed creation as an update. The mark makes that update reach the script even if the inputs
     // are unchanged.
+    partial_create::clear(private);
     if diagnostics.has_errors()
-        && let Err(error) = partial_create::mark(private)
+        && let Err(error) = partial_create::mark(private, lifecycle)
     {
         diagnostics.push(ScriptMethod::Create.error(error.to_string()));
     }
@@ -117,6 +119,11 @@ pub(super) async fn update(context: &Context, request: Update<'_>) -> Result<Out
         return Ok(Outcome::of(script_digest::resolve_unknown(planned)));
     }
 
+    // Without `update`, only a change that does not affect the object is planned as an update.
+    if !call.lifecycle().await?.updates {
+        return store_without_update(&call, planned, &prior);
+    }
+
     let mut params = json!({
         "id": values::to_json(attribute(&prior, "id")),
         "nextProps": props_json(&planned),
@@ -134,9 +141,22 @@ pub(super) async fn update(context: &Context, request: Update<'_>) -> Result<Out
     partial_create::clear(private);
     reject_changed_id(&call, &response, &prior, &mut diagnostics);
 
+    let planned = planned.with_attribute("id", attribute(&prior, "id").clone());
     let object = merge_states(&call, &response, planned, Some(&prior), &mut diagnostics);
     let object = update_write_only_version(object, &prior, &config, private)?;
     Ok(Outcome { state: Some(script_digest::resolve_unknown(object)), diagnostics })
+}
+
+/// Stores the new run settings of an object whose script has no `update`.
+fn store_without_update(call: &ScriptCall<'_>, planned: Value, prior: &Value) -> Result<Outcome, Diagnostic> {
+    let is_unchanged = |name| same_value(attribute(&planned, name), attribute(prior, name));
+    if !["props", WRITE_ONLY_VERSION].into_iter().chain(STATE_ATTRIBUTES).all(is_unchanged) {
+        return Err(call.contract_violation(
+            "has no \"update\" method, but an update was planned.\n\nhint: plan again to replace the object",
+        ));
+    }
+
+    Ok(Outcome::of(script_digest::resolve_unknown(planned)))
 }
 
 fn reject_changed_id(call: &ScriptCall<'_>, response: &Response, prior: &Value, diagnostics: &mut Diagnostics) {
@@ -243,6 +263,10 @@ fn resolve_unknown_fields(mut planned: Value, mut returned: Value) -> (Value, Va
 pub(super) async fn delete(context: &Context, request: Delete<'_>) -> Result<Diagnostics, Diagnostic> {
     let prior = &request.prior;
     let call = ScriptCall::new(context, ScriptMethod::Delete, prior, &[])?;
+    if !call.lifecycle().await?.deletes {
+        return Ok(Diagnostics::new());
+    }
+
     let params = json!({
         "id": values::to_json(attribute(prior, "id")),
         "props": props_json(prior),

@@ -3,18 +3,22 @@
 mod apply;
 mod defaults;
 pub(super) mod identity;
+mod outside_changes;
 mod partial_create;
 mod plan;
 mod read;
 mod script_digest;
+pub(crate) mod takeover;
 
 use async_trait::async_trait;
 use denobridge_core::cty::{Path, Value};
 use denobridge_core::planning::{empty_block, same_value};
 use denobridge_core::schema::{IdentitySchema, Schema};
 use denobridge_core::{Diagnostic, Diagnostics, Severity};
-use denobridge_framework::erased::{Create, Delete, Import, ImportIdentity, ImportTarget, Read, Update};
-use denobridge_framework::{Context, ErasedResource, Outcome, PlanEdit, PlanModifier, PrivateData};
+use denobridge_framework::erased::{
+    Create, Delete, Import, ImportIdentity, ImportTarget, Move, MoveSource, Read, Update,
+};
+use denobridge_framework::{Context, ErasedResource, Outcome, PlanEdit, PlanKind, PlanModifier, PrivateData};
 
 use super::call::attribute;
 use super::diagnostics::{ScriptMethod, append_note};
@@ -51,7 +55,11 @@ impl ErasedResource for ScriptResource {
     }
 
     async fn modify_plan(&self, context: &Context, plan: &mut PlanEdit) -> Diagnostics {
-        plan::modify(context, plan).await
+        match takeover::pending_id(plan.prior(), &plan.private) {
+            None => plan::modify(context, plan).await,
+            Some(_) if plan.kind() == PlanKind::Delete => takeover::deletion_error().into(),
+            Some(id) => takeover::plan(context, plan, id).await.unwrap_or_else(|errors| errors),
+        }
     }
 
     async fn create(&self, context: &Context, request: Create<'_>) -> Outcome {
@@ -59,18 +67,30 @@ impl ErasedResource for ScriptResource {
     }
 
     async fn read(&self, context: &Context, request: Read<'_>) -> Outcome {
+        if takeover::pending_id(&request.state, request.private).is_some() {
+            return Outcome::of(request.state);
+        }
+
         let error_context = ErrorContext::from_state(&request.state);
         let outcome = defaults::read(context, request).await.unwrap_or_else(Outcome::failed);
         error_context.annotate_outcome(outcome)
     }
 
     async fn update(&self, context: &Context, request: Update<'_>) -> Outcome {
+        if takeover::pending_id(&request.prior, request.private).is_some() {
+            return takeover::apply(context, request).await.unwrap_or_else(Outcome::failed);
+        }
+
         let error_context = ErrorContext::from_state(&request.prior);
         let outcome = defaults::update(context, request).await.unwrap_or_else(Outcome::failed);
         error_context.annotate_outcome(outcome)
     }
 
     async fn delete(&self, context: &Context, request: Delete<'_>) -> Diagnostics {
+        if takeover::pending_id(&request.prior, request.private).is_some() {
+            return takeover::deletion_error().into();
+        }
+
         let error_context = ErrorContext::from_state(&request.prior);
         let diagnostics = defaults::delete(context, request).await.unwrap_or_else(Into::into);
         error_context.annotate_diagnostics(diagnostics)
@@ -86,6 +106,14 @@ impl ErasedResource for ScriptResource {
             }
             Err(diagnostic) => Outcome::failed(diagnostic),
         }
+    }
+
+    fn move_sources(&self) -> Vec<MoveSource> {
+        takeover::sources()
+    }
+
+    async fn take_over(&self, _: &Context, request: Move<'_>) -> Outcome {
+        takeover::move_state(request).unwrap_or_else(Outcome::failed)
     }
 
     fn identity_schema(&self) -> Option<IdentitySchema> {

@@ -2,13 +2,18 @@
 //!
 //! Terraform taints such an object and replaces it. Pulumi retries with an update whose inputs may be unchanged, and
 //! the mark makes that update reach the script. A successful update or refresh clears it, so the plan is empty after
-//! `terraform untaint`.
+//! `terraform untaint`. If the script has no `update`, Pulumi replaces the object too.
 
+use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_framework::{PlanEdit, PlanKind, PrivateData, PrivateDataError};
 
 const KEY: &str = "unfinished";
 
-pub(super) fn mark(private: &mut PrivateData) -> Result<(), PrivateDataError> {
+pub(super) fn mark(private: &mut PrivateData, lifecycle: Lifecycle) -> Result<(), PrivateDataError> {
+    if !lifecycle.updates {
+        private.mark_unrepairable();
+        return Ok(());
+    }
     private.set(KEY, &true)
 }
 

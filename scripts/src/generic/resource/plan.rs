@@ -13,8 +13,12 @@ use super::super::runtime::file_version;
 use super::super::write_only::{self, ChangeStatus};
 use super::super::{ExtraFields, values};
 use super::apply::next_version;
-use super::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION, defaults, has_same_script_inputs, partial_create, script_digest};
-use denobridge_deno::ScriptErrorKind;
+use super::{
+    STATE_ATTRIBUTES, WRITE_ONLY_VERSION, defaults, has_same_script_inputs, outside_changes, partial_create,
+    script_digest,
+};
+use denobridge_deno::lifecycle::Lifecycle;
+use denobridge_deno::{ScriptError, ScriptErrorKind};
 
 /// The parts of a `modifyPlan` response that generic and typed resources apply differently.
 #[derive(Default)]
@@ -23,10 +27,24 @@ pub(crate) struct PlanResponse {
     pub planned_state: Option<Value>,
     /// Whether `modifiedProps` equals the current props.
     pub keeps_props: bool,
+    /// Whether the script requires an update even if no prop changes.
+    pub requires_update: bool,
+    /// Whether the script has no `update`. The caller must then replace the object if a prop changes.
+    pub lacks_update: bool,
 }
 
 pub(super) async fn modify(context: &Context, plan: &mut PlanEdit) -> Diagnostics {
     let response = plan_with_script(context, plan).await;
+
+    if response.lacks_update && plan.requires_replace().is_empty() {
+        if is_attribute_changed(plan, "props") {
+            plan.require_replace(Path::root().attribute("props"));
+        } else {
+            keep_states(plan);
+        }
+        return response.diagnostics;
+    }
+
     let Some(mut state) = response.planned_state else { return response.diagnostics };
 
     // Terraform does not allow an object to gain fields after the plan, so plan the other current fields as unknown.
@@ -64,9 +82,6 @@ async fn try_plan(context: &Context, plan: &mut PlanEdit) -> Result<PlanResponse
     }
 
     keep_equivalent_props(plan);
-    if !plan.has_changes() {
-        return Ok(PlanResponse::default());
-    }
 
     // A deletion has no planned object, so the prior state determines which script to run.
     let object = match plan.kind() {
@@ -75,29 +90,85 @@ async fn try_plan(context: &Context, plan: &mut PlanEdit) -> Result<PlanResponse
     };
     let scripts = script_runner(context, ScriptMethod::ModifyPlan)?;
     let is_script_known = SCRIPT_ATTRIBUTES.iter().all(|name| attribute(&object, name).is_wholly_known());
-    if !is_script_known || scripts.is_deno_unknown() {
-        // The script cannot run yet. It is called during apply, when Terraform plans again with known values.
-        return Ok(PlanResponse::default());
-    }
+    let can_run = is_script_known && !scripts.is_deno_unknown();
 
-    // If the script would see no difference, it is not called, and its outputs keep their values.
     let prior = plan.prior().clone();
-    let same_script = !script_digest::has_changed(&prior, &object);
-    let keeps_state = plan.kind() == PlanKind::Update
-        && write_only_change == ChangeStatus::Unchanged
-        && same_script
-        && !is_partially_created
-        && has_same_script_inputs(&scripts, &prior, &object);
-    if keeps_state {
-        for name in STATE_ATTRIBUTES {
-            plan.set(name, attribute(&prior, name).clone());
+    let config = plan.config().clone();
+    let new_call = || {
+        ScriptCall::new(context, ScriptMethod::ModifyPlan, &object, &[&prior, &config])
+            .map(|call| call.with_prior(&prior))
+    };
+
+    // If the script would see no difference, its outputs keep their values.
+    let needs_write = write_only_change != ChangeStatus::Unchanged || is_partially_created;
+    let is_equivalent = || {
+        can_run
+            && !needs_write
+            && !script_digest::has_changed(&prior, &object)
+            && has_same_script_inputs(&scripts, &prior, &object)
+    };
+    if plan.kind() == PlanKind::Update && (!plan.has_changes() || is_equivalent()) {
+        keep_states(plan);
+
+        // With unknown settings, the script could look at the wrong server.
+        if scripts.has_unknown_settings() {
+            return Ok(PlanResponse::default());
         }
-        return Ok(PlanResponse::default());
+        return Ok(plan_unchanged(&new_call()?, plan).await);
     }
 
-    let config = plan.config().clone();
-    let call = ScriptCall::new(context, ScriptMethod::ModifyPlan, &object, &[&prior, &config])?.with_prior(&prior);
-    call_modify_plan(&call, plan).await
+    // If the script cannot run yet, it is called during apply, when Terraform plans again with known values.
+    let mut lifecycle = context.call().extension::<Lifecycle>().map(|declared| *declared).unwrap_or_default();
+    let mut response = PlanResponse::default();
+    if can_run {
+        let call = new_call()?;
+        match call.scripts.lifecycle(context, &call.spec).await {
+            Ok(declared) => {
+                lifecycle = declared;
+                response = call_modify_plan(&call, plan, lifecycle).await?;
+            }
+            Err(error) if awaits_settings(&call, &error) => {}
+            Err(error) => return Err(call.error_diagnostic(&error)),
+        }
+    }
+
+    response.lacks_update = plan.kind() == PlanKind::Update && !lifecycle.updates;
+    if response.lacks_update && needs_write && plan.requires_replace().is_empty() {
+        require_replacement(plan, lifecycle);
+    }
+    Ok(response)
+}
+
+/// Calls `modifyPlan` for an unchanged configuration, if the script has the option `alwaysPlan`. Never fails.
+async fn plan_unchanged(call: &ScriptCall<'_>, plan: &mut PlanEdit) -> PlanResponse {
+    let mut edited = plan.clone();
+    let result = match call.lifecycle().await {
+        Ok(lifecycle) if lifecycle.always_plans => call_modify_plan(call, &mut edited, lifecycle).await,
+        Ok(_) => Ok(PlanResponse::default()),
+        Err(error) => Err(error),
+    };
+    let response = result.unwrap_or_else(|error| PlanResponse { diagnostics: error.into(), ..PlanResponse::default() });
+
+    let requires_change = response.requires_update || !edited.requires_replace().is_empty();
+    if requires_change && !response.diagnostics.has_errors() {
+        *plan = edited;
+        return response;
+    }
+
+    let diagnostics = response.diagnostics.into_iter().map(outside_changes::to_warning).collect();
+    PlanResponse { diagnostics, ..PlanResponse::default() }
+}
+
+fn keep_states(plan: &mut PlanEdit) {
+    for name in STATE_ATTRIBUTES {
+        plan.set(name, attribute(plan.prior(), name).clone());
+    }
+}
+
+/// Returns `true` if the script rejected settings that are unknown. It received null for them, so it may still accept
+/// them once they are known.
+fn awaits_settings(call: &ScriptCall<'_>, error: &ScriptError) -> bool {
+    call.scripts.has_unknown_settings() && matches!(error.kind, ScriptErrorKind::NotConfigured { .. })
 }
 
 /// Keeps the prior props if only their types differ, which a script cannot see. This happens after an import, when the
@@ -146,7 +217,11 @@ fn plan_write_only(context: &Context, plan: &mut PlanEdit) -> Result<ChangeStatu
     Ok(change)
 }
 
-async fn call_modify_plan(call: &ScriptCall<'_>, plan: &mut PlanEdit) -> Result<PlanResponse, Diagnostic> {
+async fn call_modify_plan(
+    call: &ScriptCall<'_>,
+    plan: &mut PlanEdit,
+    lifecycle: Lifecycle,
+) -> Result<PlanResponse, Diagnostic> {
     let ScriptCall { scripts, spec, .. } = call;
     if scripts.lacks_modify_plan(spec) {
         return Ok(PlanResponse::default());
@@ -162,10 +237,7 @@ async fn call_modify_plan(call: &ScriptCall<'_>, plan: &mut PlanEdit) -> Result<
             scripts.record_missing_modify_plan(spec, version);
             return Ok(PlanResponse::default());
         }
-        Err(error) if scripts.has_unknown_settings() && matches!(error.kind, ScriptErrorKind::NotConfigured { .. }) => {
-            // The script received null for the unknown settings, so it may still accept them once they are known.
-            return Ok(PlanResponse::default());
-        }
+        Err(error) if awaits_settings(call, &error) => return Ok(PlanResponse::default()),
         Err(error) => return Err(call.error_diagnostic(&error)),
     };
 
@@ -176,7 +248,7 @@ async fn call_modify_plan(call: &ScriptCall<'_>, plan: &mut PlanEdit) -> Result<
         return Ok(response);
     }
 
-    if let Err(error) = apply_response(call, &reply, plan, &mut response) {
+    if let Err(error) = apply_response(call, &reply, plan, lifecycle, &mut response) {
         response.diagnostics.push(error);
     }
     Ok(response)
@@ -227,6 +299,7 @@ fn apply_response(
     call: &ScriptCall<'_>,
     reply: &Response,
     plan: &mut PlanEdit,
+    lifecycle: Lifecycle,
     response: &mut PlanResponse,
 ) -> Result<(), Diagnostic> {
     let to_error = |error| call.invalid_response(&error);
@@ -236,14 +309,24 @@ fn apply_response(
         return Ok(());
     }
 
+    let is_update = plan.kind() == PlanKind::Update;
+    let changes_state = |planned| outside_changes::changes_state(planned, attribute(plan.prior(), "state"));
+    let requires_update = is_update
+        && lifecycle.always_plans
+        && (is_set("requiresUpdate")? || reply.get("plannedState").is_some_and(changes_state));
+
     // The host plans the replacement object next, and that plan supplies its defaults and state.
-    if is_set("requiresReplacement")? && plan.kind() == PlanKind::Update {
-        require_replacement(plan);
+    if (is_set("requiresReplacement")? && is_update) || (requires_update && !lifecycle.updates) {
+        require_replacement(plan, lifecycle);
         return Ok(());
     }
 
     if let Some(modified) = reply.get("modifiedProps") {
         response.keeps_props = apply_modified_props(call, plan, modified)?;
+    }
+    if requires_update {
+        response.requires_update = true;
+        outside_changes::require_update(plan);
     }
     if reply.get("plannedState").is_some() && plan.has_changes() {
         let state = reply.get_value("plannedState", attribute(plan.prior(), "state")).map_err(to_error)?;
@@ -253,7 +336,7 @@ fn apply_response(
 }
 
 /// Requires replacement on an attribute that changed, because hosts ignore unchanged paths.
-fn require_replacement(plan: &mut PlanEdit) {
+fn require_replacement(plan: &mut PlanEdit, lifecycle: Lifecycle) {
     let mut changed: Vec<&str> = ["props"]
         .into_iter()
         .chain(SCRIPT_ATTRIBUTES)
@@ -262,7 +345,11 @@ fn require_replacement(plan: &mut PlanEdit) {
         .collect();
 
     // Attribute the replacement to `props`, unless only other attributes changed.
-    if changed.contains(&"props") || changed.is_empty() {
+    let replaces_unedited = lifecycle.always_plans || !lifecycle.updates;
+    if changed.is_empty() && replaces_unedited {
+        plan.set("id", Value::unknown(Type::String));
+        changed = vec!["id"];
+    } else if changed.contains(&"props") || changed.is_empty() {
         changed = vec!["props"];
     }
 

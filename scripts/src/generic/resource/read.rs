@@ -28,6 +28,15 @@ pub(super) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome
         return Ok(Outcome { state: Some(state), diagnostics: unknown_settings::refresh_warning().into() });
     }
 
+    if !call.lifecycle().await?.reads {
+        if private.contains(IMPORTED_KEY) {
+            return Err(call.contract_violation(
+                "has no \"read\" method, so it cannot import an object.\n\nhint: add a \"read\" method to the script",
+            ));
+        }
+        return Ok(Outcome::of(state));
+    }
+
     let mut params = json!({
             "id": values::to_json(attribute(&state, "id")),
             "props": if imported_without_props { Json::Null } else { props_json(&state) },

@@ -6,6 +6,7 @@ mod components;
 mod diagnostics;
 mod example;
 mod lifecycle;
+mod optional_methods;
 mod planning;
 mod redaction;
 mod reported_id;

@@ -204,8 +204,9 @@ impl ProviderFixture {
 
 #[tokio::test]
 async fn stores_object_created_after_interrupt() {
-    let fixture = ProviderFixture::with_config(&json!({ "limits": { "stop_timeout": 60 } })).await;
-    fixture.set_create_delay(600);
+    // The call outlasts the five seconds that a script has to exit.
+    let fixture = ProviderFixture::new().await;
+    fixture.set_create_delay(6000);
     let config = fixture.config_with_props(&json!({}));
     let plan = fixture.plan_ok(&config, None).await;
     let step = fixture.interrupted_apply(&plan, &config).await;

@@ -11,6 +11,7 @@ use denobridge_framework::Context;
 use crate::generic::ScriptRunner;
 use crate::generic::sensitive_fields::SensitiveFields;
 use denobridge_deno::Permissions;
+use denobridge_deno::lifecycle::Lifecycle;
 
 /// A script of a package.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,6 +24,8 @@ pub(in crate::package) struct Script {
     pub config_file: Option<String>,
     /// The fields to redact from the trace log.
     pub sensitive_fields: Arc<SensitiveFields>,
+    /// The methods and options that the schema declares.
+    pub lifecycle: Option<Lifecycle>,
 }
 
 /// The provider data of a configured package.
@@ -36,10 +39,15 @@ impl Script {
     /// Adapts a context for the generic component.
     pub(crate) fn script_context(&self, context: &Context) -> Context {
         let data = context.provider_data::<PackageData>();
-        context
+        let context = context
             .clone()
             .with_extension(Arc::clone(&self.sensitive_fields))
-            .with_provider_data(data.map(|data| Arc::clone(&data.scripts) as _))
+            .with_provider_data(data.map(|data| Arc::clone(&data.scripts) as _));
+
+        match self.lifecycle {
+            Some(lifecycle) => context.with_extension(Arc::new(lifecycle)),
+            None => context,
+        }
     }
 
     /// Builds the generic component's input from the script's run settings and `members`.

@@ -8,6 +8,7 @@ mod keywords;
 mod lifecycle;
 mod move_state;
 mod names;
+mod optional_methods;
 mod planning;
 mod redaction;
 mod shared_cases;

@@ -37,11 +37,21 @@ impl TypedResource {
         let Update { config, prior, planned, private } = request;
         let layout = &self.component.layout;
 
-        // Skip the script if it would see no change. The exception is an update without any changes, which is how
-        // Pulumi retries a failed create.
+        if let Some(id) = generic::takeover::pending_id(&prior, private) {
+            return self.apply_takeover(context, Update { config, prior, planned, private }, id).await;
+        }
+
+        // Without `update`, only a change that does not affect the object is planned as an update.
+        if !prior.is_null() && !self.lifecycle().updates {
+            return Ok(Outcome::of(unknowns_as_null(&planned)));
+        }
+
+        // Skip the script if it would see no change. The exceptions are an update without any changes, which is how
+        // Pulumi retries a failed create, and an update that the script requested.
         let is_retry = same_value(&planned, &prior);
         let same_version = same_value(attribute(&planned, WRITE_ONLY_VERSION), attribute(&prior, WRITE_ONLY_VERSION));
-        if !is_retry && same_version && self.has_same_fields(&planned, &prior) {
+        let is_requested = !attribute(&planned, "id").is_known();
+        if !is_retry && !is_requested && same_version && self.has_same_fields(&planned, &prior) {
             return Ok(Outcome::of(planned));
         }
 
@@ -142,7 +152,7 @@ impl TypedResource {
     /// Applies a rule that must not fail.
     ///
     /// If the script's equality functions cannot run, they count as returning `false`.
-    async fn evaluate_with_fallback<T>(
+    pub(super) async fn evaluate_with_fallback<T>(
         &self,
         context: &Context,
         secrets: &[&Value],

@@ -7,6 +7,7 @@ mod plan;
 mod private_data;
 mod read;
 mod replacement;
+mod takeover;
 mod upgrade;
 
 use std::sync::LazyLock;
@@ -16,6 +17,7 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::empty_block;
 use denobridge_core::schema::{IdentityAttribute, IdentitySchema, Schema};
 use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_framework::erased::{
     Create, Delete, Import, ImportIdentity, ImportTarget, Move, MoveSource, Read, Update, Upgrade,
 };
@@ -100,11 +102,18 @@ impl ErasedResource for TypedResource {
     }
 
     fn move_sources(&self) -> Vec<MoveSource> {
-        vec![MoveSource::of_type(generic::RESOURCE)]
+        let mut sources = generic::takeover::sources();
+        sources.push(MoveSource::of_type(generic::RESOURCE));
+        sources
     }
 
     async fn take_over(&self, _: &Context, request: Move<'_>) -> Outcome {
-        move_state::move_from_generic(self, request).unwrap_or_else(Outcome::failed)
+        let outcome = if request.type_name == generic::RESOURCE {
+            move_state::move_from_generic(self, request)
+        } else {
+            self.begin_takeover(request)
+        };
+        outcome.unwrap_or_else(Outcome::failed)
     }
 
     fn tolerates_invalid_state(&self) -> bool {
@@ -124,6 +133,10 @@ pub(super) fn object_identity(object: &Value) -> Value {
 }
 
 impl TypedResource {
+    fn lifecycle(&self) -> Lifecycle {
+        self.component.script.lifecycle.unwrap_or_default()
+    }
+
     fn import_by_id(&self, id: &str, private: &mut PrivateData) -> Outcome {
         if id.is_empty() {
             let detail = "The import ID must not be empty. Use the ID that the script assigned to the object.";

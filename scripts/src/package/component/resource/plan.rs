@@ -34,6 +34,10 @@ impl TypedResource {
         let config = plan.config().clone();
         let prior = plan.prior().clone();
 
+        if let Some(id) = generic::takeover::pending_id(&prior, &plan.private) {
+            return self.plan_takeover(context, plan, id).await;
+        }
+
         // A delete has no attributes to plan, but `modifyPlan` may still report diagnostics.
         if plan.kind() == PlanKind::Delete {
             let omitted = private_data::load_omitted_props(&plan.private);
@@ -97,27 +101,39 @@ impl TypedResource {
             unchanged.clone()
         };
 
+        if plan.kind() == PlanKind::Update {
+            // Discard the framework's plan, which knows neither equality rules nor stable values.
+            plan.keep_prior();
+
+            let mut paths = self.script_replace_paths(&generic, &prior, &unchanged);
+            if props_change && !response.keeps_props {
+                paths.extend(self.schema_replace_paths(context, plan, &config, &prior_private).await?);
+            }
+
+            // Without `update`, a change that replaces nothing, such as a new default, only affects the state.
+            if response.lacks_update && paths.is_empty() {
+                planned = unchanged;
+            }
+
+            // Hosts only act on an attribute that differs, so use the ID if no other one does.
+            let is_hidden_update = response.requires_update && self.has_same_fields(&planned, &prior);
+            if is_hidden_update && !self.has_same_fields(&to_object(&draft.applied), &prior) {
+                planned = to_object(&draft.applied);
+            } else if is_hidden_update || !attribute(generic.planned(), "id").is_known() {
+                planned = planned.with_attribute("id", Value::unknown(Type::String));
+            }
+
+            for path in paths {
+                plan.require_replace(path);
+            }
+        }
+
         if layout.tracks_write_only_props() {
             let version = attribute(generic.planned(), generic::WRITE_ONLY_VERSION);
             planned = planned.with_attribute(WRITE_ONLY_VERSION, version.clone());
         }
         if layout.has_change_detection_flag() {
             planned = planned.with_attribute(DETECT_WRITE_ONLY_CHANGES, layout.change_detection_flag(&config));
-        }
-
-        if plan.kind() == PlanKind::Update {
-            // Discard the framework's plan, which knows neither equality rules nor stable values.
-            plan.keep_prior();
-
-            let script_paths = self.script_replace_paths(&generic, &prior, &unchanged);
-            let schema_paths = if props_change && !response.keeps_props {
-                self.schema_replace_paths(context, plan, &config, &prior_private).await?
-            } else {
-                Vec::new()
-            };
-            for path in schema_paths.into_iter().chain(script_paths) {
-                plan.require_replace(path);
-            }
         }
 
         for (name, value) in planned.as_entries().into_iter().flatten() {
@@ -161,7 +177,7 @@ impl TypedResource {
         self.component.evaluate(context, &self.schema, &[config, plan.prior(), remote], draft).await
     }
 
-    /// Plans the generic resource, which calls `modifyPlan` if anything changes.
+    /// Plans the generic resource, which calls `modifyPlan`.
     async fn plan_generic(
         &self,
         context: &Context,

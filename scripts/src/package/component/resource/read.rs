@@ -26,6 +26,11 @@ impl TypedResource {
         let null = Value::null(Type::Dynamic);
 
         let is_imported = generic::is_imported(private);
+        let is_moved = generic::takeover::pending_id(&state, private).is_some();
+        if is_moved || !(is_imported || self.lifecycle().reads) {
+            return Ok(Outcome::of(state));
+        }
+
         let omitted = private_data::load_omitted_props(private);
         let mut object = self.stored_to_generic(context, &state, private, &omitted);
         if is_imported {
@@ -101,7 +106,7 @@ impl TypedResource {
     }
 
     /// Combines the props and outputs of a generic object. For a server-chosen prop, the output takes precedence.
-    fn remote_fields(&self, comparator: Comparator<'_>, generic: &Value, omitted: &OmittedProps) -> Value {
+    pub(super) fn remote_fields(&self, comparator: Comparator<'_>, generic: &Value, omitted: &OmittedProps) -> Value {
         let layout = &self.component.layout;
         let outputs = self.output_fields(generic);
 

@@ -10,7 +10,8 @@ use crate::generic::planned_defaults;
 use crate::package::rules::{Comparator, SchemaNode, with_fallback};
 
 impl TypedResource {
-    /// Returns the changed attributes that the schema marks `x-replaces`. `stored` is the private data before planning.
+    /// Returns the changed attributes that the schema marks `x-replaces`, or all of them if the script has no `update`.
+    /// `stored` is the private data before planning.
     pub(super) async fn schema_replace_paths(
         &self,
         context: &Context,
@@ -25,6 +26,7 @@ impl TypedResource {
         // Computes the paths that force a replacement, taking any value that the state lacks from `fallback`.
         let paths_with_fallback = async |fallback: &Value| {
             let replacements = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
+                let root = &if self.lifecycle().updates { root.clone() } else { root.replacing() };
                 comparator.replace_paths(root, &with_fallback(comparator, root, &prior, fallback), &next)
             };
             let objects = [config, plan.prior(), &layout.with_fields(config, fallback)];
@@ -52,6 +54,11 @@ impl TypedResource {
 
         let mut paths = Vec::new();
         for path in generic.requires_replace() {
+            // A replacement that no edit caused is attributed to the ID.
+            if path.first_attribute() == Some("id") {
+                paths.push(path.clone());
+                continue;
+            }
             if path.first_attribute() != Some("props") {
                 paths.push(layout.remap_path(path));
                 continue;

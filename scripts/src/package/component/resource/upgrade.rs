@@ -20,7 +20,7 @@ impl TypedResource {
     pub(super) async fn upgrade_state(&self, context: &Context, request: Upgrade) -> Result<Outcome, Diagnostics> {
         let layout = &self.component.layout;
         let attributes = with_script_names(Some(layout.rules.shape()), &request.state, true);
-        let mut object = self.convertible_values(&request.state, &attributes);
+        let mut object = self.convertible_values(&request.state);
 
         // Find the stored values that were lost because their attribute was removed or changed type.
         let stored = request.state.as_object().into_iter().flatten();
@@ -71,9 +71,11 @@ impl TypedResource {
     }
 
     /// Returns the stored values that still have an attribute and can be converted to its type.
-    fn convertible_values(&self, stored: &Json, attributes: &Json) -> Value {
+    pub(super) fn convertible_values(&self, stored: &Json) -> Value {
         let block = &self.schema.block;
-        let mut object = self.component.layout.with_fields(&empty_block(block), &value_or_null(attributes));
+        let layout = &self.component.layout;
+        let attributes = with_script_names(Some(layout.rules.shape()), stored, true);
+        let mut object = layout.with_fields(&empty_block(block), &value_or_null(&attributes));
 
         // Prefer decoding a stored value directly, if it still matches the attribute's type.
         for attribute in block.attributes.iter().filter(|attribute| !attribute.write_only) {

@@ -1,0 +1,103 @@
+//! The commands that a library script runs cannot disturb the protocol, and their stderr explains a failure.
+
+use serde_json::{Value, json};
+
+use crate::call_record::CallRecord;
+use crate::tests::{PoolFixture, oldest_deno};
+use crate::{CallOptions, Limits, Permissions, ScriptError, ScriptSpec};
+
+/// A data source that runs a shell command with the script's own standard streams.
+const SCRIPT: &str = r#"
+import { DatasourceProvider } from "LIBRARY";
+
+new DatasourceProvider({
+  async read({ command, echo }) {
+    const { code } = await new Deno.Command("/bin/sh", { args: ["-c", command], clearEnv: true }).spawn().status;
+    console.log("first line\nlogged stdout");
+    if (code !== 0) throw new Error(`exit code ${code}`);
+    return { echo };
+  },
+});
+"#;
+
+fn start() -> (PoolFixture, ScriptSpec) {
+    let fixture = PoolFixture::new(Limits::default());
+    let library = denobridge_test_support::project_root().join("script-sdk/mod.ts");
+    let mut spec = fixture.write_raw_script(&SCRIPT.replace("LIBRARY", library.to_str().unwrap()));
+
+    let deny = ["read", "write", "net", "env"].map(str::to_owned).to_vec();
+    spec.permissions = Permissions { all: false, allow: vec!["run".to_owned()], deny };
+    (fixture, spec)
+}
+
+async fn read(fixture: &PoolFixture, spec: &ScriptSpec, props: Value) -> (Result<Value, ScriptError>, Option<String>) {
+    let mut options = CallOptions::default();
+    options.secrets.add_text("known-secret");
+
+    let record = CallRecord::default();
+    let result = fixture.pool.call_with_record(spec, "read", &json!({ "props": props }), &options, &record).await;
+    (result, record.stderr_excerpt())
+}
+
+#[tokio::test]
+async fn command_output_is_never_a_response() {
+    let (fixture, mut spec) = start();
+
+    for deno in [spec.deno.clone(), oldest_deno().into()] {
+        spec.deno = deno;
+        let command = r#"for id in 0 1 2 3; do echo "{\"id\":$id,\"result\":{}}"; done; printf '{"id":'; exit 3"#;
+        let (result, _) = read(&fixture, &spec, json!({ "command": command })).await;
+
+        let error = result.unwrap_err().to_string();
+        assert!(error.contains("exit code 3\n    at read (script.ts:8:"), "{error}");
+    }
+}
+
+#[tokio::test]
+async fn commands_read_an_empty_stdin() {
+    let (fixture, spec) = start();
+    let echo = "é🙂\n".repeat(100_000);
+
+    let reader = read(&fixture, &spec, json!({ "command": "/bin/cat > received" }));
+    let other = read(&fixture, &spec, json!({ "command": "true", "echo": echo }));
+    let ((first, _), (second, _)) = tokio::join!(reader, other);
+
+    first.unwrap();
+    assert!(second.unwrap()["result"]["echo"] == echo);
+    assert_eq!(std::fs::read_to_string(fixture.dir.path().join("received")).unwrap(), "");
+}
+
+#[tokio::test]
+async fn excerpt_has_only_the_redacted_stderr_of_the_call() {
+    let (fixture, spec) = start();
+    read(&fixture, &spec, json!({ "command": "echo earlier call >&2" })).await.0.unwrap();
+
+    let command = "echo new-secret; echo bad token known-secret >&2; printf unfinished >&2; exit 1";
+    let (_, excerpt) = read(&fixture, &spec, json!({ "command": command })).await;
+    assert_eq!(excerpt.unwrap(), "Recent stderr output:\n  bad token (sensitive)\n  unfinished");
+}
+
+#[tokio::test]
+async fn excerpt_is_bounded_and_names_overlapping_calls() {
+    let (fixture, spec) = start();
+
+    let waiting = "until [ -e done ]; do /bin/sleep 0.05; done";
+    let flooding = "i=0; while [ $i -lt 99 ]; do i=$((i + 1)); printf '%0600d\\n' $i >&2; done; : > done; exit 1";
+    let first = read(&fixture, &spec, json!({ "command": waiting }));
+    let second = read(&fixture, &spec, json!({ "command": flooding }));
+    let (_, (_, excerpt)) = tokio::join!(first, second);
+
+    let excerpt = excerpt.unwrap();
+    assert!(excerpt.starts_with("Recent stderr output, including that of concurrent calls:"), "{excerpt}");
+    assert_eq!(excerpt.lines().count(), 21);
+    assert!(excerpt.lines().all(|line| line.chars().count() <= 503));
+}
+
+#[tokio::test]
+async fn crash_error_omits_stdout() {
+    let (fixture, spec) = start();
+
+    let command = "echo new-secret; echo out of memory >&2; kill -KILL $PPID";
+    let error = read(&fixture, &spec, json!({ "command": command })).await.0.unwrap_err().to_string();
+    assert!(error.contains("out of memory") && !error.contains("new-secret"), "{error}");
+}

@@ -1,0 +1,160 @@
+//! Takes over an object that another provider managed, such as a `null_resource` or a Pulumi dynamic provider.
+//!
+//! A move has no configuration, and the script may need the props to find the object. The move therefore only records
+//! the ID in private data, and the next plan adopts the configured props. Until then the `id` attribute is null, which
+//! guarantees that this plan is an update and so reaches the state.
+
+use denobridge_core::cty::{Type, Value};
+use denobridge_core::planning::{empty_block, unknowns_as_null};
+use denobridge_core::well_known::FOREIGN_PULUMI_RESOURCE;
+use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_framework::erased::{Move, MoveSource, Read, Update};
+use denobridge_framework::{Context, Outcome, PlanEdit, PrivateData};
+
+use super::super::call::{SCRIPT_ATTRIBUTES, ScriptCall, attribute, script_runner};
+use super::super::diagnostics::ScriptMethod;
+use super::super::{schema, values, write_only};
+use super::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION, read, script_digest};
+
+/// The private data key for the ID of an object that has been moved but not yet adopted.
+const PENDING_KEY: &str = "takeover_id";
+
+/// The resource types that only run provisioners or arbitrary code, so that a script can do their job.
+const SOURCE_TYPES: [&str; 3] = ["null_resource", "terraform_data", FOREIGN_PULUMI_RESOURCE];
+
+const ERROR_SUMMARY: &str = "Failed to take over resource";
+
+pub(crate) fn sources() -> Vec<MoveSource> {
+    SOURCE_TYPES.into_iter().map(MoveSource::of_type).collect()
+}
+
+/// Records the ID of the moved object.
+pub(crate) fn begin(request: &mut Move<'_>) -> Result<(), Diagnostic> {
+    let Some(id) = request.state["id"].as_str().filter(|id| !id.is_empty()) else {
+        let detail = format!("The stored {} has no ID.\n\nhint: import the object instead", request.type_name);
+        return Err(Diagnostic::error(ERROR_SUMMARY, detail));
+    };
+
+    request.private.set(PENDING_KEY, &id).map_err(|error| Diagnostic::error(ERROR_SUMMARY, error.to_string()))
+}
+
+/// Returns the ID of an object that has been moved but not yet adopted.
+pub(crate) fn pending_id(prior: &Value, private: &PrivateData) -> Option<Value> {
+    // The plan of a replacement's new object receives the private data of the old one.
+    if prior.is_null() || !attribute(prior, "id").is_null() {
+        return None;
+    }
+
+    private.get::<String>(PENDING_KEY).ok().flatten().map(Value::string)
+}
+
+/// Completes a takeover. The object is assumed to have the configured write-only props, like all other props.
+pub(crate) fn finish(private: &mut PrivateData, write_only_props: &Value) -> Result<(), Diagnostic> {
+    write_only::store_hash(private, write_only_props)
+        .map_err(|error| Diagnostic::error(ERROR_SUMMARY, error.to_string()))?;
+
+    private.remove(PENDING_KEY);
+    Ok(())
+}
+
+/// Returns the error for a deletion before the takeover, when the script would receive no props.
+pub(crate) fn deletion_error() -> Diagnostic {
+    let detail = "The resource was moved from another type, and cannot be deleted or replaced until that move is \
+                  applied.\n\n\
+                  hint: apply the move by itself first (if the resource is tainted, untaint it), or remove the \
+                  resource from the state";
+    Diagnostic::error(ERROR_SUMMARY, detail)
+}
+
+/// Returns `true` if the script can run, which requires known settings.
+pub(crate) fn can_verify(context: &Context) -> bool {
+    script_runner(context, ScriptMethod::Read).is_ok_and(|scripts| !scripts.has_unknown_settings())
+}
+
+/// Reads `object`, a generic object with the stored ID and the configured props. Returns it unchanged if the script has
+/// no `read`, and fails if the object is not found.
+pub(crate) async fn verify(context: &Context, object: Value) -> Result<(Value, Diagnostics), Diagnostics> {
+    let call = ScriptCall::new(context, ScriptMethod::Read, &object, &[])?;
+    let id = attribute(&object, "id").as_str().unwrap_or_default().to_owned();
+
+    let request = Read { state: object, private: &mut PrivateData::default() };
+    let Outcome { state, mut diagnostics } = read::read(context, request).await?;
+    if let Some(found) = state {
+        return Ok((found, diagnostics));
+    }
+
+    if !diagnostics.has_errors() {
+        let error = call.contract_violation(format_args!(
+            "did not find an object with the stored ID {id:?}, so nothing was changed.\n\n\
+             hint: if the script uses another ID for the object, remove the `moved` block or the alias, remove the old \
+             resource from the state, and import the object by that ID"
+        ));
+        diagnostics.push(Diagnostic::error(ERROR_SUMMARY, error.detail));
+    }
+    Err(diagnostics)
+}
+
+/// Returns the warning for adopted props that the object is known not to have.
+pub(crate) fn difference_warning(names: &[&str]) -> Option<Diagnostic> {
+    if names.is_empty() {
+        return None;
+    }
+
+    let detail = format!(
+        "The existing object has another value for `{}`. A takeover stores the configured value without changing the \
+         object.\n\n\
+         hint: take the object over with its current value, and then change the configuration",
+        names.join("`, `")
+    );
+    Some(Diagnostic::warning("The object differs from its configuration", detail))
+}
+
+/// Moves an object to the generic resource.
+pub(super) fn move_state(mut request: Move<'_>) -> Result<Outcome, Diagnostic> {
+    begin(&mut request)?;
+    Ok(Outcome::of(empty_block(&schema::resource().block)))
+}
+
+/// Plans the takeover of a generic resource.
+pub(super) async fn plan(context: &Context, plan: &mut PlanEdit, id: Value) -> Result<Diagnostics, Diagnostics> {
+    plan.set("id", id);
+    plan.set(WRITE_ONLY_VERSION, Value::number(1));
+
+    let planned = plan.planned();
+    let is_known = SCRIPT_ATTRIBUTES.iter().chain(&["props"]).all(|name| attribute(planned, name).is_wholly_known());
+    if !is_known || !can_verify(context) {
+        return Ok(Diagnostics::new());
+    }
+
+    let (found, mut diagnostics) = verify(context, unknowns_as_null(planned)).await?;
+
+    let found_props = attribute(&found, "props");
+    let configured = attribute(planned, "props").as_entries().into_iter().flatten();
+    let different: Vec<&str> = configured
+        .filter(|(name, value)| {
+            let actual = attribute(found_props, name);
+            !actual.is_null() && !values::equals_json(value, &values::to_json(actual))
+        })
+        .map(|(name, _)| &**name)
+        .collect();
+    diagnostics.extend(difference_warning(&different));
+    Ok(diagnostics)
+}
+
+/// Applies the takeover of a generic resource.
+pub(super) async fn apply(context: &Context, request: Update<'_>) -> Result<Outcome, Diagnostics> {
+    let Update { config, planned, private, .. } = request;
+
+    let mut object = script_digest::resolve_unknown(planned);
+    for name in STATE_ATTRIBUTES {
+        object = object.with_attribute(name, Value::null(Type::Dynamic));
+    }
+
+    let (found, diagnostics) = verify(context, object.clone()).await?;
+    for name in STATE_ATTRIBUTES {
+        object = object.with_attribute(name, attribute(&found, name).clone());
+    }
+
+    finish(private, attribute(&config, "write_only_props"))?;
+    Ok(Outcome { state: Some(object), diagnostics })
+}

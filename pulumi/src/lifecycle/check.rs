@@ -80,6 +80,7 @@ impl EngineRequest {
         if naming.is_new() && failures.is_empty() && !self.is_action() {
             // A second Check, without the old state, means that the engine has decided on a replacement.
             match previous {
+                Some(old) if self.is_foreign(&old) => return Err(self.foreign_replacement_error()),
                 Some(old) => self.begin_replacement(&old, inputs.clone()).await?,
                 None => self.begin_targeted_replacement(),
             }

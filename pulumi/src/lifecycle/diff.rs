@@ -134,6 +134,15 @@ impl EngineRequest {
             self.flush_log().await;
         }
 
+        // The old inputs belong to another provider, so listing their differences would suggest a change.
+        if self.is_foreign(edit.outputs) {
+            self.info_once(&format!("{:?} takes over the existing object without changing it", self.subject.name));
+            self.flush_log().await;
+
+            let has_detailed_diff = true;
+            diff.response = state_only_update(has_detailed_diff);
+        }
+
         // Clearing a status mark or storing the state under a new type requires an update, even without changes.
         let is_marked = status != ResourceStatus::Ready;
         if !diff.has_changes() && (is_marked || self.needs_rewrite(edit.outputs, &stored.value)) {

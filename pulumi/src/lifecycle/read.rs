@@ -47,15 +47,22 @@ impl EngineRequest {
         self.secrets().register(properties, old_inputs);
         self.require_configured()?;
 
+        let skip_refresh = || {
+            self.with_progress(|progress| progress.refresh = RefreshStatus::Skipped);
+            let applied = AppliedResource { id: id.to_owned(), outputs: properties.clone(), output_errors: Vec::new() };
+            Ok(Some(ReadResult { applied, inputs: old_inputs.clone() }))
+        };
+
+        // The outputs of another provider stay as they are until an update takes the resource over.
+        let is_refresh = !properties.is_empty() && !old_inputs.is_empty() && properties != old_inputs;
+        if is_refresh && self.is_foreign(properties) {
+            return skip_refresh();
+        }
+
         if self.is_stored_state(properties, old_inputs) {
             return match self.refresh(id, properties, old_inputs).await {
                 // The stored settings may be outdated. Diff reads the object again with the program's settings.
-                Err(RequestError::Provider(_)) if self.is_automatic_refresh() => {
-                    self.with_progress(|progress| progress.refresh = RefreshStatus::Skipped);
-                    let applied =
-                        AppliedResource { id: id.to_owned(), outputs: properties.clone(), output_errors: Vec::new() };
-                    Ok(Some(ReadResult { applied, inputs: old_inputs.clone() }))
-                }
+                Err(RequestError::Provider(_)) if self.is_automatic_refresh() => skip_refresh(),
                 result => result,
             };
         }

@@ -39,7 +39,8 @@ impl EngineRequest {
     /// This is the case if the outputs have a former type or old property names, or if a native provider's state
     /// upgrade changed them. Until they are rewritten, the engine passes the old outputs to dependent resources.
     pub(crate) fn needs_rewrite(&self, outputs: &PropertyMap, upgraded: &Value) -> bool {
-        if self.former_type(outputs).is_some() || legacy_names::has_legacy_names(self.fields(), outputs) {
+        let has_other_type = self.is_foreign(outputs) || self.former_type(outputs).is_some();
+        if has_other_type || legacy_names::has_legacy_names(self.fields(), outputs) {
             return true;
         }
         if self.is_bridged() {
@@ -74,6 +75,13 @@ impl EngineRequest {
             source_identity: raw_identity,
             source_identity_schema_version: identity.schema_version,
         };
+
+        let moved = self.move_state(request).await?;
+        Ok(PriorState { private_is_secret: stored.kept.private_is_secret, ..moved })
+    }
+
+    /// Sends a state move to the provider, and validates the response.
+    pub(super) async fn move_state(&self, request: MoveResourceStateRequest) -> Result<PriorState, RequestError> {
         let response = self.call_provider(|provider, call| provider.move_resource_state(call, request)).await?;
         self.check_diagnostics(&response.diagnostics)?;
 
@@ -83,8 +91,7 @@ impl EngineRequest {
 
         let may_be_unknown = false;
         let identity = self.decode_valid_identity(response.target_identity.as_ref(), may_be_unknown)?;
-        let private_is_secret = stored.kept.private_is_secret;
-        Ok(PriorState { value, private: response.target_private, private_is_secret, identity })
+        Ok(PriorState { identity, ..PriorState::new(value, response.target_private) })
     }
 
     /// Writes the state of a no-op plan without calling the provider.

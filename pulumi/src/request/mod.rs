@@ -11,6 +11,7 @@ pub(crate) mod plan;
 pub(crate) mod prior_state;
 mod provider_call;
 pub(crate) mod recovery;
+mod takeover;
 pub(crate) mod timeouts;
 
 use std::collections::HashSet;
@@ -123,6 +124,8 @@ pub(crate) struct EngineRequest {
     pub(crate) deployment: Arc<Deployment>,
     pub(crate) package: Arc<LoadedPackage>,
     pub(crate) subject: Subject,
+    /// The ID that the engine has stored for the resource. Empty if the request has none.
+    stored_id: String,
     /// Terraform's name of the component; empty for the provider itself.
     pub(crate) type_name: Arc<str>,
     /// The target component, or `None` for the provider itself.
@@ -238,6 +241,7 @@ impl EngineRequest {
             deployment,
             package,
             subject,
+            stored_id: String::new(),
             type_name,
             component,
             verb,
@@ -248,6 +252,11 @@ impl EngineRequest {
             deadline,
             has_plain_messages: false,
         }
+    }
+
+    /// Sets the ID that the engine has stored for the resource.
+    pub(crate) fn with_stored_id(self, stored_id: String) -> Self {
+        Self { stored_id, ..self }
     }
 
     /// Creates a later request for the same resource, which outlives this request and has no timeout.

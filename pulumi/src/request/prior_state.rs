@@ -79,6 +79,9 @@ impl EngineRequest {
         old_inputs: &PropertyMap,
     ) -> Result<PriorState, RequestError> {
         // Outputs that another resource type wrote need a state move instead of an upgrade.
+        if self.is_foreign(outputs) {
+            return self.foreign_state(outputs, old_inputs).await;
+        }
         if let Some(former) = self.former_type(outputs) {
             return self.migrate_state(former, outputs).await;
         }

@@ -44,7 +44,8 @@ pub(super) async fn diff(
     token: CancellationToken,
     request: DiffRequest,
 ) -> Result<DiffResponse, RequestError> {
-    let operation = instance.engine_request(PulumiMethod::Diff, token, &request, NO_TIMEOUT).await?.with_preview(true);
+    let operation = instance.engine_request(PulumiMethod::Diff, token, &request, NO_TIMEOUT).await?;
+    let operation = operation.with_preview(true).with_stored_id(request.id);
 
     let ignored = legacy_names::migrate_paths(operation.fields(), &parse_paths(&request.ignore_changes)?);
     let outputs = wire::decode(request.olds)?;
@@ -81,7 +82,8 @@ pub(super) async fn update(
     let operation = instance
         .engine_request(PulumiMethod::Update, token, &request, request.timeout)
         .await?
-        .with_preview(request.preview);
+        .with_preview(request.preview)
+        .with_stored_id(request.id);
 
     let ignored = legacy_names::migrate_paths(operation.fields(), &parse_paths(&request.ignore_changes)?);
     let outputs = wire::decode(request.olds)?;
@@ -123,6 +125,7 @@ pub(super) async fn delete(
     request: DeleteRequest,
 ) -> Result<(), RequestError> {
     let operation = instance.engine_request(PulumiMethod::Delete, token, &request, request.timeout).await?;
+    let operation = operation.with_stored_id(request.id);
     let outputs = wire::decode(request.properties)?;
     let old_inputs = wire::decode(request.old_inputs)?;
 

@@ -13,6 +13,7 @@ from harness.sandbox import ROOT, TOOLS, Sandbox
 from harness.workspace import Workspace
 
 _ZOD = json.loads((ROOT / "examples/deno.json").read_text())["imports"]["zod"]
+_DENO = shutil.which("deno") or str(TOOLS / "bin/deno")
 
 
 @dataclass(frozen=True)
@@ -40,13 +41,31 @@ Program = dict[str, Instance]
 
 def deno_environment(sandbox: Sandbox) -> dict[str, str]:
     """The sandbox has no network access, so its Deno cache gets a copy of Zod from the user's."""
-    deno = shutil.which("deno") or str(TOOLS / "bin/deno")
-    subprocess.run([deno, "cache", "--no-config", _ZOD], check=True)
-    source = Path(json.loads(subprocess.check_output([deno, "info", "--json"]))["npmCache"])
     cache = sandbox.mkdir("deno")
-    for zod in source.glob("*/zod"):
-        shutil.copytree(zod, cache / "npm/registry.npmjs.org/zod", dirs_exist_ok=True)
-    return {"DENOBRIDGE_DENO": deno, "DENO_DIR": str(cache), "DENO_NO_UPDATE_CHECK": "1", "NO_PROXY": "127.0.0.1"}
+    copy_npm_packages(_ZOD, cache)
+    return {"DENOBRIDGE_DENO": _DENO, "DENO_DIR": str(cache), "DENO_NO_UPDATE_CHECK": "1", "NO_PROXY": "127.0.0.1"}
+
+
+def copy_npm_packages(module: str | Path, cache: Path) -> None:
+    """Copy the npm packages that `module` needs from the user's Deno cache to `cache`, downloading them if needed."""
+    options = ["--config", str(ROOT / "examples/deno.json"), str(module)]
+    subprocess.run([_DENO, "cache", *options], check=True)
+    graph = json.loads(subprocess.check_output([_DENO, "info", "--json", *options]))
+    source = Path(json.loads(subprocess.check_output([_DENO, "info", "--json"]))["npmCache"])
+
+    # Deno also reads the metadata of optional peer dependencies, which it does not install.
+    names = set()
+    for package in graph["npmPackages"].values():
+        manifest = next(source.glob(f"*/{package['name']}/{package['version']}/package.json"), None)
+        peers = json.loads(manifest.read_text()).get("peerDependencies", {}) if manifest else {}
+        names |= {package["name"], *peers}
+
+    for name in names:
+        target = cache / "npm/registry.npmjs.org" / name
+        if target.exists():
+            continue
+        for folder in source.glob(f"*/{name}"):
+            shutil.copytree(folder, target, dirs_exist_ok=True)
 
 
 def write_package(workspace: Workspace, folder: Path) -> None:

@@ -1,0 +1,27 @@
+import { ZodResourceProvider } from "@denobridge/script-sdk";
+import { z } from "npm:zod@^4.3.6";
+
+const Props = z.object({ name: z.string(), ref: z.string() });
+const State = z.object({ commit: z.string() });
+
+async function git(args: string[], signal: AbortSignal): Promise<string> {
+  const result = await new Deno.Command("git", { args, signal }).output();
+
+  const decoder = new TextDecoder();
+  if (!result.success) {
+    throw new Error(`git ${args[0]} failed: ${decoder.decode(result.stderr)}`);
+  }
+  return decoder.decode(result.stdout).trim();
+}
+
+export default new ZodResourceProvider(Props, State, {
+  async create({ name, ref }, { signal }) {
+    const commit = await git(["rev-parse", "--verify", ref], signal);
+    await git(["push", "origin", `${commit}:refs/tags/${name}`], signal);
+    return { id: name, state: { commit } };
+  },
+
+  async delete(_id, { name }, _state, { signal }) {
+    await git(["push", "origin", `:refs/tags/${name}`], signal);
+  },
+});

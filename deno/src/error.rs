@@ -467,7 +467,8 @@ struct ExceptionData {
     causes: Vec<String>,
 }
 
-fn format_error_data(data: &Value) -> String {
+/// Formats the `data` of an error as lines that follow its message.
+pub(crate) fn format_error_data(data: &Value) -> String {
     let exception = ExceptionData::deserialize(data).ok().filter(|_| data.is_object());
     let Some(ExceptionData { frames, causes }) = exception else { return format!("\nError data: {data}") };
 

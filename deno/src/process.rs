@@ -10,7 +10,7 @@ mod locking;
 
 use super::call_record::CallRecord;
 use super::environment::InheritedEnv;
-use super::error::{ProcessExit, ScriptErrorKind};
+use super::error::{ProcessExit, ScriptErrorKind, format_error_data};
 use super::http::Endpoint;
 use super::lifecycle::Lifecycle;
 use super::limits::{Limits, setting};
@@ -375,7 +375,7 @@ impl ScriptProcess {
 
                 // Look for Deno's permission error in the uncaught exception, or else in the error's message and data.
                 let error_text = match &error.data {
-                    Some(data) => format!("{} {data}", error.message),
+                    Some(data) => format!("{}{}", error.message, format_error_data(data)),
                     None => error.message.clone(),
                 };
                 let Some(denied) = PermissionDenial::find(uncaught.as_deref().unwrap_or(&error_text)) else {

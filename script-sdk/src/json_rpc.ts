@@ -4,6 +4,7 @@
  * @module
  */
 
+import { hiddenDenial } from "./denials.ts";
 import { scriptFrames } from "./frames.ts";
 import { lines } from "./lines.ts";
 import { causesOf, messageOf, traceOf } from "./thrown.ts";
@@ -288,7 +289,11 @@ function errorObject(error: unknown, aborted: boolean): ErrorObject {
   if (aborted) return { code: code.cancelled, message: "Cancelled" };
   // The host shows the message, so the stack trace only goes to its debug log.
   if (error instanceof Error) console.debug(traceOf(error));
+
   const causes = causesOf(error);
+  const denial = hiddenDenial(error);
+  if (denial !== undefined) causes.push(denial);
+
   const data = causes.length > 0 ? { causes } : undefined;
   return { code: code.internalError, message: messageOf(error), data };
 }

@@ -101,3 +101,15 @@ async fn crash_error_omits_stdout() {
     let error = read(&fixture, &spec, json!({ "command": command })).await.0.unwrap_err().to_string();
     assert!(error.contains("out of memory") && !error.contains("new-secret"), "{error}");
 }
+
+#[tokio::test]
+async fn hint_names_the_program_that_node_could_not_run() {
+    let fixture = PoolFixture::new(Limits::default());
+    let script = denobridge_test_support::project_root().join("script-sdk/tests/scripts/denied.ts");
+    let mut spec = ScriptSpec { script: script.to_str().unwrap().to_owned(), ..fixture.spec() };
+    spec.config_file = Some(crate::command::NO_CONFIG.to_owned());
+    spec.permissions.allow = vec!["env".to_owned()];
+
+    let error = read(&fixture, &spec, json!({ "name": "shell" })).await.0.unwrap_err().to_string();
+    assert!(error.contains("add \"run=/bin/sh\""), "{error}");
+}

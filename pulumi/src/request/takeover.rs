@@ -102,12 +102,9 @@ impl EngineRequest {
 
     /// Returns the error for a takeover that the engine would carry out as a replacement.
     pub(crate) fn foreign_replacement_error(&self) -> RequestError {
-        self.provider_error(&[
-            "Pulumi would replace the object instead of letting this resource take it over. It does \
-                               so if either resource has an explicit provider, or if a resource option requires it.\n\
-                               hint: apply the alias with the default provider and without `replaceOnChanges`, or \
-                               remove the old resource from the state and import the object"
-                .to_owned(),
-        ])
+        let reason = "Pulumi would replace the object instead of letting this resource take it over.\n\
+                      hint: apply the alias without options that force a replacement, such as `replacementTrigger`. \
+                      Older versions of Pulumi also require the default provider";
+        self.provider_error(&[reason.to_owned()])
     }
 }

@@ -20,6 +20,7 @@ def resources(kind: str, name: str, inputs: dict[str, Any], outputs: dict[str, A
             "id": f"{name}-8f3a",
             "inputs": inputs,
             "outputs": inputs | outputs,
+            "replacementTrigger": "first",
             "parent": STACK,
             "provider": f"{provider}::1",
         },

@@ -19,8 +19,7 @@ refused pu_preview | grep -o 'Failed to take over resource\|import the object' |
 step "a takeover is refused if the engine would replace the object"
 echo rows > orders
 cp Pulumi.yaml original.yaml
-sed -i 's/options: { aliases: \(.*Command::database"\]\)/options: { provider: "${explicit}", aliases: \1/' Pulumi.yaml
-echo '  explicit: { type: "pulumi:providers:glue", properties: { permissions: { all: true } } }' >> Pulumi.yaml
+sed -i 's/options: { /&replacementTrigger: second, /' Pulumi.yaml
 refused pu_preview | grep -o 'Pulumi would replace the object' | sort -u
 mv original.yaml Pulumi.yaml
 

@@ -1,0 +1,55 @@
+/**
+ * Recovers the permission errors that Deno's Node.js modules replace with
+ * other errors. The host needs Deno's own message to suggest a grant.
+ *
+ * @module
+ */
+
+import { stackFrames } from "./frames.ts";
+
+/** A permission, and the host or program that it was needed for. */
+interface Access {
+  descriptor: Deno.PermissionDescriptor;
+  target: string;
+}
+
+const FAILED_COMMAND = /^Command failed: (\S+)/;
+
+/** Returns Deno's message for the missing permission behind `thrown`, if any. */
+export function hiddenDenial(thrown: unknown): string | undefined {
+  try {
+    const access = thrown instanceof Error &&
+      (refusedLookup(thrown) ?? unstartedCommand(thrown));
+    if (!access) return;
+
+    const { descriptor, target } = access;
+    if (Deno.permissions.querySync(descriptor).state === "granted") return;
+
+    const { name } = descriptor;
+    return `Requires ${name} access to "${target}", run again with the --allow-${name} flag`;
+  } catch {
+    // A getter failed, or the target is not a valid name.
+    return undefined;
+  }
+}
+
+/** `node:net` and `node:dns` report a refused host name as `EPERM`. */
+function refusedLookup(error: Error): Access | undefined {
+  const { code, hostname } = error as { code?: unknown; hostname?: unknown };
+  if (code !== "EPERM" || typeof hostname !== "string") return;
+
+  return { descriptor: { name: "net", host: hostname }, target: hostname };
+}
+
+/** A command that ran has a `status` or a `signal`. A refused one has neither. */
+function unstartedCommand(error: Error): Access | undefined {
+  const program = error.message.match(FAILED_COMMAND)?.[1];
+  if (program === undefined || Object.keys(error).length > 0) return;
+
+  const caller = stackFrames(error).join("\n").match(/\bexec(File)?Sync\b/);
+  if (caller === null) return;
+
+  const shell = Deno.build.os === "windows" ? "cmd.exe" : "/bin/sh";
+  const command = caller[0] === "execSync" ? shell : program;
+  return { descriptor: { name: "run", command }, target: command };
+}

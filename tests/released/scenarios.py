@@ -11,7 +11,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from sandbox import BINARY, REPOSITORY, Sandbox, write_script
+from label_api import label_api
+from sandbox import BINARY, REPOSITORY, Sandbox, tool, write_script
 
 PACKAGES = {
     "infra": "../examples/infra",
@@ -21,6 +22,8 @@ PACKAGES = {
 PLUGIN = "../bin/pulumi-resource-denobridge"
 GO_BRIDGE_PLUGIN = "../bin/pulumi-resource-terraform-provider"
 GO_PROVIDER = "registry.terraform.io/brad-jones/denobridge"
+GENERATE = "denobridge new package forge --openapi openapi.json"
+AUTHOR_EDIT = "// The author added this line.\n"
 IMPORT = "denobridge import localhost/acme/everything 1.0.0 --ids ids.txt"
 MIGRATE = "denobridge migrate {} --names names.json --tool terraform --write"
 TRY = "denobridge try ../tests/scripts/record.ts --allow read,write --allow env=RECORD_TRACE --state state.json"
@@ -206,6 +209,47 @@ def import_files(box: Sandbox) -> None:
     _export(box, "work/pulumi")
 
 
+def openapi(box: Sandbox) -> None:
+    """A generated package with its settings, base copies, fixes and an author's edit, and a stack that uses it."""
+    box.run(GENERATE)
+    box.edit("forge/tag.ts", "export default", f"{AUTHOR_EDIT}export default")
+
+    with label_api(box):
+        box.run("denobridge check forge --probe --fix --allow-requested --yes")
+        _init(box)
+        _generate_sdk(box, "forge", "./forge")
+        box.up()
+    _export(box)
+
+
+def sdks(box: Sandbox) -> None:
+    """SDKs with embedded scripts, scripts from Git, both editions and a language, and a stack that uses them."""
+    template = (box.work / "field.ts.txt").rename(box.root / "field.ts.txt").read_text()
+    for folder, edition in (("embedded", 2), ("repository/cloned", 1), ("work/farm", 2)):
+        package = box.root / folder
+        package.mkdir(parents=True)
+        (package / "field.ts").write_text(template.replace("PACKAGE", package.name))
+        manifest = {"version": "1.0.0", "edition": edition, "permissions": {"*": ["write=journal"]}}
+        (package / "denobridge.json").write_text(json.dumps(manifest))
+
+    _init(box)
+    _generate_sdk(box, "embedded", "../embedded --embed-scripts")
+
+    # The rewrite keeps the sandbox path out of the SDK's parameter.
+    url = "https://git.invalid/packages.git"
+    box.run("git config --global", f"url.file://{box.root}/repository.insteadOf", url)
+    for command in ("init", "add .", "-c user.name=Test -c user.email=test@example.com commit --message Add"):
+        box.run(f"git {command}", cwd="repository")
+    _generate_sdk(box, "cloned", f"git::{url}//cloned")
+
+    # denobridge reads the language from Pulumi's arguments, so the YAML host can stand in for Java.
+    (box.root / "bin/pulumi-language-java").symlink_to(tool("pulumi-language-yaml"))
+    _generate_sdk(box, "farm", "./farm", language="java")
+
+    box.up()
+    _export(box)
+
+
 SCENARIOS = {
     "terraform": terraform,
     "scripts": scripts,
@@ -218,13 +262,19 @@ SCENARIOS = {
     "switch": switch,
     "options": options,
     "import": import_files,
+    "openapi": openapi,
+    "sdks": sdks,
 }
 
 
 def _init(box: Sandbox, *packages: str, plugin: str = PLUGIN) -> None:
     box.run("pulumi stack init dev")
     for name in packages:
-        box.run(f"pulumi package gen-sdk {plugin} --language yaml --out sdks/{name} -- {PACKAGES[name]}")
+        _generate_sdk(box, name, PACKAGES[name], plugin=plugin)
+
+
+def _generate_sdk(box: Sandbox, name: str, arguments: str, *, plugin: str = PLUGIN, language: str = "yaml") -> None:
+    box.run(f"pulumi package gen-sdk {plugin} --language {language} --out sdks/{name} -- {arguments}")
 
 
 def _unpack_release(box: Sandbox) -> None:

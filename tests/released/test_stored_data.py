@@ -6,8 +6,9 @@ import re
 from collections import Counter
 
 import pytest
+from label_api import label_api
 from sandbox import RELEASES
-from scenarios import GO_PROVIDER, IMPORT, MIGRATE, TRY
+from scenarios import AUTHOR_EDIT, GENERATE, GO_PROVIDER, IMPORT, MIGRATE, TRY
 
 # Selects the releases that have the formats that were added after the first release.
 later_releases = pytest.mark.parametrize(
@@ -15,6 +16,9 @@ later_releases = pytest.mark.parametrize(
 )
 since_0_2 = pytest.mark.parametrize(
     "box", sorted(path.name for path in RELEASES.iterdir() if path.name not in ("59e89c7", "7206604")), indirect=True
+)
+since_0_3 = pytest.mark.parametrize(
+    "box", sorted(path.parent.name for path in RELEASES.glob("*/sdks.tar.gz")), indirect=True
 )
 
 
@@ -287,6 +291,55 @@ def test_imported_pulumi_project(box):
 
     box.run("pulumi preview --expect-no-changes", cwd="work/pulumi")
     assert import_statuses(box, "pulumi") == ["managed"] * 2
+
+
+@since_0_3
+def test_generated_package_applies_its_fixes(box):
+    open_stack(box, "openapi")
+    (label,) = box.work.glob("label-*.json")
+    assert json.loads(label.read_text())["color"] == "00aabb"
+
+    # Only the stored fix makes the server's color equal to the configured one.
+    with label_api(box):
+        box.run("pulumi preview --refresh --expect-no-changes")
+        (box.work / "forge/tag.fixes.json").write_text("{}")
+        assert "no changes were expected" in box.run("pulumi preview --refresh --expect-no-changes", fails=True)
+
+
+@since_0_3
+def test_regeneration_keeps_edits_settings_and_fixes(box):
+    box.restore("openapi")
+    settings = json.loads(box.read("forge/generator.json"))
+    fixes = json.loads(box.read("forge/tag.fixes.json"))
+    assert fixes["verified"]
+
+    box.edit("openapi.json", '"legacy": {', '"priority": { "type": "integer" }, "legacy": {')
+    box.run(GENERATE)
+
+    script = box.read("forge/tag.ts")
+    assert AUTHOR_EDIT in script
+    assert "priority" in script
+    assert "legacy" not in script
+    assert_contains(json.loads(box.read("forge/generator.json")), settings)
+    assert json.loads(box.read("forge/tag.fixes.json")) == fixes | {"verified": False}
+
+
+@since_0_3
+def test_embedded_git_and_language_sdks(box):
+    open_stack(box, "sdks")
+    assert resources(box)["farm"]["inputs"]["yieldValue"] == "high"
+
+    assert "since its SDK was generated" not in box.run("pulumi preview --expect-no-changes")
+
+    # Pulumi caches the schema that it gets for each SDK. Only edition 1 declares the nullable `note` as required.
+    schemas = [json.loads(file.read_text()) for file in box.root.glob("pulumi-home/schemas/*.json")]
+    required = {one["name"]: one["resources"][f"{one['name']}:index:Field"]["required"] for one in schemas}
+    assert required == {"cloned": ["note", "yield"], "embedded": ["yield"], "farm": ["yieldValue"]}
+
+    # Only the SDKs still have the scripts of `embedded` and `cloned`.
+    box.edit("Pulumi.yaml", "high", "low")
+    box.up()
+    assert sorted(box.read("journal").splitlines()) == [f"update {name} low" for name in ("cloned", "embedded", "farm")]
 
 
 def test_try_state(box):

@@ -91,7 +91,8 @@ async fn write_release(call: &Call, options: &BuildOptions, warn: WarningHandler
     // Stage the release in a temporary folder, and check that its scripts load before writing any archive.
     let deno = collector_options.deno.locate().await?;
     let package_dir = folder::root(&options.package.path);
-    let staging = StagingDir::create(&opened.package, &package_dir, &deno).await?;
+    let mut staging = StagingDir::create(&opened.package, &package_dir, &deno).await?;
+    staging.add_data_files(call, &options.package.path)?;
     licenses::add_project_licenses(&staging, options.licenses, &package_dir)?;
 
     let bundle = if options.standalone {

@@ -163,7 +163,9 @@ impl LogSink for StderrLogger {
     }
 
     fn log(&self, level: LogLevel, _: &str, message: &str, _: &[(&str, &str)]) {
-        if self.enabled(level) {
+        if level == LogLevel::Warn {
+            eprintln!("warning: {message}");
+        } else if self.enabled(level) {
             eprintln!("{message}");
         }
     }

@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use super::folder::{
     HostTool, LoadOptions, LoadedPackage, ScriptIndex, SkippedFiles, open_unvalidated, remove_invalid_scripts,
 };
+use super::load_error::LoadError;
 use super::{CollectorOptions, PackageScript, RecordedScripts, Release, ScriptPackage};
 use crate::layers::Layers;
 use crate::sidecar::{FORMAT_VERSION, Sidecar, SidecarError};
@@ -98,30 +99,29 @@ impl DevPackage {
     ///
     /// If the package fails to load, the returned provider reports the error when Terraform requests its schema.
     pub(crate) async fn provider(&self, runtime: Runtime, layers: &Layers) -> Arc<dyn Provider> {
-        let load = async { self.locate(Path::new("."))?.load(runtime, layers).await };
-        let reason = match tokio::time::timeout(START_TIMEOUT, load).await {
+        let load = async { self.locate(Path::new(".")).map_err(LoadError::scripts)?.load(runtime, layers).await };
+        let error = match tokio::time::timeout(START_TIMEOUT, load).await {
             Ok(Ok(provider)) => return provider,
-            Ok(Err(reason)) => reason.to_string(),
-            Err(_) => format!("the scripts did not load within {START_TIMEOUT:?}"),
+            Ok(Err(error)) => error,
+            Err(_) => LoadError::Scripts(format!("the scripts did not load within {START_TIMEOUT:?}")),
         };
 
-        let detail = format!(
-            "{reason}\n\nhint: fix or restore the package, then check it with `denobridge dev PATH`. \
-             If Terraform runs outside the project, as in a Terragrunt cache, pass an absolute PATH"
-        );
+        let detail = match error {
+            LoadError::Machine(reason) => reason,
+            LoadError::Scripts(reason) => format!(
+                "{reason}\n\nhint: fix or restore the package, then check it with `denobridge dev PATH`. \
+                 If Terraform runs outside the project, as in a Terragrunt cache, pass an absolute PATH"
+            ),
+        };
         let summary = format!("Cannot load the package {}", self.source.display());
         Arc::new(LoadErrorProvider(Diagnostic::error(summary, detail)))
     }
 
-    async fn load(
-        &self,
-        runtime: Runtime,
-        layers: &Layers,
-    ) -> Result<Arc<dyn Provider>, Box<dyn std::error::Error + Send + Sync>> {
+    async fn load(&self, runtime: Runtime, layers: &Layers) -> Result<Arc<dyn Provider>, LoadError> {
         // Fail early if the source was moved or deleted.
-        std::fs::metadata(&self.source)?;
+        std::fs::metadata(&self.source).map_err(LoadError::scripts)?;
 
-        let mut options = CollectorOptions::from_environment()?;
+        let mut options = CollectorOptions::from_environment().map_err(LoadError::machine)?;
         options.limit = options.limit.min(SCRIPT_TIMEOUT);
         let load_options = LoadOptions { name: Some(self.name.clone()), allow: self.allow.clone(), is_known: true };
 
@@ -142,7 +142,7 @@ impl DevPackage {
             let package = package.with_scripts(package.scripts.iter().chain(&placeholders));
             RecordedScripts::from(&Release::new(self.address.clone(), manifest, package)).note(recorder);
         }
-        Ok(guarded_provider(&package, &placeholders, &skipped, runtime)?)
+        guarded_provider(&package, &placeholders, &skipped, runtime).map_err(LoadError::scripts)
     }
 
     fn read_snapshot(&self) -> Option<ScriptPackage> {

@@ -1,14 +1,15 @@
 //! Scripts that are embedded in an SDK's parameter. A plugin does not know where an SDK is installed, so it cannot
 //! locate the scripts of a component or a library by path.
 //!
-//! The parameter holds a [release](super::release) without the executable. Only imported modules are included, and their
-//! dependencies are locked.
+//! The parameter holds a [release](super::release) without the executable. Only imported modules and data files are
+//! included, and dependencies are locked.
 
 use std::collections::BTreeMap;
 use std::io::{self, Read as _};
 use std::path::{Component, Path, PathBuf};
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use denobridge_core::Call;
 use denobridge_deno::library;
 use denobridge_deno::release::{SOURCE_DIR, list_files};
 use denobridge_process::files::{without_dots, write_if_changed};
@@ -18,7 +19,7 @@ use flate2::write::GzEncoder;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use super::folder::LoadedPackage;
+use super::folder::{self, LoadedPackage, PackageRoot};
 use super::staging::{self, NPMRC, StagingDir, StagingError, failed_to, to_slash_path};
 use super::{CollectorOptions, Release, ScriptPackage};
 
@@ -27,8 +28,25 @@ const CACHE_DIR: &str = "packages";
 
 const MAX_UNPACKED_BYTES: u64 = 256 << 20;
 
+/// The space to allow in an archive for the header, the long name and the padding of one file.
+const ENTRY_OVERHEAD_BYTES: u64 = 2048;
+
 /// The content of files, by their relative path.
 type Files = BTreeMap<PathBuf, Vec<u8>>;
+
+/// The reason why embedded scripts could not be unpacked.
+pub(super) enum UnpackError {
+    /// The cache is not writable.
+    Cache(io::Error),
+    /// The SDK's content is invalid.
+    Archive(io::Error),
+}
+
+impl UnpackError {
+    fn archive(error: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> Self {
+        Self::Archive(io::Error::other(error))
+    }
+}
 
 /// A packed release.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,15 +61,17 @@ pub(super) struct EmbeddedScripts {
 }
 
 impl EmbeddedScripts {
-    /// Packs the package that was loaded from `dir`. With a `boundary`, all local modules must be inside that folder.
+    /// Packs the package that was loaded from `path`. With a `boundary`, all local files must be inside that folder.
     pub(super) async fn pack(
+        call: &Call,
         loaded: &LoadedPackage,
-        dir: &Path,
+        path: &Path,
         boundary: Option<&Path>,
         options: CollectorOptions,
     ) -> Result<Self, StagingError> {
         let deno = options.deno.locate().await.map_err(failed_to("find Deno"))?;
-        let staging = StagingDir::create(&loaded.package, dir, &deno).await?;
+        let mut staging = StagingDir::create(&loaded.package, &folder::root(path), &deno).await?;
+        staging.add_data_files(call, path)?;
         if let Some(boundary) = boundary {
             staging.ensure_sources_within(boundary)?;
         }
@@ -80,6 +100,7 @@ impl EmbeddedScripts {
         // Leave out unmodified copies of the script library, which `unpack` restores.
         let libraries = library_copies(&files);
         files.retain(|path, _| !libraries.iter().any(|library| path.starts_with(library)));
+        ensure_within_limit(files.values().map(Vec::len))?;
 
         Ok(Self {
             archive: BASE64_STANDARD.encode(write_archive(&files)?),
@@ -99,13 +120,13 @@ impl EmbeddedScripts {
     }
 
     /// Writes the scripts of the package `name` to the cache, or repairs them there, and loads the package.
-    pub(super) fn unpack(&self, name: &str, cache: &Path) -> io::Result<LoadedPackage> {
+    pub(super) fn unpack(&self, name: &str, cache: &Path) -> Result<LoadedPackage, UnpackError> {
         // The folder holds both the archive and this build's script library, so its name depends on both.
         let digest = Sha256::new().chain_update(&self.archive).chain_update(&*library::DIGEST).finalize();
         let dir = cache.join(CACHE_DIR).join(hex::encode(digest));
 
-        let archive = BASE64_STANDARD.decode(&self.archive).map_err(io::Error::other)?;
-        let mut files = read_archive(&archive)?;
+        let archive = BASE64_STANDARD.decode(&self.archive).map_err(UnpackError::archive)?;
+        let mut files = read_archive(&archive).map_err(UnpackError::Archive)?;
 
         // The archive omits the script library to stay small, so restore it from this executable.
         for folder in &self.libraries {
@@ -116,28 +137,32 @@ impl EmbeddedScripts {
 
         for (path, content) in &files {
             if !path.components().all(|part| matches!(part, Component::Normal(_))) {
-                return Err(io::Error::other(format!("the path {} is outside the package", path.display())));
+                return Err(UnpackError::archive(format!("the path {} is outside the package", path.display())));
             }
-            write_if_changed(&dir.join(path), content)?;
+            write_if_changed(&dir.join(path), content).map_err(UnpackError::Cache)?;
         }
 
         let release = Release::from_dir(&dir, name)
-            .map_err(io::Error::other)?
-            .ok_or_else(|| io::Error::other("the SDK contains another package"))?;
+            .map_err(UnpackError::archive)?
+            .ok_or_else(|| UnpackError::archive("the SDK contains another package"))?;
         Ok(LoadedPackage { package: release.package, manifest: release.manifest })
     }
 }
 
-/// Returns `true` if `dir` holds a modified copy of an unpacked package.
+/// Returns `true` if the package at `path` is a modified copy of an unpacked package.
 ///
 /// A folder that contains none of the package's scripts does not count as a copy.
-pub(super) fn differs_from_folder(package: &ScriptPackage, dir: &Path) -> bool {
-    let dir = without_dots(dir);
+pub(super) fn differs_from_folder(package: &ScriptPackage, path: &Path) -> bool {
+    let dir = without_dots(&folder::root(path));
     let Some(script) = package.scripts.iter().find(|script| dir.join(&script.file).is_file()) else { return false };
 
-    // Find the unpacked counterpart of `dir` by removing the script's relative path from its location.
-    let depth = Path::new(&script.file).components().count();
-    let Some(unpacked) = Path::new(&script.location).ancestors().nth(depth) else { return false };
+    let unpacked = PackageRoot::of_script(&script.location, &script.file);
+    let unpacked = unpacked.path();
+
+    // A new data file, such as a migration, changes no file that the SDK already has.
+    if folder::data_files(path).unwrap_or_default().iter().any(|file| !unpacked.join(file).is_file()) {
+        return true;
+    }
 
     // The scripts may import modules from outside `dir`, which have the same relative paths in both copies. Walk up
     // both trees together until the root of the unpacked sources.
@@ -172,6 +197,20 @@ fn library_copies(files: &Files) -> Vec<PathBuf> {
     dirs.sort();
     dirs.dedup();
     dirs.into_iter().filter(is_copy).map(Path::to_owned).collect()
+}
+
+/// Fails if files of these sizes could not be unpacked again.
+fn ensure_within_limit(sizes: impl Iterator<Item = usize>) -> io::Result<()> {
+    let total: u64 = sizes.map(|size| size as u64 + ENTRY_OVERHEAD_BYTES).sum();
+    if total <= MAX_UNPACKED_BYTES {
+        return Ok(());
+    }
+
+    Err(io::Error::other(format!(
+        "the scripts and data files exceed the limit of {} MiB for an SDK\n\
+         hint: list fewer files under `data`, or publish a plugin with `denobridge build --pulumi`",
+        MAX_UNPACKED_BYTES >> 20
+    )))
 }
 
 /// Writes a reproducible `.tar.gz` archive, so that regenerating an SDK does not change the provider in a stack.
@@ -213,6 +252,12 @@ mod tests {
         files.insert("patched/mod.ts".into(), b"export {};".into());
 
         assert_eq!(library_copies(&files), [Path::new("plain"), Path::new("typed")]);
+    }
+
+    #[test]
+    fn rejects_files_beyond_the_limit() {
+        assert!(ensure_within_limit([128 << 20, 127 << 20].into_iter()).is_ok());
+        assert!(ensure_within_limit([128 << 20, 128 << 20].into_iter()).is_err());
     }
 
     #[test]

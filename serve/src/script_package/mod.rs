@@ -3,6 +3,7 @@
 mod api_summary;
 mod dev;
 mod embedded;
+mod load_error;
 mod packages;
 mod parameter;
 mod recorded;

@@ -33,6 +33,7 @@ use self::source::NewPackage;
 use super::api_summary::{ApiChanges, ApiSummary};
 use super::embedded::{EmbeddedScripts, differs_from_folder};
 use super::folder::{self, HostTool, LoadOptions, LoadedPackage, Manifest, ScriptIndex, SkippedFiles};
+use super::load_error::LoadError;
 use super::parameter::{ScriptParameter, StoredMetadata};
 use super::{Collector, CollectorOptions, RecordedScripts, ScriptPackage, provider};
 use crate::bridged::{PluginIdentity, ScriptFlags};
@@ -175,16 +176,23 @@ impl ScriptPackages {
     ) -> Result<PinnedPackage, String> {
         let options = LoadOptions { name: Some(metadata.name.clone()), allow: metadata.allow.clone(), is_known: true };
 
-        until_cancelled(call, self.load_package(call, location, &options, Some(metadata))).await.map_err(|reason| {
-            format!(
-                "cannot load the package {} from {}: {reason}\nhint: restore the scripts; existing resources cannot \
-                 be refreshed or destroyed without them. If they moved or changed on purpose, regenerate the SDK from their \
-                 current location: {command}\nUntil the next `pulumi up`, pass `--run-program` to `pulumi refresh` and \
-                 `pulumi destroy` to use the new SDK.",
-                metadata.name,
-                redact_urls(location)
-            )
-        })
+        let load = async { Ok(self.load_package(call, location, &options, Some(metadata)).await) };
+        let error = match until_cancelled(call, load).await? {
+            Ok(package) => return Ok(package),
+            Err(error) => error,
+        };
+
+        let reason = redact_urls(&error.to_string());
+        let message = format!("cannot load the package {} from {}: {reason}", metadata.name, redact_urls(location));
+        match error {
+            LoadError::Machine(_) => Err(message),
+            LoadError::Scripts(_) => Err(format!(
+                "{message}\nhint: restore the scripts; existing resources cannot be refreshed or destroyed without \
+                 them. If they moved or changed on purpose, regenerate the SDK from their current location: {command}\n\
+                 Until the next `pulumi up`, pass `--run-program` to `pulumi refresh` and `pulumi destroy` to use the \
+                 new SDK."
+            )),
+        }
     }
 
     /// Loads the scripts embedded in an SDK, and warns if their source at `origin` has changed since.
@@ -199,7 +207,7 @@ impl ScriptPackages {
 
         if is_local(origin)
             && let Ok(path) = local(origin, &self.environment)
-            && differs_from_folder(&opened.package, &folder::root(&path))
+            && differs_from_folder(&opened.package, &path)
         {
             let warning = format!(
                 "the package {name} runs embedded scripts, which differ from those in {origin}\n\
@@ -218,35 +226,37 @@ impl ScriptPackages {
         location: &str,
         load_options: &LoadOptions,
         metadata: Option<&StoredMetadata>,
-    ) -> Result<PinnedPackage, String> {
-        let options = CollectorOptions::from_environment().map_err(|error| error.to_string())?;
+    ) -> Result<PinnedPackage, LoadError> {
+        let options = CollectorOptions::from_environment().map_err(LoadError::machine)?;
         let collector = Collector::new(options.clone());
 
         if is_local(location) {
-            let path = local(location, &self.environment)?;
+            let path = local(location, &self.environment).map_err(LoadError::Scripts)?;
 
             // A new SDK has no metadata yet, and requires every script to load.
             let Some(metadata) = metadata else {
-                let opened =
-                    folder::open(call, &path, load_options, &collector).await.map_err(|error| error.to_string())?;
+                let opened = folder::open(call, &path, load_options, &collector).await?;
                 return Ok(PinnedPackage { opened, pin: None, skipped: SkippedFiles::new() });
             };
 
             let scripts = metadata.known_scripts();
             let (opened, skipped) =
-                folder::open_lenient(call, &path, load_options, &options, &scripts, HostTool::Pulumi)
-                    .await
-                    .map_err(|error| error.to_string())?;
+                folder::open_lenient(call, &path, load_options, &options, &scripts, HostTool::Pulumi).await?;
             return Ok(PinnedPackage { opened, pin: None, skipped });
         }
 
         // A remote package is pinned when it is added, and an existing SDK loads it with that stored pin.
-        let cache = options.cache.as_deref().ok_or("failed to determine the cache folder: HOME is not set")?;
+        let cache = options
+            .cache
+            .as_deref()
+            .ok_or_else(|| LoadError::machine("failed to determine the cache folder: HOME is not set"))?;
         let remote = RemoteLoader { collector: &collector, deno: &options.deno, cache };
 
         let stored_pin = metadata.and_then(|metadata| metadata.pin.as_ref());
-        let (opened, pin) =
-            remote.open(call, location, load_options, stored_pin).await.map_err(|error| error.to_string())?;
+        let (opened, pin) = remote
+            .open(call, location, load_options, stored_pin)
+            .await
+            .map_err(|error| LoadError::of_remote(error, cache))?;
         Ok(PinnedPackage { opened, pin: Some(pin), skipped: SkippedFiles::new() })
     }
 

@@ -21,7 +21,7 @@ const MAX_FILES: usize = 5000;
 /// The maximum total size of the files in a module graph.
 const MAX_BYTES: u64 = 64 << 20;
 /// Extensions of source files.
-const CODE_EXTENSIONS: [&str; 8] = ["ts", "mts", "cts", "tsx", "js", "mjs", "cjs", "jsx"];
+pub(super) const CODE_EXTENSIONS: [&str; 8] = ["ts", "mts", "cts", "tsx", "js", "mjs", "cjs", "jsx"];
 /// Extensions of files that may map imports.
 const CONFIG_EXTENSIONS: [&str; 2] = ["json", "jsonc"];
 /// Files that Deno discovers in a script's directory or its parents.
@@ -115,7 +115,7 @@ fn is_lock_file(path: &Path) -> bool {
     path.extension().is_some_and(|extension| extension == "lock")
 }
 
-fn has_extension(path: &Path, extensions: &[&str]) -> bool {
+pub(super) fn has_extension(path: &Path, extensions: &[&str]) -> bool {
     path.extension().and_then(|extension| extension.to_str()).is_some_and(|extension| extensions.contains(&extension))
 }
 
@@ -239,8 +239,8 @@ impl FileCollector {
 }
 
 /// A string literal.
-struct StringLiteral<'t> {
-    text: &'t str,
+pub(super) struct StringLiteral<'t> {
+    pub(super) text: &'t str,
     /// Whether this is the constant prefix of a template literal.
     is_prefix: bool,
 }
@@ -248,7 +248,7 @@ struct StringLiteral<'t> {
 /// Returns the text between each quote and the next matching quote on its line.
 ///
 /// Every quote is treated as an opening quote.
-fn string_literals(text: &str) -> impl Iterator<Item = StringLiteral<'_>> {
+pub(super) fn string_literals(text: &str) -> impl Iterator<Item = StringLiteral<'_>> {
     text.char_indices().filter(|(_, letter)| matches!(letter, '"' | '\'' | '`')).filter_map(|(start, quote)| {
         let rest = &text[start + 1..];
         let end = rest.find([quote, '\n'])?;
@@ -263,7 +263,7 @@ fn string_literals(text: &str) -> impl Iterator<Item = StringLiteral<'_>> {
     })
 }
 
-fn percent_decode(path: &str) -> String {
+pub(super) fn percent_decode(path: &str) -> String {
     percent_encoding::percent_decode_str(path).decode_utf8_lossy().into_owned()
 }
 

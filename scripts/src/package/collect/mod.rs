@@ -10,6 +10,7 @@
 mod cache;
 mod fingerprint;
 mod process;
+mod sources;
 #[cfg(test)]
 mod tests;
 
@@ -36,6 +37,7 @@ use denobridge_process::children::Watcher;
 use denobridge_process::files::without_dots;
 use fingerprint::ModuleRoots;
 use process::{Batch, BatchEntry};
+pub(super) use sources::encoding_warnings;
 
 /// The environment variable for [`CollectorOptions::limit`], in seconds.
 pub const LIMIT_VARIABLE: &str = "DENOBRIDGE_DESCRIBE_TIMEOUT";
@@ -213,7 +215,16 @@ impl Collector {
 
         let graph = ModuleRoots { configuration: &configuration, dir: Some(&dir), files };
         let batches = entries_by_dir.into_iter().map(|(dir, scripts)| Batch { dir, scripts, import_from: Vec::new() });
-        self.collect_batches(call, &graph, batches.collect(), files).await
+        let mut collected = self.collect_batches(call, &graph, batches.collect(), files).await?;
+
+        for script in &mut collected {
+            if let Outcome::Failed(message) = &mut script.outcome
+                && let Some(explanation) = sources::explain_failure(&dir, &script.file, message)
+            {
+                *message = explanation;
+            }
+        }
+        Ok(collected)
     }
 
     /// Collects the schemas of `https:`, `jsr:` or `npm:` scripts. `config_file` must be absolute. Results are only

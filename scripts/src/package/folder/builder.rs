@@ -7,12 +7,9 @@ use denobridge_core::call::LogLevel;
 use denobridge_core::well_known::DEFAULT_VERSION;
 use denobridge_sdk_gen::Edition;
 
-use super::{FolderError, LoadOptions, LoadedPackage, Manifest, check_name, name_of};
+use super::{FolderError, LOG_MODULE, LoadOptions, LoadedPackage, Manifest, check_name, name_of};
 use crate::package::collect::{CollectedScript, Outcome};
 use crate::package::{Description, Kind, PackageScript, ScriptPackage, edition, env_fallback};
-
-/// The module name in log lines.
-const LOG_MODULE: &str = "package";
 
 /// The inputs of a package other than its script schemas.
 pub(crate) struct PackageBuilder<'a> {

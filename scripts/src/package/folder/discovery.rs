@@ -75,30 +75,38 @@ fn stays_inside_dir(path: &str) -> bool {
     Path::new(path).components().all(|part| matches!(part, Component::Normal(_)))
 }
 
+/// Returns `true` if an entry of `scripts` matches `file`.
+pub(super) fn matches_entry(entry: &str, file: &str) -> bool {
+    glob_matcher(entry.strip_prefix("./").unwrap_or(entry)).is_ok_and(|matcher| matcher.is_match(file))
+}
+
 fn compile_glob(name: &str) -> Result<GlobMatcher, FolderError> {
+    glob_matcher(name)
+        .map_err(|error| FolderError::Pattern { pattern: name.to_owned(), problem: error.kind().to_string() })
+}
+
+pub(super) fn glob_matcher(pattern: &str) -> Result<GlobMatcher, globset::Error> {
     // `*` does not match `/`, but `**` does.
-    let glob = GlobBuilder::new(name)
-        .literal_separator(true)
-        .backslash_escape(false)
-        .build()
-        .map_err(|error| FolderError::Pattern { pattern: name.to_owned(), problem: error.kind().to_string() })?;
+    let glob = GlobBuilder::new(pattern).literal_separator(true).backslash_escape(false).build()?;
     Ok(glob.compile_matcher())
 }
 
 /// Returns `true` if a file or directory is excluded by its name.
-fn is_excluded(name: &str) -> bool {
+pub(super) fn is_excluded(name: &str) -> bool {
     name.starts_with(['_', '.']) || name == "node_modules" || name == LIBRARY_FOLDER
 }
 
-fn is_test_file(name: &str) -> bool {
+pub(super) fn is_test_file(name: &str) -> bool {
     let stem = SCRIPT_EXTENSIONS.iter().find_map(|extension| name.strip_suffix(extension)).unwrap_or(name);
     stem.ends_with("_test") || stem.ends_with(".test")
 }
 
-fn may_be_script(name: &str) -> bool {
-    SCRIPT_EXTENSIONS.iter().any(|extension| name.ends_with(extension))
-        && !name.ends_with(".d.ts")
-        && !name.ends_with(".d.mts")
+pub(super) fn is_declaration_file(name: &str) -> bool {
+    name.ends_with(".d.ts") || name.ends_with(".d.mts")
+}
+
+pub(super) fn may_be_script(name: &str) -> bool {
+    SCRIPT_EXTENSIONS.iter().any(|extension| name.ends_with(extension)) && !is_declaration_file(name)
 }
 
 /// A recursive directory traversal.
@@ -150,10 +158,10 @@ impl DirWalker<'_> {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
 
-    fn temp_dir_with(files: &[&str]) -> tempfile::TempDir {
+    pub(crate) fn temp_dir_with(files: &[&str]) -> tempfile::TempDir {
         let dir = tempfile::tempdir().unwrap();
         for file in files {
             let path = dir.path().join(file);

@@ -10,8 +10,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::FolderError;
+use super::data_entry::DataEntry;
 use crate::generic::permission::check_permission;
 use crate::package::edition;
+use crate::package::location::is_url;
 
 /// The manifest's file name.
 pub const MANIFEST: &str = "denobridge.json";
@@ -60,11 +62,12 @@ pub struct Manifest {
 
 /// The full contents of `denobridge.json`.
 ///
-/// The edition is kept outside [`Manifest`], because a new field there would break programs that construct the struct.
+/// Later fields are kept outside [`Manifest`], because a new field there would break programs that construct the struct.
 #[derive(Default)]
 pub(crate) struct ManifestFile {
     pub manifest: Manifest,
     pub edition: Edition,
+    pub(super) data: Vec<DataEntry>,
 }
 
 /// The serialized fields of a [`ManifestFile`].
@@ -85,13 +88,14 @@ struct Fields {
     repository: Option<String>,
     publisher: Option<String>,
     scripts: Option<Vec<String>>,
+    data: Vec<DataEntry>,
     config: Option<Json>,
     permissions: BTreeMap<String, Vec<String>>,
 }
 
 impl From<Fields> for ManifestFile {
     fn from(fields: Fields) -> Self {
-        let manifest = Manifest {
+        let mut manifest = Manifest {
             schema: fields.schema,
             name: fields.name,
             version: fields.version,
@@ -104,7 +108,13 @@ impl From<Fields> for ManifestFile {
             config: fields.config,
             permissions: fields.permissions,
         };
-        Self { manifest, edition: fields.edition }
+
+        // Data files imply a request, which reaches releases and SDKs in the same way as the written ones.
+        for entry in fields.data.iter().filter(|entry| !entry.is_exclusion) {
+            manifest.permissions.entry(WILDCARD_KEY.to_owned()).or_default().push(entry.request());
+        }
+
+        Self { manifest, edition: fields.edition, data: fields.data }
     }
 }
 
@@ -143,6 +153,12 @@ impl ManifestFile {
 
         let file = Self::from(fields);
         file.manifest.validate().map_err(|(field, problem)| invalid(field, problem))?;
+
+        if !file.data.is_empty() && is_url(location) {
+            let problem = "a package that is loaded from a URL cannot have data files\n\
+                           hint: add the package from a Git repository or a local folder";
+            return Err(invalid("data".to_owned(), problem.to_owned()));
+        }
         Ok(file)
     }
 }
@@ -287,6 +303,15 @@ mod tests {
         let manifest = Manifest::parse("x", text).unwrap();
         assert_eq!(manifest.asks("bucket.ts"), ["env=HOME", "read=/srv"]);
         assert_eq!(manifest.asks("other.ts"), ["env=HOME"]);
+    }
+
+    #[test]
+    fn data_requests_read_permission() {
+        let text = r#"{"data": ["sql/", "site/**/*.html", "*.txt", "!sql/old"]}"#;
+
+        let requests = Manifest::parse("x", text).unwrap().asks("a.ts");
+        assert_eq!(requests, ["read={package}/sql", "read={package}/site", "read={package}"]);
+        assert!(Manifest::parse("https://example.com/denobridge.json", text).is_err());
     }
 
     #[test]

@@ -2,35 +2,51 @@
 //! `docs/reference/packages.md` for the rules.
 
 mod builder;
+mod data;
+mod data_entry;
 mod discovery;
 mod error;
 mod isolation;
+mod left_out;
 mod lenient;
+mod listing;
 mod manifest;
+mod near_misses;
+mod package_dir;
 
 use std::path::{Path, PathBuf};
 
 use denobridge_core::Call;
+use denobridge_core::call::LogLevel;
 use denobridge_sdk_gen::Edition;
 
 pub use crate::generic::permission::check_permission;
 pub(crate) use builder::PackageBuilder;
+#[doc(hidden)]
+pub use data::data_files;
 pub use error::FolderError;
 #[doc(hidden)]
 pub use isolation::{HostTool, ScriptIndex, remove_invalid_scripts};
 #[doc(hidden)]
+pub use left_out::left_out_notice;
+#[doc(hidden)]
 pub use lenient::{SkippedFiles, open_lenient, open_unvalidated};
 pub(crate) use manifest::ManifestFile;
 pub use manifest::{MANIFEST, Manifest, check_name, name_of};
+#[doc(hidden)]
+pub use package_dir::PackageRoot;
 
 pub(crate) use self::discovery::is_glob;
 use self::discovery::{OnMissing, ScriptCandidate};
 use super::ScriptPackage;
-use super::collect::Collector;
+use super::collect::{Collector, encoding_warnings};
 
 // Names from earlier releases, kept for compatibility.
 #[doc(hidden)]
 pub use self::{LoadOptions as Wishes, LoadedPackage as Opened};
+
+/// The module name in log lines.
+const LOG_MODULE: &str = "package";
 
 /// The consumer's options for loading a package.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -75,6 +91,16 @@ pub async fn open(
     path.metadata().map_err(|error| FolderError::Unreadable { path: path.to_owned(), reason: error.to_string() })?;
 
     let dir = PackageDir::discover(path, OnMissing::Fail)?;
+
+    // Warn first, because a misnamed file may be the cause of the errors below.
+    let mut warnings = encoding_warnings(&dir.root, &dir.files());
+    if !is_single_script(path) {
+        warnings.extend(near_misses::near_misses(&dir.root, dir.manifest.scripts.as_deref()));
+    }
+    for warning in warnings {
+        call.log(LogLevel::Warn, LOG_MODULE, &warning);
+    }
+
     let collected = collector
         .collect(call, &dir.root, None, &dir.files())
         .await
@@ -90,6 +116,11 @@ pub fn root(path: &Path) -> PathBuf {
     let dir = if path.is_dir() { Some(path) } else { path.parent() };
     let dir = dir.filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
     std::path::absolute(dir).unwrap_or_else(|_| dir.to_owned())
+}
+
+/// Returns `true` if `path` is a script, which is a package without a manifest or other files.
+fn is_single_script(path: &Path) -> bool {
+    !path.is_dir() && !path.ends_with(MANIFEST)
 }
 
 impl PackageDir {
@@ -136,7 +167,7 @@ impl PackageDir {
         let to_string = |name: Option<&std::ffi::OsStr>| name.unwrap_or_default().to_string_lossy().into_owned();
 
         if path.is_dir() {
-            let ManifestFile { manifest, edition } = ManifestFile::of_folder(&path)?;
+            let ManifestFile { manifest, edition, .. } = ManifestFile::of_folder(&path)?;
             let candidates = discovery::find_candidates(&path, manifest.scripts.as_deref(), missing)?;
 
             // A path that ends in `..` has no file name until it is resolved.

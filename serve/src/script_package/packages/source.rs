@@ -14,7 +14,7 @@ use denobridge_scripts::package::remote::PackagePin;
 
 use super::{LOG_MODULE, PinnedPackage, ScriptPackages, location};
 use crate::git::GitSource;
-use crate::script_package::embedded::EmbeddedScripts;
+use crate::script_package::embedded::{EmbeddedScripts, UnpackError};
 use crate::script_package::folder::{self, LoadOptions, LoadedPackage};
 use crate::script_package::{Collector, CollectorOptions};
 
@@ -46,7 +46,8 @@ impl ScriptPackages {
             return load_repository(call, specifier, options).await;
         }
 
-        let PinnedPackage { opened: loaded, pin, .. } = self.load_package(call, specifier, options, None).await?;
+        let PinnedPackage { opened: loaded, pin, .. } =
+            self.load_package(call, specifier, options, None).await.map_err(|error| error.to_string())?;
         let location = location::stored_location(specifier, &self.environment);
         if let Some(warning) = location::portability_warning(specifier, &location) {
             call.log(LogLevel::Warn, LOG_MODULE, &warning);
@@ -58,8 +59,8 @@ impl ScriptPackages {
             return Ok(NewPackage { loaded, location, pin, embedded: None });
         }
 
-        let dir = folder::root(&local(specifier, &self.environment)?);
-        let package = embed_package(&loaded, &dir, None, location).await?;
+        let path = local(specifier, &self.environment)?;
+        let package = embed_package(call, &loaded, &path, None, location).await?;
 
         let notice = format!(
             "the SDK contains a copy of the scripts in {specifier}\nhint: regenerate the SDK after you edit them"
@@ -121,7 +122,7 @@ async fn load_repository(call: &Call, specifier: &str, options: &LoadOptions) ->
         call.log(LogLevel::Warn, LOG_MODULE, &warning);
     }
 
-    embed_package(&loaded, &folder::root(&path), Some(&checkout), location).await
+    embed_package(call, &loaded, &path, Some(&checkout), location).await
 }
 
 /// Returns the location of `commit`, without credentials.
@@ -137,13 +138,15 @@ fn stored_location(source: &GitSource, commit: &str) -> String {
 
 /// Packs a package for embedding, then unpacks it so that the result matches the copy that the SDK will run.
 async fn embed_package(
+    call: &Call,
     loaded: &LoadedPackage,
-    dir: &Path,
+    path: &Path,
     boundary: Option<&Path>,
     location: String,
 ) -> Result<NewPackage, String> {
     let options = CollectorOptions::from_environment().map_err(|error| error.to_string())?;
-    let scripts = EmbeddedScripts::pack(loaded, dir, boundary, options).await.map_err(|error| error.to_string())?;
+    let scripts =
+        EmbeddedScripts::pack(call, loaded, path, boundary, options).await.map_err(|error| error.to_string())?;
 
     let mut loaded = unpack(&scripts, &loaded.package.name)?;
     loaded.package.version = scripts.distinguish_version(&loaded.package.version);
@@ -155,12 +158,13 @@ pub(super) fn unpack(scripts: &EmbeddedScripts, name: &str) -> Result<LoadedPack
     let hint = format!("hint: set {CACHE_VARIABLE} to a writable directory");
     let cache = cache_folder().ok_or_else(|| format!("failed to determine the cache folder\n{hint}"))?;
 
-    // An OS error points to a problem with the cache folder. Any other error means that the archive is invalid.
-    scripts.unpack(name, &cache).map_err(|error| match error.raw_os_error() {
-        Some(_) => {
+    scripts.unpack(name, &cache).map_err(|error| match error {
+        UnpackError::Cache(error) => {
             format!("failed to unpack the scripts of the package {name} into {}: {error}\n{hint}", cache.display())
         }
-        None => format!("invalid scripts in the SDK of the package {name}: {error}\nhint: regenerate the SDK"),
+        UnpackError::Archive(error) => {
+            format!("invalid scripts in the SDK of the package {name}: {error}\nhint: regenerate the SDK")
+        }
     })
 }
 

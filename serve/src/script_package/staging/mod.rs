@@ -1,7 +1,8 @@
-//! Assembles a release's folder in a temporary location: local modules, Deno configuration and lock file.
+//! Assembles a release's folder in a temporary location: modules, data files, Deno configuration and lock file.
 //!
 //! [`denobridge_deno::release`] describes the layout.
 
+mod data;
 pub mod graph;
 pub mod lock;
 mod verify;
@@ -60,7 +61,7 @@ pub struct StagingDir {
     pub deno: PathBuf,
     /// Holds the release folder, and files that are only needed during the build.
     pub temporary: TempDir,
-    /// The original paths of the local modules.
+    /// The original paths of the local modules and the data files.
     sources: BTreeSet<PathBuf>,
     /// The modules that the scripts import from web servers.
     remote_modules: Vec<Url>,

@@ -1,0 +1,61 @@
+//! Separates the load errors that the scripts cause from those of the machine, which need another fix.
+
+use std::fmt;
+use std::io::{self, Write as _};
+use std::path::Path;
+
+use denobridge_deno::install::CACHE_VARIABLE;
+
+use super::folder::FolderError;
+
+/// The reason why a package did not load.
+pub(super) enum LoadError {
+    /// The scripts or their manifest are missing, invalid or changed.
+    Scripts(String),
+    /// Deno, the cache or a setting is at fault.
+    Machine(String),
+}
+
+impl LoadError {
+    pub(super) fn scripts(reason: impl fmt::Display) -> Self {
+        Self::Scripts(reason.to_string())
+    }
+
+    pub(super) fn machine(reason: impl fmt::Display) -> Self {
+        Self::Machine(reason.to_string())
+    }
+
+    /// Classifies the error of a remote package, which cannot load without a writable `cache`.
+    pub(super) fn of_remote(error: FolderError, cache: &Path) -> Self {
+        match probe(cache) {
+            Ok(()) => error.into(),
+            Err(cause) => Self::Machine(format!(
+                "{error}\nhint: the cache in {} is not writable ({cause}); free some space, or set {CACHE_VARIABLE} \
+                 to a writable folder",
+                cache.display()
+            )),
+        }
+    }
+}
+
+impl From<FolderError> for LoadError {
+    fn from(error: FolderError) -> Self {
+        match error {
+            FolderError::Unasked { reason } => Self::Machine(reason),
+            other => Self::Scripts(other.to_string()),
+        }
+    }
+}
+
+impl fmt::Display for LoadError {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (Self::Scripts(reason) | Self::Machine(reason)) = self;
+        out.write_str(reason)
+    }
+}
+
+/// Writes a temporary file in `dir`. A full disk may still accept an empty one.
+fn probe(dir: &Path) -> io::Result<()> {
+    std::fs::create_dir_all(dir)?;
+    tempfile::tempfile_in(dir)?.write_all(&[0; 4096])
+}

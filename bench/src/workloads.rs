@@ -3,6 +3,7 @@
 mod baseline;
 mod crud;
 mod docs;
+mod dynamic;
 mod framework;
 mod import;
 mod integrations;
@@ -60,6 +61,8 @@ pub(crate) enum Workload {
     Openapi,
     /// 50 scripts under Pulumi, with and without the limit on Deno processes.
     Pool,
+    /// 1 and 100 script resources under Pulumi, compared with a Python dynamic provider.
+    Dynamic,
     /// Adding the AWS provider and previewing 46 resources with generated SDKs, compared with the Go bridge.
     Preview,
     /// Adding the Google provider to a project, compared with the Go bridge.
@@ -98,6 +101,7 @@ impl Workload {
             Self::Rest => rest::run(bench),
             Self::Openapi => openapi::run(bench),
             Self::Pool => pool::run(bench),
+            Self::Dynamic => dynamic::run(bench),
             Self::Preview => preview::run_aws(bench),
             Self::AddGoogle => preview::run_google(bench),
             Self::AddAzurerm => preview::run_azurerm(bench),

@@ -1,6 +1,6 @@
 //! `denobridge install`: installs denobridge in a tool's plugin folder.
 
-mod pulumi;
+pub(super) mod pulumi;
 mod terraform;
 
 use std::path::{Path, PathBuf};
@@ -11,8 +11,8 @@ use denobridge_process::shell::Shell;
 use semver::Version;
 use thiserror::Error;
 
-use super::hosts::{HostError, SystemEnv, Tool, write_error};
-use super::plugin_files::{copy_packaged_deno, copy_program};
+use super::hosts::{HostError, SystemEnv, Tool};
+use super::plugin_files::copy_packaged_deno;
 use super::print_result;
 use crate::identity::VERSION;
 
@@ -63,14 +63,12 @@ pub(super) fn parse_version(text: &str) -> Result<Version, &'static str> {
     text.strip_prefix('v').unwrap_or(text).parse().map_err(|_| "expected MAJOR.MINOR.PATCH, such as 0.4.1")
 }
 
-/// Installs the executable at `file`. Returns a line for the report.
-fn install_binary(system: &SystemEnv, file: &Path) -> Result<String, HostError> {
-    let program = system.current_exe()?;
-
-    if copy_program(program, file).map_err(write_error(file))? {
-        Ok(format!("copied {}\n    to {}\n", program.display(), file.display()))
+/// The line that reports the installation of `program` at `file`.
+fn copy_report(program: &Path, file: &Path, is_changed: bool) -> String {
+    if is_changed {
+        format!("copied {}\n    to {}\n", program.display(), file.display())
     } else {
-        Ok(format!("{} is already installed\n", file.display()))
+        format!("{} is already installed\n", file.display())
     }
 }
 

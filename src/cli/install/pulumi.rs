@@ -3,20 +3,34 @@
 //! SDKs, `Pulumi.yaml` and stacks record the exact plugin version, and Pulumi accepts no other. denobridge is backward
 //! compatible, so it installs itself under the earlier versions too.
 
+use std::path::{Path, PathBuf};
+
 use denobridge_scripts::generic::PROVIDER_NAME;
 use semver::Version;
 
-use super::{InstallArgs, install_binary, uninstall_hint};
+use super::{InstallArgs, copy_report, uninstall_hint};
 use crate::cli::hosts::pulumi::{Plugin, installed_versions, plugins_dir, resolve_plugin};
 use crate::cli::hosts::pulumi_project::Project;
-use crate::cli::hosts::{BinaryKind, HostError, PluginStatus, SystemEnv};
+use crate::cli::hosts::{BinaryKind, HostError, PluginStatus, SystemEnv, write_error};
+use crate::cli::plugin_files::SharedCopies;
 use crate::identity::RELEASES;
 
 const NEXT_STEPS: &str = "\nTo add a package or a Terraform provider, run `pulumi package add denobridge -- PATH_OR_ADDRESS`.\n\
     To run a generic script in Pulumi YAML, declare a resource of type `denobridge:Script`. In other languages, run \
     `pulumi package add denobridge` first.\n";
 
-/// Installs the plugin as `current`, as `requested`, and as every earlier version that is released, installed or required.
+/// The outcome of [`install_versions`].
+pub(in crate::cli) struct InstalledPlugin {
+    /// The folder of each version.
+    dirs: Vec<PathBuf>,
+    /// Lists each copy.
+    report: String,
+    /// Whether any version was missing or was another build.
+    pub is_changed: bool,
+    pub warnings: String,
+}
+
+/// Installs the plugin, and returns the report and the next steps.
 pub(super) fn install(
     arguments: &InstallArgs,
     system: &SystemEnv,
@@ -27,6 +41,18 @@ pub(super) fn install(
         Some(dir) => dir.clone(),
         None => plugins_dir(system)?,
     };
+    let InstalledPlugin { dirs, report, warnings, .. } = install_versions(system, &plugins, current, requested)?;
+
+    Ok(report + &uninstall_hint(dirs.iter().map(AsRef::as_ref)) + NEXT_STEPS + &warnings)
+}
+
+/// Installs the plugin as `current`, as `requested`, and as every earlier version that is released, installed or required.
+pub(in crate::cli) fn install_versions(
+    system: &SystemEnv,
+    plugins: &Path,
+    current: &Version,
+    requested: Version,
+) -> Result<InstalledPlugin, HostError> {
     let mut warnings = String::new();
 
     // Installation does not depend on the project, so an invalid project file is not an error.
@@ -42,25 +68,33 @@ pub(super) fn install(
         .collect();
 
     // Pulumi needs the exact version that a project recorded, so also install under every known earlier version.
-    let mut versions = installed_versions(&plugins, PROVIDER_NAME);
+    let mut versions = installed_versions(plugins, PROVIDER_NAME);
     versions.extend(RELEASES.iter().filter_map(|release| release.parse::<Version>().ok()));
     versions.extend(required.iter().cloned());
     versions.retain(|version| version < current);
     versions.extend([current.clone(), requested]);
 
+    let program = system.current_exe()?;
+    let mut copies = SharedCopies::of(program);
     let mut report = String::new();
+    let mut is_changed = false;
     let mut dirs = Vec::new();
     for version in versions.iter().rev() {
-        let plugin = Plugin { plugins: &plugins, name: PROVIDER_NAME, version };
+        let plugin = Plugin { plugins, name: PROVIDER_NAME, version };
         plugin.remove_if_partial()?;
-        report += &install_binary(system, &plugin.executable())?;
+
+        let file = plugin.executable();
+        let is_copied = copies.install(&file).map_err(write_error(&file))?;
+        report += &copy_report(program, &file, is_copied);
+        is_changed |= is_copied;
+
         // Pulumi caches schemas by version, and does not notice that the executable changed.
         plugin.clear_schema_cache()?;
         dirs.push(plugin.dir());
     }
 
     // Any required version that is still missing is newer than this build.
-    let missing = required.iter().filter(|version| !installed_versions(&plugins, PROVIDER_NAME).contains(version));
+    let missing = required.iter().filter(|version| !installed_versions(plugins, PROVIDER_NAME).contains(version));
     if let Some(newest) = missing.max() {
         warnings += &format!("warning: this project requires denobridge {newest}\nhint: upgrade denobridge\n");
     }
@@ -79,5 +113,5 @@ pub(super) fn install(
         warnings += &format!("warning: {selection}\n");
     }
 
-    Ok(report + &uninstall_hint(dirs.iter().map(AsRef::as_ref)) + NEXT_STEPS + &warnings)
+    Ok(InstalledPlugin { dirs, report, is_changed, warnings })
 }

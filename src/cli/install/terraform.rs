@@ -3,12 +3,12 @@
 use denobridge_scripts::generic::PROVIDER_NAME;
 use semver::Version;
 
-use super::{InstallArgs, install_binary, uninstall_hint};
+use super::{InstallArgs, copy_report, uninstall_hint};
 use crate::cli::hosts::terraform::{
     go_provider_address, hidden_mirror_hint, load_provider_search, local_address, provider_dir, user_mirror_dir,
 };
-use crate::cli::hosts::{HostError, SystemEnv};
-use crate::cli::plugin_files::provider_path;
+use crate::cli::hosts::{HostError, SystemEnv, write_error};
+use crate::cli::plugin_files::{copy_program, provider_path};
 
 pub(super) fn install(arguments: &InstallArgs, system: &SystemEnv, version: &Version) -> Result<String, HostError> {
     let tool = arguments.tool;
@@ -18,11 +18,14 @@ pub(super) fn install(arguments: &InstallArgs, system: &SystemEnv, version: &Ver
     };
 
     // Also install under the Go provider's address, so that existing configurations can keep their `source`.
+    // The copies are separate, because `init` can overwrite the second one in place with the Go provider.
+    let program = system.current_exe()?;
     let mut report = String::new();
     let mut files = Vec::new();
     for address in [local_address(), go_provider_address(tool)] {
         let file = provider_path(&provider_dir(&mirror, &address), PROVIDER_NAME, &version.to_string());
-        report += &install_binary(system, &file)?;
+        let is_changed = copy_program(program, &file).map_err(write_error(&file))?;
+        report += &copy_report(program, &file, is_changed);
         files.push(file);
     }
 

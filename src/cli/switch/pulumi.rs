@@ -10,6 +10,7 @@ use super::{SwitchError, ensure_switched, lock_dir, reject_override};
 use crate::cli::hosts::pulumi::{Plugin, installed_versions, plugins_dir, resolve_plugin};
 use crate::cli::hosts::pulumi_project::{PLAIN_RESULTS_ADVICE, Project};
 use crate::cli::hosts::{BinaryKind, HostError, SystemEnv, file_name, write_error};
+use crate::cli::plugin_files::SharedCopies;
 use crate::plugins::GO_PLUGIN_NAMES;
 
 /// Replaces every version of the Go bridge that is installed, required by the project or listed in `extra_versions`.
@@ -38,13 +39,19 @@ pub(super) fn switch(system: &SystemEnv, extra_versions: &[Version]) -> Result<S
     std::fs::create_dir_all(&plugins).map_err(write_error(&plugins))?;
     let _lock = lock_dir(&plugins);
 
+    let mut copies = SharedCopies::of(system.current_exe()?);
     let mut report = String::new();
     for (name, version) in &versions {
         let plugin = Plugin { plugins: &plugins, name, version };
         plugin.remove_if_partial()?;
 
         let slot = plugin_slot(system, &plugin)?;
-        slot.install(system.current_exe()?, file_name(&plugin.executable()))?;
+        let file = plugin.executable();
+        slot.install(system.current_exe()?, file_name(&file))?;
+
+        // Link the new copy to those of the other versions.
+        copies.install(&file).map_err(write_error(&file))?;
+
         // Pulumi caches schemas by version, and does not notice that the executable changed.
         plugin.clear_schema_cache()?;
 

@@ -49,9 +49,11 @@ enum Command {
     New(new::NewArgs),
     /// Build a standalone Terraform provider or Pulumi plugin from scripts.
     Build(Box<build::BuildArgs>),
-    /// Let Terraform and OpenTofu run a package's scripts without a build.
+    /// Set up a Terraform, OpenTofu or Pulumi project to run a package's scripts without a build.
     ///
-    /// If .terraform.lock.hcl lists the provider, this records the installation's checksum in that entry.
+    /// For Terraform and OpenTofu, this installs a provider, and records its checksum if .terraform.lock.hcl lists it.
+    /// For Pulumi, this installs the plugin and runs `pulumi package add`, with the options of any existing entry. It
+    /// also copies the script library into the package for editors and `deno check`.
     Dev(dev::DevArgs),
     /// Install denobridge as a Terraform, OpenTofu or Pulumi plugin.
     Install(install::InstallArgs),

@@ -43,9 +43,12 @@ def tofu_lifecycle(project: Project) -> None:
     project.expect_notes({})
 
 
-def pulumi_lifecycle(project: Project, source: str) -> None:
-    project.run("pulumi", "stack", "init", "dev")
+def add_package(project: Project, source: str) -> None:
     project.run("pulumi", "package", "add", "denobridge", "--", source)
+
+
+def pulumi_lifecycle(project: Project) -> None:
+    project.run("pulumi", "stack", "init", "dev")
 
     project.run("pulumi", "up", "--yes")
     project.expect_notes(NOTE)
@@ -132,7 +135,15 @@ def install_pulumi_plugin(workspace: Workspace) -> None:
 
 
 def pulumi_script(workspace: Workspace) -> None:
-    pulumi_lifecycle(Project(workspace, "pulumi-script", "Pulumi.yaml"), "../demo")
+    project = Project(workspace, "pulumi-script", "Pulumi.yaml")
+    add_package(project, "../demo")
+    pulumi_lifecycle(project)
+
+
+def dev_with_pulumi(workspace: Workspace) -> None:
+    project = Project(workspace, "dev-pulumi", "Pulumi.yaml")
+    project.run("denobridge", "dev", "../demo")
+    pulumi_lifecycle(project)
 
 
 def pulumi_bridge(workspace: Workspace) -> None:
@@ -142,7 +153,8 @@ def pulumi_bridge(workspace: Workspace) -> None:
     program = project.dir / "Pulumi.yaml"
     program.write_bytes(program.read_bytes().replace(b"allow:", b"allows:"))
 
-    pulumi_lifecycle(project, ADDRESS)
+    add_package(project, ADDRESS)
+    pulumi_lifecycle(project)
 
 
 def hard_policy(workspace: Workspace) -> None:
@@ -215,6 +227,12 @@ STEPS = [
     Step("tofu", apply_release, needs=("build",)),
     Step("install", install_pulumi_plugin),
     Step("pulumi-script", pulumi_script, needs=("new", "install")),
+    Step(
+        "dev-pulumi",
+        dev_with_pulumi,
+        needs=("new",),
+        wine_limit="the Windows denobridge cannot find the Linux Pulumi",
+    ),
     Step("pulumi-bridge", pulumi_bridge, needs=("build", "install")),
     Step("policy", hard_policy, needs=("build",)),
     Step("batch-file", batch_file_by_bare_name, windows_only=True),

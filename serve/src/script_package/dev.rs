@@ -1,5 +1,7 @@
 //! A Terraform provider that loads a package's scripts from their source folder each time it starts.
 
+mod sdk_arguments;
+
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;

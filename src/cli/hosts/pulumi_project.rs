@@ -42,7 +42,7 @@ pub(in crate::cli) struct DeclaredPackage {
 /// A Pulumi project.
 pub(in crate::cli) struct Project {
     pub file: PathBuf,
-    dir: PathBuf,
+    pub dir: PathBuf,
     document: Yaml,
 }
 
@@ -127,13 +127,23 @@ impl Project {
             }
         }
 
-        let entries = self.document["packages"].as_mapping().into_iter().flatten();
-        for package in entries.filter_map(|(name, entry)| listed_package(name, entry)) {
+        for package in self.listed_packages() {
             if packages.iter().all(|sdk| sdk.name != package.name) {
                 packages.push(package);
             }
         }
         packages
+    }
+
+    /// The parameterized entries of `packages` whose plugin can be denobridge.
+    pub(crate) fn listed_packages(&self) -> Vec<DeclaredPackage> {
+        let entries = self.document["packages"].as_mapping().into_iter().flatten();
+        entries.filter_map(|(name, entry)| listed_package(name, entry)).collect()
+    }
+
+    /// Whether `packages` has an entry with this key, for any plugin.
+    pub(crate) fn lists_package(&self, name: &str) -> bool {
+        self.document["packages"].get(name).is_some()
     }
 
     fn stack_files(&self, system: &SystemEnv) -> Vec<PathBuf> {

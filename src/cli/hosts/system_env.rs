@@ -9,6 +9,7 @@ use denobridge_registry::Environment;
 use super::HostError;
 
 /// The environment of a command.
+#[derive(Clone)]
 pub(in crate::cli) struct SystemEnv {
     /// Environment variables. On Windows, the names are in uppercase.
     pub variables: BTreeMap<String, OsString>,

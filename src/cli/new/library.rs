@@ -51,13 +51,13 @@ pub(super) fn write_if_missing(dir: &Path) -> Result<String, NewError> {
     ))
 }
 
-fn config_module(dir: &Path) -> Result<Option<String>, NewError> {
+pub(in crate::cli) fn config_module(dir: &Path) -> Result<Option<String>, NewError> {
     let manifest = Manifest::of_folder(dir)?;
     Ok(config_type::generate_module(&manifest)?)
 }
 
 /// The paths and contents of an up-to-date copy.
-fn library_files(dir: &Path, config_module: Option<String>) -> Vec<(PathBuf, Vec<u8>)> {
+pub(in crate::cli) fn library_files(dir: &Path, config_module: Option<String>) -> Vec<(PathBuf, Vec<u8>)> {
     let vendor_dir = dir.join(VENDOR_DIR);
 
     let mut files = Vec::new();
@@ -98,12 +98,8 @@ pub(super) fn add_import_mapping(dir: &Path) -> Result<String, NewError> {
 
     let library_dir = relative_path(&path, &dir.join(VENDOR_DIR))
         .ok_or_else(|| invalid("the file and the library are on different drives".to_owned()))?;
-    // Map each export of the library, and any other specifier with which the scripts import it.
-    let exported = ALL_EXPORTS.iter().map(|export| (format!("{PACKAGE_NAME}{}", export.subpath), export.file));
-    let imported = imports.library_imports().map(|(specifier, file)| (specifier.to_owned(), file));
-    let entries = exported.chain(imported).map(|(specifier, file)| (specifier, format!("{library_dir}/{file}")));
 
-    let after = add_imports(&before, entries).map_err(invalid)?;
+    let after = add_imports(&before, mapping_entries(&imports, &library_dir)).map_err(invalid)?;
     if after == before {
         return Ok(String::new());
     }
@@ -112,6 +108,14 @@ pub(super) fn add_import_mapping(dir: &Path) -> Result<String, NewError> {
     let real_path = path.canonicalize().unwrap_or(path.clone());
     write_if_changed(&real_path, after.as_bytes()).map_err(write_error(&path))?;
     Ok(format!("mapped {PACKAGE_NAME} in {}\n", path.display()))
+}
+
+/// Maps each export of the library, and any other specifier with which the scripts import it, to `library_dir`.
+pub(in crate::cli) fn mapping_entries(imports: &ScriptImports, library_dir: &str) -> Vec<(String, String)> {
+    let exported = ALL_EXPORTS.iter().map(|export| (format!("{PACKAGE_NAME}{}", export.subpath), export.file));
+    let imported = imports.library_imports().map(|(specifier, file)| (specifier.to_owned(), file));
+
+    exported.chain(imported).map(|(specifier, file)| (specifier, format!("{library_dir}/{file}"))).collect()
 }
 
 /// The existing import map, or the place for a new `deno.json`.
@@ -129,7 +133,7 @@ fn import_map_path(imports: &ScriptImports, dir: &Path) -> Result<PathBuf, NewEr
 }
 
 /// The scripts and tests in a folder and its subfolders.
-fn find_modules(dir: &Path) -> Vec<Location> {
+pub(in crate::cli) fn find_modules(dir: &Path) -> Vec<Location> {
     let Ok(entries) = fs::read_dir(dir) else { return Vec::new() };
 
     let mut modules = Vec::new();
@@ -146,7 +150,7 @@ fn find_modules(dir: &Path) -> Vec<Location> {
     modules
 }
 
-fn relative_path(from: &Path, to: &Path) -> Option<String> {
+pub(in crate::cli) fn relative_path(from: &Path, to: &Path) -> Option<String> {
     let from = Url::from_file_path(from).ok()?;
     let to = Url::from_file_path(to).ok()?;
     relative_url(&from, &to)
@@ -155,7 +159,7 @@ fn relative_path(from: &Path, to: &Path) -> Option<String> {
 /// Adds entries to the `imports` of an import map, preserving comments and layout.
 ///
 /// An existing entry is only replaced if it points to the script library in a registry.
-fn add_imports(text: &str, entries: impl Iterator<Item = (String, String)>) -> Result<String, String> {
+fn add_imports(text: &str, entries: Vec<(String, String)>) -> Result<String, String> {
     let root = CstRootNode::parse(text, &ParseOptions::default()).map_err(|error| error.to_string())?;
     let document = root.object_value_or_create().ok_or("expected a JSON object")?;
     let imports = document.object_value_or_create("imports").ok_or("`imports` must be an object")?;

@@ -1,6 +1,6 @@
 //! `denobridge new`: creates a package or a script, or updates a project's copy of the script library.
 
-mod library;
+pub(super) mod library;
 mod openapi;
 mod package;
 mod script;
@@ -67,7 +67,7 @@ struct ScriptArgs {
 
 /// Why `denobridge new` failed.
 #[derive(Debug, Error)]
-enum NewError {
+pub(super) enum NewError {
     #[error("invalid script name {0:?}\nhint: start with a letter and use only letters, digits, - and _")]
     ScriptName(String),
     #[error("invalid package name {0:?}\nhint: start with a letter and use only a-z, digits and single dashes")]

@@ -1,62 +1,28 @@
-//! `denobridge dev`: installs a provider that runs a package's scripts from their source folder.
+//! Installs a Terraform provider that runs a package's scripts from their source folder.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
-use std::sync::Arc;
 
-use clap::Args;
-use denobridge_core::Call;
-use denobridge_packager::{
-    BuildError, PackageOptions, SourceAddress, ensure_no_conflicts, installable_version, load_package, load_schema,
-};
+use denobridge_packager::{BuildError, PackageOptions, SourceAddress, ensure_no_conflicts, installable_version};
 use denobridge_process::files::{relative, write_if_changed};
 use denobridge_registry::Platform;
 use denobridge_release::writing;
 
-use crate::cli::build::{PackageArgs, StderrLogger, print_warning};
 use crate::cli::hosts::lock_file::{LockFile, LockedProvider};
 use crate::cli::hosts::terraform::{data_dir, load_provider_search, package_dir, package_hash, provider_dir};
 use crate::cli::hosts::{HostError, SystemEnv, Tool};
-use crate::cli::plugin_files::{copy_packaged_deno, copy_program, provider_path};
-use crate::cli::print_result;
-use crate::script_package::folder::SkippedFiles;
-use crate::script_package::{Collector, CollectorOptions, DevPackage, told_permissions};
+use crate::cli::plugin_files::{SharedCopies, provider_path};
+use crate::script_package::DevPackage;
+use crate::script_package::folder::{LoadedPackage, SkippedFiles};
 use crate::sidecar::Sidecar;
 
-const DEFAULT_MIRROR: &str = "terraform.d/plugins";
-
-/// Arguments of `denobridge dev`.
-#[derive(Debug, Args)]
-pub(crate) struct DevArgs {
-    #[command(flatten)]
-    package: PackageArgs,
-    /// The filesystem mirror to install into. Terraform and OpenTofu search the default location automatically.
-    #[arg(long, value_name = "FOLDER", default_value = DEFAULT_MIRROR)]
-    mirror: PathBuf,
-}
-
-/// Installs the provider and prints the next steps.
-pub(crate) async fn run(arguments: DevArgs) -> ExitCode {
-    let package = arguments.package.into_options();
-    print_result(install(&package, &arguments.mirror, Path::new("")).await)
-}
-
-/// Installs the package at `path` into the default mirror of the project in `dir`.
-pub(super) async fn install_in_project(path: &Path, dir: &Path) -> Result<(), String> {
-    let package = PackageOptions { path: path.to_owned(), version: None, address: None, allow: Vec::new() };
-    install(&package, Path::new(DEFAULT_MIRROR), dir).await.map_err(|error| error.to_string())?;
-    Ok(())
-}
-
-async fn install(package: &PackageOptions, mirror_path: &Path, project: &Path) -> Result<String, BuildError> {
-    let call = Call::new().with_log(Arc::new(StderrLogger));
-    let collector = Collector::new(CollectorOptions::from_environment()?);
-    let opened = load_package(&call, package, collector, print_warning).await?;
-
-    // Reject an invalid schema before writing anything.
-    load_schema(&call, &opened).await?;
-
+/// Installs the provider in a mirror of the project in the folder `project`. Returns the report.
+pub(super) fn install(
+    package: &PackageOptions,
+    opened: &LoadedPackage,
+    mirror_path: &Path,
+    project: &Path,
+) -> Result<String, BuildError> {
     let name = &opened.package.name;
     let version = installable_version(&opened.package.version);
     let address = SourceAddress::parse(package.address.as_deref(), name)?;
@@ -98,18 +64,16 @@ async fn install(package: &PackageOptions, mirror_path: &Path, project: &Path) -
     // The mirror's previous installation must be examined before it is overwritten.
     let superseded = installation.superseded_hashes();
     installation.write()?;
-    let deno_report = copy_packaged_deno();
 
     // The provider is already installed, so a failure to update the lock file is only a warning.
     let lock_report = superseded
         .and_then(|superseded| installation.update_lock_file(&superseded))
         .unwrap_or_else(|error| format!("warning: {error}\nhint: fix that file, and run this command again\n"));
 
-    let permissions = told_permissions(&opened.package).map(|text| format!("\n{text}\n")).unwrap_or_default();
     Ok(format!(
-        "{deno_report}Installed {source} {version} in {mirror}. Every run loads the current scripts from {path}.\n\n  \
+        "Installed {source} {version} in {mirror}. Every run loads the current scripts from {path}.\n\n  \
          terraform {{\n    required_providers {{\n      {name} = {{ source = \"{source}\" }}\n    }}\n  }}\n\n\
-         {lock_report}Next, run `terraform init` or `tofu init`.\n{permissions}",
+         {lock_report}Next, run `terraform init` or `tofu init`.\n",
         source = address.recommended(),
         mirror = mirror.display(),
         path = package.path.display(),
@@ -141,10 +105,11 @@ struct Installation<'a> {
 impl Installation<'_> {
     fn write(&self) -> Result<(), BuildError> {
         let executable = std::env::current_exe().map_err(BuildError::CurrentExe)?;
+        let mut copies = SharedCopies::of(&executable);
 
         for dir in self.dirs {
             let provider = provider_path(dir, self.name, self.version);
-            copy_program(&executable, &provider).map_err(writing(&provider))?;
+            copies.install(&provider).map_err(writing(&provider))?;
 
             let sidecar = provider.with_file_name(Sidecar::file_name(self.name));
             write_if_changed(&sidecar, &self.sidecar).map_err(writing(&sidecar))?;

@@ -1,0 +1,127 @@
+//! Installs the Pulumi plugin, and adds a package to the project.
+
+use std::fs;
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use denobridge_core::Call;
+use denobridge_core::hinted::Hinted;
+use denobridge_packager::PackageOptions;
+use denobridge_process::shell::Shell;
+use denobridge_scripts::generic::PROVIDER_NAME;
+use denobridge_scripts::package::schema_warnings;
+use semver::Version;
+
+use super::pulumi_entry::{self, Entry};
+use crate::cli::hosts::pulumi::{installed_versions, plugins_dir};
+use crate::cli::hosts::pulumi_project::Project;
+use crate::cli::hosts::{SystemEnv, Tool, read_error, write_error};
+use crate::cli::install::parse_version;
+use crate::cli::install::pulumi::install_versions;
+use crate::identity::VERSION;
+use crate::script_package::folder::{self, LoadOptions};
+use crate::script_package::{Collector, CollectorOptions, ScriptPackage, told_permissions};
+
+/// Sets up the project and prints the report. Returns the package with the name and permissions of each of its entries.
+pub(super) async fn set_up(
+    system: &SystemEnv,
+    options: &PackageOptions,
+    name: &str,
+) -> Result<Vec<ScriptPackage>, Hinted> {
+    let project = Project::find(system).map_err(|error| error.to_hinted())?.ok_or_else(|| {
+        Hinted::new("this folder is not in a Pulumi project").or_hint("run `pulumi new`, or write a Pulumi.yaml")
+    })?;
+    let pulumi = system.find_on_path(Tool::Pulumi.executable_name()).ok_or_else(|| {
+        Hinted::new("`pulumi` is not on PATH")
+            .or_hint("install Pulumi and run this command again, or pass `--only terraform`")
+    })?;
+    let entries = pulumi_entry::select(system, &project, options, name)?;
+
+    let current = parse_version(VERSION).map_err(Hinted::new)?;
+    let plugins = plugins_dir(system).map_err(|error| error.to_hinted())?;
+    let installed = install_versions(system, &plugins, &current, current.clone()).map_err(|error| error.to_hinted())?;
+    if installed.is_changed {
+        println!("Installed the Pulumi plugin in {}.", plugins.display());
+    }
+
+    let available = installed_versions(&plugins, PROVIDER_NAME);
+    let mut required = entries.iter().filter_map(|entry| entry.version.as_ref());
+    if let Some(version) = required.find(|version| !available.contains(version)) {
+        let message = format!("this project requires denobridge {version}");
+        return Err(Hinted::new(message).or_hint("upgrade denobridge"));
+    }
+    eprint!("{}", installed.warnings);
+
+    let mut packages = Vec::new();
+    for entry in &entries {
+        let package = load_entry(&options.path, entry).await?;
+
+        // Keep the version that the project requires, so that it still works for colleagues who have not upgraded.
+        let log = add_package(&pulumi, &project, entry, entry.version.as_ref().unwrap_or(&current))?;
+        eprint!("{}", without_repeated_messages(&log, &package));
+        packages.push(package);
+    }
+
+    println!("Next, run `pulumi up`. Run `denobridge dev` again after you change a schema or the permissions.");
+    Ok(packages)
+}
+
+/// Loads the package with an entry's options. The schemas are already cached.
+async fn load_entry(path: &Path, entry: &Entry) -> Result<ScriptPackage, String> {
+    let collector = Collector::new(CollectorOptions::from_environment().map_err(|error| error.to_string())?);
+    let options = LoadOptions { name: entry.name.clone(), allow: entry.allow.clone(), is_known: false };
+
+    let loaded = folder::open(&Call::new(), path, &options, &collector).await.map_err(|error| error.to_string())?;
+    Ok(loaded.package)
+}
+
+/// Runs `pulumi package add`, and returns its stderr. Its stdout, which explains how to import the SDK, is inherited.
+fn add_package(pulumi: &Path, project: &Project, entry: &Entry, version: &Version) -> Result<String, Hinted> {
+    let plugin = format!("{PROVIDER_NAME}@{version}");
+    let mut arguments = vec!["package", "add", &plugin, "--"];
+    arguments.extend(entry.arguments.iter().map(String::as_str));
+
+    let command_line = Shell::current().format_command(["pulumi"].into_iter().chain(arguments.iter().copied()));
+    println!("Running `{command_line}`");
+
+    let original = fs::read(&project.file).map_err(|error| read_error(&project.file)(error).to_hinted())?;
+
+    // The plugin is installed locally, so Pulumi needs neither its registry nor a login.
+    let output = Command::new(pulumi)
+        .arg("--non-interactive")
+        .args(arguments)
+        .current_dir(&project.dir)
+        .env("PULUMI_DISABLE_REGISTRY_RESOLVE", "true")
+        .stdout(Stdio::inherit())
+        .output()
+        .map_err(|error| Hinted::new(format!("failed to start {}: {error}", pulumi.display())))?;
+
+    // Pulumi rewrites the entry without the fields that it did not receive, and reformats the file.
+    if entry.is_recorded && fs::read(&project.file).is_ok_and(|content| content != original) {
+        fs::write(&project.file, original).map_err(|error| write_error(&project.file)(error).to_hinted())?;
+    }
+
+    let log = String::from_utf8_lossy(&output.stderr).into_owned();
+    if !output.status.success() {
+        let message = format!("`pulumi package add` failed:\n{}", log.trim_end());
+        return Err(Hinted::new(message).or_hint("fix that error, and run this command again"));
+    }
+    Ok(log)
+}
+
+/// Removes the plugin's messages that `denobridge dev` prints itself.
+fn without_repeated_messages(log: &str, package: &ScriptPackage) -> String {
+    let mut messages = schema_warnings(package);
+    messages.extend(told_permissions(package));
+
+    let mut log = log.to_owned();
+    for message in messages {
+        let Some(position) = log.find(&message) else { continue };
+
+        // Pulumi puts a prefix on the first line.
+        let start = log[..position].rfind('\n').map_or(0, |newline| newline + 1);
+        let rest = log[position + message.len()..].trim_start_matches(['\r', '\n']);
+        log = format!("{}{rest}", &log[..start]);
+    }
+    log
+}

@@ -1,0 +1,6 @@
+name: app
+runtime: yaml
+resources:
+  note:
+    type: notes:Note
+    properties: { title: hello }

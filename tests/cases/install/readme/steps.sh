@@ -8,6 +8,14 @@ cd "$HOME" || exit
 quiet bash -eux "$SANDBOX/readme.sh"
 grep '' terraform.txt pulumi.txt
 
+step "the example type-checks, and has the edition of a new package"
+(cd infra && quiet deno check note.ts)
+same "$(pick 'it["edition"]' < infra/denobridge.json)" "$(pick 'it["edition"]' < demo/denobridge.json)"
+
+step "CI runs the README's test command"
+grep -o '^cargo xtask test' "$PROJECT/README.md"
+grep -o 'cargo xtask test$' "$PROJECT/.ci/run"
+
 step "plans are empty, and destroy removes the files"
 export PULUMI_CONFIG_PASSPHRASE=example
 quiet terraform plan -detailed-exitcode

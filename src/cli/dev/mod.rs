@@ -8,6 +8,7 @@ mod pulumi;
 mod pulumi_entry;
 mod terraform;
 
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -58,7 +59,7 @@ enum DevError {
 
 /// Sets up the project and prints the next steps.
 pub(crate) async fn run(arguments: DevArgs) -> ExitCode {
-    print_result(set_up(arguments).await)
+    print_result(set_up(arguments).await.map(|()| String::new()))
 }
 
 /// Installs the package at `path` into the default mirror of the Terraform project in `dir`.
@@ -71,8 +72,7 @@ pub(super) async fn install_in_project(path: &Path, dir: &Path) -> Result<(), St
     Ok(())
 }
 
-/// Prints the report of each step, and returns the closing notice.
-async fn set_up(arguments: DevArgs) -> Result<String, DevError> {
+async fn set_up(arguments: DevArgs) -> Result<(), DevError> {
     let DevArgs { package, mirror, only, no_library } = arguments;
     let package = package.into_options();
     let system = SystemEnv::current();
@@ -92,14 +92,14 @@ async fn set_up(arguments: DevArgs) -> Result<String, DevError> {
     if !no_library {
         print_or_warn(library::add(&package.path));
     }
-    print!("{}", copy_packaged_deno());
+    print_report(&copy_packaged_deno());
 
     if projects.terraform {
         let mirror = mirror.as_deref().unwrap_or(Path::new(DEFAULT_MIRROR));
-        print!("{}", terraform::install(&package, &opened, mirror, Path::new(""))?);
+        print_report(&terraform::install(&package, &opened, mirror, Path::new(""))?);
     }
     if projects.terraform && projects.pulumi {
-        println!();
+        print_report("\n");
     }
 
     let mut pulumi_packages = Vec::new();
@@ -113,7 +113,8 @@ async fn set_up(arguments: DevArgs) -> Result<String, DevError> {
     }
 
     let terraform_package = projects.terraform.then_some(&opened.package);
-    Ok(permissions::notice(terraform_package, &pulumi_packages))
+    print_report(&permissions::notice(terraform_package, &pulumi_packages));
+    Ok(())
 }
 
 /// Loads the package and validates its schema.
@@ -126,10 +127,15 @@ async fn load(package: &PackageOptions) -> Result<LoadedPackage, BuildError> {
     Ok(opened)
 }
 
+/// Prints progress. A closed pipe, as after `| head`, must not interrupt the remaining steps.
+fn print_report(text: &str) {
+    let _ = std::io::stdout().write_all(text.as_bytes());
+}
+
 /// Reports a step that the tools do not depend on.
 fn print_or_warn(outcome: Result<String, Hinted>) {
     match outcome {
-        Ok(report) => print!("{report}"),
+        Ok(report) => print_report(&report),
         Err(warning) => print_warning(warning),
     }
 }

@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 use denobridge_core::Call;
 use denobridge_core::hinted::Hinted;
@@ -12,6 +12,7 @@ use denobridge_scripts::generic::PROVIDER_NAME;
 use denobridge_scripts::package::schema_warnings;
 use semver::Version;
 
+use super::print_report;
 use super::pulumi_entry::{self, Entry};
 use crate::cli::hosts::pulumi::{installed_versions, plugins_dir};
 use crate::cli::hosts::pulumi_project::Project;
@@ -41,7 +42,7 @@ pub(super) async fn set_up(
     let plugins = plugins_dir(system).map_err(|error| error.to_hinted())?;
     let installed = install_versions(system, &plugins, &current, current.clone()).map_err(|error| error.to_hinted())?;
     if installed.is_changed {
-        println!("Installed the Pulumi plugin in {}.", plugins.display());
+        print_report(&format!("Installed the Pulumi plugin in {}.\n", plugins.display()));
     }
 
     let available = installed_versions(&plugins, PROVIDER_NAME);
@@ -50,7 +51,7 @@ pub(super) async fn set_up(
         let message = format!("this project requires denobridge {version}");
         return Err(Hinted::new(message).or_hint("upgrade denobridge"));
     }
-    eprint!("{}", installed.warnings);
+    print_report(&installed.warnings);
 
     let mut packages = Vec::new();
     for entry in &entries {
@@ -58,11 +59,11 @@ pub(super) async fn set_up(
 
         // Keep the version that the project requires, so that it still works for colleagues who have not upgraded.
         let log = add_package(&pulumi, &project, entry, entry.version.as_ref().unwrap_or(&current))?;
-        eprint!("{}", without_repeated_messages(&log, &package));
+        print_report(&without_repeated_messages(&log, &package));
         packages.push(package);
     }
 
-    println!("Next, run `pulumi up`. Run `denobridge dev` again after you change a schema or the permissions.");
+    print_report("Next, run `pulumi up`. Run `denobridge dev` again after you change a schema or the permissions.\n");
     Ok(packages)
 }
 
@@ -75,14 +76,14 @@ async fn load_entry(path: &Path, entry: &Entry) -> Result<ScriptPackage, String>
     Ok(loaded.package)
 }
 
-/// Runs `pulumi package add`, and returns its stderr. Its stdout, which explains how to import the SDK, is inherited.
+/// Runs `pulumi package add`, prints its instructions for importing the SDK, and returns its stderr.
 fn add_package(pulumi: &Path, project: &Project, entry: &Entry, version: &Version) -> Result<String, Hinted> {
     let plugin = format!("{PROVIDER_NAME}@{version}");
     let mut arguments = vec!["package", "add", &plugin, "--"];
     arguments.extend(entry.arguments.iter().map(String::as_str));
 
     let command_line = Shell::current().format_command(["pulumi"].into_iter().chain(arguments.iter().copied()));
-    println!("Running `{command_line}`");
+    print_report(&format!("Running `{command_line}`\n"));
 
     let original = fs::read(&project.file).map_err(|error| read_error(&project.file)(error).to_hinted())?;
 
@@ -92,11 +93,11 @@ fn add_package(pulumi: &Path, project: &Project, entry: &Entry, version: &Versio
         .args(arguments)
         .current_dir(&project.dir)
         .env("PULUMI_DISABLE_REGISTRY_RESOLVE", "true")
-        .stdout(Stdio::inherit())
         .output()
         .map_err(|error| Hinted::new(format!("failed to start {}: {error}", pulumi.display())))?;
+    print_report(&String::from_utf8_lossy(&output.stdout));
 
-    // Pulumi rewrites the entry without the fields that it did not receive, and reformats the file.
+    // Pulumi rewrites even an unchanged entry, and reformats the file.
     if entry.is_recorded && fs::read(&project.file).is_ok_and(|content| content != original) {
         fs::write(&project.file, original).map_err(|error| write_error(&project.file)(error).to_hinted())?;
     }

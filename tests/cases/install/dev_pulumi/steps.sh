@@ -38,7 +38,8 @@ entry
 
 step "an SDK without an entry also keeps its options"
 sed -i '/^packages:/,$d' Pulumi.yaml
-denobridge dev ./lib/notes | grep ^Running
+denobridge dev ./lib/notes | grep -m1 ^Running
+grep -q '^packages:' Pulumi.yaml || fail "the closed pipe interrupted the set-up"
 
 step "another package has the name"
 cp -R lib/notes .
@@ -58,7 +59,7 @@ same "$(distinct_files terraform.d 'terraform-provider-*')" 1
 
 step "Terraform does not depend on Pulumi"
 rm -r terraform.d "$SANDBOX/bin/pulumi"
-without_pulumi() { PATH=$SANDBOX/bin denobridge dev ./lib/notes "$@"; }
-without_pulumi > log 2>&1 || fail "$(cat log)"
+without_pulumi() { PATH=$SANDBOX/bin denobridge "$@"; }
+without_pulumi dev ./lib/notes > log 2>&1 || fail "$(cat log)"
 grep '^Installed\|^warning\|^hint' log
-refused without_pulumi --only pulumi
+refused without_pulumi dev ./lib/notes --only pulumi

@@ -24,6 +24,11 @@ pub struct Permissions {
 const UNRESTRICTED_PERMISSIONS: [&str; 3] = ["all", "run", "ffi"];
 
 impl Permissions {
+    /// Returns `true` if every permission is granted and none is denied.
+    pub(crate) fn is_unrestricted(&self) -> bool {
+        self.deny.is_empty() && (self.all || self.allow.iter().any(|entry| entry == "all"))
+    }
+
     /// Returns the first `allow` entry that effectively grants every permission, such as an unscoped `run`.
     ///
     /// Returns `None` if `all` is set, since full access is then explicit.

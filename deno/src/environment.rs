@@ -1,7 +1,8 @@
 //! Selects the environment variables that scripts inherit.
 
+use std::collections::BTreeSet;
 use std::env;
-use std::ffi::OsStr;
+use std::ffi::{OsStr, OsString};
 use std::process::Command;
 
 // Aliases for the names used by earlier releases.
@@ -53,6 +54,17 @@ impl InheritedEnv {
             command.env_clear();
             command.envs(env::vars_os().filter(|(name, _)| is_inherited(name, names)));
         }
+    }
+
+    /// Returns the names of the variables that are set in a process which also receives `additional`.
+    pub(crate) fn variable_names(&self, additional: &[(OsString, OsString)]) -> BTreeSet<String> {
+        let inherited = env::vars_os().map(|(name, _)| name).filter(|name| match self {
+            Self::All => true,
+            Self::Only(names) => is_inherited(name, names),
+        });
+        let additional = additional.iter().map(|(name, _)| name.clone());
+
+        inherited.chain(additional).map(|name| name.to_string_lossy().into_owned()).collect()
     }
 }
 

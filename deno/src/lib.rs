@@ -17,6 +17,8 @@
 //! - Add `requestId` to `invokeProgress` and `reportId` to identify the call. Concurrent calls require it.
 
 pub mod command;
+#[doc(hidden)]
+pub mod dev_tools;
 pub mod environment;
 pub mod error;
 pub mod find;

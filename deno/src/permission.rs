@@ -3,6 +3,7 @@
 #[cfg(test)]
 #[cfg(unix)]
 mod enforcement_tests;
+mod env_preload;
 mod env_vars;
 mod flags;
 mod rule;
@@ -62,9 +63,15 @@ impl PermissionDenial {
     }
 
     /// Returns the `permissions.allow` entry that grants access. Deno cannot escape commas in a target, so a path that
-    /// contains one is widened to its parent directory.
+    /// contains one is widened to its parent directory, and any other such target to the whole permission.
     pub fn allow_entry(&self) -> String {
         let Some(mut target) = self.target.as_deref() else { return self.permission.clone() };
+
+        // Some files, such as those in `/proc`, require `all`, which takes no target.
+        let is_path = matches!(self.permission.as_str(), "read" | "write" | "ffi");
+        if self.permission == rule::ALL || (target.contains(',') && !is_path) {
+            return self.permission.clone();
+        }
 
         while target.contains(',') {
             target = match target.rsplit_once(['/', '\\']) {
@@ -101,6 +108,8 @@ mod tests {
         assert_eq!(of_path("c,o.txt").as_deref(), Some("write=."));
         assert_eq!(of_path("/a/c,d/o.txt").as_deref(), Some("write=/a"));
         assert_eq!(of_path("/c,d/o.txt").as_deref(), Some("write=/"));
+        assert_eq!(entry(&refusal(" to \"A,B\"", "env")).as_deref(), Some("env"));
+        assert_eq!(entry(&refusal(" to \"/proc/self/status\"", "all")).as_deref(), Some("all"));
         assert_eq!(entry(&refusal("", "env")).as_deref(), Some("env"));
         assert_eq!(entry(&refusal(" to <TMP>", "write")).as_deref(), Some("write"));
         assert_eq!(entry("Requires care. Requires write access to the building"), None);

@@ -20,6 +20,7 @@ mod stamp;
 mod tests;
 
 use super::command::Permissions;
+use super::dev_tools::{DevTools, Inspector};
 use super::environment::InheritedEnv;
 use super::error::{ScriptError, ScriptErrorKind};
 use super::http::{RemoteServer, Transport};
@@ -141,9 +142,24 @@ impl Pool {
     }
 
     fn with_budget(options: PoolOptions, budget: Arc<ProcessBudget>) -> Self {
+        let closed = CancellationToken::new();
         let shared =
-            entry::PoolContext { options, budget, closed: CancellationToken::new(), tasks: TaskTracker::new() };
+            entry::PoolContext { options, budget, dev_tools: DevTools::default(), closed, tasks: TaskTracker::new() };
         Self { shared, entries: Mutex::default(), healthy: Mutex::default() }
+    }
+
+    /// Applies `tools` to the scripts of a new pool. Without an inspector in `tools`, the environment can request one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_dev_tools(mut self, mut tools: DevTools) -> Self {
+        let options = &mut self.shared.options;
+        tools.inspector = tools.inspector.or_else(|| Inspector::from_environment(&*options.log));
+        if tools.inspector.is_some() {
+            Inspector::adjust_limits(&mut options.limits);
+        }
+
+        self.shared.dev_tools = tools;
+        self
     }
 
     /// Calls a method, starting the script if necessary.

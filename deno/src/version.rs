@@ -1,10 +1,12 @@
 //! Deno version constraints and detection.
 
 use super::find::FindError;
+use parking_lot::Mutex;
 use semver::{Comparator, Op, Version, VersionReq};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::hash::{Hash, Hasher};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
@@ -19,6 +21,9 @@ pub const MINIMUM_REASON: &str = "the script libraries use Deno 2 lock files and
 
 /// The timeout for `deno --version`.
 const VERSION_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The version that each executable last reported.
+static KNOWN_VERSIONS: Mutex<BTreeMap<PathBuf, Version>> = Mutex::new(BTreeMap::new());
 
 /// The requested Deno version.
 #[derive(Debug, Clone, Default)]
@@ -110,6 +115,15 @@ impl Hash for VersionRequest {
     }
 }
 
+/// Like [`query_version`], but reuses an earlier result. Locating Deno usually leaves one.
+pub(crate) async fn cached_version(program: &Path) -> Result<Version, FindError> {
+    let known = KNOWN_VERSIONS.lock().get(program).cloned();
+    match known {
+        Some(version) => Ok(version),
+        None => query_version(program).await,
+    }
+}
+
 /// Runs `--version` to verify that `program` is Deno, and returns its version.
 #[doc(hidden)]
 pub async fn query_version(program: &Path) -> Result<Version, FindError> {
@@ -124,6 +138,7 @@ pub async fn query_version(program: &Path) -> Result<Version, FindError> {
 
     let stdout = String::from_utf8_lossy(&output.stdout);
     if let Some(version) = parse_version_output(&stdout) {
+        KNOWN_VERSIONS.lock().insert(program.to_owned(), version.clone());
         return Ok(version);
     }
 

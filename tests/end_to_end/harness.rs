@@ -427,6 +427,8 @@ fn output_filters() -> Result<Vec<(Regex, &'static str)>> {
         (r"Duration: [0-9ms]+", "Duration: [TIME]"),
         (r"\b[0-9]+(\.[0-9]+)? ?(ms|µs)\b", "[TIME]"),
         (r"(127\.0\.0\.1|localhost):[0-9]+", "$1:[PORT]"),
+        // The name of the module for unset variables depends on the environment.
+        (r" --preload=\S+\.mjs", ""),
         // The ids of providers.
         (r"::[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", "::[ID]"),
         // Ciphertexts are randomized.

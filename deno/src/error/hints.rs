@@ -2,6 +2,7 @@
 
 use super::{ProcessExit, RecentOutput, ScriptError, ScriptErrorKind};
 use crate::limits::setting;
+use crate::permission::PermissionDenial;
 use std::time::Duration;
 
 impl ScriptError {
@@ -42,6 +43,11 @@ impl ScriptError {
                      \"net=example.com:443\" or \"env=HOME\"."
                     .to_owned(),
             ),
+            Kind::EndedAtStart { output, .. } if stderr_contains_any(output, &["Failed to start inspector"]) => Some(
+                "Only one process can wait for a debugger on a port. Stop the other process, or choose another port \
+                 with DENOBRIDGE_INSPECT_PORT or `denobridge try --inspect=PORT`."
+                    .to_owned(),
+            ),
             Kind::EndedAtStart { output, .. } | Kind::Ended { output, .. } if is_disk_full(output) => Some(
                 "Deno's cache is out of disk space. Free up space or set DENO_DIR to a directory on another disk, \
                  then try again."
@@ -69,11 +75,7 @@ impl ScriptError {
                 Some(format!("If the script needs more time, increase `{}` in the provider's `limits`.", setting::CALL))
             }
             Kind::Refused { .. } => None,
-            Kind::PermissionDenied { denied, .. } => Some(format!(
-                "To grant access, add \"{}\" to `permissions.allow` (Deno's flag {}).",
-                denied.allow_entry(),
-                denied.flag()
-            )),
+            Kind::PermissionDenied { denied, .. } => Some(permission_hint(denied, self.method.as_deref())),
             Kind::BrokenAnswer { .. } => {
                 Some("Write only JSON-RPC messages to stdout. Use console.error for logging.".to_owned())
             }
@@ -86,6 +88,24 @@ impl ScriptError {
                 setting::STOP
             )),
         }
+    }
+}
+
+/// Returns the suggested fix for a permission that `method` lacks.
+fn permission_hint(denied: &PermissionDenial, method: Option<&str>) -> String {
+    let entry = denied.allow_entry();
+    let grant = format!("To grant access, add \"{entry}\" to `permissions.allow` (Deno's flag {}).", denied.flag());
+
+    match method {
+        Some("delete") => format!(
+            "{grant} A delete uses the permissions in the state, so first apply that change to the existing resource, \
+             with `terraform apply` or `pulumi up`."
+        ),
+        Some("read") => format!(
+            "{grant} If this is a managed resource, apply that change without a refresh (`-refresh=false` in \
+             Terraform), because a refresh uses the permissions in the state."
+        ),
+        _ => grant,
     }
 }
 

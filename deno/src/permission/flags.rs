@@ -34,11 +34,11 @@ const IMPORT_KIND: &str = "import";
 impl Permissions {
     /// Returns the flags for a script that runs in `dir`, with at most one `--allow-` and one `--deny-` flag per kind.
     pub(crate) fn flags(&self, dir: &Path) -> Vec<OsString> {
-        let allows_all = self.all || self.allow.iter().any(|entry| entry == ALL);
-        if allows_all && self.deny.is_empty() {
+        if self.is_unrestricted() {
             return vec!["--allow-all".into()];
         }
 
+        let allows_all = self.all || self.allow.iter().any(|entry| entry == ALL);
         let mut allow = if allows_all { expand_shorthands(&[ALL.to_owned()]) } else { expand_shorthands(&self.allow) };
         let mut deny = expand_shorthands(&self.deny);
 

@@ -42,6 +42,7 @@ const STAMP_TTL: Duration = if cfg!(test) { Duration::ZERO } else { Duration::fr
 pub(super) struct PoolContext {
     pub(super) options: PoolOptions,
     pub(super) budget: Arc<ProcessBudget>,
+    pub(super) dev_tools: crate::dev_tools::DevTools,
     /// Cancelled when the pool shuts down or is dropped.
     pub(super) closed: CancellationToken,
     /// Tasks that start or stop processes.

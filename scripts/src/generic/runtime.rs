@@ -20,6 +20,7 @@ use super::settings::Settings;
 use super::write_only::ChangeDetection;
 use super::{configuration, revision, traffic};
 use denobridge_deno::command::Location;
+use denobridge_deno::dev_tools::DevTools;
 use denobridge_deno::object_id::ReportedId;
 use denobridge_deno::pool::PinGuard;
 use denobridge_deno::{
@@ -38,13 +39,27 @@ pub struct Runtime {
 struct RuntimeInner {
     pools: Mutex<Vec<Weak<Pool>>>,
     watcher: Option<Arc<Watcher>>,
+    dev_tools: DevTools,
 }
 
 impl Runtime {
     /// Creates a runtime with its own watcher instead of the process-wide one.
     #[must_use]
     pub fn with_watcher(watcher: Arc<Watcher>) -> Self {
-        Self { shared: Arc::new(RuntimeInner { pools: Mutex::default(), watcher: Some(watcher) }), owner: None }
+        Self { shared: Arc::new(RuntimeInner { watcher: Some(watcher), ..RuntimeInner::default() }), owner: None }
+    }
+
+    /// Creates a runtime that applies `dev_tools` to its scripts.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_dev_tools(dev_tools: DevTools) -> Self {
+        Self { shared: Arc::new(RuntimeInner { dev_tools, ..RuntimeInner::default() }), owner: None }
+    }
+
+    /// Returns the aids that the runtime applies to its scripts.
+    #[doc(hidden)]
+    pub fn dev_tools(&self) -> &DevTools {
+        &self.shared.dev_tools
     }
 
     /// Returns a handle to the same runtime that uses `owner` to supply the hints for script errors.
@@ -72,12 +87,13 @@ impl Runtime {
 
         // Give each test its own process limit, so that parallel tests do not stop each other's processes.
         let new_pool = if cfg!(test) { Pool::isolated } else { Pool::new };
-        let pool = Arc::new(new_pool(PoolOptions {
+        let pool = new_pool(PoolOptions {
             limits: settings.limits,
             log: Arc::new(ScriptLogSink(Arc::clone(log))),
             watcher: self.shared.watcher.clone().unwrap_or_else(Watcher::shared),
             configuration: Arc::new(settings.configuration),
-        }));
+        });
+        let pool = Arc::new(pool.with_dev_tools(self.shared.dev_tools.clone()));
 
         // Hold only weak references, so that this list does not keep an unused pool alive.
         let mut pools = self.shared.pools.lock();

@@ -26,7 +26,8 @@ mod guarantees;
 mod hints;
 pub mod location;
 mod names;
-mod net_placeholders;
+#[doc(hidden)]
+pub mod net_placeholders;
 mod permissions;
 mod provider;
 mod provider_config;

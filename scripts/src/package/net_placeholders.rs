@@ -56,6 +56,19 @@ pub(super) fn expand_placeholders(
     Ok(resolved)
 }
 
+/// Returns the placeholder that covers a `net` rule, if exactly one of the `settings` names its host.
+///
+/// `settings` holds the name and value of each string setting.
+pub fn to_placeholder(rule: &PermissionRule, settings: &[(String, String)]) -> Option<PermissionRule> {
+    let covers_rule = |value: &str| {
+        parse_endpoint(value).is_some_and(|host| PermissionRule::new("net", Some(&host)).covers(rule, ".".as_ref()))
+    };
+    let matching: Vec<_> = settings.iter().filter(|(_, value)| covers_rule(value)).collect();
+
+    let [(name, _)] = matching[..] else { return None };
+    Some(PermissionRule::new("net", Some(&format!("{{{name}}}"))))
+}
+
 /// Extracts the host and port from a URL or `HOST:PORT`. Returns `None` unless it names exactly one host.
 fn parse_endpoint(text: &str) -> Option<String> {
     let url = if text.contains("://") { Url::parse(text).ok()? } else { Url::parse(&format!("tcp://{text}")).ok()? };

@@ -46,8 +46,14 @@ pub(crate) struct CheckArgs {
     #[arg(long, value_name = "LIST")]
     pub(super) allow: Vec<String>,
     /// Grant all permissions that the package requests, and no others
-    #[arg(long, visible_alias = "allow-all")]
+    #[arg(long)]
     pub(super) allow_requested: bool,
+    /// The same as --allow-requested; with --list-permissions, grant every permission, requested or not
+    #[arg(long)]
+    pub(super) allow_all: bool,
+    /// Print the permissions that the run used, ready for denobridge.json; requires --allow-all
+    #[arg(long, requires = "allow_all", conflicts_with_all = ["deny", "allow_requested"])]
+    pub(super) list_permissions: bool,
     /// Deny these permissions; repeatable
     #[arg(long, value_name = "LIST")]
     pub(super) deny: Vec<String>,

@@ -3,6 +3,7 @@
 mod args;
 mod target;
 mod terminal;
+mod used_permissions;
 
 use std::collections::BTreeSet;
 use std::io::IsTerminal;
@@ -10,6 +11,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use denobridge_check::{Checker, Environment, Options, ResourceReport};
+use denobridge_deno::dev_tools::DevTools;
 use denobridge_scripts::generic::Runtime;
 use serde_json::json;
 
@@ -18,11 +20,20 @@ use self::terminal::Terminal;
 use super::local::SetupError;
 use super::local::interrupt::InterruptHandler;
 use super::local::package::ProviderSettings;
+use super::local::permission_list::{self, UsedPermissions};
 use super::local::permissions::PermissionFlags;
 use super::local::printer::{Printer, Verbosity};
 use super::local::style::Style;
 
 pub(super) use args::CheckArgs;
+
+/// The results of a run, which may be partial.
+#[derive(Default)]
+struct CheckResults {
+    reports: Vec<ResourceReport>,
+    /// The result of `--list-permissions`.
+    permissions: Option<UsedPermissions>,
+}
 
 /// Runs the command. Exits with 1 if any finding is an error.
 pub(super) async fn run(arguments: &CheckArgs) -> ExitCode {
@@ -35,9 +46,10 @@ pub(super) async fn run(arguments: &CheckArgs) -> ExitCode {
     };
     let printer = Arc::new(printer);
 
-    let runtime = Runtime::default();
-    let mut reports = Vec::new();
-    let outcome = check(arguments, &printer, &runtime, &mut reports).await;
+    let recorder = arguments.list_permissions.then(|| permission_list::new_recorder(&arguments.allow));
+    let runtime = Runtime::with_dev_tools(DevTools { recorder, inspector: None });
+    let mut results = CheckResults::default();
+    let outcome = check(arguments, &printer, &runtime, &mut results).await;
     runtime.shutdown().await;
 
     // `Ok(false)` means that the checks ran and failed, whereas `Err` means that the setup failed.
@@ -47,7 +59,11 @@ pub(super) async fn run(arguments: &CheckArgs) -> ExitCode {
     }
     if arguments.json {
         let error = outcome.err().map(|error| printer.redact(&error.to_string()));
-        println!("{:#}", json!({ "passed": has_passed, "error": error, "resources": reports }));
+        let mut document = json!({ "passed": has_passed, "error": error, "resources": results.reports });
+        if let Some(permissions) = results.permissions {
+            document["permissions"] = json!(permissions);
+        }
+        println!("{document:#}");
     }
 
     if has_passed { ExitCode::SUCCESS } else { ExitCode::FAILURE }
@@ -57,8 +73,9 @@ async fn check(
     arguments: &CheckArgs,
     printer: &Arc<Printer>,
     runtime: &Runtime,
-    reports: &mut Vec<ResourceReport>,
+    results: &mut CheckResults,
 ) -> Result<bool, SetupError> {
+    let reports = &mut results.reports;
     printer.print_line("denobridge check creates, updates and deletes real objects.");
 
     let settings = ProviderSettings::parse(
@@ -66,7 +83,15 @@ async fn check(
         arguments.sensitive_config.as_deref(),
         arguments.deno.as_deref(),
     )?;
-    let permissions = PermissionFlags::parse(arguments.allow_requested, &arguments.allow, &arguments.deny)?;
+
+    let recorder = runtime.dev_tools().recorder.as_deref();
+    if recorder.is_some() {
+        permission_list::ensure_supported(&settings).await?;
+        printer.print_line("The scripts run with all permissions, including those that the package does not request.");
+    }
+
+    let allows_requested = arguments.allow_requested || arguments.allow_all;
+    let permissions = PermissionFlags::parse(allows_requested, &arguments.allow, &arguments.deny)?;
     let selection = target::load(arguments, &settings, &permissions).await?;
     ensure_permissions_granted(&selection, &permissions)?;
 
@@ -118,7 +143,14 @@ async fn check(
         reports.push(report);
     }
 
-    Ok(terminal.print_summary(reports))
+    let has_passed = terminal.print_summary(reports);
+
+    if let Some(recorder) = recorder {
+        // Scripts may use permissions while they shut down.
+        runtime.shutdown().await;
+        results.permissions = Some(used_permissions::report(&terminal, recorder, &selection.package, has_passed));
+    }
+    Ok(has_passed)
 }
 
 /// Fails early if the scripts request permissions and the command line grants none.

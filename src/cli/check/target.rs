@@ -38,10 +38,17 @@ pub(super) async fn load(
     let has_manifest = folder::root(&root).join(MANIFEST).is_file();
     let allow = if has_manifest { Vec::new() } else { permissions.allow.clone() };
     let options = LoadOptions { allow, ..LoadOptions::default() };
-    let package = folder::open(&Call::new(), &root, &options, &settings.collector()?)
+    let mut package = folder::open(&Call::new(), &root, &options, &settings.collector()?)
         .await
         .map_err(|error| error.to_string())?
         .package;
+
+    // The run finds out which permissions to request, so the manifest must not restrict it.
+    if arguments.list_permissions {
+        for script in package.scripts.iter_mut().filter(|script| script.description.kind == Kind::Resource) {
+            script.asks = vec!["all".to_owned()];
+        }
+    }
 
     // Unselected resources are targets too, because a selected resource may need them as parents.
     let mut targets = Vec::new();

@@ -18,7 +18,10 @@ use crate::cli::local::{self, SetupError};
 use crate::script_package::ScriptPackage;
 
 const PERMISSION_HINT: PermissionHint = PermissionHint(|entry| {
-    format!("hint: add {entry:?} to `permissions` in denobridge.json, then grant it with --allow or --allow-requested")
+    format!(
+        "hint: add {entry:?} to `permissions` in denobridge.json, then grant it with --allow or --allow-requested\n\
+         hint: find every permission with --allow-all --list-permissions"
+    )
 });
 
 pub(super) struct Terminal<'a> {

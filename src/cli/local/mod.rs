@@ -5,6 +5,7 @@ pub(super) mod display;
 pub(super) mod input;
 pub(super) mod interrupt;
 pub(super) mod package;
+pub(super) mod permission_list;
 pub(super) mod permissions;
 pub(super) mod printer;
 mod redactor;

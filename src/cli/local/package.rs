@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use denobridge_core::Provider;
 use denobridge_deno::program::DenoSearch;
-use denobridge_deno::{DenoSource, ScriptError, ScriptErrorKind};
+use denobridge_deno::{Deno, DenoSource, ScriptError, ScriptErrorKind};
 use denobridge_framework::host::Host;
 use denobridge_scripts::generic::{GenericOptions, HintProvider, Runtime};
 use serde_json::{Value as Json, json};
@@ -65,14 +65,19 @@ impl ProviderSettings {
         Ok(input::object_fields(&self.config).chain(input::object_fields(&self.sensitive_config)).collect())
     }
 
+    /// The Deno that runs the scripts.
+    pub(crate) fn deno(&self) -> Deno {
+        let source = DenoSource::from_environment(self.deno.as_deref());
+        DenoSearch { source, ..DenoSearch::from_environment() }.into()
+    }
+
     /// A schema collector that bypasses the cache.
     pub(crate) fn collector(&self) -> Result<Collector, String> {
         let mut options = CollectorOptions::from_environment().map_err(|error| error.to_string())?;
         options.cache = None;
 
-        if let Some(deno) = self.deno.as_deref() {
-            let source = DenoSource::from_environment(Some(deno));
-            options.deno = DenoSearch { source, ..DenoSearch::from_environment() }.into();
+        if self.deno.is_some() {
+            options.deno = self.deno();
         }
 
         Ok(Collector::new(options))

@@ -1,15 +1,17 @@
 //! The arguments of `denobridge try`.
 
+use std::num::NonZeroU16;
 use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, ValueEnum};
+use denobridge_deno::dev_tools::{DevTools, Inspector};
 use serde_json::Value as Json;
 
 use super::state_file::LaunchSettings;
-use crate::cli::local::input;
 use crate::cli::local::package::ProviderSettings;
 use crate::cli::local::permissions::PermissionFlags;
 use crate::cli::local::printer::Verbosity;
+use crate::cli::local::{input, permission_list};
 
 /// The kind of component to run the script as.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -101,6 +103,13 @@ pub(crate) struct TryArgs {
     /// Grant all Deno permissions
     #[arg(long)]
     allow_all: bool,
+    /// Print the permissions that the run used, ready for denobridge.json; requires --allow-all
+    #[arg(long, requires = "allow_all", conflicts_with_all = ["deny", "only"])]
+    list_permissions: bool,
+    /// Wait for a debugger on 127.0.0.1 before the script runs, and lift the timeouts [default port: 9229]
+    #[arg(long, value_name = "PORT", require_equals = true, conflicts_with = "only")]
+    #[arg(num_args = 0..=1, default_missing_value = "9229")]
+    inspect: Option<NonZeroU16>,
     /// The Deno configuration file, or /dev/null to use none
     #[arg(long, value_name = "FILE")]
     pub(super) config_file: Option<String>,
@@ -148,6 +157,13 @@ impl TryArgs {
             ProviderSettings::parse(self.config.as_deref(), self.sensitive_config.as_deref(), self.deno.as_deref())?;
 
         Ok(ScriptInputs { props, write_only, call, settings, launch })
+    }
+
+    pub(super) fn dev_tools(&self) -> DevTools {
+        DevTools {
+            inspector: self.inspect.map(|port| Inspector::new(port.get())),
+            recorder: self.list_permissions.then(|| permission_list::new_recorder(&self.allow)),
+        }
     }
 
     pub(super) fn verbosity(&self) -> Verbosity {

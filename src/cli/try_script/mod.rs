@@ -11,6 +11,7 @@ mod stateless;
 #[cfg(test)]
 mod tests;
 mod typed;
+mod used_permissions;
 
 use std::fs::File;
 use std::path::Path;
@@ -26,7 +27,7 @@ use super::local::interrupt::InterruptHandler;
 use super::local::printer::Printer;
 use super::local::style::Style;
 use super::local::summary::RunSummary;
-use super::local::{self, SetupError};
+use super::local::{self, SetupError, permission_list};
 use args::{InspectMode, ScriptInputs, ScriptKind};
 use session::ResourceSession;
 use state_file::StateFile;
@@ -72,7 +73,8 @@ pub(super) async fn run(arguments: &TryArgs) -> ExitCode {
     let interrupts = InterruptHandler::default();
     let _listener = interrupts.listen(&printer);
 
-    let succeeded = run_with(arguments, &printer, &interrupts, &Runtime::default()).await;
+    let runtime = Runtime::with_dev_tools(arguments.dev_tools());
+    let succeeded = run_with(arguments, &printer, &interrupts, &runtime).await;
     if succeeded { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
@@ -106,6 +108,11 @@ impl TryContext<'_> {
             return Ok(true);
         }
 
+        let recorder = self.runtime.dev_tools().recorder.as_deref();
+        if recorder.is_some() {
+            permission_list::ensure_supported(&self.inputs.settings).await?;
+        }
+
         let mut use_schema = !arguments.no_schema;
         if let Some(path) = &arguments.state
             && let Some((state, launch)) = StateFile::new(path.clone()).read_with_launch()?
@@ -127,7 +134,14 @@ impl TryContext<'_> {
             Some(target) => target,
             None => generic::build_target(&self, arguments.kind.unwrap_or(ScriptKind::Resource)).await?,
         };
-        run_target(&self, &target).await
+        let has_passed = run_target(&self, &target).await?;
+
+        if let Some(recorder) = recorder {
+            // Scripts may use permissions while they shut down.
+            self.runtime.shutdown().await;
+            used_permissions::print(&self, recorder, &target, has_passed);
+        }
+        Ok(has_passed)
     }
 
     async fn load_schema(&self) -> Result<schema::ScriptSchemaResult, String> {

@@ -21,8 +21,16 @@ use crate::script_package::{self, Description, Outcome, PackageScript, ScriptPac
 /// The package name when no manifest declares one.
 const DEFAULT_NAME: &str = "script";
 
-const PERMISSION_HINT: PermissionHint =
-    PermissionHint(|entry| format!("hint: grant the permission with --allow {}", shell::quote(entry)));
+const PERMISSION_HINT: PermissionHint = PermissionHint(|entry| {
+    if entry == "all" {
+        return "hint: grant the permission with --allow-all, and without --deny or --list-permissions".to_owned();
+    }
+
+    format!(
+        "hint: grant the permission with --allow {}, or find every permission with --allow-all --list-permissions",
+        shell::quote(entry)
+    )
+});
 
 /// Returns `None` if the script must run through the generic provider instead.
 pub(super) async fn build_target(run: &TryContext<'_>) -> Result<Option<ScriptTarget>, SetupError> {

@@ -2,6 +2,7 @@
 
 use super::ScriptEntry;
 use crate::command::{RunMode, arguments_with_flags};
+use crate::dev_tools::DevTools;
 use crate::error::ScriptErrorKind;
 use crate::http::Transport;
 use crate::imports::script_arguments;
@@ -80,10 +81,23 @@ impl ScriptEntry {
         activity: &Arc<ProcessActivity>,
     ) -> Result<LaunchSpec, ScriptErrorKind> {
         let program = self.locate_deno(log).await?;
-        let (arguments, environment) = self
+        let (mut arguments, environment) = self
             .command_line(mode, &program)
             .await
             .map_err(|error| ScriptErrorKind::UnusablePath { reason: error.to_string() })?;
+        let mut environment = [environment, &self.spec.environment].concat();
+
+        // Deno's flags must precede the script, which is the last argument.
+        let script = arguments.pop();
+
+        // `deno serve` ignores preloaded modules.
+        if mode == RunMode::Run {
+            let names = self.spec.inherited.variable_names(&environment);
+            arguments.extend(self.spec.permissions.env_preload_flag(&program, &names).await);
+        }
+
+        self.apply_dev_tools(&mut arguments, &mut environment, log).await?;
+        arguments.extend(script);
 
         Ok(LaunchSpec {
             program,
@@ -91,10 +105,43 @@ impl ScriptEntry {
             working_dir: self.working_dir.clone(),
             permissions: self.spec.permissions.clone(),
             inherited: self.spec.inherited.clone(),
-            environment: [environment, &self.spec.environment].concat(),
+            environment,
             configuration: Arc::clone(&self.pool.options.configuration),
             activity: Arc::clone(activity),
         })
+    }
+
+    /// Adds the flags and variables for the permission recorder and the debugger.
+    async fn apply_dev_tools(
+        &self,
+        flags: &mut Vec<OsString>,
+        environment: &mut Vec<(OsString, OsString)>,
+        log: &Arc<dyn LogSink>,
+    ) -> Result<(), ScriptErrorKind> {
+        let DevTools { inspector, recorder } = &self.pool.dev_tools;
+        let script = &self.spec.script;
+
+        // The recorder overrides Deno's permission flags, so it must not apply to a script with restrictions.
+        if let Some(recorder) = recorder
+            && self.spec.permissions.is_unrestricted()
+        {
+            let broker =
+                recorder.start_broker(script, &self.working_dir).map_err(|error| ScriptErrorKind::UnusablePath {
+                    reason: format!("failed to create a socket for recording permissions: {error}"),
+                })?;
+            flags.push(broker.flag);
+            environment.push(broker.variable);
+        }
+
+        let path = self.location.file().unwrap_or(Path::new(script));
+        if let Some(inspector) = inspector
+            && inspector.applies_to(path)
+        {
+            inspector.wait_for_port().await;
+            flags.push(inspector.flag());
+            log.log(LogLevel::Warning, script, &format!("waiting for a debugger on {}", inspector.address()));
+        }
+        Ok(())
     }
 
     /// Returns the arguments and additional environment variables for starting Deno.

@@ -1,0 +1,189 @@
+//! Reduces the permission checks of a run to the rules that allow the same run again.
+
+use std::collections::BTreeSet;
+use std::env;
+use std::path::{Path, PathBuf};
+
+use denobridge_process::files::without_dots;
+
+use crate::permission::{DEFAULT_IMPORT_HOSTS, PermissionDenial, PermissionRule};
+
+/// The targets that Deno reports in place of the temporary and the working directory.
+const TEMP_DIR_TARGET: &str = "<TMP>";
+const WORKING_DIR_TARGET: &str = "<CWD>";
+
+/// The permission checks of one script.
+pub(super) struct PermissionUsage {
+    working_dir: PathBuf,
+    temp_dir: PathBuf,
+    /// The kind and target of each check, except those of `paths`.
+    checks: BTreeSet<(String, Option<String>)>,
+    /// The kind and path of each check of a file. The paths are as the script wrote them.
+    paths: BTreeSet<(String, PathBuf)>,
+    /// The absolute paths that did not exist when the script wrote to them.
+    created: BTreeSet<PathBuf>,
+    /// The number of refused checks of the unrestricted `run` permission that no check of a program followed.
+    pub(super) refused_runs: usize,
+}
+
+impl PermissionUsage {
+    pub(super) fn new(working_dir: &Path) -> Self {
+        Self {
+            working_dir: working_dir.to_owned(),
+            temp_dir: without_dots(&env::temp_dir()),
+            checks: BTreeSet::new(),
+            paths: BTreeSet::new(),
+            created: BTreeSet::new(),
+            refused_runs: 0,
+        }
+    }
+
+    /// Adds a check. The script must not have performed the operation yet.
+    pub(super) fn add(&mut self, PermissionRule { kind, target }: PermissionRule) {
+        let path = match target.as_deref() {
+            Some(TEMP_DIR_TARGET) => self.temp_dir.clone(),
+            Some(WORKING_DIR_TARGET) => PathBuf::from("."),
+            // Deno hides this path, so only the unrestricted permission is known to cover it.
+            Some(hidden) if hidden.starts_with('<') && hidden.ends_with('>') => {
+                self.checks.insert((kind, None));
+                return;
+            }
+            Some(path) if matches!(kind.as_str(), "read" | "write") => PathBuf::from(path),
+            _ => {
+                self.checks.insert((kind, target));
+                return;
+            }
+        };
+
+        let absolute = self.resolve(&path);
+        if kind == "write" && absolute.symlink_metadata().is_err() {
+            self.created.insert(absolute);
+        }
+        self.paths.insert((kind, path));
+    }
+
+    /// Returns sorted rules that cover every check, without redundant ones.
+    pub(super) fn rules(&self, package_dir: Option<&Path>) -> Vec<PermissionRule> {
+        let paths = self.paths.iter().map(|(kind, path)| {
+            // The location of a package depends on how it is installed, so no path covers its files everywhere.
+            let is_package_file = kind == "read" && package_dir.is_some_and(|dir| self.is_in_package(path, dir));
+            let target = (!is_package_file).then(|| display(&self.portable_path(path)));
+            (kind.clone(), target)
+        });
+        let checks: BTreeSet<_> = self.checks.iter().cloned().chain(paths).collect();
+
+        // The hint for a denial already handles the targets that an entry cannot express.
+        let entries: BTreeSet<_> = checks
+            .into_iter()
+            .map(|(permission, target)| PermissionDenial { permission, target }.allow_entry())
+            .collect();
+
+        let mut rules: Vec<PermissionRule> = Vec::new();
+        for rule in PermissionRule::parse(&Vec::from_iter(entries)) {
+            if !rules.iter().any(|other| other.covers(&rule, &self.working_dir)) {
+                rules.retain(|other| !rule.covers(other, &self.working_dir));
+                rules.push(rule);
+            }
+        }
+
+        // The default hosts need no grant, unless a grant for another host replaces them.
+        let is_default_import = |rule: &PermissionRule| {
+            rule.kind == "import" && rule.target.as_deref().is_some_and(|host| DEFAULT_IMPORT_HOSTS.contains(&host))
+        };
+        if rules.iter().filter(|rule| rule.kind == "import").all(is_default_import) {
+            rules.retain(|rule| !is_default_import(rule));
+        }
+        rules
+    }
+
+    /// Returns `true` if the script seems to have derived `path` from its own location.
+    fn is_in_package(&self, path: &Path, package_dir: &Path) -> bool {
+        // A project inside the package's directory, such as an example, is not part of the package.
+        let is_project_inside = self.working_dir != package_dir && self.working_dir.starts_with(package_dir);
+        if path.is_relative() || (is_project_inside && path.starts_with(&self.working_dir)) {
+            return false;
+        }
+
+        path.starts_with(package_dir) || path.canonicalize().is_ok_and(|path| path.starts_with(package_dir))
+    }
+
+    /// Returns the path to list for `path`, relative to the working directory if it is inside.
+    fn portable_path(&self, path: &Path) -> PathBuf {
+        let stable = self.stable_path(path);
+        self.resolve(&stable).strip_prefix(&self.working_dir).map_or(stable, Path::to_owned)
+    }
+
+    /// Returns a path that covers `path` in the next run too. The name of a new file may differ, so its directory is
+    /// used instead.
+    fn stable_path(&self, path: &Path) -> PathBuf {
+        let absolute = self.resolve(path);
+        let Some(outermost) = absolute.ancestors().filter(|ancestor| self.created.contains(*ancestor)).last() else {
+            return path.to_owned();
+        };
+        let Some(parent) = outermost.parent() else { return path.to_owned() };
+
+        // A new directory is specific enough, unless it is a temporary one.
+        let is_directory = outermost.is_dir() || self.created.iter().any(|other| other.parent() == Some(outermost));
+        let is_temporary = parent == self.temp_dir;
+        let is_parent_too_wide = parent.parent().is_none() || env::home_dir().is_some_and(|home| home == parent);
+        let listed = if !is_temporary && (is_directory || is_parent_too_wide) { outermost } else { parent };
+
+        // Remove the same components from `path`, so that a relative path stays relative.
+        let depth = absolute.components().count() - listed.components().count();
+        let shortened = path.ancestors().nth(depth).filter(|shortened| self.resolve(shortened) == listed);
+        shortened.unwrap_or(listed).to_owned()
+    }
+
+    fn resolve(&self, path: &Path) -> PathBuf {
+        without_dots(&self.working_dir.join(path))
+    }
+}
+
+/// Formats a path so that a relative one works on every platform.
+fn display(path: &Path) -> String {
+    let text = path.to_string_lossy().replace(std::path::MAIN_SEPARATOR, "/");
+    if text.is_empty() { ".".to_owned() } else { text }
+}
+
+#[cfg(test)]
+#[cfg(unix)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reduces_checks_to_rules() {
+        let root = tempfile::tempdir().unwrap();
+        let dir = root.path().join("project");
+        std::fs::create_dir_all(dir.join("data")).unwrap();
+        std::fs::write(dir.join("data/old"), "").unwrap();
+
+        for (checks, expected) in [
+            ("read=./data/old read=$DIR/data/old write=data/old", "read=data/old write=data/old"),
+            ("read=data/absent read=/etc/hosts", "read=/etc/hosts read=data/absent"),
+            ("read=data/old read=data", "read=data"),
+            ("write=data/1234 read=data/1234", "read=data write=data"),
+            ("write=new write=new/1234 read=new/1234", "read=new write=new"),
+            ("write=1234", "write=."),
+            ("write=../1234", "write=.."),
+            ("write=/absent", "write=/absent"),
+            ("write=<TMP> write=/scratch/1234/a read=/scratch/1234/a", "read=/scratch/1234 write=/scratch"),
+            ("read=data/a,b read=<CWD>", "read=."),
+            ("read=<exec_path> read=data", "read"),
+            ("read=$DIR/package/1.sql", "read"),
+            ("read=package/1.sql", "read=package/1.sql"),
+            ("env=A env=B,C", "env"),
+            ("net=db:5432 net=db net=api:443", "net=api:443 net=db"),
+            ("import=jsr.io:443", ""),
+            ("import=jsr.io:443 import=a.test:443", "import=a.test:443 import=jsr.io:443"),
+        ] {
+            let mut usage = PermissionUsage { temp_dir: "/scratch".into(), ..PermissionUsage::new(&dir) };
+            for check in checks.replace("$DIR", dir.to_str().unwrap()).split(' ') {
+                let (kind, target) = check.split_once('=').unwrap();
+                usage.add(PermissionRule::new(kind, Some(target)));
+            }
+
+            let rules: Vec<_> = usage.rules(Some(&dir.join("package"))).iter().map(PermissionRule::to_string).collect();
+            assert_eq!(rules.join(" "), expected, "{checks}");
+        }
+    }
+}

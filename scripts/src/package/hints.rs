@@ -91,14 +91,34 @@ impl PackageHints {
             }
         }
 
-        let list = allow.iter().map(|flag| hcl::quote(flag)).collect::<Vec<_>>().join(", ");
-        let json = shell::quote(&serde_json::json!({ "allow": allow }).to_string());
+        // The suggested value replaces the whole setting, so it must keep the denials.
+        let hcl_list = |entries: &[String]| entries.iter().map(|flag| hcl::quote(flag)).collect::<Vec<_>>().join(", ");
+        let mut fields = vec![format!("allow = [{}]", hcl_list(&allow))];
+        let mut json = serde_json::json!({ "allow": allow });
+        if !self.deny.is_empty() {
+            fields.push(format!("deny = [{}]", hcl_list(&self.deny)));
+            json["deny"] = self.deny.clone().into();
+        }
+
+        let fields = fields.join(", ");
+        let json = shell::quote(&json.to_string());
         let provider = &self.provider;
         let package = &self.package;
         format!(
             "hint: grant the permissions in the provider configuration:\n  Terraform, in provider \"{provider}\": \
-             permissions = {{ allow = [{list}] }}\n  Pulumi: pulumi config set {package}:permissions {json}"
+             permissions = {{ {fields} }}\n  Pulumi: pulumi config set {package}:permissions {json}"
         )
+    }
+
+    /// Returns a hint that grants `entry` and the script's other missing requests, so that one change is enough.
+    fn complete_grant_hint(&self, requested: &[String], entry: &str) -> String {
+        let ignored = [self.deny.as_slice(), &self.optional].concat();
+
+        let mut missing = missing_grants(requested, &self.grant, &ignored);
+        if !covers_entry(&missing, entry) {
+            missing.push(entry.to_owned());
+        }
+        self.grant_hint(&missing)
     }
 
     fn denial_hint(&self, script: &str, entry: &str) -> Option<String> {
@@ -119,22 +139,44 @@ impl PackageHints {
 
         if covers_entry(requested, entry) {
             let cause = format!("Package {} requests this permission for {file}, but it is not granted.", self.package);
-            let hint = self.grant_hint(&[entry.to_owned()]);
+            let hint = self.complete_grant_hint(requested, entry);
             return Some(format!("{cause}\n\n{hint}"));
         }
 
-        Some(format!(
+        let request_hint = format!(
             "Package {} does not request this permission, so it cannot be granted.\n\n\
-             hint: ask the package author to add {entry:?} to the `permissions` of {file} in denobridge.json",
+             hint: ask the package author to add {entry:?} to the `permissions` of {file} in denobridge.json\n  \
+             To find every permission at once: denobridge check PACKAGE --allow-all --list-permissions\n  \
+             Pulumi: run `pulumi package add` again to accept the new request",
             self.package
-        ))
+        );
+        if self.grant.all || covers_entry(&self.grant.allow, entry) {
+            return Some(request_hint);
+        }
+        Some(format!("{request_hint}\n{}", self.complete_grant_hint(requested, entry)))
     }
 }
+
+/// The methods that `pulumi destroy` and `pulumi refresh` call.
+const STORED_SETTINGS_METHODS: [&str; 3] = ["delete", "read", "migrateState"];
+
+const STORED_SETTINGS_HINT: &str = "hint: `pulumi destroy` and `pulumi refresh` use the provider settings in the \
+                                    state; pass --run-program to use the current ones";
 
 impl HintProvider for PackageHints {
     fn hint(&self, error: &ScriptError) -> Option<String> {
         match &error.kind {
-            ScriptErrorKind::PermissionDenied { denied, .. } => self.denial_hint(&error.script, &denied.allow_entry()),
+            ScriptErrorKind::PermissionDenied { denied, .. } => {
+                let hint = self.denial_hint(&error.script, &denied.allow_entry())?;
+
+                // An error without a method occurred at startup, which every command needs.
+                let may_use_stored_settings =
+                    error.method.as_deref().is_none_or(|method| STORED_SETTINGS_METHODS.contains(&method));
+                if self.is_function || !may_use_stored_settings {
+                    return Some(hint);
+                }
+                Some(format!("{hint}\n{STORED_SETTINGS_HINT}"))
+            }
             ScriptErrorKind::Missing { .. } => Some(format!(
                 "The installation of package {} is incomplete.\n\n\
                  hint: reinstall the package or restore its directory",
@@ -233,6 +275,14 @@ mod tests {
     }
 
     #[test]
+    fn suggested_grant_keeps_denials() {
+        let hints = package_hints(&[]).with_denials(vec!["write".to_owned()]);
+        let hint = hints.denial_hint("/p/bucket.ts", "read=/srv/a").unwrap();
+        assert!(hint.contains(r#"{ allow = ["read=/srv"], deny = ["write"] }"#), "{hint}");
+        assert!(hint.contains(r#"{"allow":["read=/srv"],"deny":["write"]}"#), "{hint}");
+    }
+
+    #[test]
     fn denial_hint_depends_on_request() {
         let hint = package_hints(&[]).denial_hint("/p/bucket.ts", "write=/srv/a").unwrap();
         assert!(
@@ -241,7 +291,7 @@ mod tests {
             ),
             "{hint}"
         );
-        assert!(hint.contains(r#"{ allow = ["write=/srv/a"] }"#), "{hint}");
+        assert!(hint.contains(r#"{ allow = ["read=/srv", "write=/srv"] }"#), "{hint}");
         let not_requested = package_hints(&[]).denial_hint("/p/zone.ts", "env=HOME").unwrap();
         assert!(not_requested.contains(r#"to add "env=HOME" to the `permissions` of zone.ts"#), "{not_requested}");
         let function = package_hints(&[]).for_functions().denial_hint("/p/zone.ts", "env=HOME").unwrap();

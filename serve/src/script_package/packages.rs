@@ -374,11 +374,15 @@ pub fn told_permissions(package: &ScriptPackage) -> Option<String> {
     }
 
     let lines: String = requested.iter().map(|(file, entries)| format!("\n  {file}: {}", entries.join(", "))).collect();
+    let entries: std::collections::BTreeSet<_> = requested.values().flatten().collect();
+    let allow: Vec<_> = entries.into_iter().map(|entry| denobridge_core::hcl::quote(entry)).collect();
+
     Some(format!(
         "the package {} requests these permissions:{lines}\n\
          hint: permissions are denied until you grant them in the provider configuration, for example with \
-         `permissions: {{ all: true }}`",
-        package.name
+         `permissions: {{ allow: [{}] }}`",
+        package.name,
+        allow.join(", ")
     ))
 }
 

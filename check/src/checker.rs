@@ -21,6 +21,17 @@ pub struct Options {
     pub is_named: bool,
 }
 
+impl Options {
+    /// Returns the options without the steps that `target` has no methods for.
+    pub(crate) fn for_target(self, target: &Target) -> Self {
+        Self {
+            is_probing: self.is_probing && target.supports_probes(),
+            skips_import: self.skips_import || !target.lifecycle.reads,
+            ..self
+        }
+    }
+}
+
 /// Checks one resource at a time.
 pub struct Checker<'e> {
     /// The caller's services for starting providers and reporting progress.
@@ -51,24 +62,33 @@ impl Checker<'_> {
         if parents.is_empty() {
             target.validate(&target.examples, self.host).await.map_err(|problem| fail(*problem))?;
         }
+
+        // The user has not confirmed the check yet.
+        for kept in parents.iter().chain([&target]).filter(|resource| !resource.lifecycle.deletes) {
+            let note = format!("{} has no `delete`, so the objects that the check creates will remain", kept.type_name);
+            self.environment.report(Event::Note(&note));
+        }
         Ok(parents.len())
     }
 
     /// Checks a resource that [`Self::prepare`] has accepted, and deletes the objects that it created.
     pub async fn check(&mut self, index: usize) -> ResourceReport {
         let target = &self.targets[index];
+        let options = self.options.for_target(target);
         let mut parents = Parents::default();
+        self.explain_lifecycle(target);
 
         // Delete the parents even if the setup fails, because some of them may already exist.
-        let (fixed, mut unfixed, mut leftovers) = match self.probe(target, &mut parents).await {
-            Ok(prover) => (prover.fixed, prover.unfixed, prover.session.leftovers),
-            Err(problem) => (Vec::new(), vec![*problem], Vec::new()),
+        let (fixed, mut unfixed, mut leftovers, mut retained) = match self.probe(target, &mut parents).await {
+            Ok(prover) => (prover.fixed, prover.unfixed, prover.session.leftovers, prover.session.retained),
+            Err(problem) => (Vec::new(), vec![*problem], Vec::new(), Vec::new()),
         };
-        leftovers.extend(parents.clean_up(self.environment, &mut unfixed).await);
+        leftovers.extend(parents.clean_up(self.environment, &mut unfixed, &mut retained).await);
 
         let fixed = fixed.into_iter().map(|(problem, fix)| problem.into_finding(Some(fix), self.environment));
         let unfixed = unfixed.into_iter().map(|problem| problem.into_finding(None, self.environment));
         let mut report = self.report(target, fixed.chain(unfixed).collect(), &leftovers);
+        report.retained = retained.iter().map(|object| self.environment.redact(object)).collect();
 
         if self.options.stores_fixes && !self.environment.is_interrupted() {
             match self.store_fixes(target, &mut report) {
@@ -80,22 +100,40 @@ impl Checker<'_> {
                     report.status = Status::Failed;
                 }
             }
-        } else if self.options.is_probing && report.status == Status::Passed && target.facts.is_unverified() {
+        } else if options.is_probing && report.status == Status::Passed && target.facts.is_unverified() {
             self.environment.report(Event::Note("pass --fix to record that the resource is verified"));
         }
         report
     }
 
+    /// Reports the methods that a resource lacks, and the consequences.
+    fn explain_lifecycle(&self, target: &Target) {
+        let lifecycle = target.lifecycle;
+        let notes = [
+            (!lifecycle.reads, "no `read`: a refresh keeps the stored values, and the resource cannot be imported"),
+            (!lifecycle.updates, "no `update`: changing a prop replaces the object"),
+            (!lifecycle.deletes, "no `delete`: destroying the resource only removes it from the state"),
+            (lifecycle.always_plans, "`alwaysPlan`: every plan checks for outside changes, and may request a change"),
+        ];
+        for (_, note) in notes.into_iter().filter(|(applies, _)| *applies) {
+            self.environment.report(Event::Note(note));
+        }
+
+        if self.options.is_probing && !target.supports_probes() {
+            self.environment.report(Event::Note("skipping the probes, which require `read` and `delete`"));
+        }
+    }
+
     async fn probe(&self, target: &Target, parents: &mut Parents) -> Result<Prover<'_>, Box<Problem>> {
         for parent in parents::required(target, &self.targets, self.host)? {
-            parents.create(parent, self.environment, self.options).await?;
+            parents.create(parent, self.environment, self.options.for_target(parent)).await?;
         }
 
         let hosts = target.start(self.environment).await?;
         let examples: Vec<_> = target.examples.iter().map(|example| parents.resolve(example)).collect();
         let examples = target.validate(&examples, &hosts.main).await?;
 
-        let session = Session::new(self.environment, self.options, examples);
+        let session = Session::new(self.environment, self.options.for_target(target), examples);
         let mut prover = Prover::new(session, target.clone(), hosts);
 
         prover.session.verify_absence(target, &prover.hosts).await?;
@@ -142,7 +180,7 @@ impl Checker<'_> {
         report.status = self.status(&report.findings, &report.leftovers);
 
         // Only a check that ran the probes can verify the resource.
-        if self.options.is_probing && report.status != Status::Skipped {
+        if self.options.for_target(target).is_probing && report.status != Status::Skipped {
             stored.verified = Some(report.status == Status::Passed);
             stored.write(&path)?;
         }
@@ -156,6 +194,7 @@ impl Checker<'_> {
             status: self.status(&findings, leftovers),
             findings,
             leftovers: leftovers.iter().map(|object| self.environment.redact(object)).collect(),
+            retained: Vec::new(),
         }
     }
 

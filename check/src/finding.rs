@@ -17,6 +17,9 @@ pub struct ResourceReport {
     pub findings: Vec<Finding>,
     /// The objects that may still exist.
     pub leftovers: Vec<String>,
+    /// The objects that remain because their resource has no `delete`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub retained: Vec<String>,
 }
 
 /// The verdict for one resource.

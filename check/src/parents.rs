@@ -78,6 +78,8 @@ fn collect<'t>(
 pub(crate) struct Parents {
     objects: Vec<(Target, Hosts, ResourceState)>,
     leftovers: Vec<String>,
+    /// The objects of failed creates that have no `delete`.
+    retained: Vec<String>,
 }
 
 impl Parents {
@@ -95,6 +97,7 @@ impl Parents {
         let mut session = Session::new(environment, options, examples);
         let outcome = session.run(parent, &hosts, &Probe::Parent).await;
         self.leftovers.append(&mut session.leftovers);
+        self.retained.append(&mut session.retained);
 
         // The probe keeps its object only on success. Otherwise, report the first problem that is not a script warning.
         let Some(state) = outcome.kept else {
@@ -131,11 +134,23 @@ impl Parents {
         state.value.attribute(attribute).map(to_json)
     }
 
-    /// Destroys the parents, children first. Returns the objects that may remain.
-    pub(crate) async fn clean_up(mut self, environment: &dyn Environment, problems: &mut Vec<Problem>) -> Vec<String> {
+    /// Destroys the parents, children first. Returns the objects that may remain after an error, and adds those
+    /// without a `delete` to `retained`.
+    pub(crate) async fn clean_up(
+        mut self,
+        environment: &dyn Environment,
+        problems: &mut Vec<Problem>,
+        retained: &mut Vec<String>,
+    ) -> Vec<String> {
+        retained.append(&mut self.retained);
+
         while let Some((parent, hosts, state)) = self.objects.pop() {
             let Ok(resource) = parent.resource(&hosts.cleanup) else { continue };
             let object = describe_object(&parent, &state);
+            if !parent.lifecycle.deletes {
+                retained.push(object);
+                continue;
+            }
 
             let report = resource.destroy(&state).await.report;
             if report.failed() {
@@ -147,7 +162,7 @@ impl Parents {
             }
 
             let read = resource.refresh(&state).await;
-            if read.value.is_some() && !read.report.failed() {
+            if parent.lifecycle.reads && read.value.is_some() && !read.report.failed() {
                 problems.push(Problem::warning(Cause::NotDeleted, format!("`read` still finds the parent {object}")));
             }
             environment.report(Event::Passed(&format!("destroy parent: {object}")));

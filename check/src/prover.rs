@@ -64,6 +64,11 @@ impl<'e> Prover<'e> {
     }
 
     async fn find_fix(&mut self, probe: &Probe, before: &Outcome, problem: &Problem) -> Option<(Fix, Outcome)> {
+        // Each candidate repeats the probe, which would leave more objects behind.
+        if !self.target.lifecycle.deletes {
+            return None;
+        }
+
         let mut fixes = candidates(&self.target, &self.session.examples, problem);
         if let Some(combined) = combined_rules(problem, before.faults()) {
             fixes.push(combined);

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use denobridge_core::cty::{Value, json};
 use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_framework::host::{Host, ResourceHost};
 use denobridge_scripts::package::attribute_names::props_to_config;
 use denobridge_scripts::package::facts::{Facts, RestFacts};
@@ -30,6 +31,7 @@ pub struct Target {
     /// The example props. The first example creates the object, and each later one updates it.
     pub examples: Vec<Json>,
     pub(crate) facts: Facts,
+    pub(crate) lifecycle: Lifecycle,
     /// The package's settings, without its scripts.
     package: ScriptPackage,
     /// The fixes that the script did not have when it was loaded.
@@ -47,6 +49,7 @@ impl Target {
             type_name: names.into_keys().map(|(_, name)| name).next().unwrap_or_default(),
             examples: examples.cloned().unwrap_or_default(),
             facts: Facts::of(&script.description),
+            lifecycle: Facts::lifecycle(&script.description).unwrap_or_default(),
             package: package.with_scripts([]),
             fixes: Fixes::default(),
         })
@@ -112,6 +115,11 @@ impl Target {
             valid.push(props);
         }
         Ok(valid)
+    }
+
+    /// Whether the probes can observe the resource's objects, and delete the many that they create.
+    pub(crate) fn supports_probes(&self) -> bool {
+        self.lifecycle.reads && self.lifecycle.deletes
     }
 
     pub(crate) fn rest(&self) -> Option<&RestFacts> {
@@ -180,7 +188,7 @@ impl Target {
     }
 
     pub(crate) fn replaces(&self, prop: &str) -> bool {
-        self.has_keyword(prop, "x-replaces", true)
+        !self.lifecycle.updates || self.has_keyword(prop, "x-replaces", true)
     }
 
     pub(crate) fn is_create_only(&self, prop: &str) -> bool {

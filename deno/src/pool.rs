@@ -308,6 +308,12 @@ impl Pool {
         Ok(entry)
     }
 
+    /// Returns the methods and options that any script of the pool has declared, without starting one.
+    #[doc(hidden)]
+    pub fn declared_lifecycle(&self) -> Option<Lifecycle> {
+        self.entries.lock().values().find_map(|entry| entry.declared_lifecycle())
+    }
+
     /// Returns the number of running and starting processes.
     pub fn process_count(&self) -> usize {
         let entries = self.entries.lock();

@@ -59,7 +59,9 @@ impl Run<'_, '_> {
         }
 
         self.outcome.may_hide_differences |= plan.action == Action::Replace;
-        if differences.is_empty() {
+        if differences.is_empty() && self.target.lifecycle.always_plans {
+            self.show(Event::Note(&format!("after {step}, `modifyPlan` requests to {} the object", plan.action)));
+        } else if differences.is_empty() {
             let message = format!("plan after {step} is not empty: it would {} the object", plan.action);
             self.record(Problem::error(Cause::PlanNotEmpty, message));
         }
@@ -197,10 +199,18 @@ impl Run<'_, '_> {
 
             // The path is not always a prop: write-only props force replacement through a computed version attribute.
             let is_prop = path.first_attribute().is_some_and(|root| self.props_of(config).attribute(root).is_some());
-            let problem = if is_prop && is_unchanged(path, previous, config) {
+            let is_edited = !is_unchanged(path, previous, config);
+            let lifecycle = self.target.lifecycle;
+
+            // With `alwaysPlan`, the script may request a replacement at any time.
+            if lifecycle.always_plans && !is_edited {
+                continue;
+            }
+
+            let problem = if is_prop && !is_edited {
                 let message = format!("`{name}` forces replacement even though its configured value did not change");
                 Problem::error(Cause::UnexpectedReplacement, message)
-            } else if is_prop && !self.target.mentions(prop, "x-replaces") {
+            } else if is_prop && lifecycle.updates && !self.target.mentions(prop, "x-replaces") {
                 // The schema does not declare this replacement, so the script must have requested it.
                 Problem::warning(
                     Cause::ScriptReplacement,

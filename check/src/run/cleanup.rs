@@ -24,6 +24,7 @@ impl Run<'_, '_> {
 
         if let Some(current) = current
             && self.destroy(current.state).await.is_some()
+            && self.target.lifecycle.deletes
         {
             self.show(Event::Passed("destroy"));
         }
@@ -44,6 +45,11 @@ impl Run<'_, '_> {
     }
 
     pub(super) async fn destroy(&mut self, state: ResourceState) -> Option<()> {
+        if !self.target.lifecycle.deletes {
+            self.retain(&state);
+            return Some(());
+        }
+
         // IDs can be reused, so drop any earlier record of this ID to verify it only once.
         self.deleted.retain(|other| id_of(&other.value) != id_of(&state.value));
 
@@ -58,6 +64,14 @@ impl Run<'_, '_> {
     }
 
     async fn verify_deleted(&mut self, state: &ResourceState) {
+        // A replaced object also ends up here.
+        if !self.target.lifecycle.deletes {
+            return self.retain(state);
+        }
+        if !self.target.lifecycle.reads {
+            return;
+        }
+
         let step = self.cleanup.refresh(state).await;
         if step.value.is_none() {
             return;
@@ -96,6 +110,14 @@ impl Run<'_, '_> {
 
         self.show(Event::Passed("restore the declared props"));
         Some(())
+    }
+
+    /// Records an object that remains by design.
+    fn retain(&mut self, state: &ResourceState) {
+        let object = describe_object(self.target, state);
+        if !self.session.retained.contains(&object) {
+            self.session.retained.push(object);
+        }
     }
 
     /// Records a leftover object that needs the user's attention.

@@ -66,6 +66,8 @@ pub(crate) struct Session<'e> {
     pub shows_steps: bool,
     /// The objects that could not be deleted.
     pub leftovers: Vec<String>,
+    /// The objects that remain because the resource has no `delete`.
+    pub retained: Vec<String>,
     /// The props that a create has set.
     pub created_props: BTreeSet<String>,
     /// The props that an update has tried to change.
@@ -85,6 +87,7 @@ impl<'e> Session<'e> {
             examples,
             shows_steps: false,
             leftovers: Vec::new(),
+            retained: Vec::new(),
             created_props: BTreeSet::new(),
             changed_props: BTreeSet::new(),
             borrowed: None,

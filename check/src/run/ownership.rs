@@ -130,6 +130,9 @@ impl Run<'_, '_> {
             if self.target.rest().is_some_and(|rest| rest.id_parts == rest.parents && !rest.parents.is_empty()) {
                 message += "; if each parent comes with this object, set `overwrite`";
             }
+
+            // Without `delete`, an earlier check leaves such an object, so the resource is only skipped.
+            self.only_warns |= !self.target.lifecycle.deletes;
             return self.halt(Cause::AlreadyExists, message);
         }
 
@@ -250,8 +253,11 @@ impl Run<'_, '_> {
 
         // Prefer the props that force replacement, and fall back to the required props.
         let string_value = |name: &String| props.get(name)?.as_str();
-        let mut parts: Vec<_> =
-            names.iter().filter(|name| self.target.replaces(name)).filter_map(string_value).collect();
+        let mut parts: Vec<_> = names
+            .iter()
+            .filter(|name| self.target.has_keyword(name, "x-replaces", true))
+            .filter_map(string_value)
+            .collect();
         if parts.is_empty() {
             parts = names.iter().filter(|name| self.target.is_required(name)).filter_map(string_value).collect();
         }

@@ -35,6 +35,12 @@ impl Run<'_, '_> {
         let plan = self.plan(&config, Some(&state)).await?;
         self.expect_empty_plan(&plan, Stage::Apply);
 
+        if !self.target.lifecycle.reads {
+            self.current = Some(Object { observed: state.value.clone(), state, props });
+            self.outcome.steps += 1;
+            return Some(());
+        }
+
         let refreshed = self.refresh(&state).await?;
         let updated = if action == Action::Update { before.as_ref() } else { None };
         let plan = self.plan(&config, Some(&refreshed)).await?;

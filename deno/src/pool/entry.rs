@@ -260,6 +260,10 @@ impl ScriptEntry {
         Ok(lifecycle)
     }
 
+    pub(super) fn declared_lifecycle(&self) -> Option<Lifecycle> {
+        self.lifecycle.lock().as_ref().map(|(_, lifecycle)| *lifecycle)
+    }
+
     /// Waits for a free process, starting another if that is faster.
     pub(super) async fn acquire(
         self: &Arc<Self>,

@@ -63,6 +63,12 @@ impl Runtime {
         &self.shared.dev_tools
     }
 
+    /// Returns the methods and options that a script has declared so far. For a runtime with a single script.
+    #[doc(hidden)]
+    pub fn declared_lifecycle(&self) -> Option<Lifecycle> {
+        self.shared.pools.lock().iter().find_map(|pool| pool.upgrade()?.declared_lifecycle())
+    }
+
     /// Returns a handle to the same runtime that uses `owner` to supply the hints for script errors.
     #[doc(hidden)]
     pub fn with_hints(&self, owner: Arc<dyn HintProvider>) -> Self {

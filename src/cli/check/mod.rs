@@ -129,7 +129,7 @@ async fn check(
     }
 
     // Real objects are created from here on, so handle Ctrl-C instead of exiting without cleanup.
-    let _listener = terminal.interrupts.listen(printer);
+    let _listener = terminal.interrupts.listen(printer, runtime);
     for (_, index) in ready {
         if terminal.is_interrupted() {
             break;

@@ -94,6 +94,15 @@ impl Terminal<'_> {
             failures.push("cleanup");
         }
 
+        let retained: Vec<_> = reports.iter().flat_map(|report| &report.retained).collect();
+        if !retained.is_empty() {
+            printer.blank_line();
+            printer.print_line("These objects remain, because their resources have no `delete`:");
+            for object in retained {
+                printer.note(object);
+            }
+        }
+
         let warning_count = reports
             .iter()
             .flat_map(|report| &report.findings)

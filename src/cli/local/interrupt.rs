@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use denobridge_process::signals::Signals;
+use denobridge_scripts::generic::Runtime;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -22,10 +23,11 @@ pub(crate) struct InterruptHandler {
 }
 
 impl InterruptHandler {
-    /// Handles signals until the returned handle is dropped.
-    pub(crate) fn listen(&self, printer: &Arc<Printer>) -> AbortOnDropHandle<std::io::Result<()>> {
+    /// Handles signals until the returned handle is dropped. The second signal stops the scripts of `runtime`.
+    pub(crate) fn listen(&self, printer: &Arc<Printer>, runtime: &Runtime) -> AbortOnDropHandle<std::io::Result<()>> {
         let Self { stop, abort } = self.clone();
         let printer = Arc::clone(printer);
+        let runtime = runtime.clone();
 
         AbortOnDropHandle::new(tokio::spawn(async move {
             Signals::interrupts_and_termination()?.next().await;
@@ -38,6 +40,9 @@ impl InterruptHandler {
             Signals::interrupts_and_termination()?.next().await;
             printer.note("interrupted again: cancelling the cleanup");
             abort.cancel();
+
+            // A cancelled call that changes an object waits for as long as its script runs.
+            runtime.shutdown().await;
             Ok(())
         }))
     }

@@ -59,6 +59,7 @@ pub(super) async fn build_target(run: &TryContext<'_>, kind: ScriptKind) -> Resu
         import,
         call,
         is_typed: false,
+        lifecycle: None,
     })
 }
 

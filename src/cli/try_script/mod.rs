@@ -20,6 +20,7 @@ use std::sync::Arc;
 
 use denobridge_core::cty::Value;
 use denobridge_core::url::redact_urls;
+use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_framework::host::Host;
 use denobridge_scripts::generic::{RESOURCE, Runtime};
 
@@ -54,6 +55,8 @@ struct ScriptTarget {
     /// Function arguments.
     call: Vec<Value>,
     is_typed: bool,
+    /// The methods and options that a resource's schema declares.
+    lifecycle: Option<Lifecycle>,
 }
 
 /// Runs the command. Exits with 1 on failure.
@@ -70,10 +73,10 @@ pub(super) async fn run(arguments: &TryArgs) -> ExitCode {
     }
     let printer = Arc::new(printer);
 
-    let interrupts = InterruptHandler::default();
-    let _listener = interrupts.listen(&printer);
-
     let runtime = Runtime::with_dev_tools(arguments.dev_tools());
+    let interrupts = InterruptHandler::default();
+    let _listener = interrupts.listen(&printer, &runtime);
+
     let succeeded = run_with(arguments, &printer, &interrupts, &runtime).await;
     if succeeded { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
@@ -164,7 +167,7 @@ async fn run_target(run: &TryContext<'_>, target: &ScriptTarget) -> Result<bool,
     }
 
     let resource = target.host.resource(&target.type_name, &name)?;
-    let mut session = ResourceSession::new(resource, printer, target.is_typed);
+    let mut session = ResourceSession::new(resource, printer, target, run.runtime);
 
     // With a state file, run a single operation and keep the object for later commands.
     if let Some(path) = &arguments.state {

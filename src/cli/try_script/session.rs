@@ -1,9 +1,12 @@
 //! The lifecycle steps of a resource. Each step prints its result and records failures.
 
 use denobridge_core::cty::Value;
-use denobridge_core::planning::Action;
+use denobridge_core::planning::{Action, same_value};
+use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_framework::host::{Plan, Report, ResourceHost, ResourceState};
+use denobridge_scripts::generic::Runtime;
 
+use super::ScriptTarget;
 use crate::cli::local::display;
 use crate::cli::local::printer::Printer;
 use crate::cli::local::summary::RunSummary;
@@ -13,12 +16,29 @@ pub(super) struct ResourceSession<'s> {
     resource: ResourceHost<'s>,
     printer: &'s Printer,
     findings: RunSummary<'s>,
-    is_typed: bool,
+    target: &'s ScriptTarget,
+    runtime: &'s Runtime,
 }
 
 impl<'s> ResourceSession<'s> {
-    pub(super) fn new(resource: ResourceHost<'s>, printer: &'s Printer, is_typed: bool) -> Self {
-        Self { resource, printer, findings: RunSummary::new(printer), is_typed }
+    pub(super) fn new(
+        resource: ResourceHost<'s>,
+        printer: &'s Printer,
+        target: &'s ScriptTarget,
+        runtime: &'s Runtime,
+    ) -> Self {
+        Self { resource, printer, findings: RunSummary::new(printer), target, runtime }
+    }
+
+    /// Returns the script's methods and options. Without a schema, they are known only once the script has run.
+    fn lifecycle(&self) -> Lifecycle {
+        self.target.lifecycle.or_else(|| self.runtime.declared_lifecycle()).unwrap_or_default()
+    }
+
+    /// Reports an object that a delete or a replacement has left in place.
+    fn note_retained(&self, state: &ResourceState) {
+        let id = state.value.attribute("id").map(display::format_value).unwrap_or_default();
+        self.printer.note(&format!("the script has no `delete`, so the object {id} remains and only left the state"));
     }
 
     pub(super) fn resource(&self) -> &ResourceHost<'s> {
@@ -63,6 +83,9 @@ impl<'s> ResourceSession<'s> {
 
         if let Some(plan) = &step.value {
             self.printer.print_plan(&self.resource, plan);
+            if plan.action == Action::Replace && !self.lifecycle().updates {
+                self.printer.note("the script has no `update`, so a change replaces the object");
+            }
         }
         step.value
     }
@@ -73,15 +96,30 @@ impl<'s> ResourceSession<'s> {
         if let Some(plan) = self.plan(config, Some(state)).await
             && plan.action != Action::NoOp
         {
+            if self.lifecycle().always_plans && !Self::changes_props(&plan, config) {
+                self.printer.note("the script has `alwaysPlan`, so it may request a change in every plan");
+                return;
+            }
+
             self.fail(
                 "plan again",
                 "the plan is not empty after apply: either `read` returns props that differ from the \
                  configuration, or `modifyPlan` always requests a change",
             );
-            if self.is_typed {
+            if self.target.is_typed {
                 self.printer.note("hint: run `denobridge check` to find the schema keyword that fixes each difference");
             }
         }
+    }
+
+    /// Returns `true` if a plan gives a configured value to an attribute that has another one in the state.
+    fn changes_props(plan: &Plan, config: &Value) -> bool {
+        let Some(before) = &plan.before else { return true };
+
+        config.as_entries().into_iter().flatten().filter(|(_, value)| !value.is_null()).any(|(name, _)| {
+            let values = before.value.attribute(name).zip(plan.after.attribute(name));
+            values.is_some_and(|(before, after)| after.is_wholly_known() && !same_value(before, after))
+        })
     }
 
     /// Applies a plan and returns the new state.
@@ -96,6 +134,13 @@ impl<'s> ResourceSession<'s> {
                 Action::Replace => "replaced",
                 Action::Delete => "deleted",
             });
+
+            if let Some(replaced) = &plan.before
+                && plan.action == Action::Replace
+                && !self.lifecycle().deletes
+            {
+                self.note_retained(replaced);
+            }
 
             // The plan already showed the known values.
             if let Some(state) = &step.value {
@@ -126,7 +171,12 @@ impl<'s> ResourceSession<'s> {
             return None;
         };
 
-        if denobridge_core::planning::same_value(&refreshed.value, &state.value) {
+        if !self.lifecycle().reads {
+            self.printer.note("skipped: the script has no `read`, so the stored values stay");
+            return Some(refreshed);
+        }
+
+        if same_value(&refreshed.value, &state.value) {
             self.printer.success("read: no changes");
             return Some(refreshed);
         }
@@ -137,7 +187,7 @@ impl<'s> ResourceSession<'s> {
         self.printer.print_changes(&before, &after, &[]);
 
         // Without a schema, `read` can drop a state field, and references to that field then become null.
-        if !self.is_typed {
+        if !self.target.is_typed {
             self.warn_missing_state_fields(&state.value, &refreshed.value);
         }
         Some(refreshed)
@@ -171,8 +221,14 @@ impl<'s> ResourceSession<'s> {
 
     pub(super) async fn destroy(&mut self, state: &ResourceState) -> Option<ResourceState> {
         let step = self.resource.destroy(state).await;
-        if self.record_step("delete", &step.report) {
+        if !self.record_step("delete", &step.report) {
+            return step.value;
+        }
+
+        if self.lifecycle().deletes {
             self.printer.success("deleted");
+        } else {
+            self.note_retained(state);
         }
         step.value
     }

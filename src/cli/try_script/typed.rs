@@ -8,6 +8,7 @@ use denobridge_core::{Diagnostic, Provider};
 use denobridge_deno::command::Location;
 use denobridge_framework::host::Host;
 use denobridge_process::shell;
+use denobridge_scripts::package::facts::Facts;
 use serde_json::{Value as Json, json};
 
 use super::args::{ScriptKind, TryArgs};
@@ -53,6 +54,7 @@ pub(super) async fn build_target(run: &TryContext<'_>) -> Result<Option<ScriptTa
     }
     run.arguments.validate_for_kind(kind)?;
 
+    let lifecycle = Facts::lifecycle(&description);
     let root = location.file().and_then(find_package_root);
     let manifest = root.as_deref().map(Manifest::of_folder).transpose().map_err(|error| error.to_string())?;
     let provider = match build_provider(run, &location, description, manifest.as_ref()) {
@@ -79,7 +81,7 @@ pub(super) async fn build_target(run: &TryContext<'_>) -> Result<Option<ScriptTa
     // Grant everything that the script requests, which `build_provider` limits to the command line's permissions.
     let permissions = json!({ "all": true, "deny": run.inputs.launch.permissions.deny });
     run.inputs.settings.configure(&host, permissions, run.printer).await?;
-    Ok(Some(component_target(run, host, kind)?))
+    Ok(Some(ScriptTarget { lifecycle, ..component_target(run, host, kind)? }))
 }
 
 fn warn_untyped(run: &TryContext<'_>, reason: &str) {
@@ -214,6 +216,7 @@ fn component_target(run: &TryContext<'_>, host: Host, kind: ScriptKind) -> Resul
         import: run.arguments.import.clone(),
         call: Vec::new(),
         is_typed: true,
+        lifecycle: None,
     })
 }
 
@@ -241,5 +244,6 @@ fn function_target(run: &TryContext<'_>, host: Host) -> Result<ScriptTarget, Str
         import: None,
         call,
         is_typed: true,
+        lifecycle: None,
     })
 }

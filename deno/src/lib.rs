@@ -20,6 +20,8 @@
 #[doc(hidden)]
 pub mod call_record;
 pub mod command;
+#[doc(hidden)]
+pub mod dev_tools;
 pub mod environment;
 pub mod error;
 pub mod find;

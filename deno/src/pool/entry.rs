@@ -43,6 +43,7 @@ const STAMP_TTL: Duration = if cfg!(test) { Duration::ZERO } else { Duration::fr
 pub(super) struct PoolContext {
     pub(super) options: PoolOptions,
     pub(super) budget: Arc<ProcessBudget>,
+    pub(super) dev_tools: crate::dev_tools::DevTools,
     /// Cancelled when the pool shuts down or is dropped.
     pub(super) closed: CancellationToken,
     /// Tasks that start or stop processes.
@@ -257,6 +258,10 @@ impl ScriptEntry {
         let lifecycle = self.acquire(caller).await?.process().lifecycle;
         *self.lifecycle.lock() = Some((current, lifecycle));
         Ok(lifecycle)
+    }
+
+    pub(super) fn declared_lifecycle(&self) -> Option<Lifecycle> {
+        self.lifecycle.lock().as_ref().map(|(_, lifecycle)| *lifecycle)
     }
 
     /// Waits for a free process, starting another if that is faster.

@@ -18,7 +18,10 @@ use crate::cli::local::{self, SetupError};
 use crate::script_package::ScriptPackage;
 
 const PERMISSION_HINT: PermissionHint = PermissionHint(|entry| {
-    format!("hint: add {entry:?} to `permissions` in denobridge.json, then grant it with --allow or --allow-requested")
+    format!(
+        "hint: add {entry:?} to `permissions` in denobridge.json, then grant it with --allow or --allow-requested\n\
+         hint: find every permission with --allow-all --list-permissions"
+    )
 });
 
 pub(super) struct Terminal<'a> {
@@ -89,6 +92,15 @@ impl Terminal<'_> {
                 printer.note(object);
             }
             failures.push("cleanup");
+        }
+
+        let retained: Vec<_> = reports.iter().flat_map(|report| &report.retained).collect();
+        if !retained.is_empty() {
+            printer.blank_line();
+            printer.print_line("These objects remain, because their resources have no `delete`:");
+            for object in retained {
+                printer.note(object);
+            }
         }
 
         let warning_count = reports

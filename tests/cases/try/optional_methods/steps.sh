@@ -3,9 +3,9 @@
 mkdir pkg objects
 echo '{ "name": "demo", "edition": 2, "permissions": { "*": ["read=objects", "write=objects"] } }' > pkg/denobridge.json
 
-create='create({ name, text }) { Deno.writeTextFileSync("objects/" + name, text); return { id: name }; },'
+create='create({ name, text }) { Deno.writeTextFileSync("objects/" + name, text, { createNew: name.includes("-") }); return { id: name }; },'
 read='read(id) { try { return { props: { name: id, text: Deno.readTextFileSync("objects/" + id) } }; } catch { return { exists: false }; } },'
-delete='delete(id) { Deno.removeSync("objects/" + id); },'
+delete='delete(id) { try { Deno.removeSync("objects/" + id); } catch { /* already deleted */ } },'
 
 # resource NAME METHODS [OPTIONS]
 resource() {

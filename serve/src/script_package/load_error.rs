@@ -28,7 +28,8 @@ impl LoadError {
     /// Classifies the error of a remote package, which cannot load without a writable `cache`.
     pub(super) fn of_remote(error: FolderError, cache: &Path) -> Self {
         match probe(cache) {
-            Ok(()) => error.into(),
+            // Deno exits before it loads any script if a pinned module has changed.
+            Ok(()) => Self::scripts(error),
             Err(cause) => Self::Machine(format!(
                 "{error}\nhint: the cache in {} is not writable ({cause}); free some space, or set {CACHE_VARIABLE} \
                  to a writable folder",

@@ -64,13 +64,15 @@ impl PermissionUsage {
 
     /// Returns sorted rules that cover every check, without redundant ones.
     pub(super) fn rules(&self, package_dir: Option<&Path>) -> Vec<PermissionRule> {
-        let paths = self.paths.iter().map(|(kind, path)| {
-            // The location of a package depends on how it is installed, so no path covers its files everywhere.
-            let is_package_file = kind == "read" && package_dir.is_some_and(|dir| self.is_in_package(path, dir));
-            let target = (!is_package_file).then(|| display(&self.portable_path(path)));
-            (kind.clone(), target)
-        });
-        let checks: BTreeSet<_> = self.checks.iter().cloned().chain(paths).collect();
+        let mut checks = self.checks.clone();
+        let mut package_targets = BTreeSet::new();
+        for (kind, path) in &self.paths {
+            // The location of a package depends on how it is installed, so its files need a placeholder.
+            match package_dir.filter(|_| kind == "read").and_then(|dir| self.package_target(path, dir)) {
+                Some(target) => package_targets.insert(target),
+                None => checks.insert((kind.clone(), Some(display(&self.portable_path(path))))),
+            };
+        }
 
         // The hint for a denial already handles the targets that an entry cannot express.
         let entries: BTreeSet<_> = checks
@@ -86,6 +88,10 @@ impl PermissionUsage {
             }
         }
 
+        if !rules.iter().any(|rule| rule.kind == "read" && rule.target.is_none()) {
+            rules.extend(package_targets.iter().map(|target| PermissionRule::new("read", Some(target))));
+        }
+
         // The default hosts need no grant, unless a grant for another host replaces them.
         let is_default_import = |rule: &PermissionRule| {
             rule.kind == "import" && rule.target.as_deref().is_some_and(|host| DEFAULT_IMPORT_HOSTS.contains(&host))
@@ -96,15 +102,23 @@ impl PermissionUsage {
         rules
     }
 
-    /// Returns `true` if the script seems to have derived `path` from its own location.
-    fn is_in_package(&self, path: &Path, package_dir: &Path) -> bool {
+    /// Returns the package's top-level file or folder that contains `path`, such as `{package}/migrations`, if the script
+    /// seems to have derived `path` from its own location.
+    fn package_target(&self, path: &Path, package_dir: &Path) -> Option<String> {
         // A project inside the package's directory, such as an example, is not part of the package.
         let is_project_inside = self.working_dir != package_dir && self.working_dir.starts_with(package_dir);
         if path.is_relative() || (is_project_inside && path.starts_with(&self.working_dir)) {
-            return false;
+            return None;
         }
 
-        path.starts_with(package_dir) || path.canonicalize().is_ok_and(|path| path.starts_with(package_dir))
+        let path = if path.starts_with(package_dir) { path.to_owned() } else { path.canonicalize().ok()? };
+        let first = path.strip_prefix(package_dir).ok()?.iter().next().and_then(|name| name.to_str());
+
+        // An entry cannot contain a comma.
+        Some(match first.filter(|name| !name.contains(',')) {
+            Some(name) => format!("{{package}}/{name}"),
+            None => "{package}".to_owned(),
+        })
     }
 
     /// Returns the path to list for `path`, relative to the working directory if it is inside.
@@ -169,7 +183,7 @@ mod tests {
             ("write=<TMP> write=/scratch/1234/a read=/scratch/1234/a", "read=/scratch/1234 write=/scratch"),
             ("read=data/a,b read=<CWD>", "read=."),
             ("read=<exec_path> read=data", "read"),
-            ("read=$DIR/package/1.sql", "read"),
+            ("read=$DIR/package/sql/1.sql read=.", "read=. read={package}/sql"),
             ("read=package/1.sql", "read=package/1.sql"),
             ("env=A env=B,C", "env"),
             ("net=db:5432 net=db net=api:443", "net=api:443 net=db"),

@@ -5,6 +5,7 @@ use denobridge_core::schema::Attribute;
 use denobridge_core::{Diagnostic, hcl};
 use denobridge_process::shell;
 
+use super::folder::PackageRoot;
 use super::permissions::{PermissionGrant, covers_entry, missing_grants};
 use super::{ScriptPackage, env_fallback};
 use crate::generic::{HintProvider, provider_schema};
@@ -131,7 +132,11 @@ impl PackageHints {
             );
         }
 
-        if covers_entry(&self.deny, entry) {
+        let root = PackageRoot::of_script(script, file);
+        let is_denied = covers_entry(&root.expand(&self.deny).unwrap_or_default(), entry);
+        let entry = &root.portable_entry(entry, requested);
+
+        if is_denied {
             return Some(format!(
                 "hint: {entry:?} is blocked by `permissions.deny` in the provider configuration; remove the matching entry to allow it"
             ));

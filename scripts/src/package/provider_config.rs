@@ -16,6 +16,7 @@ use super::bundled_deno::BundledDeno;
 use super::component::PackageData;
 use super::env_fallback::{self, EnvAccess};
 use super::error::SchemaErrorKind;
+use super::folder::PackageRoot;
 use super::hints::{PackageHints, rewrite_setting_names};
 use super::names::camel_case;
 use super::permissions::{PermissionGrant, covers_entry, effective_permissions};
@@ -187,14 +188,14 @@ impl ProviderConfig {
 
         let grant = PermissionGrant { allow: with_hosts(&permission_list(grants, "allow"))?, ..parse_grant(grants) };
         let deny = with_hosts(&permission_list(grants, "deny"))?;
-        let permissions = package
-            .scripts
-            .iter()
-            .map(|script| {
-                let allow = effective_permissions(&script.asks, &grant);
-                (script.file.clone(), Permissions { all: false, allow, deny: deny.clone() })
-            })
-            .collect();
+
+        let mut permissions = BTreeMap::new();
+        for script in &package.scripts {
+            let root = PackageRoot::of_script(&script.location, &script.file);
+            let grant = PermissionGrant { all: grant.all, allow: root.expand(&grant.allow)? };
+            let allow = effective_permissions(&root.expand(&script.asks)?, &grant);
+            permissions.insert(script.file.clone(), Permissions { all: false, allow, deny: root.expand(&deny)? });
+        }
 
         let hints = PackageHints::new(&package, &self.provider, grant).with_denials(deny);
         let mut scripts = runtime.create_runner(settings, context.call.log_sink());

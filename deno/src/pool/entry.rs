@@ -332,7 +332,9 @@ impl ScriptEntry {
 
         // `reserve` only returns `None` for a start from the entry's queue, which these calls bypass.
         let activity = self.pool.budget.reserve(self).await.ok_or(ScriptErrorKind::ShutDown)?;
-        let process = self.launch(caller, &activity).await?;
+
+        // Starting a process is a large and deeply nested future, which every call would otherwise contain.
+        let process = Box::pin(self.launch(caller, &activity)).await?;
         activity.set_phase(ProcessPhase::Busy, Instant::now());
 
         // Dropping the lease returns the permit.

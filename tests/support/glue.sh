@@ -25,7 +25,7 @@ journal() {
 }
 
 # Has only `create`, which fails after it has reported the ID if the file `broken` exists.
-resource job 'apiKey: { type: "string" }' <<'END'
+resource job 'apiKey: { type: "string" }, info: { type: "object", properties: { createdBy: { type: "string" } } }' <<'END'
   async create({ name }, context) {
     note(`create job ${name}`);
     await context.reportId(name);

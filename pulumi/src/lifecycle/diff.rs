@@ -125,7 +125,9 @@ impl EngineRequest {
         };
 
         // The engine displays no difference for a property that is in neither the old nor the new inputs.
-        if diff.is_replacement() && !diff.unedited_causes.is_empty() {
+        // A script that asks for a replacement on purpose names only the ID.
+        let is_requested = !self.is_bridged() && diff.response.replaces == ["id"];
+        if diff.is_replacement() && !diff.unedited_causes.is_empty() && !is_requested {
             self.info_once(&format!(
                 "the provider requires a replacement of {:?} because of {}, which the program did not change",
                 self.subject.name,

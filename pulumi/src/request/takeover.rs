@@ -5,9 +5,10 @@
 
 use std::sync::Arc;
 
+use denobridge_core::cty::Value;
 use denobridge_core::provider::{MoveResourceStateRequest, RawState};
 use denobridge_core::well_known::FOREIGN_PULUMI_RESOURCE;
-use denobridge_sdk_gen::Field;
+use denobridge_sdk_gen::{Field, ObjectNames, Shape};
 
 use super::EngineRequest;
 use super::prior_state::PriorState;
@@ -19,6 +20,8 @@ use crate::translate::align;
 
 /// The property in which a dynamic provider stores its code.
 const DYNAMIC_PROVIDER: &str = "__provider";
+/// The input that makes a command run again.
+const TRIGGERS: &str = "triggers";
 
 impl EngineRequest {
     /// Returns `true` if another provider wrote these outputs.
@@ -39,12 +42,17 @@ impl EngineRequest {
         outputs: &PropertyMap,
         old_inputs: &PropertyMap,
     ) -> Result<PriorState, RequestError> {
-        // A provider need not repeat its inputs in its outputs.
-        let mut properties = PropertyMap::new();
-        for (name, value) in old_inputs.iter().chain(outputs) {
-            if let Some(field) = self.matching_field(name) {
-                properties.insert(field.pulumi.to_string(), value.clone());
-            }
+        // A provider need not repeat its inputs in its outputs. The program can supply the inputs again, so only
+        // outputs count as dropped.
+        let mut dropped = Vec::new();
+        let mut properties = rename_fields(old_inputs, self.fields(), "", &mut Vec::new());
+        let mut produced = outputs.clone();
+        produced.retain(|name, value| !name.starts_with("__") && old_inputs.get(name) != Some(value));
+        properties.extend(rename_fields(&produced, self.fields(), "", &mut dropped));
+
+        // The provider compares the triggers of a command with the configuration.
+        if let Some(triggers) = old_inputs.get(TRIGGERS) {
+            properties.entry(TRIGGERS.to_owned()).or_insert_with(|| triggers.clone());
         }
         properties.insert("id".to_owned(), PropertyValue::String(self.stored_id.clone()));
 
@@ -58,46 +66,30 @@ impl EngineRequest {
         let moved = self.move_state(request).await?;
 
         let value = align::with_marks_of(&moved.value, &stored.value);
-        self.warn_about_dropped_outputs(outputs, old_inputs, &value);
+
+        // An output is also lost if it has another type than its attribute.
+        let is_lost = |field: &Field| value.attribute(&field.terraform).is_none_or(Value::is_null);
+        for (name, output) in &produced {
+            if !is_blank(output) && matching_field(self.fields(), name).is_some_and(is_lost) {
+                dropped.push(name.clone());
+            }
+        }
+        self.warn_about_dropped_outputs(&dropped);
+
         Ok(PriorState { value, ..moved })
     }
 
-    /// Finds the attribute for a property of another provider. Python programs name theirs in snake case.
-    fn matching_field(&self, name: &str) -> Option<&Field> {
-        let field = self.fields().by_pulumi(name).or_else(|| self.fields().by_terraform(name));
-        field.filter(|field| !field.is_id)
-    }
-
-    /// Warns about the outputs that the program could not supply again, and that no attribute keeps.
-    fn warn_about_dropped_outputs(
-        &self,
-        outputs: &PropertyMap,
-        old_inputs: &PropertyMap,
-        moved: &denobridge_core::cty::Value,
-    ) {
-        let is_kept = |name: &str| {
-            let value = self.matching_field(name).and_then(|field| moved.attribute(&field.terraform));
-            value.is_some_and(|value| !value.is_null())
-        };
-        let is_blank = |value: &PropertyValue| match value.plain() {
-            PropertyValue::String(text) => text.is_empty() || *text == self.stored_id,
-            other => other.is_null(),
-        };
-
-        let dropped: Vec<_> = outputs
-            .iter()
-            .filter(|(name, _)| !name.starts_with("__") && !old_inputs.contains_key(*name))
-            .filter(|(name, value)| !is_blank(value) && !is_kept(name))
-            .map(|(name, _)| format!("`{name}`"))
-            .collect();
-        if !dropped.is_empty() {
-            self.warn_once(&format!(
-                "the takeover of {:?} drops the stored outputs {}, which its new type does not have.\n\
-                 hint: to keep an output, declare one with the same name and type before you apply the takeover",
-                self.subject.name,
-                dropped.join(", ")
-            ));
+    fn warn_about_dropped_outputs(&self, paths: &[String]) {
+        if paths.is_empty() {
+            return;
         }
+
+        self.warn_once(&format!(
+            "the takeover of {:?} drops the stored outputs `{}`, which its new type does not have.\n\
+             hint: to keep an output, declare one with the same name and type before you apply the takeover",
+            self.subject.name,
+            paths.join("`, `")
+        ));
     }
 
     /// Returns the error for a takeover that the engine would carry out as a replacement.
@@ -106,5 +98,63 @@ impl EngineRequest {
                       hint: apply the alias without options that force a replacement, such as `replacementTrigger`. \
                       Older versions of Pulumi also require the default provider";
         self.provider_error(&[reason.to_owned()])
+    }
+}
+
+/// Finds the attribute for a property of another provider. Python programs name theirs in snake case.
+fn matching_field<'n>(names: &'n ObjectNames, name: &str) -> Option<&'n Field> {
+    let field = names.by_pulumi(name).or_else(|| names.by_terraform(name));
+    field.filter(|field| !field.is_id)
+}
+
+/// Gives properties the names of their attributes, at any depth. Adds the paths of the others to `dropped`.
+fn rename_fields(
+    properties: &PropertyMap,
+    names: &ObjectNames,
+    prefix: &str,
+    dropped: &mut Vec<String>,
+) -> PropertyMap {
+    let mut renamed = PropertyMap::new();
+
+    for (name, value) in properties {
+        let path = format!("{prefix}{name}");
+        if let Some(field) = matching_field(names, name) {
+            renamed.insert(field.pulumi.to_string(), rename_nested(value, &field.shape, &path, dropped));
+        } else if !is_blank(value) && path != "id" && !dropped.contains(&path) {
+            dropped.push(path);
+        }
+    }
+    renamed
+}
+
+fn rename_nested(value: &PropertyValue, shape: &Shape, path: &str, dropped: &mut Vec<String>) -> PropertyValue {
+    // The keys of a map may be secret, so a path does not name an element.
+    let element_path = format!("{path}[*]");
+
+    let renamed = match (value.plain(), shape) {
+        (PropertyValue::Object(fields), Shape::Object(names)) => {
+            PropertyValue::Object(rename_fields(fields, names, &format!("{path}."), dropped))
+        }
+        (PropertyValue::Object(entries), Shape::Map(element)) => {
+            let entries = entries.iter();
+            PropertyValue::Object(
+                entries
+                    .map(|(key, entry)| (key.clone(), rename_nested(entry, element, &element_path, dropped)))
+                    .collect(),
+            )
+        }
+        (PropertyValue::Array(items), Shape::List(element) | Shape::Set(element)) => PropertyValue::Array(
+            items.iter().map(|item| rename_nested(item, element, &element_path, dropped)).collect(),
+        ),
+        _ => return value.clone(),
+    };
+
+    if value.is_secret() { renamed.into_secret() } else { renamed }
+}
+
+fn is_blank(value: &PropertyValue) -> bool {
+    match value.plain() {
+        PropertyValue::String(text) => text.is_empty(),
+        other => other.is_null(),
     }
 }

@@ -87,7 +87,7 @@ impl ErasedResource for ScriptResource {
     }
 
     async fn delete(&self, context: &Context, request: Delete<'_>) -> Diagnostics {
-        if takeover::pending_id(&request.prior, request.private).is_some() {
+        if takeover::blocks_deletion(&request.prior) {
             return takeover::deletion_error().into();
         }
 

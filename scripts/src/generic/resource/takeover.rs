@@ -4,17 +4,21 @@
 //! the ID in private data, and the next plan adopts the configured props. Until then the `id` attribute is null, which
 //! guarantees that this plan is an update and so reaches the state.
 
+mod triggers;
+
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::{empty_block, unknowns_as_null};
 use denobridge_core::well_known::FOREIGN_PULUMI_RESOURCE;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::erased::{Move, MoveSource, Read, Update};
-use denobridge_framework::{Context, Outcome, PlanEdit, PrivateData};
+use denobridge_framework::{Context, Outcome, PlanEdit, PrivateData, PrivateDataError};
 
 use super::super::call::{SCRIPT_ATTRIBUTES, ScriptCall, attribute, script_runner};
 use super::super::diagnostics::ScriptMethod;
 use super::super::{schema, values, write_only};
 use super::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION, read, script_digest};
+
+pub(crate) use triggers::changed_triggers_warning;
 
 /// The private data key for the ID of an object that has been moved but not yet adopted.
 const PENDING_KEY: &str = "takeover_id";
@@ -35,7 +39,9 @@ pub(crate) fn begin(request: &mut Move<'_>) -> Result<(), Diagnostic> {
         return Err(Diagnostic::error(ERROR_SUMMARY, detail));
     };
 
-    request.private.set(PENDING_KEY, &id).map_err(|error| Diagnostic::error(ERROR_SUMMARY, error.to_string()))
+    let to_error = |error: PrivateDataError| Diagnostic::error(ERROR_SUMMARY, error.to_string());
+    triggers::store(request.private, &request.state).map_err(to_error)?;
+    request.private.set(PENDING_KEY, &id).map_err(to_error)
 }
 
 /// Returns the ID of an object that has been moved but not yet adopted.
@@ -53,16 +59,24 @@ pub(crate) fn finish(private: &mut PrivateData, write_only_props: &Value) -> Res
     write_only::store_hash(private, write_only_props)
         .map_err(|error| Diagnostic::error(ERROR_SUMMARY, error.to_string()))?;
 
+    triggers::clear(private);
     private.remove(PENDING_KEY);
     Ok(())
 }
 
-/// Returns the error for a deletion before the takeover, when the script would receive no props.
+/// Returns `true` if an object cannot be deleted, because the script would receive neither its ID nor its props.
+///
+/// This cannot rely on the private data: Terraform deletes a tainted object with that of its replacement.
+pub(super) fn blocks_deletion(prior: &Value) -> bool {
+    attribute(prior, "id").is_null()
+}
+
+/// Returns the error for a deletion before the takeover.
 pub(crate) fn deletion_error() -> Diagnostic {
     let detail = "The resource was moved from another type, and cannot be deleted or replaced until that move is \
                   applied.\n\n\
-                  hint: apply the move by itself first (if the resource is tainted, untaint it), or remove the \
-                  resource from the state";
+                  hint: apply the move by itself first. If the resource is tainted, remove it from the state instead, \
+                  so that the next apply creates it";
     Diagnostic::error(ERROR_SUMMARY, detail)
 }
 
@@ -138,6 +152,7 @@ pub(super) async fn plan(context: &Context, plan: &mut PlanEdit, id: Value) -> R
         .map(|(name, _)| &**name)
         .collect();
     diagnostics.extend(difference_warning(&different));
+    diagnostics.extend(changed_triggers_warning(&plan.private, plan.config()));
     Ok(diagnostics)
 }
 

@@ -27,10 +27,13 @@ def resources(kind: str, name: str, inputs: dict[str, Any], outputs: dict[str, A
     ]
 
 
+job_outputs = {"api_key": SECRET, "info": {"created_by": "ann", "region": "eu"}}
+command_inputs = {"create": "createdb orders", "triggers": ["orders", "old hash"]}
+
 state = json.load(sys.stdin)
 state["deployment"]["resources"] = [
     {"urn": STACK, "type": "pulumi:pulumi:Stack", "custom": False},
-    *resources("pulumi-python:dynamic:Resource", "job", {"name": "first", "__provider": "code"}, {"api_key": SECRET}),
-    *resources("command:local:Command", "database", {"create": "createdb orders"}, {"stdout": "done", "stderr": ""}),
+    *resources("pulumi-python:dynamic:Resource", "job", {"name": "first", "__provider": "code"}, job_outputs),
+    *resources("command:local:Command", "database", command_inputs, {"stdout": "done", "stderr": ""}),
 ]
 json.dump(state, sys.stdout)

@@ -24,7 +24,7 @@ refused pu_preview | grep -o 'Pulumi would replace the object' | sort -u
 mv original.yaml Pulumi.yaml
 
 step "a takeover keeps the ID and the matching outputs"
-pu_up
+pu_up | grep -v '^  glue:index:[A-Za-z]* [a-z]'
 same "$(journal)" ""
 stored --show-secrets
 pulumi stack export > state.json

@@ -8,9 +8,17 @@ id_of() { terraform show -json | pick "[r['values']['id'] for r in it['values'][
 quiet denobridge dev ./glue
 quiet terraform init
 
-printf 'resource "terraform_data" "%s" {}\n' job database > old.tf
+printf 'resource "terraform_data" "%s" { triggers_replace = "%s" }\n' job 'old hash' database orders failed failed > old.tf
 quiet terraform apply -auto-approve
 former_id=$(id_of database)
+
+step "a tainted resource is not deleted without its ID and props"
+quiet terraform taint terraform_data.failed
+sed -i '/"failed"/d' old.tf
+cp tainted.txt resources.tf
+refused problems apply -auto-approve | tr '\n' ' ' | grep -o 'Failed to take over resource\|remove it from the state'
+same "$(journal)" ""
+quiet terraform state rm glue_database.failed
 rm old.tf
 cp resources.txt resources.tf
 
@@ -20,7 +28,7 @@ same "$(journal)" ""
 
 step "a takeover keeps the ID and calls no method that writes"
 echo rows > orders
-tf_apply | grep '^Apply'
+tf_apply | grep '^Apply\|^Warning\|^No configured'
 same "$(id_of database)" "$former_id"
 same "$(journal)" ""
 terraform output size

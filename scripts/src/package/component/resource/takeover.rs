@@ -71,6 +71,7 @@ impl TypedResource {
             let different: Vec<&str> = adoption.different.iter().map(String::as_str).collect();
             diagnostics = adoption.diagnostics;
             diagnostics.extend(takeover::difference_warning(&different));
+            diagnostics.extend(takeover::changed_triggers_warning(&plan.private, &config));
         }
 
         if layout.tracks_write_only_props() {

@@ -8,7 +8,7 @@ mod hints;
 
 use super::find::FindError;
 use super::http::UnknownTransport;
-use super::message::{INTERNAL_ERROR, METHOD_NOT_FOUND, RpcError};
+use super::message::{INTERNAL_ERROR, METHOD_NOT_FOUND, REQUEST_CANCELLED, RpcError};
 use super::permission::PermissionDenial;
 use denobridge_core::excerpt::{self, MAX_MESSAGE_LENGTH, shorten};
 use denobridge_core::url::redact_urls;
@@ -22,6 +22,9 @@ use std::time::Duration;
 // Aliases for the names used by earlier releases.
 #[doc(hidden)]
 pub use self::{PartialResponse as Begun, ProcessExit as Exit, RecentOutput as Output};
+
+const RELATIVE_PROGRAM_NOTE: &str = "\n\nIf the command sets `cwd`, the permission must include that directory, as in \
+                                     \"run=tools/deploy.sh\" for \"./deploy.sh\" in \"tools\".";
 
 /// A failed script call. `Display` prints the summary, detail and advice.
 #[derive(Debug, Clone, thiserror::Error)]
@@ -333,6 +336,9 @@ impl ScriptError {
             Kind::Refused { .. } if self.is_method_not_found() => {
                 format!("Script {script} does not implement {}", self.method.as_deref().unwrap_or("the method"))
             }
+            Kind::Refused { error, .. } if error.code == REQUEST_CANCELLED => {
+                format!("The call to script {script} was cancelled")
+            }
             Kind::Refused { .. } => format!("Script {script} reported an error"),
             Kind::PermissionDenied { .. } => format!("Script {script} is missing a permission"),
             Kind::BrokenAnswer { .. } => format!("Script {script} returned invalid JSON"),
@@ -401,11 +407,19 @@ impl ScriptError {
                     output.format_streams()
                 )
             }
+            Kind::Refused { error, .. } if error.code == REQUEST_CANCELLED => {
+                format!(
+                    "\"{method}\" stopped before it finished. It may have made changes, and so may a command that it started."
+                )
+            }
             Kind::Refused { error, uncaught } => format_rpc_error(method, error, uncaught.as_deref()),
-            Kind::PermissionDenied { message, .. } => match &self.method {
-                Some(method) => format!("\"{method}\" failed: {message}."),
-                None => format!("Startup failed: {message}."),
-            },
+            Kind::PermissionDenied { message, denied, .. } => {
+                let note = if denied.is_relative_program() { RELATIVE_PROGRAM_NOTE } else { "" };
+                match &self.method {
+                    Some(method) => format!("\"{method}\" failed: {message}.{note}"),
+                    None => format!("Startup failed: {message}.{note}"),
+                }
+            }
             Kind::BrokenAnswer { line, reason, .. } => {
                 format!("Failed to parse the response to \"{method}\" ({reason}):\n  {line}")
             }

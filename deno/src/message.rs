@@ -10,6 +10,9 @@ pub const METHOD_NOT_FOUND: i64 = -32601;
 /// JSON-RPC's code for an internal error, which libraries return for uncaught exceptions.
 pub const INTERNAL_ERROR: i64 = -32603;
 
+/// The Language Server Protocol's code for a call that stopped because it was cancelled.
+pub(crate) const REQUEST_CANCELLED: i64 = -32800;
+
 /// The error object of a JSON-RPC response.
 #[derive(Debug, Clone, PartialEq)]
 pub struct RpcError {

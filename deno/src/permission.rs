@@ -86,6 +86,13 @@ impl PermissionDenial {
         format!("{}={target}", self.permission)
     }
 
+    /// Returns `true` for a program such as `./deploy.sh`, which Deno resolves from the command's own directory.
+    pub(crate) fn is_relative_program(&self) -> bool {
+        let is_relative_path =
+            |target: &str| target.contains(['/', '\\']) && std::path::Path::new(target).is_relative();
+        self.permission == "run" && self.target.as_deref().is_some_and(is_relative_path)
+    }
+
     /// Returns the equivalent Deno flag.
     pub fn flag(&self) -> String {
         format!("--allow-{}", self.allow_entry())

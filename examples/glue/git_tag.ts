@@ -4,8 +4,8 @@ import { z } from "npm:zod@^4.3.6";
 const Props = z.object({ name: z.string(), ref: z.string() });
 const State = z.object({ commit: z.string() });
 
-async function git(args: string[], signal: AbortSignal): Promise<string> {
-  const result = await new Deno.Command("git", { args, signal }).output();
+async function git(args: string[]): Promise<string> {
+  const result = await new Deno.Command("git", { args }).output();
 
   const decoder = new TextDecoder();
   if (!result.success) {
@@ -15,13 +15,13 @@ async function git(args: string[], signal: AbortSignal): Promise<string> {
 }
 
 export default new ZodResourceProvider(Props, State, {
-  async create({ name, ref }, { signal }) {
-    const commit = await git(["rev-parse", "--verify", ref], signal);
-    await git(["push", "origin", `${commit}:refs/tags/${name}`], signal);
+  async create({ name, ref }) {
+    const commit = await git(["rev-parse", "--verify", ref]);
+    await git(["push", "origin", `${commit}:refs/tags/${name}`]);
     return { id: name, state: { commit } };
   },
 
-  async delete(_id, { name }, _state, { signal }) {
-    await git(["push", "origin", `:refs/tags/${name}`], signal);
+  async delete(_id, { name }) {
+    await git(["push", "origin", `:refs/tags/${name}`]);
   },
 });

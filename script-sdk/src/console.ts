@@ -23,10 +23,11 @@ function printer(level: keyof typeof priority) {
   return (...data: unknown[]): void => {
     if (!marked) return print(...data);
 
-    // The host reads one line at a time, so each line needs the prefix.
+    // The host reads one line at a time, and only an indented line keeps the
+    // previous level.
     const mark = `<${priority[level]}>`;
     const [first, ...rest] = data.map((item) =>
-      typeof item === "string" ? item.replace(/\n(?=.)/g, `\n${mark}`) : item
+      typeof item === "string" ? item.replace(/\n(?=\S)/g, `\n${mark}`) : item
     );
 
     // A command may have left its last line unfinished. The host skips empty

@@ -49,6 +49,11 @@ impl PermissionUsage {
                 return;
             }
             Some(path) if matches!(kind.as_str(), "read" | "write") => PathBuf::from(path),
+            // The command has its own directory, which Deno does not report.
+            Some(program) if kind == "run" && program.contains('/') && !self.working_dir.join(program).exists() => {
+                self.checks.insert((kind, None));
+                return;
+            }
             _ => {
                 self.checks.insert((kind, target));
                 return;
@@ -131,6 +136,13 @@ impl PermissionUsage {
     /// used instead.
     fn stable_path(&self, path: &Path) -> PathBuf {
         let absolute = self.resolve(path);
+
+        // Deno does not report the random name of a temporary file or directory that it creates.
+        let creates_temporary_files = self.paths.contains(&("write".to_owned(), self.temp_dir.clone()));
+        if creates_temporary_files && absolute.starts_with(&self.temp_dir) && !absolute.starts_with(&self.working_dir) {
+            return self.temp_dir.clone();
+        }
+
         let Some(outermost) = absolute.ancestors().filter(|ancestor| self.created.contains(*ancestor)).last() else {
             return path.to_owned();
         };
@@ -180,11 +192,13 @@ mod tests {
             ("write=1234", "write=."),
             ("write=../1234", "write=.."),
             ("write=/absent", "write=/absent"),
-            ("write=<TMP> write=/scratch/1234/a read=/scratch/1234/a", "read=/scratch/1234 write=/scratch"),
+            ("write=<TMP> write=/scratch/1234/a read=/scratch/1234/a", "read=/scratch write=/scratch"),
             ("read=data/a,b read=<CWD>", "read=."),
             ("read=<exec_path> read=data", "read"),
             ("read=$DIR/package/sql/1.sql read=.", "read=. read={package}/sql"),
             ("read=package/1.sql", "read=package/1.sql"),
+            ("run=git run=./data/old", "run=./data/old run=git"),
+            ("run=./old", "run"),
             ("env=A env=B,C", "env"),
             ("net=db:5432 net=db net=api:443", "net=api:443 net=db"),
             ("import=jsr.io:443", ""),

@@ -198,7 +198,7 @@ async fn sdk_internal_error() {
     )
     .await;
     insta::assert_snapshot!(outcome.error_message(), @r#"
-    Script script.ts reported an error: "create" failed: Internal error (code -32603)
+    Script script.ts reported an error: "create" failed: Internal error
     Uncaught exception: Error: disk full
     "#);
 }

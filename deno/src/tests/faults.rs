@@ -169,7 +169,7 @@ async fn script_survives_full_disk_error() {
     let writes = "case \"create\": Deno.writeTextFileSync(\"/dev/full\", \"x\"); return { id: \"made\" };";
     let spec = with_all_permissions(fixture.write_script(writes));
     insta::assert_snapshot!(call(&fixture, &spec, "create").await.unwrap_err(), @r#"
-    Script script.ts reported an error: "create" failed: No space left on device (os error 28): writefile '/dev/full' (code -32603)
+    Script script.ts reported an error: "create" failed: No space left on device (os error 28): writefile '/dev/full'
     "#);
     call(&fixture, &spec, "pid").await.unwrap();
     fixture.pool.shutdown().await;

@@ -142,6 +142,13 @@ impl PackageHints {
             ));
         }
 
+        let is_granted = self.grant.all || covers_entry(&self.grant.allow, entry);
+        if covers_entry(requested, entry) && is_granted {
+            return Some(format!(
+                "hint: {entry:?} is granted, but Deno resolved the target to another file or host; correct the \
+                 `permissions` of {file} in denobridge.json"
+            ));
+        }
         if covers_entry(requested, entry) {
             let cause = format!("Package {} requests this permission for {file}, but it is not granted.", self.package);
             let hint = self.complete_grant_hint(requested, entry);
@@ -151,11 +158,11 @@ impl PackageHints {
         let request_hint = format!(
             "Package {} does not request this permission, so it cannot be granted.\n\n\
              hint: ask the package author to add {entry:?} to the `permissions` of {file} in denobridge.json\n  \
-             To find every permission at once: denobridge check PACKAGE --allow-all --list-permissions\n  \
+             To find every permission at once: denobridge try PACKAGE/{file} --allow-all --list-permissions --props JSON\n  \
              Pulumi: run `pulumi package add` again to accept the new request",
             self.package
         );
-        if self.grant.all || covers_entry(&self.grant.allow, entry) {
+        if is_granted {
             return Some(request_hint);
         }
         Some(format!("{request_hint}\n{}", self.complete_grant_hint(requested, entry)))
@@ -241,6 +248,12 @@ mod tests {
             optional: Vec::new(),
             is_function: false,
         }
+    }
+
+    #[test]
+    fn never_suggests_an_existing_grant() {
+        let hint = package_hints(&["read"]).denial_hint("/p/bucket.ts", "read=/srv/link").unwrap();
+        assert!(hint.contains("is granted, but") && !hint.contains("pulumi config set"), "{hint}");
     }
 
     #[test]

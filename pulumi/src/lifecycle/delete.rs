@@ -40,6 +40,10 @@ impl EngineRequest {
         self.secrets().register(outputs, old_inputs);
         self.require_configured()?;
 
+        if self.is_foreign(outputs) {
+            return Err(self.foreign_deletion_error());
+        }
+
         let edit = ResourceEdit::unchanged(outputs, old_inputs);
         if !in_deployment {
             // Skip the guard, which would stop this client from deleting an object that it just created.

@@ -86,7 +86,8 @@ impl EngineRequest {
 
         self.warn_once(&format!(
             "the takeover of {:?} drops the stored outputs `{}`, which its new type does not have.\n\
-             hint: to keep an output, declare one with the same name and type before you apply the takeover",
+             hint: to keep an output, declare one with the same name and type in a package before you apply the \
+             takeover",
             self.subject.name,
             paths.join("`, `")
         ));
@@ -97,6 +98,13 @@ impl EngineRequest {
         let reason = "Pulumi would replace the object instead of letting this resource take it over.\n\
                       hint: apply the alias without options that force a replacement, such as `replacementTrigger`. \
                       Older versions of Pulumi also require the default provider";
+        self.provider_error(&[reason.to_owned()])
+    }
+
+    /// Returns the error for the deletion of an object that another provider created.
+    pub(crate) fn foreign_deletion_error(&self) -> RequestError {
+        let reason = "this resource has not taken over the object yet, so it cannot delete it.\n\
+                      hint: run `pulumi up` with the alias first";
         self.provider_error(&[reason.to_owned()])
     }
 }

@@ -57,7 +57,7 @@ impl ErasedResource for ScriptResource {
     async fn modify_plan(&self, context: &Context, plan: &mut PlanEdit) -> Diagnostics {
         match takeover::pending_id(plan.prior(), &plan.private) {
             None => plan::modify(context, plan).await,
-            Some(_) if plan.kind() == PlanKind::Delete => takeover::deletion_error().into(),
+            Some(_) if plan.kind() == PlanKind::Delete => takeover::deletion_warning().into(),
             Some(id) => takeover::plan(context, plan, id).await.unwrap_or_else(|errors| errors),
         }
     }
@@ -87,8 +87,8 @@ impl ErasedResource for ScriptResource {
     }
 
     async fn delete(&self, context: &Context, request: Delete<'_>) -> Diagnostics {
-        if takeover::blocks_deletion(&request.prior) {
-            return takeover::deletion_error().into();
+        if takeover::is_unadopted(&request.prior) {
+            return takeover::deletion_warning().into();
         }
 
         let error_context = ErrorContext::from_state(&request.prior);

@@ -8,6 +8,7 @@ mod triggers;
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::{empty_block, unknowns_as_null};
+use denobridge_core::schema::Block;
 use denobridge_core::well_known::FOREIGN_PULUMI_RESOURCE;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::erased::{Move, MoveSource, Read, Update};
@@ -64,20 +65,42 @@ pub(crate) fn finish(private: &mut PrivateData, write_only_props: &Value) -> Res
     Ok(())
 }
 
-/// Returns `true` if an object cannot be deleted, because the script would receive neither its ID nor its props.
+/// Returns `true` if an object was moved but never adopted, so that the state has neither its ID nor its props.
 ///
 /// This cannot rely on the private data: Terraform deletes a tainted object with that of its replacement.
-pub(super) fn blocks_deletion(prior: &Value) -> bool {
+pub(super) fn is_unadopted(prior: &Value) -> bool {
     attribute(prior, "id").is_null()
 }
 
-/// Returns the error for a deletion before the takeover.
-pub(crate) fn deletion_error() -> Diagnostic {
-    let detail = "The resource was moved from another type, and cannot be deleted or replaced until that move is \
-                  applied.\n\n\
-                  hint: apply the move by itself first. If the resource is tainted, remove it from the state instead, \
-                  so that the next apply creates it";
-    Diagnostic::error(ERROR_SUMMARY, detail)
+/// Returns the warning for the deletion of an unadopted object, which only leaves the state.
+///
+/// An error would block the state for good, because Terraform may already have created the replacement.
+pub(crate) fn deletion_warning() -> Diagnostic {
+    let detail = "The resource is destroyed or replaced before its move from another type is applied. The script does \
+                  not know the old object, so the object is only removed from the state.\n\n\
+                  hint: to have the script delete the object, apply the move by itself first. If it has already left \
+                  the state, clean up what the old resource created";
+    Diagnostic::warning("The script does not delete the old object", detail)
+}
+
+/// Refuses a configuration that lacks a required argument. Terraform sends null for an argument in `ignore_changes`,
+/// because a moved object has no prior value for it.
+pub(crate) fn require_arguments(block: &Block, config: &Value) -> Result<(), Diagnostic> {
+    let missing = block
+        .attributes
+        .iter()
+        .filter(|argument| argument.required && !argument.write_only && attribute(config, &argument.name).is_null());
+    let names: Vec<&str> = missing.map(|argument| &*argument.name).collect();
+    if names.is_empty() {
+        return Ok(());
+    }
+
+    let detail = format!(
+        "A takeover stores the configured values, but `ignore_changes` hides `{}`.\n\n\
+         hint: remove `ignore_changes`, apply the move, and then restore it",
+        names.join("`, `")
+    );
+    Err(Diagnostic::error(ERROR_SUMMARY, detail))
 }
 
 /// Returns `true` if the script can run, which requires known settings.
@@ -131,6 +154,8 @@ pub(super) fn move_state(mut request: Move<'_>) -> Result<Outcome, Diagnostic> {
 
 /// Plans the takeover of a generic resource.
 pub(super) async fn plan(context: &Context, plan: &mut PlanEdit, id: Value) -> Result<Diagnostics, Diagnostics> {
+    require_arguments(&schema::resource().block, plan.config())?;
+
     plan.set("id", id);
     plan.set(WRITE_ONLY_VERSION, Value::number(1));
 

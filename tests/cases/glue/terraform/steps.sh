@@ -12,12 +12,18 @@ printf 'resource "terraform_data" "%s" { triggers_replace = "%s" }\n' job 'old h
 quiet terraform apply -auto-approve
 former_id=$(id_of database)
 
-step "a tainted resource is not deleted without its ID and props"
-quiet terraform taint terraform_data.failed
+step "a takeover is refused if ignore_changes hides a required prop"
 sed -i '/"failed"/d' old.tf
-cp tainted.txt resources.tf
-refused problems apply -auto-approve | tr '\n' ' ' | grep -o 'Failed to take over resource\|remove it from the state'
-same "$(journal)" ""
+sed 's/^  name = .*/&\n  lifecycle { ignore_changes = all }/' tainted.txt > resources.tf
+refused problems apply -auto-approve | tr '\n' ' ' | grep -o 'Failed to take over resource\|hides .name.'
+
+step "a replacement does not delete the old object without its ID and props"
+quiet terraform taint terraform_data.failed
+touch failed
+sed 's/^  name = .*/&\n  lifecycle { create_before_destroy = true }/' tainted.txt > resources.tf
+problems apply -auto-approve | grep '^Warning\|^Apply'
+journal | cut -d ' ' -f 1,2
+quiet terraform plan -detailed-exitcode
 quiet terraform state rm glue_database.failed
 rm old.tf
 cp resources.txt resources.tf

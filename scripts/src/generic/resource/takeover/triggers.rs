@@ -57,7 +57,8 @@ pub(crate) fn changed_triggers_warning(private: &PrivateData, config: &Value) ->
     let detail = format!(
         "No configured value equals the old resource's {}. A takeover does not run the script, even if a trigger has \
          changed.\n\n\
-         hint: if the step must run again, apply the takeover and then replace the resource",
+         hint: if the step must run again, apply the takeover and then replace the resource. If `ignore_changes` hides \
+         the value, remove it until the takeover is applied",
         changed.join(", ")
     );
     Some(Diagnostic::warning("A trigger may have changed", detail))

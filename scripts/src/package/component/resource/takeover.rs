@@ -44,8 +44,9 @@ impl TypedResource {
         id: Value,
     ) -> Result<Diagnostics, Diagnostics> {
         if plan.kind() == PlanKind::Delete {
-            return Err(takeover::deletion_error().into());
+            return Ok(takeover::deletion_warning().into());
         }
+        takeover::require_arguments(&self.schema.block, plan.config())?;
 
         let layout = &self.component.layout;
         let config = plan.config().clone();

@@ -25,6 +25,8 @@ use denobridge_deno::{ScriptError, ScriptErrorKind};
 pub(crate) struct PlanResponse {
     pub diagnostics: Diagnostics,
     pub planned_state: Option<Value>,
+    /// Whether the planned state may be just the outputs that reveal an outside change.
+    pub is_state_partial: bool,
     /// Whether `modifiedProps` equals the current props.
     pub keeps_props: bool,
     /// Whether the script requires an update even if no prop changes.
@@ -45,7 +47,10 @@ pub(super) async fn modify(context: &Context, plan: &mut PlanEdit) -> Diagnostic
         return response.diagnostics;
     }
 
-    let Some(mut state) = response.planned_state else { return response.diagnostics };
+    // Without a schema, the other fields of a partial state cannot be planned, so the whole state stays unknown.
+    let Some(mut state) = response.planned_state.filter(|_| !response.is_state_partial) else {
+        return response.diagnostics;
+    };
 
     // Terraform does not allow an object to gain fields after the plan, so plan the other current fields as unknown.
     if let Some(current_fields) = attribute(plan.prior(), "state").as_entries() {
@@ -331,6 +336,7 @@ fn apply_response(
     if reply.get("plannedState").is_some() && plan.has_changes() {
         let state = reply.get_value("plannedState", attribute(plan.prior(), "state")).map_err(to_error)?;
         response.planned_state = Some(state);
+        response.is_state_partial = lifecycle.always_plans;
     }
     Ok(())
 }

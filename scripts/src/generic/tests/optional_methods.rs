@@ -59,3 +59,20 @@ async fn always_plan_changes_an_unedited_object() {
     fixture.apply_ok(&config, Some(&created)).await;
     assert_eq!(fixture.take_methods().last().unwrap(), "update");
 }
+
+#[tokio::test]
+async fn always_plan_accepts_a_partial_state() {
+    let fixture = ProviderFixture::new().await;
+    let state = json!({ "digest": "1", "time": "noon" });
+    fixture.set_responses(&json!({
+        "health": { "result": { "ok": true, "alwaysPlan": true } },
+        "modifyPlan": { "result": { "plannedState": { "digest": "1" } } },
+        "create": { "result": { "id": "x", "state": state } },
+    }));
+    let config = fixture.config_with_props(&json!({}));
+
+    let created = fixture.apply_ok(&config, None).await;
+
+    assert_eq!(attribute(&created, "state"), &value(&state));
+    assert_eq!(fixture.plan_ok(&config, Some(&created)).await.action, Action::NoOp);
+}

@@ -66,11 +66,6 @@ pub(in crate::package) struct SchemaNode<'s> {
 }
 
 impl<'s> SchemaNode<'s> {
-    /// Returns the node as if it were marked `x-replaces`.
-    pub(crate) fn replacing(&self) -> Self {
-        Self { replaces: true, ..self.clone() }
-    }
-
     /// Returns the node for the child at `key`. The child's values in `parents` select the branches of a union.
     pub(crate) fn child(&self, key: &ChildKey, parents: &[&Value]) -> Self {
         let values: Vec<_> = parents.iter().map(|parent| key.get_or_null(parent)).collect();

@@ -116,6 +116,22 @@ impl Planner<'_> {
 }
 
 impl Comparator<'_> {
+    /// Returns the paths of the top-level attributes whose prior values do not satisfy the configuration.
+    pub(crate) fn edited_paths(self, root: &SchemaNode<'_>, prior: &Value, config: &Value) -> Vec<Path> {
+        let edited_path = |key: ChildKey| {
+            let child = root.child(&key, &[prior, config]);
+            let attribute = child.attribute?;
+
+            let is_edited = !self.satisfies(&child, key.get_or_null(prior), key.get_or_null(config));
+            is_edited.then(|| Path::root().attribute(attribute.terraform.clone()))
+        };
+
+        if self.satisfies(root, prior, config) {
+            return Vec::new();
+        }
+        root.keys(&[]).into_iter().filter_map(edited_path).collect()
+    }
+
     /// Returns the paths of the changed attributes that force a replacement.
     ///
     /// Paths do not descend into collections, because elements may be added or removed.

@@ -1,5 +1,6 @@
 //! Resources that omit `read`, `update` or `delete`, or that set `alwaysPlan`.
 
+use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::Action;
 use serde_json::{Value as Json, json};
 
@@ -62,13 +63,33 @@ async fn new_default_only_changes_the_state() {
     let mut edited = only_create();
     edited["props"]["properties"]["retries"] = json!({ "type": "number", "default": 3 });
     let fixture = PackageFixture::new(edited).await;
-    let null = denobridge_core::cty::Value::null(denobridge_core::cty::Type::Number);
-    created.value = created.value.with_attribute("retries", null);
+    created.value = created.value.with_attribute("retries", Value::null(Type::Number));
 
     let updated = fixture.apply_ok(&json!({ "name": "a" }), Some(&created)).await;
     assert_eq!(state_json(&updated)["retries"], 3);
     assert_eq!(state_json(&updated)["made"], true);
     assert!(methods(&fixture).is_empty());
+}
+
+#[tokio::test]
+async fn new_prop_replaces_without_update() {
+    let old = PackageFixture::new(only_create()).await;
+    let mut created = old.apply_ok(&json!({ "name": "a" }), None).await;
+    created.value = created.value.with_attribute("hash", Value::null(Type::String));
+
+    for (schema, required) in [
+        (json!({ "type": "string" }), json!(["name"])),
+        (json!({ "type": "string" }), json!(["name", "hash"])),
+        (json!({ "type": "string", "x-unreadable": true }), json!(["name"])),
+    ] {
+        let mut edited = only_create();
+        edited["props"]["properties"]["hash"] = schema;
+        edited["props"]["required"] = required;
+        let fixture = PackageFixture::new(edited.clone()).await;
+
+        let config = fixture.config(&json!({ "name": "a", "hash": "new" }));
+        assert_eq!(fixture.plan_ok(&config, Some(&created)).await.action, Action::Replace, "{edited}");
+    }
 }
 
 #[tokio::test]

@@ -26,8 +26,12 @@ impl TypedResource {
         // Computes the paths that force a replacement, taking any value that the state lacks from `fallback`.
         let paths_with_fallback = async |fallback: &Value| {
             let replacements = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
-                let root = &if self.lifecycle().updates { root.clone() } else { root.replacing() };
-                comparator.replace_paths(root, &with_fallback(comparator, root, &prior, fallback), &next)
+                let prior = with_fallback(comparator, root, &prior, fallback);
+                if self.lifecycle().updates {
+                    comparator.replace_paths(root, &prior, &next)
+                } else {
+                    comparator.edited_paths(root, &prior, &next)
+                }
             };
             let objects = [config, plan.prior(), &layout.with_fields(config, fallback)];
             self.component.evaluate(context, &self.schema, &objects, replacements).await

@@ -20,6 +20,14 @@ impl StagingDir {
         for file in folder::data_files(path).map_err(failed_to("package the data files"))? {
             let source = dir.join(&file);
             copy_file(&source, &staged.join(&file))?;
+            if is_executable(&source) {
+                let warning = format!(
+                    "the data file {} loses its executable bit in the package\n\
+                     hint: run it through its interpreter, such as `sh`, and clear the bit with `chmod -x`",
+                    source.display()
+                );
+                call.log(LogLevel::Warn, "package", &warning);
+            }
             self.sources.insert(source);
         }
 
@@ -28,4 +36,16 @@ impl StagingDir {
         }
         Ok(())
     }
+}
+
+#[cfg(unix)]
+fn is_executable(path: &Path) -> bool {
+    use std::os::unix::fs::PermissionsExt as _;
+
+    path.metadata().is_ok_and(|metadata| metadata.permissions().mode() & 0o100 != 0)
+}
+
+#[cfg(not(unix))]
+fn is_executable(_: &Path) -> bool {
+    false
 }

@@ -46,6 +46,12 @@ quiet denobridge dev ./demo --address acme/demo --mirror mirror
 apply
 rm -r mirror .terraform
 
+step "an executable data file causes a warning"
+chmod +x demo/sql/1.sql
+build ./demo 2>&1 | grep -o 'sql/1.sql loses its executable bit'
+chmod -x demo/sql/1.sql
+rm -r mirror
+
 step "a secret in a data folder stops the build"
 put demo/sql/terraform.tfstate 'canary'
 refused build ./demo

@@ -5,13 +5,12 @@ const Props = z.object({ name: z.string(), ref: z.string() });
 const State = z.object({ commit: z.string() });
 
 async function git(args: string[]): Promise<string> {
-  const result = await new Deno.Command("git", { args }).output();
-
-  const decoder = new TextDecoder();
+  const result = await new Deno.Command("git", { args, stderr: "inherit" }).output();
   if (!result.success) {
-    throw new Error(`git ${args[0]} failed: ${decoder.decode(result.stderr)}`);
+    throw new Error(`git ${args[0]} failed`);
   }
-  return decoder.decode(result.stdout).trim();
+
+  return new TextDecoder().decode(result.stdout).trim();
 }
 
 export default new ZodResourceProvider(Props, State, {

@@ -5,7 +5,8 @@ const Props = z.object({ name: z.string(), ref: z.string() });
 const State = z.object({ commit: z.string() });
 
 async function git(args: string[]): Promise<string> {
-  const result = await new Deno.Command("git", { args, stderr: "inherit" }).output();
+  const command = new Deno.Command("git", { args, stderr: "inherit" });
+  const result = await command.output();
   if (!result.success) {
     throw new Error(`git ${args[0]} failed`);
   }

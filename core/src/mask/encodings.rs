@@ -1,4 +1,4 @@
-//! The spellings of a secret: escaped in JSON or a printed object, URL-encoded, and in base64.
+//! The spellings of a secret: escaped in JSON, a printed object or a shell command, URL-encoded, and in base64.
 //!
 //! Each spelling is paired with the same spelling of a replacement, so that a recording can substitute a placeholder
 //! without breaking the surrounding syntax.
@@ -26,6 +26,9 @@ const STRING_ESCAPES: [Encoder; 7] = [
     |text| escape_js(text, Some('`')),
 ];
 
+/// A single quote inside single quotes, as `bash -x` and Python's `shlex` print it.
+const SHELL_ESCAPES: [Encoder; 2] = [|text| text.replace('\'', r"'\''"), |text| text.replace('\'', r#"'"'"'"#)];
+
 /// The URL encodings of `encodeURIComponent`, `URLSearchParams`, RFC 3986 and Go's `url.QueryEscape`, in that order.
 const URL_ESCAPES: [Encoder; 4] = [
     |text| percent_encode(text, b"-_.!~*'()"),
@@ -52,6 +55,7 @@ pub(crate) fn escaped_variants(secret: &str, replacement: &str) -> BTreeMap<Stri
         }
     }
 
+    add_encoded(&mut spellings, &SHELL_ESCAPES, secret, replacement);
     add_encoded(&mut spellings, &URL_ESCAPES, secret, replacement);
     spellings
 }
@@ -178,6 +182,15 @@ mod tests {
             r#"q'd\\\"b`\\\\\\u001b\\u000b"#,
             r#"q'd\\"b`\\\\\\u001b\\u000b"#,
         ] {
+            assert!(all.contains(&spelling.to_owned()), "{spelling}: {all:#?}");
+        }
+    }
+
+    #[test]
+    fn includes_shell_quoting() {
+        let all = variants_of("it's");
+
+        for spelling in [r"it'\''s", r#"it'"'"'s"#] {
             assert!(all.contains(&spelling.to_owned()), "{spelling}: {all:#?}");
         }
     }

@@ -78,8 +78,8 @@ pub(super) fn is_unadopted(prior: &Value) -> bool {
 pub(crate) fn deletion_warning() -> Diagnostic {
     let detail = "The resource is destroyed or replaced before its move from another type is applied. The script does \
                   not know the old object, so the object is only removed from the state.\n\n\
-                  hint: to have the script delete the object, apply the move by itself first. If it has already left \
-                  the state, clean up what the old resource created";
+                  hint: to have the script delete the object, apply the move by itself first, without \
+                  `replace_triggered_by`. If the object has already left the state, clean it up yourself";
     Diagnostic::warning("The script does not delete the old object", detail)
 }
 

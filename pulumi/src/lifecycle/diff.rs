@@ -51,8 +51,7 @@ impl EngineRequest {
         match progress.refresh {
             RefreshStatus::Read if !progress.checked => {
                 self.with_progress(|progress| progress.refresh = RefreshStatus::Done);
-                let stored = self.prior_state(edit.outputs, edit.old_inputs).await?;
-                return Ok(self.diff_against_state(stored, edit).await?.response);
+                return self.diff_refresh(edit).await;
             }
             // Read returned the stored state, so there is no drift to display.
             RefreshStatus::Skipped if !progress.checked => return Ok(empty_diff()),
@@ -87,6 +86,18 @@ impl EngineRequest {
             guard::protect(self, edit, ObjectOrigin::Existing);
         }
         Ok(diff.response)
+    }
+
+    /// Compares the stored inputs with the state that a refresh has just read.
+    async fn diff_refresh(&self, edit: &ResourceEdit<'_>) -> Result<DiffResponse, RequestError> {
+        let stored = self.prior_state(edit.outputs, edit.old_inputs).await?;
+
+        // Inputs that were stored under another schema cannot be planned, so let the engine compare them.
+        if self.config_with_prior(edit.inputs.clone(), &stored.value, &[]).is_err() {
+            return Ok(DiffResponse { changes: DiffChanges::DiffUnknown.into(), ..DiffResponse::default() });
+        }
+
+        Ok(self.diff_against_state(stored, edit).await?.response)
     }
 
     /// Compares the inputs with the object's state, reading the object first if the stored state may be outdated.

@@ -44,6 +44,14 @@ quiet pu_refresh
 quiet pu_up
 journal
 
+step "a refresh accepts stored inputs that the schema no longer has"
+pulumi stack export | sed '/"inputs": {$/{n;s/"name": "second"/&, "removed": "value"/}' > state.json
+grep -c '"removed"' state.json
+quiet pulumi stack import --file state.json
+quiet pu_refresh
+quiet pu_up
+same "$(journal)" ""
+
 step "destroy"
 rm -r site
 quiet pu_destroy

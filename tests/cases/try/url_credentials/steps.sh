@@ -18,8 +18,11 @@ fails_cleanly() {
   echo "$1: redacted"
 }
 
+# A resource that fails to load receives no request, so only a data source leaves a recording.
 for file in missing.ts throws.ts; do
-  fails_cleanly "try $file" denobridge try "$private/$file?token=canary.token" --record traffic
+  url=$private/$file?token=canary.token
+  fails_cleanly "try $file" denobridge try "$url"
+  fails_cleanly "record $file" denobridge try "$url" --kind datasource --record traffic
   nowhere canary traffic
 done
 fails_cleanly "try schema" denobridge try "$private/missing.ts?token=canary" schema

@@ -81,7 +81,8 @@ pub trait ErasedResource: Send + Sync {
     }
 
     /// Derives the identity from a state. It may contain unknown values while a create is planned. The default, `None`,
-    /// copies the state attributes that have the same names as the identity attributes.
+    /// copies the state attributes that have the same names as the identity attributes. A null value means that the
+    /// object has no identity yet, as during a takeover.
     fn identity(&self, context: &Context, state: &Value) -> Option<Value> {
         let _ = (context, state);
         None

@@ -60,7 +60,7 @@ pub(super) async fn derive_identity(
     };
 
     // An object that is being taken over has no identity yet. A stored one could never change.
-    if constraints.before.is_none() && identity.as_entries().is_some() && identity.children().all(Value::is_null) {
+    if constraints.before.is_none() && identity.is_null() {
         return None;
     }
 

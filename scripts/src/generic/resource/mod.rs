@@ -11,7 +11,7 @@ mod script_digest;
 pub(crate) mod takeover;
 
 use async_trait::async_trait;
-use denobridge_core::cty::{Path, Value};
+use denobridge_core::cty::{Path, Type, Value};
 use denobridge_core::planning::{empty_block, same_value};
 use denobridge_core::schema::{IdentitySchema, Schema};
 use denobridge_core::{Diagnostic, Diagnostics, Severity};
@@ -121,6 +121,10 @@ impl ErasedResource for ScriptResource {
     }
 
     fn identity(&self, context: &Context, state: &Value) -> Option<Value> {
+        if takeover::is_unadopted(state) {
+            return Some(Value::null(Type::Dynamic));
+        }
+
         let id = attribute(state, "id");
 
         // An object keeps its identity for life, even if its script settings change.

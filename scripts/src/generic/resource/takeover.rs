@@ -68,7 +68,7 @@ pub(crate) fn finish(private: &mut PrivateData, write_only_props: &Value) -> Res
 /// Returns `true` if an object was moved but never adopted, so that the state has neither its ID nor its props.
 ///
 /// This cannot rely on the private data: Terraform deletes a tainted object with that of its replacement.
-pub(super) fn is_unadopted(prior: &Value) -> bool {
+pub(crate) fn is_unadopted(prior: &Value) -> bool {
     attribute(prior, "id").is_null()
 }
 

@@ -93,6 +93,10 @@ impl ErasedResource for TypedResource {
     }
 
     fn identity(&self, _: &Context, state: &Value) -> Option<Value> {
+        if generic::takeover::is_unadopted(state) {
+            return Some(Value::null(Type::Dynamic));
+        }
+
         Some(object_identity(state))
     }
 

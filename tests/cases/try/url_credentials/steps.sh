@@ -20,7 +20,7 @@ fails_cleanly() {
 
 # A resource that fails to load receives no request, so only a data source leaves a recording.
 for file in missing.ts throws.ts; do
-  url=$private/$file?token=canary.token
+  url="$private/$file?token=canary.token"
   fails_cleanly "try $file" denobridge try "$url"
   fails_cleanly "record $file" denobridge try "$url" --kind datasource --record traffic
   nowhere canary traffic

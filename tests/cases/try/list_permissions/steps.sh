@@ -1,6 +1,10 @@
 # shellcheck shell=bash
 mkdir jobs site "$SANDBOX/scratch"
 cp "$SCRIPTS/rpc.ts" pkg/_rpc.ts
+
+# Cargo sets these variables, with which Deno refuses a grant for a single program.
+unset LD_LIBRARY_PATH DYLD_FALLBACK_LIBRARY_PATH
+
 python3 "$SUPPORT/site.py" "$SANDBOX/site-url" > /dev/null 2>&1 &
 await "$SANDBOX/site-url"
 config="{\"url\": \"$(cat "$SANDBOX/site-url")\"}"

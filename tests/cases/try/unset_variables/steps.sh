@@ -2,6 +2,9 @@
 # The columns are get, has, process.env, delete and set.
 cp "$SCRIPTS/rpc.ts" _rpc.ts
 
+# Cargo sets these variables, with which Deno refuses a grant for a single program.
+unset LD_LIBRARY_PATH DYLD_FALLBACK_LIBRARY_PATH
+
 # probe NAMES ARGUMENT...
 probe() {
   env GRANTED=yes SECRET=canary EMPTY= 'A,B=canary' 'STAR*=canary' BINARY=$'\xff' $'NAME\xff=canary' \

@@ -199,7 +199,7 @@ async fn stores_and_replaces_partially_created_object() {
 }
 
 #[tokio::test]
-async fn interrupt_cancels_call_and_keeps_state() {
+async fn interrupt_waits_for_create_and_stores_it() {
     let fixture = Fixture::new();
     let (good, _) = fixture.run_step(&fixture.props("a", "one"), &[]).await;
     assert!(good);
@@ -214,10 +214,10 @@ async fn interrupt_cancels_call_and_keeps_state() {
         stop.cancel();
     };
     let arguments = ["--allow", "read,write", "--state", &state, "--props", &props];
-    let started = std::time::Instant::now();
-    let ((good, shown), ()) = tokio::join!(fixture.run_until(&stop, &arguments), interrupt);
-    assert!(!good && shown.contains("cancel"), "{shown}");
-    assert!(started.elapsed().as_secs() < 30, "the call was waited for");
+    let ((_, shown), ()) = tokio::join!(fixture.run_until(&stop, &arguments), interrupt);
+
+    assert!(shown.contains("cancelled; waiting for \"create\" to finish"), "{shown}");
+    assert!(std::fs::read_to_string(&state).unwrap().contains("length"), "{shown}");
     assert_eq!(std::fs::read(fixture.path("state.json")).unwrap(), before);
 }
 

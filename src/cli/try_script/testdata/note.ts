@@ -13,7 +13,7 @@ async function call(method: string, params: any): Promise<any> {
       if (props.mischief === "throw") throw new Error("the disk is full");
       await Deno.writeTextFile(props.path, props.text);
       if (props.mischief === "slow") {
-        await new Promise((resolve) => setTimeout(resolve, 60_000));
+        await new Promise((resolve) => setTimeout(resolve, 6_000));
       }
       const answer: any = {
         id: props.path,

@@ -214,9 +214,9 @@ async fn interrupt_waits_for_create_and_stores_it() {
         stop.cancel();
     };
     let arguments = ["--allow", "read,write", "--state", &state, "--props", &props];
-    let ((_, shown), ()) = tokio::join!(fixture.run_until(&stop, &arguments), interrupt);
+    let ((good, shown), ()) = tokio::join!(fixture.run_until(&stop, &arguments), interrupt);
 
-    assert!(shown.contains("cancelled; waiting for \"create\" to finish"), "{shown}");
+    assert!(good && shown.contains("✓ created"), "{shown}");
     assert!(std::fs::read_to_string(&state).unwrap().contains("length"), "{shown}");
     assert_eq!(std::fs::read(fixture.path("state.json")).unwrap(), before);
 }
